@@ -246,6 +246,10 @@ rows cluster_rows(cluster_options& of) {
        "exit with code 70 if a handler exceeds cluster_lane_dead, or if another node has this "
        "name"},
       {group + "scope", &of.scope, scope, "servers with the same scope are one; empty: the path"},
+      {group + "forward_bytes_max", &of.forward_bytes_max, bytes,
+       "bodies that wait for sessions on other nodes"},
+      {group + "forward_requests_max", &of.forward_requests_max, count,
+       "POSTs that wait for sessions on other nodes"},
   };
 }
 

@@ -136,6 +136,8 @@ void server::parts::enter_cluster() {
   core.enter_cluster(with_redis(cluster->port()));
   forwarder = std::make_shared<detail::session_forwarder>(
       runtime->lanes(), cluster->port(),
+      detail::forward_limits{settings.cluster.forward_requests_max,
+                             settings.cluster.forward_bytes_max},
       [calls = delayed, &lanes = runtime->lanes()](milliseconds delay, std::function<void()> what) {
         (void)calls->add(lanes, delay, std::move(what));
       });
@@ -200,12 +202,7 @@ ops::sources server::parts::ops_sources() {
           [this] { return not_ready(); },
           [this] { return cluster->view(); },
           [this] {
-            std::map<node_id, ops::forwarded> all;
-            if (forwarder == nullptr) return all;
-            for (const auto& [node, sent] : forwarder->sent()) {
-              all[node] = {sent->requests, sent->websockets, sent->bytes};
-            }
-            return all;
+            return forwarder == nullptr ? detail::session_forwarder::counts() : forwarder->sent();
           },
           [this] { return bridge == nullptr ? nullptr : &bridge->counters(); },
           settings.lane_hangs_after};

@@ -88,9 +88,16 @@ void server::parts::close_sessions(milliseconds at_most) {
     engine->close(at_most / 2, [done] { done->set_value(); });
   }
   for (const auto& one : closed) (void)runtime->lanes().await(one, until);
+  if (forwarder != nullptr) forwarder->end_clients();
   const auto left = std::chrono::duration_cast<milliseconds>(until - clock::now());
   close_connections(runtime->lanes(), *http_server, std::max(left, milliseconds(1)),
                     until + milliseconds(500));
+  // Clients at other nodes get the same time for their last messages.
+  std::promise<void> never;
+  const auto pause = never.get_future();
+  while (forwarder != nullptr && !forwarder->is_idle() && clock::now() < until) {
+    (void)runtime->lanes().await(pause, clock::now() + milliseconds(5));
+  }
 }
 
 // Called after the clients have gone, so that operators can see until then that the server drains.

@@ -13,6 +13,8 @@ namespace {
 
 // The parameters of a request, one byte each.
 enum parameter : std::size_t { what, octets, method, form, name, revision, base64, jsonp, count };
+// Older nodes do not send this one.
+constexpr std::size_t confirms = count;
 
 // Between the fields of a 101. None of them can contain it.
 constexpr char separator = '\0';
@@ -25,7 +27,7 @@ auto fields_of(Request& r) {
 }  // namespace
 
 bytes parameters_of(const session_request& r) {
-  std::array<char, count> all{};
+  std::array<char, count + 1> all{};
   all[what] = static_cast<char>(r.what);
   all[octets] = static_cast<char>(r.octet_stream);
   all[method] = static_cast<char>(r.asked.method);
@@ -34,12 +36,13 @@ bytes parameters_of(const session_request& r) {
   all[revision] = static_cast<char>(r.asked.revision);
   all[base64] = static_cast<char>(r.asked.base64);
   all[jsonp] = static_cast<char>(r.asked.jsonp);
+  all[confirms] = static_cast<char>(r.is_confirmed_later);
   return bytes(std::string_view(all.data(), all.size()));
 }
 
 std::optional<session_request> request_with(std::string_view parameters) {
   constexpr std::array<unsigned char, count> largest{
-      static_cast<unsigned char>(session_request::kind::find),
+      static_cast<unsigned char>(session_request::kind::passed_on),
       1,
       static_cast<unsigned char>(engineio::http_method::other),
       1,
@@ -63,6 +66,7 @@ std::optional<session_request> request_with(std::string_view parameters) {
   r.asked.base64 = parameters[base64] != 0;
   r.asked.jsonp = parameters[jsonp] != 0;
   r.asked.has_sid = true;
+  r.is_confirmed_later = parameters.size() > confirms && parameters[confirms] != 0;
   return r;
 }
 

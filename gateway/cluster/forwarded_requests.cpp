@@ -19,15 +19,17 @@ transport::request_key forwarded_requests::key_of(std::uint64_t stream) {
 
 bool forwarded_requests::ask(std::uint64_t stream, asked what) {
   const auto known = asked_.find(stream);
-  if (known == asked_.end() && asked_.size() >= asked_max) return false;
-  if (what.body_bytes != 0 && asked_bytes_ + what.body_bytes > asked_bytes_max) return false;
+  const bool is_one_more = what.is_posted && (known == asked_.end() || !known->second.is_posted);
+  if (is_one_more && posted_ >= at_most_.requests) return false;
+  if (what.body_bytes != 0 && asked_bytes_ + what.body_bytes > at_most_.body_bytes) return false;
+  if (is_one_more) ++posted_;
   asked_bytes_ += what.body_bytes;
   if (known == asked_.end()) {
     asked_.emplace(stream, std::move(what));
   } else {
     known->second.body_bytes += what.body_bytes;
     known->second.until = what.until;
-    known->second.is_posted = what.is_posted;
+    known->second.is_posted |= what.is_posted;
   }
   return true;
 }
@@ -50,14 +52,22 @@ bool forwarded_requests::place(std::uint64_t stream, const node_id& at) {
   return true;
 }
 
-std::vector<std::pair<std::uint64_t, forwarded_requests::asked>> forwarded_requests::overdue(
-    time_point now) {
-  std::vector<std::pair<std::uint64_t, asked>> all;
+template <class Test>
+forwarded_requests::ended forwarded_requests::abort_if(Test test) {
+  ended all;
   for (const auto& [stream, what] : asked_) {
-    if (what.until <= now) all.emplace_back(stream, what);
+    if (test(what)) all.emplace_back(stream, what);
   }
   for (const auto& [stream, what] : all) (void)abort(stream);
   return all;
+}
+
+forwarded_requests::ended forwarded_requests::overdue(time_point now) {
+  return abort_if([&](const asked& one) { return one.until <= now; });
+}
+
+forwarded_requests::ended forwarded_requests::abort_polls() {
+  return abort_if([](const asked& one) { return one.is_poll; });
 }
 
 std::optional<forwarded_requests::asked> forwarded_requests::answered(std::uint64_t stream,
@@ -70,6 +80,7 @@ std::optional<forwarded_requests::asked> forwarded_requests::answered(std::uint6
 std::optional<forwarded_requests::asked> forwarded_requests::abort(std::uint64_t stream) {
   auto known = asked_.extract(stream);
   if (known.empty()) return std::nullopt;
+  if (known.mapped().is_posted) --posted_;
   asked_bytes_ -= known.mapped().body_bytes;
   return std::move(known.mapped());
 }
@@ -79,6 +90,17 @@ std::uint64_t forwarded_requests::serve(served what) {
       numbers_.try_emplace(std::pair(what.from, what.stream), last_number_ + 1);
   if (is_new) served_.emplace(++last_number_, std::move(what));
   return known->second;  // the body comes after the head
+}
+
+std::uint64_t forwarded_requests::number_of(const node_id& from, std::uint64_t stream) const {
+  const auto known = numbers_.find({from, stream});
+  return known == numbers_.end() ? 0 : known->second;
+}
+
+std::optional<forwarded_requests::served> forwarded_requests::answer(std::uint64_t number) {
+  const auto known = served_.find(number);
+  if (known != served_.end() && known->second.is_confirmed_later) return known->second;
+  return finish(number);
 }
 
 std::optional<forwarded_requests::served> forwarded_requests::finish(std::uint64_t number) {
@@ -98,10 +120,7 @@ std::vector<forwarded_requests::served> forwarded_requests::finish_all() {
 
 forwarded_requests::lost_requests forwarded_requests::lose(const node_id& who) {
   lost_requests all;
-  for (const auto& [stream, what] : asked_) {
-    if (what.at == who) all.at_it.emplace_back(stream, what);
-  }
-  for (const auto& [stream, what] : all.at_it) (void)abort(stream);
+  all.at_it = abort_if([&](const asked& one) { return one.at == who; });
   for (const auto& [number, what] : served_) {
     if (what.from == who) all.from_it.emplace_back(number, what);
   }

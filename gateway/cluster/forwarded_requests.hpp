@@ -1,8 +1,7 @@
 // Clients' requests between nodes that wait for an answer: those that this node has sent to others,
 // and those that it has got.
 //
-// Pure. Limits: `asked_max` requests with `asked_bytes_max` bytes of bodies at other nodes. Each
-// polling client at the wrong node has a poll that waits.
+// Pure. Limits: `forward_limits`.
 #pragma once
 
 #include "gateway/transport/messages.hpp"
@@ -20,10 +19,16 @@
 
 namespace gossamer::detail {
 
+/// What a node may hold for its clients while other nodes have not answered.
+struct forward_limits {
+  /// Complete POSTs. Other requests end with their connection, so the limit of those bounds them.
+  std::size_t requests = 0;
+  std::size_t body_bytes = 0;
+};
+
 class forwarded_requests {
  public:
-  static constexpr std::size_t asked_max = 1'000'000;
-  static constexpr std::size_t asked_bytes_max = 64U << 20U;
+  explicit forwarded_requests(forward_limits at_most) : at_most_(at_most) {}
 
   /// A request at another node.
   struct asked {
@@ -34,6 +39,7 @@ class forwarded_requests {
     bool is_posted = false;  // it is a POST whose whole body has come
     time_point until = time_point::max();
     std::optional<node_id> at{};  // empty while the session is looked for
+    bool is_poll = false;
   };
   /// A request from another node. `stream` is its name there.
   struct served {
@@ -41,6 +47,7 @@ class forwarded_requests {
     std::uint64_t stream = 0;
     std::string engine;
     session_id session;
+    bool is_confirmed_later = false;  // it lasts beyond its answer
   };
 
   /// The name of a request for other nodes.
@@ -59,27 +66,39 @@ class forwarded_requests {
   [[nodiscard]] std::optional<asked> answered(std::uint64_t stream, const node_id& from);
   /// Its client has gone. Nothing if it was answered.
   [[nodiscard]] std::optional<asked> abort(std::uint64_t stream);
-  /// Ends those that have waited for too long, and returns them by stream.
-  [[nodiscard]] std::vector<std::pair<std::uint64_t, asked>> overdue(time_point now);
+  using ended = std::vector<std::pair<std::uint64_t, asked>>;  // by stream
+  /// Ends those that have waited for too long.
+  [[nodiscard]] ended overdue(time_point now);
+  [[nodiscard]] ended abort_polls();
   [[nodiscard]] bool none_asked() const { return asked_.empty(); }
 
   /// A request, or its body, has arrived. Returns its number on this node.
   [[nodiscard]] std::uint64_t serve(served what);
-  /// It is answered, or aborted. Nothing if it was.
+  /// 0 if that node has no such request here.
+  [[nodiscard]] std::uint64_t number_of(const node_id& from, std::uint64_t stream) const;
+  /// The session has answered. That finishes the request, unless its node confirms the answer
+  /// later.
+  [[nodiscard]] std::optional<served> answer(std::uint64_t number);
+  /// It is answered, confirmed or aborted. Nothing if it was.
   [[nodiscard]] std::optional<served> finish(std::uint64_t number);
 
   /// All requests of other nodes that are not answered.
   [[nodiscard]] std::vector<served> finish_all();
 
   struct lost_requests {
-    std::vector<std::pair<std::uint64_t, asked>> at_it;     // by stream
+    ended at_it;
     std::vector<std::pair<std::uint64_t, served>> from_it;  // by number
   };
   /// All requests at and from this node.
   [[nodiscard]] lost_requests lose(const node_id& who);
 
  private:
+  template <class Test>
+  [[nodiscard]] ended abort_if(Test test);
+
+  const forward_limits at_most_;
   std::unordered_map<std::uint64_t, asked> asked_;
+  std::size_t posted_ = 0;  // among them
   std::size_t asked_bytes_ = 0;
   std::unordered_map<std::uint64_t, served> served_;
   std::map<std::pair<node_id, std::uint64_t>, std::uint64_t> numbers_;  // by sender and stream

@@ -21,6 +21,13 @@ bytes part_of(const bytes& whole, std::size_t from, std::size_t size) {
 // -- at the sender --------------------------------------------------------------------------------
 
 std::vector<message> parted_bodies::send(const node_id& to, message what) {
+  messages now;
+  add(to, std::move(what), now);
+  begin_bodies(to, now);
+  return now;
+}
+
+void parted_bodies::add(const node_id& to, message what, messages& now) {
   direction where{to};
   leaving rest;
   const auto separate = [&](auto& whole) {
@@ -34,21 +41,33 @@ std::vector<message> parted_bodies::send(const node_id& to, message what) {
     separate(std::get<forward_answer>(what));
   }
   rest.last = std::move(what);
-  leaving_.insert_or_assign(where, std::move(rest));
-  return next_parts(where);
+  remove(where, now);  // a node that errs may use a stream twice
+  if (leaving_.emplace(where, std::move(rest)).second) turns_[to].waiting.push_back(where);
 }
 
-std::vector<message> parted_bodies::next_parts(const direction& to) {
-  std::vector<message> now;
-  const auto found = leaving_.find(to);
-  if (found == leaving_.end()) return now;
-  leaving& rest = found->second;
+void parted_bodies::begin_bodies(const node_id& to, messages& now) {
+  turns& all = turns_[to];
+  while (!all.waiting.empty()) {
+    const direction next = all.waiting.front();
+    leaving& rest = leaving_.at(next);
+    if (all.begun_bytes != 0 && all.begun_bytes + rest.body.size() > begun_max) return;
+    all.waiting.pop_front();
+    all.begun_bytes += rest.body.size();
+    rest.begun = true;
+    next_parts(next, now);
+  }
+  if (all.begun_bytes == 0) turns_.erase(to);
+}
+
+void parted_bodies::next_parts(const direction& to, messages& now) {
+  leaving& rest = leaving_.at(to);
   const auto follows = [&](auto& last) {
     while (rest.body.size() - rest.sent > part_max) {
       if (rest.sent + part_max > rest.credited + unread_max) return false;
       now.emplace_back(forward_data{to.stream, last.engine, to.to_session,
                                     part_of(rest.body, rest.sent, part_max)});
       rest.sent += part_max;
+      ++credits_owed_[to.peer];
     }
     last.body = part_of(rest.body, rest.sent, part_max);
     return true;
@@ -56,11 +75,8 @@ std::vector<message> parted_bodies::next_parts(const direction& to) {
   auto* const asked = std::get_if<forward_request>(&rest.last);
   if (asked != nullptr ? follows(*asked) : follows(std::get<forward_answer>(rest.last))) {
     now.push_back(std::move(rest.last));
-    auto later = std::move(rest.later);
-    leaving_.erase(found);
-    send_later(to.peer, std::move(later), now);
+    remove(to, now);
   }
-  return now;
 }
 
 bool parted_bodies::follow(const node_id& to, forward_request& what) {
@@ -74,22 +90,43 @@ bool parted_bodies::follow(const node_id& to, forward_request& what) {
   return false;
 }
 
-void parted_bodies::send_later(const node_id& to, std::vector<forward_request> later,
-                               std::vector<message>& now) {
-  for (auto& each : later) {
-    if (follow(to, each)) continue;
-    for (auto& part : send(to, std::move(each))) now.push_back(std::move(part));
+void parted_bodies::remove(const direction& to, messages& now) {
+  auto ended = leaving_.extract(to);
+  if (ended.empty()) return;
+  if (ended.mapped().begun) {
+    turns_[to.peer].begun_bytes -= ended.mapped().body.size();
+  } else {
+    std::erase(turns_[to.peer].waiting, to);
+  }
+  for (auto& each : ended.mapped().later) {
+    if (follow(to.peer, each)) continue;
+    if (is_large(each.body.size())) {
+      add(to.peer, std::move(each), now);
+    } else {
+      now.emplace_back(std::move(each));
+    }
   }
 }
 
 std::vector<message> parted_bodies::credited(const node_id& from, const forward_credit& what) {
+  const auto owed = credits_owed_.find(from);
+  if (owed != credits_owed_.end() && --owed->second == 0) credits_owed_.erase(owed);
   const direction to{from, what.stream, !what.to_session};
   const auto found = leaving_.find(to);
-  if (found == leaving_.end()) return {};
+  if (found == leaving_.end() || !found->second.begun) return {};
   // A peer cannot have got more than was sent.
   const auto total = std::min<std::uint64_t>(what.total_bytes, found->second.sent);
   found->second.credited = std::max(found->second.credited, total);
-  return next_parts(to);
+  messages now;
+  next_parts(to, now);
+  begin_bodies(from, now);
+  return now;
+}
+
+bool parted_bodies::is_due(const node_id& from, const forward_credit& what) const {
+  const auto found = leaving_.find({from, what.stream, !what.to_session});
+  if (found == leaving_.end()) return credits_owed_.contains(from);  // for its last parts
+  return what.total_bytes <= found->second.sent || what.total_bytes == all_credit;
 }
 
 // -- at the receiver ------------------------------------------------------------------------------
@@ -142,14 +179,18 @@ std::vector<message> parted_bodies::forget_asked(const node_id& peer, std::uint6
   }
   (void)take({peer, stream, false}, {});
   std::vector<message> now;
-  auto ended = leaving_.extract(direction{peer, stream, true});
-  if (!ended.empty()) send_later(peer, std::move(ended.mapped().later), now);
+  remove({peer, stream, true}, now);
+  begin_bodies(peer, now);
   return now;
 }
 
-void parted_bodies::forget_served(const node_id& peer, std::uint64_t stream) {
+std::vector<message> parted_bodies::forget_served(const node_id& peer, std::uint64_t stream) {
   (void)take({peer, stream, true}, {});
-  leaving_.erase({peer, stream, false});
+  std::vector<message> now;
+  if (!leaving_.contains({peer, stream, false})) return now;
+  remove({peer, stream, false}, now);
+  begin_bodies(peer, now);
+  return now;
 }
 
 void parted_bodies::lose(const node_id& peer) {
@@ -157,6 +198,8 @@ void parted_bodies::lose(const node_id& peer) {
   std::erase_if(leaving_, is_lost);
   std::erase_if(arriving_, is_lost);
   held_.erase(peer);
+  turns_.erase(peer);
+  credits_owed_.erase(peer);
 }
 
 }  // namespace gossamer::detail

@@ -10,12 +10,23 @@ void relay_end::send_data(bool to_session, bytes data) const {
   port->answer(peer, cluster::forward_data{stream, engine, to_session, std::move(data)});
 }
 
+bool relay_end::has_backlog() const {
+  return port->backlog_for(peer) >= crowded_bytes;
+}
+
 // -- at the connection ----------------------------------------------------------------------------
 
 void way_to_other_node::begin() {
   begun_ = true;
   if (!early_.empty()) received(std::exchange(early_, {}));
   if (closed_) closed();
+}
+void way_to_other_node::give_to_client(const bytes& data) {
+  if (front->queued_bytes() <= queued_max_) {
+    return front->send({shared_frame::make(frame_kind::raw, {data.view()})});
+  }
+  counters->count(forward_refusal::too_large);
+  front->end(true);
 }
 void way_to_other_node::received(std::string data) {
   if (begun_) return send_data(true, bytes(data));
@@ -54,45 +65,45 @@ void way_to_front_node::end(bool at_once) {
 
 // -- messages -------------------------------------------------------------------------------------
 
-void relayed_websockets::receive(const node_id& from, const cluster::forward_data& what) {
+template <class Message, class AtFront, class AtLink>
+bool relayed_websockets::post(const node_id& from, const Message& what, std::size_t size_bytes,
+                              AtFront at_front, AtLink at_link) {
+  if (what.to_session) {
+    const auto way = links_.find(from, what.stream);
+    if (way != nullptr) post_to_link(way->home, way, size_bytes, std::move(at_link));
+    return way != nullptr;
+  }
+  const auto way = fronts_.find(from, what.stream);
+  if (way != nullptr) post_to_front(way->home, way, size_bytes, std::move(at_front));
+  return way != nullptr;
+}
+
+bool relayed_websockets::receive(const node_id& from, const cluster::forward_data& what) {
   const auto& data = what.payload;
-  if (!what.to_session) {
-    const auto way = fronts_.find(from, what.stream);
-    if (way == nullptr) return;
-    return post_to_front(way->home, way, data.size(), [data](way_to_other_node& to) {
-      to.front->send({shared_frame::make(frame_kind::raw, {data.view()})});
-    });
-  }
-  const auto way = links_.find(from, what.stream);
-  if (way == nullptr) return;
-  post_to_link(way->home, way, data.size(),
-               [data](way_to_front_node& to) { to.link->received(std::string(data.view())); });
+  return post(
+      from, what, data.size(), [data](way_to_other_node& to) { to.give_to_client(data); },
+      [data](way_to_front_node& to) {
+        if (to.link->received(std::string(data.view()))) return;
+        to.counters->count(forward_refusal::too_large);
+      });
 }
 
-void relayed_websockets::receive(const node_id& from, const cluster::forward_credit& what) {
+bool relayed_websockets::receive(const node_id& from, const cluster::forward_credit& what) {
   const auto total = what.total_bytes;
-  if (!what.to_session) {
-    const auto way = fronts_.find(from, what.stream);
-    if (way == nullptr) return;
-    return post_to_front(way->home, way, 0,
-                         [total](way_to_other_node& to) { to.front->consumed(total); });
-  }
-  const auto way = links_.find(from, what.stream);
-  if (way == nullptr) return;
-  post_to_link(way->home, way, 0, [total](way_to_front_node& to) { to.link->sent(total); });
+  return post(
+      from, what, 0,
+      [total](way_to_other_node& to) {
+        if (!to.front->consumed(total)) to.counters->count(forward_refusal::malformed);
+      },
+      [total](way_to_front_node& to) {
+        if (!to.link->sent(total)) to.counters->count(forward_refusal::malformed);
+      });
 }
 
-void relayed_websockets::receive(const node_id& from, const cluster::forward_close& what) {
-  if (!what.to_session) {
-    const auto way = fronts_.find(from, what.stream);
-    if (way == nullptr) return;
-    return post_to_front(way->home, way, 0, [at_once = what.at_once](way_to_other_node& to) {
-      to.front->end(at_once);
-    });
-  }
-  const auto way = links_.find(from, what.stream);
-  if (way == nullptr) return;
-  post_to_link(way->home, way, 0, [](way_to_front_node& to) { to.destroy_link(); });
+bool relayed_websockets::receive(const node_id& from, const cluster::forward_close& what) {
+  return post(
+      from, what, 0, [at_once = what.at_once](way_to_other_node& to) { to.front->end(at_once); },
+      [](way_to_front_node& to) { to.link->closed(); });
 }
 
 void relayed_websockets::close_connections(std::size_t count) {

@@ -7,13 +7,13 @@
 // Runs on: any thread.
 #pragma once
 
+#include "gateway/transport/forward_counters.hpp"
 #include "gateway/transport/relay.hpp"
 #include "gossamer/ids.hpp"
 #include "runtime/cluster/port.hpp"
 #include "runtime/lanes/lane.hpp"
 
 #include <algorithm>
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -25,15 +25,15 @@
 
 namespace gossamer::detail {
 
-/// What was sent to another node for clients that are at the wrong one.
-struct forward_counters {
-  std::atomic<std::uint64_t> requests{0};
-  std::atomic<std::uint64_t> websockets{0};
-  std::atomic<std::uint64_t> bytes{0};  // bodies and WebSocket data, for clients and for sessions
-};
+using transport::forward_counters;
+using transport::forward_refusal;
 
 /// One end of a relay between nodes, and the way to the other end.
 struct relay_end {
+  /// All relays with a node pause while so much waits for its link.
+  static constexpr std::size_t crowded_bytes = 8U << 20U;
+
+  [[nodiscard]] bool has_backlog() const;
   /// Sends data, and counts it.
   void send_data(bool to_session, bytes data) const;
 
@@ -48,15 +48,20 @@ struct relay_end {
 /// At the connection.
 class way_to_other_node final : public transport::way_to_session, public relay_end {
  public:
-  explicit way_to_other_node(relay_end end) : relay_end(std::move(end)) {}
+  /// The session's node ends a client for which too much waits. If it does not, this one does so at
+  /// `queued_max` bytes.
+  way_to_other_node(relay_end end, std::size_t queued_max)
+      : relay_end(std::move(end)), queued_max_(queued_max) {}
   /// The session is at `peer`.
   void begin();
+  void give_to_client(const bytes& data);
   void received(std::string data) override;
   void sent(std::uint64_t total) override;
   void closed() override;
+  [[nodiscard]] bool is_crowded() const override { return has_backlog(); }
 
  private:
-  friend class relayed_websockets;
+  const std::size_t queued_max_;
   std::string early_;  // data that came before `begin`
   bool begun_ = false;
   bool closed_ = false;  // before `begin`
@@ -69,6 +74,7 @@ class way_to_front_node final : public transport::way_to_front, public relay_end
   void consumed(std::uint64_t total) override;
   void send(std::vector<shared_frame> frames) override;
   void end(bool at_once) override;
+  [[nodiscard]] bool is_crowded() const override { return has_backlog(); }
 };
 
 /// The ends of one kind, by the node at the other end and the stream.
@@ -123,18 +129,25 @@ class relayed_websockets {
  public:
   void add(const std::shared_ptr<way_to_other_node>& front) { fronts_.add(front); }
   void add(const std::shared_ptr<way_to_front_node>& link) { links_.add(link); }
-  /// What the other end says. Nothing happens if there is no such relay with this node.
-  void receive(const node_id& from, const cluster::forward_data& what);
-  void receive(const node_id& from, const cluster::forward_credit& what);
-  void receive(const node_id& from, const cluster::forward_close& what);
+  /// What the other end says. False if there is no such relay with this node.
+  bool receive(const node_id& from, const cluster::forward_data& what);
+  bool receive(const node_id& from, const cluster::forward_credit& what);
+  bool receive(const node_id& from, const cluster::forward_close& what);
   /// The connections here whose sessions are elsewhere.
   [[nodiscard]] std::size_t connections() { return fronts_.count(); }
-  /// Closes so many of them.
+  /// The relays whose sessions are here, or were.
+  [[nodiscard]] std::size_t links() { return links_.count(); }
+  /// Closes so many of the connections.
   void close_connections(std::size_t count);
   /// Ends all relays with this node, as if the connections had broken.
   void lose(const node_id& who);
 
  private:
+  /// Calls one of the functions on the lane of the end that the message is for.
+  template <class Message, class AtFront, class AtLink>
+  bool post(const node_id& from, const Message& what, std::size_t size_bytes, AtFront at_front,
+            AtLink at_link);
+
   relay_ends<way_to_other_node> fronts_;
   relay_ends<way_to_front_node> links_;
 };

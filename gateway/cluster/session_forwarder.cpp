@@ -3,13 +3,17 @@
 #include "gateway/cluster/forward_codec.hpp"
 #include "gateway/http/connection.hpp"
 #include "gateway/transport/answers.hpp"
-#include "gateway/transport/lane_sessions.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/base/wire.hpp"
+
+#include <algorithm>
+#include <limits>
 
 namespace gossamer::detail {
 
 using transport::forward_result;
 using transport::session_request;
+using transport::unknown_session;
 using kind = session_request::kind;
 
 namespace {
@@ -21,10 +25,6 @@ constexpr std::uint64_t question_bit = std::uint64_t{1} << 62U;
 constexpr milliseconds check_interval{1000};
 constexpr milliseconds ask_again_after{100};
 constexpr milliseconds news_take{1000};  // until all nodes know a new one
-
-engineio::refusal unknown_sid(engineio::request_form form) {
-  return engineio::refuse(engineio::errc::unknown_sid, form);
-}
 
 /// The name under which nodes report the sessions whose ids the program made. No namespace has it,
 /// because that would begin with a slash.
@@ -38,28 +38,26 @@ const bytes* body_of(const cluster::message& m) {
   return nullptr;
 }
 
-session_request aborted(const session_id& session) {
-  session_request gone;
-  gone.what = kind::aborted;
-  gone.asked.has_sid = true;
-  gone.asked.sid = session;
-  return gone;
+cluster::forward_request message_about(std::uint64_t stream, const forwarded_requests::asked& of,
+                                       kind what) {
+  return {stream, of.engine, of.session, parameters_of(notice(of.session, what)), {}};
 }
 
-session_request without_body(const session_request& from, kind what) {
-  session_request head;
-  head.what = what;
-  head.octet_stream = from.octet_stream;
-  head.from = from.from;
-  head.asked = from.asked;
-  return head;
+/// Calls `what` when the lane has worked off its present queue, and has written the results: that
+/// happens at the end of a turn.
+template <class Call>
+void after_writes(lane& on, Call what) {
+  (void)on.post([what = std::move(what)](lane& here) mutable { (void)here.post(std::move(what)); });
 }
 
 }  // namespace
 
 session_forwarder::session_forwarder(lane_group& lanes, std::shared_ptr<cluster::port> port,
-                                     later call_later)
-    : lanes_(lanes), port_(std::move(port)), call_later_(std::move(call_later)) {
+                                     forward_limits at_most, later call_later)
+    : lanes_(lanes),
+      port_(std::move(port)),
+      call_later_(std::move(call_later)),
+      requests_(at_most) {
   port_->set_sessions(this);
 }
 
@@ -75,6 +73,22 @@ void session_forwarder::close() {
   for (const auto& one : left) {
     port_->answer(one.from, cluster::forward_close{one.stream, one.engine, false, false});
   }
+}
+
+void session_forwarder::end_clients() {
+  relays_.close_connections(std::numeric_limits<std::size_t>::max());
+  const std::lock_guard lock(mutex_);
+  for (const auto& [stream, what] : requests_.abort_polls()) {
+    abort_there(stream, what);
+    answer_client(stream, what.engine, unknown_session(what.form));
+  }
+}
+
+bool session_forwarder::is_idle() {
+  const std::lock_guard lock(mutex_);
+  const auto waits = [this](const auto& peer) { return port_->backlog_for(peer.first) != 0; };
+  return relays_.links() == 0 && !bodies_.is_sending() &&
+         std::none_of(sent_.begin(), sent_.end(), waits);
 }
 
 void session_forwarder::add(const engine_ptr& engine) {
@@ -103,6 +117,11 @@ std::shared_ptr<forward_counters> session_forwarder::counters_of(const node_id& 
   auto found = counters;
   if (sent_.size() > peers_max) sent_.erase(sent_.begin());
   return found;
+}
+
+void session_forwarder::count(const node_id& peer, forward_refusal why) {
+  const std::lock_guard lock(mutex_);
+  counters_of(peer)->count(why);
 }
 
 // -- where a session is ---------------------------------------------------------------------------
@@ -205,20 +224,26 @@ forward_result session_forwarder::forward(const std::string& path, session_reque
   // A poll may wait for the next ping, and the ping for a body that the client is sending.
   const auto& how = engine->options();
   duration patience = how.ping_timeout;
-  if (request.what == kind::poll) patience += how.ping_interval;
+  const bool is_poll = request.what == kind::poll;
+  request.is_confirmed_later = is_poll;
+  if (is_poll) patience += how.ping_interval;
   const bool is_posted = request.what == kind::post || request.what == kind::post_body;
   if (!is_posted) patience += milliseconds(limits::http_body_ms_max);
-  if (!requests_.ask(stream, {path, request.asked.form, *request.asked.sid, request.body.size(),
-                              is_posted, lane::current()->now() + patience})) {
+  const auto owner = owner_of(*engine, *request.asked.sid);
+  if ((owner && is_stuck(*owner)) ||
+      !requests_.ask(stream,
+                     {path, request.asked.form, *request.asked.sid, request.body.size(), is_posted,
+                      lane::current()->now() + patience, std::nullopt, is_poll})) {
+    counters_of(owner.value_or(port_->tags()->self))->count(forward_refusal::full);
     return forward_result::busy;
   }
   check_time_later();
   // The session learns of a POST before a WebSocket can overtake its body.
   if (request.what == kind::post && parted_bodies::is_large(request.body.size())) {
-    to_owner(*engine, stream, without_body(request, kind::post_begins));
+    to_owner(*engine, owner, stream, without_body(request, kind::post_begins));
     request.what = kind::post_body;
   }
-  to_owner(*engine, stream, request);
+  to_owner(*engine, owner, stream, request);
   return forward_result::sent;
 }
 
@@ -226,28 +251,27 @@ forward_result session_forwarder::forward(const std::string& path, session_reque
 void session_forwarder::abort_there(std::uint64_t stream, const forwarded_requests::asked& what) {
   if (!what.at) return;
   auto later = bodies_.forget_asked(*what.at, stream);
-  port_->answer(*what.at,
-                cluster::forward_request{
-                    stream, what.engine, what.session, parameters_of(aborted(what.session)), {}});
+  port_->answer(*what.at, message_about(stream, what, kind::aborted));
   for (auto& each : later) port_->answer(*what.at, std::move(each));
 }
 
-void session_forwarder::to_owner(const transport::engine& engine, std::uint64_t stream,
-                                 const session_request& request) {
+void session_forwarder::to_owner(const transport::engine& engine, std::optional<node_id> owner,
+                                 std::uint64_t stream, const session_request& request) {
   const session_id id = *request.asked.sid;
-  const bool is_poll = request.what == kind::poll;
-  with_owner(engine, id,
-             [this, stream, is_poll,
-              what = cluster::forward_request{stream, engine.path(), id, parameters_of(request),
-                                              bytes(request.body)}](std::optional<node_id> at) {
-               if (!at) {
-                 if (!requests_.abort(stream)) return;
-                 answer_client(what.engine, {forwarded_requests::key_of(stream), {}, true});
-               } else if (requests_.place(stream, *at)) {
-                 ++counters_of(*at)->requests;
-                 send(*at, what, is_poll);
-               }
-             });
+  auto pass =
+      [this, stream, is_poll = request.what == kind::poll,
+       what = cluster::forward_request{stream, engine.path(), id, parameters_of(request),
+                                       bytes(request.body)}](std::optional<node_id> at) mutable {
+        if (!at) {
+          if (!requests_.abort(stream)) return;
+          answer_client(what.engine, {forwarded_requests::key_of(stream), {}, true});
+        } else if (requests_.place(stream, *at)) {
+          ++counters_of(*at)->requests;
+          send(*at, std::move(what), is_poll);
+        }
+      };
+  if (owner) return pass(owner);
+  with_owner(engine, id, std::move(pass));
 }
 
 void session_forwarder::send(const node_id& to, cluster::message what, bool may_overtake) {
@@ -268,15 +292,43 @@ void session_forwarder::give_to_client(const node_id& from, const cluster::forwa
   }
   auto body = bodies_.complete(from, what);
   const auto asked = requests_.answered(what.stream, from);
+  if (asked && asked->body_bytes != 0) {  // a refusal may come before the body has left
+    for (auto& next : bodies_.forget_asked(from, what.stream)) port_->answer(from, std::move(next));
+  }
   lock.unlock();
-  if (!asked) return;
-  if (!body) return answer_client(what.stream, asked->engine, transport::empty_answer(502));
+  if (!asked) return count(from, forward_refusal::unknown_stream);
+  if (!body || what.status < 200 || what.status > 599) {
+    count(from, body ? forward_refusal::malformed : forward_refusal::too_large);
+    port_->answer(from, message_about(what.stream, *asked, kind::aborted));
+    return answer_client(what.stream, asked->engine, transport::empty_answer(502));
+  }
   http::response content;
   content.status = what.status;
   content.compressible = what.compressible;
   content.headers = fields_in(what.head.view());
   content.body = std::move(*body);
   answer_client(what.stream, asked->engine, std::move(content));
+  if (asked->is_poll) confirm(from, what.stream, *asked);
+}
+
+/// One message confirms all answers that a lane writes together.
+void session_forwarder::confirm(const node_id& to, std::uint64_t stream,
+                                const forwarded_requests::asked& poll) {
+  const auto key = std::pair(forwarded_requests::key_of(stream).front, to);
+  const std::lock_guard lock(mutex_);
+  const auto [streams, is_first] = to_confirm_.try_emplace(key);
+  wire::put_varint(streams->second, stream);
+  if (!is_first) return;
+  (void)lanes_.at(key.first).post(
+      [self = shared_from_this(), key,
+       what = message_about(stream, poll, kind::passed_on)](lane& front) mutable {
+        const std::lock_guard again(self->mutex_);
+        what.body = bytes(self->to_confirm_.extract(key).mapped());
+        // Their answers are in the lane's queue by now.
+        after_writes(front, [port = self->port_, node = key.second, what = std::move(what)] {
+          port->answer(node, what);
+        });
+      });
 }
 
 /// The session's server has stopped, and others on that node have not.
@@ -288,9 +340,8 @@ void session_forwarder::no_server_at(const node_id& node, std::uint64_t stream) 
   for (auto& each : bodies_.forget_asked(node, stream)) port_->answer(node, std::move(each));
   const auto asked = requests_.answered(stream, node);
   lock.unlock();
-  if (!asked) return;
-  answer_client(stream, asked->engine,
-                transport::refusal_answer(unknown_sid(asked->form), asked->form));
+  if (!asked) return count(node, forward_refusal::unknown_stream);
+  answer_client(stream, asked->engine, unknown_session(asked->form));
 }
 
 void session_forwarder::answer_client(std::uint64_t stream, const std::string& path,
@@ -316,6 +367,7 @@ void session_forwarder::check_time() {
   const std::lock_guard lock(mutex_);
   const time_point now = lane::current()->now();
   for (const auto& [stream, what] : requests_.overdue(now)) {
+    if (what.at) counters_of(*what.at)->count(forward_refusal::no_answer);
     abort_there(stream, what);
     answer_client(stream, what.engine, transport::empty_answer(504));
   }
@@ -329,11 +381,14 @@ void session_forwarder::check_time() {
 void session_forwarder::join(const std::string& path, lane& home, http::connection& on,
                              transport::websocket_request&& request) {
   const session_id id = *request.asked.sid;
-  const auto way =
-      std::make_shared<way_to_other_node>(relay_end{home, port_, ++last_relay_ | relay_bit, path});
-  on.become(std::make_unique<transport::relay_front>(on, way));
   const auto engine = find(path);
   if (engine == nullptr) return on.abort();
+  const auto& how = engine->options();
+  // More than the session's node lets wait, also with what is not reported to it yet.
+  const std::size_t queued_max = 2 * how.send_cap_bytes + transport::relay_unread_max;
+  const auto way = std::make_shared<way_to_other_node>(
+      relay_end{home, port_, ++last_relay_ | relay_bit, path}, queued_max);
+  on.become(std::make_unique<transport::relay_front>(on, way, home.now() + how.ping_timeout));
   session_request asked;
   asked.asked = request.asked;
   const cluster::forward_request what{way->stream, path, id, parameters_of(asked),
@@ -342,7 +397,8 @@ void session_forwarder::join(const std::string& path, lane& home, http::connecti
   with_owner(*engine, id, [self = shared_from_this(), way, what](std::optional<node_id> at) {
     transport::post_to_front(way->home, way, 0, [self, way, what, at](way_to_other_node& to) {
       if (at) return self->begin_relay(way, *at, what);
-      const auto refused = unknown_sid(engineio::request_form::upgrade);
+      const auto refused =
+          engineio::refuse(engineio::errc::unknown_sid, engineio::request_form::upgrade);
       if (const auto refusing = self->find(what.engine)) {
         refusing->tell_refused(way->home, {.why = refused, .sid = what.session.text()});
       }
@@ -359,129 +415,58 @@ void session_forwarder::begin_relay(const std::shared_ptr<way_to_other_node>& wa
   relays_.add(way);
   const auto engine = find(what.engine);
   const std::lock_guard lock(mutex_);
-  // The node may have been lost before the relay was there to be ended.
-  if (engine == nullptr || owner_of(*engine, what.session) != at) return way->front->end(true);
   way->counters = counters_of(at);
+  // The node may have been lost before the relay was there to be ended.
+  if (engine == nullptr || owner_of(*engine, what.session) != at || is_stuck(at))
+    return way->front->end(true);
   ++way->counters->websockets;
   port_->answer(at, what);
   way->begin();
 }
 
-// -- requests from other nodes --------------------------------------------------------------------
+// -- messages of other nodes ----------------------------------------------------------------------
 
 void session_forwarder::receive(const node_id& from, cluster::message what) {
+  if (is_stuck(from)) {
+    count(from, forward_refusal::full);
+    return lost(from);
+  }
   if (auto* const asked = std::get_if<cluster::forward_request>(&what)) {
     serve(from, std::move(*asked));
   } else if (const auto* const given = std::get_if<cluster::forward_answer>(&what)) {
     give_to_client(from, *given);
   } else if (const auto* const data = std::get_if<cluster::forward_data>(&what)) {
-    if ((data->stream & relay_bit) != 0) return relays_.receive(from, *data);
-    const std::lock_guard lock(mutex_);
-    if (!requests_.expects(from, data->stream, data->to_session)) {
-      // It has ended here. The sender must not wait for credit.
-      constexpr auto all = std::numeric_limits<std::uint64_t>::max();
-      return port_->answer(
-          from, cluster::forward_credit{data->stream, data->engine, !data->to_session, all});
-    }
-    port_->answer(from, bodies_.received(from, *data));
+    take(from, *data);
   } else if (const auto* const credit = std::get_if<cluster::forward_credit>(&what)) {
-    if ((credit->stream & relay_bit) != 0) return relays_.receive(from, *credit);
-    const std::lock_guard lock(mutex_);
-    for (auto& part : bodies_.credited(from, *credit)) port_->answer(from, std::move(part));
+    take(from, *credit);
   } else if (const auto* const close = std::get_if<cluster::forward_close>(&what)) {
-    if ((close->stream & relay_bit) != 0) return relays_.receive(from, *close);
-    no_server_at(from, close->stream);
+    if ((close->stream & relay_bit) == 0) return no_server_at(from, close->stream);
+    relays_.receive(from, *close);  // both ends say it, so the second one finds no relay
   }
 }
 
-void session_forwarder::serve(const node_id& from, cluster::forward_request&& what) {
-  auto request = request_with(what.head.view());
-  if (!request) return;
-  request->asked.sid = what.session;
-  if (request->asked.upgrade()) return serve_websocket(from, what, *request);
-  std::optional<std::string> body;
-  {
-    const std::lock_guard lock(mutex_);
-    body = bodies_.complete(from, what);
-    const auto number = requests_.serve({from, what.stream, what.engine, what.session});
-    request->from = {number, transport::other_node};
-    if (request->what == kind::aborted) {
-      bodies_.forget_served(from, what.stream);
-      (void)requests_.finish(number);
-    }
+void session_forwarder::take(const node_id& from, const cluster::forward_data& what) {
+  if ((what.stream & relay_bit) != 0) {
+    if (!relays_.receive(from, what)) count(from, forward_refusal::unknown_stream);
+    return;
   }
-  if (!body) return refuse(what.engine, std::move(*request), 413);
-  request->body = std::move(*body);
-  to_session(what.engine, std::move(*request));
-}
-
-void session_forwarder::serve_websocket(const node_id& from, const cluster::forward_request& what,
-                                        const session_request& asked) {
-  transport::websocket_request request;
-  request.asked = asked.asked;
-  if (!read_upgrade_fields(what.body.view(), request)) return;
-  const auto engine = find(what.engine);
-  if (engine == nullptr) {
-    return port_->answer(from, cluster::forward_close{what.stream, what.engine, false, true});
-  }
-  lane& home = home_of(lanes_, *engine, what.session);
-  std::unique_lock lock(mutex_);
-  auto counters = counters_of(from);
-  lock.unlock();
-  const auto way = std::make_shared<way_to_front_node>(
-      relay_end{home, port_, what.stream, what.engine, from, std::move(counters)});
-  relays_.add(way);
-  (void)home.post([engine, way, request = std::move(request)](lane& here) {
-    engine->sessions_of(here).join_relayed(way, request);
-  });
-}
-
-/// An id that names no lane is refused by the first one.
-lane& session_forwarder::home_of(lane_group& lanes, transport::engine& in, const session_id& id) {
-  lane* const known = in.lane_of(id);
-  return known == nullptr ? lanes.at(std::size_t{0}) : *known;
-}
-
-void session_forwarder::to_session(const std::string& path, session_request&& request) {
-  const auto engine = find(path);
-  if (engine == nullptr) {
-    const auto form = request.asked.form;
-    return answer(path, request.from.number, transport::refusal_answer(unknown_sid(form), form));
-  }
-  lane& owner = home_of(lanes_, *engine, *request.asked.sid);
-  const std::size_t cost = 256 + request.body.size();
-  const auto how = request.body.empty() ? post_kind::control : post_kind::data;
-  auto head = without_body(request, request.what);
-  const auto posted =
-      owner.post([engine, request = std::move(request)](
-                     lane& here) mutable { engine->sessions_of(here).handle(std::move(request)); },
-                 cost, how);
-  if (posted != post_result::accepted) refuse(path, std::move(head), 503);
-}
-
-/// A session cannot continue without this body. It ends as if the client had aborted the POST.
-void session_forwarder::refuse(const std::string& path, session_request&& request,
-                               unsigned status) {
-  const auto number = request.from.number;
-  if (const auto engine = find(path)) {
-    request.what = kind::aborted;
-    lane& home = home_of(lanes_, *engine, *request.asked.sid);
-    (void)home.post([engine, request = std::move(request)](lane& here) mutable {
-      engine->sessions_of(here).handle(std::move(request));
-    });
-  }
-  answer(path, number, transport::empty_answer(status));
-}
-
-void session_forwarder::answer(const std::string& engine, std::uint64_t number,
-                               http::response&& content) {
   const std::lock_guard lock(mutex_);
-  const auto asked = requests_.finish(number);
-  if (!asked) return;
-  const auto body = content.shared ? content.shared.payload() : std::string_view(content.body);
-  send(asked->from,
-       cluster::forward_answer{asked->stream, engine, static_cast<std::uint16_t>(content.status),
-                               content.compressible, bytes(content.headers.text()), bytes(body)});
+  if (requests_.expects(from, what.stream, what.to_session)) {
+    return port_->answer(from, bodies_.received(from, what));
+  }
+  counters_of(from)->count(forward_refusal::unknown_stream);
+  port_->answer(from, cluster::forward_credit{what.stream, what.engine, !what.to_session,
+                                              parted_bodies::all_credit});
+}
+
+void session_forwarder::take(const node_id& from, const cluster::forward_credit& what) {
+  if ((what.stream & relay_bit) != 0) {
+    if (!relays_.receive(from, what)) count(from, forward_refusal::unknown_stream);
+    return;
+  }
+  const std::lock_guard lock(mutex_);
+  if (!bodies_.is_due(from, what)) return counters_of(from)->count(forward_refusal::malformed);
+  for (auto& part : bodies_.credited(from, what)) port_->answer(from, std::move(part));
 }
 
 void session_forwarder::lost(const node_id& who) {
@@ -496,11 +481,10 @@ void session_forwarder::lost(const node_id& who) {
     for (const auto& one : sought_.lose(who)) carry_out(one);
   }
   for (const auto& [stream, what] : all.at_it) {
-    answer_client(stream, what.engine,
-                  transport::refusal_answer(unknown_sid(what.form), what.form));
+    answer_client(stream, what.engine, unknown_session(what.form));
   }
   for (const auto& [number, what] : all.from_it) {
-    auto gone = aborted(what.session);
+    auto gone = notice(what.session, kind::aborted);
     gone.from = {number, transport::other_node};
     to_session(what.engine, std::move(gone));
   }

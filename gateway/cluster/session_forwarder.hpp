@@ -38,13 +38,22 @@ class session_forwarder final : public transport::session_nodes,
                                 private cluster::port::session_receiver,
                                 public std::enable_shared_from_this<session_forwarder> {
  public:
+  /// Relays and large bodies wait long before a link has this backlog. If it has, it takes nothing:
+  /// all streams with its node end, and no new ones begin.
+  static constexpr std::size_t backlog_max = 512U << 20U;
+
   /// Calls a function on a lane after a time, or never if the server stops.
   using later = std::function<void(milliseconds, std::function<void()>)>;
 
-  session_forwarder(lane_group& lanes, std::shared_ptr<cluster::port> port, later call_later);
+  session_forwarder(lane_group& lanes, std::shared_ptr<cluster::port> port, forward_limits at_most,
+                    later call_later);
   /// Call it when the server's sessions have ended, on a thread that is no lane. Then nothing
   /// arrives any more, and other nodes hear that the sessions are unknown.
   void close();
+  /// The server stops. Ends the polls and WebSockets here whose sessions are elsewhere.
+  void end_clients();
+  /// True if nothing is on its way to clients at other nodes.
+  [[nodiscard]] bool is_idle();
   void add(const std::shared_ptr<transport::engine>& engine);
 
   /// The WebSockets here whose sessions are elsewhere.
@@ -75,7 +84,7 @@ class session_forwarder final : public transport::session_nodes,
   void found(std::uint64_t question, std::vector<node_id> nodes) override;
 
   // Requests of this node's clients. Call these with `mutex_` held.
-  void to_owner(const transport::engine& engine, std::uint64_t stream,
+  void to_owner(const transport::engine& engine, std::optional<node_id> owner, std::uint64_t stream,
                 const transport::session_request& request);
   /// Calls `then` with the session's node now or later, or with nothing.
   void with_owner(const transport::engine& engine, const session_id& id,
@@ -91,16 +100,25 @@ class session_forwarder final : public transport::session_nodes,
   [[nodiscard]] std::shared_ptr<forward_counters> counters_of(const node_id& peer);
   void check_time_later();
 
+  [[nodiscard]] bool is_stuck(const node_id& peer) const {
+    return port_->backlog_for(peer) >= backlog_max;
+  }
   void check_time();
+  void count(const node_id& peer, forward_refusal why);
   void begin_relay(const std::shared_ptr<way_to_other_node>& way, const node_id& at,
                    const cluster::forward_request& what);
   void give_to_client(const node_id& from, const cluster::forward_answer& what);
+  void confirm(const node_id& to, std::uint64_t stream, const forwarded_requests::asked& poll);
   void no_server_at(const node_id& node, std::uint64_t stream);
   void answer_client(std::uint64_t stream, const std::string& engine, http::response&& content);
   void answer_client(const std::string& path, transport::session_answer&& with);
 
-  // Requests from other nodes.
+  void take(const node_id& from, const cluster::forward_data& what);
+  void take(const node_id& from, const cluster::forward_credit& what);
+
+  // Requests from other nodes: session_forwarder_serving.cpp.
   void serve(const node_id& from, cluster::forward_request&& what);
+  void serve_confirmations(const node_id& from, std::string_view streams);
   void serve_websocket(const node_id& from, const cluster::forward_request& what,
                        const transport::session_request& asked);
   void to_session(const std::string& engine, transport::session_request&& request);
@@ -122,6 +140,7 @@ class session_forwarder final : public transport::session_nodes,
   parted_bodies bodies_;
   sought_sessions sought_;
   std::map<node_id, std::shared_ptr<forward_counters>> sent_;
+  std::map<std::pair<lane_index, node_id>, std::string> to_confirm_;  // streams, as varints
   bool will_check_time_ = false;
 
   relayed_websockets relays_;

@@ -92,15 +92,22 @@ void collect_forwarded(scrape& to, const cluster_view& now, const sources& from)
   auto& bytes = to.counter("gossamer_cluster_forwarded_bytes_total",
                            "Bodies and WebSocket data for clients that were or are at the wrong "
                            "node, sent to that member.");
+  auto& refused = to.counter("gossamer_cluster_forward_refusals_total",
+                             "Clients' requests for that member, and its messages about clients, "
+                             "that this node has refused.");
   const auto all = from.forwarded_to();
   std::size_t shown = 0;
   for (const auto& m : now.members) {
     const auto found = all.find(m.record.id);
     if (found == all.end() || ++shown > members_max) continue;
     const std::string& peer = m.record.name;
-    requests.add(number(found->second.requests), {{"peer", peer}});
-    websockets.add(number(found->second.websockets), {{"peer", peer}});
-    bytes.add(number(found->second.bytes), {{"peer", peer}});
+    requests.add(number(found->second->requests), {{"peer", peer}});
+    websockets.add(number(found->second->websockets), {{"peer", peer}});
+    bytes.add(number(found->second->bytes), {{"peer", peer}});
+    for (std::size_t i = 0; i < transport::forward_refusal_names.size(); ++i) {
+      const std::string reason(transport::forward_refusal_names.at(i));
+      refused.add(number(found->second->refused.at(i)), {{"peer", peer}, {"reason", reason}});
+    }
   }
 }
 

@@ -7,6 +7,7 @@
 #include "gateway/http/server.hpp"
 #include "gateway/redis/counters.hpp"
 #include "gateway/transport/counters.hpp"
+#include "gateway/transport/forward_counters.hpp"
 #include "gossamer/ids.hpp"
 #include "runtime/base/time.hpp"
 #include "runtime/lanes/lane_group.hpp"
@@ -23,13 +24,6 @@ struct cluster_view;
 
 namespace gossamer::ops {
 
-/// What was sent to another node for clients that are at the wrong one, since the start.
-struct forwarded {
-  std::uint64_t requests = 0;
-  std::uint64_t websockets = 0;
-  std::uint64_t bytes = 0;
-};
-
 struct sources {
   lane_group& lanes;
   const detail::server_core& sockets;
@@ -38,7 +32,8 @@ struct sources {
   std::function<bool()> draining;
   std::function<std::string()> not_ready;  // why no new clients should come; empty if they may
   std::function<std::shared_ptr<const links::cluster_view>()> cluster;  // null without one
-  std::function<std::map<node_id, forwarded>()> forwarded_to;
+  std::function<std::map<node_id, std::shared_ptr<const transport::forward_counters>>()>
+      forwarded_to;
   std::function<const redis::bridge_counters*()> bridge;  // to Redis; null without it
   milliseconds lane_hangs_after{5'000};
 };

@@ -50,4 +50,8 @@ void append(http::header_fields& to, const http::header_fields& more) {
   more.each([&](std::string_view name, std::string_view value) { to.add(name, value); });
 }
 
+http::response unknown_session(engineio::request_form form) {
+  return refusal_answer(engineio::refuse(engineio::errc::unknown_sid, form), form);
+}
+
 }  // namespace gossamer::transport

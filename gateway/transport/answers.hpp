@@ -25,5 +25,7 @@ namespace gossamer::transport {
 
 /// Appends the fields of `more` to `to`.
 void append(http::header_fields& to, const http::header_fields& more);
+/// The refusal with code 1.
+[[nodiscard]] http::response unknown_session(engineio::request_form form);
 
 }  // namespace gossamer::transport

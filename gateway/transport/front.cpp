@@ -33,11 +33,6 @@ std::string_view origin_of(const http::request& r) {
   return r.header("origin").value_or(std::string_view{});
 }
 
-std::int64_t wall_clock_ms() {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return std::chrono::duration_cast<milliseconds>(now).count();
-}
-
 session_request::kind kind_of(const waiting& asks) {
   using kind = session_request::kind;
   switch (asks.asked.method) {
@@ -190,7 +185,8 @@ void front::refuse(waiting& asks, engineio::errc why, std::string_view text) {
 
 void front::handshake(waiting& asks) {
   if (engine_.closing()) return answer(asks, empty_answer(503));
-  asks.handshake = make_handshake(asks.exchange->req(), wall_clock_ms());
+  asks.handshake =
+      make_handshake(asks.exchange->req(), static_cast<std::int64_t>(wall_microseconds() / 1000));
   const auto& allow = engine_.options().allow_request;
   if (!allow) return finish_handshake(asks);
   const auto info = asks.handshake;

@@ -63,6 +63,8 @@ void lane_sessions::handle(session_request&& request) {
     return answer(request.from, empty_answer(session == nullptr ? 404 : 200));
   }
   if (session != nullptr && session->defers(request)) return;
+  if (session != nullptr && concerns_last_poll(*session, request)) return;
+  if (request.what == session_request::kind::passed_on) return;
   if (request.what == session_request::kind::aborted) {
     if (session != nullptr) session->request_aborted(request.from);
     return;
@@ -77,10 +79,32 @@ void lane_sessions::handle(session_request&& request) {
   handle_known(*session, std::move(request));
 }
 
+bool lane_sessions::concerns_last_poll(session_driver& session, session_request& request) {
+  using verdict = unconfirmed_polls::verdict;
+  if (session.poll_waiting()) return false;
+  switch (unconfirmed_.judge(request)) {
+    case verdict::passes: return false;
+    case verdict::held: break;
+    case verdict::confirmed: release_polls(session.id()); break;
+    case verdict::lost: session.cut_off(engineio::close_cause::poll_aborted); break;
+    case verdict::too_many:
+      session.cut_off(engineio::close_cause::poll_overlap);
+      refuse(request, engineio::errc::unknown_sid);
+      break;
+  }
+  return true;
+}
+
+void lane_sessions::release_polls(const session_id& id) {
+  for (auto& request : unconfirmed_.release(id)) handle(std::move(request));
+}
+
 void lane_sessions::handle_known(session_driver& session, session_request&& request) {
   using kind = session_request::kind;
   switch (request.what) {
-    case kind::poll: return session.poll_arrived(request.from);
+    case kind::poll:
+      if (request.is_confirmed_later) unconfirmed_.add(session.id(), request.from);
+      return session.poll_arrived(request.from);
     case kind::post_begins:
       static_cast<void>(session.post_begins(request.from, request.octet_stream));
       return;
@@ -90,6 +114,7 @@ void lane_sessions::handle_known(session_driver& session, session_request&& requ
     case kind::other_method: return answer(request.from, empty_answer(500));
     case kind::post_body:
     case kind::aborted:
+    case kind::passed_on:
     case kind::find: return;
   }
 }
@@ -166,10 +191,7 @@ void lane_sessions::join_relayed(const std::shared_ptr<way_to_front>& front,
                                              request.deflate());
   relayed_link& link = *made;
   relayed_.emplace(&link, std::move(made));
-  front->destroy_link = [this, &link] {
-    link.closed();
-    relayed_.erase(&link);
-  };
+  front->destroy_link = [this, &link] { relayed_.erase(&link); };
   join_websocket(link, request);
 }
 
@@ -210,12 +232,14 @@ void lane_sessions::session_upgraded(session_driver& session) {
   counters_.polling.subtract();
   counters_.websocket.add();
   counters_.upgraded.add();
+  release_polls(session.id());  // a client upgrades only after the answer to its last poll
   options().log.debug("session upgraded sid={}", session.id().text());
 }
 
 void lane_sessions::session_ended(session_driver& session, engineio::close_cause cause) {
   sessions_.erase(session);
   engine_.forget_id(session.id());
+  release_polls(session.id());
   counters_.closed[static_cast<std::size_t>(cause)].add();
   open_count(counters_, session.transport()).subtract();
   const auto level =

@@ -10,6 +10,7 @@
 #include "gateway/transport/outbox.hpp"
 #include "gateway/transport/revision_3_frames.hpp"
 #include "gateway/transport/session_table.hpp"
+#include "gateway/transport/unconfirmed_polls.hpp"
 #include "gateway/websocket/deflater.hpp"
 #include "gossamer/engine_session.hpp"
 #include "runtime/lanes/lane.hpp"
@@ -87,6 +88,9 @@ class lane_sessions final : private flushable, private timer {
   void on_timer(time_point now) override;
   session_driver& add(const session_id& id, const engineio::request& asked,
                       std::shared_ptr<const handshake_info> handshake);
+  /// True if nothing more is to be done for the request. See unconfirmed_polls.hpp.
+  [[nodiscard]] bool concerns_last_poll(session_driver& session, session_request& request);
+  void release_polls(const session_id& id);
   void handle_known(session_driver& session, session_request&& request);
   void refuse(const session_request& request, engineio::errc why);
   void refuse(websocket_link& on, const websocket_request& request, engineio::errc why);
@@ -97,6 +101,7 @@ class lane_sessions final : private flushable, private timer {
   lane& home_;
   lane_counters& counters_;
   session_table sessions_;
+  unconfirmed_polls unconfirmed_;
   std::vector<std::unique_ptr<session_driver>> ended_;
   std::vector<std::unique_ptr<client>> ended_clients_;  // freed first: they refer to sessions
   std::unordered_map<relayed_link*, std::unique_ptr<relayed_link>> relayed_;

@@ -36,14 +36,30 @@ struct session_request {
     post_body,
     other_method,
     aborted,
-    find,  // of another node: 200 if there is such a session, else 404
+    find,       // of another node: 200 if there is such a session, else 404
+    passed_on,  // of another node: it has written the answer of this poll to its client
   };
   kind what = kind::poll;
   bool octet_stream = false;
   request_key from;
   engineio::request asked;  // with a sid
   std::string body;
+  bool is_confirmed_later = false;  // a poll of another node, which will send `passed_on`
 };
+
+/// Tells a session what has become of a request.
+inline session_request notice(const session_id& session, session_request::kind what) {
+  session_request made;
+  made.what = what;
+  made.asked.has_sid = true;
+  made.asked.sid = session;
+  return made;
+}
+
+/// Another message about the same request.
+inline session_request without_body(const session_request& of, session_request::kind what) {
+  return {what, of.octet_stream, of.from, of.asked, {}};
+}
 
 /// A WebSocket upgrade whose 101 is not sent yet.
 struct websocket_request {

@@ -4,6 +4,7 @@
 #include "runtime/base/limits.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace gossamer::transport {
@@ -11,6 +12,8 @@ namespace gossamer::transport {
 namespace {
 
 constexpr seconds last_frames_take{2};  // until a client that has ended its side gets them
+constexpr milliseconds crowded_pause{10};
+constexpr milliseconds report_interval{100};  // of a client that reads slowly
 
 }  // namespace
 
@@ -27,7 +30,7 @@ void relay::sent(std::uint64_t total) {
 }
 
 void relay::closed() {
-  post_to_link(session_lane_, shared_from_this(), 0, [](relay& to) { to.destroy_link(); });
+  post_to_link(session_lane_, shared_from_this(), 0, [](relay& to) { to.link->closed(); });
 }
 
 void relay::consumed(std::uint64_t total) {
@@ -49,9 +52,11 @@ void relay::end(bool at_once) {
 
 // ---- the connection's end ----
 
-relay_front::relay_front(http::connection& below, std::shared_ptr<way_to_session> session)
-    : below_(below), session_(std::move(session)) {
+relay_front::relay_front(http::connection& below, std::shared_ptr<way_to_session> session,
+                         time_point answer_until)
+    : below_(below), session_(std::move(session)), ends_at_(answer_until) {
   session_->front = this;
+  wake_by(ends_at_);
 }
 
 relay_front::~relay_front() {
@@ -60,28 +65,56 @@ relay_front::~relay_front() {
 
 void relay_front::on_bytes(std::span<char> data) {
   given_ += data.size();
-  if (given_ - consumed_ >= relay_unread_max) below_.pause_reading();
   session_->received(std::string(data.data(), data.size()));
+  pace_reading();
 }
 
-void relay_front::consumed(std::uint64_t total) {
-  if (total <= consumed_ || total > given_) return;  // from a node that errs
+void relay_front::pace_reading() {
+  if (told_closed_) return;
+  if (given_ - consumed_ >= relay_unread_max) return below_.pause_reading();
+  if (!session_->is_crowded()) return below_.resume_reading();
+  below_.pause_reading();
+  wake_by(below_.home().now() + crowded_pause);
+}
+
+void relay_front::wake_by(time_point when) {
+  if (when < wakes_at_) below_.wake_at(wakes_at_ = when);
+}
+
+void relay_front::on_timer(time_point now) {
+  wakes_at_ = time_point::max();
+  if (now >= ends_at_) return end(false);
+  wake_by(ends_at_);
+  pace_reading();
+  report_sent(below_.queued_bytes() == 0 ? relay_step : 1);
+}
+
+bool relay_front::consumed(std::uint64_t total) {
+  if (total <= consumed_ || total > given_) return false;
   consumed_ = total;
-  if (given_ - consumed_ <= relay_unread_max / 2) below_.resume_reading();
+  pace_reading();
+  return true;
+}
+
+std::size_t relay_front::queued_bytes() const {
+  return below_.queued_bytes();
 }
 
 void relay_front::send(const std::vector<shared_frame>& frames) {
+  if (!told_closed_) ends_at_ = time_point::max();
   for (const shared_frame& frame : frames) {
     below_.send(frame);
     received_ += frame.size_bytes();
   }
-  report_sent();
+  report_sent(relay_step);
 }
 
-void relay_front::report_sent() {
+void relay_front::report_sent(std::size_t at_least) {
   const std::size_t queued = below_.queued_bytes();
   const std::uint64_t sent = received_ - std::min<std::uint64_t>(queued, received_);
-  if (sent < reported_ + relay_step) return;
+  // The session ends a client that takes nothing, so it must hear of slow progress too.
+  if (queued >= relay_step) wake_by(below_.home().now() + report_interval);
+  if (sent < reported_ + at_least) return;
   reported_ = sent;
   session_->sent(sent);
 }
@@ -100,7 +133,7 @@ void relay_front::report_closed() {
 
 bool relay_front::on_half_closed() {
   report_closed();
-  below_.wake_at(below_.home().now() + last_frames_take);
+  wake_by(ends_at_ = below_.home().now() + last_frames_take);
   return true;
 }
 
@@ -124,10 +157,7 @@ relayed_link::~relayed_link() {
 
 std::size_t relayed_link::send(const shared_frame& frame) {
   if (ended_) return 0;
-  if (given_ - sent_ < relay_step) {
-    assumed_sent_ = given_;
-    last_progress_ = home_.now();
-  }
+  if (queued_bytes() == 0) last_progress_ = home_.now();
   frames_.push_back(frame);
   given_ += frame.size_bytes();
   home_.mark_dirty(*this);
@@ -136,25 +166,52 @@ std::size_t relayed_link::send(const shared_frame& frame) {
 
 void relayed_link::flush() {
   if (frames_.empty()) return;
-  posted_ = given_;
-  front_->send(std::exchange(frames_, {}));
+  post_frames();
+  if (!frames_.empty()) return;
+  if (ended_) return post_end(false);
+  if (queued_bytes() == 0) drained();
 }
 
-void relayed_link::sent(std::uint64_t total) {
-  if (total <= sent_ || total > posted_) return;  // from a node that errs
+// The last frames need no credit: the front gives the client a limited time for them.
+void relayed_link::post_frames() {
+  if (frames_.empty()) return;
+  const bool is_short_goodbye = ended_ && given_ - posted_ <= relay_step;
+  if (!is_short_goodbye && front_->is_crowded()) {
+    if (!armed()) home_.arm(*this, home_.now() + crowded_pause);
+    return;
+  }
+  auto last = frames_.begin();
+  for (; last != frames_.end() && (ended_ || posted_ - sent_ < relay_unread_max); ++last) {
+    posted_ += last->size_bytes();
+  }
+  if (last == frames_.end()) return front_->send(std::exchange(frames_, {}));
+  if (last == frames_.begin()) return;
+  front_->send({std::make_move_iterator(frames_.begin()), std::make_move_iterator(last)});
+  frames_.erase(frames_.begin(), last);
+}
+
+bool relayed_link::sent(std::uint64_t total) {
+  if (total <= sent_ || total > posted_) return false;
+  const bool was_queued = queued_bytes() != 0;
   sent_ = total;
   last_progress_ = home_.now();
-  if (given_ - sent_ < relay_step) drained();
+  if (!frames_.empty()) home_.mark_dirty(*this);
+  if (was_queued && queued_bytes() == 0) drained();
+  return true;
 }
 
-void relayed_link::received(std::string data) {
-  // A front stops reading in time, unless it is a node that errs.
-  if (held_data_.size() > 2 * relay_unread_max) return abort();
+bool relayed_link::received(std::string data) {
+  if (ended_) return true;
+  if (held_data_.size() > 2 * relay_unread_max) {
+    abort();
+    return false;
+  }
   if (held_ || resuming_) {
     held_data_ += data;
   } else {
     process(std::move(data));
   }
+  return true;
 }
 
 void relayed_link::process(std::string data) {
@@ -177,20 +234,46 @@ void relayed_link::release() {
 void relayed_link::resume() {
   resuming_ = false;
   if (!held_) process(std::exchange(held_data_, {}));
+  if (closes_) close_later();
+}
+
+void relayed_link::closed() {
+  closes_ = true;
+  if (!ended_ && !held_data_.empty()) return;
+  end();
+  post_end(false);  // also if the way is too crowded for the last frames
+  lost();
+  const auto destroy = std::move(front_->destroy_link);
+  destroy();
+}
+
+// In a call of its own, because the session may be using the link.
+void relayed_link::close_later() {
+  post_to_link(home_, front_, 0, [](way_to_front& way) { way.link->closed(); });
 }
 
 void relayed_link::end() {
-  post_end(false);
+  stop_taking();
+  if (frames_.empty()) post_end(false);
 }
 
 void relayed_link::abort() {
+  if (ended_) return;
+  post_frames();
   post_end(true);
+  stop_taking();
+}
+
+void relayed_link::stop_taking() {
+  if (std::exchange(ended_, true)) return;
+  held_data_ = {};
+  if (closes_) close_later();
+  post_frames();
 }
 
 void relayed_link::post_end(bool at_once) {
-  if (std::exchange(ended_, true)) return;
-  held_data_ = {};
-  flush();
+  if (std::exchange(told_end_, true)) return;
+  frames_.clear();
   front_->end(at_once);
 }
 

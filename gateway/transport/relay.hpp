@@ -13,16 +13,17 @@
 // On one node it is used for connections that cannot move: those with TLS, or with an earlier
 // answer still queued.
 //
-// Limits: if `relay_unread_max` bytes of the client are not consumed yet, the front stops reading.
-// In the other direction the link counts all bytes that the front's kernel has not taken as queued,
-// so the client's byte budget includes the front's queue. Both ends report in steps of
-// `relay_step`, so short messages cost no report.
+// Limits: each end stops when `relay_unread_max` of its bytes are not reported as taken, or the way
+// is crowded. The front then stops reading. The link keeps the frames, which it shares with their
+// other receivers. They count for the client's byte budget, and so does the front's queue. Both
+// ends report in steps of `relay_step`, so short messages cost no report.
 #pragma once
 
 #include "gateway/transport/websocket_link.hpp"
 #include "gossamer/result.hpp"
 #include "runtime/lanes/lane.hpp"
 #include "runtime/lanes/pollable.hpp"
+#include "runtime/lanes/timer_wheel.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -51,6 +52,8 @@ class way_to_session {
   /// Of the frames' bytes, the kernel has taken so many.
   virtual void sent(std::uint64_t total) = 0;
   virtual void closed() = 0;
+  /// True while too much of all relays waits on this way. Ask again later.
+  [[nodiscard]] virtual bool is_crowded() const { return false; }
 
   relay_front* front = nullptr;  // null when it is gone
 };
@@ -63,9 +66,11 @@ class way_to_front {
   virtual void consumed(std::uint64_t total) = 0;
   virtual void send(std::vector<shared_frame> frames) = 0;
   virtual void end(bool at_once) = 0;
+  /// True while too much of all relays waits on this way. Ask again later.
+  [[nodiscard]] virtual bool is_crowded() const { return false; }
 
   relayed_link* link = nullptr;          // null when it is gone
-  std::function<void()> destroy_link{};  // call it when the connection has closed
+  std::function<void()> destroy_link{};  // for the link itself, after `closed`
 };
 
 /// Calls `call(*way)` on the lane of the front, unless that is gone by then. `size_bytes` is the
@@ -109,22 +114,28 @@ class relay final : public way_to_session,
 /// Runs on: the front's lane.
 class relay_front final : public http::protocol {
  public:
-  relay_front(http::connection& below, std::shared_ptr<way_to_session> session);
+  /// It closes the connection if the session has sent nothing at `answer_until`.
+  relay_front(http::connection& below, std::shared_ptr<way_to_session> session,
+              time_point answer_until = time_point::max());
   ~relay_front() override;
 
   void on_bytes(std::span<char> data) override;
-  void on_drained() override { report_sent(); }
+  void on_drained() override { report_sent(relay_step); }
   /// The session's last frames are on their way, and then its end.
   bool on_half_closed() override;
-  void on_timer(time_point) override { end(false); }
+  void on_timer(time_point now) override;
   void on_closed(error_code) override;
 
-  void consumed(std::uint64_t total);
+  /// False for a total that cannot be true. It is ignored.
+  bool consumed(std::uint64_t total);
+  [[nodiscard]] std::size_t queued_bytes() const;
   void send(const std::vector<shared_frame>& frames);
   void end(bool at_once);
 
  private:
-  void report_sent();
+  void pace_reading();
+  void wake_by(time_point when);
+  void report_sent(std::size_t at_least);
   void report_closed();
 
   http::connection& below_;
@@ -133,23 +144,26 @@ class relay_front final : public http::protocol {
   std::uint64_t consumed_ = 0;  // of these, read by the session
   std::uint64_t received_ = 0;  // bytes of frames from the session
   std::uint64_t reported_ = 0;  // of these, reported to the session as sent
+  time_point ends_at_;
+  time_point wakes_at_ = time_point::max();
   bool told_closed_ = false;
 };
 
 /// The session's end of a relay. Its lane_sessions owns it.
 /// Runs on: the session's lane.
-class relayed_link final : public websocket_link, private flushable {
+class relayed_link final : public websocket_link, private flushable, private timer {
  public:
   relayed_link(lane& home, std::shared_ptr<way_to_front> front, std::size_t message_bytes_max,
                bool deflate);
   ~relayed_link() override;
 
   std::size_t send(const shared_frame& frame) override;
+  /// Without one step: the front may have sent that much and not reported it.
   [[nodiscard]] std::size_t queued_bytes() const override {
-    return given_ - std::max(sent_, assumed_sent_);
+    return given_ - std::min<std::uint64_t>(posted_, sent_ + relay_step);
   }
   [[nodiscard]] bool unsent_from_earlier_turn() const override {
-    return posted_ - sent_ >= relay_step;
+    return armed() || posted_ - sent_ >= 2 * relay_step;  // one report may be on its way
   }
   [[nodiscard]] time_point last_progress() const override { return last_progress_; }
   [[nodiscard]] bool relayed() const override { return true; }
@@ -158,36 +172,41 @@ class relayed_link final : public websocket_link, private flushable {
   void end() override;
   void abort() override;
 
-  void received(std::string data);
-  void sent(std::uint64_t total);
-  /// The client sends nothing more. It still gets what the session has sent.
-  void closed() {
-    end();
-    lost();
-  }
+  /// False if the front has sent more than it may. That ends the link.
+  bool received(std::string data);
+  /// False for a total that cannot be true. It is ignored.
+  bool sent(std::uint64_t total);
+  /// The client sends nothing more. The session still gets what it has sent, and then the link is
+  /// destroyed, perhaps in this call.
+  void closed();
 
  private:
   void hold_back(std::span<char> rest) override;
   [[nodiscard]] bool held() const override { return held_; }
   void flush() override;
+  void on_timer(time_point) override { flush(); }
+  void post_frames();
+  void close_later();
+  void stop_taking();
   void process(std::string data);
   void resume();
   void post_end(bool at_once);
 
   lane& home_;
   std::shared_ptr<way_to_front> front_;
-  std::vector<shared_frame> frames_;  // of this turn
+  std::vector<shared_frame> frames_;  // not yet passed to the front
   std::string held_data_;             // received while held
   std::uint64_t consumed_ = 0;        // bytes of the client
   std::uint64_t told_ = 0;            // of these, reported to the front
   std::uint64_t given_ = 0;           // bytes of all frames passed to send()
   std::uint64_t posted_ = 0;          // of these, passed to the front
   std::uint64_t sent_ = 0;            // of these, taken by the front's kernel
-  std::uint64_t assumed_sent_ = 0;    // probably also taken: too little for a report
   time_point last_progress_{};
   bool held_ = false;
   bool resuming_ = false;  // released, but the held data is not consumed yet
-  bool ended_ = false;
+  bool ended_ = false;     // it takes no more frames
+  bool told_end_ = false;
+  bool closes_ = false;  // the connection has closed, and its last data is still held
 };
 
 }  // namespace gossamer::transport

@@ -67,6 +67,7 @@ class session_driver final : public linked_session, private timer, private flush
   [[nodiscard]] std::optional<engineio::errc> refuses(const engineio::request& asked) const {
     return session_.refuses(asked);
   }
+  [[nodiscard]] bool poll_waiting() const { return session_.poll_waiting(); }
   void poll_arrived(const request_key& from);
   /// False if the POST is refused; it is then already answered.
   [[nodiscard]] bool post_begins(const request_key& from, bool octet_stream);

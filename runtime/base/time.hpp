@@ -4,6 +4,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 
 namespace gossamer {
 
@@ -12,5 +13,12 @@ using time_point = clock::time_point;
 using duration = clock::duration;
 using milliseconds = std::chrono::milliseconds;
 using seconds = std::chrono::seconds;
+
+/// Reads the wall clock: microseconds since 1970.
+inline std::uint64_t wall_microseconds() {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return static_cast<std::uint64_t>(
+      std::chrono::duration_cast<std::chrono::microseconds>(now).count());
+}
 
 }  // namespace gossamer

@@ -123,6 +123,9 @@ class port {
   };
   /// With null, returns when no call runs any more.
   virtual void set_sessions(session_receiver* to) = 0;
+  /// The bytes of such messages that wait for the link to this node. They are parts of streams, so
+  /// the port drops none of them: their senders must look at this number, and wait.
+  [[nodiscard]] virtual std::size_t backlog_for(const node_id&) const { return 0; }
   /// Asks which nodes have reported this room with `room_changed`.
   virtual void seek(std::string_view nsp, std::string_view room, std::uint64_t question) = 0;
 

@@ -108,7 +108,7 @@ void cluster_node::start_cores(const address& own) {
   membership::settings s;
   s.name = settings_.name.empty() ? fmt::format("{}:{}", machine_name(), own.port) : settings_.name;
   s.at = own;
-  s.wall_microseconds = wall_clock();
+  s.wall_microseconds = wall_microseconds();
   s.epoch = store_ ? store_->begin_epoch(s.wall_microseconds)
                    : membership::next_epoch(0, s.wall_microseconds);
   s.timing = settings_.timing;
@@ -155,15 +155,9 @@ link_attempt::identity cluster_node::identity() const {
   card.at = self.at;
   card.window_bytes = settings_.link.window_bytes;
   card.versions = settings_.message_versions;
-  card.clock = wall_clock();
+  card.clock = wall_microseconds();
   card.transport = links_->transport();
   return {std::move(card), link_keys(settings_.label, envelope_->mode(), envelope_->keys())};
-}
-
-std::uint64_t cluster_node::wall_clock() const {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::microseconds>(now).count());
 }
 
 // -- what arrives ---------------------------------------------------------------------------------
@@ -220,7 +214,7 @@ void cluster_node::on_lanes(const lane_pulse::state& found) {
 void cluster_node::on_timer(time_point now) {
   // After a pause, the answers of others must count before any member is suspected.
   const bool all_read = gossip_->drain();
-  if (now >= swim_wake_ && all_read) carry_out(swim_->tick(now, wall_clock()));
+  if (now >= swim_wake_ && all_read) carry_out(swim_->tick(now, wall_microseconds()));
   if (now >= directory_wake_) carry_out(directory_->tick(now));
   if (now >= reconcile_at_) {
     reconcile_at_ = now + reconcile_interval;

@@ -64,6 +64,7 @@ struct cluster_view {
   link_counters links;
   std::string key_names;  // the key in use first
   // The node's owner adds these.
+  bool is_member = true;     // false once this node has said goodbye, or lost its name
   std::uint64_t number = 0;  // see directory::view_number
   struct {
     std::uint64_t sent = 0;
@@ -104,6 +105,12 @@ class cluster_node final : private link_events,
   /// To one node. Errors: link_full and others of cluster::errc.
   [[nodiscard]] error_code send(const node_id& to, const cluster::message& m,
                                 cluster::importance how);
+  /// Null if that node is no member.
+  [[nodiscard]] const cluster::outgoing_link* link_to(const node_id& id) const {
+    return exchange_->outgoing(id);
+  }
+  /// True if all members with a link have confirmed all messages of this node.
+  [[nodiscard]] bool is_idle() const;
   /// These members are told to let sockets join rooms.
   void expect(std::span<const node_id> who, std::span<const directory::room_key> rooms);
   /// `done` is called once, in a later turn. False if the question cannot be sent: then never.
@@ -193,7 +200,6 @@ class cluster_node final : private link_events,
   void remember_members();
   [[nodiscard]] link_attempt::identity identity() const;
   [[nodiscard]] cluster::exchange& touch_exchange();
-  [[nodiscard]] std::uint64_t wall_clock() const;
 
   lane_group& lanes_;
   lane& home_;

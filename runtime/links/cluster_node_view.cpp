@@ -52,6 +52,14 @@ cluster_view cluster_node::view() const {
   return all;
 }
 
+bool cluster_node::is_idle() const {
+  const auto all = view().members;
+  return std::all_of(all.begin() + 1, all.end(), [&](const member_view& one) {
+    const auto* const out = link_to(one.record.id);
+    return !one.linked || out == nullptr || out->queued_count() + out->unconfirmed() == 0;
+  });
+}
+
 std::uint64_t cluster_node::dropped_now(const node_id& peer) const {
   const auto* const out = exchange_->outgoing(peer);
   if (out == nullptr) return 0;

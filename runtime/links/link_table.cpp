@@ -81,7 +81,7 @@ void link_table::closed(link_number which, time_point now) {
   });
   if (found == entries_.end()) return;
   entry& e = found->second;
-  const bool lasted = now - e.current->since > retry_max;
+  const bool lasted = now - e.current->since > sound_after;
   e.current.reset();
   if (lasted) {
     e.failures = 0;

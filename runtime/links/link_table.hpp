@@ -39,6 +39,8 @@ class link_table {
   static constexpr duration patience = seconds(3);
   static constexpr duration retry_min = seconds(1);
   static constexpr duration retry_max = seconds(10);
+  /// If a link breaks after this time, the next dial comes at once: clients wait for it.
+  static constexpr duration sound_after = milliseconds(500);
   static constexpr duration stranger_time = seconds(30);
 
   link_table(const membership::address& own, std::string transport)

@@ -26,17 +26,6 @@ Outcome unanswered() {
   return none;
 }
 
-/// For messages of `session_receiver`.
-std::size_t forwarded_bytes(const message& m) {
-  return std::visit(
-      [](const auto& it) -> std::size_t {
-        if constexpr (requires { it.body.size(); }) return it.body.size();
-        if constexpr (requires { it.payload.size(); }) return it.payload.size();
-        return 0;
-      },
-      m);
-}
-
 std::size_t data_bytes_of(const message& m) {
   return std::visit(
       [](const auto& it) {
@@ -71,6 +60,9 @@ error_code node_port::push(order what, std::size_t data_bytes) {
     if (closed_) return cluster::errc::unknown_peer;
     if (data_bytes != 0 && waiting_bytes_ + data_bytes > queue_bytes_max) {
       return cluster::errc::link_full;
+    }
+    if (const auto* const r = std::get_if<reply>(&what); r != nullptr && is_for_sessions(r->what)) {
+      backlog_bytes_[r->to] += stream_backlog::bytes_of(r->what);
     }
     waiting_.push_back(std::move(what));
     waiting_bytes_ += data_bytes;
@@ -169,12 +161,18 @@ void node_port::set_sessions(session_receiver* to) {
   sessions_ = to;
 }
 
+std::size_t node_port::backlog_for(const node_id& to) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = backlog_bytes_.find(to);
+  return found == backlog_bytes_.end() ? 0 : found->second;
+}
+
 void node_port::seek(std::string_view nsp, std::string_view room, std::uint64_t question) {
   (void)push(search{keys_.room(scoped(nsp), room), question});
 }
 
 void node_port::lose(const node_id& who) {
-  backlogs_.erase(who);
+  drop_backlog(who);
   const std::lock_guard lock(receiving_);
   if (sessions_ != nullptr) sessions_->lost(who);
 }
@@ -238,6 +236,11 @@ void node_port::close() {
   waiting_.clear();
 }
 
+bool node_port::is_idle() const {
+  const std::lock_guard lock(mutex_);
+  return waiting_.empty() && next_ == orders_.size() && !has_backlog_;
+}
+
 void node_port::deliver(const cluster::receipt& of, message&& what) {
   if (std::string* const nsp = scoped_name_of(what)) nsp->erase(0, scope_.size() + 1);
   if (const auto* const room = std::get_if<cluster::room_watched>(&what)) {
@@ -252,7 +255,8 @@ void node_port::deliver(const cluster::receipt& of, message&& what) {
     } else if (auto no = denial_of(what)) {
       answer(of.from, std::move(*no));
     }
-    return handled(of, ~cluster::lane_set{0});
+    if (node_ != nullptr) node_->handled(of);
+    return;
   }
   if (receiver_ != nullptr) return receiver_->receive(of, std::move(what));
   if (node_ != nullptr) node_->decline(of, what);
@@ -292,6 +296,8 @@ void node_port::carry_out_until(std::size_t end) {
         },
         orders_[next_]);
   }
+  send_backlogs();
+  if (has_backlog_) arm_timer();
 }
 
 /// A part of the orders in each turn, because the node has other work.
@@ -389,43 +395,46 @@ void node_port::carry_out(question_with_acks& q) {
   if (!asked) finish(q.number, {});
 }
 
-void node_port::carry_out(const reply& r) {
-  if (r.to == node_->self().id) return deliver({r.to, {}}, message(r.what));
-  if (is_for_sessions(r.what)) return forward(r.to, r.what);
+void node_port::carry_out(reply& r) {
+  if (r.to == node_->self().id) {
+    if (is_for_sessions(r.what)) count_as_sent(r.to, stream_backlog::bytes_of(r.what));
+    return deliver({r.to, {}}, std::move(r.what));
+  }
+  if (is_for_sessions(r.what)) {
+    has_backlog_ = true;
+    return backlogs_[r.to].push(std::move(r.what));
+  }
   if (node_->send({&r.to, 1}, r.what, importance::control)) return;
   const auto instead = refusal_of(r.what, "the answer is too large");
   if (instead) node_->send({&r.to, 1}, *instead, importance::control);
 }
 
-void node_port::forward(const node_id& to, const message& what) {
-  auto found = backlogs_.find(to);
-  if (found == backlogs_.end()) {
-    if (node_->send(to, what, importance::control) != cluster::errc::link_full) return;
-    found = backlogs_.try_emplace(to).first;
-    arm_timer();
+void node_port::send_backlogs() {
+  if (!std::exchange(has_backlog_, false)) return;
+  for (auto at = backlogs_.begin(); at != backlogs_.end();) {
+    const node_id to = at->first;
+    stream_backlog& rest = (at++)->second;
+    if (rest.size_bytes() == 0) continue;
+    const auto* const link = node_->link_to(to);
+    if (link == nullptr) {
+      drop_backlog(to);
+      continue;
+    }
+    const auto send = [&](const message& next) {
+      return node_->send(to, next, importance::control) != cluster::errc::link_full;
+    };
+    count_as_sent(to, rest.drain(*link, send));
+    has_backlog_ = has_backlog_ || rest.size_bytes() != 0;
   }
-  backlog& rest = found->second;
-  rest.waiting.push_back(what);
-  rest.bytes += forwarded_bytes(what);
-  if (rest.bytes <= backlog_max) return;
-  service_->log().warn(
-      "cluster: a link is too slow for the clients at the wrong node: they connect again");
-  backlogs_.erase(found);
-  const std::lock_guard lock(receiving_);
-  if (sessions_ != nullptr) sessions_->lost(to);
 }
 
-void node_port::send_backlogs() {
-  for (auto at = backlogs_.begin(); at != backlogs_.end();) {
-    auto& [to, rest] = *at;
-    while (!rest.waiting.empty()) {
-      const message& next = rest.waiting.front();
-      if (node_->send(to, next, importance::control) == cluster::errc::link_full) break;
-      rest.bytes -= forwarded_bytes(next);
-      rest.waiting.pop_front();
-    }
-    at = rest.waiting.empty() ? backlogs_.erase(at) : std::next(at);
-  }
+void node_port::drop_backlog(const node_id& to) {
+  if (const auto rest = backlogs_.extract(to)) count_as_sent(to, rest.mapped().size_bytes());
+}
+
+void node_port::count_as_sent(const node_id& to, std::size_t size_bytes) {
+  const std::lock_guard lock(mutex_);
+  if ((backlog_bytes_[to] -= size_bytes) == 0) backlog_bytes_.erase(to);
 }
 
 void node_port::carry_out(const done& d) {
@@ -462,9 +471,10 @@ void node_port::on_timer(time_point now) {
 void node_port::arm_timer() {
   const auto next =
       watched_.empty() ? time_point::max() : service_->now() + cluster::watched_rooms::interval;
-  const auto retry = backlogs_.empty() ? time_point::max() : service_->now() + backlog_interval;
+  const auto retry = has_backlog_ ? service_->now() + backlog_interval : time_point::max();
   const auto due = std::min({next, tell_watched_at_, retry});
-  if (due != time_point::max()) service_->arm(*this, due);
+  // A timer that is set again and again must not move away.
+  if (due < (armed() ? due_ : time_point::max())) service_->arm(*this, due_ = due);
 }
 
 }  // namespace gossamer::links

@@ -16,11 +16,11 @@
 #include "runtime/lanes/lane_group.hpp"
 #include "runtime/lanes/timer_wheel.hpp"
 #include "runtime/links/remote_counts.hpp"
+#include "runtime/links/stream_backlog.hpp"
 
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -54,6 +54,8 @@ class node_port final : public cluster::port,
   void open(cluster_node& node);
   /// The node ends, or this server leaves it. Runs on: the service lane.
   void close();
+  /// True if all that this server has said is with the node. Runs on: the service lane.
+  [[nodiscard]] bool is_idle() const;
   /// `what` is for this scope. Runs on: the service lane.
   void deliver(const cluster::receipt& of, cluster::message&& what);
 
@@ -79,6 +81,7 @@ class node_port final : public cluster::port,
   void set_receiver(receiver* to) override;
   [[nodiscard]] std::shared_ptr<const tag_owners> tags() const override { return tags_.load(); }
   void set_sessions(session_receiver* to) override;
+  [[nodiscard]] std::size_t backlog_for(const node_id& to) const override;
   void seek(std::string_view nsp, std::string_view room, std::uint64_t question) override;
   [[nodiscard]] bool is_alone() const noexcept override { return alone_; }
   void set_alone(bool alone) noexcept { alone_ = alone; }
@@ -169,11 +172,10 @@ class node_port final : public cluster::port,
   void carry_out(outgoing& o);
   void carry_out(question& q);
   void carry_out(question_with_acks& q);
-  void carry_out(const reply& r);
-  /// Messages of `session_receiver`. They are parts of streams, so none may be missing: what a full
-  /// link refuses waits, and beyond `backlog_max` all streams with this node end.
-  void forward(const node_id& to, const cluster::message& what);
+  void carry_out(reply& r);
   void send_backlogs();
+  void drop_backlog(const node_id& to);
+  void count_as_sent(const node_id& to, std::size_t size_bytes);
   void carry_out(const done& d);
 
   [[nodiscard]] count read(std::uint64_t key, std::optional<cluster::room_watched> room);
@@ -189,7 +191,8 @@ class node_port final : public cluster::port,
   remote_counts counts_;
 
   std::atomic<bool> alone_{true};
-  std::mutex mutex_;
+  mutable std::mutex mutex_;
+  std::map<node_id, std::size_t> backlog_bytes_;  // also of orders that are not carried out yet
   std::vector<order> waiting_;
   std::size_t waiting_bytes_ = 0;  // of data
   bool called_ = false;            // the service lane will run the orders
@@ -212,13 +215,10 @@ class node_port final : public cluster::port,
   cluster::watched_rooms watched_;                  // by other nodes
   time_point tell_watched_at_ = time_point::max();  // the rooms that this server watches
 
-  static constexpr std::size_t backlog_max = std::size_t{64} << 20U;  // for one node
   static constexpr duration backlog_interval = milliseconds(10);
-  struct backlog {
-    std::deque<cluster::message> waiting;
-    std::size_t bytes = 0;
-  };
-  std::map<node_id, backlog> backlogs_;
+  std::map<node_id, stream_backlog> backlogs_;
+  bool has_backlog_ = false;
+  time_point due_{};  // of the timer
 };
 
 }  // namespace gossamer::links

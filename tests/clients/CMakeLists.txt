@@ -7,7 +7,7 @@ function(gossamer_client_test name environment)
 endfunction()
 
 if(TARGET conformance AND NODE_PROGRAM)
-  foreach(name engine_io_v4 socket_io_v5 golden_table clients abuse msgpack compression old_protocol old_clients recovery recovery_golden nodes balancers)
+  foreach(name engine_io_v4 socket_io_v5 golden_table clients abuse msgpack compression old_protocol old_clients recovery recovery_golden nodes balancers relays)
     gossamer_client_test(${name} "SERVER_BIN=$<TARGET_FILE:conformance>")
   endforeach()
 endif()

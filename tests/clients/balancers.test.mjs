@@ -1,5 +1,6 @@
 // Three nodes behind nginx, which gives each request to the next node and is configured well or badly.
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { after, before, describe, it } from 'node:test';
 import { oldReleases, releases } from './lib/deps.mjs';
 import { documented, startNginx, ways } from './lib/nginx.mjs';
@@ -51,3 +52,27 @@ for (const [name, way] of [['as documented', documented], ...Object.keys(ways).m
     });
   });
 }
+
+it('a client notices that a node has died with its messages, although nginx repeats the poll', async () => {
+  const [owner, front] = await startNodes(2);
+  const port = await freePorts(1);
+  const nginx = await startNginx(port, [front.port, owner.port]);
+  try {
+    const path = '/socket.io/?EIO=4&transport=polling';
+    const { sid } = JSON.parse((await (await fetch(owner.http + path)).text()).slice(1));
+    const session = `${path}&sid=${sid}`;
+    const post = (body) => fetch(owner.http + session, { method: 'POST', body });
+    await post('40');
+    await (await fetch(owner.http + session)).text();
+    const poll = fetch(`http://127.0.0.1:${port}${session}`);
+    await sleep(300); // if the poll is not at its session by then, nothing is lost, which passes too
+    process.kill(front.pid, 'SIGSTOP');
+    await post('421["message-with-ack","first"]');
+    await post('422["message-with-ack","second"]');
+    process.kill(front.pid, 'SIGKILL');
+    assert.match(await (await poll).text(), /"code":1|first/);
+  } finally {
+    await nginx.close();
+    await owner.stop();
+  }
+});

@@ -19,6 +19,8 @@ if(TARGET conformance AND NODE_PROGRAM)
     ENVIRONMENT "SERVER_BIN=$<TARGET_FILE:conformance>")
   gossamer_long(cluster_traffic COMMAND ${NODE_PROGRAM} ${CMAKE_CURRENT_SOURCE_DIR}/traffic.mjs
     --nodes 3,5 --seed 1 --repeat 5 ENVIRONMENT "SERVER_BIN=$<TARGET_FILE:conformance>")
+  gossamer_long(forwarded_traffic COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run.sh forward relay
+    --nodes 3,5 --seed 1 --repeat 5 ENVIRONMENT "SERVER_BIN=$<TARGET_FILE:conformance>" TIMEOUT 14400)
 endif()
 if(TARGET custom_actor AND NODE_PROGRAM)
   set(programs "GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>;CUSTOM_ACTOR_BIN=$<TARGET_FILE:custom_actor>"

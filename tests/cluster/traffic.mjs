@@ -9,14 +9,15 @@
 //   node traffic.mjs [CASE...] [--nodes 3,5] [--clients N] [--rooms N] [--seconds N] [--seed N] [--repeat N]
 //                    [--balanced] [--upgrades no|yes]
 //
-// With --balanced, all requests of polling clients, and all WebSockets, go to one node after the other. With --upgrades, all clients begin with polling, and
+// With --balanced, nginx gives all requests and WebSockets to one node after the other. With --upgrades, all clients begin with polling, and
 // stay there or go on to a WebSocket: their requests are forwarded, or their WebSockets relayed.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { startBalancer } from '../clients/lib/balancer.mjs';
+import { startNginx } from '../clients/lib/nginx.mjs';
 import { ask, connect, formed, startNodes } from '../clients/lib/nodes.mjs';
+import { freePorts } from '../clients/lib/ports.mjs';
 import { within } from '../clients/lib/server.mjs';
 
 const margin = 1000; // ms
@@ -45,6 +46,11 @@ class Crowd {
   constructor(nodes, chance, options) {
     Object.assign(this, { nodes, chance, options, clients: [], sent: [], wrong: [], cuts: [], running: true });
     this.everybody = 'everybody'; // a room that nobody leaves
+  }
+
+  /** How many clients have lost their connection. */
+  gone() {
+    return this.clients.filter((client) => client.until !== undefined).length;
   }
 
   fail(text) {
@@ -251,6 +257,7 @@ const cases = {
     process.kill(pid, 'SIGCONT');
     await formed(crowd.nodes);
     outage.to = performance.now();
+    await crowd.begin(crowd.gone());
     await sleep(2 * margin + seconds * 500);
   },
 
@@ -265,9 +272,15 @@ const cases = {
     }
     await formed(crowd.nodes);
     outage.to = performance.now();
+    await crowd.begin(crowd.gone());
     await sleep(2 * margin + seconds * 500);
   },
 };
+
+async function startBalancer(nodes) {
+  const port = await freePorts(1);
+  return { http: `http://127.0.0.1:${port}`, ...await startNginx(port, nodes.map((node) => node.port)) };
+}
 
 async function run(name, size, seed, options) {
   // This process is all clients, and may be slow.
@@ -277,10 +290,11 @@ async function run(name, size, seed, options) {
   try {
     await crowd.begin(options.clients);
     await cases[name](crowd, options.seconds);
+    const gone = crowd.gone();
     const checked = await crowd.end();
-    console.log(`ok   ${name} with ${size} nodes${options.balanced ? ' behind a balancer' : ''}, seed ${seed}: ${crowd.sent.length} events, ${checked} deliveries checked`);
+    console.log(`ok   ${name} with ${size} nodes${options.balanced ? ' behind nginx' : ''}, seed ${seed}: ${crowd.sent.length} events, ${checked} deliveries checked, ${gone} clients disconnected`);
   } finally {
-    crowd.balancer?.close();
+    await crowd.balancer?.close();
     await Promise.all(crowd.nodes.map((node) => node.stop()));
   }
 }

@@ -63,6 +63,10 @@ TEST(ApiCluster, Options) {
   how.cluster.lane_dead = 15s;                 // after a longer handler the node is `down`
   how.cluster.exit_when_unwell = true;         // and ends the process with code 70
   // end
+  // example: cluster_options::forward_bytes_max, cluster_options::forward_requests_max
+  how.cluster.forward_bytes_max = 256 << 20;
+  how.cluster.forward_requests_max = 50'000;
+  // end
   how.cluster.join.clear();
   const server io(how);
   // example: cluster_options::secret

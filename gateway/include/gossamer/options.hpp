@@ -87,6 +87,10 @@ struct cluster_options {
   /// Servers of different nodes with the same scope are one server. Empty: the option `path`. Two
   /// servers on one actor system need different ones.
   std::string scope{};
+  /// What a server holds for clients whose sessions are on other nodes, until these answer: bytes
+  /// of bodies, and complete POSTs. Beyond that a request gets 503.
+  std::size_t forward_bytes_max = std::size_t{64} << 20U;
+  std::size_t forward_requests_max = 10'000;
 
   friend bool operator==(const cluster_options&, const cluster_options&) = default;
 };

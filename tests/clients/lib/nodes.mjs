@@ -35,18 +35,19 @@ export async function formed(servers, others = 0) {
 export async function startNodes(count, profile = 'matrix', env = {}, others = 0) {
   const first = await freePorts(count);
   const ports = Array.from({ length: count }, (_, i) => first + i);
-  const start = async (port, i) => {
+  const start = async (port, i, same = {}) => {
     const server = await startServer(profile, {
       INSTANCE: String.fromCharCode(97 + i),
       ...env,
+      ...same,
       NODE_NAME: String.fromCharCode(97 + i),
       NODE_PORT: String(port),
       JOIN: ports.map((one) => `127.0.0.1:${one}`).join(','),
       CLUSTER_SECRET: secret,
     });
-    return Object.assign(server, { nodePort: port, again: () => start(port, i) });
+    return Object.assign(server, { nodePort: port, again: () => start(port, i, { PORT: server.port }) });
   };
-  const servers = await Promise.all(ports.map(start));
+  const servers = await Promise.all(ports.map((port, i) => start(port, i)));
   await formed(servers, others);
   return servers;
 }

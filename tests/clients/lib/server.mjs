@@ -82,7 +82,7 @@ export async function startServer(profile, env = {}, line = command()) {
   let process_;
   let port;
   for (let attempt = 0; !process_; attempt++) {
-    port = await freePorts(3);
+    port = env.PORT ?? await freePorts(3);
     try {
       process_ = await launch(line, profile, port, env);
     } catch (error) { // another process may have taken the port

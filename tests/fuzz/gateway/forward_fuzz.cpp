@@ -49,9 +49,9 @@ class two_nodes {
 
   void ask() {
     const auto to = stream();
-    if (!requests_.ask(to,
-                       {.engine = "/e",
-                        .body_bytes = from_.ConsumeIntegralInRange<std::size_t>(0, 1U << 20U)})) {
+    if (!requests_.ask(to, {.engine = "/e",
+                            .body_bytes = from_.ConsumeIntegralInRange<std::size_t>(0, 1U << 20U),
+                            .is_posted = from_.ConsumeBool()})) {
       return;
     }
     if (requests_.place(to, peer())) {
@@ -104,7 +104,7 @@ class two_nodes {
   }
 
   FuzzedDataProvider& from_;
-  forwarded_requests requests_;
+  forwarded_requests requests_{{streams - 1, 2U << 20U}};
   parted_bodies bodies_;
   std::uint64_t last_own_ = 0;
 };

@@ -7,9 +7,10 @@ namespace {
 
 const node_id a{1, 1};
 const node_id b{1, 2};
+constexpr forward_limits at_most{100, 1000};
 
 forwarded_requests::asked asked_of(const node_id& at, std::size_t body_bytes = 0) {
-  return {.engine = "/socket.io/", .body_bytes = body_bytes, .at = at};
+  return {.engine = "/socket.io/", .body_bytes = body_bytes, .is_posted = true, .at = at};
 }
 
 TEST(ForwardedRequests, StreamsNameTheExchangeAndItsLane) {
@@ -18,7 +19,7 @@ TEST(ForwardedRequests, StreamsNameTheExchangeAndItsLane) {
 }
 
 TEST(ForwardedRequests, TakeOneAnswerFromTheNodeThatWasAsked) {
-  forwarded_requests all;
+  forwarded_requests all(at_most);
   ASSERT_TRUE(all.ask(1, asked_of(a)));
   EXPECT_FALSE(all.answered(1, b));
   EXPECT_FALSE(all.answered(2, a));
@@ -28,22 +29,25 @@ TEST(ForwardedRequests, TakeOneAnswerFromTheNodeThatWasAsked) {
 }
 
 TEST(ForwardedRequests, HaveLimits) {
-  forwarded_requests all;
-  constexpr auto half = forwarded_requests::asked_bytes_max / 2;
+  forwarded_requests all(at_most);
+  constexpr auto half = at_most.body_bytes / 2;
   ASSERT_TRUE(all.ask(1, asked_of(a, half)));
   ASSERT_TRUE(all.ask(1, asked_of(a, half)));  // another part of it
   EXPECT_FALSE(all.ask(2, asked_of(a, 1)));
   EXPECT_TRUE(all.ask(2, asked_of(a)));
   EXPECT_TRUE(all.answered(1, a));
   EXPECT_TRUE(all.ask(2, asked_of(a, half)));
-  for (std::uint64_t i = 3; i < 2 + forwarded_requests::asked_max; ++i) {
+  for (std::uint64_t i = 3; i < 2 + at_most.requests; ++i) {
     ASSERT_TRUE(all.ask(i, asked_of(b)));
   }
   EXPECT_FALSE(all.ask(1, asked_of(b)));
+  EXPECT_TRUE(all.ask(1, {.engine = "/socket.io/"}));  // a poll
+  EXPECT_TRUE(all.abort(1));
+  EXPECT_FALSE(all.ask(1, asked_of(b)));  // the poll's end has made no room
 }
 
 TEST(ForwardedRequests, KnowARequestByItsNodeAndStream) {
-  forwarded_requests all;
+  forwarded_requests all(at_most);
   const auto number = all.serve({a, 7, "/socket.io/", {}});
   EXPECT_EQ(all.serve({a, 7, "/socket.io/", {}}), number);  // its body
   EXPECT_NE(all.serve({b, 7, "/socket.io/", {}}), number);
@@ -55,7 +59,7 @@ TEST(ForwardedRequests, KnowARequestByItsNodeAndStream) {
 }
 
 TEST(ForwardedRequests, ExpectPartsOnlyWhileTheyLast) {
-  forwarded_requests all;
+  forwarded_requests all(at_most);
   ASSERT_TRUE(all.ask(1, asked_of(a)));
   EXPECT_TRUE(all.expects(a, 1, false));
   EXPECT_FALSE(all.expects(b, 1, false));
@@ -69,7 +73,7 @@ TEST(ForwardedRequests, ExpectPartsOnlyWhileTheyLast) {
 }
 
 TEST(ForwardedRequests, EndWithTheirNode) {
-  forwarded_requests all;
+  forwarded_requests all(at_most);
   ASSERT_TRUE(all.ask(1, asked_of(a)));
   ASSERT_TRUE(all.ask(2, asked_of(b)));
   const auto from_a = all.serve({a, 1, "/socket.io/", {}});

@@ -75,7 +75,7 @@ TEST(PartedBodies, OfSeveralStreamsAndNodesStayApart) {
   EXPECT_EQ(receiver.complete(near_node, forward_request{1, "/", {}, {}, bytes("!")}), "x!");
   EXPECT_EQ(receiver.complete(near_node, forward_answer{1, "/", 200, true, {}, bytes("!")}), "z!");
   EXPECT_EQ(receiver.complete(far_node, forward_request{1, "/", {}, {}, bytes("!")}), "w!");
-  receiver.forget_served(near_node, 2);
+  (void)receiver.forget_served(near_node, 2);
   EXPECT_EQ(receiver.complete(near_node, forward_request{2, "/", {}, {}, bytes("!")}), "!");
 }
 
@@ -137,8 +137,33 @@ TEST(PartedBodies, EndWithTheirOwnRequestOnly) {
   EXPECT_EQ(both.complete(far_node, forward_request{7, "/", {}, {}, bytes("!")}),
             "of their request!");
   EXPECT_FALSE(both.send(far_node, post_with(text_of(20 * part))).empty());
-  both.forget_served(far_node, 7);
+  EXPECT_TRUE(both.forget_served(far_node, 7).empty());
   EXPECT_FALSE(both.credited(far_node, {7, "/socket.io/", false, part}).empty());
+}
+
+TEST(PartedBodies, TakeTurnsSoThatTheReceiverHoldsThemAll) {
+  parted_bodies sender;
+  parted_bodies receiver;
+  const bytes body(text_of(16 * part));
+  std::deque<message> link;
+  const auto send = [&](const std::vector<message>& more) {
+    link.insert(link.end(), more.begin(), more.end());
+  };
+  for (std::uint64_t stream = 1; stream <= 100; ++stream) {
+    send(sender.send(far_node, cluster::forward_answer{stream, "/", 200, false, {}, body}));
+  }
+  send(sender.forget_served(far_node, 1));   // one that has begun
+  send(sender.forget_served(far_node, 50));  // one that waits
+  int whole = 0;
+  for (; !link.empty(); link.pop_front()) {
+    if (const auto* data = std::get_if<cluster::forward_data>(&link.front())) {
+      send(sender.credited(far_node, receiver.received(near_node, *data)));
+    } else if (receiver.complete(near_node, std::get<cluster::forward_answer>(link.front())) ==
+               body.view()) {
+      ++whole;
+    }
+  }
+  EXPECT_EQ(whole, 98);
 }
 
 TEST(PartedBodies, ThatFloodTheReceiverAreDropped) {

@@ -76,7 +76,7 @@ TEST_F(SoughtSessions, HaveALimit) {
 TEST(ForwardCodec, KeepsAllThatTheSessionNeeds) {
   transport::session_request r;
   r.what = transport::session_request::kind::post_body;
-  r.octet_stream = true;
+  r.octet_stream = r.is_confirmed_later = true;
   r.asked.method = engineio::http_method::post;
   r.asked.transport = engineio::transport_name::polling;
   r.asked.revision = 4;
@@ -89,6 +89,9 @@ TEST(ForwardCodec, KeepsAllThatTheSessionNeeds) {
   EXPECT_EQ(read->asked.transport, r.asked.transport);
   EXPECT_EQ(read->asked.revision, 4);
   EXPECT_TRUE(read->asked.base64 && read->asked.jsonp && read->asked.has_sid);
+  EXPECT_TRUE(read->is_confirmed_later);
+  const auto of_older_node = request_with(parameters_of(r).view().substr(0, 8));
+  EXPECT_FALSE(of_older_node.value().is_confirmed_later);
   EXPECT_FALSE(request_with("short"));
   EXPECT_FALSE(request_with("\xff\xff\xff\xff\xff\xff\xff\xff"));
 }

@@ -69,6 +69,18 @@ TEST(LinkTable, WaitsLongerAfterEachFailure) {
                                   seconds(10)));
 }
 
+TEST(LinkTable, DialsAtOnceUnlessTheLinkBrokeAtOnce) {
+  link_table t = table(1);
+  t.set_member(host(2), true, t0);
+  time_point now = t0;
+  for (const duration lasts : {milliseconds(900), milliseconds(900), milliseconds(10)}) {
+    ASSERT_THAT(t.take(now).dial, ElementsAre(host(2)));
+    const auto opened = t.judge(card(2), host(2), now);
+    t.closed(opened.number, now += lasts);
+  }
+  EXPECT_THAT(t.take(now).dial, IsEmpty());
+}
+
 TEST(LinkTable, RefusesItself) {
   link_table t = table(1);
   const auto found = t.judge(card(7, card(1).transport), host(7), t0);

@@ -5,8 +5,10 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <future>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,28 +18,79 @@ namespace {
 // Takes everything, and never says so.
 struct silent_front final : way_to_front {
   void consumed(std::uint64_t) override {}
-  void send(std::vector<shared_frame>) override {}
-  void end(bool) override {}
+  void send(std::vector<shared_frame> frames) override { got += frames.size(); }
+  void end(bool) override { got_at_end.set_value(got); }
+  [[nodiscard]] bool is_crowded() const override { return crowded; }
+
+  std::size_t got = 0;
+  bool crowded = false;
+  std::promise<std::size_t> got_at_end;
 };
 
 shared_frame frame_of(std::size_t size) {
   return shared_frame::make(frame_kind::text, {std::string(size, 'x')});
 }
 
+class RelayedLink : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    turn([&] { link.emplace(lanes[0], front, 1U << 20U, false); });
+  }
+  void TearDown() override {
+    turn([&] { link.reset(); });
+  }
+  /// Each call has a turn of its own, so the link has flushed before the next one.
+  void turn(const std::function<void()>& what) { gossamer::testing::on_lane(lanes[0], what); }
+
+  gossamer::testing::started_group lanes{1};
+  const std::shared_ptr<silent_front> front = std::make_shared<silent_front>();
+  std::optional<relayed_link> link;
+  const shared_frame step = frame_of(relay_step);
+};
+
 // A front reports in steps. Less than one is no queue: otherwise a client that is relayed could not
 // get a message that is larger than its budget.
-TEST(RelayedLink, CountsNothingThatIsTooLittleForAReport) {
-  gossamer::testing::started_group lanes(1);
-  std::promise<std::vector<std::size_t>> queued;
-  (void)lanes[0].post([&](lane& here) {
-    relayed_link link(here, std::make_shared<silent_front>(), 1U << 20U, false);
-    const auto few = frame_of(30'000);
-    const auto many = frame_of(2 * relay_step);
-    queued.set_value({link.send(few) - few.size_bytes(), link.send(many) - many.size_bytes(),
-                      link.send(few) - few.size_bytes() - many.size_bytes()});
-    link.abort();
+TEST_F(RelayedLink, CountsNothingThatIsTooLittleForAReport) {
+  turn([&] { link->send(frame_of(30'000)); });
+  turn([&] { EXPECT_EQ(link->send(step), step.size_bytes()); });
+  turn([&] { EXPECT_GE(link->queued_bytes(), 30'000U); });
+}
+
+TEST_F(RelayedLink, TakesVolatileEventsWhileAReportIsOnItsWay) {
+  turn([&] { link->send(step); });
+  turn([&] { EXPECT_FALSE(link->unsent_from_earlier_turn()); });
+  turn([&] { link->send(step); });
+  turn([&] { EXPECT_TRUE(link->unsent_from_earlier_turn()); });
+}
+
+TEST_F(RelayedLink, SendsAShortGoodbyeAlthoughTheWayIsCrowded) {
+  turn([&] {
+    front->crowded = true;
+    link->send(frame_of(10));
+    link->end();
+    EXPECT_EQ(front->got, 1U);
   });
-  EXPECT_EQ(queued.get_future().get(), (std::vector<std::size_t>{0, 0, 0}));
+}
+
+TEST_F(RelayedLink, WaitsForCredit) {
+  turn([&] {
+    for (int i = 0; i < 10; ++i) link->send(step);
+  });
+  turn([&] { EXPECT_EQ(front->got, 4U); });
+  turn([&] { link->sent(step.size_bytes()); });
+  turn([&] { EXPECT_EQ(front->got, 5U); });
+}
+
+TEST_F(RelayedLink, WaitsWhileTheWayIsCrowdedAndEndsAfterItsLastFrame) {
+  auto got_at_end = front->got_at_end.get_future();
+  turn([&] {
+    front->crowded = true;
+    for (int i = 0; i < 10; ++i) link->send(step);
+    link->end();
+  });
+  turn([&] { EXPECT_EQ(front->got, 0U); });
+  turn([&] { front->crowded = false; });
+  EXPECT_EQ(got_at_end.get(), 10U);
 }
 
 }  // namespace

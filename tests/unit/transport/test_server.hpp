@@ -138,12 +138,15 @@ class engine_routes final : public http::route_table {
 
 class test_server {
  public:
+  using nodes_maker = std::function<std::shared_ptr<transport::session_nodes>(lane_group&)>;
   explicit test_server(engine_options options = {}, std::size_t lanes = 3,
-                       std::shared_ptr<http::tls_context> tls = nullptr)
+                       std::shared_ptr<http::tls_context> tls = nullptr,
+                       const nodes_maker& nodes = {})
       : lanes_(lanes_of(lanes)), routes_(heads), http_(lanes_, routes_) {
     options.log = logger(log_level::debug, [this](log_level, std::string_view line) {
       log.write(std::string(line));
     });
+    if (nodes) options.nodes = nodes(lanes_);
     lanes_.start();
     routes_.served = engine::make(http_, app, std::move(options));
     http::listen_options where;

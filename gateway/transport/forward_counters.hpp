@@ -1,0 +1,33 @@
+// What one node has sent to another for clients that are at the wrong one, and what it has refused.
+//
+// Runs on: any thread.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+namespace gossamer::transport {
+
+enum class forward_refusal : std::uint8_t {
+  unknown_stream,  // a message for a request or WebSocket that has ended, or never existed
+  malformed,       // a message that no correct node sends, e.g. credit for bytes that nobody sent
+  too_large,       // a body or a WebSocket's data is over its limit
+  no_answer,       // the client got 504
+  full,            // this node holds too much for others: the client got 503
+};
+inline constexpr std::array<std::string_view, 5> forward_refusal_names{
+    "unknown_stream", "malformed", "too_large", "no_answer", "full"};
+
+struct forward_counters {
+  void count(forward_refusal why) { ++refused[static_cast<std::size_t>(why)]; }
+
+  std::atomic<std::uint64_t> requests{0};
+  std::atomic<std::uint64_t> websockets{0};
+  std::atomic<std::uint64_t> bytes{0};  // bodies and WebSocket data, for clients and for sessions
+  std::array<std::atomic<std::uint64_t>, forward_refusal_names.size()> refused{};
+};
+
+}  // namespace gossamer::transport

@@ -1,0 +1,69 @@
+// Polls that came through another node, until that node confirms that it has passed the answer on.
+//
+// A node may die with an answer in its hands. nginx then repeats the poll at the next node, and the
+// client sees no error. If the session served that poll, the client would miss messages and never
+// know. So a session takes its next poll only after the confirmation, and ends if none can come.
+//
+// Pure. Limits: `held_max` requests for each session.
+#pragma once
+
+#include "gateway/transport/messages.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+namespace gossamer::transport {
+
+class unconfirmed_polls {
+ public:
+  static constexpr std::size_t held_max = 16;
+
+  enum class verdict : std::uint8_t {
+    passes,     // the session handles the request
+    held,       // the request was moved here
+    confirmed,  // call `release`
+    lost,       // the answer has not reached the client
+    too_many,
+  };
+
+  /// The session has accepted this poll.
+  void add(const session_id& session, const request_key& poll) { all_[session].poll = poll; }
+
+  /// For each request of a session that has answered its last poll.
+  [[nodiscard]] verdict judge(session_request& request) {
+    using kind = session_request::kind;
+    const auto found = all_.find(*request.asked.sid);
+    if (found == all_.end()) return verdict::passes;
+    auto& [poll, held] = found->second;
+    if (request.from == poll) {
+      return request.what == kind::passed_on ? verdict::confirmed : verdict::lost;
+    }
+    const auto is_same = [&](const session_request& one) { return one.from == request.from; };
+    if (request.what != kind::poll && std::none_of(held.begin(), held.end(), is_same)) {
+      return verdict::passes;
+    }
+    if (held.size() == held_max) return verdict::too_many;
+    held.push_back(std::move(request));
+    return verdict::held;
+  }
+
+  /// Forgets the session's poll. Returns the requests that have waited, in their order.
+  [[nodiscard]] std::vector<session_request> release(const session_id& session) {
+    auto found = all_.extract(session);
+    if (!found) return {};
+    return std::move(found.mapped().held);
+  }
+
+ private:
+  struct unconfirmed {
+    request_key poll;
+    std::vector<session_request> held;  // later polls, and their aborts
+  };
+  std::unordered_map<session_id, unconfirmed, short_id_hash> all_;
+};
+
+}  // namespace gossamer::transport

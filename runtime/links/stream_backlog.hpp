@@ -1,0 +1,63 @@
+// Clients' requests and WebSocket data on their way to the link with one node.
+//
+// They may take only a share of the link's queue, so that a large transfer cannot crowd out the
+// broadcasts of others. The rest waits here, in order.
+//
+// Pure. Limits: none here. See `cluster::port::backlog_for`.
+#pragma once
+
+#include "runtime/cluster/message.hpp"
+#include "runtime/cluster/outgoing_link.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <utility>
+#include <variant>
+
+namespace gossamer::links {
+
+class stream_backlog {
+ public:
+  static constexpr std::size_t share_bytes = 2U << 20U;
+
+  [[nodiscard]] static std::size_t bytes_of(const cluster::message& m) {
+    const auto data = [](const auto& it) -> std::size_t {
+      if constexpr (requires { it.body.size(); }) return it.body.size();
+      if constexpr (requires { it.payload.size(); }) return it.payload.size();
+      return 0;
+    };
+    return sizeof m + std::visit(data, m);
+  }
+
+  void push(cluster::message what) {
+    bytes_ += bytes_of(what);
+    waiting_.push_back(std::move(what));
+  }
+
+  /// Gives messages to `send`, which puts them into the queue of `link`, or returns false if that
+  /// is full. Returns their bytes.
+  template <class Send>
+  std::size_t drain(const cluster::outgoing_link& link, Send send) {
+    if (link.queued_count() == 0 || link.counters().sent >= last_) in_link_ = 0;
+    const std::size_t before = bytes_;
+    while (!waiting_.empty() && in_link_ < share_bytes && send(waiting_.front())) {
+      const std::size_t size = bytes_of(waiting_.front());
+      waiting_.pop_front();
+      bytes_ -= size;
+      in_link_ += size;
+      last_ = link.counters().sent + link.queued_count();
+    }
+    return before - bytes_;
+  }
+
+  [[nodiscard]] std::size_t size_bytes() const { return bytes_; }
+
+ private:
+  std::deque<cluster::message> waiting_;
+  std::size_t bytes_ = 0;
+  std::size_t in_link_ = 0;  // at most so much is in the link's queue
+  std::uint64_t last_ = 0;   // it has left when the link has sent so many messages
+};
+
+}  // namespace gossamer::links
