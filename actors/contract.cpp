@@ -149,7 +149,9 @@ class typescript_types {
       std::vector<std::string> answers;
       for (const auto& answer : one.answer) {
         const bool may_fail = answers_may_fail && answers.empty();
-        answers.push_back(fmt::format("answer{}: {}{}", answers.size() + 1, of(answer),
+        const bool may_be_missing = answers_may_fail && !may_fail;  // a failure comes alone
+        answers.push_back(fmt::format("answer{}{}: {}{}", answers.size() + 1,
+                                      may_be_missing ? "?" : "", of(answer),
                                       may_fail ? " | Failure" : ""));
       }
       parameters.push_back(fmt::format("done: ({}) => void", fmt::join(answers, ", ")));

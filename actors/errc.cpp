@@ -7,25 +7,44 @@
 namespace gossamer {
 namespace {
 
-std::string_view text_of(errc code) {
+struct error_words {
+  std::string_view name;
+  std::string_view text;
+};
+
+error_words words_of(errc code) {
   switch (code) {
-    case errc::disconnected: return "the socket is disconnected";
-    case errc::ack_timeout: return "operation has timed out";
-    case errc::bad_arguments: return "the arguments are not of the expected type";
-    case errc::lane_full: return "the receiving lane's queue is full";
-    case errc::server_stopped: return "the server is stopping";
-    case errc::dropped: return "a volatile packet was dropped";
-    case errc::address_in_use: return "the address is in use";
-    case errc::bad_option: return "an option has an illegal value";
-    case errc::not_supported: return "not supported";
-    case errc::request_failed: return "the actor that was asked has failed";
-    case errc::reserved_event_name: return "the event's name is reserved";
-    case errc::too_many_watches: return "this server watches too many rooms";
-    case errc::unknown_message_type: return "a program has not registered this message type";
-    case errc::message_too_large: return "the message is too large for another node";
-    case errc::link_full: return "too many messages wait";
+    case errc::disconnected: return {"disconnected", "the socket is disconnected"};
+    case errc::ack_timeout: return {"ack_timeout", "operation has timed out"};
+    case errc::bad_arguments:
+      return {"bad_arguments", "the arguments are not of the expected type"};
+    case errc::lane_full: return {"lane_full", "the receiving lane's queue is full"};
+    case errc::server_stopped: return {"server_stopped", "the server is stopping"};
+    case errc::dropped: return {"dropped", "a volatile packet was dropped"};
+    case errc::address_in_use: return {"address_in_use", "the address is in use"};
+    case errc::bad_option: return {"bad_option", "an option has an illegal value"};
+    case errc::not_supported: return {"not_supported", "not supported"};
+    case errc::request_failed: return {"request_failed", "the actor that was asked has failed"};
+    case errc::reserved_event_name: return {"reserved_event_name", "the event's name is reserved"};
+    case errc::too_many_watches: return {"too_many_watches", "this server watches too many rooms"};
+    case errc::unknown_message_type:
+      return {"unknown_message_type", "a program has not registered this message type"};
+    case errc::message_too_large:
+      return {"message_too_large", "the message is too large for another node"};
+    case errc::link_full: return {"link_full", "too many messages wait"};
   }
-  return "unknown error";
+  return {"unknown", "unknown error"};
+}
+
+std::string_view text_of(errc code) {
+  return words_of(code).text;
+}
+
+std::string code_of(const error_code& why) {
+  if (why.category() == gossamer_category()) {
+    return std::string(words_of(static_cast<errc>(why.value())).name);
+  }
+  return std::string(why.category().name()) + ":" + std::to_string(why.value());
 }
 
 }  // namespace
@@ -39,9 +58,7 @@ error_code make_error_code(errc code) noexcept {
   return {static_cast<int>(code), gossamer_category()};
 }
 
-failure::failure(const error_code& why)
-    : code(std::string(why.category().name()) + ":" + std::to_string(why.value())),
-      message(why.message()) {}
+failure::failure(const error_code& why) : code(code_of(why)), message(why.message()) {}
 
 void throw_exception_from_error(const failure& why, const boost::source_location&) {
   throw std::runtime_error(why.code + ": " + why.message);

@@ -90,9 +90,10 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given,
       runtime(std::move(side)),
       cluster(std::make_shared<detail::cluster_side>(
           [calls = delayed, &lanes = runtime->lanes()](std::function<void()> what) {
+            const detail::foreign_scope on_the_first_lane;
             (void)calls->add(lanes, milliseconds(0), std::move(what));
           },
-          std::make_shared<detail::far_actors>(runtime->system(), runtime->lanes()))),
+          detail::make_far_actors(runtime->system(), runtime->lanes()))),
       core(runtime->lanes(), settings_of_parts.sockets, settings.log),
       door(routes),
       http_server(std::in_place, runtime->lanes(), door, settings_of_parts.http),

@@ -102,12 +102,9 @@ void drop_waiting_events(socket_core& socket) {
 
 bool parameter_source::read(void* out, const socketio::value_reader& type) {
   if (problem_) return false;
-  const std::size_t index = at_++;
-  json_reader in(call_.arguments.raw(index), call_.arguments.attachments());
-  const bool may_read = index < call_.arguments.size() || type.may_be_missing;
-  if (may_read ? type.read(in, out) : socketio::missing(in, type.expects())) return true;
-  in.inside_item(index);
-  problem_ = failure{"bad_arguments", in.take_error().under(call_.event).message()};
+  auto wrong = call_.arguments.read(at_++, out, type);
+  if (!wrong) return true;
+  problem_ = failure{"bad_arguments", std::move(*wrong).under(call_.event).message()};
   return false;
 }
 

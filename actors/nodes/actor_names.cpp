@@ -4,17 +4,25 @@ namespace gossamer::detail {
 
 bool actor_names::put(const std::string& name, std::uint64_t actor) {
   if (own_.size() >= names_max && !own_.contains(name)) return false;
+  (void)remove(name);
   own_[name] = actor;
+  by_actor_.emplace(actor, name);
   return true;
+}
+
+bool actor_names::remove(const std::string& name) {
+  const auto found = own_.extract(name);
+  if (found) by_actor_.erase({found.mapped(), name});
+  return !found.empty();
 }
 
 std::vector<std::string> actor_names::remove_all(std::uint64_t actor) {
   std::vector<std::string> removed;
-  std::erase_if(own_, [&](const auto& one) {
-    if (one.second != actor) return false;
-    removed.push_back(one.first);
-    return true;
-  });
+  auto at = by_actor_.lower_bound({actor, {}});
+  for (; at != by_actor_.end() && at->first == actor; at = by_actor_.erase(at)) {
+    own_.erase(at->second);
+    removed.push_back(at->second);
+  }
   return removed;
 }
 

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -36,7 +37,7 @@ class actor_names {
   /// Takes the name from the actor that had it. False if there are too many names.
   [[nodiscard]] bool put(const std::string& name, std::uint64_t actor);
   /// False if there is no such name.
-  [[nodiscard]] bool remove(const std::string& name) { return own_.erase(name) != 0; }
+  [[nodiscard]] bool remove(const std::string& name);
   /// The actor has ended. Returns the names that it had.
   [[nodiscard]] std::vector<std::string> remove_all(std::uint64_t actor);
   [[nodiscard]] const std::map<std::string, std::uint64_t>& own() const { return own_; }
@@ -64,6 +65,7 @@ class actor_names {
   static void change(names& all, named_actor one);
 
   names own_;
+  std::set<std::pair<std::uint64_t, std::string>> by_actor_;  // the same pairs
   std::map<node_id, names> others_;
   std::map<node_id, names> telling_;  // not complete yet
 };

@@ -13,8 +13,8 @@
 //
 // Runs on: any thread, except where marked.
 // Limits: `letter_bytes_max`; `outbox_bytes_max` wait for the service lane, and then those of the
-//   link; `unread_bytes_max` for each actor here. Beyond them a request gets an error, and another
-//   message is dropped, counted and logged.
+//   link; `unread_bytes_max` for each actor here. Beyond them a request gets an error, also in
+//   place of its answer, and another message is dropped, counted and logged.
 #pragma once
 
 #include "gossamer/bytes.hpp"
@@ -44,55 +44,56 @@ class far_actors {
   static constexpr std::size_t outbox_bytes_max = 64U << 20U;
   static constexpr std::size_t unread_bytes_max = 8U << 20U;
 
-  /// Call `close` before their end.
-  far_actors(caf::actor_system& system, lane_group& lanes);
+  far_actors() = default;
   far_actors(const far_actors&) = delete;
   far_actors& operator=(const far_actors&) = delete;
-  ~far_actors();
+  virtual ~far_actors() = default;
 
   /// Gives the name to an actor of this node, until that ends. The name keeps it alive.
   /// Errors: throws std::invalid_argument for an empty handle, an actor of another node, a name
   /// that is empty or too long, or one too many.
-  void add(const std::string& name, const caf::actor& who);
-  void remove(const std::string& name);
+  virtual void add(const std::string& name, const caf::actor& who) = 0;
+  virtual void remove(const std::string& name) = 0;
   /// This node's actor first.
-  [[nodiscard]] std::vector<caf::actor> find_all(const std::string& name) const;
+  [[nodiscard]] virtual std::vector<caf::actor> find_all(const std::string& name) = 0;
   /// This node's actor; or else one of another node, always the same while the holders of the name
   /// are the same. Empty if there is none.
-  [[nodiscard]] caf::actor find(const std::string& name) const;
+  [[nodiscard]] virtual caf::actor find(const std::string& name) = 0;
 
   /// The number of this node's view of its members; see key_owner.hpp.
-  [[nodiscard]] std::uint64_t view() const;
+  [[nodiscard]] virtual std::uint64_t view() const = 0;
   struct counts {
     std::uint64_t sent = 0;
     std::uint64_t received = 0;
     std::uint64_t refused = 0;  // to or from other nodes
   };
-  [[nodiscard]] counts counted() const;
+  [[nodiscard]] virtual counts counted() const = 0;
 
   // -- for the node. Runs on: the service lane ----------------------------------------------------
 
   /// Sends a frame to a node.
   using sender = std::function<error_code(const node_id& to, bytes frame, cluster::importance how)>;
-  void open(const node_id& self, sender send);
+  virtual void open(const node_id& self, sender send) = 0;
   /// A member has come.
-  void met(const node_id& who);
+  virtual void met(const node_id& who) = 0;
   /// It has gone, or is taken for dead.
-  void gone(const node_id& who);
+  virtual void gone(const node_id& who) = 0;
   /// Frames of this member are missing.
-  void missed(const node_id& who);
+  virtual void missed(const node_id& who) = 0;
   /// This node has another id now.
-  void renewed(const node_id& self);
+  virtual void renewed(const node_id& self) = 0;
   /// A member will leave soon, or has changed in another way.
-  void changed();
-  void receive(const node_id& from, std::string_view frame);
+  virtual void changed() = 0;
+  virtual void receive(const node_id& from, std::string_view frame) = 0;
+  /// True if no letter waits for the service lane.
+  [[nodiscard]] virtual bool is_idle() = 0;
   /// All stand-ins end. From now on no name is found, and the actor system may end. Runs on: the
   /// service lane, or any thread if `open` was not called.
-  void close();
-
- private:
-  class office;
-  const std::shared_ptr<office> office_;
+  virtual void close() = 0;
 };
+
+/// Call `close` before their end.
+[[nodiscard]] std::shared_ptr<far_actors> make_far_actors(caf::actor_system& system,
+                                                          lane_group& lanes);
 
 }  // namespace gossamer::detail

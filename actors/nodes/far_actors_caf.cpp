@@ -1,9 +1,8 @@
-#include "actors/nodes/actor_names.hpp"
 #include "actors/nodes/far_actors.hpp"
 #include "actors/nodes/known_actors_caf.hpp"
+#include "actors/nodes/named_actors_caf.hpp"
 #include "actors/nodes/stand_in_caf.hpp"
 #include "gossamer/actors.hpp"
-#include "runtime/directory/key.hpp"
 #include "runtime/directory/key_owner.hpp"
 #include "runtime/lanes/log_brake.hpp"
 #include "runtime/lanes/timer_wheel.hpp"
@@ -16,7 +15,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstring>
 #include <map>
 #include <mutex>
 #include <set>
@@ -31,7 +29,8 @@ using cluster::importance;
 namespace {
 
 constexpr auto any_number = ~std::uint64_t{0};
-constexpr milliseconds repeat_after{100};  // what a full link has refused
+constexpr milliseconds repeat_after{100};       // what a full link has refused
+constexpr std::size_t urgent_bytes_max = 4096;  // of a letter that may use the reserve of a link
 
 std::string frame_of(actor_frame kind) {
   return {static_cast<char>(kind)};
@@ -54,21 +53,13 @@ std::string frame_of(const named_actor& one) {
   return frame;
 }
 
-std::uint64_t wall_microseconds() {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::microseconds>(now).count());
-}
-
-}  // namespace
-
-/// Sends and receives for all actors of the node.
-class far_actors::office final : public stand_in::postman,
-                                 private caf::proxy_registry::backend,
-                                 private timer,
-                                 public std::enable_shared_from_this<office> {
+class post_office final : public far_actors,
+                          public stand_in::postman,
+                          private caf::proxy_registry::backend,
+                          private timer,
+                          public std::enable_shared_from_this<post_office> {
  public:
-  office(caf::actor_system& system, lane_group& lanes)
+  post_office(caf::actor_system& system, lane_group& lanes)
       : system_(system),
         service_(lanes.service().shared_from_this()),
         view_(wall_microseconds()),
@@ -78,36 +69,37 @@ class far_actors::office final : public stand_in::postman,
     unit_.proxy_registry_ptr(&stand_ins_);
   }
 
-  // -- any thread ---------------------------------------------------------------------------------
+  void add(const std::string& name, const caf::actor& who) override;
+  void remove(const std::string& name) override { names_.remove(name); }
+  [[nodiscard]] std::vector<caf::actor> find_all(const std::string& name) override;
+  [[nodiscard]] caf::actor find(const std::string& name) override;
+  [[nodiscard]] std::uint64_t view() const override { return view_now_; }
+  [[nodiscard]] counts counted() const override { return {sent_, received_, refused_}; }
 
-  void add(const std::string& name, const caf::actor& who);
-  void remove(const std::string& name);
-  [[nodiscard]] std::vector<caf::actor> find(const std::string& name, std::size_t at_most);
-  [[nodiscard]] std::uint64_t view() const { return view_now_; }
-  [[nodiscard]] counts counted() const { return {sent_, received_, refused_}; }
+  void open(const node_id& self, sender give) override;
+  void met(const node_id& who) override;
+  void gone(const node_id& who) override;
+  void missed(const node_id& who) override { tell_all(who, true); }
+  void renewed(const node_id& self) override;
+  void changed() override;
+  void receive(const node_id& from, std::string_view frame) override;
+  [[nodiscard]] bool is_idle() override;
+  void close() override;
+
   void send(const stand_in& to, caf::mailbox_element_ptr what) override;
   void tell_unlinked() override;
-
-  // -- the service lane ---------------------------------------------------------------------------
-
-  void open(const node_id& self, sender give);
-  void met(const node_id& who);
-  void gone(const node_id& who);
-  void missed(const node_id& who) { tell_all(who, true); }
-  void renewed(const node_id& self);
-  /// The members have changed.
-  void view_changed();
-  void receive(const node_id& from, std::string_view frame);
-  void close();
 
  private:
   struct outgoing {
     node_id to{};  // none: all members
     bytes frame{};
     importance how = importance::control;
-    caf::strong_actor_ptr asker{};  // if it is a request
+    caf::strong_actor_ptr asker{};  // who gets an error if it is refused
     caf::message_id id{};
     caf::actor_id ended = 0;  // the actor whose end this tells
+    [[nodiscard]] bool is_letter() const {
+      return static_cast<actor_frame>(frame.view().front()) == actor_frame::letter;
+    }
   };
   /// A member, and what it wants to know.
   struct peer {
@@ -118,13 +110,13 @@ class far_actors::office final : public stand_in::postman,
   caf::strong_actor_ptr make_proxy(caf::node_id node, caf::actor_id actor) override;
   void set_last_hop(caf::node_id*) override {}
 
+  /// Those with the name, this node's first.
+  [[nodiscard]] std::vector<caf::actor> find(const std::string& name, std::size_t at_most);
   void refuse(const caf::error& why, const caf::strong_actor_ptr& asker, caf::message_id id);
   /// False if too much waits.
   bool push(outgoing one);
   void push(const node_id& to, const std::string& frame) { (void)push({to, bytes(frame)}); }
   void push_to_all(const std::string& frame) { push(node_id{}, frame); }
-  void forget_actor(caf::actor_id who);
-  [[nodiscard]] caf::strong_actor_ptr release(caf::actor_id who);
 
   void run();
   void carry_out(const outgoing& one);
@@ -135,11 +127,13 @@ class far_actors::office final : public stand_in::postman,
 
   void hello(const node_id& from, wire::reader frame);
   void watch(const node_id& from, caf::actor_id who);
-  void letter_arrived(const node_id& from, wire::reader frame, std::size_t size);
+  void letter_arrived(const node_id& from, std::string_view frame);
   [[nodiscard]] arrived_letter::counter unread_of(caf::actor_id who);
+  [[nodiscard]] bool is_here(const caf::strong_actor_ptr& who) const {
+    return who != nullptr && who->node() == system_.node();
+  }
   /// An actor of this node; null if it has gone.
   [[nodiscard]] caf::strong_actor_ptr own_actor(caf::actor_id who);
-  [[nodiscard]] caf::node_id system_of(const node_id& node) const;
 
   caf::actor_system& system_;
   const std::shared_ptr<lane> service_;
@@ -151,16 +145,7 @@ class far_actors::office final : public stand_in::postman,
   std::shared_mutex gate_;  // exclusive in `close`, shared while the system is used
   bool ended_ = false;
   known_actors known_;
-  mutable std::shared_mutex names_mutex_;
-  node_id self_;
-  actor_names names_;
-  /// An actor that has, or had, names. They keep it alive.
-  struct named_handle {
-    caf::strong_actor_ptr handle;
-    std::size_t names = 0;
-  };
-  std::map<caf::actor_id, named_handle> named_;
-  std::map<node_id, caf::node_id> systems_;  // of the members that have said hello
+  named_actors names_{[this](const named_actor& one) { push_to_all(frame_of(one)); }};
 
   std::mutex outbox_mutex_;
   std::vector<outgoing> outbox_;
@@ -170,6 +155,7 @@ class far_actors::office final : public stand_in::postman,
 
   // Only on the service lane.
   sender give_;
+  std::vector<char> own_node_;  // CAF's id of this node, as CAF writes it
   directory::view_number view_;
   std::atomic<std::uint64_t> view_now_;
   std::map<node_id, peer> peers_;
@@ -183,7 +169,7 @@ class far_actors::office final : public stand_in::postman,
 
 // -- names ----------------------------------------------------------------------------------------
 
-void far_actors::office::add(const std::string& name, const caf::actor& who) {
+void post_office::add(const std::string& name, const caf::actor& who) {
   const auto handle = caf::actor_cast<caf::strong_actor_ptr>(who);
   const char* wrong = nullptr;
   if (name.empty() || name.size() > actor_names::name_bytes_max) {
@@ -196,84 +182,33 @@ void far_actors::office::add(const std::string& name, const caf::actor& who) {
   if (wrong != nullptr) throw std::invalid_argument(std::string("gossamer: ") + wrong);
   const std::shared_lock open(gate_);
   if (ended_) return;
-  bool is_new = false;
-  caf::strong_actor_ptr released;
-  {
-    const std::unique_lock lock(names_mutex_);
-    const auto before = names_.own().find(name);
-    const caf::actor_id replaced = before == names_.own().end() ? 0 : before->second;
-    if (!names_.put(name, handle->id())) {
-      throw std::invalid_argument("gossamer: this node has registered too many actors");
-    }
-    is_new = !named_.contains(handle->id());
-    if (replaced != handle->id()) {
-      auto& named = named_[handle->id()];
-      named.handle = handle;
-      ++named.names;
-      released = release(replaced);
-    }
-    push_to_all(frame_of({name, handle->id()}));
-  }
+  known_.add(handle);
+  if (!names_.add(name, handle)) return;
   // At once if it has ended already.
-  if (!is_new) return;
   handle->get()->attach_functor([weak = weak_from_this(), id = handle->id()] {
-    if (const auto self = weak.lock()) self->forget_actor(id);
+    if (const auto self = weak.lock()) self->names_.remove_all(id);
   });
 }
 
-/// The actor has one name less. Call it with `names_mutex_`, and destroy the result without: the
-/// actor may end then.
-caf::strong_actor_ptr far_actors::office::release(caf::actor_id who) {
-  const auto named = named_.find(who);
-  if (named == named_.end() || --named->second.names != 0) return nullptr;
-  return std::exchange(named->second.handle, nullptr);
+std::vector<caf::actor> post_office::find_all(const std::string& name) {
+  return find(name, ~std::size_t{0});
 }
 
-void far_actors::office::remove(const std::string& name) {
-  caf::strong_actor_ptr released;
-  const std::unique_lock lock(names_mutex_);
-  const auto at = names_.own().find(name);
-  if (at == names_.own().end()) return;
-  const caf::actor_id who = at->second;
-  (void)names_.remove(name);
-  released = release(who);
-  push_to_all(frame_of({name, 0}));
+caf::actor post_office::find(const std::string& name) {
+  const auto found = find(name, 1);
+  return found.empty() ? caf::actor() : found.front();
 }
 
-void far_actors::office::forget_actor(caf::actor_id who) {
-  caf::strong_actor_ptr released;
-  const std::unique_lock lock(names_mutex_);
-  if (auto found = named_.extract(who)) released = std::move(found.mapped().handle);
-  for (const std::string& name : names_.remove_all(who)) push_to_all(frame_of({name, 0}));
-}
-
-std::vector<caf::actor> far_actors::office::find(const std::string& name, std::size_t at_most) {
+std::vector<caf::actor> post_office::find(const std::string& name, std::size_t at_most) {
   std::vector<caf::actor> all;
   const std::shared_lock open(gate_);
   if (ended_) return all;
-  std::vector<std::pair<caf::node_id, caf::actor_id>> far;
-  caf::actor_id here = 0;
-  {
-    const std::shared_lock lock(names_mutex_);
-    if (const auto own = names_.own().find(name); own != names_.own().end()) here = own->second;
-    auto holders = names_.find(name);
-    // Each node has another order, so that they do not all ask the same one.
-    directory::key_secret mine{};
-    std::memcpy(mine.data(), &self_, std::min(sizeof self_, mine.size()));
-    std::sort(holders.begin(), holders.end(), [&](const auto& a, const auto& b) {
-      return directory::siphash(mine, a.node.text()) < directory::siphash(mine, b.node.text());
-    });
-    for (const auto& one : holders) {
-      if (const auto at = systems_.find(one.node); at != systems_.end()) {
-        far.emplace_back(at->second, one.actor);
-      }
-    }
-  }
   const auto take = [&](const caf::strong_actor_ptr& found) {
     if (found != nullptr) all.push_back(caf::actor_cast<caf::actor>(found));
   };
-  if (here != 0) take(own_actor(here));
-  for (const auto& [node, actor] : far) {
+  const auto holders = names_.find(name);
+  if (holders.here != 0) take(own_actor(holders.here));
+  for (const auto& [node, actor] : holders.elsewhere) {
     if (all.size() >= at_most) break;
     take(stand_ins_.get_or_put(node, actor));
   }
@@ -282,73 +217,71 @@ std::vector<caf::actor> far_actors::office::find(const std::string& name, std::s
 
 // -- sending --------------------------------------------------------------------------------------
 
-caf::strong_actor_ptr far_actors::office::own_actor(caf::actor_id who) {
-  {
-    const std::shared_lock lock(names_mutex_);
-    const auto named = named_.find(who);
-    if (named != named_.end() && named->second.handle != nullptr) return named->second.handle;
-  }
+caf::strong_actor_ptr post_office::own_actor(caf::actor_id who) {
   if (auto known = known_.find(who)) return known;
   return system_.registry().get(who);  // CAF notes those whose handles were in messages
 }
 
-caf::strong_actor_ptr far_actors::office::make_proxy(caf::node_id node, caf::actor_id actor) {
-  node_id home;
-  {
-    const std::shared_lock lock(names_mutex_);
-    const auto at = std::find_if(systems_.begin(), systems_.end(),
-                                 [&](const auto& one) { return one.second == node; });
-    if (at == systems_.end()) return nullptr;  // it has gone, or this node does not know it yet
-    home = at->first;
-  }
-  push(home, frame_of(actor_frame::watch, actor));
+caf::strong_actor_ptr post_office::make_proxy(caf::node_id node, caf::actor_id actor) {
+  const auto home = names_.member_with(node);
+  if (!home) return nullptr;  // it has gone, or this node does not know it yet
+  push(*home, frame_of(actor_frame::watch, actor));
   caf::actor_config config;
   return caf::make_actor<stand_in, caf::strong_actor_ptr>(actor, node, &system_, config,
-                                                          shared_from_this(), home);
+                                                          shared_from_this(), *home);
 }
 
-void far_actors::office::send(const stand_in& to, caf::mailbox_element_ptr what) {
+void post_office::send(const stand_in& to, caf::mailbox_element_ptr what) {
+  const auto id = what->mid;
+  outgoing one{.to = to.home(), .id = id};
+  if (id.is_request()) one.asker = what->sender;
+  if (to.has_ended()) {
+    if (!id.is_response()) ++refused_;  // nobody misses a late answer
+    return answer_with(caf::sec::request_receiver_down, one.asker, id);
+  }
   std::vector<char> frame;
-  auto wrong = encode_letter(system_, to.id(), *what, frame);
+  auto wrong = encode_letter(system_, to, *what, frame);
   if (!wrong && frame.size() > letter_bytes_max) {
     wrong = error_with(errc::message_too_large, std::to_string(frame.size()) + " bytes");
   }
-  if (wrong) return refuse(wrong, what->sender, what->mid);
-  if (what->sender != nullptr && what->sender->node() == system_.node()) {
-    known_.sends(what->sender, what->mid.is_request(), clock::now());
+  const bool is_urgent = id.is_response() || what->is_high_priority();
+  if (wrong || !is_urgent || frame.size() > urgent_bytes_max) {
+    one.how = importance::data;
+    if (id.is_response()) one.asker = to.ctrl();  // a short error can take its place
   }
-  const bool is_data = !what->mid.is_response() && !what->is_high_priority();
-  outgoing one{to.home(), bytes(frame.data(), frame.size()),
-               is_data ? importance::data : importance::control};
-  one.id = what->mid;
-  if (what->mid.is_request()) one.asker = what->sender;
-  if (!push(std::move(one))) {
-    refuse(error_with(errc::link_full, "to another node"), what->sender, what->mid);
+  if (wrong) return refuse(wrong, one.asker, id);
+  if (is_here(what->sender)) {
+    known_.add(what->sender);
+    if (id.is_request()) known_.asks({what->sender, id, to.home(), clock::now()});
   }
+  one.frame = bytes(frame.data(), frame.size());
+  const auto asker = one.asker;
+  if (!push(std::move(one))) refuse(error_with(errc::link_full, "to another node"), asker, id);
 }
 
-void far_actors::office::tell_unlinked() {
+void post_office::tell_unlinked() {
   if (!brake_.lets("link", clock::now())) return;
   service_->log().warn("an actor of another node cannot be linked to: monitor it");
 }
 
 /// Nobody can answer a plain message, so it is only counted, and the log says why.
-void far_actors::office::refuse(const caf::error& why, const caf::strong_actor_ptr& asker,
-                                caf::message_id id) {
+void post_office::refuse(const caf::error& why, const caf::strong_actor_ptr& asker,
+                         caf::message_id id) {
   ++refused_;
   const auto text = system_.render(why);
   if (brake_.lets(text.substr(0, 64), clock::now())) {
     service_->log().warn("a message between actors of two nodes was refused: {}", text);
   }
-  (void)answer_with(why, asker, id);
+  answer_with(why, asker, id);
+  if (is_here(asker)) known_.answered(asker->id(), id);
 }
 
-bool far_actors::office::push(outgoing one) {
+bool post_office::push(outgoing one) {
   {
     const std::lock_guard lock(outbox_mutex_);
     if (!is_open_) return true;  // there are no others
-    const bool is_data = one.how == importance::data;
-    if (is_data && outbox_bytes_ + one.frame.size() > outbox_bytes_max) return false;
+    const std::size_t at_most = (one.how == importance::data ? 1 : 2) * outbox_bytes_max;
+    if (one.is_letter() && outbox_bytes_ + one.frame.size() > at_most) return false;
     outbox_bytes_ += one.frame.size();
     outbox_.push_back(std::move(one));
     if (std::exchange(called_, true)) return true;
@@ -358,7 +291,7 @@ bool far_actors::office::push(outgoing one) {
 }
 
 /// A part of the outbox in each turn, because the lane has other work.
-void far_actors::office::run() {
+void post_office::run() {
   constexpr std::size_t frames_per_turn = 1000;
   if (next_ == sending_.size()) {
     sending_.clear();
@@ -377,7 +310,7 @@ void far_actors::office::run() {
   (void)service_->post([self = shared_from_this()] { self->run(); });
 }
 
-void far_actors::office::carry_out(const outgoing& one) {
+void post_office::carry_out(const outgoing& one) {
   if (one.to == node_id{}) {
     for (const auto& [who, about] : peers_) tell(who, one.frame);
   } else if (one.ended != 0) {
@@ -385,7 +318,7 @@ void far_actors::office::carry_out(const outgoing& one) {
     if (at == peers_.end()) return;  // it has gone
     at->second.watched.erase(one.ended);
     tell(one.to, one.frame);
-  } else if (static_cast<actor_frame>(one.frame.view().front()) != actor_frame::letter) {
+  } else if (!one.is_letter()) {
     tell(one.to, one.frame);
   } else if (!peers_.contains(one.to)) {
     refuse(caf::exit_reason::remote_link_unreachable, one.asker, one.id);
@@ -397,7 +330,7 @@ void far_actors::office::carry_out(const outgoing& one) {
 }
 
 /// For all but letters. The member must know them, so all is told again if one is refused.
-void far_actors::office::tell(const node_id& to, const bytes& frame) {
+void post_office::tell(const node_id& to, const bytes& frame) {
   const auto at = peers_.find(to);
   if (at == peers_.end() || at->second.is_behind) return;
   if (!give_(to, frame, importance::control)) return;
@@ -405,31 +338,28 @@ void far_actors::office::tell(const node_id& to, const bytes& frame) {
   service_->arm(*this, service_->now() + repeat_after);
 }
 
-void far_actors::office::on_timer(time_point) {
+void post_office::on_timer(time_point) {
   for (auto& [who, about] : peers_) {
     if (std::exchange(about.is_behind, false)) tell_all(who, true);
   }
 }
 
-void far_actors::office::tell_all(const node_id& to, bool asks) {
+void post_office::tell_all(const node_id& to, bool asks) {
   std::vector<char> frame{static_cast<char>(actor_frame::hello), static_cast<char>(asks)};
   caf::binary_serializer sink(&unit_, frame);
   auto own = system_.node();
   (void)sink(view_.now(), own);
   tell(to, bytes(frame.data(), frame.size()));
-  {
-    constexpr std::size_t frame_bytes = 32U << 10U;
-    const std::shared_lock lock(names_mutex_);
-    auto names = frame_of(actor_frame::names);
-    for (const auto& [name, actor] : names_.own()) {
-      put_name(names, {name, actor});
-      if (names.size() < frame_bytes) continue;
-      tell(to, bytes(std::exchange(names, frame_of(actor_frame::names))));
-    }
-    tell(to, bytes(names));
-  }
+  constexpr std::size_t frame_bytes = 32U << 10U;
+  auto names = frame_of(actor_frame::names);
+  names_.each([&](const named_actor& one) {
+    put_name(names, one);
+    if (names.size() < frame_bytes) return;
+    tell(to, bytes(std::exchange(names, frame_of(actor_frame::names))));
+  });
+  tell(to, bytes(names));
   tell(to, bytes(frame_of(actor_frame::told)));
-  for (const auto& one : stand_ins_.get_all(system_of(to))) {
+  for (const auto& one : stand_ins_.get_all(names_.system_of(to))) {
     // CAF also notes those that could not be made.
     if (one != nullptr) tell(to, bytes(frame_of(actor_frame::watch, one->id())));
   }
@@ -437,47 +367,49 @@ void far_actors::office::tell_all(const node_id& to, bool asks) {
 
 // -- members --------------------------------------------------------------------------------------
 
-void far_actors::office::open(const node_id& self, sender give) {
+void post_office::open(const node_id& self, sender give) {
   renewed(self);
   give_ = std::move(give);
+  caf::binary_serializer sink(&unit_, own_node_);
+  auto own = system_.node();
+  (void)sink(own);
   const std::lock_guard lock(outbox_mutex_);
   is_open_ = true;
 }
 
 /// For the others this is a new node, which has told them nothing.
-void far_actors::office::renewed(const node_id& self) {
-  {
-    const std::unique_lock lock(names_mutex_);
-    self_ = self;
-  }
+void post_office::renewed(const node_id& self) {
+  names_.renewed(self);
   for (const auto& [who, about] : peers_) tell_all(who, true);
 }
 
-void far_actors::office::view_changed() {
+void post_office::changed() {
   view_.changed(wall_microseconds());
   view_now_ = view_.now();
   push_to_all(frame_of(actor_frame::new_view, view_.now()));
 }
 
-void far_actors::office::met(const node_id& who) {
-  view_changed();
+void post_office::met(const node_id& who) {
+  changed();
   peers_[who] = {};
-  tell_all(who, false);
+  tell_all(who, true);  // what it has told before this moment was dropped
 }
 
-void far_actors::office::gone(const node_id& who) {
+void post_office::gone(const node_id& who) {
   if (peers_.erase(who) == 0) return;
-  view_changed();
-  caf::node_id its_system;
-  {
-    const std::unique_lock lock(names_mutex_);
-    names_.forget(who);
-    if (const auto known = systems_.extract(who)) its_system = known.mapped();
+  changed();
+  if (const auto its_system = names_.forget(who)) stand_ins_.erase(its_system);
+  for (const auto& open : known_.lose(who)) {
+    answer_with(caf::sec::request_receiver_down, open.asker, open.id);
   }
-  if (its_system) stand_ins_.erase(its_system);
 }
 
-void far_actors::office::close() {
+bool post_office::is_idle() {
+  const std::lock_guard lock(outbox_mutex_);
+  return !called_;
+}
+
+void post_office::close() {
   timer::cancel();
   {
     const std::lock_guard lock(outbox_mutex_);
@@ -486,34 +418,23 @@ void far_actors::office::close() {
   }
   peers_.clear();
   give_ = {};
-  {
-    const std::unique_lock lock(names_mutex_);
-    systems_.clear();
-  }
+  names_.forget_members();
   stand_ins_.clear();
   {
     const std::unique_lock alone(gate_);
     ended_ = true;
   }
   known_.clear();
-  std::map<caf::actor_id, named_handle> released;
-  const std::unique_lock lock(names_mutex_);
-  released.swap(named_);
-}
-
-caf::node_id far_actors::office::system_of(const node_id& node) const {
-  const std::shared_lock lock(names_mutex_);
-  const auto at = systems_.find(node);
-  return at == systems_.end() ? caf::node_id() : at->second;
+  names_.release_all();
 }
 
 // -- receiving ------------------------------------------------------------------------------------
 
-void far_actors::office::receive(const node_id& from, std::string_view bytes_of_frame) {
+void post_office::receive(const node_id& from, std::string_view bytes_of_frame) {
   if (!peers_.contains(from)) return;
   wire::reader frame(bytes_of_frame);
   switch (static_cast<actor_frame>(frame.u8())) {
-    case actor_frame::letter: return letter_arrived(from, frame, bytes_of_frame.size());
+    case actor_frame::letter: return letter_arrived(from, bytes_of_frame.substr(1));
     case actor_frame::watch: return watch(from, frame.varint(any_number));
     case actor_frame::hello: return hello(from, frame);
     case actor_frame::new_view: return view_.heard(frame.varint(any_number));
@@ -522,26 +443,23 @@ void far_actors::office::receive(const node_id& from, std::string_view bytes_of_
       const auto code = frame.u8();
       const auto category = static_cast<caf::atom_value>(frame.fixed(8));
       const bool has_reason = static_cast<std::uint64_t>(category) != 0;
-      return stand_ins_.erase(system_of(from), who,
+      return stand_ins_.erase(names_.system_of(from), who,
                               has_reason ? caf::error(code, category) : caf::error());
     }
     case actor_frame::names: {
-      const std::unique_lock lock(names_mutex_);
+      std::vector<named_actor> names;
       while (frame.left() != 0) {
         const auto actor = frame.varint(any_number);
         std::string name(frame.text(actor_names::name_bytes_max));
-        if (!frame.failed()) names_.hear(from, {std::move(name), actor});
+        if (!frame.failed()) names.push_back({std::move(name), actor});
       }
-      return;
+      return names_.hear(from, std::move(names));
     }
-    case actor_frame::told: {
-      const std::unique_lock lock(names_mutex_);
-      return names_.complete(from);
-    }
+    case actor_frame::told: return names_.complete(from);
   }
 }
 
-void far_actors::office::hello(const node_id& from, wire::reader frame) {
+void post_office::hello(const node_id& from, wire::reader frame) {
   const bool asks = frame.u8() != 0;
   const auto rest = frame.take(frame.left());
   std::uint64_t number = 0;
@@ -550,18 +468,13 @@ void far_actors::office::hello(const node_id& from, wire::reader frame) {
   if (source(number, its_system) || !its_system) return;
   // The member takes this node for alive, so it has no owner that this one replaces unknowingly.
   view_.heard(number);
-  view_changed();
-  caf::node_id before;
-  {
-    const std::unique_lock lock(names_mutex_);
-    before = std::exchange(systems_[from], its_system);
-    names_.begin(from);
-  }
+  changed();
+  const auto before = names_.begin(from, its_system);
   if (before && before != its_system) stand_ins_.erase(before);
   if (asks) tell_all(from, false);
 }
 
-void far_actors::office::watch(const node_id& from, caf::actor_id who) {
+void post_office::watch(const node_id& from, caf::actor_id who) {
   const auto tell_end = [weak = weak_from_this(), from, who](const caf::error& why) {
     const auto self = weak.lock();
     if (self == nullptr) return;
@@ -576,7 +489,7 @@ void far_actors::office::watch(const node_id& from, caf::actor_id who) {
   if (peers_[from].watched.insert(who).second) found->get()->attach_functor(tell_end);
 }
 
-arrived_letter::counter far_actors::office::unread_of(caf::actor_id who) {
+arrived_letter::counter post_office::unread_of(caf::actor_id who) {
   if (unread_.size() >= forget_unread_at_) {
     std::erase_if(unread_, [](const auto& one) { return one.second->load() == 0; });
     forget_unread_at_ = std::max<std::size_t>(1024, 2 * unread_.size());
@@ -586,12 +499,21 @@ arrived_letter::counter far_actors::office::unread_of(caf::actor_id who) {
   return found;
 }
 
-void far_actors::office::letter_arrived(const node_id& from, wire::reader frame, std::size_t size) {
+void post_office::letter_arrived(const node_id& from, std::string_view frame) {
+  // CAF looks for the actors of this node only in its registry.
+  for (const auto who : handles_in(frame, {own_node_.data(), own_node_.size()})) {
+    if (const auto found = known_.find(who)) system_.registry().put(who, found);
+  }
   letter in;
-  const auto wrong = decode_letter(unit_, system_of(from), frame, in);
-  if (wrong) return refuse(wrong, in.from, in.id);
+  const auto wrong = decode_letter(unit_, names_.system_of(from), wire::reader(frame), in);
+  if (in.from_here != 0) {
+    in.from = own_actor(in.from_here);
+    if (in.id.is_request()) known_.answered(in.from_here, in.id);  // it is answered on this node
+  }
   const auto to = own_actor(in.to);
-  if (in.id.is_response()) known_.answered(in.to);
+  if (wrong) return refuse(wrong, in.id.is_response() ? to : in.from, in.id);
+  if (in.id.is_response()) known_.answered(in.to, in.id);
+  const std::size_t size = frame.size();
   if (to == nullptr) {
     // Its stand-in will hear of it. Nobody waits for a late answer.
     if (!in.id.is_response()) refuse(caf::sec::request_receiver_down, in.from, in.id);
@@ -608,54 +530,10 @@ void far_actors::office::letter_arrived(const node_id& from, wire::reader frame,
               nullptr);
 }
 
-// -- far_actors -----------------------------------------------------------------------------------
+}  // namespace
 
-far_actors::far_actors(caf::actor_system& system, lane_group& lanes)
-    : office_(std::make_shared<office>(system, lanes)) {}
-far_actors::~far_actors() = default;
-
-void far_actors::add(const std::string& name, const caf::actor& who) {
-  office_->add(name, who);
-}
-void far_actors::remove(const std::string& name) {
-  office_->remove(name);
-}
-std::vector<caf::actor> far_actors::find_all(const std::string& name) const {
-  return office_->find(name, ~std::size_t{0});
-}
-caf::actor far_actors::find(const std::string& name) const {
-  const auto found = office_->find(name, 1);
-  return found.empty() ? caf::actor() : found.front();
-}
-std::uint64_t far_actors::view() const {
-  return office_->view();
-}
-far_actors::counts far_actors::counted() const {
-  return office_->counted();
-}
-void far_actors::open(const node_id& self, sender send) {
-  office_->open(self, std::move(send));
-}
-void far_actors::met(const node_id& who) {
-  office_->met(who);
-}
-void far_actors::gone(const node_id& who) {
-  office_->gone(who);
-}
-void far_actors::missed(const node_id& who) {
-  office_->missed(who);
-}
-void far_actors::renewed(const node_id& self) {
-  office_->renewed(self);
-}
-void far_actors::changed() {
-  office_->view_changed();
-}
-void far_actors::receive(const node_id& from, std::string_view frame) {
-  office_->receive(from, frame);
-}
-void far_actors::close() {
-  office_->close();
+std::shared_ptr<far_actors> make_far_actors(caf::actor_system& system, lane_group& lanes) {
+  return std::make_shared<post_office>(system, lanes);
 }
 
 }  // namespace gossamer::detail

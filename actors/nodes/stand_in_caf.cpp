@@ -3,6 +3,7 @@
 #include "gossamer/actors.hpp"
 
 #include <boost/core/demangle.hpp>
+#include <boost/endian/conversion.hpp>
 #include <caf/binary_deserializer.hpp>
 #include <caf/binary_serializer.hpp>
 #include <caf/message_builder.hpp>
@@ -14,7 +15,12 @@ namespace gossamer::detail {
 namespace {
 
 /// Who has sent a letter.
-enum class sender_kind : std::uint8_t { nobody, actor_of_the_node, actor_of_another_node };
+enum class sender_kind : std::uint8_t {
+  nobody,
+  actor_of_the_node,
+  actor_of_another_node,
+  actor_of_the_receiver
+};
 
 /// The name of a type that the program has not registered; empty if there is none. CAF would write
 /// it to stderr, for each message.
@@ -50,23 +56,25 @@ arrived_letter::arrived_letter(caf::strong_actor_ptr from, caf::message_id id, c
   if (content_.vals() == nullptr) content_ = caf::message_builder().to_message();
 }
 
-caf::error encode_letter(caf::actor_system& system, std::uint64_t to,
+caf::error encode_letter(caf::actor_system& system, const stand_in& to,
                          const caf::mailbox_element& what, std::vector<char>& out) {
   if (const auto type = unknown_type_in(system, what.content()); !type.empty()) {
     return error_with(errc::unknown_message_type, type);
   }
   std::string head;
   wire::put_u8(head, static_cast<std::uint8_t>(actor_frame::letter));
-  wire::put_varint(head, to);
+  wire::put_varint(head, to.id());
   wire::put_varint(head, what.mid.integer_value());
   const auto& from = what.sender;
   auto kind = sender_kind::nobody;
   if (from != nullptr) {
     const bool is_here = from->node() == system.node();
     kind = is_here ? sender_kind::actor_of_the_node : sender_kind::actor_of_another_node;
+    if (from->node() == to.node()) kind = sender_kind::actor_of_the_receiver;
   }
   wire::put_u8(head, static_cast<std::uint8_t>(kind));
-  if (kind == sender_kind::actor_of_the_node) wire::put_varint(head, from->id());
+  if (from != nullptr && kind != sender_kind::actor_of_another_node)
+    wire::put_varint(head, from->id());
   out.assign(head.begin(), head.end());
   return guarded([&]() -> caf::error {
     caf::scoped_execution_unit unit(&system);
@@ -88,6 +96,7 @@ caf::error decode_letter(caf::execution_unit& unit, const caf::node_id& from_nod
   if (kind == sender_kind::actor_of_the_node) {
     into.from = unit.proxy_registry_ptr()->get_or_put(from_node, frame.varint(any));
   }
+  if (kind == sender_kind::actor_of_the_receiver) into.from_here = frame.varint(any);
   const std::string_view rest = frame.take(frame.left());
   if (frame.failed()) return error_with(errc::bad_arguments, "a letter of another node");
   return guarded([&]() -> caf::error {
@@ -104,15 +113,27 @@ caf::error decode_letter(caf::execution_unit& unit, const caf::node_id& from_nod
   });
 }
 
+// CAF writes a handle as the actor's number, with the highest byte first, and then its node.
+std::vector<caf::actor_id> handles_in(std::string_view letter, std::string_view node) {
+  constexpr std::size_t size = sizeof(caf::actor_id);
+  std::vector<caf::actor_id> found;
+  for (auto at = letter.find(node, size); at != std::string_view::npos;
+       at = letter.find(node, at + 1)) {
+    found.push_back(
+        boost::endian::load_big_u64(reinterpret_cast<const unsigned char*>(&letter[at - size])));
+  }
+  return found;
+}
+
 caf::error error_with(errc code, const std::string& more) {
   return {static_cast<std::uint8_t>(code), caf::atom("gossamer"),
           caf::make_message(make_error_code(code).message() + ": " + more)};
 }
 
-bool answer_with(const caf::error& why, const caf::strong_actor_ptr& asker, caf::message_id id) {
-  if (!id.is_request() || asker == nullptr) return false;
-  asker->enqueue(nullptr, id.response_id(), caf::make_message(why), nullptr);
-  return true;
+void answer_with(const caf::error& why, const caf::strong_actor_ptr& asker, caf::message_id id) {
+  if (id.is_async() || asker == nullptr) return;
+  asker->enqueue(nullptr, id.is_response() ? id : id.response_id(), caf::make_message(why),
+                 nullptr);
 }
 
 }  // namespace gossamer::detail

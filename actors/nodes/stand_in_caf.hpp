@@ -49,11 +49,11 @@ class stand_in final : public caf::actor_proxy {
       : caf::actor_proxy(config), post_(std::move(post)), home_(home) {}
 
   [[nodiscard]] const node_id& home() const { return home_; }
+  [[nodiscard]] bool has_ended() const { return ended_; }
   [[nodiscard]] const char* name() const override { return "stand_in"; }
 
   using caf::actor_proxy::enqueue;
   void enqueue(caf::mailbox_element_ptr what, caf::execution_unit*) override {
-    if (ended_) return bounce(what);
     post_->send(*this, std::move(what));
   }
   void kill_proxy(caf::execution_unit* unit, caf::error why) override {
@@ -90,16 +90,17 @@ class arrived_letter final : public caf::mailbox_element {
   const counter unread_;
 };
 
-/// Encodes a letter to the actor with that number.
+/// Encodes a letter to that actor.
 /// Errors: as caf::error, `errc::unknown_message_type` with the type's name, or those of the
 /// message's own functions.
-[[nodiscard]] caf::error encode_letter(caf::actor_system& system, std::uint64_t to,
+[[nodiscard]] caf::error encode_letter(caf::actor_system& system, const stand_in& to,
                                        const caf::mailbox_element& what, std::vector<char>& out);
 
 struct letter {
   std::uint64_t to = 0;
   caf::message_id id;
   caf::strong_actor_ptr from;
+  caf::actor_id from_here = 0;  // instead of `from`: an actor of this node, whose request came back
   caf::message content;
 };
 /// `from_node` is CAF's id of the node that has sent it. If there is an error, the other fields may
@@ -107,10 +108,13 @@ struct letter {
 [[nodiscard]] caf::error decode_letter(caf::execution_unit& unit, const caf::node_id& from_node,
                                        wire::reader frame, letter& into);
 
+/// The actors of one node whose handles may be in a letter. `node` is its id as CAF writes it.
+[[nodiscard]] std::vector<caf::actor_id> handles_in(std::string_view letter, std::string_view node);
+
 /// CAF's error for a code of gossamer; `more` follows its text.
 [[nodiscard]] caf::error error_with(errc code, const std::string& more);
 
-/// Answers a request with an error. False if it is no request.
-bool answer_with(const caf::error& why, const caf::strong_actor_ptr& asker, caf::message_id id);
+/// Sends an error in place of the answer. `id` is that of the request or of its answer.
+void answer_with(const caf::error& why, const caf::strong_actor_ptr& asker, caf::message_id id);
 
 }  // namespace gossamer::detail

@@ -13,6 +13,7 @@
 #include <caf/make_message.hpp>
 #include <caf/sec.hpp>
 
+#include <atomic>
 #include <utility>
 
 namespace gossamer {
@@ -28,6 +29,12 @@ actor_answer failed(caf::error why) {
   if (why == caf::sec::request_timeout) code = errc::ack_timeout;
   if (why.category() == caf::atom("gossamer")) code = static_cast<errc>(why.code());
   return {{}, code, std::move(why)};
+}
+
+actor_answer answer_in(caf::mailbox_element& message) {
+  auto content = message.move_content_to_message();
+  if (!content.match_elements<caf::error>()) return {std::move(content), {}, {}};
+  return failed(std::move(content.get_mutable_as<caf::error>(0)));
 }
 
 }  // namespace
@@ -47,13 +54,7 @@ error_code socket_requests::send(const caf::strong_actor_ptr& to, caf::message w
 
 void socket_requests::take(caf::mailbox_element& answer) {
   auto done = waiting_.complete(answer.mid.integer_value());
-  if (!done) return;
-  auto content = answer.move_content_to_message();
-  if (content.match_elements<caf::error>()) {
-    call(*done, failed(std::move(content.get_mutable_as<caf::error>(0))));
-  } else {
-    call(*done, {std::move(content), {}, {}});
-  }
+  if (done) call(*done, answer_in(answer));
 }
 
 void socket_requests::end_all() {
@@ -120,7 +121,13 @@ class server_question final : public lean_actor, private timer {
  public:
   server_question(caf::actor_config& config, const nsp_ref& in,
                   std::shared_ptr<answer_handler> done)
-      : lean_actor(config), in_(in), done_(std::move(done)) {}
+      : lean_actor(config), in_(in), done_(std::move(done)) {
+    ++open;
+  }
+
+  static constexpr std::size_t open_max = 262'144;
+  static inline std::atomic<std::size_t> open{0};
+
   [[nodiscard]] const char* name() const override { return "request"; }
 
   void ask(const caf::strong_actor_ptr& whom, caf::message what, milliseconds timeout) {
@@ -132,17 +139,15 @@ class server_question final : public lean_actor, private timer {
  private:
   void on_message(caf::mailbox_element& message) override {
     if (message.mid != id_.response_id()) return drop_unknown(message);
-    auto content = message.move_content_to_message();
-    if (content.match_elements<caf::error>()) {
-      finish(failed(std::move(content.get_mutable_as<caf::error>(0))));
-    } else {
-      finish({std::move(content), {}, {}});
-    }
+    finish(answer_in(message));
   }
   void on_timer(time_point) override { finish(failed(caf::sec::request_timeout)); }
+  // The server stops. Code of the program that ran now could ask again, and keep it from ending.
   void on_exit_message(caf::error) override {
-    finish(failed(make_error_code(errc::server_stopped)));
+    const auto dropped = std::exchange(*done_, nullptr);
+    finish({});
   }
+  void on_exit() override { --open; }
   void finish(actor_answer got) {
     const caf::strong_actor_ptr keep(ctrl());
     timer::cancel();
@@ -165,6 +170,7 @@ error_code try_ask(const nsp_ref& in, caf::strong_actor_ptr to, caf::message wha
   const nsp_use used(in);
   if (!used) return errc::server_stopped;
   if (to == nullptr) return errc::request_failed;
+  if (server_question::open >= server_question::open_max) return errc::lane_full;
   lane* const acting = acting_lane();
   lane& home = acting != nullptr ? *acting : in.core->server().lanes().at(lane_index{});
   const std::size_t cost = delivery_cost + text_bytes_of(what.content());
@@ -187,6 +193,7 @@ task<actor_answer> ask_actor(asker who, caf::strong_actor_ptr to, caf::message w
 
 void ask_actor(const asker& who, caf::strong_actor_ptr to, caf::message what, milliseconds timeout,
                answer_handler done) {
+  if (what.empty()) return done(failed(make_error_code(errc::bad_arguments)));
   // Shared with the delivery: if that is refused or finds no socket, `done` still gets the error.
   const auto shared = std::make_shared<answer_handler>(std::move(done));
   const auto why = std::visit(

@@ -99,6 +99,15 @@ void write_members(json_writer& out, std::span<const described_member<value_writ
 
 }  // namespace socketio
 
+std::optional<conversion_error> args_view::read(std::size_t index, void* out,
+                                                const socketio::value_reader& type) const {
+  json_reader in(raw(index), attachments_);
+  const bool may_read = index < count_ || type.may_be_missing;
+  if (may_read ? type.read(in, out) : socketio::missing(in, type.expects())) return std::nullopt;
+  in.inside_item(index);
+  return in.take_error();
+}
+
 bool json_codec<boost::json::object>::read(json_reader& in, boost::json::object& out) {
   if (in.next() != json_kind::object) return in.expected("object");
   boost::json::value whole;

@@ -7,7 +7,9 @@
 #include <chrono>
 #include <gossamer/actors.hpp>
 #include <gossamer/cluster.hpp>
+#include <memory>
 #include <string>
+#include <utility>
 
 using namespace std::chrono_literals;
 
@@ -18,16 +20,20 @@ int main() {
   gossamer::server io(how);
 
   // One node has the matchmaker. If that node ends, another one starts a new one.
-  io.cluster().on_owner_change(
-      "matchmaker", [&io, mine = caf::actor_addr()](const gossamer::key_owner& now) mutable {
-        if (now.here) {
+  const auto look_after =
+      [&io, mine = std::make_shared<caf::actor_addr>()](const gossamer::key_owner& now) {
+        const auto running = caf::actor_cast<caf::actor>(*mine);
+        if (now.here && !running) {
           const auto started = io.system().spawn(games::matchmaker);
-          mine = started.address();
+          *mine = started.address();
           io.cluster().register_actor("matchmaker", started);
-        } else if (mine) {
-          caf::anon_send_exit(mine, caf::exit_reason::user_shutdown);
+        } else if (!now.here && running) {
+          caf::anon_send_exit(std::exchange(*mine, {}), caf::exit_reason::user_shutdown);
         }
-      });
+      };
+  io.cluster().on_owner_change("matchmaker", look_after);
+  // It may also crash. Both functions run on the first lane.
+  (void)io.every(1s, [&io, look_after] { look_after(io.cluster().owner_of("matchmaker")); });
 
   io.on("play", [&io](gossamer::socket s, std::string name) -> gossamer::task<std::string> {
     for (;;) {  // again and again, because the matchmaker may be on another node meanwhile

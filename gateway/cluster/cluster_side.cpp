@@ -103,7 +103,7 @@ bool cluster_side::others_stay() const {
 }
 
 void cluster_side::leave() {
-  if (host_ != nullptr && !std::exchange(has_left_, true)) host_->leave(scope_);
+  if (!has_left_.exchange(true) && host_ != nullptr) host_->leave(scope_);
 }
 
 void cluster_side::end(time_point until) {
@@ -138,9 +138,14 @@ void cluster_side::unknown_session(std::string_view sid, const logger& log) {
 }
 
 key_owner cluster_side::owner_of(const std::string& key) const {
-  if (host_ == nullptr) return {{}, true, actors_->view()};
+  return term_of(key).owner;
+}
+
+cluster_side::term cluster_side::term_of(const std::string& key) const {
+  if (has_left_) return {};
+  if (host_ == nullptr) return {{{}, true, actors_->view()}};
   const auto now = view();
-  if (now == nullptr || !has_joined()) return {};
+  if (now == nullptr || !now->is_member || !has_joined()) return {};
   using membership::status;
   std::vector<std::string> staying;
   std::vector<std::string> living;
@@ -150,48 +155,54 @@ key_owner cluster_side::owner_of(const std::string& key) const {
     if (!each.record.leaving) staying.push_back(each.record.name);
   }
   const auto* const owner = directory::owner_of(key, staying.empty() ? living : staying);
-  return {*owner, *owner == now->members.front().record.name, now->number};
+  const auto& self = now->members.front().record;
+  const bool here = *owner == self.name;
+  term found{{*owner, here, now->number}};
+  if (here && !self.leaving) found.life = {self.epoch, self.incarnation};
+  return found;
 }
 
 void cluster_side::on_owner_change(const std::string& key,
                                    std::function<void(const key_owner&)> what) {
   const auto tell = std::make_shared<const std::function<void(const key_owner&)>>(std::move(what));
-  const auto now = owner_of(key);
-  if (now.fence != 0) call_in_order({[tell, now] { (*tell)(now); }});
-  const std::lock_guard lock(mutex_);
-  keys_.push_back({key, now.node, tell});
+  std::unique_lock lock(mutex_);
+  const auto calls = compare_owner(keys_.emplace_back(watched_key{key, {}, tell}));
+  lock.unlock();
+  run_waiting(calls);
+}
+
+std::size_t cluster_side::compare_owner(watched_key& of) {
+  const term now = term_of(of.key);
+  const term before = std::exchange(of.last, now);
+  const bool is_same = now.owner.node == before.owner.node && now.owner.here == before.owner.here;
+  if (is_same && now.life <= before.life) return 0;
+  const auto add = [&](const key_owner& owner) {
+    waiting_.emplace_back([tell = of.tell, owner] { (*tell)(owner); });
+  };
+  // Others have suspected this node, so one of them may have owned the key in between.
+  if (is_same) add({});
+  add(now.owner);
+  return is_same ? 2 : 1;
 }
 
 void cluster_side::tell_owners() {
-  std::vector<std::function<void()>> calls;
-  {
-    const std::lock_guard lock(mutex_);
-    for (watched_key& each : keys_) {
-      const auto now = owner_of(each.key);
-      if (now.node.empty() || now.node == each.owner) continue;
-      each.owner = now.node;
-      calls.emplace_back([tell = each.tell, now] { (*tell)(now); });
-    }
-  }
-  call_in_order(std::move(calls));
+  std::unique_lock lock(mutex_);
+  std::size_t calls = 0;
+  for (watched_key& each : keys_) calls += compare_owner(each);
+  lock.unlock();
+  run_waiting(calls);
 }
 
 void cluster_side::tell(const member& changed) {
-  std::vector<std::function<void()>> calls;
-  {
-    const std::lock_guard lock(mutex_);
-    for (const auto& each : handlers_) calls.emplace_back([each, changed] { (*each)(changed); });
-  }
-  call_in_order(std::move(calls));
+  std::unique_lock lock(mutex_);
+  for (const auto& each : handlers_) waiting_.emplace_back([each, changed] { (*each)(changed); });
+  const std::size_t calls = handlers_.size();
+  lock.unlock();
+  run_waiting(calls);
 }
 
 /// The lane may run calls that were scheduled together in any order, so each runs the oldest one.
-void cluster_side::call_in_order(std::vector<std::function<void()>> what) {
-  const std::size_t calls = what.size();
-  {
-    const std::lock_guard lock(mutex_);
-    for (auto& each : what) waiting_.push_back(std::move(each));
-  }
+void cluster_side::run_waiting(std::size_t calls) {
   for (std::size_t i = 0; i < calls; ++i) {
     call_([self = shared_from_this()] { self->run_next(); });
   }

@@ -8,6 +8,7 @@
 #include "gossamer/options.hpp"
 #include "runtime/lanes/log_brake.hpp"
 
+#include <atomic>
 #include <deque>
 #include <functional>
 #include <memory>
@@ -70,24 +71,32 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
  private:
   void tell(const member& changed);
   void tell_owners();
-  void call_in_order(std::vector<std::function<void()>> what);
+  void run_waiting(std::size_t calls);
   void run_next();
 
   /// Shared by all its calls, because it may have state.
   template <class T>
   using handler = std::shared_ptr<const std::function<void(const T&)>>;
+  struct term {
+    key_owner owner;
+    /// Epoch and incarnation of this node, if it is the owner and stays.
+    std::pair<std::uint64_t, std::uint64_t> life{};
+  };
   struct watched_key {
     std::string key;
-    std::string owner;
+    term last;
     handler<key_owner> tell;
   };
+  [[nodiscard]] term term_of(const std::string& key) const;
+  /// Adds calls of its handler to `waiting_`, and returns how many. Hold `mutex_`.
+  [[nodiscard]] std::size_t compare_owner(watched_key& of);
 
   const caller call_;
   std::shared_ptr<far_actors> actors_;
   std::shared_ptr<node_host> host_;
   std::shared_ptr<links::node_port> port_;
   std::string scope_;
-  bool has_left_ = false;
+  std::atomic<bool> has_left_{false};
 
   log_brake brake_;
   std::mutex mutex_;

@@ -24,6 +24,7 @@ namespace {
 
 // Reading the state of the last start may take some time on a busy disk.
 constexpr duration start_time_max = seconds(60);
+constexpr duration last_messages_take = seconds(1);
 constexpr int unwell_exit_code = 70;  // EX_SOFTWARE
 
 struct all_hosts {
@@ -229,13 +230,29 @@ void node_host::leave(const std::string& scope) {
   if (!users_.empty() || std::exchange(ending_, true)) return;
   const auto left = std::make_shared<std::promise<void>>();
   left_ = left->get_future();
-  (void)lanes_.service().post([self = shared_from_this(), left] {
+  (void)lanes_.service().post([self = shared_from_this(), left](lane& here) {
     // Nobody needs time to hear it if there is nobody.
     if (self->node_ == nullptr || self->node_->membership().live().empty()) {
       return left->set_value();
     }
-    self->node_->leave([left] { left->set_value(); });
+    self->goodbye_ = {here.now() + last_messages_take, [left] { left->set_value(); }};
+    self->is_member_ = false;
+    self->flush();
   });
+}
+
+/// The goodbye is a datagram. It would overtake what waits for the links, and the others would drop
+/// that.
+void node_host::say_goodbye_when_idle() {
+  const auto is_idle = [](const auto& port) { return port->is_idle(); };
+  if (!actors_->is_idle() || !std::all_of(ports_.begin(), ports_.end(), is_idle) ||
+      !node_->is_idle()) {
+    if (lanes_.service().now() < goodbye_->at_last) {
+      return lanes_.service().arm(*this, milliseconds(10));
+    }
+    lanes_.options().log.info("cluster: this node leaves before all its messages are confirmed");
+  }
+  node_->leave(std::exchange(goodbye_, std::nullopt)->done);
 }
 
 void node_host::end(time_point until) {
@@ -270,6 +287,7 @@ void node_host::flush() {
   if (node_ == nullptr) return;
   if (tags_changed_) publish_tags();
   auto view = node_->view();
+  view.is_member = is_member_;
   view.number = actors_->view();
   const auto letters = actors_->counted();
   view.letters = {letters.sent, letters.received, letters.refused};
@@ -282,6 +300,7 @@ void node_host::flush() {
     for (const user& each : users_) all.push_back(each.tell.viewed);
   }
   for (const auto& viewed : all) viewed();
+  if (goodbye_) say_goodbye_when_idle();
 }
 
 void node_host::on_timer(time_point) {
@@ -347,6 +366,7 @@ void node_host::tell_actors(const membership::notice& n) {
 void node_host::on_notice(const membership::notice& n) {
   if (node_ == nullptr) return;  // it says nothing about others before it has started
   tell_actors(n);
+  if (n.kind == notice_kind::name_taken || n.kind == notice_kind::left_cluster) is_member_ = false;
   lanes_.set_tag(node_->self().tag);
   tags_changed_ = true;
   if (n.kind == notice_kind::up) met_at_ = lanes_.service().now();

@@ -89,6 +89,7 @@ class node_host final : private timer,
   [[nodiscard]] std::shared_ptr<const cluster::port::tag_owners> tags() const;
   void publish_tags();
   void tell_actors(const membership::notice& n);
+  void say_goodbye_when_idle();
   void flush() override;
   void on_timer(time_point now) override;
 
@@ -103,6 +104,12 @@ class node_host final : private timer,
   // Only the service lane uses these.
   std::unique_ptr<links::cluster_node> node_;
   std::vector<std::shared_ptr<links::node_port>> ports_;
+  struct goodbye {
+    time_point at_last;
+    std::function<void()> done;
+  };
+  std::optional<goodbye> goodbye_;  // while it waits for the last messages
+  bool is_member_ = true;
   bool tags_changed_ = false;
   time_point met_at_{};  // see cluster::port::tag_owners
 

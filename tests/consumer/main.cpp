@@ -5,6 +5,7 @@
 int main() {
   gossamer::server io;
   io.on_connection([](gossamer::socket s) { s.emit("hello", s.id()); });
+  io.on("ping", [] { return "pong"; });
   const auto bound = io.listen({.host = "127.0.0.1", .port = 0});
   if (!bound) {
     std::fprintf(stderr, "%s\n", bound.error().message().c_str());

@@ -58,10 +58,11 @@ if(way STREQUAL "find_package")
   if(NOT failed OR NOT output MATCHES "already uses another CAF")
     message(FATAL_ERROR "find_package beside another CAF:\n${output}")
   endif()
-  file(GLOB archives RELATIVE ${build}-prefix ${build}-prefix/*/*.a ${build}-prefix/*/*/*.a)
-  list(LENGTH archives count)
+  set(installed ${build}-prefix/${CMAKE_INSTALL_LIBDIR})
+  file(GLOB libraries RELATIVE ${installed} ${installed}/*.a ${installed}/*.so)
+  list(LENGTH libraries count)
   if(NOT count EQUAL 3)  # gossamer, testing, redis_emitter
-    message(FATAL_ERROR "installed archives: ${archives}")
+    message(FATAL_ERROR "installed libraries: ${libraries}")
   endif()
   # The same program without CMake.
   file(GLOB_RECURSE package ${build}-prefix/*/gossamer.pc)
@@ -73,6 +74,7 @@ if(way STREQUAL "find_package")
     list(APPEND flags -fsanitize=${GOSSAMER_SANITIZE})
   endif()
   run(pkg-config ${CMAKE_CXX_COMPILER} ${source}/main.cpp -o ${build}/by_pkg_config ${flags})
+  set(ENV{LD_LIBRARY_PATH} ${installed})  # if they are shared libraries
   run(by_pkg_config ${build}/by_pkg_config)
 endif()
 # An installed gossamer must not contain paths of its build folder.

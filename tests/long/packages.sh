@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Makes the Debian packages, and installs them in a fresh Debian of the host's release, in a chroot: the program must serve a client there,
-# and a program must compile with the library.
+# and a program must compile with the library. Before that, the test program of tests/consumer uses gossamer as a shared library.
 #
 #   tests/long/packages.sh              needs root, as debian.sh
 #   tests/long/packages.sh --installed  the part that runs in the chroot
@@ -36,6 +36,14 @@ release=$(. /etc/os-release && echo "$VERSION_CODENAME")
 cmake --preset package > /dev/null
 cmake --build --preset package
 (cd build/package && rm -f ./*.deb && cpack)
+
+cmake --preset package -B build/shared -DBUILD_SHARED_LIBS=ON > /dev/null
+cmake --build build/shared
+cmake -D way=find_package -D source="$PWD/tests/consumer" -D gossamer_source="$PWD" -D gossamer_build="$PWD/build/shared" \
+  -D build="$PWD/build/shared/consumer" -P tests/consumer/use.cmake
+[[ -e build/shared/libgossamer.so.0.1 ]]  # a program notes this name
+echo "the shared library works"
+
 GOSSAMER_CHROOT=$(mktemp -d)
 export GOSSAMER_CHROOT
 trap 'rm -rf --one-file-system "$GOSSAMER_CHROOT"' EXIT

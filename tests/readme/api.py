@@ -38,6 +38,7 @@ MORE = {
 WITHOUT = {
     "nsp::ref": "inner: for gossamer's own templates",
     "nsp::core": "inner: for gossamer's own templates",
+    "args_view::read": "inner: for gossamer's own templates",
     "socket::ref": "inner: for gossamer's own templates",
     "admission::data": "inner: what admit(value) holds until the socket has it",
     "admission::data_type": "inner: what admit(value) holds until the socket has it",

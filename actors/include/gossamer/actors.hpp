@@ -181,7 +181,8 @@ struct answer_taker<R (C::*)()> : answer_taker<R (C::*)() const> {};
 ///   - `errc::request_failed`: the actor answered with an error, or had ended before. If it ends
 ///     later without an answer, the request ends by its timeout;
 ///   - the other errors of errc, if the actor is on another node.
-/// Limits: 65,536 open requests and acks for each socket.
+/// Limits: 65,536 open requests and acks for each socket. 262,144 requests without a socket in a
+/// process; further ones get `errc::lane_full`. When the server stops, these are dropped.
 class [[nodiscard]] actor_request {
  public:
   actor_request(const detail::asker& who, caf::strong_actor_ptr to, caf::message what,
@@ -269,6 +270,7 @@ class [[nodiscard]] prepared_request : public actor_request {
 template <class Handle, class... Ts>
 [[nodiscard]] prepared_request<can_be_awaited<Ts...>> prepare_request(
     const asker& who, const Handle& to, std::chrono::milliseconds timeout, Ts&&... values) {
+  static_assert(sizeof...(Ts) != 0, "gossamer: a request needs at least one value");
   return {who, caf::actor_cast<caf::strong_actor_ptr>(to),
           caf::make_message(std::forward<Ts>(values)...), timeout};
 }

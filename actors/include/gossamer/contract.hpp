@@ -149,7 +149,7 @@ json_shape shape_of(named_shapes& all) {
 struct described_event {
   std::string name;
   std::vector<json_shape> arguments;
-  std::vector<json_shape> answer;
+  std::vector<json_shape> answer{};
   bool has_answer = false;
 };
 

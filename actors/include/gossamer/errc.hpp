@@ -39,7 +39,7 @@ struct failure {
   failure() = default;
   failure(std::string its_code, std::string its_message)
       : code(std::move(its_code)), message(std::move(its_message)) {}
-  /// The code is `<category>:<value>`.
+  /// The code is the name of an errc, and `<category>:<value>` for other errors.
   explicit failure(const error_code& why);
   friend bool operator==(const failure&, const failure&) = default;
 };

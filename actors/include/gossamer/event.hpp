@@ -7,6 +7,7 @@
 #include <string_view>
 #include <tuple>
 #include <type_traits>
+#include <utility>
 
 namespace gossamer {
 
@@ -91,6 +92,39 @@ constexpr void check_values(const typed_event<Answer, Arguments...>&) {
                   "gossamer: these values have other types than the event's arguments");
   }
 }
+
+template <class... Ts>
+struct last_of {
+  using type = void;
+};
+template <class First, class... Rest>
+struct last_of<First, Rest...> {
+  using type = std::decay_t<std::tuple_element_t<sizeof...(Rest), std::tuple<First, Rest...>>>;
+};
+template <class... Ts>
+using last_of_t = typename last_of<Ts...>::type;
+
+template <class Tuple, class Event, std::size_t... I>
+constexpr void check_first(const Event& contract, std::index_sequence<I...>) {
+  check_values<std::remove_cvref_t<std::tuple_element_t<I, Tuple>>...>(contract);
+}
+/// As `check_values`, but one more value may follow: a function for the answer, which it gets as a
+/// `Got`.
+template <class Got, class... Given, class Answer, class... Arguments>
+constexpr void check_emit(const typed_event<Answer, Arguments...>& contract) {
+  if constexpr (std::is_invocable_v<last_of_t<Given...>, Got>) {
+    check_first<std::tuple<const Given&...>>(contract,
+                                             std::make_index_sequence<sizeof...(Given) - 1>());
+  } else {
+    check_values<Given...>(contract);
+  }
+}
 }  // namespace detail
 
 }  // namespace gossamer
+
+// For `auto [count, price] = answer;`.
+template <class... Ts>
+struct std::tuple_size<gossamer::values<Ts...>> : std::tuple_size<std::tuple<Ts...>> {};
+template <std::size_t I, class... Ts>
+struct std::tuple_element<I, gossamer::values<Ts...>> : std::tuple_element<I, std::tuple<Ts...>> {};

@@ -251,6 +251,18 @@ struct task_failure {
   }
 };
 
+template <class P>
+constexpr void check_parameter() {
+  constexpr bool is_value =
+      !std::is_same_v<P, socket> && !std::is_same_v<P, ack> && !std::is_same_v<P, args>;
+  if constexpr (is_value) {
+    static_assert(!std::is_base_of_v<socketio::only_written, json_codec<P>>,
+                  "gossamer: a value cannot be read into a view (std::string_view, const char*, "
+                  "args_view): take std::string or gossamer::args");
+    static_cast<void>(&socketio::reader_of<P>);
+  }
+}
+
 /// What the compiler can say about a handler. `make_handler` calls it, so that the messages name
 /// the line of the program.
 template <class F, class... Ps>
@@ -260,17 +272,7 @@ constexpr void check_function(types<Ps...>) {
   using result_type = std::invoke_result_t<F&, Ps...>;
   static_assert(is_task<result_type>::value || !coroutine_result<result_type, Ps...>,
                 "gossamer: a coroutine that gossamer calls returns a gossamer::task");
-  constexpr auto check_value = []<class P>(std::type_identity<P>) {
-    constexpr bool is_value =
-        !std::is_same_v<P, socket> && !std::is_same_v<P, ack> && !std::is_same_v<P, args>;
-    if constexpr (is_value) {
-      static_assert(!std::is_base_of_v<socketio::only_written, json_codec<P>>,
-                    "gossamer: a value cannot be read into a view (std::string_view, const char*, "
-                    "args_view): take std::string or gossamer::args");
-      static_cast<void>(&socketio::reader_of<P>);
-    }
-  };
-  (check_value(std::type_identity<Ps>()), ...);
+  (check_parameter<Ps>(), ...);
   using value = typename answered<result_type>::type;
   if constexpr (!std::is_void_v<value> && !is_values<value>::value) {
     static_cast<void>(&socketio::writer_of<value>);

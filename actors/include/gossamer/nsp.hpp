@@ -70,6 +70,10 @@ class nsp : public detail::nsp_wide<nsp> {
     detail::nsp_off(ref_, name);
     return *this;
   }
+  template <class Answer, class... Arguments>
+  nsp& off(const typed_event<Answer, Arguments...>& contract) {
+    return off(contract.name);
+  }
   /// `handler(socket, std::string_view event, const args&)` for each event, before its own
   /// handlers.
   template <class Handler>
@@ -121,6 +125,9 @@ class nsp : public detail::nsp_wide<nsp> {
   /// with nothing. Runs on: the first lane.
   template <class Handler>
   nsp& on_server_event(std::string_view name, Handler handler);
+  /// The handler takes all arguments of the event, and answers what the event says.
+  template <class Answer, class... Arguments, class Handler>
+  nsp& on_server_event(const typed_event<Answer, Arguments...>& contract, Handler handler);
 
   // -- changes of rooms, as the events of Node's adapter ------------------------------------------
   //
@@ -191,6 +198,18 @@ class nsp : public detail::nsp_wide<nsp> {
     static_assert(detail::can_be_awaited<Ts...>,
                   "gossamer: g++ 12 would destroy this temporary twice: give it a name first");
     return detail::emit_to_servers(ref_, name, args_builder(values...).view());
+  }
+  template <class Answer, class... Arguments, class... Ts>
+  error_code server_side_emit(const typed_event<Answer, Arguments...>& contract,
+                              const Ts&... values) const {
+    detail::check_emit<broadcast_answers, Ts...>(contract);
+    return server_side_emit(contract.name, values...);
+  }
+  template <class Answer, class... Arguments, class... Ts>
+  [[nodiscard]] task<broadcast_answers> server_side_emit_with_ack(
+      const typed_event<Answer, Arguments...>& contract, Ts&&... values) const {
+    detail::check_values<std::remove_cvref_t<Ts>...>(contract);
+    return server_side_emit_with_ack(contract.name, std::forward<Ts>(values)...);
   }
 
   /// The rooms of all nodes, including those of the sockets' own ids: `allRooms` of Node's
@@ -279,8 +298,7 @@ class room_handle {
   }
   template <class Answer, class... Arguments, class... Ts>
   error_code emit(const typed_event<Answer, Arguments...>& contract, const Ts&... values) const {
-    detail::check_values<Ts...>(contract);
-    return emit(contract.name, values...);
+    return broadcast_operator(nsp_).to(name_).emit(contract, values...);
   }
   /// See room_of. Include <gossamer/actors.hpp>.
   operator caf::group() const;  // NOLINT(google-explicit-constructor)
@@ -306,6 +324,34 @@ nsp& nsp::on_connection(Handler handler) {
   return *this;
 }
 
+namespace detail {
+template <class... Ts>
+args answer_of(const Ts&... value) {
+  return args_builder(value...).build();
+}
+template <class... Ts>
+args answer_of(const values<Ts...>& several) {
+  return std::apply([](const auto&... each) { return answer_of(each...); }, several);
+}
+}  // namespace detail
+
+template <class Answer, class... Arguments, class Handler>
+nsp& nsp::on_server_event(const typed_event<Answer, Arguments...>& contract, Handler handler) {
+  detail::check_handler<Handler>(contract);
+  using returned = typename detail::signature<Handler>::result;
+  using arguments = values<Arguments...>;
+  if constexpr (detail::is_task<returned>::value) {
+    return on_server_event(contract.name, [run = std::move(handler)](args got) mutable -> returned {
+      auto taken = detail::result_in<arguments>(got).value();  // lives as long as the task
+      co_return co_await std::apply(run, std::move(taken));
+    });
+  } else {
+    return on_server_event(contract.name, [run = std::move(handler)](const args& got) mutable {
+      return std::apply(run, detail::result_in<arguments>(got).value());
+    });
+  }
+}
+
 template <class Handler>
 nsp& nsp::on_server_event(std::string_view name, Handler handler) {
   static_assert(std::is_invocable_v<Handler&, const args&>,
@@ -315,7 +361,7 @@ nsp& nsp::on_server_event(std::string_view name, Handler handler) {
                               [in = ref_, run = detail::user_function(std::move(handler))](
                                   const args& values, const answer_function& answer) {
                                 const auto answered = [answer](const auto&... value) {
-                                  answer(args_builder(value...).build());
+                                  answer(detail::answer_of(value...));
                                 };
                                 const auto failed = [in, answer](const std::exception_ptr& thrown) {
                                   detail::report_exception(in, "server event", thrown);

@@ -24,31 +24,35 @@ namespace gossamer {
 
 namespace detail {
 
-template <class... Ts>
-struct last_of {
-  using type = void;
-};
-template <class First, class... Rest>
-struct last_of<First, Rest...> {
-  using type = std::decay_t<std::tuple_element_t<sizeof...(Rest), std::tuple<First, Rest...>>>;
-};
-template <class... Ts>
-using last_of_t = typename last_of<Ts...>::type;
-
 /// The answer of a client as a T, if it is one.
 template <class T>
 std::optional<T> answer_in(const args& answer) {
   if constexpr (is_values<T>::value) {
     return [&]<std::size_t... I>(std::index_sequence<I...>)->std::optional<T> {
-      std::tuple got(answer.template get<std::tuple_element_t<I, typename T::tuple>>(I)...);
+      [[maybe_unused]] auto got =
+          std::make_tuple(answer.template get<std::tuple_element_t<I, T>>(I)...);
       if (!(std::get<I>(got) && ...)) return std::nullopt;
       return T(std::move(*std::get<I>(got))...);
     }
-    (std::make_index_sequence<std::tuple_size_v<typename T::tuple>>());
+    (std::make_index_sequence<std::tuple_size_v<T>>());
   } else {
     auto value = answer.template get<T>(0);
     if (!value) return std::nullopt;
     return std::move(*value);
+  }
+}
+
+template <class T>
+result<T> result_in(const result<args>& arrived) {
+  // In place, because a T such as bool could be made from an error code.
+  using boost::system::in_place_error;
+  if (!arrived) return result<T>(in_place_error, arrived.error());
+  if constexpr (std::is_void_v<T>) {
+    return {};
+  } else {
+    auto value = answer_in<T>(*arrived);
+    if (!value) return result<T>(in_place_error, make_error_code(errc::bad_arguments));
+    return result<T>(boost::system::in_place_value, std::move(*value));
   }
 }
 
@@ -78,8 +82,8 @@ class emitter {
     return sender().emit("message", values...);
   }
   template <class... Ts>
-  [[nodiscard]] auto emit_with_ack(std::string_view name, Ts&&... values) const {
-    return sender().emit_with_ack(name, std::forward<Ts>(values)...);
+  [[nodiscard]] auto emit_with_ack(Ts&&... event_and_values) const {
+    return sender().emit_with_ack(std::forward<Ts>(event_and_values)...);
   }
   [[nodiscard]] auto volatile_() const { return sender().volatile_(); }
   [[nodiscard]] auto compress(bool on) const { return sender().compress(on); }
@@ -171,10 +175,23 @@ class socket_operator : public detail::broadcaster<socket_operator> {
       return detail::emit(to_, name, args_builder(values...).view(), flags_);
     }
   }
+  /// Here the callable takes a `result<Answer>`.
   template <class Answer, class... Arguments, class... Ts>
   error_code emit(const typed_event<Answer, Arguments...>& contract, const Ts&... values) const {
-    detail::check_values<Ts...>(contract);
-    return emit(contract.name, values...);
+    detail::check_emit<result<Answer>, Ts...>(contract);
+    if constexpr (std::is_invocable_v<detail::last_of_t<Ts...>, result<Answer>>) {
+      return detail::split_last(
+          [&](const args_view& items, const auto& done) {
+            auto typed = [run = detail::callback(to_.in(), "ack", done)](const result<args>& got) {
+              run(detail::result_in<Answer>(got));
+            };
+            return detail::emit_with_ack(to_, contract.name, items, flags_,
+                                         detail::callback(to_.in(), "ack", std::move(typed)));
+          },
+          std::tuple<const Ts&...>(values...), std::make_index_sequence<sizeof...(Ts) - 1>());
+    } else {
+      return emit(contract.name, values...);
+    }
   }
 
   /// `emit("message", ...)`.
@@ -194,6 +211,12 @@ class socket_operator : public detail::broadcaster<socket_operator> {
                   "gossamer: g++ 12 would destroy this temporary twice: give it a name first");
     return detail::emit_with_ack(to_, name, args_builder(values...).view(), flags_);
   }
+  template <class Answer, class... Arguments, class... Ts>
+  [[nodiscard]] task<result<args>> emit_with_ack(const typed_event<Answer, Arguments...>& contract,
+                                                 Ts&&... values) const {
+    detail::check_values<std::remove_cvref_t<Ts>...>(contract);
+    return emit_with_ack(contract.name, std::forward<Ts>(values)...);
+  }
   /// Sends an event and waits for the answer as a T. Errors: ack_timeout, disconnected,
   /// bad_arguments.
   template <class T, class... Ts>
@@ -203,8 +226,6 @@ class socket_operator : public detail::broadcaster<socket_operator> {
   template <class Answer, class... Arguments, class... Ts>
   [[nodiscard]] task<result<Answer>> ask(const typed_event<Answer, Arguments...>& contract,
                                          Ts&&... values) const {
-    static_assert(detail::can_be_awaited<Ts...>,
-                  "gossamer: g++ 12 would destroy this temporary twice: give it a name first");
     detail::check_values<std::remove_cvref_t<Ts>...>(contract);
     return ask<Answer>(contract.name, std::forward<Ts>(values)...);
   }
@@ -212,19 +233,8 @@ class socket_operator : public detail::broadcaster<socket_operator> {
  private:
   template <class T>
   static task<result<T>> convert(task<result<args>> answer) {
-    // In place, because a T such as bool could be made from an error code.
-    const auto failed = [](const error_code& why) {
-      return result<T>(boost::system::in_place_error, why);
-    };
-    auto arrived = co_await answer;
-    if (!arrived) co_return failed(arrived.error());
-    if constexpr (std::is_void_v<T>) {
-      co_return result<T>();
-    } else {
-      auto value = detail::answer_in<T>(*arrived);
-      if (!value) co_return failed(make_error_code(errc::bad_arguments));
-      co_return result<T>(boost::system::in_place_value, std::move(*value));
-    }
+    const auto arrived = co_await answer;
+    co_return detail::result_in<T>(arrived);
   }
 
   detail::socket_ref to_;
@@ -246,6 +256,11 @@ class remote_socket : public detail::emitter<remote_socket> {
   [[nodiscard]] const std::vector<std::string>& rooms() const { return snapshot_.rooms; }
   /// The JSON text of its data.
   [[nodiscard]] const std::string& data_json() const { return snapshot_.data_json; }
+  /// As `socket::ask`.
+  template <class... Answer, class... Ts>
+  [[nodiscard]] auto ask(Ts&&... event_and_values) const {
+    return socket_operator(snapshot_.ref).ask<Answer...>(std::forward<Ts>(event_and_values)...);
+  }
   error_code join(room_names rooms) const {
     return detail::join(snapshot_.ref, std::move(rooms.names));
   }
@@ -313,7 +328,7 @@ class broadcast_operator {
   }
   template <class Answer, class... Arguments, class... Ts>
   error_code emit(const typed_event<Answer, Arguments...>& contract, const Ts&... values) const {
-    detail::check_values<Ts...>(contract);
+    detail::check_emit<broadcast_answers, Ts...>(contract);
     return emit(contract.name, values...);
   }
   template <class... Ts>
@@ -321,6 +336,12 @@ class broadcast_operator {
     static_assert(detail::can_be_awaited<Ts...>,
                   "gossamer: g++ 12 would destroy this temporary twice: give it a name first");
     return detail::broadcast_with_ack(nsp_, which_, name, args_builder(values...).view());
+  }
+  template <class Answer, class... Arguments, class... Ts>
+  [[nodiscard]] task<broadcast_answers> emit_with_ack(
+      const typed_event<Answer, Arguments...>& contract, Ts&&... values) const {
+    detail::check_values<std::remove_cvref_t<Ts>...>(contract);
+    return emit_with_ack(contract.name, std::forward<Ts>(values)...);
   }
   /// These three return no error when every lane will do it. Errors: server_stopped.
   error_code sockets_join(room_names rooms) const {

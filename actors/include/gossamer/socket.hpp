@@ -144,6 +144,10 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
   handler_id once(const typed_event<Answer, Arguments...>& contract, Handler handler) const;
   /// Removes all handlers of an event.
   void off(std::string_view name) const { detail::off(ref_, name); }
+  template <class Answer, class... Arguments>
+  void off(const typed_event<Answer, Arguments...>& contract) const {
+    off(contract.name);
+  }
   /// Removes one handler of any kind. False if there is none.
   bool off(handler_id which) const { return detail::off(ref_, which); }  // NOLINT
   [[nodiscard]] std::size_t listener_count(std::string_view name) const {

@@ -8,7 +8,8 @@
 //
 // g++ 12 destroys some temporaries of a `co_await` expression twice: structs made with braces, and
 // lambdas that capture more than references and numbers. gossamer's functions do not compile with
-// such an argument: give it a name first. For your own coroutines, do the same.
+// such an argument: give it a name first. They cannot see the arguments of other functions in the
+// same expression, so do the same there.
 #pragma once
 
 #include <coroutine>

@@ -1,17 +1,20 @@
 // Waiting in a coroutine for what is not gossamer's: any function that calls back, or the turn of
 // another socket.
 //
-//     const int found = co_await gossamer::completion<int>([&](auto done) { old_library.find("ada",
-//     done); }); if (!co_await gossamer::switch_to(other)) co_return;  // from here on in a handler
-//     of `other`
+//     const int found =
+//         co_await gossamer::completion<int>([&](auto done) { library.find("ada", done); });
+//     if (!co_await gossamer::switch_to(other)) co_return;
+//     // From here on, this is a handler of `other`.
 //
-// `server::sleep` and `server::blocking` wait for a time and for a function that blocks.
+// `server::sleep` and `server::blocking` wait for a time and for a function that blocks, and
+// asio.hpp for operations of Boost.Asio.
 #pragma once
 
 #include "gossamer/socket.hpp"
 #include "gossamer/task.hpp"
 
 #include <atomic>
+#include <concepts>
 #include <coroutine>
 #include <functional>
 #include <memory>
@@ -85,14 +88,19 @@ struct callback_of<void> {
 /// Awaits the T that a callback brings: calls `begin(done)`, and continues when somebody calls
 /// `done(value)`, or `done()` without a T. That may be at once, later and on any thread; only the
 /// first call counts. The coroutine continues where it was: on its lane, if it is a handler. If all
-/// copies of `done` are destroyed without a call, or the lane has ended, the coroutine is destroyed
-/// there, and those that wait for it. Who owns the coroutine may destroy it while it waits, on the
-/// thread where it would continue.
+/// copies of `done` are destroyed without a call, the coroutine is destroyed there, and those that
+/// wait for it. If the lane has ended, that happens on the thread that calls or destroys `done`.
+/// Who owns the coroutine may destroy it while it waits, on the thread where it would continue.
 template <class T = void>
 class [[nodiscard]] completion {
  public:
   using callback = typename detail::callback_of<T>::type;
-  explicit completion(std::function<void(callback)> begin) : begin_(std::move(begin)) {}
+  template <std::invocable<callback> Begin>
+  explicit completion(Begin&& begin) : begin_(std::forward<Begin>(begin)) {  // NOLINT: no copy
+    static_assert(detail::function_can_be_awaited<Begin>,
+                  "gossamer: g++ 12 would destroy this lambda twice: capture by reference, or give "
+                  "it a name");
+  }
   completion(const completion&) = delete;
   completion& operator=(const completion&) = delete;
   ~completion() { shared_->forget(); }
@@ -159,9 +167,12 @@ class [[nodiscard]] completion {
     }
     void abandon() {
       std::shared_ptr<detail::suspended_coroutine> destroyed;
-      const std::lock_guard lock(mutex);
-      abandoned = true;
-      destroyed = std::move(waiting);
+      {
+        const std::lock_guard lock(mutex);
+        abandoned = true;
+        destroyed = std::move(waiting);
+      }
+      if (destroyed) where.run([last = std::move(destroyed)]() mutable { last = nullptr; });
     }
   };
   // Held by all copies of the callback.

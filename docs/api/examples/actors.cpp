@@ -63,14 +63,14 @@ TEST_F(ApiActors, Request) {
   });
   io.on("awaited", [prices](gossamer::socket s, std::string symbol) -> gossamer::task<bool> {
     const auto price = co_await gossamer::request(s, prices, 2s, symbol).as<double>();
-    co_return price&&* price < 3;  // result<double>
+    co_return (price && *price < 3);  // result<double>
   });
   io.on("called back", [prices](gossamer::socket s, std::string symbol) {
     gossamer::request(s, prices, 2s, symbol)
         .then([s](double price) { s.emit("costs", price); },
               [s](const caf::error& why) {  // the actor's, or one of gossamer
-                const auto slow = gossamer::make_error_code(gossamer::errc::ack_timeout);
-                s.emit("no price", why == gossamer::actor_request::error_of(slow));
+                const auto full = gossamer::actor_request::error_of(gossamer::errc::link_full);
+                s.emit("no price", why == caf::sec::request_timeout || why == full);
               });
   });
   // Without a socket: on behalf of a namespace.

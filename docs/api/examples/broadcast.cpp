@@ -264,7 +264,7 @@ TEST_F(ApiBroadcast, RemoteSocketDisconnect) {
 }
 
 TEST_F(ApiBroadcast, RemoteSocketAsks) {
-  // example: remote_socket::emit_with_ack, remote_socket::timeout
+  // example: remote_socket::emit_with_ack, remote_socket::timeout, remote_socket::ask
   io.on("neighbours", [](gossamer::socket s) -> gossamer::task<std::vector<std::string>> {
     std::vector<std::string> names;
     for (const auto& other : co_await s.to("desk").fetch_sockets()) {

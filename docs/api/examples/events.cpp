@@ -98,7 +98,7 @@ export interface Order {
 
 export interface ClientToServerEvents {
   "place": (value1: Order, done: (answer1: number | Failure) => void) => void;
-  "history": (value1: string, value2: number, done: (answer1: number | Failure, answer2: number) => void) => void;
+  "history": (value1: string, value2: number, done: (answer1: number | Failure, answer2?: number) => void) => void;
 }
 export interface ServerToClientEvents {
   "news": (value1: string) => void;

@@ -68,7 +68,7 @@ TEST_F(ApiSocket, Ask) {
   // example: socket::ask
   io.on("order", [](gossamer::socket s, std::string what) -> gossamer::task<std::string> {
     const auto sure = co_await s.ask<bool>("sure?", what);  // result<bool>
-    co_return sure&&* sure ? "bought" : "not bought";
+    co_return (sure && *sure) ? "bought" : "not bought";
   });
   // end
   client ada(io);

@@ -69,7 +69,7 @@ TEST(ApiTesting, Answers) {
   io.on("later", [&io](gossamer::ack reply) { (void)io.after(1s, [reply] { reply(7, "x"); }); });
   io.on("ask me", [](gossamer::socket s) -> gossamer::task<bool> {
     const auto sure = co_await s.ask<bool>("sure?");
-    co_return sure&&* sure;
+    co_return (sure && *sure);
   });
   auto ada = io.connect();
   const auto later = ada.emit_with_ack("later");

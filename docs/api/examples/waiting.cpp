@@ -1,8 +1,11 @@
 // The examples of docs/api/waiting.md: time, work that blocks, the way back to a socket.
 #include "tests/unit/api/site.hpp"
 
+#include <boost/asio.hpp>
+
 #include <atomic>
 #include <future>
+#include <gossamer/asio.hpp>
 #include <gossamer/waiting.hpp>
 #include <map>
 #include <thread>
@@ -77,6 +80,36 @@ TEST_F(ApiWaiting, Completion) {
   static_assert(std::is_same_v<completion<int>::callback, std::function<void(int)>>);
   client ada(io);
   EXPECT_EQ(ada.ask(R"(["find","7"])"), R"(["user 7"])");
+  stop();
+}
+
+TEST_F(ApiWaiting, Asio) {
+  namespace asio = boost::asio;
+  using asio::ip::tcp;
+  asio::io_context context;
+  tcp::acceptor door(context, tcp::endpoint(asio::ip::address_v4::loopback(), 0));
+  const auto clock_server = door.local_endpoint();
+  const auto served = std::async(std::launch::async, [&] {
+    tcp::socket peer = door.accept();
+    asio::write(peer, asio::buffer("12:30\n", 6));
+    door.close();
+  });
+  // example: use_lane
+  io.on("time", [&]() -> gossamer::task<gossamer::result<std::string>> {
+    tcp::socket peer{asio::system_executor()};  // Asio's own threads; or an io_context that you run
+    const auto connected = co_await peer.async_connect(clock_server, gossamer::use_lane);
+    if (!connected) co_return connected.error();
+    std::string line;
+    const auto size =
+        co_await asio::async_read_until(peer, asio::dynamic_buffer(line), '\n', gossamer::use_lane);
+    if (!size) co_return size.error();
+    co_return line.substr(0, *size - 1);
+  });
+  // end
+  client ada(io);
+  EXPECT_EQ(ada.ask(R"(["time"])"), R"(["12:30"])");
+  served.wait();
+  EXPECT_THAT(ada.ask(R"(["time"])"), HasSubstr("refused"));
   stop();
 }
 

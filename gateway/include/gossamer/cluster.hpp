@@ -108,10 +108,11 @@ class cluster_handle {
   /// have one of something in the cluster. When nodes lose each other, each side has an owner. So a
   /// store must refuse a `fence` that is lower than the highest it has seen for the key. It grows
   /// while the owner stays, so ask for it before each write. Without a name until this node has
-  /// joined.
+  /// joined, and after it has left.
   [[nodiscard]] key_owner owner_of(std::string_view key) const;
-  /// Calls `handler(key_owner)` with the owner as soon as it is known, and for each later one. Runs
-  /// on: the first lane.
+  /// Calls `handler(key_owner)` with the owner as soon as it is known, and for each later one. If
+  /// others have suspected the owner of being dead, it gets an empty owner and then itself again.
+  /// Runs on: the first lane.
   void on_owner_change(std::string_view key, const plain_function<void(const key_owner&)>& handler);
 
  private:

@@ -175,13 +175,12 @@ class server : public detail::nsp_wide<server> {
     return sockets().on_disconnect(std::move(handler));
   }
   template <class... Ts>
-  error_code server_side_emit(std::string_view name, const Ts&... values) {
-    return sockets().server_side_emit(name, values...);
+  error_code server_side_emit(const Ts&... event_and_values) {
+    return sockets().server_side_emit(event_and_values...);
   }
   template <class... Ts>
-  [[nodiscard]] task<broadcast_answers> server_side_emit_with_ack(std::string_view name,
-                                                                  Ts&&... values) {
-    return sockets().server_side_emit_with_ack(name, std::forward<Ts>(values)...);
+  [[nodiscard]] task<broadcast_answers> server_side_emit_with_ack(Ts&&... event_and_values) {
+    return sockets().server_side_emit_with_ack(std::forward<Ts>(event_and_values)...);
   }
 
   // -- time ---------------------------------------------------------------------------------------

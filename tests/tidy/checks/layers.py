@@ -19,7 +19,7 @@ TABLE = {
     "actors/rooms": (("runtime/base", "runtime/lanes", "actors/ports"), ("caf", "thread")),
     # The public face declares what the floors below it in this table define, so it includes none of them.
     "actors/include/gossamer": (("runtime/base", "runtime/lanes", "runtime/cluster", "actors/ports", "actors/socketio"),
-                                ("caf", "json", "thread")),
+                                ("asio", "caf", "json", "thread")),
     "actors/table": ("...", ("caf", "json", "thread")),
     "actors/handlers": ("...", ("json", "thread")),
     "actors/sending": ("...", ("caf", "json", "thread")),
@@ -65,8 +65,9 @@ RESTRICTED = [
 
 PART_OF = {"beast/zlib": "beast", "digest": "openssl"}
 
-# CAF is extended in files with _caf in their name, and nowhere else included but here.
-CAF_ALLOWED = {"actors/include/gossamer/actors.hpp"}
+# The only public headers that bring one of these libraries to the program that includes them. Otherwise, files that include CAF have
+# _caf in their name.
+BRINGS = {"actors/include/gossamer/actors.hpp": "caf", "actors/include/gossamer/asio.hpp": "asio"}
 # A unit is a header with its sources. Units of one folder may stand on each other in a circle of so many.
 RING_MAX = 3
 RINGS = {
@@ -130,7 +131,7 @@ def check_file(tree, name):
             group = restricted(what)
             if group and not {group, PART_OF.get(group)} & others:
                 problems.append(f"{name}:{line}: {folder} may not include <{what}> ({group})")
-            if group == "caf" and "_caf" not in name.split("/")[-1] and name not in CAF_ALLOWED:
+            if group == "caf" and "_caf" not in name.split("/")[-1] and BRINGS.get(name) != "caf":
                 problems.append(f"{name}:{line}: only files with _caf in their name include CAF")
     return problems
 
@@ -143,7 +144,7 @@ def check_clock(tree, name):
 
 
 def check_public(tree):
-    """Headers of embedding programs name no Beast type, and only actors.hpp brings CAF."""
+    """Headers of embedding programs name no type of these libraries, but for those in BRINGS."""
     problems = []
     for name in tree.named(".hpp", below=CODE):
         if "/include/gossamer/" not in name:
@@ -151,7 +152,7 @@ def check_public(tree):
         problems += [f"{name}:{line}: includes {what}, which is not installed" for line, _, what in tree.includes(name)
                      if "/include/" not in (tree.resolve(name, what) or "/include/")]
         groups = {restricted(what) for what in tree.outside(name)}
-        banned = {"beast"} if name in CAF_ALLOWED else {"beast", "caf"}
+        banned = {"asio", "beast", "caf"} - {BRINGS.get(name)}
         problems += [f"{name}: a public header shows {group} to the program that includes it"
                      for group in sorted(groups & banned)]
     return problems + check_main_header(tree)

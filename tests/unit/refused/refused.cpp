@@ -5,6 +5,7 @@
 
 #include <gossamer/actors.hpp>
 #include <gossamer/server.hpp>
+#include <gossamer/waiting.hpp>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,8 @@ void handlers(gossamer::server& io, gossamer::socket s) {
   (void)s.emit(place, 5);                              // refused: these values have other types than the event's arguments
   (void)io.emit(sell, "ACME");                         // refused: this event has another number of arguments
   (void)io.emit(sell, "ACME", 1.5);                    // refused: these values have other types than the event's arguments
+  (void)s.emit(place, "ACME", [](gossamer::result<int>) {});  // refused: these values have other types than the event's arguments
+  (void)io.server_side_emit(place);                    // refused: this event has another number of arguments
   io.on("any", [](std::vector<FILE*>) {});             // refused: this type has no JSON form
   (void)io.after(std::chrono::seconds(1), [](int) {});  // refused: server.after calls a function without parameters
 }
@@ -52,6 +55,7 @@ gossamer::task<> asks(gossamer::socket s, caf::actor desk) {
   const order named{"ACME", 1};
   gossamer::request(s, desk, std::chrono::seconds(1), order{"ACME", 1}).then([](gossamer::result<int>) {});
   (void)co_await gossamer::request(s, desk, std::chrono::seconds(1), named).as<int>();
+  (void)gossamer::request(s, desk, std::chrono::seconds(1));  // refused: a request needs at least one value
   (void)co_await gossamer::request(s, desk, std::chrono::seconds(1), order{"ACME", 1}).as<int>();  // refused by g++ 12: would destroy this temporary twice
 }
 
@@ -61,6 +65,9 @@ gossamer::task<> waits(gossamer::server& io, gossamer::socket s, std::string tex
   (void)co_await s.ask<int>("place", std::string("ACME"));
   co_await io.blocking([&] { text += "."; });
   (void)co_await s.ask(place, order{"ACME", 1});         // refused by g++ 12: would destroy this temporary twice
-  (void)co_await s.ask<int>("place", order{"ACME", 1});  // refused by g++ 12: would destroy this temporary twice
+  (void)co_await s.ask<int>("place", 2, order{"ACME", 1});  // refused by g++ 12: would destroy this temporary twice
+  (void)co_await io.in({"a", text}).except({"b"}).count_sockets();
+  co_await gossamer::completion<>([text](auto) {});      // refused by g++ 12: would destroy this lambda twice
+  (void)co_await io.emit_with_ack(place, 1.5);           // refused: these values have other types than the event's arguments
   co_await io.blocking([text] { (void)text.size(); });   // refused by g++ 12: would destroy this lambda twice
 }

@@ -322,6 +322,7 @@ std::vector<call> calls_of_others() {
       {"remote_socket::data_json", with_remote([](auto& r) { (void)r.data_json(); })},
       {"remote_socket::emit", with_remote([](auto& r) { (void)r.emit("x"); })},
       {"remote_socket::emit_with_ack", with_remote([](auto& r) { (void)r.emit_with_ack("x"); })},
+      {"remote_socket::ask", with_remote([](const remote_socket& r) { (void)r.ask<int>("x"); })},
       {"remote_socket::timeout",
        with_remote([](auto& r) { (void)r.timeout(1ms).emit("x", ignore); })},
       {"remote_socket::send", with_remote([](auto& r) { (void)r.send("x"); })},

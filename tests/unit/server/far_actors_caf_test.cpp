@@ -133,6 +133,128 @@ TEST(FarActors, CarryHandlesInMessages) {
   EXPECT_EQ(got, "you wrote");
 }
 
+TEST(FarActors, KnowTheirOwnHandles) {
+  far_nodes both;
+  both.a.cluster().register_actor(
+      "mirror", both.a.system().spawn([](caf::event_based_actor* self) -> caf::behavior {
+        return {
+            [self](const caf::actor& who) { return std::string(who == self ? "me" : "not me"); }};
+      }));
+  const auto far = both.found("mirror");
+  EXPECT_EQ(ask<std::string>(*both.b, far, far), "me");
+}
+
+TEST(FarActors, DelegateToTheNodeThatAsks) {
+  far_nodes both;
+  both.a.cluster().register_actor(
+      "desk", both.a.system().spawn([](caf::event_based_actor* self) -> caf::behavior {
+        return {[self](const caf::actor& to) { return self->delegate(to, std::string("hi")); }};
+      }));
+  EXPECT_EQ(ask<std::string>(*both.b, both.found("desk"), both.b->system().spawn(echo)), "a: hi");
+}
+
+TEST(FarActors, AreReachedAfterTheyLoseTheirName) {
+  far_nodes both;
+  const auto held = both.a.system().spawn(echo);
+  both.a.cluster().register_actor("echo", held);
+  const auto far = both.found("echo");
+  both.a.cluster().unregister_actor("echo");
+  EXPECT_EQ(ask<std::string>(*both.b, far, std::string("hi")), "a: hi");
+}
+
+TEST(FarActors, SayWhichAnswerWasNotSent) {
+  auto other = node("b");
+  other.actor_system = [](caf::actor_system_config&) {};
+  far_nodes both(other);
+  both.a.cluster().register_actor(
+      "odd", both.a.system().spawn([](caf::event_based_actor*) -> caf::behavior {
+        return {[](int size) { return std::string(size, 'x'); }, [](bool) { return unheard_of{}; },
+                [](double) { return wish{}; }};
+      }));
+  const auto far = both.found("odd");
+  EXPECT_THAT(ask<std::string>(*both.b, far, 2 << 20), HasSubstr("too large"));
+  EXPECT_THAT(ask<std::string>(*both.b, far, true), HasSubstr("unheard_of"));
+  EXPECT_THAT(ask<std::string>(*both.b, far, 1.5), HasSubstr("wish"));
+}
+
+TEST(FarActors, FailOpenRequestsWhenTheirNodeEnds) {
+  far_nodes both;
+  both.a.cluster().register_actor(
+      "mute", both.a.system().spawn([](caf::event_based_actor*) -> caf::behavior {
+        return {[](int) { return caf::delegated<int>(); },
+                [](const std::string& text) { return text; }};
+      }));
+  const auto far = both.found("mute");
+  caf::scoped_actor self(both.b->system());
+  auto open = self->request(far, 60s, 1);
+  EXPECT_EQ(ask<std::string>(*both.b, far, std::string("read")), "read");
+  (void)both.a.stop();
+  open.receive([](int) { ADD_FAILURE(); },
+               [](const caf::error& why) { EXPECT_EQ(why, caf::sec::request_receiver_down); });
+}
+
+// A machine may be too slow for the time that a node gives its last messages. Then the log says so.
+TEST(FarActors, GetTheLastLettersOfANodeThatStops) {
+  constexpr int count = 10'000;
+  std::atomic<int> got{0};
+  log_lines log;
+  auto other = node("b");
+  other.log = log.make();
+  far_nodes both(other);
+  both.a.cluster().register_actor(
+      "sink", both.a.system().spawn([&](caf::event_based_actor*) -> caf::behavior {
+        return {[&](const std::string&) { ++got; }};
+      }));
+  {
+    const auto far = both.found("sink");
+    for (int i = 0; i < count; ++i) caf::anon_send(far, std::string(500, 'x'));
+  }
+  both.b.reset();
+  const bool said_so = log.all().find("before all its messages") != std::string::npos;
+  EXPECT_TRUE(said_so || eventually([&] { return got == count; })) << got;
+}
+
+TEST(FarActors, TellAnOwnerThatItWasReplaced) {
+  std::atomic<int> terms{0};
+  auto fragile = node("b");
+  fragile.cluster.lane_dead = 1s;
+  far_nodes both(fragile);
+  std::string key;
+  ASSERT_TRUE(eventually([&, n = 0]() mutable {
+    key = std::to_string(++n);
+    return both.a.cluster().owner_of(key).node == "b";
+  }));
+  both.b->cluster().on_owner_change(key, [&](const key_owner& now) { terms += now.here; });
+  ASSERT_TRUE(eventually([&] { return terms >= 1; }));
+  (void)both.b->after(
+      0ms, [&] { (void)eventually([&] { return both.a.cluster().owner_of(key).here; }); });
+  EXPECT_TRUE(eventually([&] { return terms >= 2; }, 60s));
+}
+
+TEST(FarActors, OwnNoKeysAfterTheirStop) {
+  server io(node("a"));
+  ASSERT_TRUE(io.cluster().join());
+  EXPECT_TRUE(io.cluster().owner_of("key").here);
+  (void)io.stop();
+  EXPECT_FALSE(io.cluster().owner_of("key").here);
+}
+
+TEST(RequestWithoutASocket, CannotKeepItsServerFromStopping) {
+  std::atomic<bool> asked{false};
+  server io(options{.lanes = 1, .log = logger::none()});
+  io.cluster().register_actor("mute",
+                              io.system().spawn([&](caf::event_based_actor*) -> caf::behavior {
+                                return {[&](int) { return asked = true, caf::delegated<int>(); }};
+                              }));
+  (void)io.after(0ms, [&]() -> task<> {
+    const auto mute = io.cluster().find("mute");
+    (void)co_await gossamer::request(io.sockets(), mute, 60s, 1).as<int>();
+    ADD_FAILURE() << "it continues, and could ask again";
+  });
+  ASSERT_TRUE(eventually([&] { return asked.load(); }));
+  EXPECT_TRUE(io.stop().clean);
+}
+
 TEST(FarActors, AreDownWhenTheyEnd) {
   far_nodes both;
   both.a.cluster().register_actor("echo", both.a.system().spawn(echo));

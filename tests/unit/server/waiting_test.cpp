@@ -5,6 +5,7 @@
 #include <atomic>
 #include <filesystem>
 #include <future>
+#include <gossamer/http.hpp>
 #include <gossamer/waiting.hpp>
 #include <iterator>
 #include <latch>
@@ -45,6 +46,33 @@ TEST_F(Waiting, AHandlerContinuesOnItsLane) {
     client one(io);
     EXPECT_EQ(one.ask(R"(["where"])"), "[true]");
   }
+}
+
+TEST_F(Waiting, ARouteContinuesOnItsLane) {
+  io.http().get("/where", [this](const http::routed_request&, http::responder& response) -> task<> {
+    const auto lane = std::this_thread::get_id();
+    co_await io.blocking([] { std::this_thread::sleep_for(5ms); });
+    response.send(std::this_thread::get_id() == lane ? "here" : "elsewhere");
+  });
+  test::test_client asks(io.listen({.host = "127.0.0.1", .port = 0})->port);
+  EXPECT_EQ(asks.get("/where").body, "here");
+}
+
+TEST_F(Waiting, AHandlerWhoseCallbackIsDroppedEndsOnItsLane) {
+  std::function<void()> kept;
+  std::promise<bool> at_home;
+  io.on("wait", [&]() -> task<> {
+    const std::shared_ptr<void> local(nullptr, [&, lane = std::this_thread::get_id()](void*) {
+      at_home.set_value(std::this_thread::get_id() == lane);
+    });
+    co_await completion<>([&](auto done) { kept = std::move(done); });
+  });
+  client one(io);
+  one.emit(R"(["wait"])");
+  (void)socket_of(one);
+  kept = nullptr;
+  EXPECT_TRUE(at_home.get_future().get());
+  (void)socket_of(one);
 }
 
 TEST_F(Waiting, ACallThatRepeatsMayCancelItself) {

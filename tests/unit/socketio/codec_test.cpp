@@ -222,6 +222,12 @@ TEST(JsonCodec, WritesDurationsInMilliseconds) {
             "expected milliseconds that fit, got another number");
 }
 
+TEST(JsonCodec, RefusesNumbersThatFitNoFloat) {
+  constexpr float largest = std::numeric_limits<float>::max();
+  EXPECT_EQ(read<float>(to_json(largest)), largest);
+  EXPECT_EQ(problem<float>("-1e39"), "expected a number that fits a float, got a larger one");
+}
+
 TEST(JsonCodec, WritesTypesThatItCannotRead) {
   EXPECT_EQ(to_json("literal"), R"("literal")");
   EXPECT_EQ(to_json(std::string_view("view")), R"("view")");

@@ -6,6 +6,7 @@
 #include <gossamer/testing.hpp>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace gossamer::testing {
 namespace {
@@ -40,6 +41,54 @@ TEST_F(TestNodes, AreOneServer) {
   EXPECT_EQ(bob.expect("hello").get<int>(), 1);
   EXPECT_EQ(ada.waiting(), 0U);
   EXPECT_EQ(a.sockets().cluster_socket_count(), 2U);
+}
+
+constexpr gossamer::event<values<int, std::string>(std::string, int)> offer{"offer"};
+
+TEST_F(TestNodes, AskClientsWithTypedEvents) {
+  auto bob = b->connect();
+  bob.emit("join", "hall");
+  std::vector<int> prices;
+  (void)a.after(0ms, [&]() -> task<> {
+    const auto found = co_await a.in({"hall", "annex"}).fetch_sockets();
+    const auto answer = co_await found.at(0).ask(offer, "tea", 1);
+    const auto [price, currency] = answer.value();
+    prices.push_back(price);
+    const auto many = co_await a.timeout(1s).emit_with_ack(offer, "tea", 2);
+    prices.push_back(many.responses.at(0).get<int>(0).value());
+    found.at(0).emit(offer, "tea", 3, [&](const result<values<int, std::string>>& got) {
+      prices.push_back(std::get<0>(got.value()));
+    });
+    a.timeout(1s).emit(offer, "tea", 4, [&](const broadcast_answers& got) {
+      prices.push_back(got.responses.at(0).get<int>(0).value());
+    });
+  });
+  all.advance(20ms);
+  for (int i = 0; i < 4; ++i) {
+    const auto asked = bob.expect("offer");
+    asked.answer(10 * asked.get<int>(1), "EUR");
+    all.advance(100ms);
+  }
+  EXPECT_THAT(prices, ::testing::ElementsAre(10, 20, 30, 40));
+}
+
+TEST_F(TestNodes, TellEachOtherTypedEvents) {
+  constexpr gossamer::event<> bell{"bell"};
+  int bells = 0;
+  b->sockets().on_server_event(bell, [&] { ++bells; });
+  b->sockets().on_server_event(
+      offer, [&](const std::string& what, int count) -> task<values<int, std::string>> {
+        co_await b->sleep(10ms);
+        co_return values(2 * count, what);
+      });
+  std::string answer;
+  a.server_side_emit(bell);
+  a.server_side_emit(offer, "tea", 2, [&](const broadcast_answers& got) {
+    answer = got.responses.at(0).get<std::string>(1).value();
+  });
+  all.advance(1s);
+  EXPECT_EQ(bells, 1);
+  EXPECT_EQ(answer, "tea");
 }
 
 TEST_F(TestNodes, OweTheAcksThatDoNotComeInTime) {

@@ -54,6 +54,8 @@ using converted = boost::system::result<T, conversion_error>;
 
 namespace socketio {
 
+struct value_reader;
+
 /// The number that ties an ack to its event, with the precision that every client has. In
 /// JavaScript it is a double: our own ids are below 2^31, and a client's id `123456789012345678` is
 /// answered with `123456789012345680`, as Node would print it.
@@ -142,6 +144,9 @@ class args_view {
   /// function. A missing item is an error unless T is std::optional.
   template <class T>
   [[nodiscard]] converted<T> get(std::size_t index) const;
+  /// The same for a type that is known by its reader. `out` is a value of that type.
+  [[nodiscard]] std::optional<conversion_error> read(std::size_t index, void* out,
+                                                     const socketio::value_reader& type) const;
   /// Calls `visit(raw)` for each item in order, with one scan for all of them.
   template <class F>
   void each(F&& visit) const {

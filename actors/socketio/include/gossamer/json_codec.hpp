@@ -146,6 +146,12 @@ struct json_codec<T> {
   static bool read(json_reader& in, T& out) {
     double wide = 0;
     if (!in.number(wide)) return false;
+    if constexpr (std::same_as<T, float>) {
+      constexpr double too_large = 0x1.ffffffp127;  // from here on it rounds to infinity
+      if (wide >= too_large || wide <= -too_large) {
+        return in.fail("expected a number that fits a float, got a larger one");
+      }
+    }
     out = static_cast<T>(wide);
     return true;
   }
@@ -280,21 +286,6 @@ std::string to_json(const T& value, std::vector<bytes>* attachments) {
   json_writer out(text, attachments != nullptr ? *attachments : unused);
   out.value(value);
   return text;
-}
-
-template <class T>
-converted<T> args_view::get(std::size_t index) const {
-  json_reader in(raw(index), attachments_);
-  T out{};
-  bool read = false;
-  if (index < count_ || socketio::is_optional<T>::value) {
-    read = in.value(out);
-  } else {
-    read = socketio::missing(in, json_codec<T>::expects());
-  }
-  if (read) return out;
-  in.inside_item(index);
-  return in.take_error();
 }
 
 }  // namespace gossamer

@@ -350,4 +350,11 @@ struct json_codec<T> {
   using enumerators = boost::describe::describe_enumerators<T>;
 };
 
+template <class T>
+converted<T> args_view::get(std::size_t index) const {
+  T out{};
+  if (auto wrong = read(index, &out, socketio::reader_of<T>)) return std::move(*wrong);
+  return out;
+}
+
 }  // namespace gossamer

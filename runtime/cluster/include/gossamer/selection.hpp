@@ -1,7 +1,7 @@
 // Which sockets of a namespace an operation means, by names: the same on every node.
 #pragma once
 
-#include <initializer_list>
+#include <concepts>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -11,11 +11,11 @@ namespace gossamer {
 
 /// One room or several.
 struct room_names {
-  room_names(const char* name) : names{name} {}                                // NOLINT
   room_names(std::string name) : names{std::move(name)} {}                     // NOLINT
-  room_names(std::string_view name) : names{std::string(name)} {}              // NOLINT
   room_names(std::vector<std::string> several) : names(std::move(several)) {}  // NOLINT
-  room_names(std::initializer_list<std::string> several) : names(several) {}
+  /// `{"a", "b"}`. Not an initializer_list, because g++ 12 cannot compile one inside `co_await`.
+  template <std::convertible_to<std::string_view>... Names>
+  room_names(const Names&... several) : names{std::string(several)...} {}  // NOLINT
   std::vector<std::string> names;
 };
 

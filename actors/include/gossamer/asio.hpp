@@ -1,0 +1,102 @@
+// Operations of Boost.Asio in a handler that is a coroutine:
+//
+//     asio::ip::tcp::socket peer{asio::system_executor()};
+//     const auto size = co_await peer.async_read_some(asio::buffer(room), gossamer::use_lane);
+//     if (!size) co_return size.error().message();
+//
+// The operation runs where its Asio object does: on an io_context of the program, or on Asio's own
+// threads, as here. Then the coroutine continues on its lane. It is as with `completion`: see there
+// for what happens if the server stops, or the io_context is destroyed.
+#pragma once
+
+#include "gossamer/result.hpp"
+#include "gossamer/waiting.hpp"
+
+#include <boost/asio/async_result.hpp>
+
+#include <memory>
+#include <tuple>
+#include <type_traits>
+#include <utility>
+
+namespace gossamer {
+
+/// A completion token of Asio. The operation returns what `co_await` turns into
+///   - result<T>, if its handler gets an error_code and a T; result<> for the error_code alone, and
+///     a result of a tuple for several values;
+///   - T, or a tuple, if its handler gets no error_code.
+struct use_lane_t {};
+inline constexpr use_lane_t use_lane;
+
+namespace detail {
+
+template <class... Ts>
+struct one_value {
+  using type = std::tuple<Ts...>;
+};
+template <class T>
+struct one_value<T> {
+  using type = T;
+};
+template <>
+struct one_value<> {
+  using type = void;
+};
+
+/// What `co_await` gives for a handler with these parameters.
+template <class... Ts>
+struct asio_outcome {
+  using type = typename one_value<Ts...>::type;
+  template <class Done>
+  static void give(const Done& done, Ts... values) {
+    if constexpr (sizeof...(Ts) == 0) {
+      done();
+    } else {
+      done(type(std::move(values)...));
+    }
+  }
+};
+template <class... Ts>
+struct asio_outcome<error_code, Ts...> {
+  using value = typename one_value<Ts...>::type;
+  using type = result<value>;
+  template <class Done>
+  static void give(const Done& done, const error_code& failed, Ts... values) {
+    if (failed) {
+      done(type(boost::system::in_place_error, failed));
+    } else if constexpr (sizeof...(Ts) == 0) {
+      done(type());
+    } else {
+      done(type(boost::system::in_place_value, std::move(values)...));
+    }
+  }
+};
+
+}  // namespace detail
+}  // namespace gossamer
+
+template <class... Ts>
+class boost::asio::async_result<gossamer::use_lane_t, void(Ts...)> {
+  using outcome = gossamer::detail::asio_outcome<std::decay_t<Ts>...>;
+
+ public:
+  using return_type = gossamer::completion<typename outcome::type>;
+
+  template <class Initiation, class... Args>
+  static return_type initiate(Initiation&& begin, const gossamer::use_lane_t&, Args&&... args) {
+    // Shared, because some of Asio's functions and arguments can only be moved.
+    auto call = std::make_shared<std::tuple<std::decay_t<Initiation>, std::decay_t<Args>...>>(
+        std::forward<Initiation>(begin), std::forward<Args>(args)...);
+    const auto when_awaited = [call = std::move(call)](auto done) {
+      std::apply(
+          [&](auto& start, auto&... with) {
+            const auto handler = [done = std::move(done)](std::decay_t<Ts>... values) {
+              outcome::give(done, std::move(values)...);
+            };
+            std::move(start)(handler, std::move(with)...);
+          },
+          *call);
+    };
+    return return_type(when_awaited);
+  }
+};

@@ -1,0 +1,124 @@
+// Frames between actors of two nodes that arrive damaged: cut off, changed, or for somebody else.
+#include "actors/nodes/far_actors.hpp"
+#include "runtime/lanes/actor_runtime_caf.hpp"
+#include "runtime/links/node_identity_caf.hpp"
+#include "tests/unit/server/loopback.hpp"
+
+#include <caf/event_based_actor.hpp>
+#include <caf/scoped_actor.hpp>
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <memory>
+#include <random>
+#include <string>
+#include <vector>
+
+namespace gossamer::test {
+namespace {
+
+/// A node with no network: its frames go where `tell` puts them.
+struct lone_node {
+  lone_node(node_id self, std::function<void(std::string)> tell) : id(self) {
+    actors->open(id, [tell = std::move(tell)](const node_id&, const bytes& frame, auto) {
+      tell(std::string(frame.view()));
+      return error_code();
+    });
+  }
+  ~lone_node() {
+    on_service([this] { actors->close(); });
+    actors.reset();
+    EXPECT_TRUE(runtime.stop(testing::patience).clean());
+  }
+  lone_node(const lone_node&) = delete;
+  lone_node& operator=(const lone_node&) = delete;
+
+  void on_service(const std::function<void()>& what) {
+    testing::on_lane(runtime.lanes().service(), what);
+  }
+  void receive(const node_id& from, std::string frame) {
+    (void)runtime.lanes().service().post([this, from, frame = std::move(frame)] {
+      heard.push_back(frame);
+      actors->receive(from, frame);
+    });
+  }
+
+  const node_id id;
+  actor_runtime runtime{lane_options{.lanes = 1}, [](auto& config) { links::configure(config); }};
+  std::shared_ptr<detail::far_actors> actors =
+      detail::make_far_actors(runtime.system(), runtime.lanes());
+  std::vector<std::string> heard;
+};
+
+struct two_lone_nodes {
+  two_lone_nodes() = default;
+  two_lone_nodes(const two_lone_nodes&) = delete;
+  two_lone_nodes& operator=(const two_lone_nodes&) = delete;
+  ~two_lone_nodes() { part(); }
+
+  void meet() {
+    a.on_service([this] { a.actors->met(b.id); });
+    b.on_service([this] { b.actors->met(a.id); });
+  }
+  void part() {
+    a.on_service([this] { a.actors->gone(b.id); });
+    b.on_service([this] { b.actors->gone(a.id); });
+    a.on_service([] {});  // it drops the last frames of `b`
+  }
+  /// An actor of `b` asks one of `a`.
+  std::string converse() {
+    const auto echo = a.runtime.system().spawn([](caf::event_based_actor*) -> caf::behavior {
+      return {[](const std::string& text) { return text + " heard"; }};
+    });
+    a.actors->add("echo", echo);
+    caf::actor far;
+    if (!eventually([&] { return static_cast<bool>(far = b.actors->find("echo")); }))
+      return "nobody";
+    std::string got;
+    caf::scoped_actor self(b.runtime.system());
+    self->request(far, testing::patience, std::string("hello"))
+        .receive([&](const std::string& answer) { got = answer; },
+                 [&](const caf::error& why) { got = b.runtime.system().render(why); });
+    a.actors->remove("echo");
+    return got;
+  }
+
+  lone_node a{{1, 1}, [this](std::string frame) { b.receive({1, 1}, std::move(frame)); }};
+  lone_node b{{2, 2}, [this](std::string frame) { a.receive({2, 2}, std::move(frame)); }};
+};
+
+std::string damaged(std::string frame, std::mt19937& random) {
+  const auto any = [&](std::size_t below) { return below == 0 ? 0 : random() % below; };
+  switch (any(4)) {
+    case 0: frame.resize(any(frame.size())); break;
+    case 1: frame.insert(any(frame.size()), any(20), static_cast<char>(random())); break;
+    default:
+      for (std::size_t left = 1 + any(4); left != 0 && !frame.empty(); --left) {
+        frame[any(frame.size())] = static_cast<char>(random());
+      }
+  }
+  return frame;
+}
+
+TEST(DamagedLetters, HarmNobody) {
+  two_lone_nodes both;
+  both.meet();
+  EXPECT_EQ(both.converse(), "hello heard");
+  std::vector<std::string> to_a;
+  std::vector<std::string> to_b;
+  both.a.on_service([&] { to_a = both.a.heard; });
+  both.b.on_service([&] { to_b = both.b.heard; });
+  ASSERT_FALSE(to_a.empty());
+  ASSERT_FALSE(to_b.empty());
+  std::mt19937 random(1);
+  for (int i = 0; i < 5'000; ++i) {
+    both.a.receive(both.b.id, damaged(to_a[random() % to_a.size()], random));
+    both.b.receive(both.a.id, damaged(to_b[random() % to_b.size()], random));
+  }
+  both.part();
+  both.meet();
+  EXPECT_EQ(both.converse(), "hello heard");
+}
+
+}  // namespace
+}  // namespace gossamer::test
