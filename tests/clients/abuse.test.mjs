@@ -34,7 +34,8 @@ async function checkBystanders(during) {
 }
 
 before(async () => {
-  server = await startServer('matrix');
+  // No case is about pings. On a busy machine, a short timeout would end a client before the limit that its case is about.
+  server = await startServer('matrix', { PING_TIMEOUT: '20000' });
   const [now] = releases;
   const [old] = oldReleases;
   const packed = `http://127.0.0.1:${server.port + 1}`;

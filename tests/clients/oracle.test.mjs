@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { startServer, within } from './lib/server.mjs';
+import { nodes, startServer, within } from './lib/server.mjs';
 import { differences, general, page } from './oracle/differences.mjs';
 import { packets } from './oracle/packets.mjs';
 import { requests } from './oracle/requests.mjs';
@@ -64,7 +64,8 @@ const known = new Map(differences.flatMap((one) => one.where.map((where) => [whe
 for (const [part, runs] of Object.entries(scenarios)) {
   describe(part, { concurrency: 6 }, () => {
     for (const [name, run] of Object.entries(runs)) {
-      it(name, async () => {
+      const skip = nodes > 1 && name.includes('other servers') && 'the Node server has no others';
+      it(name, { skip }, async () => {
         const [here, all] = await played(run);
         const there = all.filter((line) => !general.some((one) => one.node.test(line)));
         const differs = known.get(name);

@@ -115,7 +115,8 @@ class Transport:
         answers = queue.Queue()
         for i in range(100):
             client.sio.emit('message-with-ack', i, callback=answers.put)
-        self.assertEqual([answers.get(timeout=PATIENCE_S) for _ in range(100)], list(range(100)))
+        # This client starts a thread for each message, so its callbacks have no order.
+        self.assertEqual(sorted(answers.get(timeout=PATIENCE_S) for _ in range(100)), list(range(100)))
 
     def test_exchanges_binary(self):
         client = self.client()
