@@ -261,9 +261,9 @@ TEST(OldClients, ReceiveAClosePacketWithItsLength) {
   auto client = server.connect();
   const auto target = old_url("transport=polling", open_old(client));
   client.request("GET", target);
-  auto poster = server.connect();
-  EXPECT_EQ(poster.post(target, "1:1").body, "ok");
+  client.request("POST", target, "1:1");  // on another connection it could overtake the poll
   EXPECT_EQ(client.answer().body, "1:6");
+  EXPECT_EQ(client.answer().body, "ok");
   const auto other = old_url("transport=polling", open_old(client));
   EXPECT_EQ(client.post(other, "7:4!close").body, "ok");
   EXPECT_EQ(client.get(other).body, "1:61:1");
