@@ -49,10 +49,15 @@ bool call_on_service(lane_group& lanes, F what) {
 
 }  // namespace
 
+void lane_multiplexer::move_to_this_thread() {
+  const std::lock_guard lock(thread_mutex_);
+  thread_id(std::this_thread::get_id());
+}
+
 void lane_multiplexer::attach(lane_group& lanes) {
   side_ = std::make_shared<lane_side>(*this);
   (void)call_on_service(lanes, [this, side = side_](lane& here) {
-    thread_id(std::this_thread::get_id());
+    move_to_this_thread();
     GOSSAMER_CHECK(here.watch(epoll_fd_of(*this), *side, EPOLLIN).has_value());
     home_ = &here;
     here.mark_dirty(*side);  // for what CAF has queued while it started
@@ -66,7 +71,7 @@ void lane_multiplexer::detach(lane_group& lanes) {
   });
   side_->network = nullptr;  // the lane may have ended before
   home_ = nullptr;
-  if (done) return thread_id(std::this_thread::get_id());
+  if (done) return move_to_this_thread();
   abandoned_ = true;
   leave_for_ever(side_);
 }
@@ -102,7 +107,10 @@ void lane_multiplexer::write_what_is_due() {
 }
 
 void lane_multiplexer::exec_later(caf::resumable* job) {
-  default_multiplexer::exec_later(job);
+  {
+    const std::shared_lock lock(thread_mutex_);
+    default_multiplexer::exec_later(job);
+  }
   lane* const home = home_;
   if (home != nullptr && home->is_current() && !side_->running) home->mark_dirty(*side_);
 }

@@ -20,6 +20,8 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <mutex>
+#include <shared_mutex>
 #include <vector>
 
 namespace gossamer::links {
@@ -63,6 +65,7 @@ class lane_multiplexer final : public caf::io::network::default_multiplexer {
     bool running = false;  // only on the lane
   };
   void run(lane_side& on, bool connections_are_ready);
+  void move_to_this_thread();
   void run_posted();
   void write_what_is_due();
 
@@ -72,6 +75,7 @@ class lane_multiplexer final : public caf::io::network::default_multiplexer {
   };
   std::vector<due_write> due_;
   std::shared_ptr<lane_side> side_;
+  std::shared_mutex thread_mutex_;  // for CAF's id of our thread, which `exec_later` reads
   std::atomic<lane*> home_{nullptr};
   std::atomic<bool> abandoned_{false};
 };
