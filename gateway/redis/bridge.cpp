@@ -367,6 +367,7 @@ void bridge::publish(const written& what) {
 
 void bridge::count_others(const std::string& nsp, time_point until, std::size_t size,
                           count_handler then) {
+  if (!connection_.is_up()) return then(0);
   if (counting_.size() >= questions_max || counting_bytes_ + size > held_max) return then({});
   const auto number = ++last_;
   counting_.emplace(number, counting{until, size, std::move(then)});

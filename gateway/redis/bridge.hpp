@@ -124,8 +124,8 @@ class bridge final : private connection::owner, private timer {
     std::size_t size = 0;
     count_handler then;
   };
-  /// How many other servers there are. Nothing if Redis does not say so in time. `size` bytes wait
-  /// for it.
+  /// How many other servers there are: 0 while Redis is away, and nothing if it does not answer in
+  /// time. `size` bytes wait for it.
   void count_others(const std::string& nsp, time_point until, std::size_t size, count_handler then);
   void counted(std::uint64_t which, std::optional<std::size_t> count);
   void arm();

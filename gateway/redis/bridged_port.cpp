@@ -51,6 +51,7 @@ void bridged_port::open(const bridge_settings& how,
         [port = self.get()](const auto& of, auto what) { port->deliver(of, std::move(what)); });
     self->run();
     self->on_timer(self->service_->now());
+    self->is_open_ = true;
     self->bridge_->start();
   });
 }
@@ -59,6 +60,7 @@ void bridged_port::close(time_point until) {
   const auto closed = std::make_shared<std::promise<void>>();
   const auto posted = service_->post([self = shared_from_this(), closed] {
     lane::cancel(*self);
+    self->is_open_ = false;
     self->run();  // what was said last
     self->bridge_.reset();
     closed->set_value();
@@ -152,13 +154,13 @@ cluster::port::count bridged_port::watch(std::string_view nsp, std::string_view 
 }
 
 bool bridged_port::is_alone() const noexcept {
-  return !counters_.up && (inner_ == nullptr || inner_->is_alone());
+  return !is_open_ && (inner_ == nullptr || inner_->is_alone());
 }
 
 // -- to others ------------------------------------------------------------------------------------
 
 error_code bridged_port::send(cluster::message what, cluster::importance how) {
-  if (counters_.up) {
+  if (is_open_) {
     if (auto text = writer_->text_of(what)) {
       const auto size = text->channel.size() + text->payload.size();
       post([text = std::move(*text)](bridge& to) { to.publish(text); }, size);
@@ -182,7 +184,7 @@ std::function<void(Outcome)> bridged_port::shared_by_two(std::function<void(Outc
 }
 
 error_code bridged_port::ask(cluster::message question, duration timeout, outcome_handler done) {
-  const bool by_redis = counters_.up;
+  const bool by_redis = is_open_;
   if (inner_ != nullptr && !by_redis)
     return inner_->ask(std::move(question), timeout, std::move(done));
   const auto each = shared_by_two<cluster::request_outcome>(std::move(done));
@@ -201,7 +203,7 @@ error_code bridged_port::ask(cluster::message question, duration timeout, outcom
 }
 
 error_code bridged_port::ask(cluster::broadcast_ack question, acks_handler done) {
-  const bool by_redis = counters_.up;
+  const bool by_redis = is_open_;
   if (inner_ != nullptr && !by_redis) return inner_->ask(std::move(question), std::move(done));
   const auto each = shared_by_two<cluster::ack_outcome>(std::move(done));
   if (inner_ == nullptr) {

@@ -14,6 +14,7 @@
 #include "runtime/cluster/port.hpp"
 #include "runtime/lanes/once.hpp"
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -75,7 +76,9 @@ class bridged_port final : public cluster::port,
   const std::shared_ptr<lane> first_;
   lane_group& lanes_;
   once opened_;
-  std::shared_ptr<writer> writer_;  // set before the counters say that Redis is there
+  std::shared_ptr<writer> writer_;  // set before `is_open_`
+  /// The bridge exists. Only the bridge knows whether Redis is there, and counts what is lost.
+  std::atomic<bool> is_open_{false};
   const std::shared_ptr<cluster::port> inner_;
   bridge_counters counters_;
   room_interest interest_;

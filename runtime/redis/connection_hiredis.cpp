@@ -156,8 +156,12 @@ struct connection::callbacks {
       if (what->type != REDIS_REPLY_ARRAY || what->elements < 3) return;
       const auto kind = text_of(*what->element[0]);
       const auto last = what->elements - 1;
-      if (what->element[last]->type != REDIS_REPLY_STRING || !kind.ends_with("message")) return;
       auto& owner = on.owner;
+      // An earlier beat could overtake its subscription, which travels on the other connection.
+      if (kind == "subscribe" && text_of(*what->element[1]) == owner.beat_) {
+        return owner.beat(owner.home_.now());
+      }
+      if (what->element[last]->type != REDIS_REPLY_STRING || !kind.ends_with("message")) return;
       owner.heard_at_ = owner.home_.now();
       const auto channel = text_of(*what->element[last - 1]);
       if (channel != owner.beat_) {
@@ -205,9 +209,7 @@ std::unique_ptr<connection::wire> connection::open(const endpoint& server) {
 // -- life -----------------------------------------------------------------------------------------
 
 connection::connection(lane& home, url where, std::string beat, owner& to)
-    : home_(home), where_(std::move(where)), beat_(std::move(beat)), owner_(to) {
-  channels_.insert(beat_);
-}
+    : home_(home), where_(std::move(where)), beat_(std::move(beat)), owner_(to) {}
 
 connection::~connection() {
   timer::cancel();
@@ -307,7 +309,7 @@ void connection::become_up() {
     is_proven_ = false;
     heard_at_ = answered_at_ = home_.now();
     send_subscriptions();
-    home_.arm(*this, home_.now());
+    home_.arm(*this, home_.now() + beat_interval);
   };
   send_command({"INFO", "cluster"}, proceed, true);
 }
@@ -356,9 +358,12 @@ void connection::change_subscription(const char* command, const std::string& nam
     (void)subscriptions_->send({command, name}, callbacks::on_message, subscriptions_.get());
 }
 
+/// Others can count only the subscribers of channels. A node that they count has its patterns, and
+/// one that hears its beat has everything.
 void connection::send_subscriptions() {
-  for (const auto& one : channels_) change_subscription("SUBSCRIBE", one);
   for (const auto& one : patterns_) change_subscription("PSUBSCRIBE", one);
+  for (const auto& one : channels_) change_subscription("SUBSCRIBE", one);
+  change_subscription("SUBSCRIBE", beat_);
 }
 
 void connection::subscribe(const std::string& channel) {

@@ -4,9 +4,10 @@
 //     connecting -- both answer, subscriptions are sent --> up -- an error, or silence --> waiting
 //
 // It connects again by itself, after 0.1 s, then twice as long each time up to 5 s, less up to half
-// by chance. Every 5 s it publishes a beat to itself. The first one that comes back shows that it
-// may publish and subscribe: only then is the owner told. If one of the connections is silent for
-// 15 s, it connects again.
+// by chance. It publishes a beat to itself when Redis has confirmed its subscriptions, and then
+// every 5 s. The first beat that comes back shows that it may publish and subscribe. Only then does
+// it call `on_up`, but `publish` works as soon as it subscribes. If one of the connections is
+// silent for 15 s, it connects again.
 //
 // Runs on: one lane, that of the service.
 // Owns: hiredis's contexts and their sockets.

@@ -51,14 +51,18 @@ export class Redis {
 
 /** The network between servers and a port. While it is cut, nothing passes and nobody is told. */
 export class Way {
-  constructor(to) { Object.assign(this, { to, ends: new Set(), is_cut: false }); }
+  /** `before(text)` sees what passes. If it returns a promise, that direction of that connection waits for it. */
+  constructor(to, before = () => {}) { Object.assign(this, { to, before, ends: new Set(), is_cut: false }); }
 
   async open() {
     this.server = net.createServer((from) => {
       const onward = net.connect(this.to, '127.0.0.1');
       for (const [one, other] of [[from, onward], [onward, from]]) {
         this.ends.add(one);
-        one.on('data', (data) => { if (!this.is_cut) other.write(data); });
+        let passed = Promise.resolve();
+        one.on('data', (data) => {
+          passed = passed.then(() => this.before(data.toString('latin1'))).then(() => { if (!this.is_cut) other.write(data); });
+        });
         one.on('error', () => {});
         one.on('close', () => { if (!this.is_cut) other.destroy(); });
       }

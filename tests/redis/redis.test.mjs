@@ -290,6 +290,58 @@ for (const [release, adapter] of process.env.REDIS_ADAPTERS === 'all' ? adapters
   });
 });
 
+// A server has two connections to Redis, and either may be the slower one.
+describe('a server that connects', () => {
+  async function through(key, before, use) {
+    const way = await new Way(redis.port, before).open();
+    const server = await startServer('matrix', { REDIS_URL: `redis://127.0.0.1:${way.port}`, REDIS_KEY: key });
+    try {
+      await use(server);
+    } finally {
+      await server.stop();
+      way.close();
+    }
+  }
+
+  it('publishes as soon as others can count it', async () => {
+    const listener = redis.client.duplicate();
+    await listener.connect();
+    let heard_there = 0;
+    await listener.pSubscribe('early#*', () => { ++heard_there; });
+    const holdBeats = (text) => /message\r\n.*early-beat/s.test(text) && new Promise(() => {});
+    await through('early', holdBeats, async (server) => {
+      const client = await connect(server.port);
+      await redis.heardBy(1, 'early');
+      await ask(client, 'op-emit', {}, 'first', []);
+      await until(() => heard_there === 1, 'the first event');
+    }).finally(() => listener.disconnect());
+  });
+
+  it('sends its first beat after its subscriptions', async () => {
+    const seen = [];
+    const delaySubscriptions = async (text) => {
+      if (text.includes('SUBSCRIBE')) seen.push(await sleep(200, 'subscribed'));
+      if (text.includes('PUBLISH')) seen.push('beat');
+    };
+    await through('slow', delaySubscriptions, () => until(() => seen.includes('beat'), 'a beat'));
+    assert.equal(seen[0], 'subscribed');
+  });
+
+  it('counts what it cannot publish yet', async () => {
+    const [ops, no_redis] = [await freePorts(1), await freePorts(1)];
+    const chat = await startProgram([process.env.GOSSAMER_PROGRAM, '--port=0', `--ops-listen=127.0.0.1:${ops}`, `--redis=redis://127.0.0.1:${no_redis}`]);
+    try {
+      const lost = async () => Number(/^gossamer_redis_published_total\{result="lost"\} (\d+)$/m.exec(await (await fetch(`http://127.0.0.1:${ops}/metrics`)).text())[1]);
+      const client = await connect(new URL(chat.url).port);
+      await ask(client, 'hello', 'ada');
+      await ask(client, 'join', 'lobby');
+      await until(async () => await lost() > 0, 'the count');
+    } finally {
+      await chat.stop();
+    }
+  });
+});
+
 it('over TLS, if hiredis has it', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'gossamer-redis-'));
   const [key, certificate] = [join(folder, 'key.pem'), join(folder, 'certificate.pem')];
@@ -345,18 +397,8 @@ describe('a cluster', () => {
   it('serves on while Redis hangs, which then gets everything', async () => {
     const listener = redis.client.duplicate();
     await listener.connect();
-    const heard_by = new Set();
     let heard_there = 0;
-    await listener.pSubscribe('fleet#*', (message) => {
-      const ready = /ready (\d)/.exec(message);
-      if (ready) heard_by.add(ready[1]);
-      else ++heard_there;
-    });
-    // A server that has subscribed may not publish yet: first it sees its own beat.
-    await until(async () => {
-      for (const [i, one] of all.entries()) await ask(one, 'op-emit', { to: ['nobody'] }, `ready ${i}`, []);
-      return heard_by.size === all.length;
-    }, () => `events of ${[...heard_by]} on Redis`);
+    await listener.pSubscribe('fleet#*', () => { ++heard_there; });
     for (const one of all) one.heard.length = 0;
     const count = 60;
     const paused_at = Date.now();
