@@ -7,8 +7,8 @@ add_library(gossamer_actors STATIC
   sending/acks.cpp sending/broadcast.cpp sending/broadcast_answers.cpp sending/emit.cpp sending/orders.cpp sending/other_nodes.cpp sending/recovery.cpp
   sending/operators.cpp sending/recovery_log.cpp sending/recovery_return.cpp sending/requests_caf.cpp sending/room_actors_caf.cpp
   sending/room_groups_caf.cpp sending/server_events.cpp sending/snapshot.cpp
-  nodes/actor_names.cpp nodes/arrived_event.cpp nodes/far_actors_caf.cpp nodes/named_actors_caf.cpp
-  nodes/node_messages.cpp nodes/stand_in_caf.cpp
+  nodes/actor_names.cpp nodes/arrived_event.cpp nodes/named_actors_caf.cpp
+  nodes/node_messages.cpp nodes/post_office_caf.cpp nodes/post_office_letters_caf.cpp nodes/stand_in_caf.cpp
   client/acceptor.cpp client/client_core_joining.cpp client/client_core.cpp client/end_socket.cpp client/socket_actor_caf.cpp)
 gossamer_library(gossamer_actors)
 target_link_libraries(gossamer_actors PUBLIC gossamer_rooms gossamer_socketio gossamer_lanes gossamer_links)

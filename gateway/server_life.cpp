@@ -61,8 +61,6 @@ void server::parts::stop_listening() {
 void server::parts::drain() {
   if (settings.drain_time.count() == 0) return;
   constexpr milliseconds step{50};
-  std::promise<void> never;
-  const auto pause = never.get_future();
   const auto until = clock::now() + settings.drain_time;
   cluster->drain();
   http_server->close_after_answers();
@@ -73,7 +71,7 @@ void server::parts::drain() {
     if (http_server->stats().connections() + session_count() == 0) break;
     const auto steps_left = static_cast<std::size_t>((until - now) / step + 1);
     if (relayed != 0) forwarder->close_relayed((relayed + steps_left - 1) / steps_left);
-    (void)runtime->lanes().await(pause, std::min(until, now + step));
+    runtime->lanes().wait_until(std::min(until, now + step));
   }
 }
 
@@ -93,10 +91,8 @@ void server::parts::close_sessions(milliseconds at_most) {
   close_connections(runtime->lanes(), *http_server, std::max(left, milliseconds(1)),
                     until + milliseconds(500));
   // Clients at other nodes get the same time for their last messages.
-  std::promise<void> never;
-  const auto pause = never.get_future();
   while (forwarder != nullptr && !forwarder->is_idle() && clock::now() < until) {
-    (void)runtime->lanes().await(pause, clock::now() + milliseconds(5));
+    runtime->lanes().wait_until(clock::now() + milliseconds(5));
   }
 }
 

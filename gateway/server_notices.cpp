@@ -31,9 +31,7 @@ void server::parts::await_others() {
   constexpr milliseconds step{10};
   constexpr seconds publication_max{2};
   auto& lanes = runtime->lanes();
-  std::promise<void> never;
-  const auto pause = never.get_future();
-  while (!cluster->has_joined() && !draining) (void)lanes.await(pause, clock::now() + step);
+  while (!cluster->has_joined() && !draining) lanes.wait_until(clock::now() + step);
   if (cluster->port() == nullptr || draining) return;
   const auto known = std::make_shared<std::promise<void>>();
   cluster->port()->when_published([known](const auto&) { known->set_value(); });

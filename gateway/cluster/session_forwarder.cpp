@@ -250,9 +250,8 @@ forward_result session_forwarder::forward(const std::string& path, session_reque
 /// The session cannot go on with a request that has lost its client, or its answer.
 void session_forwarder::abort_there(std::uint64_t stream, const forwarded_requests::asked& what) {
   if (!what.at) return;
-  auto later = bodies_.forget_asked(*what.at, stream);
   port_->answer(*what.at, message_about(stream, what, kind::aborted));
-  for (auto& each : later) port_->answer(*what.at, std::move(each));
+  send_all(*what.at, bodies_.forget_asked(*what.at, stream));
 }
 
 void session_forwarder::to_owner(const transport::engine& engine, std::optional<node_id> owner,
@@ -281,7 +280,11 @@ void session_forwarder::send(const node_id& to, cluster::message what, bool may_
   auto* const asked = std::get_if<cluster::forward_request>(&what);
   if (!may_overtake && asked != nullptr && bodies_.follow(to, *asked)) return;
   if (!parted_bodies::is_large(size)) return port_->answer(to, std::move(what));
-  for (auto& part : bodies_.send(to, std::move(what))) port_->answer(to, std::move(part));
+  send_all(to, bodies_.send(to, std::move(what)));
+}
+
+void session_forwarder::send_all(const node_id& to, std::vector<cluster::message> ready) {
+  for (auto& each : ready) port_->answer(to, std::move(each));
 }
 
 void session_forwarder::give_to_client(const node_id& from, const cluster::forward_answer& what) {
@@ -293,7 +296,7 @@ void session_forwarder::give_to_client(const node_id& from, const cluster::forwa
   auto body = bodies_.complete(from, what);
   const auto asked = requests_.answered(what.stream, from);
   if (asked && asked->body_bytes != 0) {  // a refusal may come before the body has left
-    for (auto& next : bodies_.forget_asked(from, what.stream)) port_->answer(from, std::move(next));
+    send_all(from, bodies_.forget_asked(from, what.stream));
   }
   lock.unlock();
   if (!asked) return count(from, forward_refusal::unknown_stream);
@@ -337,7 +340,7 @@ void session_forwarder::no_server_at(const node_id& node, std::uint64_t stream) 
   if ((stream & question_bit) != 0) {
     return carry_out(sought_.answered(stream & ~question_bit, node, false));
   }
-  for (auto& each : bodies_.forget_asked(node, stream)) port_->answer(node, std::move(each));
+  send_all(node, bodies_.forget_asked(node, stream));
   const auto asked = requests_.answered(stream, node);
   lock.unlock();
   if (!asked) return count(node, forward_refusal::unknown_stream);
@@ -466,7 +469,7 @@ void session_forwarder::take(const node_id& from, const cluster::forward_credit&
   }
   const std::lock_guard lock(mutex_);
   if (!bodies_.is_due(from, what)) return counters_of(from)->count(forward_refusal::malformed);
-  for (auto& part : bodies_.credited(from, what)) port_->answer(from, std::move(part));
+  send_all(from, bodies_.credited(from, what));
 }
 
 void session_forwarder::lost(const node_id& who) {

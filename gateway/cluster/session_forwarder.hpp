@@ -96,6 +96,8 @@ class session_forwarder final : public transport::session_nodes,
   void carry_out(const sought_sessions::outcome& what);
   /// Requests of a session keep their order, unless they may overtake large bodies.
   void send(const node_id& to, cluster::message what, bool may_overtake = false);
+  /// Sends what `bodies_` has released.
+  void send_all(const node_id& to, std::vector<cluster::message> ready);
   void abort_there(std::uint64_t stream, const forwarded_requests::asked& what);
   [[nodiscard]] std::shared_ptr<forward_counters> counters_of(const node_id& peer);
   void check_time_later();

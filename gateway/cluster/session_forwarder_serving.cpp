@@ -25,8 +25,7 @@ void session_forwarder::serve(const node_id& from, cluster::forward_request&& wh
         {from, what.stream, what.engine, what.session, request->is_confirmed_later});
     request->from = {number, transport::other_node};
     if (request->what == kind::aborted) {
-      for (auto& next : bodies_.forget_served(from, what.stream))
-        port_->answer(from, std::move(next));
+      send_all(from, bodies_.forget_served(from, what.stream));
       (void)requests_.finish(number);
     }
   }

@@ -1,6 +1,5 @@
 #include "gateway/redis/bridge.hpp"
 
-#include "runtime/base/random.hpp"
 #include "runtime/links/seed_source.hpp"
 
 #include <algorithm>
@@ -22,10 +21,6 @@ std::string literal(std::string_view text) {
   return out;
 }
 
-std::string random_id(random_source& random) {
-  return fmt::format("{:012x}", random.next() >> 16U);
-}
-
 /// True for one copy of an event for several rooms. Old emitters publish it to each of them.
 bool names_several_rooms(std::string_view payload) {
   constexpr std::string_view key = "\xa5rooms";
@@ -33,31 +28,6 @@ bool names_several_rooms(std::string_view payload) {
   const auto at = payload.rfind(key);
   return at == std::string_view::npos || at + key.size() >= payload.size() ||
          payload[at + key.size()] != list_of_one;
-}
-
-const cluster::member all_others{{bridge::others.high, 0}, "the servers on Redis"};
-
-template <class Outcome>
-Outcome incomplete() {
-  Outcome found;
-  found.complete = false;
-  found.timed_out = true;
-  auto& missing = found.missing.emplace_back();
-  if constexpr (requires { missing.node; }) {
-    missing.node = all_others;
-  } else {
-    missing = all_others;
-  }
-  return found;
-}
-
-/// The servers whose answers a question waits for. They have no names.
-std::vector<cluster::member> servers(std::size_t count) {
-  std::vector<cluster::member> all;
-  for (std::size_t i = 1; i <= count; ++i) {
-    all.push_back({{bridge::others.high, i}, fmt::format("server {} on Redis", i)});
-  }
-  return all;
 }
 
 }  // namespace
@@ -361,180 +331,6 @@ void bridge::respond(const asked_here& to, const response& what) {
 
 void bridge::publish(const written& what) {
   ++(connection_.publish(what.channel, what.payload) ? counters_.published : counters_.lost);
-}
-
-// -- questions to others --------------------------------------------------------------------------
-
-void bridge::count_others(const std::string& nsp, time_point until, std::size_t size,
-                          count_handler then) {
-  if (!connection_.is_up()) return then(0);
-  if (counting_.size() >= questions_max || counting_bytes_ + size > held_max) return then({});
-  const auto number = ++last_;
-  counting_.emplace(number, counting{until, size, std::move(then)});
-  counting_bytes_ += size;
-  arm();
-  std::vector<std::string> words{"PUBSUB", "NUMSUB", writer_->request_channel(nsp)};
-  for (auto& one : writer_->fleet_channels(nsp)) words.push_back(std::move(one));
-  connection_.command(words, [this, number](const redis::answer& found) {
-    // Pairs of names and numbers.
-    if (found.values.size() < 4) return counted(number, {});
-    const auto at = [&](std::size_t i) { return std::atoll(found.values[i].c_str()); };
-    long long ours = 0;  // while a secret changes, some nodes have only one of two keys
-    for (std::size_t i = 3; i < found.values.size(); i += 2) ours = std::max(ours, at(i));
-    counted(number, static_cast<std::size_t>(std::max(0LL, at(1) - ours)));
-  });
-}
-
-void bridge::counted(std::uint64_t which, std::optional<std::size_t> count) {
-  const auto found = counting_.extract(which);
-  if (found.empty()) return;  // too late
-  counting_bytes_ -= found.mapped().size;
-  found.mapped().then(count);
-}
-
-void bridge::send_question(const std::string& nsp, request what, const asked_there& about) {
-  what.uid = writer_->uids().own();
-  what.id = random_id(home_.random());
-  asked_there_[what.id] = about;
-  publish({writer_->request_channel(nsp), request_text(what)});
-}
-
-void bridge::ask(const cluster::message& question, duration timeout, outcome_handler done) {
-  std::string nsp;
-  request what;
-  bool counts_only = false;
-  if (const auto* const fetch = std::get_if<cluster::fetch_sockets>(&question)) {
-    nsp = fetch->nsp;
-    what = {.type = request_type::fetch, .which = fetch->which};
-  } else if (const auto* const count = std::get_if<cluster::count_sockets>(&question)) {
-    nsp = count->nsp;
-    what = {.type = request_type::fetch, .which = count->which};
-    counts_only = true;
-  } else if (const auto* const rooms = std::get_if<cluster::fetch_rooms>(&question)) {
-    nsp = rooms->nsp;
-    what = {.type = request_type::all_rooms};
-  } else if (const auto* const emit = std::get_if<cluster::server_emit_ack>(&question)) {
-    nsp = emit->image.nsp;
-    what = {.type = request_type::server_emit, .event = emit->image};
-  } else {
-    return done({});
-  }
-  const auto until = home_.now() + timeout;
-  const auto size = what.event.size_bytes();
-  count_others(nsp, until, size,
-               [=, this, what = std::move(what),
-                done = std::move(done)](std::optional<std::size_t> count) mutable {
-                 if (count == 0U) return done({});
-                 const cluster::request_id id{++last_};
-                 const auto left = std::max(until - home_.now(), duration::zero());
-                 if (!count || requests_.start(id, servers(*count), left, home_.now())) {
-                   return done(incomplete<cluster::request_outcome>());
-                 }
-                 outcome_handlers_.emplace(id, std::move(done));
-                 const asked_there about{
-                     .id = id, .type = what.type, .counts_only = counts_only, .servers = *count};
-                 send_question(nsp, std::move(what), about);
-                 finish();
-               });
-}
-
-void bridge::ask(cluster::broadcast_ack question, acks_handler done) {
-  const std::string nsp = question.image.nsp;
-  const auto until = home_.now() + question.timeout;
-  const auto size = question.image.size_bytes();
-  count_others(nsp, until, size,
-               [=, this, question = std::move(question),
-                done = std::move(done)](std::optional<std::size_t> count) mutable {
-                 if (count == 0U) return done({});
-                 const cluster::request_id id{++last_};
-                 const auto left = std::max(until - home_.now(), duration::zero());
-                 if (!count || acks_.start(id, servers(1), left, home_.now())) {
-                   return done(incomplete<cluster::ack_outcome>());
-                 }
-                 acks_handlers_.emplace(id, std::move(done));
-                 request what{.type = request_type::broadcast,
-                              .which = std::move(question.to),
-                              .event = std::move(question.image),
-                              .timeout = question.timeout};
-                 send_question(nsp, std::move(what),
-                               {.id = id, .type = request_type::broadcast, .servers = *count});
-                 finish();
-               });
-}
-
-void bridge::hear_response(std::string_view payload) {
-  auto found = read_response(payload);
-  if (!found) return malformed("responses", payload);
-  const auto at = asked_there_.find(found->id);
-  if (at == asked_there_.end()) return;  // for another server, or too late
-  asked_there& about = at->second;
-  const node_id first{others.high, 1};
-  if (found->type == request_type::client_count) {
-    about.clients += found->count;
-    if (++about.answers == about.servers) acks_.expect({about.id, about.clients}, first);
-    return finish();
-  }
-  if (found->type == request_type::ack) {
-    // The others do not say which client has answered.
-    const auto name = fmt::format("{:020}", ++about.acks);
-    acks_.answer({about.id, *socket_id::parse(name), found->json, found->attachments}, first);
-    return finish();
-  }
-  const node_id from{others.high, ++about.answers};
-  cluster::message part = cluster::rooms_found{about.id, 0, true, std::move(found->rooms)};
-  if (about.counts_only) {
-    part = cluster::socket_count{about.id, found->sockets.size()};
-  } else if (about.type == request_type::fetch) {
-    part = cluster::sockets_found{about.id, 0, true, std::move(found->sockets)};
-  } else if (about.type == request_type::server_emit) {
-    part = cluster::server_answer{about.id, found->json, found->attachments};
-  }
-  requests_.answer(about.id, from, 0, true, std::move(part), payload.size());
-  finish();
-}
-
-void bridge::end_questions() {
-  for (const auto& [name, about] : asked_there_) {
-    for (const auto& one : servers(about.servers)) {
-      requests_.member_gone(one.id);
-      acks_.member_gone(one.id);
-    }
-  }
-  finish();
-}
-
-void bridge::finish() {
-  const auto forget = [&](cluster::request_id id) {
-    std::erase_if(asked_there_, [&](const auto& one) { return one.second.id == id; });
-  };
-  for (auto& one : requests_.take_finished()) {
-    forget(one.id);
-    const auto done = outcome_handlers_.extract(one.id);
-    if (!done.empty()) done.mapped()(std::move(one));
-  }
-  for (auto& one : acks_.take_finished()) {
-    forget(one.id);
-    const auto done = acks_handlers_.extract(one.id);
-    if (!done.empty()) done.mapped()(std::move(one));
-  }
-  arm();
-}
-
-void bridge::arm() {
-  auto next = std::min(requests_.deadline(), acks_.deadline());
-  for (const auto& [number, one] : counting_) next = std::min(next, one.until);
-  if (next != time_point::max()) home_.arm(*this, next);
-}
-
-void bridge::on_timer(time_point now) {
-  std::vector<std::uint64_t> late;
-  for (const auto& [number, one] : counting_) {
-    if (one.until <= now) late.push_back(number);
-  }
-  for (const auto number : late) counted(number, {});
-  requests_.expire(now);
-  acks_.expire(now);
-  finish();
 }
 
 }  // namespace gossamer::redis

@@ -112,12 +112,13 @@ class bridge final : private connection::owner, private timer {
   void hear_old_event(std::string_view channel, std::string_view payload);
   void hear_event(const subscription& on, std::string_view channel, std::string_view payload);
   void hear_request(const std::string& nsp, std::string_view payload);
-  void hear_response(std::string_view payload);
   /// False if it was dropped.
   bool deliver(cluster::message what, std::size_t size);
   void respond(const asked_here& to, const response& what);
   void malformed(std::string_view channel, std::string_view payload);
+  void forget_old_questions();
 
+  // Questions to other servers: bridge_asking.cpp.
   using count_handler = std::function<void(std::optional<std::size_t>)>;
   struct counting {
     time_point until{};
@@ -131,7 +132,7 @@ class bridge final : private connection::owner, private timer {
   void arm();
   void send_question(const std::string& nsp, request what, const asked_there& about);
   void finish();
-  void forget_old_questions();
+  void hear_response(std::string_view payload);
 
   lane& home_;
   const std::shared_ptr<writer> writer_;

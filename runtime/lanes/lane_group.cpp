@@ -195,6 +195,11 @@ void lane_group::wait_a_moment() {
   std::this_thread::sleep_for(milliseconds(1));
 }
 
+void lane_group::wait_until(time_point when) {
+  if (!driven()) return std::this_thread::sleep_until(when);
+  while (clock::now() < when) wait_a_moment();
+}
+
 bool lane_group::on_each(std::function<void(lane&)> what, time_point until) {
   auto shared = std::make_shared<const std::function<void(lane&)>>(std::move(what));
   std::vector<std::future<void>> ran;

@@ -72,6 +72,8 @@ class lane_group {
   [[nodiscard]] int poll_fd() const noexcept;
   /// For code that waits for lanes: runs driven lanes for a millisecond, or sleeps that long.
   void wait_a_moment();
+  /// The same until this time.
+  void wait_until(time_point when);
   /// Waits for a future that a lane fulfils, and runs driven lanes meanwhile. False if it takes too
   /// long.
   template <class T>
