@@ -119,6 +119,11 @@ bool json_reader::fail(std::string problem) {
   return false;
 }
 
+bool json_reader::fail(conversion_error earlier) {
+  error_ = std::move(earlier);
+  return false;
+}
+
 bool json_reader::inside_item(std::size_t index) {
   error_.path.insert(0, "[" + std::to_string(index) + "]");
   return false;

@@ -118,6 +118,9 @@ TEST(JsonCodec, NamesThePathOfAnError) {
   EXPECT_EQ(problem<side>("1"), "expected one of buy, sell, got number");
   EXPECT_EQ((problem<std::variant<int, std::string>>("[]")),
             "expected integer or string, got array");
+  EXPECT_EQ((problem<std::variant<std::string, std::int8_t>>("300")), problem<std::int8_t>("300"));
+  EXPECT_EQ((problem<std::variant<std::vector<bool>, std::vector<int>, int>>("[1,2,null]")),
+            "[2]: expected integer, got null");
   EXPECT_EQ(problem<bytes>(R"({"a":1})"), "expected binary, got object");
   EXPECT_EQ(problem<int>("[1"), "expected JSON, got something else");
 }
@@ -217,9 +220,9 @@ TEST(JsonCodec, WritesDurationsInMilliseconds) {
   EXPECT_EQ(read<std::chrono::nanoseconds>(to_json(68'617'048'957ns)), 68'617'048'957ns);
   EXPECT_EQ((read<std::chrono::duration<double>>("1500")).count(), 1.5);
   EXPECT_EQ(problem<std::chrono::seconds>("1500"),
-            "expected milliseconds that fit, got another number");
+            "expected a multiple of 1000 milliseconds, got another number");
   EXPECT_EQ(problem<std::chrono::nanoseconds>("1e300"),
-            "expected milliseconds that fit, got another number");
+            "expected milliseconds, got a number out of range");
 }
 
 TEST(JsonCodec, RefusesNumbersThatFitNoFloat) {

@@ -62,6 +62,8 @@ class json_reader {
   bool expected(std::string_view what);
   /// Notes any other problem and returns false.
   bool fail(std::string problem);
+  /// Notes an error again that `take_error` has returned, and returns false.
+  bool fail(conversion_error earlier);
   /// Notes that the failed read was of this item or member, and returns false.
   bool inside_item(std::size_t index);
   bool inside_member(std::string_view name);

@@ -112,7 +112,11 @@ struct json_codec<std::chrono::duration<Rep, Period>> {
     } else {
       std::int64_t whole = 0;
       if (!socketio::whole_number(ticks, whole) || !std::in_range<Rep>(whole)) {
-        return in.fail("expected milliseconds that fit, got another number");
+        const bool is_in_range = ticks > static_cast<double>(type::min().count()) &&
+                                 ticks < static_cast<double>(type::max().count());
+        if (!is_in_range) return in.fail("expected milliseconds, got a number out of range");
+        return in.fail("expected a multiple of " + to_json(type(1)) +
+                       " milliseconds, got another number");
       }
       out = type(static_cast<Rep>(whole));
     }
@@ -209,20 +213,30 @@ struct json_codec<std::variant<Ts...>> {
   static bool read(json_reader& in, std::variant<Ts...>& out) {
     in.next();
     const auto start = in.position();
-    if ((fits<Ts>(in, start, out) || ...)) return true;
-    in.rewind(start);
-    return in.expected(expects());
+    attempt furthest{start, {}};
+    if ((fits<Ts>(in, start, out, furthest) || ...)) return true;
+    // The sender has probably meant the alternative that could read the most.
+    in.rewind(furthest.end);
+    return furthest.end == start ? in.expected(expects()) : in.fail(std::move(furthest.error));
   }
   static void write(json_writer& out, const std::variant<Ts...>& given) {
     std::visit([&](const auto& held) { out.value(held); }, given);
   }
 
  private:
+  struct attempt {
+    json_reader::mark end;
+    conversion_error error;
+  };
   template <class T>
-  static bool fits(json_reader& in, json_reader::mark start, std::variant<Ts...>& out) {
+  static bool fits(json_reader& in, json_reader::mark start, std::variant<Ts...>& out,
+                   attempt& furthest) {
     in.rewind(start);
     T value{};
-    if (!in.value(value)) return false;
+    if (!in.value(value)) {
+      if (in.position() > furthest.end) furthest = {in.position(), in.take_error()};
+      return false;
+    }
     out = std::move(value);
     return true;
   }
