@@ -2,6 +2,7 @@
 #pragma once
 
 #include "gossamer/detail/operations.hpp"
+#include "gossamer/event.hpp"
 #include "gossamer/json_codec.hpp"
 
 #include <atomic>
@@ -45,6 +46,26 @@ class ack {
   };
   [[nodiscard]] bool first_use() const { return wanted() && !state_->used.exchange(true); }
   std::shared_ptr<state> state_;
+};
+
+/// An `ack` that takes only an Answer. The handler of a typed event must name the event's Answer.
+template <class Answer>
+class typed_ack : private ack {
+ public:
+  typed_ack() = default;
+  explicit typed_ack(ack untyped) : ack(std::move(untyped)) {}
+
+  using ack::fail;
+  using ack::wanted;
+  using ack::operator bool;
+
+  /// For an Answer that is `values<A, B>`, pass an A and a B. For `void`, pass nothing.
+  template <class... Ts>
+  error_code operator()(const Ts&... answer) const {
+    static_assert(detail::is_answer<Answer, Ts...>(),
+                  "gossamer: these values have other types than the ack has");
+    return ack::operator()(answer...);
+  }
 };
 
 /// Tells the server that the client, or the event, passes a middleware. A cheap value; any thread.

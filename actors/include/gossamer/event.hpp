@@ -81,6 +81,17 @@ requires(
     : std::bool_constant<(same_in_json<Given, Wanted>::value && ...)> {
 };
 
+/// True if an ack with these values is an Answer.
+template <class Answer, class... Given>
+constexpr bool is_answer() {
+  if constexpr (std::is_void_v<Answer>) {
+    return sizeof...(Given) == 0;
+  } else {
+    using wanted = std::conditional_t<is_values<Answer>::value, Answer, values<Answer>>;
+    return same_in_json<values<Given...>, wanted>::value;
+  }
+}
+
 /// Compiles only if these values suit the event.
 template <class... Given, class Answer, class... Arguments>
 constexpr void check_values(const typed_event<Answer, Arguments...>&) {

@@ -5,7 +5,8 @@
 //   gossamer::socket        the socket (optional, first)
 //   T...                    the event's arguments converted; std::optional<T> may be missing
 //   gossamer::args          all remaining arguments, unconverted (optional)
-//   gossamer::ack           for handlers that answer by themselves (optional, last)
+//   gossamer::ack           for handlers that answer by themselves (optional, last); or
+//   typed_ack<T>
 // Return types: void; T, result<T> or outcome<T>, which answer the ack; a task of one of these.
 //
 // The events of a socket start in the order of their arrival. While a task waits, the next ones
@@ -71,6 +72,11 @@ struct is_result : std::false_type {};
 template <class T, class E>
 struct is_result<boost::system::result<T, E>> : std::true_type {};
 
+template <class T>
+inline constexpr bool is_ack = std::is_same_v<T, ack>;
+template <class Answer>
+inline constexpr bool is_ack<typed_ack<Answer>> = true;
+
 /// Fetches one parameter after the other from an event.
 class parameter_source {
  public:
@@ -80,8 +86,8 @@ class parameter_source {
   std::optional<T> take() {
     if constexpr (std::is_same_v<T, socket>) {
       return socket(call_.who);
-    } else if constexpr (std::is_same_v<T, ack>) {
-      return call_.wants_ack ? ack(call_.who, *call_.wants_ack) : ack();
+    } else if constexpr (is_ack<T>) {
+      return call_.wants_ack ? T(ack(call_.who, *call_.wants_ack)) : T();
     } else if constexpr (std::is_same_v<T, args>) {
       return call_.arguments.from(at_).keep();
     } else {
@@ -160,6 +166,8 @@ template <class... Ps, class... As>
 struct takes<types<socket, Ps...>, types<As...>> : takes<types<Ps...>, types<As...>> {};
 template <class... As>
 struct takes<types<ack>, types<As...>> : std::true_type {};
+template <class Answer, class... As>
+struct takes<types<typed_ack<Answer>>, types<As...>> : std::true_type {};
 template <class... Ps, class... As>
 struct takes<types<args, Ps...>, types<As...>> : takes<types<Ps...>, types<>> {};
 template <class... Ps, class... As>
@@ -197,10 +205,14 @@ constexpr void check_handler(const typed_event<Answer, Arguments...>&) {
   using given = typename answered<typename own::result>::type;
   static_assert(takes<parameters, types<Arguments...>>::value,
                 "gossamer: this handler takes other types than its event has");
-  constexpr bool answers_itself = []<class... Ps>(types<Ps...>) {
-    return (std::is_same_v<Ps, ack> || ...);
+  constexpr bool answers_well = []<class... Ps>(types<Ps...>) {
+    if ((is_ack<Ps> || ...)) {
+      return ((std::is_same_v<Ps, ack> || std::is_same_v<Ps, typed_ack<Answer>>) || ...) &&
+             (std::is_void_v<given> || same_in_json<given, Answer>::value);
+    }
+    return same_in_json<given, Answer>::value;
   }(parameters());
-  static_assert(answers_itself || same_in_json<given, Answer>::value,
+  static_assert(answers_well,
                 "gossamer: this handler answers with another type than its event has");
 }
 
@@ -253,8 +265,7 @@ struct task_failure {
 
 template <class P>
 constexpr void check_parameter() {
-  constexpr bool is_value =
-      !std::is_same_v<P, socket> && !std::is_same_v<P, ack> && !std::is_same_v<P, args>;
+  constexpr bool is_value = !std::is_same_v<P, socket> && !is_ack<P> && !std::is_same_v<P, args>;
   if constexpr (is_value) {
     static_assert(!std::is_base_of_v<socketio::only_written, json_codec<P>>,
                   "gossamer: a value cannot be read into a view (std::string_view, const char*, "

@@ -9,10 +9,10 @@
 #include "gossamer/event.hpp"
 #include "gossamer/json_codec.hpp"
 #include "gossamer/selection.hpp"
+#include "gossamer/typed_answers.hpp"
 
 #include <chrono>
 #include <cstddef>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -23,38 +23,6 @@
 namespace gossamer {
 
 namespace detail {
-
-/// The answer of a client as a T, if it is one.
-template <class T>
-std::optional<T> answer_in(const args& answer) {
-  if constexpr (is_values<T>::value) {
-    return [&]<std::size_t... I>(std::index_sequence<I...>)->std::optional<T> {
-      [[maybe_unused]] auto got =
-          std::make_tuple(answer.template get<std::tuple_element_t<I, T>>(I)...);
-      if (!(std::get<I>(got) && ...)) return std::nullopt;
-      return T(std::move(*std::get<I>(got))...);
-    }
-    (std::make_index_sequence<std::tuple_size_v<T>>());
-  } else {
-    auto value = answer.template get<T>(0);
-    if (!value) return std::nullopt;
-    return std::move(*value);
-  }
-}
-
-template <class T>
-result<T> result_in(const result<args>& arrived) {
-  // In place, because a T such as bool could be made from an error code.
-  using boost::system::in_place_error;
-  if (!arrived) return result<T>(in_place_error, arrived.error());
-  if constexpr (std::is_void_v<T>) {
-    return {};
-  } else {
-    auto value = answer_in<T>(*arrived);
-    if (!value) return result<T>(in_place_error, make_error_code(errc::bad_arguments));
-    return result<T>(boost::system::in_place_value, std::move(*value));
-  }
-}
 
 /// Calls `use(arguments, callback)`, where the callback is the last value.
 template <class Use, class Tuple, std::size_t... I>
@@ -185,8 +153,7 @@ class socket_operator : public detail::broadcaster<socket_operator> {
             auto typed = [run = detail::callback(to_.in(), "ack", done)](const result<args>& got) {
               run(detail::result_in<Answer>(got));
             };
-            return detail::emit_with_ack(to_, contract.name, items, flags_,
-                                         detail::callback(to_.in(), "ack", std::move(typed)));
+            return detail::emit_with_ack(to_, contract.name, items, flags_, std::move(typed));
           },
           std::tuple<const Ts&...>(values...), std::make_index_sequence<sizeof...(Ts) - 1>());
     } else {
@@ -221,7 +188,7 @@ class socket_operator : public detail::broadcaster<socket_operator> {
   /// bad_arguments.
   template <class T, class... Ts>
   [[nodiscard]] task<result<T>> ask(std::string_view name, Ts&&... values) const {
-    return convert<T>(emit_with_ack(name, std::forward<Ts>(values)...));
+    return detail::as_typed<T>(emit_with_ack(name, std::forward<Ts>(values)...));
   }
   template <class Answer, class... Arguments, class... Ts>
   [[nodiscard]] task<result<Answer>> ask(const typed_event<Answer, Arguments...>& contract,
@@ -231,12 +198,6 @@ class socket_operator : public detail::broadcaster<socket_operator> {
   }
 
  private:
-  template <class T>
-  static task<result<T>> convert(task<result<args>> answer) {
-    const auto arrived = co_await answer;
-    co_return detail::result_in<T>(arrived);
-  }
-
   detail::socket_ref to_;
   detail::emit_flags flags_;
 };
@@ -342,6 +303,18 @@ class broadcast_operator {
       const typed_event<Answer, Arguments...>& contract, Ts&&... values) const {
     detail::check_values<std::remove_cvref_t<Ts>...>(contract);
     return emit_with_ack(contract.name, std::forward<Ts>(values)...);
+  }
+  /// As `emit_with_ack`, and converts each answer to a T.
+  template <class T, class... Ts>
+  [[nodiscard]] task<typed_answers<T>> ask(std::string_view name, Ts&&... values) const {
+    static_assert(!std::is_void_v<T>, "gossamer: this event has no answer: use emit_with_ack");
+    return detail::as_typed<T>(emit_with_ack(name, std::forward<Ts>(values)...));
+  }
+  template <class Answer, class... Arguments, class... Ts>
+  [[nodiscard]] task<typed_answers<Answer>> ask(const typed_event<Answer, Arguments...>& contract,
+                                                Ts&&... values) const {
+    detail::check_values<std::remove_cvref_t<Ts>...>(contract);
+    return ask<Answer>(contract.name, std::forward<Ts>(values)...);
   }
   /// These three return no error when every lane will do it. Errors: server_stopped.
   error_code sockets_join(room_names rooms) const {

@@ -19,6 +19,20 @@ TEST_F(ApiAcks, WhatAHandlerReturns) {
   EXPECT_EQ(ada.ask(R"(["add",1,2])"), "[3]");
 }
 
+TEST_F(ApiAcks, TypedAck) {
+  // example: typed_ack::typed_ack, typed_ack::operator()
+  using quote = gossamer::values<double, std::string>;
+  constexpr gossamer::event<std::string, quote> price{"price"};
+  io.on(price, [](std::string what, gossamer::typed_ack<quote> reply) {
+    if (what != "tea") return reply.fail(gossamer::failure{"unknown", "we have only tea"});
+    reply(2.5, "EUR");  // reply("2.5") does not compile
+  });
+  // end
+  client ada(io);
+  EXPECT_EQ(ada.ask(R"(["price","tea"])"), R"([2.5,"EUR"])");
+  EXPECT_THAT(ada.ask(R"(["price","rum"])"), HasSubstr("we have only tea"));
+}
+
 TEST_F(ApiAcks, Ack) {
   std::thread worker;
   // example: ack::operator()

@@ -125,6 +125,27 @@ TEST_F(ApiBroadcast, EmitWithAck) {
   EXPECT_EQ(ada->wire.frame(), "text:435[2]");
 }
 
+TEST_F(ApiBroadcast, Ask) {
+  // example: broadcast_operator::ask, typed_answers::responses, typed_answers::malformed
+  // example: typed_answers::complete, typed_answers::missing, typed_answers::gone
+  static constexpr gossamer::event<std::string, int> bid{"bid"};
+  io.on("auction", [](gossamer::socket s) -> gossamer::task<std::string> {
+    const auto bids = co_await s.to("hall").timeout(5s).ask(bid, "a teapot");  // typed_answers<int>
+    if (!bids.missing.empty() || !bids.gone.empty()) co_return "a node is away";
+    if (!bids.complete) co_return "somebody is late";
+    int best = 0;
+    for (const int one : bids.responses) best = std::max(best, one);
+    co_return std::to_string(best) + " wins, " + std::to_string(bids.malformed.size()) + " void";
+  });
+  // end
+  arrive();
+  ada->wire.text(R"(425["auction"])");
+  for (auto* each : {&bob, &carol}) EXPECT_EQ((*each)->hears(), R"(["bid","a teapot"])");
+  bob->answers(R"(["a lot"])");
+  carol->answers("[7]");
+  EXPECT_EQ(ada->wire.frame(), R"(text:435["7 wins, 1 void"])");
+}
+
 TEST_F(ApiBroadcast, SocketsJoinAndLeave) {
   arrive();
   // example: broadcast_operator::sockets_join, broadcast_operator::sockets_leave

@@ -166,6 +166,19 @@ TEST_F(ApiEvents, TypesOfYourOwn) {
   EXPECT_THAT(ada.ask(R"(["double","2,50"])"), HasSubstr("double[0]: expected price"));
 }
 
+TEST_F(ApiEvents, AnAnswerWhoseCodecThrowsIsMalformed) {
+  io.on("offer", [](gossamer::socket s) {
+    s.emit(gossamer::event<void, shop::cents>{"price?"}, [s](gossamer::result<shop::cents> price) {
+      s.emit("malformed", !price && price.error() == errc::bad_arguments);
+    });
+  });
+  client ada(io);
+  ada.wire.text(R"(42["offer"])");
+  EXPECT_EQ(ada.hears(), R"(["price?"])");
+  ada.answers(R"(["xx.yy"])");
+  EXPECT_EQ(ada.hears(), R"(["malformed",true])");
+}
+
 TEST_F(ApiEvents, Binaries) {
   // example: bytes, bytes::filled, bytes::size, bytes::empty, bytes::data, bytes::view
   io.on("upload", [](gossamer::socket s, std::string name, gossamer::bytes content) {

@@ -51,6 +51,18 @@ void handlers(gossamer::server& io, gossamer::socket s) {
   (void)io.after(std::chrono::seconds(1), [](int) {});  // refused: server.after calls a function without parameters
 }
 
+void answers(gossamer::server& io, gossamer::typed_ack<int> one, gossamer::typed_ack<gossamer::values<double, std::string>> two) {
+  io.on(place, [](order, gossamer::typed_ack<int> reply) { reply(1); });
+  io.on("done", [](gossamer::typed_ack<void> reply) { reply(); });
+  two(1, "EUR");
+
+  io.on(place, [](order, gossamer::typed_ack<bool>) {});  // refused: this handler answers with another type than its event has
+  io.on(place, [](gossamer::ack) { return "sold"; });     // refused: this handler answers with another type than its event has
+  one("one");                                            // refused: these values have other types than the ack has
+  two(1.5);                                              // refused: these values have other types than the ack has
+  (void)io.to("hall").ask(place, true);                  // refused: these values have other types than the event's arguments
+}
+
 gossamer::task<> asks(gossamer::socket s, caf::actor desk) {
   const order named{"ACME", 1};
   gossamer::request(s, desk, std::chrono::seconds(1), order{"ACME", 1}).then([](gossamer::result<int>) {});

@@ -217,6 +217,7 @@ std::vector<call> calls_of_operators() {
       {"broadcast_operator::timeout",
        [](view& v) { (void)v.all.all().timeout(1ms).emit("x", ignore_all); }},
       {"broadcast_operator::emit", [](view& v) { (void)v.all.all().emit("x"); }},
+      {"broadcast_operator::ask", [](view& v) { (void)v.all.all().ask<int>("x"); }},
       {"broadcast_operator::emit_with_ack", [](view& v) { (void)v.all.all().emit_with_ack("x"); }},
       {"broadcast_operator::sockets_join",
        [](view& v) { (void)v.all.to("hall").sockets_join("b"); }},
