@@ -59,12 +59,29 @@ class typed_ack : private ack {
   using ack::wanted;
   using ack::operator bool;
 
-  /// For an Answer that is `values<A, B>`, pass an A and a B. For `void`, pass nothing.
+  /// Answers with an Answer, which may be written in braces.
+  template <class T = Answer>
+  error_code operator()(const T& answer) const {
+    if constexpr (detail::is_values<T>::value) {
+      return std::apply([this](const auto&... each) { return this->send(each...); },
+                        static_cast<const typename T::tuple&>(answer));
+    } else {
+      return send(answer);
+    }
+  }
+  /// Answers with the parts of an Answer that is `values<...>`, or with nothing for `void`.
   template <class... Ts>
-  error_code operator()(const Ts&... answer) const {
+  error_code operator()(const Ts&... parts) const {
+    return send(parts...);
+  }
+
+ private:
+  template <class... Ts>
+  error_code send(const Ts&... parts) const {
     static_assert(detail::is_answer<Answer, Ts...>(),
-                  "gossamer: these values have other types than the ack has");
-    return ack::operator()(answer...);
+                  "gossamer: this ack has other types, or another number of values; an error goes "
+                  "to its fail()");
+    return ack::operator()(parts...);
   }
 };
 

@@ -1,6 +1,8 @@
 // A typed contract: the name of an event, and the types of its arguments and of its ack.
 #pragma once
 
+#include "gossamer/detail/signature.hpp"
+
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -8,6 +10,7 @@
 #include <tuple>
 #include <type_traits>
 #include <utility>
+#include <variant>
 
 namespace gossamer {
 
@@ -64,15 +67,20 @@ template <class Given, class Wanted>
 struct same_in_json
     : std::bool_constant<std::is_same_v<Given, Wanted> ||
                          (std::is_same_v<Wanted, std::string> &&
-                          std::is_convertible_v<Given, std::string_view>) ||
+                          std::is_convertible_v<Given, std::string_view> &&
+                          !std::is_null_pointer_v<Given>) ||
                          (json_number<Given> && json_number<Wanted> &&
                           (std::is_integral_v<Given> || std::is_floating_point_v<Wanted>))> {};
 template <class Given, class Wanted>
 requires(
     !std::is_same_v<Given, std::optional<Wanted>>) struct same_in_json<Given, std::optional<Wanted>>
-    : std::bool_constant<std::is_same_v<Given, std::nullptr_t> ||
+    : std::bool_constant<std::is_null_pointer_v<Given> || std::is_same_v<Given, std::nullopt_t> ||
                          same_in_json<Given, Wanted>::value> {
 };
+template <class Given, class... Wanted>
+struct same_in_json<Given, std::variant<Wanted...>>
+    : std::disjunction<std::is_same<Given, std::variant<Wanted...>>,
+                       same_in_json<Given, Wanted>...> {};
 template <class... Given, class... Wanted>
 requires(
     sizeof...(Given) == sizeof...(Wanted) &&
@@ -123,7 +131,14 @@ constexpr void check_first(const Event& contract, std::index_sequence<I...>) {
 /// `Got`.
 template <class Got, class... Given, class Answer, class... Arguments>
 constexpr void check_emit(const typed_event<Answer, Arguments...>& contract) {
-  if constexpr (std::is_invocable_v<last_of_t<Given...>, Got>) {
+  using last = last_of_t<Given...>;
+  if constexpr (one_function<last> || std::is_function_v<std::remove_pointer_t<last>>) {
+    // Exactly, because a result<double> converts to a result<int>.
+    static_assert(std::is_same_v<typename signature<last>::parameters, types<Got>>,
+                  "gossamer: the callback of a typed event takes a result<Answer>; that of a "
+                  "broadcast takes broadcast_answers");
+  }
+  if constexpr (std::is_invocable_v<last, Got>) {
     check_first<std::tuple<const Given&...>>(contract,
                                              std::make_index_sequence<sizeof...(Given) - 1>());
   } else {

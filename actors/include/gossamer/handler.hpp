@@ -16,6 +16,7 @@
 
 #include "gossamer/ack.hpp"
 #include "gossamer/detail/operations.hpp"
+#include "gossamer/detail/signature.hpp"
 #include "gossamer/event.hpp"
 #include "gossamer/json_codec.hpp"
 #include "gossamer/socket.hpp"
@@ -32,40 +33,6 @@
 #include <utility>
 
 namespace gossamer::detail {
-
-template <class F>
-concept one_function = requires {
-  &F::operator();
-};
-
-/// Names types. Unlike a std::tuple of them, it costs the compiler nothing.
-template <class...>
-struct types {};
-
-/// The parameters of a handler.
-template <class F>
-struct signature {
-  static_assert(one_function<F>,
-                "gossamer: the parameters of an event's handler need types: no auto, no overloads, "
-                "no std::bind");
-};
-template <one_function F>
-struct signature<F> : signature<decltype(&F::operator())> {};
-template <class R, class... Ps>
-struct signature<R (*)(Ps...)> {
-  using parameters = types<std::decay_t<Ps>...>;
-  using result = R;
-};
-template <class R, class... Ps>
-struct signature<R (*)(Ps...) noexcept> : signature<R (*)(Ps...)> {};
-template <class R, class C, class... Ps>
-struct signature<R (C::*)(Ps...)> : signature<R (*)(Ps...)> {};
-template <class R, class C, class... Ps>
-struct signature<R (C::*)(Ps...) const> : signature<R (*)(Ps...)> {};
-template <class R, class C, class... Ps>
-struct signature<R (C::*)(Ps...) noexcept> : signature<R (*)(Ps...)> {};
-template <class R, class C, class... Ps>
-struct signature<R (C::*)(Ps...) const noexcept> : signature<R (*)(Ps...)> {};
 
 template <class T>
 struct is_result : std::false_type {};
@@ -178,6 +145,11 @@ template <class P, class... Ps, class... As>
 struct takes<types<std::optional<P>, Ps...>, types<P, As...>> : takes<types<Ps...>, types<As...>> {
 };
 
+template <class... Ps>
+constexpr bool takes_ack(types<Ps...>) {
+  return (is_ack<Ps> || ...);
+}
+
 /// What a handler answers: the T of a T, task<T>, result<T> and task<result<T>>.
 template <class T>
 struct answered {
@@ -205,14 +177,13 @@ constexpr void check_handler(const typed_event<Answer, Arguments...>&) {
   using given = typename answered<typename own::result>::type;
   static_assert(takes<parameters, types<Arguments...>>::value,
                 "gossamer: this handler takes other types than its event has");
-  constexpr bool answers_well = []<class... Ps>(types<Ps...>) {
-    if ((is_ack<Ps> || ...)) {
-      return ((std::is_same_v<Ps, ack> || std::is_same_v<Ps, typed_ack<Answer>>) || ...) &&
-             (std::is_void_v<given> || same_in_json<given, Answer>::value);
-    }
-    return same_in_json<given, Answer>::value;
+  constexpr bool has_ack = takes_ack(parameters());
+  static_assert(!has_ack || std::is_void_v<given>,
+                "gossamer: a handler that takes an ack answers with it, and returns nothing");
+  constexpr bool ack_suits = []<class... Ps>(types<Ps...>) {
+    return ((std::is_same_v<Ps, ack> || std::is_same_v<Ps, typed_ack<Answer>>) || ...);
   }(parameters());
-  static_assert(answers_well,
+  static_assert(has_ack ? ack_suits : same_in_json<given, Answer>::value,
                 "gossamer: this handler answers with another type than its event has");
 }
 

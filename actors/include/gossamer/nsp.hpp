@@ -327,6 +327,9 @@ nsp& nsp::on_connection(Handler handler) {
 namespace detail {
 template <class... Ts>
 args answer_of(const Ts&... value) {
+  static_assert(
+      !(is_result<Ts>::value || ...),
+      "gossamer: the handler of a server event returns a plain value, and throws to fail");
   return args_builder(value...).build();
 }
 template <class... Ts>
@@ -340,7 +343,13 @@ nsp& nsp::on_server_event(const typed_event<Answer, Arguments...>& contract, Han
   detail::check_handler<Handler>(contract);
   using returned = typename detail::signature<Handler>::result;
   using arguments = values<Arguments...>;
-  if constexpr (detail::is_task<returned>::value) {
+  constexpr bool suits = std::is_invocable_v<Handler&, Arguments...>;
+  static_assert(suits,
+                "gossamer: the handler of a typed server event takes all of its arguments, and no "
+                "socket or ack");
+  if constexpr (!suits) {
+    return *this;
+  } else if constexpr (detail::is_task<returned>::value) {
     return on_server_event(contract.name, [run = std::move(handler)](args got) mutable -> returned {
       auto taken = detail::result_in<arguments>(got).value();  // lives as long as the task
       co_return co_await std::apply(run, std::move(taken));

@@ -307,7 +307,6 @@ class broadcast_operator {
   /// As `emit_with_ack`, and converts each answer to a T.
   template <class T, class... Ts>
   [[nodiscard]] task<typed_answers<T>> ask(std::string_view name, Ts&&... values) const {
-    static_assert(!std::is_void_v<T>, "gossamer: this event has no answer: use emit_with_ack");
     return detail::as_typed<T>(emit_with_ack(name, std::forward<Ts>(values)...));
   }
   template <class Answer, class... Arguments, class... Ts>

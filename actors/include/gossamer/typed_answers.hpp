@@ -19,6 +19,8 @@ namespace gossamer {
 /// The answers of many clients, each as a T.
 template <class T>
 struct typed_answers {
+  static_assert(!std::is_void_v<T>, "gossamer: this event has no answer: use emit_with_ack");
+
   bool complete = true;  // false: answers were missing when the time ran out
   std::vector<T> responses;
   std::vector<args> malformed;       // answers that are no T

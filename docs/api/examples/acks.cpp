@@ -28,7 +28,11 @@ TEST_F(ApiAcks, TypedAck) {
     reply(2.5, "EUR");  // reply("2.5") does not compile
   });
   // end
+  using maybe = gossamer::values<int, std::optional<int>>;
+  io.on("whole",
+        [](gossamer::typed_ack<maybe> reply) { reply(gossamer::values(1, std::nullopt)); });
   client ada(io);
+  EXPECT_EQ(ada.ask(R"(["whole"])"), "[1,null]");
   EXPECT_EQ(ada.ask(R"(["price","tea"])"), R"([2.5,"EUR"])");
   EXPECT_THAT(ada.ask(R"(["price","rum"])"), HasSubstr("we have only tea"));
 }
@@ -52,7 +56,7 @@ TEST_F(ApiAcks, Ack) {
 TEST_F(ApiAcks, AckFail) {
   // example: ack::fail
   io.on("open", [](std::string name, gossamer::ack reply) {
-    if (name.empty()) return (void)reply.fail(gossamer::failure{"no_name", "a name, please"});
+    if (name.empty()) return reply.fail(gossamer::failure{"no_name", "a name, please"});
     reply(true);
   });
   // end

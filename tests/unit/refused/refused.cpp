@@ -46,6 +46,7 @@ void handlers(gossamer::server& io, gossamer::socket s) {
   (void)io.emit(sell, "ACME");                         // refused: this event has another number of arguments
   (void)io.emit(sell, "ACME", 1.5);                    // refused: these values have other types than the event's arguments
   (void)s.emit(place, "ACME", [](gossamer::result<int>) {});  // refused: these values have other types than the event's arguments
+  (void)s.emit(place, order(), [](gossamer::result<bool>) {});  // refused: the callback of a typed event takes a result<Answer>
   (void)io.server_side_emit(place);                    // refused: this event has another number of arguments
   io.on("any", [](std::vector<FILE*>) {});             // refused: this type has no JSON form
   (void)io.after(std::chrono::seconds(1), [](int) {});  // refused: server.after calls a function without parameters
@@ -55,11 +56,17 @@ void answers(gossamer::server& io, gossamer::typed_ack<int> one, gossamer::typed
   io.on(place, [](order, gossamer::typed_ack<int> reply) { reply(1); });
   io.on("done", [](gossamer::typed_ack<void> reply) { reply(); });
   two(1, "EUR");
+  two({1.5, "EUR"});
+  gossamer::typed_ack<order>()({"ACME", 1});
+  gossamer::typed_ack<std::optional<order>>()(std::nullopt);
+  gossamer::typed_ack<std::variant<int, std::string>>()("one");
 
   io.on(place, [](order, gossamer::typed_ack<bool>) {});  // refused: this handler answers with another type than its event has
-  io.on(place, [](gossamer::ack) { return "sold"; });     // refused: this handler answers with another type than its event has
-  one("one");                                            // refused: these values have other types than the ack has
-  two(1.5);                                              // refused: these values have other types than the ack has
+  io.on(place, [](gossamer::ack) { return 1; });          // refused: a handler that takes an ack answers with it, and returns nothing
+  two(1.5, nullptr);                                     // refused: this ack has other types
+  io.sockets().on_server_event(place, [] { return 1; });  // refused: takes all of its arguments, and no socket or ack
+  one("one");                                            // refused: this ack has other types
+  two(1.5);                                              // refused: this ack has other types
   (void)io.to("hall").ask(place, true);                  // refused: these values have other types than the event's arguments
 }
 

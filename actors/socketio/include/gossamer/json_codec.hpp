@@ -237,6 +237,10 @@ struct json_codec<std::nullptr_t> {
   static void write(json_writer& out, std::nullptr_t) { out.null(); }
 };
 template <>
+struct json_codec<std::nullopt_t> : socketio::only_written {
+  static void write(json_writer& out, std::nullopt_t) { out.null(); }
+};
+template <>
 struct json_codec<std::monostate> {
   static std::string expects() { return "null"; }
   static bool read(json_reader& in, std::monostate&) {
