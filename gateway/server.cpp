@@ -395,6 +395,7 @@ result<bound_address> server::listen(listen_options where) {
   // The server may have begun to stop in the meantime.
   const std::lock_guard lock(parts_->listening);
   if (parts_->draining) return make_error_code(errc::server_stopped);
+  parts_->connect_redis();  // before the first client can emit
   auto bound = parts_->http_server->listen(how);
   if (!bound) {
     parts_->settings.log.error("cannot listen address={} port={} reason={}", how.address, how.port,
@@ -402,7 +403,6 @@ result<bound_address> server::listen(listen_options where) {
     return bound.error();
   }
   parts_->serves = true;
-  parts_->connect_redis();
   parts_->begin_to_notify();
   return bound_address{bound->address, bound->port};
 }

@@ -61,14 +61,19 @@ bridge::bridge(lane_group& lanes, const bridge_settings& how, std::shared_ptr<wr
 
 bridge::~bridge() {
   timer::cancel();
+  if (const auto left = counters_.unconfirmed.load(); left != 0) {
+    log_.warn("redis: the server stops, and Redis has not confirmed its last {} messages", left);
+  }
 }
 
 void bridge::on_up() {
   counters_.up = true;
+  counters_.has_tried = true;
   log_.info("redis: connected");
 }
 
 void bridge::on_down(const std::string& reason) {
+  counters_.has_tried = true;
   // The attempts that follow say the same.
   const bool is_news = brake_.lets("down", home_.now());
   if (counters_.up.exchange(false) || is_news) {
@@ -330,7 +335,13 @@ void bridge::respond(const asked_here& to, const response& what) {
 }
 
 void bridge::publish(const written& what) {
-  ++(connection_.publish(what.channel, what.payload) ? counters_.published : counters_.lost);
+  ++counters_.unconfirmed;
+  connection_.publish(what.channel, what.payload);
+}
+
+void bridge::on_published(bool is_confirmed) noexcept {
+  ++(is_confirmed ? counters_.published : counters_.lost);
+  --counters_.unconfirmed;
 }
 
 }  // namespace gossamer::redis

@@ -107,6 +107,7 @@ class bridge final : private connection::owner, private timer {
   void on_down(const std::string& reason) override;
   void on_message(std::string_view subscribed, std::string_view channel,
                   std::string_view payload) override;
+  void on_published(bool is_confirmed) noexcept override;
   void on_timer(time_point now) override;
 
   void hear_old_event(std::string_view channel, std::string_view payload);

@@ -50,7 +50,10 @@ void bridge::count_others(const std::string& nsp, time_point until, std::size_t 
   arm();
   std::vector<std::string> words{"PUBSUB", "NUMSUB", writer_->request_channel(nsp)};
   for (auto& one : writer_->fleet_channels(nsp)) words.push_back(std::move(one));
-  connection_.command(words, [this, number](const redis::answer& found) {
+  connection_.command(std::move(words), [this, number](const redis::answer& found) {
+    if (!found.error.empty() && connection_.is_up() && brake_.lets("count", home_.now())) {
+      log_.warn("redis: questions stay incomplete, because PUBSUB NUMSUB fails: {}", found.error);
+    }
     // Pairs of names and numbers.
     if (found.values.size() < 4) return counted(number, {});
     const auto at = [&](std::size_t i) { return std::atoll(found.values[i].c_str()); };

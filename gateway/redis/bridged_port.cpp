@@ -10,6 +10,7 @@ namespace {
 
 // Namespaces that clients have made may end.
 constexpr duration sweep_interval = seconds(10);
+constexpr duration closing_takes = milliseconds(500);
 
 template <class Outcome>
 void add(Outcome& to, Outcome&& more) {
@@ -45,27 +46,34 @@ void bridged_port::open(const bridge_settings& how,
     is_first = true;
   });
   if (!is_first) return;
+  is_open_ = true;
   (void)service_->post([self = shared_from_this(), how] {
     self->bridge_ = std::make_unique<bridge>(
         self->lanes_, how, self->writer_, self->interest_, self->counters_,
         [port = self.get()](const auto& of, auto what) { port->deliver(of, std::move(what)); });
     self->run();
     self->on_timer(self->service_->now());
-    self->is_open_ = true;
     self->bridge_->start();
   });
 }
 
 void bridged_port::close(time_point until) {
-  const auto closed = std::make_shared<std::promise<void>>();
-  const auto posted = service_->post([self = shared_from_this(), closed] {
-    lane::cancel(*self);
-    self->is_open_ = false;
-    self->run();  // what was said last
-    self->bridge_.reset();
-    closed->set_value();
+  const auto on_service = [&](time_point at_most, auto what) {
+    const auto done = std::make_shared<std::promise<void>>();
+    const auto posted = service_->post([self = shared_from_this(), what, done] {
+      self->run();  // what was said last
+      what(*self);
+      done->set_value();
+    });
+    return posted == post_result::accepted && lanes_.await(done->get_future(), at_most);
+  };
+  if (on_service(until, [](bridged_port& self) { self.is_open_ = false; })) {
+    while (counters_.unconfirmed != 0 && clock::now() < until) lanes_.wait_a_moment();
+  }
+  on_service(until + closing_takes, [](bridged_port& self) {
+    lane::cancel(self);
+    self.bridge_.reset();
   });
-  if (posted == post_result::accepted) (void)lanes_.await(closed->get_future(), until);
 }
 
 void bridged_port::post(order what, std::size_t bytes) {
@@ -87,6 +95,7 @@ void bridged_port::run() {
   named more;
   {
     const std::lock_guard lock(mutex_);
+    if (is_open_ && bridge_ == nullptr) return;  // `open` calls again when it has made the bridge
     all.swap(waiting_);
     more.swap(new_namespaces_);
     waiting_bytes_ = 0;

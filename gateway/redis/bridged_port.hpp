@@ -36,7 +36,8 @@ class bridged_port final : public cluster::port,
   /// Connects to Redis, with the writer that `make_writer` makes now. Later calls do nothing.
   void open(const bridge_settings& how,
             const std::function<std::shared_ptr<writer>()>& make_writer);
-  /// Ends the connection. Not on a lane.
+  /// Waits until Redis has confirmed all messages, or until this time, and ends the connection. Not
+  /// on a lane.
   void close(time_point until);
   [[nodiscard]] const bridge_counters& counters() const { return counters_; }
 
@@ -77,7 +78,7 @@ class bridged_port final : public cluster::port,
   lane_group& lanes_;
   once opened_;
   std::shared_ptr<writer> writer_;  // set before `is_open_`
-  /// The bridge exists. Only the bridge knows whether Redis is there, and counts what is lost.
+  /// From `open` to `close`, also while Redis is away: the bridge counts what is lost then.
   std::atomic<bool> is_open_{false};
   const std::shared_ptr<cluster::port> inner_;
   bridge_counters counters_;

@@ -106,6 +106,7 @@ struct connection::callbacks {
     answered done;
     std::size_t size = 0;
     bool is_own = false;  // `done` is the connection's own: only an answer that came is for it
+    bool is_publication = false;
   };
   template <class Call>
   static void guarded(wire& on, Call&& call) noexcept {
@@ -136,7 +137,11 @@ struct connection::callbacks {
     on.unanswered_bytes -= asked->size;
     const bool has_come = reply != nullptr && !on.abandoned;
     if (has_come) on.owner.answered_at_ = on.owner.home_.now();
-    if (!asked->done || (asked->is_own && !has_come)) return;
+    if (asked->is_publication) {
+      const auto* const said = static_cast<const redisReply*>(reply);
+      return on.owner.owner_.on_published(said != nullptr && said->type == REDIS_REPLY_INTEGER);
+    }
+    if (asked->is_own && !has_come) return;
     guarded(on, [&] {
       answer found;
       if (reply == nullptr) {
@@ -157,10 +162,7 @@ struct connection::callbacks {
       const auto kind = text_of(*what->element[0]);
       const auto last = what->elements - 1;
       auto& owner = on.owner;
-      // An earlier beat could overtake its subscription, which travels on the other connection.
-      if (kind == "subscribe" && text_of(*what->element[1]) == owner.beat_) {
-        return owner.beat(owner.home_.now());
-      }
+      if (kind == "subscribe" || kind == "psubscribe") return owner.confirmed(1);
       if (what->element[last]->type != REDIS_REPLY_STRING || !kind.ends_with("message")) return;
       owner.heard_at_ = owner.home_.now();
       const auto channel = text_of(*what->element[last - 1]);
@@ -209,11 +211,14 @@ std::unique_ptr<connection::wire> connection::open(const endpoint& server) {
 // -- life -----------------------------------------------------------------------------------------
 
 connection::connection(lane& home, url where, std::string beat, owner& to)
-    : home_(home), where_(std::move(where)), beat_(std::move(beat)), owner_(to) {}
+    : home_(home), where_(std::move(where)), beat_(std::move(beat)), owner_(to) {
+  channels_.insert(beat_);
+}
 
 connection::~connection() {
   timer::cancel();
   phase_ = phase::waiting;  // the end of the contexts is no failure
+  give_up_waiting();
 }
 
 void connection::start() {
@@ -309,7 +314,11 @@ void connection::become_up() {
     is_proven_ = false;
     heard_at_ = answered_at_ = home_.now();
     send_subscriptions();
+    publish_early();
     home_.arm(*this, home_.now() + beat_interval);
+    after_subscriptions([this] {
+      if (is_up()) beat(home_.now());
+    });
   };
   send_command({"INFO", "cluster"}, proceed, true);
 }
@@ -331,6 +340,12 @@ void connection::failed(const std::string& reason) {
   home_.arm(*this, home_.now() + pause_ - duration(by_chance));
   pause_ = std::min(2 * pause_, longest_pause);
   owner_.on_down(reason);
+  give_up_waiting();
+}
+
+void connection::give_up_waiting() {
+  publish_early();
+  confirmed(subscribed_ - confirmed_);
 }
 
 void connection::on_timer(time_point now) {
@@ -353,17 +368,30 @@ void connection::beat(time_point now) {
 
 // -- commands -------------------------------------------------------------------------------------
 
-void connection::change_subscription(const char* command, const std::string& name) {
-  if (is_up())
-    (void)subscriptions_->send({command, name}, callbacks::on_message, subscriptions_.get());
+void connection::change_subscription(std::string_view command, const std::string& name) {
+  if (!is_up()) return;
+  if (!command.ends_with("UNSUBSCRIBE")) ++subscribed_;
+  (void)subscriptions_->send({command, name}, callbacks::on_message, subscriptions_.get());
 }
 
-/// Others can count only the subscribers of channels. A node that they count has its patterns, and
-/// one that hears its beat has everything.
+void connection::after_subscriptions(std::function<void()> then) {
+  waiting_.emplace_back(subscribed_, std::move(then));
+  confirmed(0);
+}
+
+void connection::confirmed(std::uint64_t count) {
+  confirmed_ += count;
+  while (!waiting_.empty() && waiting_.front().first <= confirmed_) {
+    const auto then = std::move(waiting_.front().second);
+    waiting_.pop_front();
+    then();
+  }
+}
+
+/// Others can count only the subscribers of channels. So a node that they count has its patterns.
 void connection::send_subscriptions() {
   for (const auto& one : patterns_) change_subscription("PSUBSCRIBE", one);
   for (const auto& one : channels_) change_subscription("SUBSCRIBE", one);
-  change_subscription("SUBSCRIBE", beat_);
 }
 
 void connection::subscribe(const std::string& channel) {
@@ -379,20 +407,33 @@ void connection::unsubscribe_pattern(const std::string& pattern) {
   if (patterns_.erase(pattern) != 0) change_subscription("PUNSUBSCRIBE", pattern);
 }
 
-bool connection::publish(std::string_view channel, std::string_view payload) {
-  if (!is_up() || commands_->unanswered_bytes + payload.size() > unsent_max) return false;
+void connection::publish(std::string_view channel, std::string_view payload) {
+  const std::size_t size = channel.size() + payload.size();
+  if (is_first_attempt_ && early_bytes_ + size <= unsent_max) {
+    early_bytes_ += size;
+    early_.emplace_back(channel, payload);
+    return;
+  }
+  if (!is_up() || commands_->unanswered_bytes + size > unsent_max)
+    return owner_.on_published(false);
   auto asked = std::make_unique<callbacks::pending>(
-      callbacks::pending{*commands_, {}, channel.size() + payload.size()});
+      callbacks::pending{.on = *commands_, .done = {}, .size = size, .is_publication = true});
   if (!commands_->send({"PUBLISH", channel, payload}, callbacks::on_reply, asked.get())) {
-    return false;
+    return owner_.on_published(false);
   }
   commands_->unanswered_bytes += asked.release()->size;
-  return true;
 }
 
-void connection::command(const std::vector<std::string>& words, answered done) {
-  if (commands_ == nullptr) return done({{}, "there is no connection to Redis"});
-  send_command(words, std::move(done), false);
+void connection::publish_early() {
+  is_first_attempt_ = false;
+  for (const auto& [channel, payload] : std::exchange(early_, {})) publish(channel, payload);
+}
+
+void connection::command(std::vector<std::string> words, answered done) {
+  after_subscriptions([this, words = std::move(words), done = std::move(done)] {
+    if (!is_up()) return done({{}, "there is no connection to Redis"});
+    send_command(words, done, false);
+  });
 }
 
 void connection::send_command(const std::vector<std::string>& words, answered done, bool is_own) {

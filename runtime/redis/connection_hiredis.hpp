@@ -22,12 +22,14 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace gossamer::links {
@@ -54,6 +56,8 @@ class connection final : private timer {
     /// `subscribed` is the channel or the pattern of the subscription.
     virtual void on_message(std::string_view subscribed, std::string_view channel,
                             std::string_view payload) = 0;
+    /// With false, Redis is away, is too slow, has refused the message or has not confirmed it.
+    virtual void on_published(bool is_confirmed) noexcept = 0;
 
    protected:
     ~owner() = default;
@@ -74,12 +78,13 @@ class connection final : private timer {
   void unsubscribe(const std::string& channel);
   void unsubscribe_pattern(const std::string& pattern);
 
-  /// False if the connection is down, or too much waits already.
-  bool publish(std::string_view channel, std::string_view payload);
-  /// `done` is called once, also if the connection breaks. It may take longer than the caller can
-  /// wait.
+  /// `on_published` follows once. A message waits for the first attempt to connect, but not for
+  /// later ones.
+  void publish(std::string_view channel, std::string_view payload);
+  /// It is sent when Redis has confirmed all earlier subscriptions. `done` is called once, also if
+  /// the connection breaks. It may take longer than the caller can wait.
   using answered = std::function<void(answer)>;
-  void command(const std::vector<std::string>& words, answered done);
+  void command(std::vector<std::string> words, answered done);
 
  private:
   struct wire;  // one context of hiredis
@@ -92,7 +97,13 @@ class connection final : private timer {
   void log_in(wire& on, std::function<void()> then);
   void become_up();
   void send_subscriptions();
-  void change_subscription(const char* command, const std::string& name);
+  void change_subscription(std::string_view command, const std::string& name);
+  /// Subscriptions and commands travel on two connections, so either may overtake the other.
+  /// `then` is also called if the connection ends first.
+  void after_subscriptions(std::function<void()> then);
+  void confirmed(std::uint64_t count);
+  void publish_early();
+  void give_up_waiting();
   void failed(const std::string& reason);
   void abandon(std::unique_ptr<wire>& which);
   void beat(time_point now);
@@ -105,6 +116,12 @@ class connection final : private timer {
   owner& owner_;
   std::set<std::string> channels_;
   std::set<std::string> patterns_;
+  std::uint64_t subscribed_ = 0;  // subscriptions that were sent
+  std::uint64_t confirmed_ = 0;   // of these, confirmed or given up
+  std::deque<std::pair<std::uint64_t, std::function<void()>>> waiting_;  // until so many are
+  bool is_first_attempt_ = true;
+  std::vector<std::pair<std::string, std::string>> early_;  // published during it
+  std::size_t early_bytes_ = 0;
   std::unique_ptr<wire> subscriptions_;
   std::unique_ptr<wire> commands_;
   std::vector<std::unique_ptr<wire>> ended_;  // until the next timer: hiredis may be calling

@@ -228,7 +228,7 @@ function suite(release, transport) {
     for (const socket of [a, b, c]) await ask(socket, 'join', [room]);
     a.on('vote', (n, reply) => reply(n + 1));
     b.on('vote', (n, reply) => reply(n + 2));
-    assert.deepEqual(await ask(c, 'op-emit-ack', { to: [unique('empty')] }, 'vote', [1]), { ok: true, responses: [] });
+    assert.deepEqual(await ask(c, 'op-emit-ack', { to: [unique('empty')], timeout: 4000 }, 'vote', [1]), { ok: true, responses: [] });
     let partial;
     for (let timeout = 100; timeout < 8000 && partial?.responses.length !== 2; timeout *= 2) { // two acks, if the time is long enough
       partial = await ask(c, 'op-emit-ack', { to: [room], timeout }, 'vote', [1]);

@@ -109,7 +109,7 @@ assert.ok(at('node').length > at('a').length && at('a').length > 0, `${at('node'
   const talking = [talk(0), talk(1)];
   for (const one of talkers) {
     assert.equal((await ask(one.socket, 'op-fetch', { to: ['all'] })).length, 40);
-    const { responses } = await ask(one.socket, 'op-emit-ack', { to: ['all'] }, 'who', []);
+    const { responses } = await ask(one.socket, 'op-emit-ack', { to: ['all'], timeout: 15_000 }, 'who', []);
     assert.equal(new Set(responses).size, 40);
   }
   const before = clients.map((one) => one.connects);

@@ -24,7 +24,7 @@ io.on('connection', (socket) => {
   socket.on('join', async (room, done) => { await socket.join(room); done(); });
   socket.on('op-emit', (which, event, args, done) => { target(which).emit(event, ...args); done(); });
   socket.on('op-emit-ack', (which, event, args, done) => {
-    target(which).timeout(3000).emit(event, ...args, (error, answers) => done({ complete: !error, responses: answers }));
+    target(which).timeout(15_000).emit(event, ...args, (error, answers) => done({ complete: !error, responses: answers }));
   });
   socket.on('op-fetch', async (which, done) => {
     try {

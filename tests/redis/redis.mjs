@@ -41,6 +41,20 @@ export class Redis {
     await ended;
   }
 
+  /** Calls `use` with a list that grows by `[channel, payload]` for each message on these channels. */
+  async listening(pattern, use) {
+    const listener = this.client.duplicate();
+    listener.on('error', () => {});
+    await listener.connect();
+    try {
+      const all = [];
+      await listener.pSubscribe(pattern, (payload, channel) => all.push([String(channel), payload]), true);
+      return await use(all);
+    } finally {
+      await listener.disconnect();
+    }
+  }
+
   /** How many servers hear requests of the main namespace. */
   async listeners(key = 'socket.io') {
     const channel = `${key}-request#/#`;

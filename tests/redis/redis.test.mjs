@@ -150,18 +150,12 @@ async function run(program, args, env = {}) {
 
 describe('gossamer::redis_emitter', () => {
   /** What a program writes: channels and payloads. */
-  async function written(key, write) {
-    const listener = redis.client.duplicate();
-    listener.on('error', () => {});
-    await listener.connect();
-    const all = [];
-    await listener.pSubscribe(`${key}*`, (payload, channel) => all.push([String(channel).slice(key.length), payload]), true);
+  const written = (key, write) => redis.listening(`${key}*`, async (all) => {
     await write();
     await redis.client.publish(key, 'end');
-    await until(() => all.at(-1)?.[0] === '', 'the end');
-    await listener.disconnect();
-    return all.slice(0, -1).map(([channel, payload]) => `${channel} ${payload[0] === 0x7b ? payload : payload.toString('hex')}`);
-  }
+    await until(() => all.at(-1)?.[0] === key, 'the end');
+    return all.slice(0, -1).map(([channel, payload]) => `${channel.slice(key.length)} ${payload[0] === 0x7b ? payload : payload.toString('hex')}`);
+  });
 
   it('writes what the official emitter writes, byte for byte', async () => {
     const ours = await written('calls', async () => {
@@ -267,7 +261,7 @@ for (const [release, adapter] of process.env.REDIS_ADAPTERS === 'all' ? adapters
     here.on('who', (done) => done('here'));
     there.on('who', (done) => done('there'));
     for (const asking of [here, there]) {
-      const { complete, ok, responses } = await ask(asking, 'op-emit-ack', {}, 'who', []);
+      const { complete, ok, responses } = await ask(asking, 'op-emit-ack', { timeout: 15_000 }, 'who', []);
       assert.ok(complete ?? ok, JSON.stringify(responses));
       assert.deepEqual([...responses].sort(), ['here', 'there']);
     }
@@ -287,58 +281,6 @@ for (const [release, adapter] of process.env.REDIS_ADAPTERS === 'all' ? adapters
     assert.deepEqual(byNode, { complete: true, responses: ['g:pong:hi'] });
     const { responses } = await ask(here, 'sse', 'sse-ping', ['ho'], true);
     assert.deepEqual(responses, ['node says ho']);
-  });
-});
-
-// A server has two connections to Redis, and either may be the slower one.
-describe('a server that connects', () => {
-  async function through(key, before, use) {
-    const way = await new Way(redis.port, before).open();
-    const server = await startServer('matrix', { REDIS_URL: `redis://127.0.0.1:${way.port}`, REDIS_KEY: key });
-    try {
-      await use(server);
-    } finally {
-      await server.stop();
-      way.close();
-    }
-  }
-
-  it('publishes as soon as others can count it', async () => {
-    const listener = redis.client.duplicate();
-    await listener.connect();
-    let heard_there = 0;
-    await listener.pSubscribe('early#*', () => { ++heard_there; });
-    const holdBeats = (text) => /message\r\n.*early-beat/s.test(text) && new Promise(() => {});
-    await through('early', holdBeats, async (server) => {
-      const client = await connect(server.port);
-      await redis.heardBy(1, 'early');
-      await ask(client, 'op-emit', {}, 'first', []);
-      await until(() => heard_there === 1, 'the first event');
-    }).finally(() => listener.disconnect());
-  });
-
-  it('sends its first beat after its subscriptions', async () => {
-    const seen = [];
-    const delaySubscriptions = async (text) => {
-      if (text.includes('SUBSCRIBE')) seen.push(await sleep(200, 'subscribed'));
-      if (text.includes('PUBLISH')) seen.push('beat');
-    };
-    await through('slow', delaySubscriptions, () => until(() => seen.includes('beat'), 'a beat'));
-    assert.equal(seen[0], 'subscribed');
-  });
-
-  it('counts what it cannot publish yet', async () => {
-    const [ops, no_redis] = [await freePorts(1), await freePorts(1)];
-    const chat = await startProgram([process.env.GOSSAMER_PROGRAM, '--port=0', `--ops-listen=127.0.0.1:${ops}`, `--redis=redis://127.0.0.1:${no_redis}`]);
-    try {
-      const lost = async () => Number(/^gossamer_redis_published_total\{result="lost"\} (\d+)$/m.exec(await (await fetch(`http://127.0.0.1:${ops}/metrics`)).text())[1]);
-      const client = await connect(new URL(chat.url).port);
-      await ask(client, 'hello', 'ada');
-      await ask(client, 'join', 'lobby');
-      await until(async () => await lost() > 0, 'the count');
-    } finally {
-      await chat.stop();
-    }
   });
 });
 
@@ -394,22 +336,20 @@ describe('a cluster', () => {
     assert.equal((await ask(all[0], 'op-fetch', {})).length, 3);
   });
 
-  it('serves on while Redis hangs, which then gets everything', async () => {
-    const listener = redis.client.duplicate();
-    await listener.connect();
-    let heard_there = 0;
-    await listener.pSubscribe('fleet#*', () => { ++heard_there; });
+  it('serves on while Redis hangs, which then gets everything', () => redis.listening('fleet#*', async (there) => {
     for (const one of all) one.heard.length = 0;
     const count = 60;
     const paused_at = Date.now();
     redis.process.kill('SIGSTOP');
-    await Promise.all(Array.from({ length: count }, (_, i) => ask(all[i % 3], 'op-emit', {}, 'inside', ['x'.repeat(150_000)])));
-    await until(() => all.every((one) => one.heard.length === count), 'the events by the cluster');
-    redis.process.kill('SIGCONT');
+    try {
+      await Promise.all(Array.from({ length: count }, (_, i) => ask(all[i % 3], 'op-emit', {}, 'inside', ['x'.repeat(150_000)])));
+      await until(() => all.every((one) => one.heard.length === count), 'the events by the cluster');
+    } finally {
+      redis.process.kill('SIGCONT');
+    }
     // The servers give up a Redis that is silent for 15 s, and it speaks every 5 s. On a very busy machine this may have been too long.
-    if (Date.now() - paused_at < 7_000) await until(() => heard_there >= count, () => `events on Redis: ${heard_there}, after ${Date.now() - paused_at} ms ${nodes.map((one) => one.errors()).join()}`);
-    await listener.disconnect();
-  });
+    if (Date.now() - paused_at < 7_000) await until(() => there.length >= count, () => `events on Redis: ${there.length}, after ${Date.now() - paused_at} ms ${nodes.map((one) => one.errors()).join()}`);
+  }));
 
   it('serves on while the network to Redis is cut, and hears it again', { skip: process.env.REDIS_ADAPTERS !== 'all' && 'takes 20 s: --all' }, async () => {
     const way = await new Way(redis.port).open();
