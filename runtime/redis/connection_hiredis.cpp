@@ -414,8 +414,9 @@ void connection::publish(std::string_view channel, std::string_view payload) {
     early_.emplace_back(channel, payload);
     return;
   }
-  if (!is_up() || commands_->unanswered_bytes + size > unsent_max)
+  if (!is_up() || commands_->unanswered_bytes + size > unsent_max) {
     return owner_.on_published(false);
+  }
   auto asked = std::make_unique<callbacks::pending>(
       callbacks::pending{.on = *commands_, .done = {}, .size = size, .is_publication = true});
   if (!commands_->send({"PUBLISH", channel, payload}, callbacks::on_reply, asked.get())) {

@@ -118,7 +118,8 @@ class connection final : private timer {
   std::set<std::string> patterns_;
   std::uint64_t subscribed_ = 0;  // subscriptions that were sent
   std::uint64_t confirmed_ = 0;   // of these, confirmed or given up
-  std::deque<std::pair<std::uint64_t, std::function<void()>>> waiting_;  // until so many are
+  /// Each function waits until `confirmed_` reaches its number.
+  std::deque<std::pair<std::uint64_t, std::function<void()>>> waiting_;
   bool is_first_attempt_ = true;
   std::vector<std::pair<std::string, std::string>> early_;  // published during it
   std::size_t early_bytes_ = 0;

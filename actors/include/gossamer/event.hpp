@@ -1,8 +1,6 @@
 // A typed contract: the name of an event, and the types of its arguments and of its ack.
 #pragma once
 
-#include "gossamer/detail/signature.hpp"
-
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -111,6 +109,40 @@ constexpr void check_values(const typed_event<Answer, Arguments...>&) {
                   "gossamer: these values have other types than the event's arguments");
   }
 }
+
+template <class F>
+concept one_function = requires {
+  &F::operator();
+};
+
+/// Names types. Unlike a std::tuple of them, it costs the compiler nothing.
+template <class...>
+struct types {};
+
+/// The parameters of a handler.
+template <class F>
+struct signature {
+  static_assert(one_function<F>,
+                "gossamer: the parameters of an event's handler need types: no auto, no overloads, "
+                "no std::bind");
+};
+template <one_function F>
+struct signature<F> : signature<decltype(&F::operator())> {};
+template <class R, class... Ps>
+struct signature<R (*)(Ps...)> {
+  using parameters = types<std::decay_t<Ps>...>;
+  using result = R;
+};
+template <class R, class... Ps>
+struct signature<R (*)(Ps...) noexcept> : signature<R (*)(Ps...)> {};
+template <class R, class C, class... Ps>
+struct signature<R (C::*)(Ps...)> : signature<R (*)(Ps...)> {};
+template <class R, class C, class... Ps>
+struct signature<R (C::*)(Ps...) const> : signature<R (*)(Ps...)> {};
+template <class R, class C, class... Ps>
+struct signature<R (C::*)(Ps...) noexcept> : signature<R (*)(Ps...)> {};
+template <class R, class C, class... Ps>
+struct signature<R (C::*)(Ps...) const noexcept> : signature<R (*)(Ps...)> {};
 
 template <class... Ts>
 struct last_of {

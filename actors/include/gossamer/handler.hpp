@@ -16,7 +16,6 @@
 
 #include "gossamer/ack.hpp"
 #include "gossamer/detail/operations.hpp"
-#include "gossamer/detail/signature.hpp"
 #include "gossamer/event.hpp"
 #include "gossamer/json_codec.hpp"
 #include "gossamer/socket.hpp"
