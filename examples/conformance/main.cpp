@@ -228,12 +228,30 @@ bool listen(gossamer::server& io, unsigned offset) {
   return bound.has_value();
 }
 
+// SIGTERM may follow READY at once, before `server::run` could install its handler. A blocked
+// signal waits. Call this before any thread starts.
+sigset_t block_end_signals() {
+  sigset_t ends;
+  sigemptyset(&ends);
+  sigaddset(&ends, SIGTERM);
+  sigaddset(&ends, SIGINT);
+  pthread_sigmask(SIG_BLOCK, &ends, nullptr);
+  return ends;
+}
+
+void wait_for(const sigset_t& ends) {
+  int which = 0;
+  sigwait(&ends, &which);
+  pthread_sigmask(SIG_UNBLOCK, &ends, nullptr);  // a second signal ends the process at once
+}
+
 int serve() {
   const auto profile = env("PROFILE", "matrix");
   if (profile != "conformance" && profile != "matrix" && profile != "load") {
     std::fprintf(stderr, "PROFILE must be conformance, matrix or load, not %s\n", profile.c_str());
     return 2;
   }
+  const sigset_t ends = block_end_signals();
   trim_on_signal();
   if (conformance::is_node()) system_of_node = std::make_unique<shared_system>();
 
@@ -254,7 +272,8 @@ int serve() {
   if (!all) return 1;
   std::puts("READY");
   std::fflush(stdout);
-  io.run({.at_most = milliseconds(2000)});  // until SIGTERM or SIGINT
+  wait_for(ends);
+  io.stop({.at_most = milliseconds(2000)});
   for (const auto& other : others) other->io.stop({.at_most = milliseconds(1000)});
   return 0;
 }

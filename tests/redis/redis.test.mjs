@@ -303,8 +303,7 @@ it('over TLS, if hiredis has it', async (t) => {
     new Emitter(tls.client).emit('sealed');
     await until(() => client.heard.some(([name]) => name === 'sealed'), 'the event');
   } finally {
-    await server.stop();
-    await tls.stop();
+    await server.stop().finally(() => tls.stop());
     rmSync(folder, { recursive: true });
   }
 });

@@ -111,6 +111,10 @@ describe('a server with a slow Redis', () => {
     await until(async () => await chat.published('lost') > 0, 'the count');
   });
 
+  it('stops cleanly right after its start', async () => {
+    for (let i = 0; i < 20; i++) await (await serverBehind(() => forever)).stop();
+  });
+
   it('waits for its last events when it stops, and names those that are left', () => redis.listening('socket.io#*', async (there) => {
     let holds = false;
     const server = await serverBehind((text) => {
