@@ -9,7 +9,7 @@
 //
 // Letters travel on the link that the nodes have, in order, and cost its credit. CAF's own proxies
 // would bypass that, and one busy actor could stop all messages between two nodes. See
-// docs/decisions/actors-across-nodes.md and docs/wire/cluster.md.
+// docs/internals/decisions/actors-across-nodes.md and docs/internals/wire/cluster.md.
 //
 // Runs on: any thread, except where marked.
 // Limits: `letter_bytes_max`; `outbox_bytes_max` wait for the service lane, and then those of the

@@ -8,9 +8,9 @@ find_package(tomlplusplus REQUIRED)
 
 # `gossamer compat-check` knows the tables of these pages.
 set(docs ${PROJECT_SOURCE_DIR}/docs)
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${docs}/migrating-from-node.md ${docs}/parity.md)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${docs}/migrating-from-node.md ${docs}/reference/parity.md)
 file(READ ${docs}/migrating-from-node.md packages_page)
-file(READ ${docs}/parity.md options_page)
+file(READ ${docs}/reference/parity.md options_page)
 configure_file(compat_pages.cpp.in compat_pages.cpp @ONLY)
 
 # What of it can be tested alone.

@@ -1,6 +1,6 @@
 // `gossamer compat-check`: what of a Node project is the same here, differs, or is missing.
 //
-// It knows what two pages say: docs/migrating-from-node.md about packages, docs/parity.md about
+// It knows what two pages say: docs/migrating-from-node.md about packages, docs/reference/parity.md about
 // options of `new Server(...)`.
 #pragma once
 

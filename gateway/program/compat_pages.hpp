@@ -6,6 +6,6 @@
 namespace gossamer::config {
 
 extern const std::string_view packages_page;  // docs/migrating-from-node.md
-extern const std::string_view options_page;   // docs/parity.md
+extern const std::string_view options_page;   // docs/reference/parity.md
 
 }  // namespace gossamer::config

@@ -57,7 +57,7 @@ struct hello {
 /// Messages with these types belong to the link itself, and are not numbered.
 inline constexpr std::uint8_t link_types_begin = 240;
 
-/// The type byte of a message; `docs/wire/cluster.md` lists them.
+/// The type byte of a message; `docs/internals/wire/cluster.md` lists them.
 [[nodiscard]] std::uint8_t type_of(const message& m);
 
 /// Encodes a message as a record of that version. The same record can go into the blobs of many

@@ -1,4 +1,4 @@
-// The messages between nodes, as values. `docs/wire/cluster.md` describes their bytes.
+// The messages between nodes, as values. `docs/internals/wire/cluster.md` describes their bytes.
 //
 // A message with a `request` is a request or a part of an answer. The asking node chooses the id,
 // and the answers repeat it. All messages are sent in order on the one link between two nodes.

@@ -12,7 +12,7 @@
 // - in the phase `open` it takes `peer` and `keys`, and hands over the connection when the output
 //   is sent.
 //
-// `docs/wire/links.md` describes the messages, and what an attacker can and cannot do.
+// `docs/internals/wire/links.md` describes the messages, and what an attacker can and cannot do.
 //
 // Limits: 800 bytes for a message, 3 s for everything. Memory grows only with bytes that have
 // arrived.

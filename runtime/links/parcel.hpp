@@ -1,5 +1,5 @@
 // What a node sends over a link in one turn: one parcel with packets of membership and blobs of the
-// cluster's messages. `docs/wire/links.md` describes its bytes.
+// cluster's messages. `docs/internals/wire/links.md` describes its bytes.
 //
 // Errors: `errc::malformed`.
 #pragma once

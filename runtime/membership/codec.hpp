@@ -29,7 +29,7 @@ inline constexpr std::size_t sync_entries_max = 8192;
 inline constexpr seconds sync_age_max = std::chrono::hours(24 * 30);
 inline constexpr milliseconds relay_patience_max{30'000};
 
-/// The type byte of a message, as `docs/wire/gossip.md` lists them.
+/// The type byte of a message, as `docs/internals/wire/gossip.md` lists them.
 [[nodiscard]] std::uint8_t type_of(const message& m);
 
 /// One message with its type and length.

@@ -1,6 +1,6 @@
 // The messages of the membership protocol, as values.
 //
-// `docs/wire/gossip.md` describes their bytes, and which of them travel in datagrams and which on
+// `docs/internals/wire/gossip.md` describes their bytes, and which of them travel in datagrams and which on
 // links.
 #pragma once
 

@@ -1,4 +1,4 @@
-// The corpus of bad input (abuse/). Each case must get exactly the answer in docs/bad-input.md. After each case the server must
+// The corpus of bad input (abuse/). Each case must get exactly the answer in docs/reference/bad-input.md. After each case the server must
 // still run, answer other clients of every kind within two seconds, and use a limited amount of memory.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -90,8 +90,8 @@ describe('the corpus', () => {
     assert.equal(new Set(all.map(({ id }) => id)).size, all.length);
   });
 
-  it('matches docs/bad-input.md', () => {
-    const file = new URL('../../docs/bad-input.md', import.meta.url);
+  it('matches docs/reference/bad-input.md', () => {
+    const file = new URL('../../docs/reference/bad-input.md', import.meta.url);
     let text = readFileSync(file, 'utf8');
     const tableOf = (title) => new RegExp(`(## ${title}\n\n)((?:\\|.*\n)*)`);
     if (process.env.REWRITE === '1') {

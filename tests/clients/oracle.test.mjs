@@ -1,6 +1,6 @@
 // Compares the conformance app with Socket.IO's own server (oracle/app.mjs, socket.io from npm). Both get the same bytes, and
 // must answer with the same statuses, header fields, bodies and frames, except for ids. oracle/differences.mjs lists the allowed
-// differences with their reasons. docs/node-differences.md shows them (REWRITE=1 writes that page).
+// differences with their reasons. docs/reference/node-differences.md shows them (REWRITE=1 writes that page).
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
@@ -81,8 +81,8 @@ describe('differences', () => {
     const names = new Set(Object.values(scenarios).flatMap((all) => Object.keys(all)));
     assert.deepEqual([...known.keys()].filter((name) => !names.has(name)), []);
   });
-  it('are all in docs/node-differences.md', () => {
-    const file = fileURLToPath(new URL('../../docs/node-differences.md', import.meta.url));
+  it('are all in docs/reference/node-differences.md', () => {
+    const file = fileURLToPath(new URL('../../docs/reference/node-differences.md', import.meta.url));
     const text = page();
     if (process.env.REWRITE === '1') writeFileSync(file, text);
     assert.equal(readFileSync(file, 'utf8'), text);

@@ -1,4 +1,4 @@
-// Measures the figures of docs/membership.md: how fast a crash or a join is known, how often a
+// Measures the figures of docs/internals/membership.md: how fast a crash or a join is known, how often a
 // living node is declared dead, and how much an idle cluster sends.
 #pragma once
 

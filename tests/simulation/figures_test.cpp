@@ -1,4 +1,4 @@
-// Small versions of the measurements in docs/membership.md.
+// Small versions of the measurements in docs/internals/membership.md.
 #include "tests/simulation/figures.hpp"
 
 #include <gtest/gtest.h>

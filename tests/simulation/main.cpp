@@ -1,5 +1,5 @@
 // The simulator as a program: runs seeds, prints what failed, and measures the figures of
-// docs/membership.md.
+// docs/internals/membership.md.
 #include "runtime/directory/node_set.hpp"
 #include "tests/simulation/cluster_scenario.hpp"
 #include "tests/simulation/figures.hpp"
@@ -81,7 +81,7 @@ int main(int argc, char** argv) {
   app.add_flag("--trace", o.trace, "print the transcript of every run");
   app.add_option(
       "--figures", o.figures,
-      "measure and print a table of docs/membership.md: crash, kill, join, false, traffic, "
+      "measure and print a table of docs/internals/membership.md: crash, kill, join, false, traffic, "
       "pause, heal or all");
   app.add_flag("--quick", o.quick, "with --figures: fewer trials");
   CLI11_PARSE(app, argc, argv);

@@ -1,4 +1,4 @@
-// The tables of docs/membership.md.
+// The tables of docs/internals/membership.md.
 #include "tests/simulation/figures.hpp"
 
 #include <fmt/format.h>

@@ -176,11 +176,11 @@ class tidy(unittest.TestCase):
     def test_parity_row_without_its_test(self):
         row = "| `path` | `path` | same | | `Words.AreSaid` |\n"
         test = {"tests/unit/words/word_test.cpp": "TEST(Words, AreSaid) {}\n"}
-        self.assertEqual(self.problems(parity.check, {"docs/parity.md": row, **test}), [])
+        self.assertEqual(self.problems(parity.check, {"docs/reference/parity.md": row, **test}), [])
         for words, page in (("no test Words.AreSaid", row.replace("said", "sad")), ("no rows", ""),
                             ("needs a note", row.replace("same", "differs")),
                             ("'like' is none of", row.replace("same", "like"))):
-            found = self.problems(parity.check, {"docs/parity.md": page, **({} if "no test" in words else test)})
+            found = self.problems(parity.check, {"docs/reference/parity.md": page, **({} if "no test" in words else test)})
             self.assertTrue(any(words in problem for problem in found), f"{words!r} not in {found}")
 
 

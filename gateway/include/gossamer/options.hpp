@@ -1,7 +1,7 @@
 // What a program may set of a server. Names and defaults are Socket.IO's, in snake_case.
 //
 // Errors: a bad value makes the constructor of `server` throw std::invalid_argument, which names
-// the option and what is allowed. docs/options.md lists all of them.
+// the option and what is allowed. docs/reference/options.md lists all of them.
 #pragma once
 
 #include "gossamer/deflate_options.hpp"

@@ -1,4 +1,4 @@
-// Every class of bad input with its cases, and the table of docs/bad-input.md.
+// Every class of bad input with its cases, and the table of docs/reference/bad-input.md.
 import { engine } from './engine.mjs';
 import { http } from './http.mjs';
 import { msgpack } from './msgpack.mjs';

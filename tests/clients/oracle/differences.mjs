@@ -191,7 +191,7 @@ export const differences = [
 const code = (line) => `\`${line.replaceAll('|', '\\|').replaceAll('`', "'")}\``;
 const lines = (list) => (list.length ? list.slice(0, 4).map(code).join('<br>') + (list.length > 4 ? '<br>...' : '') : '-');
 
-/** docs/node-differences.md */
+/** docs/reference/node-differences.md */
 export function page() {
   const rows = [];
   const reasons = new Map();

@@ -1,4 +1,4 @@
-"""Who may include whom: the folder table of docs/architecture.md, read off the #include lines."""
+"""Who may include whom: the folder table of docs/internals/architecture.md, read off the #include lines."""
 
 import re
 
@@ -116,7 +116,7 @@ def heavy(tree, name):
 def check_file(tree, name):
     folder = folder_of(name)
     if folder is None:
-        return [f"{name}: its folder is not in the table of docs/architecture.md"]
+        return [f"{name}: its folder is not in the table of docs/internals/architecture.md"]
     ours, others = allowed(folder)
     problems = []
     for line, _, what in tree.includes(name):

@@ -1,4 +1,4 @@
-"""docs/parity.md: every row has a known state, and the test that it names exists."""
+"""docs/reference/parity.md: every row has a known state, and the test that it names exists."""
 
 import re
 
@@ -7,9 +7,9 @@ UNIT = re.compile(r"\bTEST(?:_F|_P)?\(\s*(\w+)\s*,\s*(\w+)")
 
 
 def check(files):
-    page = files.root / "docs/parity.md"
+    page = files.root / "docs/reference/parity.md"
     if not page.is_file():
-        return ["docs/parity.md: is missing"]
+        return ["docs/reference/parity.md: is missing"]
     known = unit_tests(files)
     problems = []
     rows = 0
@@ -17,14 +17,14 @@ def check(files):
         cells = [cell.strip() for cell in line.strip().strip("|").split("|")]
         if len(cells) != 5 or cells[0] == "Node" or set(cells[0]) <= set("- |"):
             if line.startswith("| ") and not line.startswith(("| Node", "| ---")):
-                problems.append(f"docs/parity.md:{number}: a row needs five cells")
+                problems.append(f"docs/reference/parity.md:{number}: a row needs five cells")
             continue
         rows += 1
         fault = fault_of(files, known, cells)
         if fault:
-            problems.append(f"docs/parity.md:{number}: {fault}")
+            problems.append(f"docs/reference/parity.md:{number}: {fault}")
     if rows == 0:
-        problems.append("docs/parity.md: no rows")
+        problems.append("docs/reference/parity.md: no rows")
     return problems
 
 

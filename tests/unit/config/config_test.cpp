@@ -247,7 +247,7 @@ TEST(Config, HasUniqueNames) {
 
 // With GOLDEN_REWRITE=1 the test writes the table into the page.
 TEST(Config, MatchesThePageOfOptions) {
-  const std::string file = GOSSAMER_SOURCE_DIR "/docs/options.md";
+  const std::string file = GOSSAMER_SOURCE_DIR "/docs/reference/options.md";
   std::ifstream in(file);
   const std::string page{std::istreambuf_iterator<char>(in), {}};
   const std::string head = "| Option | Default | Allowed | What it is |\n|---|---|---|---|\n";

@@ -1,4 +1,4 @@
-// The bytes of docs/wire/directory.md.
+// The bytes of docs/internals/wire/directory.md.
 #include "runtime/directory/codec.hpp"
 
 #include <gtest/gtest.h>

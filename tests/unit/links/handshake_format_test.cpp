@@ -1,4 +1,4 @@
-// The bytes of the handshake, as `docs/wire/links.md` describes them.
+// The bytes of the handshake, as `docs/internals/wire/links.md` describes them.
 #include "tests/unit/links/conversation.hpp"
 
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // Identity: names, addresses, epochs, incarnations. Each row of the table of edge cases in
-// docs/membership.md has at least one test, which is named after it.
+// docs/internals/membership.md has at least one test, which is named after it.
 #include "tests/unit/membership/fixture.hpp"
 
 namespace gossamer::membership {

@@ -1,4 +1,4 @@
-// The other rows of the table of edge cases in docs/membership.md. Each has at least one test,
+// The other rows of the table of edge cases in docs/internals/membership.md. Each has at least one test,
 // which is named after it.
 #include "tests/unit/membership/fixture.hpp"
 

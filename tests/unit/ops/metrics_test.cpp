@@ -43,7 +43,7 @@ TEST_F(Metrics, AreValidForPrometheus) {
 
 // The names in the first column of the tables, in backquotes.
 std::set<std::string> documented_names() {
-  std::ifstream page(GOSSAMER_SOURCE_DIR "/docs/metrics.md");
+  std::ifstream page(GOSSAMER_SOURCE_DIR "/docs/reference/metrics.md");
   std::set<std::string> names;
   for (std::string line; std::getline(page, line);) {
     if (!line.starts_with("| `")) continue;

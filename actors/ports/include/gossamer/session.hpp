@@ -14,7 +14,7 @@ namespace gossamer {
 enum class transport_kind : std::uint8_t { polling, websocket };
 
 /// Why a session or a socket ended: one list for clients, handlers, actors and metrics, in the
-/// words of Socket.IO. docs/architecture.md says which cause leads to which reason.
+/// words of Socket.IO. docs/internals/architecture.md says which cause leads to which reason.
 enum class disconnect_reason : std::uint8_t {
   transport_error,
   transport_close,
