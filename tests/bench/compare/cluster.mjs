@@ -9,6 +9,8 @@ const room_size = 10;
 const in_flight = 500;
 const rate = 1000; // messages a second, all rooms together
 const room_of = (client) => `r${Math.floor(client / room_size)}`; // its members are on both nodes
+// Which client sends the nth event. Consecutive events of one room can leave a server in one write; mixed ones rarely do.
+const orders = { consecutive: (n) => n % clients, mixed: (n) => n * 7919 % clients };
 const redis = await new Redis(await freePorts(1)).start();
 
 const ours = async (count) => {
@@ -30,7 +32,7 @@ const servers = {
   'one gossamer': () => ours(1), 'two gossamer': () => ours(2), 'node, redis': () => theirs('redis'), 'node, cluster': () => theirs('cluster'),
 };
 
-async function measure({ ports, pids }) {
+async function measure({ ports, pids }, sender_of) {
   const times = [];
   let heard = 0;
   const sockets = await Promise.all(Array.from({ length: clients }, async (_, i) => {
@@ -44,8 +46,7 @@ async function measure({ ports, pids }) {
   const cpu = () => pids.reduce((sum, pid) => sum + cpuOf(pid), 0);
   let sent = 0;
   const emit = () => {
-    // Members of one room do not speak one after the other: their events would leave a server together, in one write.
-    const i = sent++ * 7919 % clients;
+    const i = sender_of(sent++);
     sockets[i].send(`42["room","${room_of(i)}",${performance.now()}]`);
   };
   const settle = async () => {
@@ -69,17 +70,20 @@ async function measure({ ports, pids }) {
   times.sort((a, b) => a - b);
   return {
     'CPU of all servers, us a delivery': used * 1e6 / deliveries, 'lost, % of deliveries': 100 - 100 * heard / (sent * room_size),
-    'ms to a member, p50': at(times, 0.5), 'ms to a member, p99': at(times, 0.99),
+    'us to a member, p50': at(times, 0.5) * 1000, 'us to a member, p99': at(times, 0.99) * 1000,
   };
 }
 
-const figures = new Figures();
-for (let i = 0; i < repetitions; i++) {
-  for (const [side, run] of Object.entries(servers)) {
-    const server = await run();
-    figures.add(side, await measure(server));
-    await server.stop();
+for (const [order, sender_of] of Object.entries(orders)) {
+  const figures = new Figures();
+  for (let i = 0; i < repetitions; i++) {
+    for (const [side, run] of Object.entries(servers)) {
+      const server = await run();
+      figures.add(side, await measure(server, sender_of));
+      await server.stop();
+    }
   }
+  console.log(`${order} senders`);
+  figures.print();
 }
-figures.print();
 process.exit(0);
