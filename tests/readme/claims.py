@@ -1,4 +1,4 @@
-"""Checks that everything that README.md names exists: files, scripts and their options, programs with their output."""
+"""Checks what the README and the tutorial name (files, scripts, options, figures), and the links of all pages."""
 
 import posixpath
 import re
@@ -7,15 +7,7 @@ import subprocess
 import markdown
 
 NUMBERS = re.compile(r"^<!-- numbers -->\n\n((?:\|.*\n)+)", re.MULTILINE)
-NUMBER = re.compile(r"\d[\d,]*(?:\.\d+)?")
-# The rows of the table of numbers, with their names in the performance log.
-FIGURES = {
-    "memory of an idle WebSocket": "idle WebSocket, 10,000",
-    "CPU for an echo": "echo, 100 clients",
-    "CPU for a delivery": "broadcast to 1,000, 32 in flight",
-    "the same, 8 in flight": "broadcast to 1,000, 8 in flight",
-    "fan-out alone": "fan-out without the write, room of 10,000",
-}
+PERFORMANCE = "docs/performance.md"
 SCRIPT_OPTION = re.compile(r"`(--[a-z-]+)(?: [A-Z]+)?`")
 
 
@@ -33,10 +25,26 @@ def with_folders(files):
     return known
 
 
-def check_links(text, page, files):
-    known = with_folders(files)
-    return [f"{page}: link to {target}, which is not there" for target in markdown.links(text)
-            if posixpath.normpath(posixpath.join(posixpath.dirname(page), target)) not in known]
+def load(root, files):
+    return {name: (root / name).read_text() for name in files if name.endswith(".md")}
+
+
+def tour(pages):
+    """The tutorial continues the README's program, so the two are checked and built as one text."""
+    return pages["README.md"] + "\n" + pages["docs/tutorial.md"]
+
+
+def check_links(pages, files):
+    known = with_folders(files) | {"."}
+    problems = []
+    for page, text in pages.items():
+        for path, anchor in markdown.links(text):
+            target = posixpath.normpath(posixpath.join(posixpath.dirname(page), path)) if path else page
+            if target not in known:
+                problems.append(f"{page}: link to {path}, which is not there")
+            elif anchor and anchor not in markdown.anchors(pages.get(target, "")):
+                problems.append(f"{page}: link to {path}#{anchor}, which is no heading")
+    return problems
 
 
 def check_names(text, files):
@@ -46,17 +54,11 @@ def check_names(text, files):
             if path.rstrip("/") not in known]
 
 
-def check_other_pages(root, files):
-    """Checks the links of all other pages."""
-    pages = [name for name in files if name.endswith(".md") and name != "README.md"]
-    return [problem for page in pages for problem in check_links((root / page).read_text(), page, files)]
-
-
-def check_table_of_pages(root, files):
-    """Checks that docs/README.md links to every page of docs."""
-    known = set(markdown.links((root / "docs/README.md").read_text()))
-    pages = [name.removeprefix("docs/") for name in files if re.fullmatch(r"docs/(?:wire/)?[^/]+\.md", name)]
-    return [f"docs/README.md: does not link to {page}" for page in pages if page not in known | {"README.md"}]
+def check_table_of_pages(pages):
+    """The README's table links to every page of docs, or to its folder or that folder's index."""
+    known = {path for path, _ in markdown.links(pages["README.md"].partition("\n## Documentation\n")[2])}
+    return [f"README.md: the table of pages lacks {page}" for page in pages if page.startswith("docs/")
+            and not known & {page, posixpath.dirname(page), posixpath.dirname(page) + "/README.md"}]
 
 
 def check_commands(text, root, files):
@@ -77,7 +79,7 @@ def check_commands(text, root, files):
 def missing_options(words, script, root):
     known = (root / script).read_text()
     return [f"{script} has no option {word}" for word in words
-            if word.startswith("--") and not re.search(rf"^\s*{re.escape(word)}\)", known, re.MULTILINE)]
+            if word.startswith("--") and not re.search(rf"^\s*(?:\S+ ?\| ?)*{re.escape(word)}(?:\)| ?\|)", known, re.MULTILINE)]
 
 
 def check_run_options(text, root):
@@ -98,35 +100,25 @@ def rows(table):
     return [[cell.strip() for cell in line.strip().strip("|").split("|")] for line in table.splitlines() if line.startswith("|")]
 
 
-def check_numbers(text, root):
-    """Compares each row with the newest entry of the performance log that has its figures."""
-    log = rows((root / "docs/performance-log.md").read_text())
-    table = NUMBERS.search(text)
-    if not table:
-        return ["no table after <!-- numbers -->"]
-    problems, named = [], set()
-    for what, *cells in rows(table[1])[2:]:
-        figure = next((figure for figure in FIGURES if what.startswith(figure)), None)
-        measured = next((row[1] for row in log if figure and row[0].startswith(FIGURES[figure])), None)
-        if measured is None:
-            problems.append(f"numbers: the performance log does not know: {what}")
-            continue
-        named.add(figure)
-        problems += check_row(what, cells, measured)
-    return problems + [f"numbers: no row of {figure}" for figure in FIGURES if figure not in named]
-
-
-def check_row(what, cells, measured):
-    known = NUMBER.findall(measured)
-    ours, theirs, ratio = (NUMBER.findall(cell)[:1] for cell in cells)
-    problems = [f"numbers: {what}: {number} is not in the log: {measured}" for number in ours + theirs if number not in known]
-    if ratio and ratio[0] not in known:
-        quotient = float(theirs[0].replace(",", "")) / float(ours[0].replace(",", ""))
-        if f"{quotient:.1f}" != ratio[0]:
-            problems.append(f"numbers: {what}: {ratio[0]} is neither in the log nor {quotient:.1f}")
+def check_numbers(pages):
+    """Each row of the README's figures equals the only row of the performance page with that title."""
+    table = NUMBERS.search(pages["README.md"])
+    figures = rows(table[1])[2:] if table else []
+    if not figures:
+        return ["no figures after <!-- numbers -->"]
+    measured = rows(pages.get(PERFORMANCE, ""))
+    problems = []
+    for row in figures:
+        same_title = [one for one in measured if one[0] == row[0]]
+        if len(same_title) != 1:
+            problems.append(f"numbers: {PERFORMANCE} has {len(same_title)} rows with the title: {row[0]}")
+        elif same_title[0] != row:
+            problems.append(f"numbers: {row} differs from {PERFORMANCE}: {same_title[0]}")
     return problems
 
 
-def check(text, root, files):
-    return (check_program_options(text, root) + check_numbers(text, root) + check_links(text, "README.md", files) + check_names(text, files) + check_commands(text, root, files) + check_run_options(text, root)
+def check(pages, root, files):
+    text = tour(pages)
+    return (check_program_options(text, root) + check_numbers(pages) + check_links(pages, files) + check_table_of_pages(pages)
+            + check_names(text, files) + check_commands(text, root, files) + check_run_options(text, root)
             + markdown.problems_of_marks(text))

@@ -1,4 +1,4 @@
-"""The content of README.md: links, names of files, shell commands, programs with their output."""
+"""The content of a page: links, anchors, names of files, shell commands, programs with their output."""
 
 import re
 from dataclasses import dataclass, field
@@ -8,6 +8,7 @@ MARKED = re.compile(r"^<!-- (file|output): (\S+?)(?:, talks to (\S+))? -->\n```\
 MARK = re.compile(r"^<!-- (?:file|output):", re.MULTILINE)
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 QUOTED = re.compile(r"`([^`\n]+)`")
+CODE = re.compile(r"`(?:[^`\n]|\n(?!\n))+`")  # a code span may continue on the next line
 
 
 @dataclass
@@ -36,6 +37,8 @@ def problems_of_marks(text):
     problems = []
     if len(MARK.findall(text)) != len(MARKED.findall(text)):
         problems.append("a <!-- file: --> or <!-- output: --> has no block right after it")
+    if [kind for kind, _ in FENCE.findall(text)].count("cpp") != sum(name.endswith(".cpp") for name in found):
+        problems.append("a C++ block has no <!-- file: --> with a name of its own")
     for one in found.values():
         if one.server and one.server not in found:
             problems.append(f"{one.name} talks to {one.server}, which is not on the page")
@@ -47,9 +50,22 @@ def problems_of_marks(text):
 
 
 def links(text):
-    """Relative links, without the part after #."""
-    targets = [target.split("#")[0] for target in LINK.findall(FENCE.sub("", text))]
-    return [target for target in targets if target and "://" not in target]
+    """Relative links outside of code, as (path, anchor). Either may be empty."""
+    targets = LINK.findall(CODE.sub("", FENCE.sub("", text)))
+    return [target.partition("#")[::2] for target in targets if "://" not in target]
+
+
+def anchors(text):
+    """The anchors that GitHub gives to the headings."""
+    found = set()
+    for heading in re.findall(r"^#{1,6} +(.*?) *$", FENCE.sub("", text), re.MULTILINE):
+        name = base = re.sub(r"[^\w -]", "", LINK.sub("", heading).lower()).replace(" ", "-")
+        repeats = 0
+        while name in found:
+            repeats += 1
+            name = f"{base}-{repeats}"
+        found.add(name)
+    return found
 
 
 def named_files(text, tops):

@@ -1,14 +1,18 @@
-"""Builds the programs of README.md with its CMakeLists.txt, and runs them with its clients."""
+"""Builds the programs of the README and the tutorial, and runs them with their clients."""
 
 import os
+import pathlib
 import re
 import signal
-import socket
 import subprocess
+import sys
 import threading
 import time
 
 import markdown
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "program"))
+from ports import free_ports
 
 PORT = "3000"  # the port in the text; here the kernel selects one
 SECONDS = 60
@@ -100,7 +104,9 @@ def talk(client, folder):
 def talk_to_cluster(client, program, folder):
     """The same client, while `gossamer cluster` runs the program on several nodes."""
     command = [os.environ["GOSSAMER_PROGRAM"], *program.split()[1:]]
-    command[command.index("--"):command.index("--")] = [f"--port={free_port()}"]
+    count = int(command[command.index("--nodes") + 1])
+    ports = [f"--port={free_ports()}", f"--cluster-port={free_ports(count)}", f"--ops-port={free_ports(count)}"]
+    command[command.index("--"):command.index("--")] = ports
     nodes = running(command, folder / "build")
     try:
         if not nodes.wait_for(url_of):
@@ -112,12 +118,6 @@ def talk_to_cluster(client, program, folder):
         code = nodes.end(signal.SIGTERM)
     if code != 0:
         raise AssertionError(f"{program} ended with {code} and said {nodes.lines}")
-
-
-def free_port():
-    with socket.socket() as one:
-        one.bind(("127.0.0.1", 0))
-        return one.getsockname()[1]
 
 
 def url_of(lines):

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Tests README.md.
+"""Tests README.md, the tutorial and docs/api.
 
-readme.py claims                             its files, links, scripts and options exist, and its numbers match
-                                             the performance log; also checks the links of all other pages
+readme.py claims                             the named files, scripts and options exist, and the figures match
+                                             docs/performance.md; also checks the links and anchors of all pages
 readme.py api                                docs/api shows the examples that run, and every public name has one
 readme.py embed                              writes the examples into the pages of docs/api
-readme.py programs FOLDER [cmake option...]  its programs build, run, and print the output that it shows
+readme.py programs FOLDER [cmake option...]  the programs build, run, and print the output that is shown
 readme.py selftest                           `claims` and `api` notice broken pages
 """
 
@@ -18,20 +18,23 @@ import programs
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
-# Changes that break the page, each with a part of the expected problem.
+# Changes that break the README or the tutorial, each with a part of the expected problem.
 BROKEN = [
     (("](docs/threads.md)", "](docs/thread.md)"), "docs/thread.md"),
     (("`tests/bench/compare`", "`tests/bench/compares`"), "tests/bench/compares"),
     (("./deploy/quickstart.sh ", "./deploy/quick.sh "), "no such script"),
     (("./deploy/quickstart.sh ", "./deploy/quickstart.sh --fast "), "--fast"),
-    (("`--tsan`", "`--thread`"), "--thread"),
+    (("`--long`", "`--thread`"), "--thread"),
     (("./tests/run.sh ", "./tests/tsan/suppressions.txt "), "not executable"),
     (("<!-- output: client.mjs -->\n", "<!-- output: client.mjs -->\n\n"), "no block"),
     (("<!-- output: client.mjs -->\n", ""), "no output"),
     (("talks to desk.cpp", "talks to dusk.cpp"), "dusk.cpp"),
     (("`gossamer --print-config`", "`gossamer --show-config`"), "--show-config"),
-    (("| 17.3 us |", "| 17.8 us |"), "17.8"),
-    (("9.6 times less", "19.6 times less"), "19.6"),
+    (("delivery.md#loss", "delivery.md#losses"), "#losses"),
+    (("../README.md#a-server", "#a-server"), "#a-server"),
+    (("[Cluster](docs/cluster.md)", "Cluster"), "lacks docs/cluster.md"),
+    (("<!-- file: bot.cpp -->\n", ""), "a C++ block"),
+    (("<!-- numbers -->", ""), "no figures"),
 ]
 
 # The same for docs/api: a file, a change, and a part of the expected problem.
@@ -49,12 +52,21 @@ BROKEN_API = [
 ]
 
 
-def selftest(text, files):
-    problems = []
+def selftest_of_numbers():
+    head, row = "<!-- numbers -->\n\n| | a | b | |\n|---|---|---|---|\n", "| echo | 2 us | 8 us | 4 times less |\n"
+    changed = [row.replace(old, new) for old, new in (("2", "3"), ("8", "9"), ("4", "14"), ("us", "ms"), ("echo", "echo, new"))]
+    return [f"selftest: wrong verdict on the figures {measured!r}" for measured in (row, "", row + row, row + changed[0], *changed)
+            if bool(claims.check_numbers({"README.md": head + row, claims.PERFORMANCE: measured})) == (measured == row)]
+
+
+def selftest(pages, files):
+    problems = selftest_of_numbers()
+    before = set(claims.check(pages, ROOT, files))
     for (old, new), word in BROKEN:
-        if old not in text:
-            problems.append(f"selftest: the page does not contain {old!r} any more")
-        elif not any(word in found for found in claims.check(text.replace(old, new, 1), ROOT, files)):
+        broken = {name: pages[name].replace(old, new, 1) for name in ("README.md", "docs/tutorial.md")}
+        if old not in claims.tour(pages):
+            problems.append(f"selftest: the pages do not contain {old!r} any more")
+        elif not any(word in found for found in set(claims.check(pages | broken, ROOT, files)) - before):
             problems.append(f"selftest: nobody complained about {new!r}")
     for name, old, new, word in BROKEN_API:
         texts = []
@@ -67,21 +79,21 @@ def selftest(text, files):
 
 
 def main(arguments):
-    text = (ROOT / "README.md").read_text()
     files = claims.tracked(ROOT)
+    pages = claims.load(ROOT, files)
     what = arguments[0] if arguments else ""
     problems = []
     if what == "claims":
-        problems = claims.check(text, ROOT, files) + claims.check_other_pages(ROOT, files) + claims.check_table_of_pages(ROOT, files)
+        problems = claims.check(pages, ROOT, files)
     elif what == "api":
         problems = api.check(ROOT)
     elif what == "embed":
         api.embed(ROOT)
     elif what == "selftest":
-        problems = selftest(text, files)
+        problems = selftest(pages, files)
     elif what == "programs" and len(arguments) > 1:
         try:
-            programs.check(text, ROOT, pathlib.Path(arguments[1]), arguments[2:])
+            programs.check(claims.tour(pages), ROOT, pathlib.Path(arguments[1]), arguments[2:])
         except AssertionError as failed:
             problems = [str(failed)]
     else:

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Checks that every C++ block of docs/ is compiled and run: it is an exact part of a file here, or an example of docs/api, which
-tests/readme checks. Also that both columns of docs/from-node.md are lines of the two servers that it compares."""
+"""Checks that every C++ block of docs/ is compiled and run: it is an exact part of a file here, or tests/readme checks it
+(examples of docs/api, programs of the tutorial). Also that the comparison in docs/migrating-from-node.md quotes its two servers."""
 
 import pathlib
 import re
@@ -8,6 +8,8 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 BLOCK = re.compile(r"^(?:<!-- (?:file: (\S+), part: (\w+)|(example).*) -->\n)?```cpp\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+PROGRAM = re.compile(r"^<!-- file: \w+\.cpp -->\n```cpp\n.*?^```$", re.MULTILINE | re.DOTALL)
+MIGRATING = "docs/migrating-from-node.md"
 COMPARED = ("examples/private_messaging/server.mjs", "examples/private_messaging/main.cpp")
 
 
@@ -32,7 +34,7 @@ def problems(page, read):
 
 
 def comparison_problems(page, read):
-    rows = re.findall(r"^\| `(.*)` \| `(.*)` \|$", page, re.MULTILINE)
+    rows = re.findall(r"^\| `(.*)` \| `(.*)` \|$", page.partition("\n## Porting handlers\n")[2], re.MULTILINE)
     if len(rows) < 10:
         yield f"only {len(rows)} lines are compared"
     for column, name in enumerate(COMPARED):
@@ -47,15 +49,16 @@ def main():
     found = []
     for path in sorted((ROOT / "docs").rglob("*.md")):
         name = str(path.relative_to(ROOT))
-        found += [f"{name}: {one}" for one in problems(path.read_text(), read)]
-    found += [f"docs/from-node.md: {one}" for one in comparison_problems(read("docs/from-node.md"), read)]
+        text = PROGRAM.sub("", read(name)) if name == "docs/tutorial.md" else read(name)
+        found += [f"{name}: {one}" for one in problems(text, read)]
+    found += [f"{MIGRATING}: {one}" for one in comparison_problems(read(MIGRATING), read)]
     # The checks must detect changes.
     page = read("docs/embedding.md")
     if not list(problems(page.replace("++visitors", "--visitors", 1), read)):
         found.append("a changed block is not noticed")
     if not list(problems(page.replace("<!-- file:", "<!--", 1), read)):
         found.append("a block without a file is not noticed")
-    if not list(comparison_problems(read("docs/from-node.md").replace("s.join(", "s.enter("), read)):
+    if not list(comparison_problems(read(MIGRATING).replace("s.join(", "s.enter("), read)):
         found.append("a changed line of the comparison is not noticed")
     print("\n".join(found))
     return 1 if found else 0
