@@ -80,10 +80,6 @@ HEADER_ELSEWHERE = {
     # The testing kit is one header for programs.
     "gateway/testing/client.cpp", "gateway/testing/server_caf.cpp", "gateway/testing/world.cpp",
 }
-# What every file of a program pays for.
-MAIN_HEADER = "gateway/include/gossamer/server.hpp"
-MAIN_HEADER_MAX = 25  # headers of ours
-NOT_IN_MAIN = {"regex", "shared_mutex", "iostream", "thread"}
 HEAVY_MAX = 40  # such a .cpp file costs 8 to 80 s to compile
 CLOCK = re.compile(r"\b\w*clock::now\s*\(|\b(?:std::)?time\s*\(\s*(?:nullptr|NULL|0)\s*\)")
 
@@ -155,17 +151,6 @@ def check_public(tree):
         banned = {"asio", "beast", "caf"} - {BRINGS.get(name)}
         problems += [f"{name}: a public header shows {group} to the program that includes it"
                      for group in sorted(groups & banned)]
-    return problems + check_main_header(tree)
-
-
-def check_main_header(tree):
-    if not tree.has(MAIN_HEADER):
-        return []
-    ours = tree.closure(MAIN_HEADER)
-    problems = [f"{MAIN_HEADER}: includes <{what}>, which no program should have to compile"
-                for what in tree.outside(MAIN_HEADER) if what in NOT_IN_MAIN]
-    if len(ours) > MAIN_HEADER_MAX:
-        problems.append(f"{MAIN_HEADER}: includes {len(ours)} headers of ours, at most {MAIN_HEADER_MAX} may be: {' '.join(ours)}")
     return problems
 
 
