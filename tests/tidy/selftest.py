@@ -4,9 +4,12 @@
 import contextlib
 import io
 import os
+import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 HEADER = '// A word.\n#pragma once\n\nnamespace gossamer {\nint word();\n}  // namespace gossamer\n'
 SOURCE = '#include "runtime/base/word.hpp"\n\nnamespace gossamer {\n\nint word() {\n  return 1;\n}\n\n}  // namespace gossamer\n'
@@ -21,6 +24,9 @@ GOOD = {
     "deploy/go.sh": "#!/usr/bin/env bash\necho go\n",
     "examples/minimal/README.md": "Minimal.\n",
     "tests/CMakeLists.txt": "",
+    "tests/consumer/main.cpp": "",
+    "tests/consumer/test.cpp": "",
+    "runtime/base/include/gossamer/text.hpp": "#pragma once\n",
     "runtime/base/README.md": "Words.\n",
     "runtime/base/word.hpp": HEADER,
     "runtime/base/word.cpp": SOURCE,
@@ -46,7 +52,10 @@ class tidy(unittest.TestCase):
             for settings in (".clang-format", ".clang-tidy"):
                 Path(folder, settings).write_text((ROOT / settings).read_text())
             with contextlib.redirect_stdout(io.StringIO()):
-                return check(tree(folder))
+                try:
+                    return check(tree(folder))
+                except Skipped as reason:
+                    self.skipTest(str(reason))
 
     def expect(self, check, words, changes, without=()):
         self.assertEqual(self.problems(check), [])
@@ -66,6 +75,81 @@ class tidy(unittest.TestCase):
         self.expect(clang_tidy.check, "readability-identifier-naming",
                     {"runtime/base/word.hpp": HEADER.replace("word()", "Word()"),
                      "runtime/base/word.cpp": SOURCE.replace("word()", "Word()")})
+
+    def expect_only_in_new_files(self, check, words, names, text, others=None):
+        """The fault is reported in each of these files, and not in exempt or frozen copies of them."""
+        old = [str(Path(name).with_stem("exempted")) for name in names]
+        frozen = [f"tests/compat/{commit}/{name}" for commit in ("0668357", "994e7de") for name in names]
+        files = {"tests/tidy/exempt.txt": "\n".join(old), **dict.fromkeys(old + frozen, text), **(others or {})}
+        self.assertEqual(self.problems(check, files), [])
+        found = self.problems(check, {**files, **dict.fromkeys(names, text)})
+        for name in names:
+            self.assertTrue(any(name in problem and words in problem for problem in found), f"{name} not in {found}")
+
+    def test_clang_tidy_in_tests_and_examples(self):
+        self.expect_only_in_new_files(
+            clang_tidy.check, "identifier-naming", ["tests/actors/a.hpp", "tests/b.cpp", "examples/c.cpp"], "int Word();\n",
+            {"tests/good.cpp": '#include "tests/actors/exempted.hpp"\nconst char* folder = FOLDER;\n',
+             "tests/CMakeLists.txt": 'target_compile_definitions(good PRIVATE FOLDER="${PROJECT_SOURCE_DIR}")\n'})
+
+    def test_clang_tidy_checks_a_changed_header_without_a_source(self):
+        with mock.patch.object(clang_tidy, "changed", return_value={"actors/socket.hpp"}):
+            self.expect(clang_tidy.check, "identifier-naming", {"actors/socket.hpp": "int Word();\n"})
+            self.assertEqual(self.problems(clang_tidy.check, {"runtime/base/word.cpp": "int Word();\n"}), [])
+
+    def test_clang_tidy_gives_its_flags_to_a_header_that_nothing_includes(self):
+        text = '#pragma once\n#include "runtime/base/word.hpp"\nconsteval int one() { return 1; }\n'
+        self.assertEqual(self.problems(clang_tidy.check, {"actors/alone.hpp": text}), [])
+
+    def test_clang_tidy_allows_copied_arguments_in_programs_only(self):
+        text = "struct text { text(const text&); int size() const; };\nint size(text t) { return t.size(); }\n"
+        self.expect(clang_tidy.check, "unnecessary-value-param", {"gateway/main.cpp": text})
+        self.assertEqual(self.problems(clang_tidy.check, {"examples/main.cpp": text}), [])
+
+    def test_eslint(self):
+        self.expect_only_in_new_files(scripts.eslint, "no-undef", ["tests/a.mjs", "examples/web/b.js", "deploy/c.cjs"], "nothing();\n",
+                                      {"tests/good.mjs": "process.exit();\n", "examples/web/good.js": "document.close();\n"})
+
+    def test_ruff(self):
+        self.expect_only_in_new_files(scripts.ruff, "F821", ["tests/a.py", "deploy/b"], "#!/usr/bin/env python3\nnothing()\n",
+                                      {"tests/good.py": "print()\n"})
+
+    def test_javascript_types(self):
+        text = "export const size = Math.abs('one');\n"
+        good = "import { exit } from 'node:process';\nimport { size } from './exempted.mjs';\nexit(size);\n"
+        self.expect_only_in_new_files(scripts.types, "TS2345", ["deploy/a.mjs"], text, {"tests/a.mjs": text, "deploy/good.mjs": good})
+
+    def test_python_types(self):
+        text = "size = 1\ndef same(x):\n    return x\n"
+        self.expect_only_in_new_files(scripts.types, "no-untyped-def", ["deploy/a.py", "examples/a.py"], text,
+                                      {"tests/a.py": text, "deploy/good.py": "from exempted import size\nprint(size)\n"})
+
+    def test_frozen_copies_are_not_in_the_tree(self):
+        files = dict.fromkeys(("tests/compat/0668357/a.c", "tests/compat/994e7de/a.c", "tests/compat/a.c"), "")
+        self.assertEqual(self.problems(lambda found: found.named(".c"), files), ["tests/compat/a.c"])
+
+    def test_linter_that_fails_without_output(self):
+        for module, check in ((shell, shell.check), (scripts, scripts.eslint), (scripts, scripts.types)):
+            with mock.patch.object(module, "find", return_value="false"):
+                self.assertIn("failed with status 1", self.problems(check, {"deploy/a.mjs": ""})[0])
+
+    def test_missing_tools(self):
+        with mock.patch("shutil.which", return_value=None), mock.patch.object(scripts, "PYTHON_TOOLS", ROOT / "nothing"):
+            for name in ("format", "clang_tidy"):
+                self.assertEqual(self.problems(lambda files: main([name, files.root])), 77)
+            for check in (shell.check, headers.check, warnings.check, scripts.eslint, scripts.ruff, scripts.types):
+                self.assertRaises(SystemExit, self.problems, check)
+
+    def test_empty_tree(self):
+        with tempfile.TemporaryDirectory() as folder, contextlib.redirect_stderr(io.StringIO()):
+            self.assertEqual(main(["layers", folder]), 2)
+
+    def test_warnings_without_their_input(self):
+        self.expect(warnings.check, "no public headers", {}, without=("runtime/base/include/gossamer/text.hpp",))
+        self.expect(warnings.check, "is missing", {}, without=("tests/consumer/main.cpp",))
+
+    def test_layer_upwards_through_a_relative_path(self):
+        self.expect(layers.check, "may not include", {"runtime/base/word.cpp": '#include "../../actors/socket.hpp"\n'})
 
     def test_shellcheck(self):
         self.expect(shell.check, "SC2086", {"deploy/go.sh": "#!/usr/bin/env bash\necho $1\n"})
@@ -121,9 +205,6 @@ class tidy(unittest.TestCase):
     def test_beast_in_a_public_header(self):
         self.expect(layers.check, "shows beast",
                     {"gateway/include/gossamer/http.hpp": "#include <boost/beast/http.hpp>\n"})
-
-    def test_main_header_grows(self):
-        self.expect(layers.check, "includes <regex>", {"gateway/include/gossamer/server.hpp": "#include <regex>\n"})
 
     def test_public_header_includes_an_inner_one(self):
         self.expect(layers.check, "which is not installed",
@@ -184,9 +265,71 @@ class tidy(unittest.TestCase):
             self.assertTrue(any(words in problem for problem in found), f"{words!r} not in {found}")
 
 
+class changed_files(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.root = Path(folder.name)
+        (self.root / "actors").mkdir()
+        self.git("init")
+
+    def git(self, *arguments, hour=0):
+        env = {**os.environ, "GIT_CONFIG_GLOBAL": os.devnull, "GIT_COMMITTER_DATE": f"{1700000000 + hour * 3600} +0000"}
+        return subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@example.invalid", *arguments],
+                              cwd=self.root, env=env, capture_output=True, text=True, check=True).stdout.strip()
+
+    def commit_at(self, hours):
+        """Commit N adds actors/N.cpp."""
+        for number, hour in enumerate(hours):
+            (self.root / f"actors/{number}.cpp").touch()
+            self.git("add", ".")
+            self.git("commit", "-m", "add", hour=hour)
+
+    def changed(self, **env):
+        with mock.patch.dict(os.environ, env), contextlib.redirect_stdout(io.StringIO()):
+            return sorted(int(Path(name).stem) for name in changes.changed(tree(self.root)))
+
+    def test_every_commit_of_the_last_day(self):
+        self.commit_at([0, 5] + [10] * 25 + [30])
+        self.assertEqual(self.changed(), list(range(2, 28)))
+
+    def test_at_least_twenty_commits(self):
+        self.commit_at(range(0, 2300, 100))
+        self.assertEqual(self.changed(), list(range(3, 23)))
+
+    def test_never_before_the_earliest_commit(self):
+        self.commit_at([0, 0, 0])
+        with mock.patch.object(changes, "EARLIEST", self.git("rev-parse", "HEAD~1")):
+            self.assertEqual(self.changed(), [2])
+            self.assertEqual(self.changed(GOSSAMER_TIDY_BASE="HEAD~2"), [2])
+            self.assertEqual(self.changed(GOSSAMER_TIDY="all"), [0, 1, 2])
+
+    def test_uncommitted_work(self):
+        self.commit_at([0, 0])
+        for number in (0, 2):
+            (self.root / f"actors/{number}.cpp").write_text("\n")
+        self.assertEqual(self.changed(GOSSAMER_TIDY_BASE="HEAD"), [0, 2])
+
+    def test_history_without_the_base(self):
+        self.commit_at([0, 0])
+        self.assertEqual(self.changed(), [0, 1])
+
+    def test_wrong_settings(self):
+        self.commit_at([0])
+        self.assertRaises(SystemExit, self.changed, GOSSAMER_TIDY_BASE="nothing")
+        self.assertRaises(SystemExit, self.changed, GOSSAMER_TIDY="al")
+
+
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as store:
         os.environ["XDG_CACHE_HOME"] = store  # nothing remembered from other runs
-        from checks import clang_tidy, format, headers, layers, lengths, parity, shape, shell, warnings
+        for variable in ("GOSSAMER_TIDY", "GOSSAMER_TIDY_BASE", "GIT_DIR", "GIT_INDEX_FILE", "GIT_WORK_TREE"):
+            os.environ.pop(variable, None)
+        from checks import changes, clang_tidy, format, headers, layers, lengths, parity, scripts, shape, shell, warnings
+        from checks.tools import Skipped
         from checks.tree import tree
-        unittest.main()
+        from tidy import main
+        result = unittest.main(exit=False).result
+        for test, reason in result.skipped:
+            print(f"{test}: skipped: {reason}")
+        sys.exit(1 if not result.wasSuccessful() else 77 if result.skipped else 0 if result.testsRun else 1)

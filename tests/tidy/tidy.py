@@ -1,20 +1,24 @@
 #!/usr/bin/env python3
 """Runs one check of the house style on a tree: tidy.py CHECK [ROOT].
 
-Prints one line per problem and exits with 1 if there is any. Needs no build folder.
+Prints one line per problem and exits with 1 if there is any, or with 77 if the check is skipped. Needs no build folder.
 """
 
 import sys
 import time
 from pathlib import Path
 
-from checks import clang_tidy, format, headers, layers, lengths, parity, shape, shell, warnings
-from checks.tree import tree
+from checks import clang_tidy, format, headers, layers, lengths, parity, scripts, shape, shell, warnings
+from checks.tools import Skipped
+from checks.tree import CODE, tree
 
 CHECKS = {
     "format": format.check,
     "clang_tidy": clang_tidy.check,
     "shell": shell.check,
+    "eslint": scripts.eslint,
+    "ruff": scripts.ruff,
+    "types": scripts.types,
     "headers": headers.check,
     "layers": layers.check,
     "lengths": lengths.check,
@@ -29,9 +33,17 @@ def main(arguments):
         print(f"usage: tidy.py {'|'.join(CHECKS)} [ROOT]", file=sys.stderr)
         return 2
     name = arguments[0]
-    root = Path(arguments[1]) if len(arguments) > 1 else Path(__file__).parents[2]
+    root = Path(arguments[1]) if len(arguments) > 1 else Path(__file__).resolve().parents[2]
     started = time.monotonic()
-    problems = CHECKS[name](tree(root))
+    files = tree(root)
+    if not files.named(".cpp", below=CODE):
+        print(f"tidy: {root} has no sources in {', '.join(CODE)}", file=sys.stderr)
+        return 2
+    try:
+        problems = CHECKS[name](files)
+    except Skipped as reason:
+        print(f"{name}: skipped: {reason}")
+        return 77
     for problem in problems:
         print(problem)
     print(f"{name}: {len(problems)} problems, {time.monotonic() - started:.1f} s")

@@ -1,48 +1,70 @@
-"""clang-tidy with the checks of .clang-tidy on the sources of runtime, actors and gateway.
+"""clang-tidy with the checks of .clang-tidy on the changed files of runtime, actors, gateway, tests and examples.
 
 Sources that see CAF or Beast are left out: each costs clang-tidy 14 up to a minute, together they would
 cost more than the rest of the run. Their drivers hold few decisions; what they call is checked.
 
-Only sources that changed since the last commit, or whose header did, are checked: the whole tree takes a quarter of an
-hour or more. GOSSAMER_TIDY=all checks all of them. `tests/run.sh --full` does that too, but begins no file after
-GOSSAMER_TIDY_SECONDS. Changed files come first. The others begin at another place after each commit, so that all have their
-turn even where nothing is remembered.
+changes.py says which files count as changed. GOSSAMER_TIDY=all checks the whole tree, in a quarter of an hour or more.
 """
 
-import os
-import subprocess
+import re
+from pathlib import Path
 
+from .changes import changed
 from .layers import heavy
-from .tools import compile_flags, find, input_hash, run_cached
+from .tools import compile_flags, find_or_skip, input_hash, run_cached
 from .tree import CODE
 
+MUST_NOT_COMPILE = "tests/wrong_programs/"
+# Tests and examples write handlers as the manual does: they take their arguments by value.
+IN_PROGRAMS = "--checks=-performance-unnecessary-value-param"
+NO_CODE = re.compile(r"\s*(//|#include|#pragma once|$)")
+STRING_MACRO = re.compile(r'\b([A-Z][A-Z0-9_]+)="\$')
 
-def changed(tree):
-    """Files that differ from the commit before the last one; outside git all."""
-    told = subprocess.run(["git", "-C", tree.root, "diff", "--name-only", "HEAD~1"], capture_output=True, text=True)
-    return set(told.stdout.split("\n")) if told.returncode == 0 else set(tree.files)
+
+def candidates(tree):
+    return [name for name in tree.named(".cpp", ".hpp", ".h", below=(*CODE, "tests", "examples"))
+            if name not in tree.exempt and not name.startswith(MUST_NOT_COMPILE)]
 
 
-def in_turn(tree, names):
-    """The files in an order that begins 50 places further after each commit."""
-    told = subprocess.run(["git", "-C", tree.root, "rev-list", "--count", "HEAD"], capture_output=True, text=True)
-    start = int(told.stdout or 0) * 50 % max(len(names), 1)
-    return names[start:] + names[:start]
+def only_forwards(tree, name):
+    return all(NO_CODE.match(line) for line in tree.text(name).splitlines())
+
+
+def units(tree, touched):
+    """The translation units that cover these files. A header needs one: its own source, another that includes it, or itself."""
+    light = [name for name in candidates(tree) if not heavy(tree, name)]
+    sources = [name for name in light if name.endswith(".cpp")]
+    chosen = [name for name in sources if touched & {name, name.replace(".cpp", ".hpp")}]
+    for header in light:
+        if header in touched and not only_forwards(tree, header) and not any(header in tree.closure(name) for name in chosen):
+            users = [name for name in sources if header in tree.closure(name)]
+            chosen.append(min(users, key=lambda name: len(tree.closure(name)), default=header))
+    return chosen
+
+
+def string_macros(tree, name):
+    """Stand-ins for the paths and versions that the CMakeLists.txt files above a source define for it."""
+    lists = [str(folder / "CMakeLists.txt") for folder in Path(name).parents]
+    macros = {macro for file in lists if tree.has(file) for macro in STRING_MACRO.findall(tree.text(file))}
+    return [f'-D{macro}="x"' for macro in sorted(macros)]
 
 
 def check(tree):
-    tool = find("clang-tidy-14")
+    tool = find_or_skip("clang-tidy-14")
     settings = tree.root / ".clang-tidy"
-    flags = [flag for flag in compile_flags(tree.root) if not flag.startswith("-W")]
-    sources = tree.named(".cpp", below=CODE)
-    light = [name for name in sources if not heavy(tree, name)]
-    touched = changed(tree)
-    first = [name for name in light if touched & {name, name.replace(".cpp", ".hpp")}]
-    others = [name for name in in_turn(tree, light) if name not in first]
-    light = first + others if os.environ.get("GOSSAMER_TIDY") == "all" else first
+    common = [flag for flag in compile_flags(tree.root) if not flag.startswith("-W")]
+    linted = set(candidates(tree))
+    touched = changed(tree) & linted
+    left_out = sorted(name for name in touched if heavy(tree, name))
+    if left_out:
+        print(f"left out because they see CAF or Beast: {' '.join(left_out)}")
     jobs = []
-    for name in light:
-        command = [tool, "--quiet", f"--config-file={settings}", str(tree.root / name), "--", *flags]
-        jobs.append((input_hash(tree, name, tool, settings.read_text(), *flags[4:]), command, None))
-    print(f"{len(light)} of {len(sources)} files are to be checked")
-    return run_cached(jobs, "clang-tidy", int(os.environ.get("GOSSAMER_TIDY_SECONDS", "0")))
+    for name in units(tree, touched):
+        flags = [*common, *string_macros(tree, name), "-x", "c++", "-Wno-pragma-once-outside-header"]
+        headers = "/(" + "|".join(re.escape(file) for file in tree.closure(name) if file in linted) + ")$"
+        options = ["--quiet", f"--config-file={settings}", f"--header-filter={headers}"]
+        if name.split("/")[0] not in CODE:
+            options.append(IN_PROGRAMS)
+        command = [tool, *options, str(tree.root / name), "--", *flags]
+        jobs.append((input_hash(tree, name, tool, settings.read_text(), *options, *flags), command, None))
+    return run_cached(jobs, "clang-tidy")

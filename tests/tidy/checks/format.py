@@ -3,13 +3,13 @@
 import re
 import subprocess
 
-from .tools import find
+from .tools import find_or_skip
 
 BATCH = 40
 
 
 def check(tree):
-    tool = find("clang-format-14")
+    tool = find_or_skip("clang-format-14")
     names = tree.named(".hpp", ".cpp", ".h")
     problems = []
     for start in range(0, len(names), BATCH):
@@ -17,6 +17,6 @@ def check(tree):
         done = subprocess.run(command, cwd=tree.root, capture_output=True, text=True)
         found = re.findall(r"^(\S+?):(\d+):\d+: error", done.stderr, re.MULTILINE)
         problems += [f"{name}:{line}: not as clang-format writes it" for name, line in found]
-        if done.returncode != 0 and not found:
+        if done.returncode not in (0, 1) or (done.returncode == 1 and not found):
             problems.append(f"{tool} failed: {done.stderr[:500]}")
     return problems

@@ -25,6 +25,6 @@ def check(tree):
                 problems.append(f"{name}: a second include is a redefinition, #pragma once is missing")
             continue
         unit = f'#include "{name}"\n#include "{name}"\n'
-        jobs.append((input_hash(tree, name, compiler, "header alone", *flags[4:]), [compiler, *flags], unit))
+        jobs.append((input_hash(tree, name, compiler, "header alone", *flags), [compiler, *flags], unit))
     print(f"the build compiles {len(built)} headers alone")
     return problems + run_cached(jobs, "headers")

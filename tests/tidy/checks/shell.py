@@ -2,9 +2,8 @@
 
 import os
 import re
-import subprocess
 
-from .tools import find
+from .tools import find, problems_of
 
 SHEBANG = re.compile(r"#!.*\b(ba|da)?sh\b")
 
@@ -19,5 +18,5 @@ def check(tree):
     problems = [f"{name}: is not executable" for name in names if not os.access(tree.root / name, os.X_OK)]
     if names:
         command = [find("shellcheck"), "--format=gcc", *names]
-        problems += subprocess.run(command, cwd=tree.root, capture_output=True, text=True).stdout.splitlines()
+        problems += problems_of(command, tree.root)
     return problems

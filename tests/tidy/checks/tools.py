@@ -2,14 +2,18 @@
 
 import hashlib
 import os
+import re
 import shutil
 import subprocess
-import time
 from concurrent.futures import ThreadPoolExecutor
 from functools import cache
 from pathlib import Path
 
 STORE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "gossamer" / "tidy"
+
+
+class Skipped(Exception):
+    """A check cannot run on this system."""
 
 
 @cache
@@ -25,6 +29,24 @@ def find(*names):
     raise SystemExit(f"tidy: none of {', '.join(names)} is installed; deploy/install-deps.sh --tests does that")
 
 
+def find_or_skip(name):
+    """For the tools of clang 14: other versions format and warn differently, and Debian 13 does not have this one."""
+    if not shutil.which(name):
+        raise Skipped(f"{name} is not installed, and other versions give other results")
+    return name
+
+
+def problems_of(command, folder, findings=(1,), env=None):
+    """What a linter reports, each problem with its indented lines. An exit status outside `findings` is a problem too."""
+    done = subprocess.run(command, cwd=folder, env=env, capture_output=True, text=True)
+    if done.returncode == 0:
+        return []
+    problems = [problem for problem in re.split(r"\n(?![ \t])", done.stdout) if problem.strip()]
+    if done.returncode not in findings or done.stderr or not problems:
+        problems.append(f"{command[0]} failed with status {done.returncode}: {done.stderr[-2000:]}")
+    return problems
+
+
 def compile_flags(root):
     public = sorted({*Path(root).glob("*/include"), *Path(root).glob("*/*/include")})
     return ["-std=c++20", f"-I{root}", *(f"-I{folder}" for folder in public), "-DBOOST_ASIO_NO_DEPRECATED", "-Wall", "-Wextra"]
@@ -32,37 +54,28 @@ def compile_flags(root):
 
 def input_hash(tree, name, tool, *settings):
     """Changes when the file, a header of ours that it includes, the tool or a setting changes."""
-    parts = [version(tool), *settings]
+    parts = [version(tool), *(setting.replace(str(tree.root), "") for setting in settings), name]
     for file in tree.closure(name):
         parts += [file, tree.text(file)]
     return hashlib.sha256("\0".join(parts).encode()).hexdigest()
 
 
-def run_cached(jobs, what, seconds=0):
-    """Runs (hash, command, stdin) jobs; returns the output of those that fail. Only success is remembered.
-
-    With `seconds`, no job begins after that time; the others are left out, and their number is printed.
-    """
+def run_cached(jobs, what):
+    """Runs (hash, command, stdin) jobs; returns the output of those that fail. Only success is remembered."""
     STORE.mkdir(parents=True, exist_ok=True)
-    started = time.monotonic()
-    left_out = []
 
     def run(job):
         key, command, text = job
         if (STORE / key).exists():
             return None
-        if seconds and time.monotonic() - started > seconds:
-            left_out.append(key)
-            return None
         done = subprocess.run(command, input=text, capture_output=True, text=True)
         if done.returncode == 0:
             (STORE / key).touch()
             return None
-        return (done.stdout + done.stderr)[:4000]
+        return (done.stdout + done.stderr)[:4000] or f"{' '.join(command)} failed with status {done.returncode}"
 
     known = sum((STORE / key).exists() for key, _, _ in jobs)
     with ThreadPoolExecutor(max_workers=int(os.environ.get("GOSSAMER_TIDY_JOBS", "2"))) as pool:
         failures = [output for output in pool.map(run, jobs) if output is not None]
-    print(f"{what}: {len(jobs)} files, {known} unchanged since they last passed, "
-          f"{len(left_out)} left out because time was up")
+    print(f"{what}: {len(jobs)} files, {known} unchanged since they last passed")
     return failures

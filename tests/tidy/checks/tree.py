@@ -1,28 +1,39 @@
 """A source tree as the checks see it: its tracked files, their text and their includes."""
 
+import os
 import re
 import subprocess
 from functools import cache
 from pathlib import Path
 
 CODE = ("runtime", "actors", "gateway")  # what is installed; examples and tests are users of it
+FROZEN = ("tests/compat/0668357/", "tests/compat/994e7de/")  # copies of released programs; no check sees them
+EXEMPT = "tests/tidy/exempt.txt"
+SOURCES = (".cpp", ".hpp", ".h", ".js", ".mjs", ".cjs", ".py", ".sh")
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*([<"])([^>"]+)[>"]', re.MULTILINE)
 
 
 class tree:
     def __init__(self, root):
         self.root = Path(root).resolve()
-        self.files = sorted(self._tracked())
+        self.files = sorted({name for name in self._tracked() if not name.startswith(FROZEN)})
+        self.exempt = frozenset(self.text(EXEMPT).splitlines() if (self.root / EXEMPT).is_file() else ())
 
     def _tracked(self):
-        """What git tracks; outside git (a release tarball) every file but those of a build."""
+        """What git tracks, and new sources; outside git (a release tarball) every file but those of a build."""
         git = subprocess.run(["git", "-C", self.root, "ls-files", "-z"], capture_output=True, text=True)
         if git.returncode == 0 and git.stdout:
             names = git.stdout.split("\0")
+            names += self._new_sources({name.split("/")[0] for name in names})
         else:
             paths = (path.relative_to(self.root) for path in self.root.rglob("*") if path.is_file())
-            names = [str(p) for p in paths if not {"build", "node_modules", ".git"} & set(p.parts)]
+            names = [str(p) for p in paths if not {"build", "node_modules", ".git", "__pycache__"} & set(p.parts)]
         return [name for name in names if name and (self.root / name).is_file()]
+
+    def _new_sources(self, folders):
+        """Sources in these top-level folders that are not added to git yet."""
+        found = subprocess.check_output(["git", "-C", self.root, "ls-files", "-z", "--others", "--exclude-standard"], text=True)
+        return [name for name in found.split("\0") if name.endswith(SOURCES) and name.split("/")[0] in folders]
 
     def named(self, *endings, below=None):
         found = [name for name in self.files if name.endswith(endings)]
@@ -41,7 +52,7 @@ class tree:
     @cache
     def resolve(self, name, what):
         """The tracked file that an include means, or None if it is not one of ours."""
-        beside = str((Path(name).parent / what))
+        beside = os.path.normpath(Path(name).parent / what)
         for candidate in (what, self._public().get(what), beside):
             if candidate in self._file_set():
                 return candidate
