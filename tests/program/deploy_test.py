@@ -10,7 +10,7 @@ import subprocess
 import unittest
 
 from ports import free_ports
-from program import PATIENCE_S, Case, Running, environment, path, run
+from program import PATIENCE_S, Case, Running, environment, path, run, use_own_network
 
 DEPLOY = pathlib.Path(__file__).resolve().parents[2] / 'deploy'
 
@@ -19,7 +19,8 @@ class Scripts(Case):
     def call(self, name, *arguments, code=0):
         ended = subprocess.run(
             [DEPLOY / 'cluster' / f'{name}.sh', *arguments], capture_output=True, text=True, timeout=4 * PATIENCE_S, check=False,
-            env=environment(HOME=str(self.folder), XDG_STATE_HOME='', XDG_CONFIG_HOME='', GOSSAMER_PROGRAM=path()))
+            env=environment(HOME=str(self.folder), XDG_STATE_HOME='', XDG_CONFIG_HOME='', XDG_RUNTIME_DIR=str(self.folder),
+                            GOSSAMER_PROGRAM=path()))
         self.assertEqual(ended.returncode, code, ended.stdout + ended.stderr)
         return ended.stdout + ended.stderr
 
@@ -127,4 +128,5 @@ class Doctor(Case):
 
 
 if __name__ == '__main__':
+    use_own_network()
     unittest.main(verbosity=2)

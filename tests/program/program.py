@@ -2,12 +2,16 @@
 
 GOSSAMER_PROGRAM is its path. The kernel selects the ports.
 """
+import fcntl
 import http.client
 import os
 import pathlib
 import re
 import signal
+import socket
+import struct
 import subprocess
+import sys
 import tempfile
 import threading
 import time
@@ -25,6 +29,15 @@ def environment(**changes):
 
 def path():
     return os.environ['GOSSAMER_PROGRAM']
+
+
+def use_own_network():
+    """Restarts this suite in a network namespace, where no other test can take the program's default ports."""
+    if os.environ.pop('TEST_OWN_NETWORK', None) is None:
+        user = [] if os.geteuid() == 0 else ['--user', '--map-root-user']
+        os.execvpe('unshare', ['unshare', '--net', *user, sys.executable, '-B', *sys.argv], os.environ | {'TEST_OWN_NETWORK': '1'})
+    with socket.socket() as one:
+        fcntl.ioctl(one, 0x8914, struct.pack('16sh14x', b'lo', 1))  # SIOCSIFFLAGS with IFF_UP
 
 
 def run(*arguments, **variables):
@@ -141,4 +154,4 @@ def wait_until(holds):
     while not holds():
         if time.monotonic() > until:
             raise AssertionError('it did not come true')
-        os.sched_yield()
+        time.sleep(0.01)

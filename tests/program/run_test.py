@@ -9,7 +9,7 @@ import signal
 import socket
 import unittest
 
-from program import POLLING, Case, Running, open_session, run
+from program import POLLING, Case, Running, open_session, run, use_own_network
 
 
 class Addresses(Case):
@@ -70,11 +70,8 @@ class Operators(Case):
             self.assertEqual(told.returncode, 1)
             self.assertIn('for operators: Address already in use', told.stderr)
         with socket.socket() as holder:
-            try:
-                holder.bind(('127.0.0.1', 9464))
-                holder.listen()
-            except OSError:
-                pass  # already in use
+            holder.bind(('127.0.0.1', 9464))
+            holder.listen()
             with Running('--listen', '127.0.0.1:0') as server:
                 server.line('cannot listen on 127.0.0.1:9464 for operators')
                 self.assertEqual(server.stop(), 0)
@@ -202,4 +199,5 @@ class Files(Case):
 
 
 if __name__ == '__main__':
+    use_own_network()
     unittest.main(verbosity=2)
