@@ -7,6 +7,7 @@ import { spawn } from 'node:child_process';
 import path from 'node:path';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { freePorts } from '../clients/lib/ports.mjs';
 import { launch } from './browser.mjs';
 
 const folder = path.dirname(fileURLToPath(import.meta.url));
@@ -18,11 +19,12 @@ function serverCommand() {
   throw new Error('set GOSSAMER_BIN to the gossamer program (or GOSSAMER_CMD to a command line)');
 }
 
-/** Starts the server on the given port (0: any free one) and resolves when it has printed its address. */
-function startServer(port = 0) {
+/** Starts the server on the given port and resolves when it has printed its address. */
+function startServer(port) {
   const [program, ...first] = serverCommand();
   const clientDir = process.env.GOSSAMER_CLIENT_DIR ?? path.join(root, 'tests/clients/node_modules/socket.io/client-dist');
-  const args = [...first, '--port', String(port), '--client-dir', clientDir, '--web-dir', path.join(root, 'examples/chat/web')];
+  const args = [...first, '--port', String(port), '--ops-listen=', '--client-dir', clientDir,
+    '--web-dir', path.join(root, 'examples/chat/web')];
   const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
   let output = '';
   child.stderr.on('data', (chunk) => { output = (output + chunk).slice(-20_000); });
@@ -62,7 +64,7 @@ describe('chat page', () => {
   const complaints = [];
 
   before(async () => {
-    server = await startServer();
+    server = await startServer(await freePorts(1)); // a test restarts it on the same port
     browser = await launch();
   });
   after(async () => {
@@ -82,7 +84,7 @@ describe('chat page', () => {
     const context = await browser.newContext({ locale: 'en-GB', ...options });
     contexts.push(context);
     const page = await context.newPage();
-    page.setDefaultTimeout(10_000);
+    page.setDefaultTimeout(30_000);
     page.on('pageerror', (error) => complaints.push(error.message));
     await page.goto(server.url);
     await page.fill('#name', name);

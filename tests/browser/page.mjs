@@ -3,7 +3,7 @@
 /** A Socket.IO client joins, echoes text and bytes, acks an event, and leaves. Returns what it received. */
 export async function playSocketIo({ url, options, text }) {
   const within = (what, promise) => Promise.race([promise, new Promise((_, reject) => {
-    setTimeout(() => reject(new Error(`${what}: nothing within 8 s`)), 8000);
+    setTimeout(() => reject(new Error(`${what}: nothing within 30 s`)), 30_000);
   })]);
   const next = (emitter, name) => within(name, new Promise((resolve) => { emitter.once(name, (...args) => resolve(args)); }));
   const socket = window.io(url, { forceNew: true, reconnection: false, withCredentials: true, ...options });
@@ -50,7 +50,7 @@ export async function playEngineIo({ url, options, text, eio }) {
   const waiting = [];
   const got = [];
   const next = () => new Promise((resolve, reject) => {
-    setTimeout(() => reject(new Error('no message within 8 s')), 8000);
+    setTimeout(() => reject(new Error('no message within 30 s')), 30_000);
     if (got.length) resolve(got.shift());
     else waiting.push(resolve);
   });

@@ -16,39 +16,44 @@ const growth_max = 64 * mib;
 const sanitized_growth_max = 512 * mib;
 const served_ms = 2000 * Number(process.env.TEST_SLOWNESS ?? 1);
 
-let server;
+let patient;
+let impatient; // closes a client that does not join in time, which would hide any other reason to close it
 const bystanders = [];
-let at_first;
 const slow = new Map();
 
-const memory = () => {
+const memory = (server) => {
   const status = readFileSync(`/proc/${server.pid}/status`, 'latin1');
   const field = (name) => Number(new RegExp(`^${name}:\\s+(\\d+) kB`, 'm').exec(status)[1]) * 1024;
   return { now: field('VmRSS'), peak: field('VmHWM'), mapped: field('VmSize') };
 };
-const forgetPeak = () => writeFileSync(`/proc/${server.pid}/clear_refs`, '5');
+const forgetPeak = (server) => writeFileSync(`/proc/${server.pid}/clear_refs`, '5');
 
 const ask = (socket) => new Promise((resolve) => { socket.emit('message-with-ack', 1, resolve); });
 async function checkBystanders(during) {
   await within(served_ms, Promise.all(bystanders.map(ask)), `the bystanders' answers ${during}`);
 }
 
-before(async () => {
-  // No case is about pings. On a busy machine, a short timeout would end a client before the limit that its case is about.
-  server = await startServer('matrix', { PING_TIMEOUT: '20000' });
+async function startWithBystanders(env) {
+  // By default jemalloc keeps freed pages for 10 s. The measured growth would then depend on how fast the cases follow each other.
+  const server = await startServer('matrix', { MALLOC_CONF: 'dirty_decay_ms:0', ...env });
   const [now] = releases;
   const [old] = oldReleases;
   const packed = `http://127.0.0.1:${server.port + 1}`;
   const options = { reconnection: false, forceNew: true };
   for (const transports of [['websocket'], ['websocket'], ['polling']]) bystanders.push(now.io(server.http, { ...options, transports }));
   bystanders.push(now.io(packed, { ...options, transports: ['websocket'], parser }), old.io(server.http, { ...options, transports: ['websocket'] }));
-  await Promise.all(bystanders.map((socket) => event(socket, 'connect')));
+  await Promise.all(bystanders.map((socket) => socket.connected || event(socket, 'connect')));
   await checkBystanders('before all');
-  at_first = memory().now;
+  return Object.assign(server, { at_first: memory(server).now });
+}
+
+before(async () => {
+  patient = await startWithBystanders({});
+  impatient = await startWithBystanders({ CONNECT_TIMEOUT: '1500' });
   for (const { classes } of chapters) { // slow cases begin now
     for (const group of classes.filter((one) => one.slow)) {
       for (const one of casesOf(group)) {
-        const played = play(server, one, one.expected);
+        const played = play(patient, one, one.expected);
         played.catch(() => {});
         slow.set(`${group.id} ${one.name}`, played);
       }
@@ -57,16 +62,18 @@ before(async () => {
 });
 after(async () => {
   for (const socket of bystanders) socket.disconnect();
-  await server?.stop();
+  await Promise.all([patient?.stop(), impatient?.stop()]);
 });
 
 async function run(id, one) {
-  forgetPeak();
+  const server = id === 'connect-never' ? impatient : patient;
+  const { at_first } = server;
+  forgetPeak(server);
   const lines = await (slow.get(`${id} ${one.name}`) ?? play(server, one, one.expected, () => checkBystanders(`during ${one.name}`)));
   assert.deepEqual(lines, one.expected);
   assert.ok(server.alive(), 'the server is gone');
   await checkBystanders(`after ${one.name}`);
-  const { now, peak, mapped } = memory();
+  const { now, peak, mapped } = memory(server);
   const most = mapped > 1024 * 1024 * mib ? sanitized_growth_max : growth_max; // only sanitizers map terabytes
   assert.ok(now - at_first < most && peak - at_first < most, `grown by ${(now - at_first) / mib} MiB, ${(peak - at_first) / mib} at worst`);
 }

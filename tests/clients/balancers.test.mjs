@@ -1,12 +1,13 @@
 // Three nodes behind nginx, which gives each request to the next node and is configured well or badly.
 import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { after, before, describe, it } from 'node:test';
+import { Connection } from './abuse/connection.mjs';
 import { oldReleases, releases } from './lib/deps.mjs';
 import { documented, startNginx, ways } from './lib/nginx.mjs';
 import { ask, startNodes } from './lib/nodes.mjs';
+import { barrier, head } from './lib/pending.mjs';
 import { freePorts } from './lib/ports.mjs';
-import { event, unique, within } from './lib/server.mjs';
+import { event, patience_ms, unique, until, within } from './lib/server.mjs';
 
 let nodes;
 before(async () => { nodes = await startNodes(3); });
@@ -63,14 +64,18 @@ it('a client notices that a node has died with its messages, although nginx repe
     const session = `${path}&sid=${sid}`;
     const post = (body) => fetch(owner.http + session, { method: 'POST', body });
     await post('40');
-    await (await fetch(owner.http + session)).text();
-    const poll = fetch(`http://127.0.0.1:${port}${session}`);
-    await sleep(300); // if the poll is not at its session by then, nothing is lost, which passes too
+    const url = owner.http + session;
+    // While a ping is unanswered, no other one can end the poll.
+    await until(async () => (await (await fetch(url)).text()).split('\x1e').includes('2'), 'a ping');
+    const poll = new Connection(port);
+    await poll.write(head('GET', url, 'Connection: close'));
+    // Follows the poll through nginx and the front. If it overtakes the poll, nothing is lost, which passes too.
+    await barrier({ ports: [port, front.port] }, url);
     process.kill(front.pid, 'SIGSTOP');
     await post('421["message-with-ack","first"]');
     await post('422["message-with-ack","second"]');
     process.kill(front.pid, 'SIGKILL');
-    assert.match(await (await poll).text(), /"code":1|first/);
+    assert.match(await poll.lines.take(patience_ms), /"code":1|first/);
   } finally {
     await nginx.close();
     await owner.stop();

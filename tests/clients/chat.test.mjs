@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
 import { releases } from './lib/deps.mjs';
 import { freePorts } from './lib/ports.mjs';
-import { event, startGossamer, unique, within } from './lib/server.mjs';
+import { event, patience_ms, startGossamer, unique, within } from './lib/server.mjs';
 
 let server;
 before(async () => { server = await startGossamer(); });
@@ -22,7 +22,7 @@ async function connect() {
   return socket;
 }
 const ask = (socket, ...args) =>
-  within(5000, new Promise((resolve) => { socket.emit(...args, resolve); }), `answer to ${args[0]}`);
+  within(patience_ms, new Promise((resolve) => { socket.emit(...args, resolve); }), `answer to ${args[0]}`);
 const good = async (...args) => {
   const answer = await ask(...args);
   assert.equal(answer.ok, true, JSON.stringify(answer));
@@ -36,7 +36,7 @@ async function person(name = unique('p'), ...rooms) {
   return socket;
 }
 /** Removes and returns the next event of this socket, except `rooms`. */
-const told = (socket, ms = 5000) => within(ms, (async () => {
+const told = (socket, ms = patience_ms) => within(ms, (async () => {
   while (!socket.log.length) await new Promise((resolve) => { socket.onAny(function once() { socket.offAny(once); resolve(); }); });
   return socket.log.shift();
 })(), 'something told');
@@ -73,7 +73,7 @@ describe('hello', () => {
     await bad('name_taken', 'this name is taken', second, 'hello', name.toUpperCase());
     await good(first, 'hello', name);
     first.disconnect();
-    await within(5000, (async () => { while (!(await ask(second, 'hello', name)).ok); })(), 'free name');
+    await within(patience_ms, (async () => { while (!(await ask(second, 'hello', name)).ok); })(), 'free name');
   });
 
   it('renames in every room', async () => {
@@ -113,7 +113,7 @@ describe('rooms', () => {
   it('are announced to everyone with a name', async () => {
     const [watcher, a] = [await person(), await person()];
     const room = unique('room');
-    const online = (wanted) => within(5000, new Promise((resolve) => {
+    const online = (wanted) => within(patience_ms, new Promise((resolve) => {
       watcher.on('rooms', function check(list) {
         if ((list.find((one) => one.room === room)?.online ?? 0) !== wanted) return;
         watcher.off('rooms', check);
@@ -224,7 +224,7 @@ describe('two nodes', () => {
   it('are one chat: people, messages and histories', async () => {
     const port = await freePorts(2);
     const at = [`127.0.0.1:${port}`, `127.0.0.1:${port + 1}`];
-    const [a, b] = await Promise.all(at.map((own, i) => startGossamer(['--ops-listen=', `--cluster-name=n${i}`, `--cluster-listen=${own}`,
+    const [a, b] = await Promise.all(at.map((own, i) => startGossamer([`--cluster-name=n${i}`, `--cluster-listen=${own}`,
       `--cluster-join=${at}`, '--cluster-profile=fast'])));
     const first = server;
     try {

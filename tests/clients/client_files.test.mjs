@@ -6,7 +6,7 @@ import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import zlib from 'node:zlib';
 import { exchange } from './lib/wire.mjs';
-import { startGossamer, within } from './lib/server.mjs';
+import { patience_ms, startGossamer, within } from './lib/server.mjs';
 
 const folder = fileURLToPath(new URL('node_modules/socket.io/client-dist/', import.meta.url));
 const names = ['socket.io.js', 'socket.io.min.js', 'socket.io.esm.min.js', 'socket.io.msgpack.min.js'];
@@ -16,7 +16,7 @@ before(async () => { server = await startGossamer(['--client-dir', folder]); });
 after(() => server?.stop());
 
 /** A GET whose body is returned as it was sent, without decompression. */
-const get = (path, headers = {}, method = 'GET') => within(5000, new Promise((resolve, reject) => {
+const get = (path, headers = {}, method = 'GET') => within(patience_ms, new Promise((resolve, reject) => {
   const request = http.request(`${server.url}${path}`, { method, headers }, (response) => {
     const chunks = [];
     response.on('data', (chunk) => chunks.push(chunk));

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { engine, releases } from './lib/deps.mjs';
-import { event, nodes, startServer, unique, within } from './lib/server.mjs';
+import { event, nodes, patience_ms, startServer, unique, within } from './lib/server.mjs';
 
 let server;
 before(async () => { server = await startServer('matrix'); });
@@ -18,11 +18,11 @@ const delay = (ms) => new Promise((resolve) => { setTimeout(resolve, ms); });
 
 /** emit with an ack, as a promise of the ack's arguments (works in every release). */
 const asked = (socket, ...args) =>
-  within(8000, new Promise((resolve) => { socket.emit(...args, (...answer) => resolve(answer)); }), `ack of ${args[0]}`);
+  within(patience_ms, new Promise((resolve) => { socket.emit(...args, (...answer) => resolve(answer)); }), `ack of ${args[0]}`);
 const ask = async (...args) => (await asked(...args))[0];
 
 /** The arguments of the next event with that name. */
-const heard = (socket, name, ms = 8000) =>
+const heard = (socket, name, ms = patience_ms) =>
   within(ms, new Promise((resolve) => { socket.once(name, (...args) => resolve(args)); }), `event ${name}`);
 
 /** The arguments of all later events with that name. */
@@ -74,7 +74,7 @@ function suite(release, transport) {
     const socket = raw('/', { auth: { token: 'abc', n: 1 } });
     const [auth] = await heard(socket, 'auth');
     assert.deepEqual(auth, { token: 'abc', n: 1 });
-    if (transport === 'upgrade') await within(5000, (async () => {
+    if (transport === 'upgrade') await within(patience_ms, (async () => {
       while (socket.io.engine.transport.name !== 'websocket') await delay(10);
     })(), 'upgrade');
     const me = await ask(socket, 'whoami');
@@ -164,7 +164,7 @@ function suite(release, transport) {
   if (release.name !== '3.1') {
     test('times out without an ack', async () => {
       const socket = await connect();
-      const [error] = await within(5000, new Promise((resolve) => {
+      const [error] = await within(patience_ms, new Promise((resolve) => {
         socket.timeout(100).emit('never-ack', 1, (...args) => resolve(args));
       }), 'timeout');
       assert.match(error.message, /operation has timed out/);
@@ -174,7 +174,7 @@ function suite(release, transport) {
   test('acks events of the server', async () => {
     const socket = await connect();
     socket.on('sum', (a, b, reply) => reply(a + b, Buffer.from([a])));
-    const good = await ask(socket, 'ask', 2000, 'sum', [2, 3]);
+    const good = await ask(socket, 'ask', patience_ms, 'sum', [2, 3]);
     assert.equal(good.ok, true);
     assert.equal(good.args[0], 5);
     assert.deepEqual(bytes(good.args[1]), Buffer.from([2]));
@@ -182,7 +182,7 @@ function suite(release, transport) {
     socket.on('question', (i, reply) => reply(i));
     assert.equal(await ask(socket, 'ask-many', 300), (299 * 300) / 2);
     socket.on('emit-with-ack', (...args) => { if (typeof args.at(-1) === 'function') args.at(-1)('reply', { x: 1 }); });
-    const reply = within(5000, new Promise((resolve) => {
+    const reply = within(patience_ms, new Promise((resolve) => {
       socket.on('emit-with-ack', (...args) => { if (typeof args.at(-1) !== 'function') resolve(args); });
     }), 'reply');
     socket.emit('emit-with-ack', 1);
@@ -228,7 +228,7 @@ function suite(release, transport) {
     for (const socket of [a, b, c]) await ask(socket, 'join', [room]);
     a.on('vote', (n, reply) => reply(n + 1));
     b.on('vote', (n, reply) => reply(n + 2));
-    assert.deepEqual(await ask(c, 'op-emit-ack', { to: [unique('empty')], timeout: 4000 }, 'vote', [1]), { ok: true, responses: [] });
+    assert.deepEqual(await ask(c, 'op-emit-ack', { to: [unique('empty')], timeout: patience_ms }, 'vote', [1]), { ok: true, responses: [] });
     let partial;
     for (let timeout = 100; timeout < 8000 && partial?.responses.length !== 2; timeout *= 2) { // two acks, if the time is long enough
       partial = await ask(c, 'op-emit-ack', { to: [room], timeout }, 'vote', [1]);
@@ -236,10 +236,10 @@ function suite(release, transport) {
     }
     assert.deepEqual([...partial.responses].sort(), [2, 3]);
     c.on('vote', (n, reply) => reply(n + 3));
-    const whole = await ask(c, 'op-emit-ack', { to: [room], timeout: 4000 }, 'vote', [1]);
+    const whole = await ask(c, 'op-emit-ack', { to: [room], timeout: patience_ms }, 'vote', [1]);
     assert.equal(whole.ok, true);
     assert.deepEqual([...whole.responses].sort(), [2, 3, 4]);
-    const others = await ask(c, 'op-emit-ack', { from: 'socket', to: [room], timeout: 4000 }, 'vote', [10]);
+    const others = await ask(c, 'op-emit-ack', { from: 'socket', to: [room], timeout: patience_ms }, 'vote', [10]);
     assert.deepEqual([...others.responses].sort(), [11, 12]);
   });
 
@@ -336,7 +336,7 @@ function suite(release, transport) {
       for (const socket of sockets) await ask(socket, 'join', [unique('room')]);
       assert.equal((await ask(observer, 'stats')).sockets, 6);
       for (const socket of sockets) socket.disconnect();
-      await within(5000, (async () => {
+      await within(patience_ms, (async () => {
         while ((await ask(observer, 'stats')).sockets !== 1) await delay(10);
       })(), 'baseline');
       assert.equal((await ask(observer, 'stats')).rooms, 1);
@@ -448,7 +448,7 @@ describe('engine.io-client 6', () => {
       const socket = new engine.Socket(server.ws, { ...options, path: '/engine.io/' });
       socket.binaryType = 'nodebuffer';
       const got = [];
-      const all = within(5000, new Promise((resolve) => {
+      const all = within(patience_ms, new Promise((resolve) => {
         socket.on('message', (data) => { if (got.push(data) === 300) resolve(); });
       }), 'echoes');
       await event(socket, 'open');

@@ -6,7 +6,7 @@ import http from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { gunzipSync, inflateSync } from 'node:zlib';
 import { WebSocket, releases } from './lib/deps.mjs';
-import { event, startServer, stricter, within } from './lib/server.mjs';
+import { event, patience_ms, startServer, stricter, within } from './lib/server.mjs';
 
 let server;
 before(async () => { server = await startServer('matrix'); });
@@ -26,7 +26,7 @@ async function joined(perMessageDeflate) {
   let response;
   socket.on('upgrade', (incoming) => { response = incoming; });
   await event(socket, 'open');
-  const next = () => within(8000, heard.length ? Promise.resolve(heard.shift()) : new Promise((resolve) => { waiting.push(resolve); }), 'message');
+  const next = () => within(patience_ms, heard.length ? Promise.resolve(heard.shift()) : new Promise((resolve) => { waiting.push(resolve); }), 'message');
   await next();
   socket.send('40');
   assert.match(await next(), /^40/);
@@ -35,7 +35,7 @@ async function joined(perMessageDeflate) {
   return { socket, next, received, extensions: response.headers['sec-websocket-extensions'] ?? '' };
 }
 
-const get = (path, headers = {}) => within(8000, new Promise((resolve, reject) => {
+const get = (path, headers = {}) => within(patience_ms, new Promise((resolve, reject) => {
   http.get(`${server.http}${path}`, { headers }, (response) => {
     const parts = [];
     response.on('data', (part) => parts.push(part));
@@ -43,7 +43,7 @@ const get = (path, headers = {}) => within(8000, new Promise((resolve, reject) =
   }).on('error', reject);
 }), path);
 
-const post = (path, body) => within(8000, fetch(`${server.http}${path}`, { method: 'POST', body }), path);
+const post = (path, body) => within(patience_ms, fetch(`${server.http}${path}`, { method: 'POST', body }), path);
 
 describe('permessage-deflate with ws', () => {
   it('is negotiated without context takeover', { skip: !stricter }, async () => {
@@ -117,7 +117,7 @@ for (const release of releases) {
       it(`over ${transports.join(' and ')}`, async () => {
         const socket = release.io(server.http, { transports, forceNew: true, reconnection: false, perMessageDeflate: { threshold: 0 } });
         await event(socket, 'connect');
-        const ask = (...args) => within(8000, new Promise((resolve) => { socket.emit('message-with-ack', ...args, (...answer) => resolve(answer)); }), 'ack');
+        const ask = (...args) => within(patience_ms, new Promise((resolve) => { socket.emit('message-with-ack', ...args, (...answer) => resolve(answer)); }), 'ack');
         const text = 'x'.repeat(100_000);
         assert.deepEqual(await ask(text, { a: [1] }), [text, { a: [1] }]);
         const [back] = await ask(Buffer.alloc(50_000, 7));

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, it } from 'node:test';
 import { releases } from './lib/deps.mjs';
-import { event, startProgram, within } from './lib/server.mjs';
+import { event, patience_ms, startProgram, until, within } from './lib/server.mjs';
 
 let server;
 before(async () => {
@@ -26,10 +26,7 @@ async function connect() {
   await event(socket, 'connect');
   return socket;
 }
-const ask = (socket, ...args) => within(5000, new Promise((resolve) => { socket.emit(...args, resolve); }), args[0]);
-const until = (holds, what) => within(10_000, (async () => {
-  while (!(await holds())) await new Promise((resolve) => setImmediate(resolve));
-})(), what);
+const ask = (socket, ...args) => within(patience_ms, new Promise((resolve) => { socket.emit(...args, resolve); }), args[0]);
 
 it('sends a message to the other clients, and the bot stays silent', async () => {
   assert.equal(await ask(a, 'say', 'anybody here?'), true);

@@ -1,21 +1,32 @@
 // Engine.IO revision 4 over raw HTTP and raw WebSockets, against the bare echo at /engine.io/ (profile conformance:
-// ping every 300 ms, `pongs.timeout` to answer, messages up to 1,000,000 bytes).
+// ping every 300 ms, messages up to 1,000,000 bytes).
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import { after, before, describe, it } from 'node:test';
+import { pendingPoll, pendingPost, sessionEnded } from './lib/pending.mjs';
 import { Polling, Wire, exchange, refusal } from './lib/wire.mjs';
-import { pongs, provoked, startServer, stricter, within } from './lib/server.mjs';
+import { event, if_stricter, never_ms, patience_ms, pongs, startServer, within } from './lib/server.mjs';
 
 let server;
-before(async () => { server = await startServer('conformance'); });
-after(() => server?.stop());
+let impatient; // ends sessions that miss a pong
+before(async () => {
+  [server, impatient] = await Promise.all([startServer('conformance'), startServer('conformance', { PING_TIMEOUT: `${pongs.timeout}` })]);
+});
+after(() => Promise.all([server?.stop(), impatient?.stop()]));
 
 const echo = '/engine.io/';
 const at = (query, path = echo) => `${server.http}${path}?${query}`;
 const ws = (query, path = echo) => `${server.ws}${path}?${query}`;
 const openWire = (options) => Wire.open(ws('EIO=4&transport=websocket'), options);
 const openPolling = () => Polling.open(server.http);
-const delay = (ms) => new Promise((resolve) => { setTimeout(resolve, ms); });
+const openImpatientWire = (more = '') => Wire.open(`${impatient.ws}${echo}?EIO=4&transport=websocket${more}`, { pongs: false });
+
+/** A polling session in which no ping can end a poll: the server still waits for the answer to its first one. */
+async function openQuietPolling() {
+  const session = await openPolling();
+  assert.equal(await session.poll(), '2');
+  return session;
+}
 
 async function refused(url, code, message, init) {
   const answer = await fetch(url, init);
@@ -40,7 +51,7 @@ async function turnedAway(url) {
 function checkOpen(open, upgrades) {
   assert.deepEqual(Object.keys(open), ['sid', 'upgrades', 'pingInterval', 'pingTimeout', 'maxPayload']);
   assert.match(open.sid, /^[A-Za-z0-9_-]{20}$/);
-  assert.deepEqual({ ...open, sid: '' }, { sid: '', upgrades, pingInterval: pongs.interval, pingTimeout: pongs.timeout, maxPayload: 1_000_000 });
+  assert.deepEqual({ ...open, sid: '' }, { sid: '', upgrades, pingInterval: pongs.interval, pingTimeout: never_ms, maxPayload: 1_000_000 });
 }
 
 describe('handshake', () => {
@@ -133,7 +144,7 @@ describe('CORS', () => {
   });
 });
 
-describe('heartbeat', () => {
+describe('heartbeat', { concurrency: true }, () => {
   it('pings over polling, and keeps the session while pongs arrive', async () => {
     const session = await openPolling();
     for (let i = 0; i < 3; i++) {
@@ -157,21 +168,21 @@ describe('heartbeat', () => {
   });
 
   it('ends a polling session without a pong', async () => {
-    const session = await openPolling();
+    const session = await Polling.open(impatient.http);
     assert.equal(await session.poll(), '2');
-    await delay(pongs.timeout + 200);
+    await sessionEnded(session.url);
     assert.equal((await session.get()).status, 400);
   });
 
   it('ends a polling session that never polls', async () => {
-    const session = await openPolling();
-    await delay(pongs.interval + pongs.timeout + 300);
+    const session = await Polling.open(impatient.http);
+    await sessionEnded(session.url);
     await refused(session.url, 1, 'Session ID unknown');
   });
 
   it('closes a WebSocket without a pong', async () => {
     const begin = Date.now();
-    const wire = await openWire({ pongs: false });
+    const wire = await openImpatientWire();
     await wire.next();
     assert.equal(await wire.next(), '2');
     await wire.closed();
@@ -205,10 +216,10 @@ describe('messages', () => {
   });
 
   it('sends all waiting packets in one answer', async () => {
-    const session = await openPolling();
+    const session = await openQuietPolling();
     await session.post('4a\x1e4b');
     await session.post('4c');
-    assert.equal((await session.poll()).replace(/(^|\x1e)2(?=\x1e|$)/, ''), '4a\x1e4b\x1e4c');
+    assert.equal(await session.poll(), '4a\x1e4b\x1e4c');
   });
 
   it('carries text and binary over WebSocket', async () => {
@@ -256,7 +267,7 @@ describe('messages', () => {
   it('reads a body whose chunks split a character', async () => {
     const session = await openPolling();
     const body = Buffer.from('4\u{1F600}!');
-    const status = await within(3000, new Promise((resolve, reject) => {
+    const status = await within(patience_ms, new Promise((resolve, reject) => {
       const request = http.request(session.url, { method: 'POST', headers: { 'content-type': 'text/plain;charset=UTF-8' } },
         (response) => { response.resume(); resolve(response.statusCode); });
       request.on('error', reject);
@@ -292,7 +303,7 @@ describe('messages', () => {
 
   it('serves many sessions over one kept connection', async () => {
     const agent = new http.Agent({ keepAlive: true, maxSockets: 1 });
-    const ask = (url, method = 'GET', body = '') => within(5000, new Promise((resolve, reject) => {
+    const ask = (url, method = 'GET', body = '') => within(patience_ms, new Promise((resolve, reject) => {
       const headers = method === 'POST' ? { 'content-type': 'text/plain', 'content-length': body.length } : {};
       const request = http.request(url, { agent, method, headers }, (response) => {
         let text = '';
@@ -365,7 +376,7 @@ describe('bad packets', () => {
 
 describe('two requests at once', () => {
   it('ends the session on a second poll', async () => {
-    const session = await openPolling();
+    const session = await openQuietPolling();
     const poll = async () => {
       const answer = await session.get();
       return { status: answer.status, text: await answer.text() };
@@ -376,51 +387,36 @@ describe('two requests at once', () => {
     assert.equal((await session.get()).status, 400);
   });
 
-  it('ends the session on a second POST', () => provoked(async (ms) => {
+  it('ends the session on a second POST', async () => {
     const session = await openPolling();
-    const first = http.request(session.url, { method: 'POST', headers: { 'content-length': 10 } });
-    first.on('error', () => {});
-    first.write('4he');
-    await delay(ms);
+    const first = await pendingPost(server, session.url, 10);
+    await first.write('4he');
     const { status } = await session.post('4second');
-    first.destroy();
-    if (status === 200) return false; // it arrived first
+    first.abort();
     assert.equal(status, 400);
     assert.equal((await session.get()).status, 400);
-    return true;
-  }));
+  });
 
-  it('ends the session when the client aborts its poll', () => provoked(async (ms) => {
-    const session = await openPolling();
-    const abort = new AbortController();
-    const poll = session.get({ signal: abort.signal }).catch((error) => error.name);
-    await delay(ms);
-    abort.abort();
-    if (await poll !== 'AbortError') return false; // answered with a ping in the meantime
-    await delay(ms);
-    const next = await session.get();
-    if (next.status === 200) return false; // the poll had not reached the server, or its end had not
-    assert.equal(await next.text(), JSON.stringify({ code: 1, message: 'Session ID unknown' }));
-    return true;
-  }));
+  it('ends the session when the client aborts its poll', async () => {
+    const session = await openQuietPolling();
+    const poll = await pendingPoll(server, session.url);
+    poll.abort();
+    await sessionEnded(session.url);
+    await refused(session.url, 1, 'Session ID unknown');
+  });
 });
 
 describe('close', () => {
-  it('ends the waiting poll with a noop when the client closes', () => provoked(async (ms) => {
-    const session = await openPolling();
-    const poll = session.get();
-    await delay(ms);
+  it('ends the waiting poll with a noop when the client closes', async () => {
+    const session = await openQuietPolling();
+    const poll = await pendingPoll(server, session.url);
     assert.equal((await session.post('1')).status, 200);
-    const answer = await poll;
-    const text = await answer.text();
+    assert.deepEqual(await poll.answer(), { status: 200, body: '6' });
     assert.equal((await session.get()).status, 400);
-    if (answer.status === 400 || text === '2') return false; // the poll came after the close, or a ping before it
-    assert.equal(text, '6');
-    return true;
-  }));
+  });
 
   it('closes the WebSocket after a close packet, at the next missing pong at the latest', async () => {
-    const wire = await openWire({ pongs: false });
+    const wire = await openImpatientWire();
     await wire.next();
     wire.send('1');
     await wire.closed();
@@ -456,7 +452,7 @@ describe('upgrade', () => {
   });
 
   it('ends the waiting poll with a noop', async () => {
-    const session = await openPolling();
+    const session = await openQuietPolling();
     const poll = session.poll();
     const wire = await probe(session);
     assert.equal(await poll, '6');
@@ -487,26 +483,22 @@ describe('upgrade', () => {
     await wire.close();
   });
 
-  if (stricter) it('delivers a POST that is in flight while the upgrade ends', () => provoked(async (ms) => {
+  it('delivers a POST that is in flight while the upgrade ends', if_stricter, async () => {
     const session = await openPolling();
     const wire = await probe(session);
-    const slow = http.request(session.url, { method: 'POST', headers: { 'content-type': 'text/plain', 'content-length': 5 } });
-    const status = new Promise((resolve, reject) => {
-      slow.on('response', (response) => { response.resume(); resolve(response.statusCode); });
-      slow.on('error', reject);
-    });
-    slow.write('4sl');
-    await delay(ms);
+    const slow = await pendingPost(server, session.url, 5);
+    await slow.write('4sl');
+    // Both frames are in one TCP segment, so the pong shows that the server has read the upgrade packet.
+    wire.socket._socket.cork();
+    wire.socket.ping();
     wire.send('5');
-    await delay(ms);
-    slow.end('ow');
-    const answered = await within(3000, status, 'answer of the POST');
-    if (answered === 400) return wire.close().then(() => false); // it began after the upgrade
-    assert.equal(answered, 200);
+    wire.socket._socket.uncork();
+    await event(wire.socket, 'pong');
+    await slow.write('ow');
+    assert.equal((await slow.answer()).status, 200);
     assert.equal(await wire.next(), '4slow');
     await wire.close();
-    return true;
-  }));
+  });
 
   it('refuses polling after the upgrade, and keeps the session', async () => {
     const { session, wire } = await upgraded();
@@ -559,8 +551,8 @@ describe('upgrade', () => {
   });
 
   it('pings an upgraded session, and closes it without a pong', async () => {
-    const session = await openPolling();
-    const wire = await Wire.open(ws(`EIO=4&transport=websocket&sid=${session.open.sid}`), { pongs: false });
+    const session = await Polling.open(impatient.http);
+    const wire = await openImpatientWire(`&sid=${session.open.sid}`);
     wire.send('2probe');
     assert.equal(await wire.next(), '3probe');
     wire.send('5');

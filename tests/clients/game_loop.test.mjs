@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { releases } from './lib/deps.mjs';
-import { event, startProgram, within } from './lib/server.mjs';
+import { event, patience_ms, startProgram, within } from './lib/server.mjs';
 
 let server;
 const open = [];
@@ -25,7 +25,7 @@ async function enter(arena, which = 0, options = {}) {
     socket.listeners('#state').forEach((listener) => listener(state));
   });
   await event(socket, 'connect');
-  socket.player = await within(10_000, new Promise((resolve) => {
+  socket.player = await within(patience_ms, new Promise((resolve) => {
     socket.emit('enter', { name: 'player', arena }, resolve);
   }), 'answer to enter');
   return socket;
@@ -42,7 +42,7 @@ function decoded(bytes) {
   return { tick: view.readUInt32LE(0), players };
 }
 
-const state = (socket, fits, what) => within(10_000, new Promise((resolve) => {
+const state = (socket, fits, what) => within(patience_ms, new Promise((resolve) => {
   const look = (one) => {
     if (!fits(one)) return;
     socket.off('#state', look);
@@ -90,6 +90,6 @@ it('keeps arenas apart', async () => {
 
 it('refuses invalid input', async () => {
   const ada = await enter('errors');
-  const answer = await within(10_000, new Promise((resolve) => { ada.emit('enter', { name: 7 }, resolve); }), 'answer');
+  const answer = await within(patience_ms, new Promise((resolve) => { ada.emit('enter', { name: 7 }, resolve); }), 'answer');
   assert.equal(answer.error.code, 'bad_arguments');
 });

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { Wire } from './lib/wire.mjs';
-import { startServer, unique } from './lib/server.mjs';
+import { pongs, startServer, unique } from './lib/server.mjs';
 
 let server;
 let observer;
@@ -19,8 +19,8 @@ after(async () => {
   await server?.stop();
 });
 
-async function client(tag) {
-  const wire = await Wire.open(`${server.ws}/socket.io/?EIO=4&transport=websocket`);
+async function client(tag, at = server) {
+  const wire = await Wire.open(`${at.ws}/socket.io/?EIO=4&transport=websocket`);
   await wire.next(); // open
   wire.send(`40{"tag":"${tag}"}`);
   assert.match(await wire.next(), /^40\{"sid"/);
@@ -29,10 +29,10 @@ async function client(tag) {
 
 /** The server's reason for the disconnect of the socket with that tag from `nsp`. */
 let question = 0;
-async function reasonOf(tag) {
+async function reasonOf(tag, { wire } = observer) {
   const id = ++question;
-  observer.wire.send(`42${id}["reason-of","${tag}"]`);
-  const answer = await observer.wire.next(8000);
+  wire.send(`42${id}["reason-of","${tag}"]`);
+  const answer = await wire.next();
   assert.ok(answer.startsWith(`43${id}[`), answer);
   return JSON.parse(answer.slice(`43${id}`.length))[0];
 }
@@ -152,12 +152,17 @@ describe('other ends', () => {
     });
   }
 
-  it('no pong', async () => {
-    const wire = await Wire.open(`${server.ws}/socket.io/?EIO=4&transport=websocket`, { pongs: false });
+  it('no pong', async (t) => {
+    const impatient = await startServer('conformance', { PING_TIMEOUT: `${pongs.timeout}` });
+    t.after(() => impatient.stop());
+    const wire = await Wire.open(`${impatient.ws}/socket.io/?EIO=4&transport=websocket`, { pongs: false });
     const tag = unique('silent');
     wire.send(`40{"tag":"${tag}"}`);
     await wire.closed();
-    assert.equal(await reasonOf(tag), 'ping timeout');
+    const asking = await client('observer', impatient);
+    await asking.wire.next();
+    assert.equal(await reasonOf(tag, asking), 'ping timeout');
+    await asking.wire.close();
   });
 });
 

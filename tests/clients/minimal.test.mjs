@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { releases } from './lib/deps.mjs';
-import { event, startProgram, within } from './lib/server.mjs';
+import { event, patience_ms, startProgram, within } from './lib/server.mjs';
 
 let server;
 before(async () => {
@@ -12,7 +12,7 @@ before(async () => {
 after(() => server?.stop());
 
 const ask = (socket, ...args) =>
-  within(5000, new Promise((resolve) => { socket.emit(...args, resolve); }), `answer to ${args[0]}`);
+  within(patience_ms, new Promise((resolve) => { socket.emit(...args, resolve); }), `answer to ${args[0]}`);
 
 for (const { name, io } of releases) {
   describe(`minimal example, client ${name}`, () => {

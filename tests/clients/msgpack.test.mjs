@@ -6,7 +6,7 @@ import { after, before, describe, it } from 'node:test';
 import { io } from 'socket.io-client';
 import parser from 'socket.io-msgpack-parser';
 import { WebSocket } from './lib/deps.mjs';
-import { startServer, stricter, unique, within } from './lib/server.mjs';
+import { if_stricter, patience_ms, startServer, unique, within } from './lib/server.mjs';
 
 const require = createRequire(import.meta.url);
 const notepack = createRequire(require.resolve('socket.io-msgpack-parser'))('notepack.io');
@@ -31,13 +31,13 @@ for (const [name, list] of Object.entries(transports)) {
       return socket;
     };
     const heard = (socket, event) =>
-      within(8000, new Promise((resolve) => { socket.once(event, (...args) => resolve(args)); }), `event ${event}`);
+      within(patience_ms, new Promise((resolve) => { socket.once(event, (...args) => resolve(args)); }), `event ${event}`);
     const connect = async (nsp, more) => {
       const socket = raw(nsp, more);
       await heard(socket, 'auth');
       return socket;
     };
-    const ask = (socket, ...args) => socket.timeout(8000).emitWithAck(...args);
+    const ask = (socket, ...args) => socket.timeout(patience_ms).emitWithAck(...args);
     const echo = async (socket, ...args) => {
       const back = heard(socket, 'message-back');
       socket.emit('message', ...args);
@@ -61,7 +61,7 @@ for (const [name, list] of Object.entries(transports)) {
       assert.deepEqual(await ask(socket, 'size', Buffer.alloc(1000)), { type: 'binary', length: 1000 });
       assert.deepEqual(await ask(socket, 'size', '€'), { type: 'string', length: 1 });
       socket.on('question-7', (value, reply) => reply(value, Buffer.from([4]), undefined));
-      const got = await ask(socket, 'ask', 2000, 'question-7', [{ deep: [1.5] }]);
+      const got = await ask(socket, 'ask', patience_ms, 'question-7', [{ deep: [1.5] }]);
       assert.deepEqual(got, { ok: true, args: [{ deep: [1.5] }, Buffer.from([4]), undefined] });
       assert.deepEqual(await ask(socket, 'ask', 50, 'nobody', []), { ok: false, error: 'operation has timed out' });
     });
@@ -95,7 +95,7 @@ for (const [name, list] of Object.entries(transports)) {
       assert.equal(await ask(a, 'op-emit', { to: [room] }, 'news', [{ blob: Buffer.from([9]) }, new Date(5)]), true);
       assert.deepEqual(await back, [{ blob: Buffer.from([9]) }, new Date(5)]);
       b.on('vote', (n, reply) => reply(n + 1));
-      assert.deepEqual(await ask(a, 'op-emit-ack', { to: [room], timeout: 4000 }, 'vote', [1]), { ok: true, responses: [2] });
+      assert.deepEqual(await ask(a, 'op-emit-ack', { to: [room], timeout: patience_ms }, 'vote', [1]), { ok: true, responses: [2] });
     });
 
     it('is disconnected with the reason of Node', async () => {
@@ -132,7 +132,7 @@ describe('raw messages', () => {
     ws.on('message', (data, binary) => { if (binary || data.toString() !== '2') push(binary ? Buffer.from(data) : data.toString()); });
     ws.on('close', () => push('closed'));
     ws.on('error', () => {});
-    const next = () => within(8000, (async () => {
+    const next = () => within(patience_ms, (async () => {
       while (queue.length === 0) await new Promise((resolve) => { wake = resolve; });
       return queue.shift();
     })(), 'message');
@@ -192,18 +192,16 @@ describe('raw messages', () => {
       assert.equal(last, 'closed');
     });
   }
-  if (stricter) {
-    for (const [name, message] of Object.entries({
-      'reserved names': event('disconnect'),
-      'deep nesting': Buffer.concat([Buffer.from([0x83, 0xa4]), Buffer.from('type'), Buffer.from([2, 0xa4]), Buffer.from('data'),
-        Buffer.alloc(100_000, 0x91), Buffer.from([0x01, 0xa3]), Buffer.from('nsp'), Buffer.from([0xa1]), Buffer.from('/')]),
-    })) {
-      it(`close the connection: ${name}`, async () => {
-        const { ws, next } = await joined();
-        ws.send(message);
-        assert.equal(await next(), 'closed');
-      });
-    }
+  for (const [name, message] of Object.entries({
+    'reserved names': event('disconnect'),
+    'deep nesting': Buffer.concat([Buffer.from([0x83, 0xa4]), Buffer.from('type'), Buffer.from([2, 0xa4]), Buffer.from('data'),
+      Buffer.alloc(100_000, 0x91), Buffer.from([0x01, 0xa3]), Buffer.from('nsp'), Buffer.from([0xa1]), Buffer.from('/')]),
+  })) {
+    it(`close the connection: ${name}`, if_stricter, async () => {
+      const { ws, next } = await joined();
+      ws.send(message);
+      assert.equal(await next(), 'closed');
+    });
   }
 
   it('before a namespace is joined close the connection', async () => {

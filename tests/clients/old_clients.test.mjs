@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { oldEngine, oldReleases, releases } from './lib/deps.mjs';
-import { event, startServer, unique, within } from './lib/server.mjs';
+import { event, patience_ms, startServer, unique, within } from './lib/server.mjs';
 
 let server;
 before(async () => { server = await startServer('matrix'); });
@@ -18,9 +18,9 @@ const transports = {
 };
 
 const asked = (socket, ...args) =>
-  within(8000, new Promise((resolve) => { socket.emit(...args, (...answer) => resolve(answer)); }), `ack of ${args[0]}`);
+  within(patience_ms, new Promise((resolve) => { socket.emit(...args, (...answer) => resolve(answer)); }), `ack of ${args[0]}`);
 const ask = async (...args) => (await asked(...args))[0];
-const heard = (socket, name, ms = 8000) =>
+const heard = (socket, name, ms = patience_ms) =>
   within(ms, new Promise((resolve) => { socket.once(name, (...args) => resolve(args)); }), `event ${name}`);
 const bytes = (value) => Buffer.from(value instanceof ArrayBuffer ? new Uint8Array(value) : value);
 const delay = (ms) => new Promise((resolve) => { setTimeout(resolve, ms); });
@@ -212,7 +212,7 @@ describe('old and new clients in one room', () => {
 
   it('all send acks', async () => {
     sockets.forEach((socket, i) => socket.on('count', (answer) => answer(i)));
-    const { ok, responses } = await ask(sockets[0], 'op-emit-ack', { to: [room], timeout: 5000 }, 'count', []);
+    const { ok, responses } = await ask(sockets[0], 'op-emit-ack', { to: [room], timeout: patience_ms }, 'count', []);
     assert.equal(ok, true);
     assert.deepEqual(responses.sort((a, b) => a - b), sockets.map((_, i) => i));
   });

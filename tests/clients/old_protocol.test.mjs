@@ -6,7 +6,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { after, before, describe, it } from 'node:test';
 import { scenarios } from './lib/old_scenarios.mjs';
 import { Wire } from './lib/wire.mjs';
-import { startServer, stricter, within } from './lib/server.mjs';
+import { if_stricter, patience_ms, startServer, within } from './lib/server.mjs';
 
 const file = new URL('golden/old_protocol.json', import.meta.url);
 const record = process.env.RECORD === '1';
@@ -54,7 +54,7 @@ describe('refusals', () => {
 describe('heartbeat', { concurrency: true }, () => {
   const deadline = 6500; // ping interval and timeout of the profile
   const dropped = async (wire, since) => {
-    await wire.closed(deadline + 4000);
+    await wire.closed(deadline + patience_ms);
     assert.ok(Date.now() - since >= deadline - 50, `closed after ${Date.now() - since} ms`);
   };
 
@@ -65,7 +65,7 @@ describe('heartbeat', { concurrency: true }, () => {
     await dropped(wire, since);
   });
 
-  if (stricter) it('closes a client that is silent after the upgrade', async () => {
+  it('closes a client that is silent after the upgrade', if_stricter, async () => {
     const since = Date.now();
     const open = await (await fetch(`${server.http}/engine.io/?EIO=3&transport=polling`)).text();
     const sid = /"sid":"([^"]+)/.exec(open)[1];
@@ -86,7 +86,7 @@ describe('heartbeat', { concurrency: true }, () => {
       await new Promise((resolve) => { setTimeout(resolve, 1500); });
     }
     wire.send('4alive');
-    assert.equal(await within(3000, wire.next(), 'echo'), '4alive');
+    assert.equal(await within(patience_ms, wire.next(), 'echo'), '4alive');
     await wire.close();
   });
 });

@@ -32,15 +32,6 @@ async function linesOf(server, run) {
   return talk.lines;
 }
 
-const brokeOff = (lines) => lines.some((line) => line.startsWith('failed: '));
-
-/** The lines of both servers. A conversation that broke off is repeated once, because both close a client that joins too late. */
-async function played(run) {
-  const both = () => Promise.all([linesOf(ours, run), linesOf(node, run)]);
-  const lines = await both();
-  return lines.some(brokeOff) ? both() : lines;
-}
-
 /** The items of the first list that are missing in the second. Repeated items count. */
 function without(list, other) {
   const left = [...other];
@@ -66,7 +57,7 @@ for (const [part, runs] of Object.entries(scenarios)) {
     for (const [name, run] of Object.entries(runs)) {
       const skip = nodes > 1 && name.includes('other servers') && 'the Node server has no others';
       it(name, { skip }, async () => {
-        const [here, all] = await played(run);
+        const [here, all] = await Promise.all([linesOf(ours, run), linesOf(node, run)]);
         const there = all.filter((line) => !general.some((one) => one.node.test(line)));
         const differs = known.get(name);
         if (!differs) return assert.deepEqual(here, there);

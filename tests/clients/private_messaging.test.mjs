@@ -7,7 +7,7 @@ import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { releases } from './lib/deps.mjs';
-import { event, startProgram, within } from './lib/server.mjs';
+import { event, patience_ms, startProgram, within } from './lib/server.mjs';
 
 const example = fileURLToPath(new URL('../../examples/private_messaging/', import.meta.url));
 const hook = fileURLToPath(new URL('lib/node_sqlite.mjs', import.meta.url));
@@ -16,7 +16,7 @@ const servers = {
   'the server on Node': [process.execPath, '--import', hook, `${example}server.mjs`],
 };
 
-const heard = (socket, name) => within(10_000, new Promise((resolve) => { socket.once(name, (...values) => resolve(values)); }), name);
+const heard = (socket, name) => within(patience_ms, new Promise((resolve) => { socket.once(name, (...values) => resolve(values)); }), name);
 
 for (const [name, command] of Object.entries(servers)) {
   describe(name, () => {

@@ -23,7 +23,7 @@ except ImportError as missing:
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'program'))
 from ports import free_ports  # noqa: E402 (after its folder is known)
 
-PATIENCE_S = 10
+PATIENCE_S = 30
 # By default the client accepts at most 16 packets in one answer.
 engineio.payload.Payload.max_decode_packets = 1000
 
@@ -34,7 +34,7 @@ class Server:
     def __init__(self, port=None):
         self.port = port or free_ports(3)
         self.url = f'http://127.0.0.1:{self.port}'
-        settings = os.environ | {'PORT': str(self.port), 'HOST': '127.0.0.1', 'PROFILE': 'matrix'}
+        settings = os.environ | {'PORT': str(self.port), 'HOST': '127.0.0.1', 'PROFILE': 'matrix', 'CONNECT_TIMEOUT': '300000'}
         command = shlex.split(os.environ.get('SERVER_CMD', '')) or [os.environ['SERVER_BIN']]
         self.process = subprocess.Popen(command, env=settings, stdout=subprocess.PIPE, text=True)
         if self.process.stdout.readline() != 'READY\n':

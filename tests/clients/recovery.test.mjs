@@ -5,10 +5,9 @@ import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { io } from 'socket.io-client';
 import msgpack from 'socket.io-msgpack-parser';
-import { of_one_node, startServer, stricter, unique, within } from './lib/server.mjs';
+import { if_stricter, of_one_node, patience_ms, startServer, unique, within } from './lib/server.mjs';
 
 const transports = { polling: ['polling'], websocket: ['websocket'], upgrade: ['polling', 'websocket'] };
-const patience_ms = 8000;
 
 const heard = (socket, event) =>
   within(patience_ms, new Promise((resolve) => { socket.once(event, (...args) => resolve(args)); }), `event ${event}`);
@@ -209,21 +208,19 @@ describe('socket.io-client 4.8', of_one_node, () => {
     assert.equal(client.recovered, true);
   });
 
-  if (stricter) {
-    it('shares its id with another client, and only one of them gets the session', async () => {
-      const observer = await place.joined('/');
-      const client = await place.joined('/', tagged());
-      const twin = await place.joined('/', tagged());
-      const { id } = client;
-      await place.lose(twin, observer);
-      await place.lose(client, observer);
-      Object.assign(twin, { _pid: client._pid, _lastOffset: client._lastOffset });
-      await Promise.all([place.back(client), place.back(twin)]);
-      const holders = () => [client, twin].filter((socket) => socket.connected && socket.id === id);
-      if (holders().length === 2) await Promise.race(holders().map((socket) => heard(socket, 'disconnect')));
-      assert.equal(holders().length, 1);
-    });
-  }
+  it('shares its id with another client, and only one of them gets the session', if_stricter, async () => {
+    const observer = await place.joined('/');
+    const client = await place.joined('/', tagged());
+    const twin = await place.joined('/', tagged());
+    const { id } = client;
+    await place.lose(twin, observer);
+    await place.lose(client, observer);
+    Object.assign(twin, { _pid: client._pid, _lastOffset: client._lastOffset });
+    await Promise.all([place.back(client), place.back(twin)]);
+    const holders = () => [client, twin].filter((socket) => socket.connected && socket.id === id);
+    if (holders().length === 2) await Promise.race(holders().map((socket) => heard(socket, 'disconnect')));
+    assert.equal(holders().length, 1);
+  });
 });
 
 describe('socket.io-client 4.8 with msgpack', of_one_node, () => {

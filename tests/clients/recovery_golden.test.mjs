@@ -4,18 +4,18 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { of_one_node, startServer, unique, within } from './lib/server.mjs';
+import { never_ms, of_one_node, startServer, unique, within } from './lib/server.mjs';
 import { Polling, Wire } from './lib/wire.mjs';
 
 const away_ms = 1000;
-let ours;
-let node;
+let patient = [];
+let impatient = []; // for the client that is too late
 before(async () => {
   const app = fileURLToPath(new URL('oracle/app.mjs', import.meta.url));
-  const env = { RECOVERY_MS: String(away_ms) };
-  [ours, node] = await Promise.all([startServer('matrix', env), startServer('matrix', env, [process.execPath, app])]);
+  const both = (env) => Promise.all([startServer('matrix', env), startServer('matrix', env, [process.execPath, app])]);
+  [patient, impatient] = await Promise.all([never_ms, away_ms].map((ms) => both({ RECOVERY_MS: String(ms) })));
 });
-after(() => Promise.all([ours?.stop(), node?.stop()]));
+after(() => Promise.all([...patient, ...impatient].map((server) => server.stop())));
 
 /** Everything that one client receives, as lines. `scenario` has the names of its ids. */
 class Visitor {
@@ -26,7 +26,7 @@ class Visitor {
     const { port } = this.scenario;
     if (transport === 'websocket') {
       this.wire = await Wire.open(`ws://127.0.0.1:${port}/socket.io/?EIO=${eio}&transport=websocket&tag=${this.tag}`);
-      const open = JSON.parse((await this.wire.next(8000)).slice(1));
+      const open = JSON.parse((await this.wire.next()).slice(1));
       if (eio === 3) this.scenario.known(open.sid, `${this.name}.sid`);
     } else {
       this.polling = await Polling.open(`http://127.0.0.1:${port}`, '/socket.io/', `&tag=${this.tag}`);
@@ -39,7 +39,7 @@ class Visitor {
     }
   }
   async next() {
-    const frame = this.wire ? await this.wire.next(8000) : await this.polling.packet();
+    const frame = this.wire ? await this.wire.next() : await this.polling.packet();
     const offset = typeof frame === 'string' && /^4[25]\d?-?(?:\/[^,]+,)?\[.*,"([\w.-]{1,20})"\]$/s.exec(frame);
     if (offset) this.offsets.push(offset[1]);
     const shown = typeof frame !== 'string' ? `<${frame.toString('hex')}>`
@@ -265,6 +265,7 @@ async function linesOf(server, run) {
 describe('the same bytes as from Socket.IO\'s own server', of_one_node, () => {
   for (const [name, run] of Object.entries(scenarios)) {
     it(name, async () => {
+      const [ours, node] = name === 'too late' ? impatient : patient;
       const [here, there] = await Promise.all([linesOf(ours, run), linesOf(node, run)]);
       assert.ok(!here.some((line) => line.startsWith('failed')), here.join('\n'));
       assert.deepEqual(here, there);

@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import net from 'node:net';
 import { after, before, it } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { ask, connect, startNodes } from './lib/nodes.mjs';
+import { barrier } from './lib/pending.mjs';
 import { event, unique } from './lib/server.mjs';
 import { Polling, Wire } from './lib/wire.mjs';
 
 const patience = 60_000;
 let owner;
 let front;
-before(async () => { [owner, front] = await startNodes(2, 'matrix', { CONNECT_TIMEOUT: `${patience}`, PING_TIMEOUT: `${patience}` }); });
+before(async () => { [owner, front] = await startNodes(2); });
 after(() => Promise.all([owner, front].filter((node) => node?.alive()).map((node) => node.stop())));
 
 /** A session at the owner, and its probed WebSocket at the front. */
@@ -67,10 +67,11 @@ it('the last event of a client arrives although its WebSocket had to wait for a 
   const post = net.connect(owner.port, '127.0.0.1');
   post.write(`POST ${session.url.slice(owner.http.length)} HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n`);
   await once(post, 'data');
+  await barrier(owner, session.url);
   wire.send('5');
   wire.send(`421["op-emit",{"to":["${listener.id}"]},"goodbye",[]]`);
   await wire.close();
-  await sleep(200); // the news of the close is at the session before the body
+  await barrier(front, session.url); // follows the news of the close to the session
   post.end('6');
   await heard;
   listener.disconnect();

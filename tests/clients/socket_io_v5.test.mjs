@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { connectRaw, join } from './lib/wire.mjs';
-import { startServer, stricter, unique } from './lib/server.mjs';
+import { if_stricter, startServer, unique } from './lib/server.mjs';
 
 let server;
 before(async () => { server = await startServer('conformance'); });
@@ -334,8 +334,8 @@ for (const transport of ['websocket', 'polling']) {
       await raw.closed();
     });
 
-    for (const num of ['1', '-1', ...(stricter ? ['0.5'] : []), '"0"', 'null', '1e9']) {
-      it(`closes on placeholder ${num}`, async () => {
+    for (const num of ['1', '-1', '0.5', '"0"', 'null', '1e9']) {
+      it(`closes on placeholder ${num}`, num === '0.5' ? if_stricter : {}, async () => {
         const raw = await joined('/');
         await raw.send(`51-["message",{"_placeholder":true,"num":${num}}]`, Buffer.from('x'));
         await raw.closed();

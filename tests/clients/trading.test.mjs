@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { releases } from './lib/deps.mjs';
-import { event, startProgram, within } from './lib/server.mjs';
+import { event, patience_ms, startProgram, within } from './lib/server.mjs';
 
 let server;
 const open = [];
@@ -24,7 +24,7 @@ async function connect(which = 0) {
   return socket;
 }
 const ask = (socket, ...args) =>
-  within(10_000, new Promise((resolve) => { socket.emit(...args, resolve); }), `answer to ${args[0]}`);
+  within(patience_ms, new Promise((resolve) => { socket.emit(...args, resolve); }), `answer to ${args[0]}`);
 const order = (symbol, side, price, quantity) => ({ symbol, side, price, quantity });
 
 it('matches the best price first, then the oldest order', async () => {
@@ -67,7 +67,7 @@ it('asks for confirmation of a large order, and handles later orders after that'
   const asked = new Promise((resolve) => { a.once('confirm', (what, answer) => { say = answer; resolve(what); }); });
   const large = ask(a, 'place', order('BIG', 'buy', 7, 20_000));
   const small = ask(a, 'place', order('BIG', 'buy', 7, 1));
-  assert.deepEqual(await within(5000, asked, 'the question'), order('BIG', 'buy', 7, 20_000));
+  assert.deepEqual(await within(patience_ms, asked, 'the question'), order('BIG', 'buy', 7, 20_000));
   say(true);
   assert.ok((await large).id < (await small).id);
   a.once('confirm', (what, answer) => answer(false));
@@ -80,7 +80,7 @@ it('cancels the orders of a client that disconnected', async () => {
   await ask(a, 'place', order('GONE', 'sell', 5, 5));
   assert.equal((await ask(b, 'watch', 'GONE')).asks.length, 1);
   a.disconnect();
-  await within(10_000, (async () => { while ((await ask(b, 'watch', 'GONE')).asks.length !== 0); })(), 'an empty book');
+  await within(patience_ms, (async () => { while ((await ask(b, 'watch', 'GONE')).asks.length !== 0); })(), 'an empty book');
 });
 
 it('sells exactly what is bought', async () => {

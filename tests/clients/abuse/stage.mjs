@@ -4,7 +4,8 @@
 // steps. A line is an answer: `404 Not Found`, `43["x"]`, `<0102>` (binary), `close 1002` (a WebSocket, then the end of its TCP
 // connection), `close` (without a code, or plain TCP), `POST 200 ok`, `silence` (no answer for a while). A final `alive` means
 // that the server answered correctly to a request after the last step.
-import { nodes, within } from '../lib/server.mjs';
+import { barrier } from '../lib/pending.mjs';
+import { within } from '../lib/server.mjs';
 import { frame, pack, unpack } from './bytes.mjs';
 import { Connection, patience_ms } from './connection.mjs';
 
@@ -202,8 +203,7 @@ class Stage {
       this.open[step.begins] = connection;
       await connection.write([`POST ${pathname}${search} HTTP/1.1`, 'Host: x', 'Content-Length: 9', 'Expect: 100-continue', '', ''].join('\r\n'));
       const answer = await connection.lines.take();
-      // In a cluster the head may still be on its way to the session's node, and nothing tells a client when it is there.
-      if (nodes > 1) await new Promise((resolve) => { setTimeout(resolve, 500); });
+      await barrier(this.server, this.address);
       return this.say(answer, step.begins);
     }
     if (step.leaves) { // a GET that is aborted at once

@@ -25,7 +25,7 @@ async function startRoundRobin(port, servers) {
   return balancer;
 }
 
-/** As startServer. `pid` is that of the first node. */
+/** As startServer. `pid` is that of the first node, and `ports` are those of the nodes. */
 export async function startFleet(count, profile, env, port = undefined) {
   const start = { 'round-robin': startRoundRobin, nginx: startNginx }[process.env.BALANCER ?? 'round-robin'];
   if (start === undefined) throw new Error(`BALANCER: round-robin or nginx, not ${process.env.BALANCER}`);
@@ -35,6 +35,7 @@ export async function startFleet(count, profile, env, port = undefined) {
   for (let app = 0; app < apps; app++) balancers.push(await start(port + app, nodes.map((node) => node.port + app)));
   return {
     port,
+    ports: nodes.map((node) => node.port),
     pid: nodes[0].pid,
     http: `http://127.0.0.1:${port}`,
     ws: `ws://127.0.0.1:${port}`,

@@ -5,6 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { until } from './server.mjs';
 
 const running = new Set();
 process.once('exit', () => { for (const stop of running) stop(); });
@@ -36,9 +37,9 @@ const configuration = (port, servers, way) => `
     location / { proxy_pass http://nodes; proxy_set_header Host $http_host; proxy_buffering off; ${ways[way]} }
   }`;
 
-/** The configuration in docs/balancers.md, with other addresses. */
+/** The configuration in docs/operations.md, with other addresses. */
 export function documented(port, servers) {
-  const page = readFileSync(new URL('../../../docs/balancers.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../docs/operations.md', import.meta.url), 'utf8');
   const [, text] = /```nginx\n(.*?)```/s.exec(page);
   return text.replace('listen 80;', `listen 127.0.0.1:${port};`).replace(/10\.0\.0\.(\d):3000/g, (_, i) => `127.0.0.1:${servers[i - 1]}`);
 }
@@ -48,7 +49,7 @@ export async function startNginx(port, servers, way = 'HTTP/1.1') {
   const folder = mkdtempSync(path.join(tmpdir(), 'gossamer-nginx-'));
   const files = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${folder};`).join(' ');
   const write = (now) => writeFileSync(path.join(folder, 'nginx.conf'), `
-    daemon off; user root; worker_processes 1; worker_shutdown_timeout 1s; error_log stderr error; pid ${folder}/pid;
+    daemon off; user root; worker_processes 1; worker_shutdown_timeout 1s; error_log stderr notice; pid ${folder}/pid;
     events { worker_connections 8192; }
     http {
       access_log off; client_max_body_size 0; ${files}
@@ -59,7 +60,7 @@ export async function startNginx(port, servers, way = 'HTTP/1.1') {
     env: { ...process.env, PATH: `${process.env.PATH}:/usr/sbin` }, stdio: ['ignore', 'ignore', 'pipe'],
   });
   let errors = '';
-  program.stderr.on('data', (text) => { errors = (errors + text).slice(-5000); });
+  program.stderr.on('data', (text) => { errors = (errors + text).slice(-200_000); });
   const ended = once(program, 'exit');
   const stop = () => {
     if (!running.delete(stop)) return;
@@ -75,10 +76,12 @@ export async function startNginx(port, servers, way = 'HTTP/1.1') {
     await new Promise((resolve) => { setTimeout(resolve, 20); });
   }
   return {
-    /** Goes on with another `way`. */
-    reload(other) {
+    /** Goes on with another `way`. Resolves when the old worker accepts no more connections. */
+    async reload(other) {
       write(other);
+      errors = '';
       program.kill('SIGHUP');
+      await until(() => errors.includes('gracefully shutting down'), () => `the reload of nginx: ${errors}`);
     },
     async close() {
       program.ref(); // otherwise nothing may be left that this process waits for

@@ -5,18 +5,26 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from './ports.mjs';
 
 /** If false (STRICTER=0), tests that Socket.IO's own server fails are skipped, so that the others can run against it. */
 export const stricter = process.env.STRICTER !== '0';
+/** For `it`, if Socket.IO's own server fails the test. */
+export const if_stricter = { skip: !stricter && 'Socket.IO\'s own server fails this' };
 
 /** How many nodes each server of the tests has; see fleet.mjs. */
 export const nodes = Number(process.env.NODES ?? 1);
 /** For `describe`, if it needs a server of one node. */
 export const of_one_node = { skip: nodes > 1 && 'a session can return only to its own node' };
 
-const ready_ms = 30_000;
-const stop_ms = 5_000 * Number(process.env.TEST_SLOWNESS ?? 1);
+/** How long a test waits for something that must happen. Only a failing test waits that long. */
+export const patience_ms = 30_000;
+/** For timeouts of the server that a test is not about. They can neither end a slow test nor cause a close that it waits for. */
+export const never_ms = 10 * patience_ms;
 
 function command() {
   if (process.env.SERVER_CMD) return process.env.SERVER_CMD.trim().split(/\s+/);
@@ -25,14 +33,19 @@ function command() {
 }
 
 const running = new Set();
-process.once('exit', () => { for (const child of running) child.kill('SIGKILL'); });
+let runtime_folder; // for control sockets, which have the same names in all suites
+process.once('exit', () => {
+  for (const child of running) child.kill('SIGKILL');
+  if (runtime_folder) rmSync(runtime_folder, { recursive: true, force: true });
+});
 
 /**
  * Starts a child that never outlives this process, and that this process does not wait for. Otherwise a server that a failed
  * test left behind would keep the whole file from ending.
  */
 function start(program, args, options) {
-  const child = spawn(program, args, options);
+  runtime_folder ??= mkdtempSync(path.join(tmpdir(), 'gossamer-run-'));
+  const child = spawn(program, args, { ...options, env: { ...options.env, XDG_RUNTIME_DIR: runtime_folder } });
   running.add(child);
   child.once('exit', () => running.delete(child));
   child.unref();
@@ -41,8 +54,9 @@ function start(program, args, options) {
 }
 
 async function launch([program, ...args], profile, port, env) {
+  const timeout = profile === 'conformance' ? 'PING_TIMEOUT' : 'CONNECT_TIMEOUT'; // each profile reads one
   const child = start(program, args, {
-    env: { PING_TIMEOUT: String(pongs.timeout), ...process.env, ...env, PORT: String(port), HOST: '127.0.0.1', PROFILE: profile },
+    env: { [timeout]: String(never_ms), ...process.env, ...env, PORT: String(port), HOST: '127.0.0.1', PROFILE: profile },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   let output = '';
@@ -59,7 +73,7 @@ async function launch([program, ...args], profile, port, env) {
     });
   });
   let timer;
-  const late = new Promise((resolve) => { timer = setTimeout(resolve, ready_ms, 'late'); });
+  const late = new Promise((resolve) => { timer = setTimeout(resolve, patience_ms, 'late'); });
   const first = await Promise.race([ready, ended, late]);
   clearTimeout(timer);
   if (first !== 'ready') {
@@ -69,29 +83,21 @@ async function launch([program, ...args], profile, port, env) {
   return { child, ended, errors: () => errors };
 }
 
-/** The ping timeout for profile conformance in tests. A busy machine needs more than the usual 200 ms. */
+/** The ping interval of profile conformance, and the PING_TIMEOUT for tests of the heartbeat. */
 export const pongs = { interval: 300, timeout: 1500 };
 
 /**
  * Starts a server of the given profile ('conformance', 'matrix' or 'load').
  * Returns its addresses and stop(), which expects what the contract promises: still alive, and exit code 0
- * within 5 s of SIGTERM. `line` is the command line instead of that of SERVER_BIN or SERVER_CMD. See fleet.mjs for NODES.
+ * after SIGTERM. `line` is the command line instead of that of SERVER_BIN or SERVER_CMD. See fleet.mjs for NODES.
  */
 export async function startServer(profile, env = {}, line = command()) {
   if (nodes > 1 && env.NODE_PORT === undefined && line[0] === process.env.SERVER_BIN) return (await import('./fleet.mjs')).startFleet(nodes, profile, env);
-  let process_;
-  let port;
-  for (let attempt = 0; !process_; attempt++) {
-    port = env.PORT ?? await freePorts(3);
-    try {
-      process_ = await launch(line, profile, port, env);
-    } catch (error) { // another process may have taken the port
-      if (attempt === 2) throw error;
-    }
-  }
-  const { child, ended, errors } = process_;
+  const port = env.PORT ?? await freePorts(3);
+  const { child, ended, errors } = await launch(line, profile, port, env);
   return {
     port,
+    ports: [port],
     pid: child.pid,
     http: `http://127.0.0.1:${port}`,
     ws: `ws://127.0.0.1:${port}`,
@@ -100,7 +106,7 @@ export async function startServer(profile, env = {}, line = command()) {
     async stop() {
       assert.ok(this.alive(), `the server ended during the tests (${child.exitCode} ${child.signalCode})\n${errors()}`);
       child.kill('SIGTERM');
-      const timer = setTimeout(() => child.kill('SIGKILL'), stop_ms);
+      const timer = setTimeout(() => child.kill('SIGKILL'), patience_ms);
       const end = await ended;
       clearTimeout(timer);
       assert.deepEqual(end, { code: 0, signal: null }, `the server did not end cleanly\n${errors()}`);
@@ -114,7 +120,7 @@ export async function startServer(profile, env = {}, line = command()) {
 export async function startGossamer(options = []) {
   const command = process.env.GOSSAMER_CMD?.trim().split(/\s+/) ?? [process.env.GOSSAMER_BIN];
   if (!command[0]) throw new Error('set GOSSAMER_BIN to the gossamer program (or GOSSAMER_CMD to a command line)');
-  return startProgram([...command, '--port', '0', ...options]);
+  return startProgram([...command, '--port', '0', '--ops-listen=', ...options]);
 }
 
 /**
@@ -135,14 +141,14 @@ export async function startProgram([program, ...args], env = {}, cwd = undefined
       if (found) resolve(found[1]);
     });
   });
-  const url = await within(30_000, Promise.race([listening, ended]), `start of ${program}`);
+  const url = await within(patience_ms, Promise.race([listening, ended]), `start of ${program}`);
   if (typeof url !== 'string') throw new Error(`${program}: ${JSON.stringify(url)}\n${output}`);
   return {
     url,
     pid: child.pid,
     async stop() {
       child.kill('SIGTERM');
-      assert.deepEqual(await within(30_000, ended, 'end of the server'), { code: 0, signal: null });
+      assert.deepEqual(await within(patience_ms, ended, 'end of the server'), { code: 0, signal: null });
     },
   };
 }
@@ -161,17 +167,15 @@ export async function within(ms, promise, what) {
 }
 
 /** The arguments of the next event `name` of an emitter. */
-export const event = (emitter, name, ms = 5000) => within(ms, once(emitter, name), `event ${name}`);
+export const event = (emitter, name, ms = patience_ms) => within(ms, once(emitter, name), `event ${name}`);
 
-/**
- * For tests that need two things to reach the server in a certain order. Repeats `attempt` with more time until the order was
- * right. `attempt(ms)` returns false if it was not.
- */
-export async function provoked(attempt) {
-  for (let ms = 20; ms < 10_000; ms *= 2) {
-    if (await attempt(ms) !== false) return;
+/** Waits for a state that no event announces. `what` names it in the error, and may be a function. */
+export async function until(holds, what) {
+  const end = Date.now() + patience_ms;
+  while (!await holds()) {
+    if (Date.now() > end) throw new Error(`not in time: ${typeof what === 'function' ? what() : what}`);
+    await sleep(10);
   }
-  throw new Error('the premise of this test never held');
 }
 
 /** A unique name for a tag or room. */

@@ -1,9 +1,11 @@
 // Handwritten Engine.IO 4: a WebSocket with a queue of frames, a polling session, and a raw TCP exchange.
 import net from 'node:net';
 import { WebSocket } from './deps.mjs';
-import { within } from './server.mjs';
+import { patience_ms, within } from './server.mjs';
 
 const SEPARATOR = '\x1e';
+// Less than the 10 s after which the server closes an unfinished upgrade or a silent connection anyway.
+const close_ms = 9000;
 
 /** A queue of received items. A test waits for one at a time. After `end` every wait fails with that error. */
 class Inbox {
@@ -38,7 +40,7 @@ class Inbox {
 export class Wire {
   static async open(url, { pongs = true, ...options } = {}) {
     const wire = new Wire(new WebSocket(url, { perMessageDeflate: false, ...options }), pongs);
-    await within(5000, wire.opened, `open ${url}`);
+    await within(patience_ms, wire.opened, `open ${url}`);
     return wire;
   }
 
@@ -64,14 +66,14 @@ export class Wire {
   }
 
   send(data, options) { this.socket.send(data, options ?? {}); }
-  next(ms = 3000) { return this.inbox.take(ms, 'next frame'); }
-  closed(ms = 3000) { return within(ms, this.ended, 'close of the WebSocket'); }
+  next(ms = patience_ms) { return this.inbox.take(ms, 'next frame'); }
+  closed(ms = close_ms) { return within(ms, this.ended, 'close of the WebSocket'); }
   close() { this.socket.terminate(); return this.ended; }
 }
 
 /** The answer to a refused WebSocket handshake: {status, body}. */
 export function refusal(url, options = {}) {
-  return within(5000, new Promise((resolve, reject) => {
+  return within(patience_ms, new Promise((resolve, reject) => {
     const socket = new WebSocket(url, options);
     socket.once('open', () => { socket.terminate(); reject(new Error('the WebSocket was accepted')); });
     socket.once('error', reject);
@@ -101,11 +103,11 @@ export class Polling {
     this.packets = [];
   }
 
-  get(options) { return within(10_000, fetch(this.url, options), 'poll'); }
+  get(options) { return within(patience_ms, fetch(this.url, options), 'poll'); }
   async poll() { return (await this.get()).text(); }
 
   post(body, headers = { 'content-type': 'text/plain;charset=UTF-8' }) {
-    return within(10_000, fetch(this.url, { method: 'POST', body, headers }), 'POST');
+    return within(patience_ms, fetch(this.url, { method: 'POST', body, headers }), 'POST');
   }
 
   /** The next packet that is neither a noop nor a ping, which is answered here. */
@@ -171,7 +173,7 @@ class RawPolling {
     if (packet[0] !== '4') throw new Error(`not a message: ${packet}`);
     return packet.slice(1);
   }
-  async closed(ms = 3000) {
+  async closed(ms = close_ms) {
     const until = Date.now() + ms;
     while (Date.now() < until) {
       try {
@@ -199,7 +201,7 @@ export async function join(raw, nsp = '/', auth) {
 }
 
 /** Sends bytes over TCP. Returns the answer up to the server's close, or `null` if the server does not close within `ms`. */
-export function exchange(port, bytes, { ms = 3000, keep = false } = {}) {
+export function exchange(port, bytes, { ms = close_ms, keep = false } = {}) {
   return new Promise((resolve, reject) => {
     const socket = net.connect(port, '127.0.0.1');
     let answer = '';

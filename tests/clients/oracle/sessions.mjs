@@ -1,6 +1,5 @@
 // Engine.IO sessions with the plain echo: name -> conversation.
-import net from 'node:net';
-import { setTimeout as delay } from 'node:timers/promises';
+import { pendingPoll, pendingPost } from '../lib/pending.mjs';
 import { within } from '../lib/server.mjs';
 import { Wire } from '../lib/wire.mjs';
 
@@ -34,23 +33,20 @@ const post = (body) => (talk, session) => talk.exchange({ method: 'POST', path: 
 /** A poll, and another request while it waits. Writes both answers. */
 const overlapping = (second) => async (talk) => {
   const session = await talk.polling({});
-  const early = get(talk, session);
-  await delay(300);
-  const answers = await Promise.all([second(talk, session), early]);
+  const early = await pendingPoll(talk.server, talk.server.http + session.path);
+  const answers = await Promise.all([second(talk, session), early.answer()]);
   for (const line of answers.map(({ status, body }) => `${status} ${talk.quote(body)}`).sort()) talk.say(line);
   await session.get();
 };
 /** A POST whose body never arrives, and another POST. */
 const overlappingPosts = async (talk) => {
   const session = await talk.polling({});
-  const half = net.connect(talk.server.port, '127.0.0.1');
-  half.on('error', () => {});
-  half.write(`POST ${session.path} HTTP/1.1\r\nHost: x\r\nContent-Type: text/plain\r\nContent-Length: 100\r\n\r\n4a`);
-  await delay(300);
+  const half = await pendingPost(talk.server, talk.server.http + session.path, 100);
+  await half.write('4a');
   const { status, body } = await post('4b')(talk, session);
   talk.say(`${status} ${talk.quote(body)}`);
   await session.get();
-  half.destroy();
+  half.abort();
 };
 
 const upgraded = (run) => async (talk) => {
@@ -198,7 +194,8 @@ export const sessions = {
   }),
   'an upgrade packet without a probe': upgraded(async (talk, session, wire) => {
     wire.raw('5');
-    await delay(300);
+    wire.raw('4a');
+    await wire.frameOrClosed();
     await session.post('4b');
     await session.get();
   }),
