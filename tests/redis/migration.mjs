@@ -11,7 +11,7 @@ import { releases } from '../clients/lib/deps.mjs';
 import { startNginx } from '../clients/lib/nginx.mjs';
 import { ask, startNodes } from '../clients/lib/nodes.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
-import { startProgram } from '../clients/lib/server.mjs';
+import { event, patience_ms, startProgram, within } from '../clients/lib/server.mjs';
 import { Redis, until } from './redis.mjs';
 
 const step = (number, text) => console.log(`step ${number}: ${text}`);
@@ -51,25 +51,26 @@ class Client {
     this.socket.on('n', (from, number) => this.heard.push(`${from} ${number}`));
     this.socket.on('who', (done) => done(i));
     this.ready = new Promise((resolve) => {
-      this.socket.on('connect', async () => {
-        const { instance } = await ask(this.socket, 'whoami');
-        await ask(this.socket, 'join', 'all');
+      // No deadlines: a reload of nginx may end the connection before an ack, and the next connection asks again.
+      this.socket.on('connect', () => this.socket.emit('whoami', ({ instance }) => this.socket.emit('join', 'all', () => {
         this.at = instance;
         ++this.connects;
         resolve(this);
-      });
+      })));
+      this.socket.on('disconnect', () => { this.at = undefined; });
     });
   }
 }
-const everybody = (ports) => Promise.all(ports.map((port, i) => new Client(port, i).ready));
+const everybody = (ports) => within(patience_ms, Promise.all(ports.map((port, i) => new Client(port, i).ready)), 'all clients');
 const leave = (clients) => { for (const one of clients) one.socket.disconnect(); };
 
 {
   const two = await everybody([node[0].port, ours[0].port]);
   for (let i = 0; i < 20; i++) new Emitter(redis.client).to('all').emit('n', 'emitter', i);
   const wanted = Array.from({ length: 20 }, (_, i) => `emitter ${i}`);
-  await until(() => two.every((one) => one.heard.length >= 20), 'the events of the emitter');
-  await sleep(100);
+  const ends = two.map((one) => event(one.socket, 'end'));
+  new Emitter(redis.client).to('all').emit('end');
+  await Promise.all(ends);
   for (const one of two) assert.deepEqual(one.heard, wanted);
   step(2, 'an emitter reached a client of Node and one of gossamer: 20 events, each once and in order');
   leave(two);
@@ -136,8 +137,7 @@ assert.ok(at('node').length > at('a').length && at('a').length > 0, `${at('node'
 }
 
 // -- 5 ---------------------------------------------------------------------------------------------------------------
-nginx.reload(balanced((text) => text.replace(/.* gossamer;\n/, '')));
-await sleep(200);
+await nginx.reload(balanced((text) => text.replace(/.* gossamer;\n/, '')));
 await ours[0].stop();
 await until(() => clients.every((one) => one.at === 'node' && one.socket.connected), () => `all at Node: ${clients.map((one) => one.at)}`);
 step(5, 'after a reload of nginx and the end of gossamer, all 40 clients are at Node');
@@ -146,8 +146,7 @@ step(5, 'after a reload of nginx and the end of gossamer, all 40 clients are at 
 {
   const fresh = await startNodes(2, 'matrix', { REDIS_URL: redis.url }, node.length);
   ours[0] = fresh[0];
-  nginx.reload(balanced((text) => text.replace('30%     gossamer;\n', '').replace('node;', 'gossamer;')));
-  await sleep(200);
+  await nginx.reload(balanced((text) => text.replace('30%     gossamer;\n', '').replace('node;', 'gossamer;')));
   for (const one of node) await one.stop();
   await until(() => clients.every((one) => one.at === 'a' && one.socket.connected), () => `all at gossamer: ${clients.map((one) => one.at)}`);
   await redis.stop();

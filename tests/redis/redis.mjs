@@ -2,17 +2,9 @@
 import { createClient } from 'redis';
 import { spawn } from 'node:child_process';
 import net from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../clients/lib/server.mjs';
 
-const patience_ms = 30_000;
-
-export async function until(holds, what) {
-  const end = Date.now() + patience_ms;
-  while (!await holds()) {
-    if (Date.now() > end) throw new Error(`not in time: ${typeof what === 'function' ? what() : what}`);
-    await sleep(10);
-  }
-}
+export { until };
 
 /** A redis-server on a port of its own. It can be stopped and started again. */
 export class Redis {
@@ -87,9 +79,12 @@ export class Way {
   }
 
   cut() { this.is_cut = true; }
-  mend() {
+  dropConnections() {
     for (const one of this.ends) one.destroy();
     this.ends.clear();
+  }
+  mend() {
+    this.dropConnections();
     this.is_cut = false;
   }
   close() {

@@ -7,7 +7,6 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, beforeEach, describe, it } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { releases } from '../clients/lib/deps.mjs';
 import { ask, startNodes } from '../clients/lib/nodes.mjs';
@@ -28,7 +27,7 @@ async function connect(port) {
   const socket = releases[0].io(`http://127.0.0.1:${port}`, { transports: ['websocket'], forceNew: true, reconnection: false });
   sockets.push(socket);
   socket.heard = [];
-  socket.onAny((...all) => socket.heard.push(all));
+  socket.onAny((...all) => { if (all[0] !== 'auth') socket.heard.push(all); }); // the greeting may follow `connect` at any time
   await event(socket, 'connect', 20_000);
   return socket;
 }
@@ -40,6 +39,17 @@ async function heard(all) {
   await until(() => all.every((one) => one.heard.some(([name]) => name === mark)), () => `the mark: ${JSON.stringify(all.map((one) => one.heard))}`);
   return all.map((one) => one.heard.splice(0).filter(([name]) => !name.startsWith('mark')));
 }
+
+/** Waits until these clients have got all that their servers have broadcast so far, over links and through Redis. */
+const settled = (all, key) => redis.listening(`${key}#*`, async (published) => {
+  const marks = all.map(() => `mark ${Math.random()}`);
+  for (const [i, one] of all.entries()) await ask(one, 'op-emit', {}, marks[i], []);
+  await until(() => marks.every((mark) => published.some(([, payload]) => payload.includes(mark))), 'the marks on Redis');
+  marks.push(`mark ${Math.random()}`);
+  new Emitter(redis.client, { key }).emit(marks.at(-1));
+  await until(() => all.every((one) => marks.every((mark) => one.heard.some(([name]) => name === mark))), 'the marks');
+  for (const one of all) one.heard = one.heard.filter(([name]) => !marks.includes(name));
+});
 
 describe('emitters', () => {
   let server;
@@ -135,7 +145,7 @@ describe('emitters', () => {
     }
     assert.deepEqual(await heard([a, b]), [[], []]);
     assert.ok(server.alive());
-    assert.match(server.errors().slice(errors), /none of a known emitter or adapter/);
+    await until(() => /none of a known emitter or adapter/.test(server.errors().slice(errors)), server.errors);
   });
 });
 
@@ -144,7 +154,7 @@ async function run(program, args, env = {}) {
   const child = spawn(program, args, { env: { ...process.env, ...env }, stdio: ['ignore', 'ignore', 'pipe'] });
   let errors = '';
   child.stderr.on('data', (chunk) => { errors += chunk; });
-  const code = await new Promise((resolve) => { child.once('exit', resolve); });
+  const code = await new Promise((resolve) => { child.once('close', resolve); });
   return { code, errors };
 }
 
@@ -214,8 +224,8 @@ describe('gossamer::redis_emitter', () => {
   });
 });
 
-const adapters = [['8', '@socket.io/redis-adapter'], ['7', 'adapter7']];
-for (const [release, adapter] of process.env.REDIS_ADAPTERS === 'all' ? adapters : adapters.slice(0, 1)) describe(`Node servers with adapter ${release}`, () => {
+const adapters = [['8', '@socket.io/redis-adapter', false], ['7', 'adapter7', process.env.REDIS_ADAPTERS !== 'all' && 'needs REDIS_ADAPTERS=all']];
+for (const [release, adapter, skip] of adapters) describe(`Node servers with adapter ${release}`, { skip }, () => {
   let server;
   let node;
   let here;
@@ -242,7 +252,7 @@ for (const [release, adapter] of process.env.REDIS_ADAPTERS === 'all' ? adapters
     await ask(here, 'op-emit', { to: ['red', 'blue'], except: ['red'] }, 'not red', []);
     const names = (one) => one.heard.map(([name]) => name).sort();
     await until(() => names(here).length === 3 && names(there).length === 2, () => JSON.stringify([here.heard, there.heard]));
-    await sleep(100);
+    await settled([here, there], `mixed${release}`);
     assert.deepEqual(names(here), ['from here', 'from there', 'not red']);
     assert.deepEqual(names(there), ['from here', 'from there']);
     assert.deepEqual([...here.heard.find(([name]) => name === 'from there')[2]], [8]);
@@ -297,7 +307,7 @@ it('over TLS, if hiredis has it', async (t) => {
   try {
     const without = () => server.errors().includes('hiredis has no TLS');
     await until(async () => without() || await tls.listeners() === 1, () => server.errors());
-    if (without()) return t.diagnostic('this hiredis has none, and the log says so');
+    if (without()) return t.skip('this hiredis has none, and the log says so');
     const client = await connect(server.port);
     assert.deepEqual(await run(process.env.EMITTER_BIN, [], { REDIS_URL: url, SSL_CERT_FILE: certificate }), { code: 0, errors: '' });
     new Emitter(tls.client).emit('sealed');
@@ -325,7 +335,7 @@ describe('a cluster', () => {
       await ask(all[i % 3], 'op-emit', {}, 'inside', [i]);
     }
     await until(() => all.every((one) => one.heard.length >= 200), () => JSON.stringify(all.map((one) => one.heard.length)));
-    await sleep(200);
+    await settled(all, 'fleet');
     for (const one of all) {
       assert.deepEqual(one.heard.filter(([name]) => name === 'outside').map(([, i]) => i), Array.from({ length: 100 }, (_, i) => i));
       assert.equal(one.heard.filter(([name]) => name === 'inside').length, 100);
@@ -346,11 +356,11 @@ describe('a cluster', () => {
     } finally {
       redis.process.kill('SIGCONT');
     }
-    // The servers give up a Redis that is silent for 15 s, and it speaks every 5 s. On a very busy machine this may have been too long.
-    if (Date.now() - paused_at < 7_000) await until(() => there.length >= count, () => `events on Redis: ${there.length}, after ${Date.now() - paused_at} ms ${nodes.map((one) => one.errors()).join()}`);
+    // The servers give up a Redis that is silent for 15 s, and it speaks every 5 s. So the pause may last 10 s.
+    await until(() => there.length >= count, () => `events on Redis: ${there.length}, after ${Date.now() - paused_at} ms ${nodes.map((one) => one.errors()).join()}`);
   }));
 
-  it('serves on while the network to Redis is cut, and hears it again', { skip: process.env.REDIS_ADAPTERS !== 'all' && 'takes 20 s: --all' }, async () => {
+  it('serves on while the network to Redis is cut, and hears it again', async () => {
     const way = await new Way(redis.port).open();
     const cut = await startNodes(2, 'matrix', { REDIS_URL: `redis://127.0.0.1:${way.port}`, REDIS_KEY: 'cut' });
     try {
@@ -361,6 +371,8 @@ describe('a cluster', () => {
       await ask(two[0], 'op-emit', {}, 'alone', []);
       await hear('alone');
       await until(() => cut.every((one) => /redis: away: Redis is silent/.test(one.errors())), () => cut.map((one) => one.errors()).join());
+      way.dropConnections();
+      await redis.heardBy(0, 'cut'); // or the old subscriptions would count as new ones
       way.mend();
       await redis.heardBy(2, 'cut');
       new Emitter(redis.client, { key: 'cut' }).emit('back');

@@ -4,10 +4,10 @@
 #   tests/redis/run.sh [--all] [--repeat N]     --all: also with Node's older adapter
 #   tests/redis/run.sh --steps                  the steps of docs/migrating-from-node.md
 #
-# SERVER_BIN (examples/conformance), GOSSAMER_PROGRAM, EMITTER_BIN and EMITTER_CALLS_BIN are the programs; by default those of build/asan.
+# SERVER_BIN (examples/conformance), GOSSAMER_PROGRAM, EMITTER_BIN and EMITTER_CALLS_BIN are the programs; by default those of build/dev.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
-build=$PWD/../../build/asan
+build=$PWD/../../build/dev
 export SERVER_BIN=${SERVER_BIN:-$build/examples/conformance/conformance}
 export GOSSAMER_PROGRAM=${GOSSAMER_PROGRAM:-$build/gateway/gossamer}
 export EMITTER_BIN=${EMITTER_BIN:-$build/examples/emitter/emitter}

@@ -77,17 +77,15 @@ describe('a server with a slow Redis', () => {
     assert.deepEqual([...new Set(seen)], ['subscribed', 'beat', 'namespace', 'question']);
   });
 
-  it('keeps its events, and is not ready, during its first attempt', async (t) => {
+  it('keeps its events, and is not ready, during its first attempt', async () => {
     let release;
     const held = new Promise((resolve) => { release = resolve; });
-    const began = Date.now();
     const chat = await chatAt((await openWay(() => held)).port);
     await chat.broadcast();
     const was_connecting = await chat.connects();
     release();
     await until(async () => !await chat.connects(), 'the end of the attempt');
-    if (Date.now() - began > 4_500) return t.diagnostic('not checked: an attempt has 5 s, and this machine was slower');
-    assert.ok(was_connecting);
+    assert.ok(was_connecting, 'the first attempt, which has 5 s, was over');
     await until(async () => await chat.published('ok') > 0, 'the events');
     assert.equal(await chat.published('lost'), 0);
   });
