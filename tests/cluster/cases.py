@@ -6,6 +6,7 @@
 A case asserts what the members see in the end, and never how fast.
 """
 import argparse
+import contextlib
 import os
 import random
 import signal
@@ -13,6 +14,7 @@ import socket
 import subprocess
 import sys
 import time
+import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), 'lib'))
 from nodes import PATIENCE_S, SECRET, Cluster, Node, environment, free_ports, joined, program, until  # noqa: E402
@@ -137,6 +139,7 @@ def other_label(chance, size):
         cluster.whole()
         stranger = cluster.start('test', join=['a'], label='test')
         until(lambda: 'another label' in stranger.log_text() + nodes[0].log_text(), cluster.describe)
+        until(stranger.view, cluster.describe)
         assert 'test' not in nodes[0].view() and set(stranger.view()) == {'test'}, cluster.describe()
 
 
@@ -175,8 +178,7 @@ def ipv6_only(chance, size):
     try:
         free_ports(host='::1')
     except OSError as why:
-        print(f'left out: this machine has no IPv6 ({why})', flush=True)
-        return
+        raise unittest.SkipTest(f'this machine has no IPv6 ({why})') from why
     with Cluster(hosts=['::1']) as cluster:
         cluster.start_all(NAMES[:size])
         cluster.whole()
@@ -239,6 +241,14 @@ def no_secret(chance, size):
     assert refused.returncode == 2 and 'cluster_secret' in refused.stderr, refused.stderr
 
 
+def wait_until_accepted(at):
+    """When the node closes this connection, it has accepted all earlier ones."""
+    with socket.create_connection(at, PATIENCE_S) as last, contextlib.suppress(ConnectionError):
+        last.sendall(bytes(64))
+        while last.recv(4096):
+            pass
+
+
 def strangers(chance, size):
     """10,000 connections and as many datagrams that are no nodes: counted, closed, and no harm to the members."""
     with Cluster() as cluster:
@@ -258,6 +268,8 @@ def strangers(chance, size):
                     one = socket.create_connection(at, PATIENCE_S)
                     one.sendall(chance.choice(greetings))
                     held.append(one)
+                    if len(held) % 50 == 0:  # after an overflow of the listen queue, TCP would wait for a second
+                        wait_until_accepted(at)
                 most = max(most, nodes[0].memory())
                 for one in held:
                     one.close()
@@ -274,7 +286,11 @@ CASES = [forms, killed, paused_for_a_moment, paused_for_long, terminated, left_b
 
 def run(case, chance, size):
     start = time.monotonic()
-    case(chance, size)
+    try:
+        case(chance, size)
+    except unittest.SkipTest as why:
+        print(f'ok   {case.__name__} # SKIP {why}', flush=True)
+        return
     print(f'ok   {case.__name__} with {size} nodes ({time.monotonic() - start:.1f} s)', flush=True)
 
 
@@ -333,6 +349,8 @@ def main():
     options.add_argument('--minutes', type=float, default=10)
     options.add_argument('--deaths', type=int, default=100)
     given = options.parse_args()
+    if not any(given.only in case.__name__ for case in CASES) and not given.all:
+        options.error(f'no case has {given.only} in its name')
     print(f'seed {given.seed}', flush=True)
     chance = random.Random(given.seed)
     for _ in range(given.repeat):

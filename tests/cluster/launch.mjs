@@ -207,6 +207,7 @@ const cases = {
     try {
       await crowd.arrive(clients);
       const deaths = {};
+      let last_death;
       for (const end = Date.now() + 1000 * seconds; Date.now() < end;) {
         const pids = fleet.pids();
         const victim = pids[Math.floor(Math.random() * pids.length)];
@@ -215,13 +216,13 @@ const cases = {
         if (name && (deaths[name] ?? 0) < 8) {
           deaths[name] = (deaths[name] ?? 0) + 1;
           process.kill(victim, 'SIGKILL');
+          last_death = Date.now();
+          await until(() => !isAlive(victim), 'the end of the node');
         }
         await sleep(1000 + 2000 * Math.random());
       }
-      await sleep(500); // until the last death is noticed
-      const began = Date.now();
       await fleet.whole();
-      console.log(`     whole ${((Date.now() - began + 500) / 1000).toFixed(1)} s after the last death`);
+      console.log(`     whole at most ${((Date.now() - last_death) / 1000).toFixed(1)} s after the last death`);
       await crowd.back();
     } finally {
       crowd.leave();
@@ -261,7 +262,7 @@ const cases = {
       await crowd.arrive(clients);
       await crowd.arrive(Math.ceil(clients / 4), { transports: ['polling'] });
       await until(() => crowd.clients.slice(0, clients).every((one) => one.io.engine.transport.name === 'websocket'), 'upgrades');
-      await sleep(1000);
+      await Promise.all(crowd.clients.map((one, i) => one.timeout(patience_ms).emitWithAck('hello', `client ${i}`)));
       assert.deepEqual([crowd.errors, crowd.returns], [[], []]);
     } finally {
       crowd.leave();
@@ -326,10 +327,11 @@ const cases = {
   async refusals() {
     const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'gossamer-launch-'));
     const [port, other] = [await freePorts(1), await freePorts(2)];
+    const own = [`--port=${port}`, `--cluster-port=${await freePorts(2)}`, `--ops-port=${await freePorts(2)}`];
     const secret = path.join(folder, 'open secret');
     fs.writeFileSync(secret, 'a secret that others can read', { mode: 0o644 });
     const run = (flags, after = [], env = {}) => {
-      const ended = spawnSync(program, ['cluster', '--host=127.0.0.1', `--port=${port}`, '--nodes=2', ...flags, '--', ...after],
+      const ended = spawnSync(program, ['cluster', '--host=127.0.0.1', ...own, '--nodes=2', ...flags, '--', ...after],
         { env: environment({ XDG_RUNTIME_DIR: folder, ...env }), encoding: 'utf8', timeout: patience_ms });
       return { code: ended.status, said: ended.stdout + ended.stderr };
     };

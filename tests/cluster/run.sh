@@ -12,10 +12,10 @@
 #   tests/cluster/run.sh [launch...] ssh [--repeat N]                 deploy/cluster, with three hosts
 #
 # GOSSAMER_PROGRAM, GOSSAMER_HELD_NODE, SERVER_BIN (examples/conformance), CUSTOM_ACTOR_BIN and MATCHMAKER_BIN are the programs; by
-# default those of build/asan.
+# default those of build/dev.
 set -euo pipefail
 folder=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-build=$folder/../../build/asan
+build=$folder/../../build/dev
 export GOSSAMER_PROGRAM=${GOSSAMER_PROGRAM:-$build/gateway/gossamer}
 export GOSSAMER_HELD_NODE=${GOSSAMER_HELD_NODE:-$build/tests/cluster/held_node}
 export SERVER_BIN=${SERVER_BIN:-$build/examples/conformance/conformance}

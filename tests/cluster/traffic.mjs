@@ -18,7 +18,7 @@ import { parseArgs } from 'node:util';
 import { startNginx } from '../clients/lib/nginx.mjs';
 import { ask, connect, formed, startNodes } from '../clients/lib/nodes.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
-import { within } from '../clients/lib/server.mjs';
+import { until, within } from '../clients/lib/server.mjs';
 
 const margin = 1000; // ms
 const transports = [['polling'], ['polling', 'websocket'], ['websocket']];
@@ -29,6 +29,9 @@ const emit = [
   (socket, room, event, done) => socket.emit('thread-emit', room, 'n', event, done),
   (socket, room, event, done) => socket.emit('actor-emit', room, 'n', event, done),
 ];
+
+/** A round trip to all other nodes. Their answers follow the events that they have sent to this client's node. */
+const barrier = (socket) => ask(socket, 'sse', 'sse-ping', ['barrier'], true);
 
 /** Numbers that follow from a seed (mulberry32). */
 function chanceOf(seed) {
@@ -77,6 +80,7 @@ class Crowd {
       }
       client.since = performance.now();
       client.socket.on('disconnect', () => { client.until = performance.now(); });
+      client.closed = new Promise((resolve) => { client.socket.once('disconnect', resolve); });
       client.socket.on('n', (message) => this.hear(client, message));
     }));
   }
@@ -98,6 +102,7 @@ class Crowd {
 
   async leave(client, room) {
     client.stays.findLast((one) => one.room === room).to = performance.now();
+    await barrier(client.socket); // on a busy machine, events may travel for longer than the margin
     await ask(client.socket, 'leave', [room]);
     client.rooms.get(room).left = performance.now();
   }
@@ -137,7 +142,7 @@ class Crowd {
       await this.join(client, `r${this.chance.below(this.options.rooms)}`);
       await this.join(client, this.everybody);
     }));
-    this.lives = [...(this.lives ?? []), ...fresh.map((client) => this.live(client))];
+    this.lives = [...(this.lives ?? []), ...fresh.map((client) => Promise.race([this.live(client), client.closed]))];
   }
 
   /** When the client said that it leaves. A lane that was held reads that before it has sent what had waited for it. */
@@ -155,10 +160,10 @@ class Crowd {
   async end() {
     this.running = false;
     await within(60_000, Promise.all(this.lives), 'the end of all clients');
-    await sleep(2 * margin);
+    await until(() => this.sent.every(({ client, done }) => done !== Infinity || client.until !== undefined), 'the acks of all events');
+    await Promise.all(this.clients.map((client) => Promise.race([barrier(client.socket), client.closed])));
     let expected = 0;
     for (const { client: from, number, room, at, done } of this.sent) {
-      if (done === Infinity && from.until === undefined) this.fail(`event ${number} of ${from.number} was not taken`);
       for (const client of this.clients) {
         if (client === from || this.mayBeLost(from.node, client.node, at, done)) continue;
         // The last events of a connection may be lost with it, but none before one that arrived.
@@ -194,8 +199,8 @@ const cases = {
   /** Operations on the sockets of all nodes, while they talk. */
   async verbs(crowd, seconds) {
     const { everybody } = crowd;
-    const until = performance.now() + seconds * 1000;
-    while (performance.now() < until) {
+    const end = performance.now() + seconds * 1000;
+    while (performance.now() < end) {
       const { socket } = crowd.chance.of(crowd.clients);
       const found = await ask(socket, 'op-fetch', { to: [everybody] });
       assert.equal(found.length, crowd.clients.length);
@@ -213,6 +218,7 @@ const cases = {
     const outage = crowd.cut(last(crowd), performance.now());
     process.kill(crowd.nodes.at(-1).pid, 'SIGKILL');
     await sleep(seconds * 500);
+    await until(() => !crowd.nodes.at(-1).alive(), 'the end of the node');
     crowd.nodes[last(crowd)] = await crowd.nodes.at(-1).again();
     await formed(crowd.nodes);
     outage.to = performance.now();
@@ -249,11 +255,12 @@ const cases = {
 
   /** A node stands still until the others take it for dead, and returns. */
   async faint(crowd, seconds) {
-    const { pid } = crowd.nodes.at(-1);
+    const { pid, nodePort } = crowd.nodes.at(-1);
     await sleep(seconds * 500);
     const outage = crowd.cut(last(crowd), performance.now());
     process.kill(pid, 'SIGSTOP');
-    await sleep(5000);
+    const down = `:${nodePort} is down`;
+    await until(() => crowd.nodes.slice(0, -1).every((node) => node.errors().includes(down)), `"${down}" in all logs`);
     process.kill(pid, 'SIGCONT');
     await formed(crowd.nodes);
     outage.to = performance.now();
@@ -264,8 +271,9 @@ const cases = {
   /** All links break once a second. What was on its way may be lost, nothing comes twice, and afterwards all is well. */
   async resets(crowd, seconds) {
     const ports = crowd.nodes.map((node) => node.nodePort);
-    if (!resetLinks(ports)) return console.log('     left out: this kernel does not close the connections of others (ss -K)');
-    const outage = crowd.cut(undefined, performance.now());
+    const from = performance.now();
+    if (!resetLinks(ports)) return { skip: 'this kernel does not close the connections of others (ss -K)' };
+    const outage = crowd.cut(undefined, from);
     for (let i = 0; i < seconds; i++) {
       await sleep(1000);
       resetLinks(ports);
@@ -283,13 +291,16 @@ async function startBalancer(nodes) {
 }
 
 async function run(name, size, seed, options) {
-  // This process is all clients, and may be slow.
-  const nodes = await startNodes(size, 'matrix', { CONNECT_TIMEOUT: '20000' });
+  const nodes = await startNodes(size);
   const crowd = new Crowd(nodes, chanceOf(seed), options);
   if (options.balanced) crowd.balancer = await startBalancer(nodes);
   try {
     await crowd.begin(options.clients);
-    await cases[name](crowd, options.seconds);
+    const { skip } = await cases[name](crowd, options.seconds) ?? {};
+    if (skip) {
+      crowd.running = false;
+      return console.log(`ok   ${name} # SKIP ${skip}`);
+    }
     const gone = crowd.gone();
     const checked = await crowd.end();
     console.log(`ok   ${name} with ${size} nodes${options.balanced ? ' behind nginx' : ''}, seed ${seed}: ${crowd.sent.length} events, ${checked} deliveries checked, ${gone} clients disconnected`);

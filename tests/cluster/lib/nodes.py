@@ -2,17 +2,19 @@
 
 Everything has a deadline. `Cluster` ends the processes that it started, and no others.
 """
+import http.client
 import json
 import os
 import pathlib
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / 'program'))
-from ports import free_ports  # noqa: E402 (after its folder is known)
+from ports import free_ports, release  # noqa: E402 (after its folder is known)
 
 PATIENCE_S = 60
 SECRET = 'a secret that all the nodes of a test share'
@@ -66,23 +68,29 @@ class Node:
         return subprocess.run([program(), *arguments, '--node', self.name, '--dir', str(self.folder)], input=given,
                               env=environment(), capture_output=True, text=True, timeout=PATIENCE_S, check=False)
 
+    def peek(self):
+        """The members, or none if the node does not answer. Asks the control socket: waits repeat this too often to start programs."""
+        try:
+            with socket.socket(socket.AF_UNIX) as control:
+                control.settimeout(PATIENCE_S)
+                control.connect(str(self.folder / f'{self.name}.sock'))
+                control.sendall(b'GET /members?json=1 HTTP/1.1\r\nHost: x\r\n\r\n')
+                with http.client.HTTPResponse(control) as answer:
+                    answer.begin()
+                    return json.load(answer)['members']
+        except OSError:
+            return []
+
     def view(self):
         """{name: state} of all members, or nothing if the node does not answer."""
-        answer = self.ask('members', '--json')
-        if answer.returncode != 0:
-            return {}
-        return {member['name']: member['state'] for member in json.loads(answer.stdout)['members']}
+        return {member['name']: member['state'] for member in self.peek()}
 
     def members(self):
         return json.loads(self.ask('members', '--json').stdout)['members']
 
     def linked(self):
         """The names of the living members with a link, with this node."""
-        answer = self.ask('members', '--json')
-        if answer.returncode != 0:
-            return set()
-        return {member['name'] for member in json.loads(answer.stdout)['members']
-                if member['link'] and member['state'] == 'up'}
+        return {member['name'] for member in self.peek() if member['link'] and member['state'] == 'up'}
 
     def status(self, field):
         """A size in /proc/PID/status, in bytes."""
@@ -165,3 +173,5 @@ class Cluster:
         for file in self.folder.iterdir():
             file.unlink()
         self.folder.rmdir()
+        for at in self.places.values():
+            release(int(at.rsplit(':', 1)[1]))
