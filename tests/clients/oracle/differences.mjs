@@ -204,7 +204,7 @@ export function page() {
   for (const [why, list] of reasons) {
     const names = list.flatMap(({ where }) => where);
     const { ours, node } = list[0];
-    const linked = why.replace(/\(([\w/-]+\.md)\)/g, '([$1](../internals/$1))');
+    const linked = why.replace(/\(([\w/-]+\.md)\)/g, '([$1]($1))').replace('](decisions/', '](../internals/decisions/');
     rows.push(`| ${linked} | ${names.slice(0, 3).map(code).join(', ')}${names.length > 3 ? ` and ${names.length - 3} more` : ''} | ${lines(ours)} | ${lines(node)} |`);
   }
   return `# Differences from Node's bytes
