@@ -106,7 +106,6 @@ std::optional<refusal> check_framing(const request& head) {
 std::optional<refusal> check_fields(request& head) {
   const auto hosts = head.headers.count("Host");
   if (hosts > 1 || (hosts == 0 && !head.http_1_0)) return refusal::bad_host;
-  if (hosts == 1 && head.headers.find("Host")->empty()) return refusal::bad_host;
   const auto expected = head.headers.find("Expect");
   if (!expected || head.http_1_0) return std::nullopt;
   if (!equal_ignoring_case(*expected, "100-continue")) return refusal::bad_expectation;

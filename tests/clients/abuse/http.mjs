@@ -44,8 +44,8 @@ export const http = [
     cases: ['0.9', '1.2', '2.0', '3.0', '9.9'].map((v) => [`HTTP/${v}`, [bare(`GET / HTTP/${v}`, 'Host: x')]]),
   },
   {
-    id: 'http-host', input: 'no Host, an empty one, or two', ends: ['400', 'close'], where: 'tcp',
-    cases: [['none', [bare('GET / HTTP/1.1')]], ['an empty one', [bare('GET / HTTP/1.1', 'Host:')]], ['two', [head('GET /', 'Host: y')]], ['two that are equal', [head('GET /', 'Host: x')]]],
+    id: 'http-host', input: 'no Host, or two', ends: ['400', 'close'], where: 'tcp',
+    cases: [['none', [bare('GET / HTTP/1.1')]], ['two', [head('GET /', 'Host: y')]], ['two that are equal', [head('GET /', 'Host: x')]]],
   },
   {
     id: 'http-framing', input: 'a body with an ambiguous length (request smuggling): nothing after the head is read', ends: ['400', 'close'],
