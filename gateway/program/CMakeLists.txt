@@ -23,6 +23,7 @@ add_executable(gossamer main.cpp cluster_command.cpp command_line.cpp doctor.cpp
   node_commands.cpp supervisor.cpp
   ${chat}/chat_app.cpp ${chat}/hall.cpp ${chat}/words.cpp)
 target_link_libraries(gossamer PRIVATE gossamer_config gossamer_redis_emitter CLI11::CLI11)
+target_compile_definitions(gossamer PRIVATE GOSSAMER_VERSION="${gossamer_VERSION}")
 gossamer_use_jemalloc(gossamer)
 set_target_properties(gossamer PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/gateway)
 foreach(target gossamer_config gossamer)

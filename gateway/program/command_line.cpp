@@ -34,6 +34,10 @@ std::vector<std::string> arguments_of(int argc, char** argv) {
   std::vector<std::string> all;
   for (int i = 1; i < argc; ++i) {
     std::string one = argv[i];
+    // A flag that may also be followed by the cookie's name.
+    if (one == "--cookie" && i + 1 < argc && argv[i + 1][0] != '-')
+      one.append("=").append(argv[++i]);
+    if (one == "--cookie=") one += "false";
     const bool is_empty = one.starts_with("--") && one.find('=') == one.size() - 1;
     if (is_empty) one.pop_back();
     all.push_back(std::move(one));
@@ -46,7 +50,8 @@ std::vector<std::string> arguments_of(int argc, char** argv) {
 std::vector<CLI::Option*> add_flags(CLI::App& app) {
   std::vector<CLI::Option*> flags;
   for (const auto& one : known_options()) {
-    const auto flag = flag_of(one.name);
+    auto flag = flag_of(one.name);
+    if (const auto alias = alias_of(one.name); !alias.empty()) flag += "," + flag_of(alias);
     const auto help = fmt::format("{} ({})", one.help, allowed_text(one));
     if (std::holds_alternative<bool*>(one.value)) {
       flags.push_back(app.add_flag(flag, help));
@@ -143,11 +148,12 @@ command_line read_command_line(int argc, char** argv) {
   app.add_option("--config", file, "a TOML file with options");
   app.add_flag("--print-config", line.print_config,
                "print the values in effect and their sources, then exit");
+  app.set_version_flag("--version", "gossamer " GOSSAMER_VERSION, "print the version, then exit");
   const auto flags = add_flags(app);
   try {
     app.parse(arguments_of(argc, argv));
-  } catch (const CLI::CallForHelp& help) {
-    line.exit_code = app.exit(help);
+  } catch (const CLI::Success& help_or_version) {
+    line.exit_code = app.exit(help_or_version);
     return line;
   } catch (const CLI::ParseError& wrong) {
     fmt::print(stderr, "gossamer: {}\n{}See gossamer --help for the options.\n",

@@ -6,12 +6,15 @@
 #include <fmt/format.h>
 #include <regex>
 #include <toml++/toml.h>
+#include <utility>
 
 namespace gossamer::config {
 namespace {
 
 const option* find(std::span<const option> all, std::string_view name) {
-  const auto at = std::find_if(all.begin(), all.end(), [&](auto& one) { return one.name == name; });
+  const auto at = std::find_if(all.begin(), all.end(), [&](auto& one) {
+    return one.name == name || (!name.empty() && alias_of(one.name) == name);
+  });
   return at == all.end() ? nullptr : &*at;
 }
 
@@ -67,6 +70,22 @@ std::string in_quotes(std::string_view text) {
   return out + '"';
 }
 
+// `cookie` also takes the cookie's name, or an empty text for none.
+std::vector<given> with_cookie_name(const std::vector<given>& values) {
+  std::vector<given> all;
+  for (auto one : values) {
+    if (one.key == "cookie" && one.values.size() == 1) {
+      auto& text = one.values.front();
+      if (text.empty()) text = "false";
+      if (text != "true" && text != "false" && text != "1" && text != "0") {
+        all.push_back({"cookie_name", {std::exchange(text, "true")}, one.place});
+      }
+    }
+    all.push_back(std::move(one));
+  }
+  return all;
+}
+
 }  // namespace
 
 std::string flag_of(std::string_view name) {
@@ -100,13 +119,18 @@ checked<std::vector<given>> read_file(std::string_view text, std::string_view fi
     const auto* which = find(known_options(), key.str());
     if (which == nullptr) return unknown_key(place, key.str());
     auto texts = texts_of(node, which->value);
+    if (key == "cookie" && node.is_string()) texts.emplace(1, node.as_string()->get());
+    if (key != which->name && table.contains(which->name)) {
+      return problem{
+          fmt::format("{}: {} is another name of {}, give one", place, key.str(), which->name)};
+    }
     if (!texts) {
       const auto type = type_of(which->value);
       const auto allowed = allowed_text(*which);
       return problem{fmt::format("{}: {}: must be {}{}", place, key.str(), type,
                                  allowed == type ? "" : ": " + allowed)};
     }
-    values.push_back({std::string(key.str()), std::move(*texts), place});
+    values.push_back({which->name, std::move(*texts), place});
   }
   return values;
 }
@@ -114,7 +138,8 @@ checked<std::vector<given>> read_file(std::string_view text, std::string_view fi
 std::vector<given> read_environment(lookup find) {
   std::vector<given> values;
   for (const auto& one : known_options()) {
-    const auto variable = variable_of(one.name);
+    auto variable = variable_of(one.name);
+    if (!alias_of(one.name).empty() && !find(variable)) variable = variable_of(alias_of(one.name));
     const auto text = find(variable);
     // Kubernetes sets GOSSAMER_PORT=tcp://10.0.0.7:3000 in all pods beside a service `gossamer`.
     if (!text || text->starts_with("tcp://")) continue;
@@ -124,16 +149,17 @@ std::vector<given> read_environment(lookup find) {
 }
 
 std::optional<problem> effective::apply(const std::vector<given>& values) {
+  const auto expanded = with_cookie_name(values);
   auto next = values_;
   const auto all = all_options(next);
-  for (const auto& one : values) {
+  for (const auto& one : expanded) {
     const auto* which = find(all, one.key);
     if (which == nullptr) return unknown_key(one.place, one.key);
     if (!set_value(*which, one.values)) {
       return problem{one.place + ": " + wrong_value(one.key, *which, one.values)};
     }
   }
-  for (const auto& one : values) places_[one.key] = one.place;
+  for (const auto& one : expanded) places_[one.key] = one.place;
   values_ = std::move(next);
   return std::nullopt;
 }

@@ -55,6 +55,8 @@ struct settings {
 [[nodiscard]] std::vector<option> all_options(settings& of);
 /// The same table with the defaults.
 [[nodiscard]] std::span<const option> known_options();
+/// The name that an option had in an earlier release, which still works; or empty.
+[[nodiscard]] std::string_view alias_of(std::string_view name);
 /// `--ping-interval` for `ping_interval`.
 [[nodiscard]] std::string flag_of(std::string_view name);
 /// The value as TOML.

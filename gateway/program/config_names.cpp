@@ -36,8 +36,11 @@ std::size_t distance(std::string_view from, std::string_view to) {
 bool is_known(std::string_view variable) {
   const auto all = known_options();
   return variable == "GOSSAMER_CONFIG" ||
-         std::any_of(all.begin(), all.end(),
-                     [&](const option& one) { return variable_of(one.name) == variable; });
+         std::any_of(all.begin(), all.end(), [&](const option& one) {
+           const auto alias = alias_of(one.name);
+           return variable_of(one.name) == variable ||
+                  (!alias.empty() && variable_of(alias) == variable);
+         });
 }
 
 }  // namespace

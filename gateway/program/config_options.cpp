@@ -99,4 +99,8 @@ std::span<const option> known_options() {
   return all;
 }
 
+std::string_view alias_of(std::string_view name) {
+  return name.starts_with("connection_state_recovery_") ? name.substr(name.find("recovery_")) : "";
+}
+
 }  // namespace gossamer::config

@@ -17,7 +17,7 @@
 namespace gossamer::config {
 namespace {
 
-// What a client costs at rest, with the kernel's part: see docs/performance-log.md.
+// An estimate of what a client costs at rest, with the kernel's part.
 constexpr std::uint64_t connection_bytes = 10'000;
 constexpr std::uint64_t fds_besides_clients = 200;
 constexpr std::uint64_t backlog_wanted = 4096;
