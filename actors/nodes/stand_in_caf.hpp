@@ -23,7 +23,8 @@
 
 namespace gossamer::detail {
 
-/// The frames between the actors of two nodes. docs/internals/wire/cluster.md describes their bytes.
+/// The frames between the actors of two nodes. docs/internals/wire/cluster.md describes their
+/// bytes.
 enum class actor_frame : std::uint8_t {
   letter = 1,
   watch = 2,     // tell me when this actor ends

@@ -22,7 +22,8 @@ namespace {
 
 // The first item is the name. In formats other than the default one, an event may have no name, or
 // one that is not text: only catch-all handlers get it.
-error_code set_event(const json_outline& found, std::span<const bytes> attachments, packet& p) {
+error_code set_parsed_event(const json_outline& found, std::span<const bytes> attachments,
+                            packet& p) {
   if (found.kind != json_kind::array) return errc::invalid_payload;
   if (found.item_count == 0) return {};
   p.args = args_view(found.rest, found.item_count - 1, attachments, p.storage.get());
@@ -43,7 +44,7 @@ error_code set_payload(std::span<const bytes> attachments, packet& p) {
       p.args = args_view(p.payload, 1, attachments, p.storage.get());
       return {};
     case packet_type::disconnect: break;
-    case packet_type::event: return set_event(found, attachments, p);
+    case packet_type::event: return set_parsed_event(found, attachments, p);
     case packet_type::ack:
       if (found.kind != json_kind::array) break;
       p.args = args_view(found.items, found.item_count, attachments, p.storage.get());

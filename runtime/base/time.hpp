@@ -3,16 +3,12 @@
 // Pure parts never read a clock. Only log lines, HTTP dates and the boot epoch use the wall clock.
 #pragma once
 
+#include "gossamer/chrono.hpp"
+
 #include <chrono>
 #include <cstdint>
 
 namespace gossamer {
-
-using clock = std::chrono::steady_clock;
-using time_point = clock::time_point;
-using duration = clock::duration;
-using milliseconds = std::chrono::milliseconds;
-using seconds = std::chrono::seconds;
 
 /// Reads the wall clock: microseconds since 1970.
 inline std::uint64_t wall_microseconds() {

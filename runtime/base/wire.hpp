@@ -15,7 +15,7 @@ inline void put_u8(std::string& out, std::uint8_t value) {
   out.push_back(static_cast<char>(value));
 }
 
-/// Big-endian, like all fixed-size integers on the wire.
+/// Big-endian. The fields of cluster messages are little-endian instead.
 inline void put_fixed(std::string& out, std::uint64_t value, unsigned bytes) {
   for (unsigned i = bytes; i-- > 0;) put_u8(out, static_cast<std::uint8_t>(value >> (8U * i)));
 }

@@ -1,4 +1,5 @@
-// The messages of the directory, as values. `docs/internals/wire/directory.md` describes their bytes.
+// The messages of the directory, as values. `docs/internals/wire/directory.md` describes their
+// bytes.
 //
 // Only the node itself writes its stream. update, part and digest go from the writer to a reader;
 // want and ack go back. `epoch` is always the boot epoch of the writer.

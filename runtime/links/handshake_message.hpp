@@ -1,4 +1,5 @@
-// The messages of a link's handshake, and their bytes. `docs/internals/wire/links.md` describes them.
+// The messages of a link's handshake, and their bytes. `docs/internals/wire/links.md` describes
+// them.
 //
 // A message is a head with its type and size, and a body. Decoders ignore bytes after the known
 // fields of a body, so that later versions can add some.

@@ -1,8 +1,9 @@
 // The keys of links: one for each key of the cluster, and from it new ones for each link.
 //
-// All are derived with HKDF-SHA256 (RFC 5869), as `docs/internals/wire/links.md` describes. So links never
-// use a key that also seals datagrams. A node that may speak without a secret has one more key,
-// which is derived from the label alone. It protects nothing, but all links work the same way.
+// All are derived with HKDF-SHA256 (RFC 5869), as `docs/internals/wire/links.md` describes. So
+// links never use a key that also seals datagrams. A node that may speak without a secret has one
+// more key, which is derived from the label alone. It protects nothing, but all links work the same
+// way.
 //
 // Errors: a failure of OpenSSL itself fails a check.
 #pragma once

@@ -1,7 +1,7 @@
 // The messages of the membership protocol, as values.
 //
-// `docs/internals/wire/gossip.md` describes their bytes, and which of them travel in datagrams and which on
-// links.
+// `docs/internals/wire/gossip.md` describes their bytes, and which of them travel in datagrams and
+// which on links.
 #pragma once
 
 #include "runtime/base/time.hpp"

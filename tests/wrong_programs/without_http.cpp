@@ -1,6 +1,6 @@
 // A program that forgot a header.
-#include <gossamer/server.hpp>
+#include <gossamer/http_options.hpp>
 
-void middleware_without_its_header(gossamer::server& io) {
-  io.use_engine([](const auto&, const auto&) {});
+void middleware_without_its_header() {
+  const gossamer::http::middleware made([](const auto&, const auto&) {});
 }

@@ -33,6 +33,7 @@
 
 #include <caf/actor.hpp>
 #include <caf/actor_cast.hpp>
+#include <caf/actor_system_config.hpp>
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/error.hpp>
 #include <caf/group.hpp>
@@ -41,6 +42,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <fmt/format.h>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -48,10 +50,6 @@
 #include <utility>
 #include <variant>
 #include <vector>
-
-namespace caf {
-class actor_system_config;  // its header takes longer to compile than the rest of this one
-}
 
 namespace gossamer {
 
@@ -254,21 +252,27 @@ class [[nodiscard]] actor_request {
   std::chrono::milliseconds timeout_;
 };
 
+/// Another name that released programs use.
+using socket_request = actor_request;
+
 namespace detail {
-/// What `request` returns: its `as` refuses values that g++ 12 would destroy twice.
-template <bool CanBeAwaited>
+/// What `request` returns. A request with a name has outlived the temporaries of its arguments, so
+/// it can always be awaited.
+template <await_hazard Hazard>
 class [[nodiscard]] prepared_request : public actor_request {
  public:
   using actor_request::actor_request;
   template <class T>
-  [[nodiscard]] task<result<T>> as() {
-    static_assert(CanBeAwaited,
-                  "gossamer: g++ 12 would destroy this temporary twice: give it a name first");
+  [[nodiscard]] task<result<T>> as() & {
+    return actor_request::as<T>();
+  }
+  template <class T>
+  [[nodiscard]] checked_task<result<T>, Hazard> as() && {
     return actor_request::as<T>();
   }
 };
 template <class Handle, class... Ts>
-[[nodiscard]] prepared_request<can_be_awaited<Ts...>> prepare_request(
+[[nodiscard]] prepared_request<hazard_of_values<Ts...>> prepare_request(
     const asker& who, const Handle& to, std::chrono::milliseconds timeout, Ts&&... values) {
   static_assert(sizeof...(Ts) != 0, "gossamer: a request needs at least one value");
   return {who, caf::actor_cast<caf::strong_actor_ptr>(to),

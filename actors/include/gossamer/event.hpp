@@ -17,6 +17,7 @@ template <class Answer, class... Arguments>
 struct typed_event {
   std::string_view name;
   using arguments_type = std::tuple<Arguments...>;
+  using argument_type = std::tuple_element_t<0, std::tuple<Arguments..., void>>;  // the first one
   using answer_type = Answer;  // void: it has no ack
 };
 

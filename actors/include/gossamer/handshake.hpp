@@ -2,6 +2,8 @@
 #pragma once
 
 #include "gossamer/args.hpp"
+#include "gossamer/engine_session.hpp"
+#include "gossamer/json_codec.hpp"
 #include "gossamer/session.hpp"
 
 #include <boost/json/value.hpp>

@@ -193,10 +193,8 @@ class nsp : public detail::nsp_wide<nsp> {
     }
   }
   template <class... Ts>
-  [[nodiscard]] task<broadcast_answers> server_side_emit_with_ack(std::string_view name,
-                                                                  Ts&&... values) const {
-    static_assert(detail::can_be_awaited<Ts...>,
-                  "gossamer: g++ 12 would destroy this temporary twice: give it a name first");
+  [[nodiscard]] detail::task_for<broadcast_answers, Ts...> server_side_emit_with_ack(
+      std::string_view name, Ts&&... values) const {
     return detail::emit_to_servers(ref_, name, args_builder(values...).view());
   }
   template <class Answer, class... Arguments, class... Ts>
@@ -206,7 +204,7 @@ class nsp : public detail::nsp_wide<nsp> {
     return server_side_emit(contract.name, values...);
   }
   template <class Answer, class... Arguments, class... Ts>
-  [[nodiscard]] task<broadcast_answers> server_side_emit_with_ack(
+  [[nodiscard]] detail::task_for<broadcast_answers, Ts...> server_side_emit_with_ack(
       const typed_event<Answer, Arguments...>& contract, Ts&&... values) const {
     detail::check_values<std::remove_cvref_t<Ts>...>(contract);
     return server_side_emit_with_ack(contract.name, std::forward<Ts>(values)...);

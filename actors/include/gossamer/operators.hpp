@@ -210,6 +210,12 @@ class socket_operator : public detail::broadcaster<socket_operator> {
       return detail::emit(to_, name, args_builder(values...).view(), flags_);
     }
   }
+  /// For an argument in braces.
+  template <class Answer, class Argument>
+  error_code emit(const typed_event<Answer, Argument>& contract,
+                  const std::type_identity_t<Argument>&& value) const {
+    return emit(contract, value);
+  }
   /// Here the callable takes a `result<Answer>`.
   template <class Answer, class... Arguments, class... Ts>
   error_code emit(const typed_event<Answer, Arguments...>& contract, const Ts&... values) const {
@@ -240,28 +246,35 @@ class socket_operator : public detail::broadcaster<socket_operator> {
 
   /// Sends an event and waits for the arguments of the answer.
   template <class... Ts>
-  [[nodiscard]] task<result<args>> emit_with_ack(std::string_view name, Ts&&... values) const {
-    static_assert(detail::can_be_awaited<Ts...>,
-                  "gossamer: g++ 12 would destroy this temporary twice: give it a name first");
+  [[nodiscard]] detail::task_for<result<args>, Ts...> emit_with_ack(std::string_view name,
+                                                                    Ts&&... values) const {
     return detail::emit_with_ack(to_, name, args_builder(values...).view(), flags_);
   }
   template <class Answer, class... Arguments, class... Ts>
-  [[nodiscard]] task<result<args>> emit_with_ack(const typed_event<Answer, Arguments...>& contract,
-                                                 Ts&&... values) const {
+  [[nodiscard]] detail::task_for<result<args>, Ts...> emit_with_ack(
+      const typed_event<Answer, Arguments...>& contract, Ts&&... values) const {
     detail::check_values<std::remove_cvref_t<Ts>...>(contract);
     return emit_with_ack(contract.name, std::forward<Ts>(values)...);
   }
   /// Sends an event and waits for the answer as a T. Errors: ack_timeout, disconnected,
   /// bad_arguments.
   template <class T, class... Ts>
-  [[nodiscard]] task<result<T>> ask(std::string_view name, Ts&&... values) const {
+  [[nodiscard]] detail::task_for<result<T>, Ts...> ask(std::string_view name,
+                                                       Ts&&... values) const {
     return detail::as_typed<T>(emit_with_ack(name, std::forward<Ts>(values)...));
   }
   template <class Answer, class... Arguments, class... Ts>
-  [[nodiscard]] task<result<Answer>> ask(const typed_event<Answer, Arguments...>& contract,
-                                         Ts&&... values) const {
+  [[nodiscard]] detail::task_for<result<Answer>, Ts...> ask(
+      const typed_event<Answer, Arguments...>& contract, Ts&&... values) const {
     detail::check_values<std::remove_cvref_t<Ts>...>(contract);
     return ask<Answer>(contract.name, std::forward<Ts>(values)...);
+  }
+  /// For an argument in braces.
+  template <class Answer, class Argument>
+  [[nodiscard]] detail::task_for<result<Answer>, Argument> ask(
+      const typed_event<Answer, Argument>& contract,
+      const std::type_identity_t<Argument>&& value) const {
+    return ask(contract, value);
   }
 
  private:
@@ -360,25 +373,25 @@ class broadcast_operator {
     return emit(contract.name, values...);
   }
   template <class... Ts>
-  [[nodiscard]] task<broadcast_answers> emit_with_ack(std::string_view name, Ts&&... values) const {
-    static_assert(detail::can_be_awaited<Ts...>,
-                  "gossamer: g++ 12 would destroy this temporary twice: give it a name first");
+  [[nodiscard]] detail::task_for<broadcast_answers, Ts...> emit_with_ack(std::string_view name,
+                                                                         Ts&&... values) const {
     return detail::broadcast_with_ack(nsp_, which_, name, args_builder(values...).view());
   }
   template <class Answer, class... Arguments, class... Ts>
-  [[nodiscard]] task<broadcast_answers> emit_with_ack(
+  [[nodiscard]] detail::task_for<broadcast_answers, Ts...> emit_with_ack(
       const typed_event<Answer, Arguments...>& contract, Ts&&... values) const {
     detail::check_values<std::remove_cvref_t<Ts>...>(contract);
     return emit_with_ack(contract.name, std::forward<Ts>(values)...);
   }
   /// As `emit_with_ack`, and converts each answer to a T.
   template <class T, class... Ts>
-  [[nodiscard]] task<typed_answers<T>> ask(std::string_view name, Ts&&... values) const {
+  [[nodiscard]] detail::task_for<typed_answers<T>, Ts...> ask(std::string_view name,
+                                                              Ts&&... values) const {
     return detail::as_typed<T>(emit_with_ack(name, std::forward<Ts>(values)...));
   }
   template <class Answer, class... Arguments, class... Ts>
-  [[nodiscard]] task<typed_answers<Answer>> ask(const typed_event<Answer, Arguments...>& contract,
-                                                Ts&&... values) const {
+  [[nodiscard]] detail::task_for<typed_answers<Answer>, Ts...> ask(
+      const typed_event<Answer, Arguments...>& contract, Ts&&... values) const {
     detail::check_values<std::remove_cvref_t<Ts>...>(contract);
     return ask<Answer>(contract.name, std::forward<Ts>(values)...);
   }

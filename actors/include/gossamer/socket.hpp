@@ -39,13 +39,21 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
 
   /// Asks the client and returns the answer as a T.
   template <class T, class... Ts>
-  [[nodiscard]] task<result<T>> ask(std::string_view name, Ts&&... values) const {
+  [[nodiscard]] detail::task_for<result<T>, Ts...> ask(std::string_view name,
+                                                       Ts&&... values) const {
     return sender().template ask<T>(name, std::forward<Ts>(values)...);
   }
   template <class Answer, class... Arguments, class... Ts>
-  [[nodiscard]] task<result<Answer>> ask(const typed_event<Answer, Arguments...>& contract,
-                                         Ts&&... values) const {
+  [[nodiscard]] detail::task_for<result<Answer>, Ts...> ask(
+      const typed_event<Answer, Arguments...>& contract, Ts&&... values) const {
     return sender().ask(contract, std::forward<Ts>(values)...);
+  }
+  /// For an argument in braces.
+  template <class Answer, class Argument>
+  [[nodiscard]] detail::task_for<result<Answer>, Argument> ask(
+      const typed_event<Answer, Argument>& contract,
+      const std::type_identity_t<Argument>&& value) const {
+    return ask(contract, value);
   }
 
   /// All sockets of the namespace except this one. `to`, `in`, `except` and `local` begin there.

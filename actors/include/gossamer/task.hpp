@@ -7,9 +7,11 @@
 // `co_await` runs.
 //
 // g++ 12 destroys some temporaries of a `co_await` expression twice: structs made with braces, and
-// lambdas that capture more than references and numbers. gossamer's functions do not compile with
-// such an argument: give it a name first. They cannot see the arguments of other functions in the
-// same expression, so do the same there.
+// lambdas that capture more than references and numbers. To await a call of gossamer with such an
+// argument does not compile: give the argument or the call's result a name first. Arguments of
+// other functions in the same expression cannot be checked, so do the same there. The check cannot
+// tell these temporaries from other rvalues; GOSSAMER_NO_AWAIT_CHECK, defined for the whole
+// program, turns it off.
 #pragma once
 
 #include <coroutine>
@@ -18,6 +20,7 @@
 #include <optional>
 #include <type_traits>
 #include <utility>
+#include <variant>
 
 namespace gossamer {
 
@@ -29,21 +32,41 @@ namespace detail {
 template <class T, class Done, class Failed>
 void start(std::shared_ptr<const void> ground, task<T> work, Done done, Failed failed);
 
-/// False for arguments that g++ 12 destroys twice. The Ts are those of forwarding references.
-#if defined(__GNUC__) && !defined(__clang__) && __GNUC__ < 13
-template <class... Ts>
-inline constexpr bool can_be_awaited = ((std::is_lvalue_reference_v<Ts> ||
-                                         std::is_trivially_destructible_v<Ts> ||
-                                         !std::is_aggregate_v<Ts>)&&...);
-template <class Function>
-inline constexpr bool function_can_be_awaited =
-    std::is_lvalue_reference_v<Function> || std::is_trivially_destructible_v<Function>;
+#if defined(__GNUC__) && !defined(__clang__) && __GNUC__ < 13 && !defined(GOSSAMER_NO_AWAIT_CHECK)
+inline constexpr bool checks_awaits = true;
 #else
-template <class... Ts>
-inline constexpr bool can_be_awaited = true;
-template <class Function>
-inline constexpr bool function_can_be_awaited = true;
+inline constexpr bool checks_awaits = false;
 #endif
+
+/// Which argument of a call g++ 12 may destroy twice if the call is the operand of `co_await`.
+enum class await_hazard { none, aggregate, lambda };
+
+// The types are those of forwarding references, so an lvalue is trivially destructible.
+template <class T>
+concept checked_rvalue = checks_awaits && !std::is_trivially_destructible_v<T>;
+template <class T>
+concept checked_aggregate = checked_rvalue<T> && std::is_aggregate_v<T>;
+// A lambda with captures cannot be assigned to, unlike a std::function.
+template <class T>
+concept checked_lambda = checked_rvalue<T> && !std::is_move_assignable_v<T>;
+
+template <class... Ts>
+inline constexpr await_hazard hazard_of_values = (checked_aggregate<Ts> || ...)
+                                                     ? await_hazard::aggregate
+                                                     : await_hazard::none;
+template <class Function>
+inline constexpr await_hazard hazard_of_function =
+    checked_lambda<Function> ? await_hazard::lambda : hazard_of_values<Function>;
+
+/// Compiles only without a hazard.
+template <class Awaited, await_hazard Hazard>
+constexpr void check_await() {
+  static_assert(Hazard != await_hazard::aggregate,
+                "gossamer: g++ 12 would destroy this temporary twice: give it a name first");
+  static_assert(Hazard != await_hazard::lambda,
+                "gossamer: g++ 12 would destroy this lambda twice: capture by reference, or give "
+                "it a name");
+}
 
 // Resumes the awaiting coroutine, if there is one, when the task has ended.
 struct task_final {
@@ -206,6 +229,30 @@ template <class T>
 struct is_task : std::false_type {};
 template <class T>
 struct is_task<task<T>> : std::true_type {};
+
+/// A task that can only be awaited by its name, when the arguments of its call are gone.
+template <class T, await_hazard Hazard>
+struct [[nodiscard]] named_task : task<T> {
+  named_task(task<T> work) noexcept : task<T>(std::move(work)) {}  // NOLINT: from a return value
+};
+template <class T, await_hazard Hazard>
+task<T> operator co_await(named_task<T, Hazard>& work) {
+  return std::move(work);
+}
+template <class T, await_hazard Hazard>
+task<T> operator co_await(named_task<T, Hazard>&& work) {
+  check_await<T, Hazard>();
+  return std::move(work);
+}
+template <class T, await_hazard Hazard>
+struct is_task<named_task<T, Hazard>> : std::true_type {};
+
+template <class T, await_hazard Hazard>
+using checked_task =
+    std::conditional_t<Hazard == await_hazard::none, task<T>, named_task<T, Hazard>>;
+/// The task<T> of a call with these arguments.
+template <class T, class... Ts>
+using task_for = checked_task<T, hazard_of_values<Ts...>>;
 
 }  // namespace detail
 }  // namespace gossamer

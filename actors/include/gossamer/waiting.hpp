@@ -97,9 +97,7 @@ class [[nodiscard]] completion {
   using callback = typename detail::callback_of<T>::type;
   template <std::invocable<callback> Begin>
   explicit completion(Begin&& begin) : begin_(std::forward<Begin>(begin)) {  // NOLINT: no copy
-    static_assert(detail::function_can_be_awaited<Begin>,
-                  "gossamer: g++ 12 would destroy this lambda twice: capture by reference, or give "
-                  "it a name");
+    detail::check_await<Begin, detail::hazard_of_function<Begin>>();
   }
   completion(const completion&) = delete;
   completion& operator=(const completion&) = delete;

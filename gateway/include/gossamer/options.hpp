@@ -5,17 +5,23 @@
 #pragma once
 
 #include "gossamer/deflate_options.hpp"
+#include "gossamer/engine_session.hpp"
+#include "gossamer/http.hpp"
 #include "gossamer/http_options.hpp"
 #include "gossamer/log.hpp"
+#include "gossamer/parser.hpp"
 #include "gossamer/plain_function.hpp"
 #include "gossamer/session.hpp"
 
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <fmt/format.h>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
+#include <regex>
 #include <string>
 #include <string_view>
 #include <vector>

@@ -17,6 +17,7 @@
 #error "gossamer: C++20 is needed: -std=c++20, or in CMake a link to gossamer::gossamer"
 #endif
 
+#include "gossamer/guarded.hpp"
 #include "gossamer/nsp.hpp"
 #include "gossamer/options.hpp"
 
@@ -41,12 +42,8 @@ class Collectable;
 namespace gossamer {
 
 class cluster_handle;
-class session_acceptor;
 namespace cluster {
 class port;
-}
-namespace http {
-class router;
 }
 namespace detail {
 class delayed_call;
@@ -179,7 +176,8 @@ class server : public detail::nsp_wide<server> {
     return sockets().server_side_emit(event_and_values...);
   }
   template <class... Ts>
-  [[nodiscard]] task<broadcast_answers> server_side_emit_with_ack(Ts&&... event_and_values) {
+  [[nodiscard]] detail::task_for<broadcast_answers, Ts...> server_side_emit_with_ack(
+      Ts&&... event_and_values) {
     return sockets().server_side_emit_with_ack(std::forward<Ts>(event_and_values)...);
   }
 
@@ -216,16 +214,14 @@ class server : public detail::nsp_wide<server> {
   /// wait, and with `errc::server_stopped`.
   template <class Function>
   [[nodiscard]] auto blocking(Function&& what) {
-    static_assert(detail::function_can_be_awaited<Function>,
-                  "gossamer: g++ 12 would destroy this lambda twice: capture by reference, or give "
-                  "it a name");
-    return run_blocking(std::make_shared<detail::blocking_call<std::decay_t<Function>>>(
-        std::forward<Function>(what)));
+    using call = detail::blocking_call<std::decay_t<Function>>;
+    return detail::checked_task<typename call::value_type, detail::hazard_of_function<Function>>(
+        run_blocking(std::make_shared<call>(std::forward<Function>(what))));
   }
 
   // -- HTTP and Engine.IO -------------------------------------------------------------------------
 
-  /// The program's own routes. Include <gossamer/http.hpp>.
+  /// The program's own routes.
   [[nodiscard]] http::router& http();
   /// Adds an engine middleware after those of the options, for requests that arrive from now on.
   void use_engine(engine_middleware one);

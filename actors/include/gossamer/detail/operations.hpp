@@ -8,6 +8,7 @@
 #include "gossamer/errc.hpp"
 #include "gossamer/handshake.hpp"
 #include "gossamer/ids.hpp"
+#include "gossamer/parser.hpp"
 #include "gossamer/plain_function.hpp"
 #include "gossamer/selection.hpp"
 #include "gossamer/session.hpp"
@@ -15,6 +16,7 @@
 
 #include <boost/json/value.hpp>
 
+#include <any>
 #include <atomic>
 #include <chrono>
 #include <cstddef>
@@ -22,6 +24,7 @@
 #include <exception>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <string>

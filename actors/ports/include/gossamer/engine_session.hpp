@@ -79,4 +79,8 @@ class session_acceptor {
   ~session_acceptor() = default;
 };
 
+/// Other names that released programs use.
+using connection = engine_session;
+using close_reason = disconnect_reason;
+
 }  // namespace gossamer

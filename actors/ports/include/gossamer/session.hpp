@@ -2,6 +2,8 @@
 // why it ended. And what a program may set for sessions that return.
 #pragma once
 
+#include "gossamer/chrono.hpp"
+
 #include <chrono>
 #include <cstddef>
 #include <cstdint>

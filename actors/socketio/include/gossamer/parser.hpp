@@ -4,8 +4,8 @@
 //     how.parser = gossamer::msgpack_parser();
 //
 // A server has one parser, which all of its clients speak. Without one it speaks the default format
-// of Socket.IO. An application's own parser derives from `gossamer::parser`; docs/parsers.md builds
-// one.
+// of Socket.IO. An application's own parser derives from `gossamer::parser`; docs/api/parsers.md
+// builds one.
 //
 // Between the application and a parser, a packet always has the same form: a type, a namespace, an
 // optional id, and its payload as JSON text with binaries beside it. So handlers, typed arguments,
@@ -43,7 +43,9 @@
 #include "gossamer/result.hpp"
 #include "gossamer/shared_frame.hpp"
 
+#include <bit>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <concepts>
+#include <initializer_list>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,6 +17,9 @@ struct room_names {
   /// `{"a", "b"}`. Not an initializer_list, because g++ 12 cannot compile one inside `co_await`.
   template <std::convertible_to<std::string_view>... Names>
   room_names(const Names&... several) : names{std::string(several)...} {}  // NOLINT
+  /// An initializer_list with a name.
+  template <std::same_as<std::initializer_list<std::string>> List>
+  room_names(const List& several) : names(several) {}  // NOLINT
   std::vector<std::string> names;
 };
 

@@ -1,0 +1,4 @@
+// Forwards to <gossamer/operators.hpp>, for programs that include this name.
+#pragma once
+
+#include "gossamer/operators.hpp"

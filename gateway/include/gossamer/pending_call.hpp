@@ -1,0 +1,4 @@
+// Forwards to <gossamer/server.hpp>, for programs that include this name.
+#pragma once
+
+#include "gossamer/server.hpp"

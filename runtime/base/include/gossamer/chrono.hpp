@@ -1,0 +1,14 @@
+// The time types of gossamer, all of a steady clock.
+#pragma once
+
+#include <chrono>
+
+namespace gossamer {
+
+using clock = std::chrono::steady_clock;
+using time_point = clock::time_point;
+using duration = clock::duration;
+using milliseconds = std::chrono::milliseconds;
+using seconds = std::chrono::seconds;
+
+}  // namespace gossamer
