@@ -229,11 +229,8 @@ function suite(release, transport) {
     a.on('vote', (n, reply) => reply(n + 1));
     b.on('vote', (n, reply) => reply(n + 2));
     assert.deepEqual(await ask(c, 'op-emit-ack', { to: [unique('empty')], timeout: patience_ms }, 'vote', [1]), { ok: true, responses: [] });
-    let partial;
-    for (let timeout = 100; timeout < 8000 && partial?.responses.length !== 2; timeout *= 2) { // two acks, if the time is long enough
-      partial = await ask(c, 'op-emit-ack', { to: [room], timeout }, 'vote', [1]);
-      assert.equal(partial.ok, false);
-    }
+    const partial = await ask(c, 'op-emit-ack', { to: [room], timeout: 2000 }, 'vote', [1]);
+    assert.equal(partial.ok, false);
     assert.deepEqual([...partial.responses].sort(), [2, 3]);
     c.on('vote', (n, reply) => reply(n + 3));
     const whole = await ask(c, 'op-emit-ack', { to: [room], timeout: patience_ms }, 'vote', [1]);

@@ -111,11 +111,8 @@ describe('three nodes', () => {
     const whole = await ask(all[1], 'op-emit-ack', { to: [room], timeout: 20_000 }, 'question', [1]);
     assert.equal(whole.ok, true);
     assert.deepEqual(whole.responses.sort(), [10, 11, 12]);
-    let part;
-    for (let timeout = 500; timeout <= 8000 && part?.responses.length !== 2; timeout *= 2) { // two acks, if the time is long enough
-      part = await ask(all[1], 'op-emit-ack', { to: [room], timeout }, 'question', [2]);
-      assert.equal(part.ok, false);
-    }
+    const part = await ask(all[1], 'op-emit-ack', { to: [room], timeout: 4000 }, 'question', [2]);
+    assert.equal(part.ok, false);
     assert.deepEqual(part.responses.sort(), [20, 21]);
   });
 

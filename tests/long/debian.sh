@@ -77,7 +77,7 @@ enter() {
     chroot "$root" bash -c "cd $tree && exec \"\$@\"" bash "$@"
 }
 
-free_port() { python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])'; }
+free_port() { PYTHONPATH=tests/program python3 -B -c 'from ports import free_ports; print(free_ports(4))'; }
 
 # expect URL TEXT: fails unless the answer from this URL contains the text.
 expect() {

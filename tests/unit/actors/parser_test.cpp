@@ -1,4 +1,4 @@
-// Servers with another parser: the one in docs/parsers.md, and msgpack.
+// Servers with another parser: the one in docs/api/parsers.md, and msgpack.
 #include "gossamer/parser.hpp"
 
 #include "gossamer/errc.hpp"

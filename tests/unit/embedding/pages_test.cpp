@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <thread>
 
 namespace {
 
@@ -35,7 +36,6 @@ TEST(Pages, Parser) {
   EXPECT_EQ(io.connect().ask<int>("add", 1, 2), 3);
 }
 
-// begin: lines
 class lines final : public gossamer::parser {
  public:
   void encode(const gossamer::outgoing_packet& p, gossamer::message_list& out) const override {
@@ -63,7 +63,6 @@ class lines final : public gossamer::parser {
   static constexpr std::array<std::string_view, 5> words{"connect", "disconnect", "event", "ack",
                                                          "error"};
 };
-// end
 
 TEST(Pages, OwnParser) {
   gossamer::options how;
@@ -118,7 +117,11 @@ TEST(Pages, Threads) {
   });
   // end
   auto ada = io.connect();
-  ada.emit("report", "May");
+  const auto report = ada.emit_with_ack("report", "May");
+  ASSERT_TRUE(pool.last);
+  std::thread(pool.last).join();
+  io.run();
+  EXPECT_EQ(report.get<std::string>(), "report of May");
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// docs/clustering.md has every log line about members, with what to do.
+// docs/operations.md has every log line about members, with what to do.
 #include "runtime/links/membership_news.hpp"
 
 #include <gtest/gtest.h>
@@ -75,7 +75,7 @@ TEST(ClusteringPage, HasEveryLineAboutMembers) {
                                      [&](const row& one) { return one.kind == which; });
     EXPECT_EQ(is_logged, has_row) << text_of(which);
   }
-  const std::string path = GOSSAMER_SOURCE_DIR "/docs/clustering.md";
+  const std::string path = GOSSAMER_SOURCE_DIR "/docs/operations.md";
   std::stringstream page;
   page << std::ifstream(path).rdbuf();
   const auto text = page.str();

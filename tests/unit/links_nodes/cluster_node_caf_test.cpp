@@ -74,9 +74,11 @@ TEST(ClusterNode, BothDialAtTheSameTime) {
   for (int round = 0; round < 30; ++round) {
     cluster_settings first = test_settings("a");
     cluster_settings second = test_settings("b");
+    // Each must know the other's port first. Nothing else takes ports of this loopback address.
+    first.listen.ip.back() = second.listen.ip.back() = 77;
     {
-      test_node free_ports(test_settings("a"));
-      test_node more_free_ports(test_settings("b"));
+      test_node free_ports(first);
+      test_node more_free_ports(second);
       first.listen = free_ports.at();
       second.listen = more_free_ports.at();
     }

@@ -1,5 +1,5 @@
-// The other rows of the table of edge cases in docs/internals/membership.md. Each has at least one test,
-// which is named after it.
+// The other rows of the table of edge cases in docs/internals/membership.md. Each has at least one
+// test, which is named after it.
 #include "tests/unit/membership/fixture.hpp"
 
 #include <set>

@@ -1,5 +1,6 @@
 // The ordinary rules for what a node believes about others and about itself. The tests for the
-// table of edge cases in docs/internals/membership.md are in swim_identity_test.cpp and swim_rows_test.cpp.
+// table of edge cases in docs/internals/membership.md are in swim_identity_test.cpp and
+// swim_rows_test.cpp.
 #include "tests/unit/membership/fixture.hpp"
 
 namespace gossamer::membership {

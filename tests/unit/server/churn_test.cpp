@@ -16,6 +16,9 @@
 #include <thread>
 #include <vector>
 
+// Part of the sanitizers' runtime. g++ installs no header for it.
+extern "C" std::size_t __sanitizer_get_current_allocated_bytes();
+
 namespace gossamer::test {
 namespace {
 
@@ -34,10 +37,10 @@ std::ptrdiff_t open_fds() {
   return std::distance(fs::directory_iterator("/proc/self/fd"), fs::directory_iterator());
 }
 
-// Bytes from malloc, which C libraries use. 0 if a sanitizer has replaced malloc.
+// Bytes from malloc, which C libraries use.
 std::ptrdiff_t malloc_bytes() {
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-  return 0;
+  return static_cast<std::ptrdiff_t>(__sanitizer_get_current_allocated_bytes());
 #else
   const auto now = ::mallinfo2();
   return static_cast<std::ptrdiff_t>(now.uordblks + now.hblkhd);
@@ -176,6 +179,7 @@ TEST_F(ChurnWithALeak, IsDetected) {
   serve(warm_up);
   const auto after = count_when_empty();
   EXPECT_GE((after.heap - before.heap) / warm_up, 100);
+  EXPECT_GE((after.malloced - before.malloced) / warm_up, 100);
 }
 
 }  // namespace

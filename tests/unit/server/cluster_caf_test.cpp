@@ -192,7 +192,7 @@ TEST(Cluster, ForgetsRequestsOfAServerThatHasEnded) {
   }
   may_answer.set_value();
   caf::anon_send_exit(slow, caf::exit_reason::user_shutdown);
-  std::this_thread::sleep_for(100ms);
+  EXPECT_TRUE(eventually([&] { return called.use_count() == 1; })) << "the callback is dropped";
   EXPECT_FALSE(*called);
 }
 

@@ -22,6 +22,11 @@ struct Waiting : site {
       known.push_back(s);
       return 1;
     });
+    // Answers after the earlier timers of the client's lane.
+    io.on("later", [this]() -> task<int> {
+      co_await io.sleep(50ms);
+      co_return 1;
+    });
   }
   /// The socket of a new client.
   gossamer::socket socket_of(client& one) {
@@ -87,7 +92,7 @@ TEST_F(Waiting, ACallThatRepeatsMayCancelItself) {
   client ada(io);
   (void)ada.ask(R"(["begin"])");
   EXPECT_TRUE(eventually([&] { return calls == 3; }));
-  std::this_thread::sleep_for(50ms);
+  EXPECT_EQ(ada.ask(R"(["later"])"), "[1]");
   EXPECT_EQ(calls, 3);
   stop();
 }
@@ -98,14 +103,14 @@ TEST_F(Waiting, ACancelledCallDoesNotBeginLater) {
   std::promise<pending_call> made;
   io.on("begin", [&] {
     made.set_value(io.after(1ms, [&] { came_later = cancelled.load(); }));
-    std::this_thread::sleep_for(100ms);  // the lane is busy, and then the time has come
+    std::this_thread::sleep_for(20ms);  // the call becomes due while the lane is busy
+    EXPECT_TRUE(eventually([&] { return cancelled.load(); }));
   });
   client ada(io);
   ada.emit(R"(["begin"])");
   made.get_future().get().cancel();
   cancelled = true;
-  (void)ada.ask(R"(["sync"])");
-  std::this_thread::sleep_for(20ms);
+  EXPECT_EQ(ada.ask(R"(["later"])"), "[1]");
   EXPECT_FALSE(came_later);
   stop();
 }
@@ -115,15 +120,18 @@ TEST_F(Waiting, ACallMayOwnWhatCancelsIt) {
     ~job() { call.cancel(); }
     pending_call call;
   };
+  std::weak_ptr<job> last;
   const auto run = [&] {
     const auto one = std::make_shared<job>();
+    last = one;
     one->call = io.every(10ms, [one] {});
     return one->call;
   };
   run().cancel();
+  EXPECT_TRUE(eventually([&] { return last.expired(); }));
   (void)run();  // dropped by the stop
-  std::this_thread::sleep_for(50ms);
   stop();
+  EXPECT_TRUE(last.expired());
 }
 
 TEST_F(Waiting, WhatIsLateIsNotMadeUpFor) {

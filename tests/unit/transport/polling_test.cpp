@@ -321,20 +321,6 @@ TEST(TransportPolling, RefusesAnOctetStream) {
   EXPECT_EQ(server.app.notes.next(), "closed: transport error");
 }
 
-TEST(TransportPolling, PingsClientsAndClosesSilentOnes) {
-  test_server server(with([](auto& o) {
-    o.ping_interval = 60ms;
-    o.ping_timeout = 500ms;  // long enough for a busy machine
-  }));
-  auto client = server.connect();
-  const std::string sid = open_polling(client);
-  EXPECT_EQ(client.get(url("polling", sid)).body, "2");
-  EXPECT_EQ(server.app.notes.next(), "closed: ping timeout");
-  EXPECT_EQ(server.log.next().substr(0, 14), "session opened");
-  EXPECT_EQ(server.log.next(),
-            "session closed sid=" + sid + " reason=ping_timeout transport=polling");
-}
-
 TEST(TransportPolling, SendsTheInitialPacketWithTheOpenPacket) {
   engine_options options;
   options.initial_packet = "welcome";

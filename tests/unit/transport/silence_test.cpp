@@ -26,6 +26,9 @@ class still_server {
     options.allow_eio3 = true;
     options.ping_interval = ping_interval;
     options.ping_timeout = ping_timeout;
+    options.log = logger(log_level::debug, [this](log_level, std::string_view line) {
+      log.write(std::string(line));
+    });
     routes_.served = engine::make(http_, app, std::move(options));
     http::listen_options where;
     where.address = "127.0.0.1";
@@ -86,6 +89,7 @@ class still_server {
   }
 
   echo_acceptor app;
+  journal log;
 
  private:
   lane_options how(std::size_t lanes) {
@@ -103,6 +107,37 @@ class still_server {
   http::server http_;
   std::uint16_t port_ = 0;
 };
+
+TEST(TransportSilence, PingsClientsAndClosesSilentOnes) {
+  still_server server;
+  auto client = server.connect();
+  const std::string sid = server.open(client);
+  server.pass(ping_interval + 1s);
+  EXPECT_EQ(server.get(client, url("polling", sid)).body, "2");
+  server.pass(ping_timeout + 1s);
+  EXPECT_EQ(server.app.notes.next(), "closed: ping timeout");
+  EXPECT_EQ(server.log.next().substr(0, 14), "session opened");
+  EXPECT_EQ(server.log.next(),
+            "session closed sid=" + sid + " reason=ping_timeout transport=polling");
+}
+
+TEST(TransportSilence, ClosesOnlyTheProbeAtTheUpgradeTimeout) {
+  still_server server;
+  auto client = server.connect();
+  const std::string sid = server.open(client);
+  auto websocket = server.connect();
+  websocket.send(test_client::upgrade_request(url("websocket", sid)));
+  ASSERT_EQ(server.answer(websocket).status, 101U);
+  websocket.text("2probe");
+  while (!still_server::has_come(websocket)) server.run();
+  ASSERT_EQ(websocket.frame(), "text:3probe");
+  server.pass(engine_options().upgrade_timeout + 1s);
+  EXPECT_EQ(websocket.frame(), "close:1005");
+  client.send("POST " + url("polling", sid) +
+              " HTTP/1.1\r\nHost: a\r\nContent-Length: 6\r\n\r\n4alive");
+  EXPECT_EQ(server.answer(client).body, "ok");
+  EXPECT_EQ(server.get(client, url("polling", sid)).body, "4alive");
+}
 
 TEST(TransportSilence, RefusesAPollAfterTheDeadline) {
   still_server server;

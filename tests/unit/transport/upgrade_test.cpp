@@ -134,17 +134,6 @@ TEST(TransportUpgrade, ClosesOnlyTheProbeWhenItMisbehaves) {
   EXPECT_EQ(server.stats().polling, 1U);
 }
 
-TEST(TransportUpgrade, ClosesOnlyTheProbeAtTheTimeout) {
-  test_server server(with([](auto& o) { o.upgrade_timeout = 300ms; }));
-  auto client = server.connect();
-  const std::string sid = open_polling(client);
-  auto websocket = server.connect();
-  probe(websocket, sid);
-  EXPECT_EQ(websocket.frame(), "close:1005");
-  EXPECT_EQ(client.post(url("polling", sid), "4alive").body, "ok");
-  EXPECT_EQ(client.get(url("polling", sid)).body, "4alive");
-}
-
 TEST(TransportUpgrade, DeliversAnEarlierPostFirst) {
   test_server server;
   for (int round = 0; round < 6; ++round) {  // the POST comes from different lanes
