@@ -1,0 +1,146 @@
+"""The flags, options, routes, metrics and files of each release, with the program of this tree."""
+
+import re
+import shutil
+import socket
+import subprocess
+import tomllib
+import unittest
+from pathlib import Path
+from urllib.request import ProxyHandler, build_opener
+
+from ports import free_ports
+from program import PATIENCE_S, POLLING, Case, Running, run
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parents[1]
+RELEASES = ("0668357", "994e7de")
+ONLY_AFTER_EVENTS = {"gossamer_slow_handlers_total"}  # metrics without a sample on an idle node
+
+
+def listed(file):
+    """The words of each line of this file, of all releases."""
+    return [line.split() for release in RELEASES for line in (HERE / release / file).read_text().splitlines()]
+
+
+def text_of(value):
+    if isinstance(value, list):
+        return ",".join(value)
+    return str(value).lower() if isinstance(value, bool) else str(value)
+
+
+def in_current_names(options):
+    current = {re.sub("^recovery_", "connection_state_recovery_", name): value for name, value in options.items()}
+    if isinstance(current["cookie"], str):
+        current |= {"cookie": True, "cookie_name": current["cookie"]}
+    return current
+
+
+class Settings(Case):
+    def effective(self, *arguments, **variables):
+        done = run("--print-config", *arguments, **variables)
+        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        return tomllib.loads(done.stdout.replace("(secret)", ""))
+
+    def test_options_work_in_files_flags_and_variables(self):
+        for release in RELEASES:
+            file = HERE / release / "options.toml"
+            options = tomllib.loads(file.read_text())
+            flags = [f"--{name.replace('_', '-')}={text_of(value)}" for name, value in options.items()]
+            variables = {f"GOSSAMER_{name.upper()}": text_of(value) for name, value in options.items()}
+            wanted = in_current_names(options)
+            for got in (self.effective("--config", file), self.effective(*flags), self.effective(**variables)):
+                self.assertEqual({name: got.get(name) for name in wanted}, wanted, release)
+
+    def test_cookie_is_a_flag_or_a_name(self):
+        for arguments, wanted in (
+            (["--cookie"], (True, "io")),
+            (["--cookie", "--lanes", "1"], (True, "io")),
+            (["--cookie", "sid"], (True, "sid")),
+            (["--cookie", ""], (False, "io")),
+            (["--cookie=false"], (False, "io")),
+            (["--config", self.file("off.toml", 'cookie = ""')], (False, "io")),
+        ):
+            got = self.effective(*arguments)
+            self.assertEqual((got["cookie"], got["cookie_name"]), wanted, arguments)
+        self.assertIn("must be a name", self.refused("--cookie", "a b"))
+
+    def test_a_file_with_both_names_of_an_option_is_refused(self):
+        both = self.file("both.toml", "recovery_bytes_max = 5\nconnection_state_recovery_bytes_max = 6\n")
+        self.assertIn("both.toml:1: recovery_bytes_max is another name of", self.refused("--config", both))
+
+    def test_commands_have_their_flags(self):
+        flags = [(tuple(command), flag) for *command, flag in listed("flags.txt")]
+        helps = {command: run(*command, "--help").stdout for command in dict(flags)}
+        for command, flag in flags:
+            self.assertRegex(helps[command], rf"(?m)^  (\S+,)?{flag}[\s,]")
+
+    def test_version_is_that_of_the_project(self):
+        version = re.search(r"project\(gossamer VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
+        done = run("--version")
+        self.assertEqual((done.returncode, done.stdout), (0, f"gossamer {version}\n"))
+
+    def test_inventory_is_read_whole(self):
+        columns = "host address port nodes cluster_port ops_host ops_port role program flags".split()
+        script = 'source "$0"; read_inventory "$1"; IFS=,' + "".join(f'; echo "${{{name}[*]}}"' for name in columns)
+        read = subprocess.check_output(["bash", "-c", script, ROOT / "deploy/cluster/lib.sh", HERE / "994e7de/inventory"])
+        self.assertEqual(read.decode().splitlines(), [
+            "web1,web2,admin@web3", "10.0.0.1,10.0.0.2,10.0.0.3", "3000,3000,80", "4,4,2", "7946,7946,7000",
+            "127.0.0.1,127.0.0.1,10.0.0.3", "9464,9464,9000", "seed,seed,node", ",,/opt/app", ",--web-dir /srv/page --lanes 2,"])
+
+
+class Nodes(Case):
+    def setUp(self):
+        super().setUp()
+        self.secret = shutil.copy(HERE / "994e7de/secret", self.folder)
+
+    def node(self, name, *flags, port=0, ops=""):
+        return self.enterContext(Running(
+            "--listen=127.0.0.1:0", f"--ops-listen={ops}", f"--cluster-name={name}", f"--cluster-listen=127.0.0.1:{port}",
+            f"--cluster-secret-file={self.secret}", f"--cluster-control-dir={self.folder}", *flags))
+
+    def test_a_node_finds_its_cluster_by_the_peers_file(self):
+        port = free_ports()
+        self.file("peers", (HERE / "994e7de/peers").read_text().replace(":11946", f":{port}"))
+        self.node("a", port=port)
+        self.assertIn(f":{port} ", self.node("b", f"--cluster-state-dir={self.folder}").line("member a at .* is up"))
+
+    def test_the_secret_gives_the_same_key(self):
+        self.node("a")
+        self.assertEqual(run("keyring", "--dir", self.folder).stdout, "d9d6bb3f\n")
+
+    def test_routes_answer_and_metrics_keep_their_types_and_labels(self):
+        port, plain, bridged, no_redis = (free_ports() for _ in range(4))
+        self.node("a", port=port, ops=f"127.0.0.1:{plain}")
+        flags = (f"--cluster-join=127.0.0.1:{port}", f"--redis=redis://127.0.0.1:{no_redis}")
+        self.node("b", *flags, ops=f"127.0.0.1:{bridged}").line("b has joined the cluster")
+        get = build_opener(ProxyHandler({})).open
+        for route in ("healthz", "readyz"):
+            with get(f"http://127.0.0.1:{plain}/{route}", timeout=PATIENCE_S) as response:
+                self.assertEqual(response.status, 200)
+        with get(f"http://127.0.0.1:{bridged}/metrics", timeout=PATIENCE_S) as response:
+            text = response.read().decode()
+        types = dict(re.findall(r"(?m)^# TYPE (\w+) (\w+)", text))
+        for name, kind, *labels in listed("metrics.txt"):
+            self.assertEqual(types.get(name), kind, name)
+            samples = re.findall(rf"(?m)^{name}(?:_count)?[{{ ].*", text)
+            self.assertTrue(samples or name in ONLY_AFTER_EVENTS, name)
+            for sample in samples:
+                self.assertCountEqual(re.findall(r'(\w+)="', sample), labels, name)
+
+    def test_an_empty_host_field_is_accepted(self):
+        at = self.node("a").connect()
+        with socket.create_connection((at.host, at.port), PATIENCE_S) as wire, wire.makefile("rb") as response:
+            wire.sendall(f"GET {POLLING} HTTP/1.1\r\nHost:\r\n\r\n".encode())
+            self.assertEqual(response.readline(), b"HTTP/1.1 200 OK\r\n")
+
+
+class Headers(unittest.TestCase):
+    def test_all_exist(self):
+        folders = [folder for top in ("runtime", "actors", "gateway") for folder in (ROOT / top).rglob("include")]
+        for (name,) in listed("headers.txt"):
+            self.assertTrue(any((folder / name).is_file() for folder in folders), name)
+
+
+if __name__ == "__main__":
+    unittest.main()
