@@ -16,9 +16,9 @@ set(GOSSAMER_SANITIZE "" CACHE STRING "Sanitizers to build with, e.g. address,un
 
 find_program(GOSSAMER_CCACHE ccache)
 if(GOSSAMER_CCACHE AND PROJECT_IS_TOP_LEVEL)
-  # Build folders beside each other share what they compiled.
+  # Build folders share what they compiled: BASEDIR makes the paths of their unity files relative.
   # The sloppiness is what precompiled headers need.
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_NOHASHDIR=1
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${PROJECT_BINARY_DIR}
       CCACHE_SLOPPINESS=pch_defines,time_macros ${GOSSAMER_CCACHE})
 endif()
 find_program(GOSSAMER_MOLD mold)
@@ -33,6 +33,7 @@ if(GOSSAMER_SANITIZE)
     add_compile_options(-fno-sanitize-recover=undefined)
     # UBSan's checks of pointers cost as much compile time as all else, and most of what they would find stops
     # AddressSanitizer too. They are on in the fuzz targets, which run all code that reads bytes from outside.
+    # CAF 0.17.6 also binds a null reference when it spawns an actor from a function without arguments.
     if(NOT GOSSAMER_FUZZ)
       add_compile_options(
         -fno-sanitize=null,alignment,object-size,vptr,pointer-overflow,nonnull-attribute,returns-nonnull-attribute)
@@ -46,6 +47,9 @@ endif()
 
 if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   add_compile_options(-Wno-subobject-linkage)  # GCC takes the sources in a unity file for headers
+  if(PROJECT_IS_TOP_LEVEL)
+    add_compile_options(--param=ggc-min-heapsize=1048576)  # saves GCC's garbage collections below 1 GiB
+  endif()
 endif()
 
 include(GNUInstallDirs)

@@ -48,7 +48,7 @@ mkdir -p "$build"
 cmake --preset release -B "$build" -DGOSSAMER_BENCH=OFF -DGOSSAMER_EXAMPLES=OFF > "$log" 2>&1 ||
   { tail -20 "$log" >&2; die "cmake failed"; }
 cmake --build "$build" --target help | grep '^gossamer: ' > /dev/null || die "this tree has no target 'gossamer' yet: nothing to start"
-deploy/watch-build.sh "$log" cmake --build "$build" --target gossamer ||
+deploy/watch-build.sh "$log" cmake --build "$build" -j "$(nproc)" --target gossamer ||
   { grep -A 5 -m 5 'error' "$log" >&2 || tail -20 "$log" >&2; die "the build failed"; }
 
 program=$(find "$build" -type f -name gossamer -perm -u+x -print -quit)

@@ -7,3 +7,6 @@ add_library(gossamer_gateway STATIC
 gossamer_library(gossamer_gateway)
 target_compile_definitions(gossamer_gateway PRIVATE GOSSAMER_VERSION="${gossamer_VERSION}")
 target_link_libraries(gossamer_gateway PUBLIC gossamer_actors gossamer_transport gossamer_http gossamer_ops gossamer_redis_bridge)
+if(CMAKE_BUILD_TYPE STREQUAL Debug)
+  set_target_properties(gossamer_gateway PROPERTIES UNITY_BUILD_BATCH_SIZE 12)  # less to compile after an edit
+endif()

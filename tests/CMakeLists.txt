@@ -1,12 +1,5 @@
 find_package(GTest REQUIRED)
-
-# gossamer_group(GROUP TARGET): building GROUP builds the target, e.g. all tests with one label.
-function(gossamer_group group target)
-  if(NOT TARGET ${group})
-    add_custom_target(${group})
-  endif()
-  add_dependencies(${group} ${target})
-endfunction()
+include(runner/suites.cmake)
 
 # Parses the headers that most tests include only once. Without this, std, Boost, GoogleTest and CAF take two thirds of
 # a test's compile time. Each file must still include what it uses; -DGOSSAMER_PRECOMPILED=OFF checks this.
@@ -39,52 +32,28 @@ if(TARGET tests_precompiled)
   gossamer_test_options(tests_precompiled)
 endif()
 
-# gossamer_test(NAME sources... LIBS libraries... LABEL unit|actor|gateway|slow)
+# gossamer_test(NAME sources... LIBS libraries... [LABEL unit|actor|gateway|slow] [TIER tier] [COST seconds]):
+# a GoogleTest program and its suite.
 function(gossamer_test name)
-  cmake_parse_arguments(arg "" "LABEL;TIMEOUT" "LIBS;SOURCES" ${ARGN})
-  add_executable(${name} ${arg_SOURCES} ${arg_UNPARSED_ARGUMENTS})
+  cmake_parse_arguments(arg "" "LABEL;TIER;COST" "LIBS" LABEL unit TIER default COST 1 ${ARGN})
+  add_executable(${name} ${arg_UNPARSED_ARGUMENTS})
   target_link_libraries(${name} PRIVATE ${arg_LIBS} GTest::gtest GTest::gmock GTest::gtest_main)
-  if(NOT arg_LABEL)
-    set(arg_LABEL unit)
-  endif()
-  if(arg_LABEL STREQUAL unit)
-    # Their helpers have common names, and the headers that they include are small.
-    set_target_properties(${name} PROPERTIES UNITY_BUILD OFF)
-  endif()
   if(arg_LABEL STREQUAL slow)
     gossamer_test_options(${name} OPTIMISED)
   else()
     gossamer_test_options(${name})
   endif()
-  if(NOT arg_TIMEOUT)
-    set(arg_TIMEOUT 120)
+  gossamer_suite(${name} COMMAND $<TARGET_FILE:${name}> --gtest_filter=*{filter}*
+    LABEL ${arg_LABEL} TIER ${arg_TIER} COST ${arg_COST})
+  if(arg_TIER STREQUAL default AND arg_LABEL MATCHES "actor|gateway" OR name MATCHES "^(base|lanes_unit|rooms)_test$")
+    set_property(TEST ${name} APPEND PROPERTY LABELS threads)  # for ThreadSanitizer
+    add_dependencies(tests_threads ${name})
   endif()
-  add_test(NAME ${name} COMMAND ${name})
-  set_tests_properties(${name} PROPERTIES LABELS ${arg_LABEL} TIMEOUT ${arg_TIMEOUT})
-  gossamer_group(tests_${arg_LABEL} ${name})
 endfunction()
 
-# CAF 0.17.6 binds a null reference when it spawns an actor from a function whose only argument is the actor
-# (init_fun_factory.hpp). UBSan rightly reports this. gossamer_plain_spawn(source...): the files that spawn such
-# actors, in the folder of their target.
-function(gossamer_plain_spawn)
-  set_source_files_properties(${ARGN} PROPERTIES COMPILE_OPTIONS -fno-sanitize=null)
-endfunction()
-
-# gossamer_long(NAME COMMAND program arguments... [ENVIRONMENT A=1...] [TIMEOUT seconds]): a test that only
-# `tests/run.sh --long` runs. If the program is a target, it is built first. Most of these are ordinary test programs
-# that run for longer because of their environment.
-function(gossamer_long name)
-  cmake_parse_arguments(arg "" "TIMEOUT" "COMMAND;ENVIRONMENT" ${ARGN})
-  if(NOT arg_TIMEOUT)
-    set(arg_TIMEOUT 7200)
-  endif()
-  add_test(NAME long_${name} COMMAND ${arg_COMMAND})
-  set_tests_properties(long_${name} PROPERTIES LABELS long TIMEOUT ${arg_TIMEOUT} ENVIRONMENT "${arg_ENVIRONMENT}")
-  list(GET arg_COMMAND 0 program)
-  if(TARGET ${program})
-    gossamer_group(tests_long ${program})
-  endif()
+# gossamer_compile_alone(source...): for files whose private names clash with others of their unity file.
+function(gossamer_compile_alone)
+  set_source_files_properties(${ARGN} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endfunction()
 
 # gossamer_fuzz(NAME sources... LIBS libraries...): a libFuzzer target with its corpus in fuzz/corpus/NAME.
@@ -97,7 +66,7 @@ function(gossamer_fuzz name)
   add_test(NAME ${name} COMMAND ${PROJECT_SOURCE_DIR}/tests/fuzz/run-target.sh
     $<TARGET_FILE:${name}> ${PROJECT_SOURCE_DIR}/tests/fuzz/corpus/${name})
   set_tests_properties(${name} PROPERTIES LABELS fuzz TIMEOUT 7200)
-  gossamer_group(fuzz_targets ${name})
+  add_dependencies(fuzz_targets ${name})
 endfunction()
 
 # gossamer_bench(NAME sources... LIBS libraries...)
@@ -105,9 +74,6 @@ function(gossamer_bench name)
   cmake_parse_arguments(arg "" "" "LIBS" ${ARGN})
   add_executable(${name} ${arg_UNPARSED_ARGUMENTS})
   target_link_libraries(${name} PRIVATE ${arg_LIBS} benchmark::benchmark)
-  if(GOSSAMER_SANITIZE)
-    target_compile_options(${name} PRIVATE -O0)  # it only has to compile
-  endif()
 endfunction()
 
 # Each area has its own CMakeLists.txt with its tests.
@@ -117,16 +83,19 @@ foreach(kind unit fuzz bench)
 endforeach()
 
 if(GOSSAMER_TESTS)
-  foreach(label unit actor gateway slow long)
-    add_custom_target(tests_${label})
-  endforeach()
+  add_custom_target(tests_threads)
   foreach(list IN LISTS unit_areas)
     cmake_path(GET list PARENT_PATH folder)
     add_subdirectory(${folder})
   endforeach()
-  foreach(folder simulation gateway conformance clients browser program cluster redis readme consumer wrong_programs tidy long)
-    if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
+  foreach(folder runner simulation wrong_programs tidy long)
+    add_subdirectory(${folder})
+  endforeach()
+  foreach(folder clients browser program cluster redis readme consumer compat)
+    if(GOSSAMER_PROGRAM AND GOSSAMER_EXAMPLES AND GOSSAMER_INSTALL)
       add_subdirectory(${folder})
+    else()
+      gossamer_skipped(${folder} "needs GOSSAMER_PROGRAM, GOSSAMER_EXAMPLES and GOSSAMER_INSTALL")
     endif()
   endforeach()
 endif()
@@ -139,6 +108,9 @@ if(GOSSAMER_FUZZ)
 endif()
 if(GOSSAMER_BENCH)
   find_package(benchmark REQUIRED)
+  if(GOSSAMER_SANITIZE)
+    add_compile_options(-O0)  # they only have to compile
+  endif()
   foreach(list IN LISTS bench_areas)
     cmake_path(GET list PARENT_PATH folder)
     add_subdirectory(${folder})

@@ -1,150 +1,170 @@
 #!/usr/bin/env bash
-# Installs what is missing, builds and runs the tests. The last line is "N passed, N failed".
+# Installs what is missing, builds and runs the tests. The last line is "N passed, N failed, N skipped".
 #
-#   tests/run.sh                  every test (ASan and UBSan build) and each fuzz target for 5 s
-#   tests/run.sh --quick          only the unit tests: no actors, network, browser, fuzzing or house style
-#   tests/run.sh --full           the same with clang-tidy not only on files that changed, but on as many as it can check in
-#                                 8 minutes
+#   tests/run.sh                  one build; unit, client, cluster and Redis tests
+#   tests/run.sh NAME [FILTER]    one suite, or its cases with FILTER in their names
+#   tests/run.sh --list           the names of the suites
+#   tests/run.sh --quick          only the unit tests of pure code
+#   tests/run.sh --full           as CI: with ASan and UBSan, plus linters, simulations, consumer and compatibility
+#                                 builds, and each fuzz target for 5 s
 #   tests/run.sh --fuzz SECONDS   only the fuzz targets, each for that long
-#   tests/run.sh --tsan           ThreadSanitizer: the tests of lanes, actors and gateway, against a CAF
-#                                 built with it (made once, by tests/tsan/build-caf.sh)
-#   tests/run.sh --long           only the tests that take hours: tests/long. Needs root
+#   tests/run.sh --tsan           only ThreadSanitizer, against a CAF built with it (once, by tests/tsan/build-caf.sh)
+#   tests/run.sh --long           ThreadSanitizer and the suites that take hours. Needs root
 #
-# Exit code 0 if nothing failed. Build logs are in build/<preset>/log.txt.
+# PRESET=asan runs the first four with sanitizers. Exit code 0 if nothing failed. Build logs are in build/<preset>/log.txt.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-usage() { sed -n '2,13s/^# \{0,1\}//p' tests/run.sh; }
-say() { printf 'run.sh [%4ds] %s\n' "$SECONDS" "$*"; }
+usage() { sed -n '2,14s/^# \{0,1\}//p' tests/run.sh; }
+say() { printf 'run.sh [%4ds] %s\n' "$SECONDS" "$*" >&2; }
+refuse() {
+  echo "run.sh: $*" >&2
+  exit 2
+}
+fail() {
+  say "$*"
+  echo "0 passed, 1 failed, 0 skipped"
+  exit 1
+}
 
-mode=all
-case ${1:-} in
-  "") ;;
-  --quick) mode=quick ;;
-  --full) export GOSSAMER_TIDY=all GOSSAMER_TIDY_SECONDS=480 ;;
-  --tsan) mode=tsan ;;
-  --long) mode=long ;;
-  --fuzz) mode=fuzz; export GOSSAMER_FUZZ_SECONDS=${2:?--fuzz needs a number of seconds} ;;
+mode=${1:---default}
+arguments_max=1
+case $mode in
+  --default | --list | --quick | --full | --tsan | --long) ;;
+  --fuzz)
+    [[ ${2:-} =~ ^[1-9][0-9]*$ ]] || refuse "--fuzz needs a number of seconds, got '${2:-}'"
+    export GOSSAMER_FUZZ_SECONDS=$2
+    arguments_max=2
+    ;;
   -h | --help) usage; exit 0 ;;
-  *) usage >&2; exit 2 ;;
+  -*) usage >&2; refuse "unknown option $mode" ;;
+  *) arguments_max=2 ;;
 esac
+[[ $# -le $arguments_max ]] || refuse "too many arguments: ${*:arguments_max+1}"
+preset=${PRESET:-dev}
+[[ $preset == dev || $preset == asan ]] || refuse "PRESET is dev or asan, got '$preset'"
 
-jobs=$(nproc)
-slow='gateway|slow|conformance|browser|cluster'
-passed=0
-failed=0
+cores=$(nproc)
+slots=$((2 * cores))  # see tests/runner/suites.cmake
+reports=()
 around_tests=()  # a command that runs ctest
+unset TEST_FILTER
 export UBSAN_OPTIONS=print_stacktrace=1
 export ASAN_OPTIONS=detect_stack_use_after_return=1  # as g++ 14 does by itself
 
-# Installs the Node packages of each lock file. Repeats this only if the lock file has changed.
-install_node_packages() {
-  local folder stamp
-  for folder in deploy/client tests/clients tests/redis tests/browser; do
-    [[ -e $folder/package-lock.json ]] || continue
-    stamp=$folder/node_modules/.installed
-    if [[ -e $stamp ]] && cmp -s "$folder/package-lock.json" "$stamp"; then continue; fi
-    say "npm ci in $folder"
-    (cd "$folder" && npm ci --silent --no-audit --no-fund) || return 1
-    cp "$folder/package-lock.json" "$stamp"
+# Installs the Node and Python packages of each folder, again only if their list has changed.
+install_packages() {
+  local folder into
+  for folder in deploy/client tests/clients tests/redis tests/browser tests/tidy; do
+    into=$folder/node_modules
+    if ! cmp -s "$folder/package-lock.json" "$into/.installed"; then
+      say "npm ci in $folder"
+      (cd "$folder" && npm ci --loglevel=error --no-audit --no-fund > /dev/null) || fail "npm ci failed in $folder"
+      cp "$folder/package-lock.json" "$into/.installed"
+    fi
+    if [[ -e $folder/requirements.txt ]] && ! cmp -s "$folder/requirements.txt" "$into/.python/.installed"; then
+      say "pip install in $folder"
+      rm -rf "$into/.python"
+      python3 -m pip install -q --disable-pip-version-check --no-deps --root-user-action=ignore --target "$into/.python" \
+        -r "$folder/requirements.txt" || fail "pip install failed in $folder"
+      cp "$folder/requirements.txt" "$into/.python/.installed"
+    fi
   done
-  # An emitter of another language.
-  folder=tests/redis/node_modules/.python
-  [[ -e $folder ]] || python3 -m pip install -q --no-deps --root-user-action=ignore --target "$folder" -r tests/redis/requirements.txt
 }
 
-# build PRESET "TARGET..." [cmake options]: prints errors only.
-build() {
-  local preset=$1 targets log=build/$1/log.txt
-  read -ra targets <<< "$2"
-  shift 2
+build_failed() {
+  grep -m 8 -nE -A 6 'error:|Error' "build/$preset/log.txt" || tail -40 "build/$preset/log.txt"
+  fail "the build failed, all of it is in build/$preset/log.txt"
+}
+
+# configure PRESET [cmake options]: chooses the folder of the following `build` and `run`.
+configure() {
+  preset=$1
   mkdir -p "build/$preset"
-  say "building $preset"
-  if ! { cmake --preset "$preset" "$@" > "$log" 2>&1 &&
-    deploy/watch-build.sh "$log" cmake --build "build/$preset" --target "${targets[@]}" -j "$jobs"; }; then
-    grep -nE -A 6 'error|Error|FAILED' "$log" | head -60 || tail -40 "$log"
-    say "the build of $preset failed, all of it is in $log"
-    echo "$passed passed, $((failed + 1)) failed"
-    exit 1
-  fi
+  cmake --preset "$@" > "build/$preset/log.txt" 2>&1 || build_failed
 }
 
-# count FILE ATTRIBUTE: a number from a JUnit report's first line.
-count() { sed -n "/^[[:space:]]*$2=/{s/[^0-9]//gp;q}" "$1"; }
+# build TARGET...: prints progress and errors only.
+build() {
+  say "building $preset"
+  deploy/watch-build.sh "build/$preset/log.txt" cmake --build "build/$preset" -j "$cores" --target "$@" || build_failed
+}
 
-# run PRESET ctest-options...: runs tests and adds to the counts. A run without tests counts as failed.
+# suites [ctest options]: their names.
+suites() { ctest --test-dir "build/$preset" -N "$@" | sed -n 's/^ *Test *#[0-9]*: //p' | sort; }
+
+# run [ctest options]: the result is in the report, with the suites' whole output, which names their skips.
 run() {
-  local preset=$1 report total bad
-  shift
-  report=$PWD/build/$preset/report.xml
+  local report=$PWD/build/$preset/report-${#reports[@]}.xml
+  reports+=("$report")
   rm -f "$report"
-  say "ctest: $preset $*"
-  "${around_tests[@]}" ctest --test-dir "build/$preset" --output-on-failure --output-junit "$report" "$@" 2>&1 |
-    grep -vE '^(Internal ctest|Test project| +Start )' || true
-  total=0 bad=0
-  if [[ -e $report ]]; then
-    total=$(count "$report" tests)
-    bad=$(($(count "$report" failures) + $(count "$report" disabled) + $(count "$report" skipped)))
-  fi
-  if [[ ${total:-0} -eq 0 ]]; then
-    say "no test was run: $preset $*"
-    bad=1 total=1
-  fi
-  failed=$((failed + bad))
-  passed=$((passed + total - bad))
+  say "testing $preset"
+  "${around_tests[@]}" ctest --test-dir "build/$preset" --output-on-failure --no-label-summary --output-junit "$report" \
+    --test-output-size-passed 100000000 "$@" 2>&1 | grep --line-buffered -avE '^(Internal ctest|Test project| +Start )' || true
 }
 
 fuzz() {
-  local compiler
-  compgen -G 'tests/fuzz/*/CMakeLists.txt' > /dev/null || return 0
-  compiler=$(command -v clang++-14 || command -v clang++-19)
-  build fuzz fuzz_targets -DCMAKE_CXX_COMPILER="$compiler"
-  run fuzz -L fuzz -j "$jobs"
+  configure fuzz -DCMAKE_CXX_COMPILER="$(command -v clang++-14 || command -v clang++-19)"
+  build fuzz_targets
+  run -L fuzz -j "$cores"
 }
 
 tsan() {
-  local caf
-  caf=$(tests/tsan/build-caf.sh)
-  # Of the unit tests, only these have threads. -U forgets the results of CMake for an older CAF_ROOT.
-  build tsan "tests_actor tests_gateway base_test lanes_unit_test rooms_test" -U 'CAF_*' -DCAF_ROOT="$caf"
-  # A program with Debian's library would give false reports again.
-  local program
+  local caf program around_tests=()
+  caf=$(tests/tsan/build-caf.sh) || fail "cannot build CAF with ThreadSanitizer"
+  configure tsan -U 'CAF_*' -DCAF_ROOT="$caf"  # -U forgets the results for an older CAF_ROOT
+  build tests_threads
+  # A program with Debian's library would give false reports.
   while read -r program; do
-    if ldd "$program" | grep libcaf_core | grep -vqF "$caf"; then
-      say "$program is linked against another CAF"
-      failed=$((failed + 1))
-    fi
+    if ldd "$program" | grep libcaf_core | grep -vqF "$caf"; then fail "$program is linked against another CAF"; fi
   done < <(find build/tsan -type f -name '*_test' -perm -u+x)
   export TSAN_OPTIONS="suppressions=$PWD/tests/tsan/suppressions.txt second_deadlock_stack=1 history_size=5"
   # With many bits of address randomisation (newer kernels) the addresses that ThreadSanitizer needs may be in use.
   if setarch "$(uname -m)" -R true 2> /dev/null; then around_tests=(setarch "$(uname -m)" -R); fi
-  run tsan -L 'actor|gateway'
-  run tsan -R '^(base|lanes_unit|rooms)_test$'
+  run -L threads -j "$cores"
 }
 
-deploy/install-deps.sh --tests
+deploy/install-deps.sh --tests >&2
+install_packages
 case $mode in
-  quick)
-    build asan tests_unit
-    run asan -L unit -j "$jobs"
-    say "left out: tests of actors, network, clients, browser, house style and fuzz targets"
+  --default)
+    configure "$preset"
+    build tests_default
+    run -L default -j "$slots"
     ;;
-  fuzz) fuzz ;;
-  tsan) tsan ;;
-  long)
-    install_node_packages
-    build asan tests_long
-    run asan -L long
+  --list)
+    configure "$preset"
+    suites
+    exit 0
     ;;
-  all)
-    install_node_packages
-    build asan all -DGOSSAMER_BENCH=ON  # only to check that the benchmarks compile
-    # The quick tests come first, so that most mistakes show early.
-    run asan -LE "$slow|long" -j "$jobs"
-    run asan -L "$slow" -LE long -j "$jobs"
+  --quick)
+    configure "$preset"
+    mapfile -t names < <(suites -L unit)
+    build "${names[@]/#/suite_}"
+    run -L unit -j "$slots"
+    ;;
+  --full)
+    configure asan -DGOSSAMER_BENCH=ON  # only to check that the benchmarks compile
+    build all
+    # One after the other, so that no compiler takes the CPU from a server under test.
+    run -L default -j "$slots"
+    run -L full -j "$slots"
     fuzz
+    ;;
+  --fuzz) fuzz ;;
+  --tsan) tsan ;;
+  --long)
+    tsan
+    configure asan
+    build tests_long
+    run -L long
+    ;;
+  *)
+    configure "$preset"
+    grep -qxF -- "$mode" <<< "$(suites)" || refuse "there is no suite '$mode'; tests/run.sh --list names them"
+    build "suite_$mode"
+    TEST_FILTER=${2:-} run -R "^$mode\$"
     ;;
 esac
 say "done"
-echo "$passed passed, $failed failed"
-[[ $failed -eq 0 ]]
+python3 -B tests/runner/summary.py "${reports[@]}"

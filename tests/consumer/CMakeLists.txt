@@ -1,22 +1,25 @@
 # Has two uses. As a folder of gossamer it adds the tests that an external program can use this build. On its own it is
-# that program, which finds an installed gossamer or adds its source folder (GOSSAMER_SOURCE).
+# that program, which finds an installed gossamer, adds its source folder (GOSSAMER_SOURCE) or clones it (GOSSAMER_URL).
 cmake_minimum_required(VERSION 3.25)
 
 if(TARGET gossamer::gossamer)
-  foreach(way find_package add_subdirectory)
-    add_test(NAME consumer_${way} COMMAND ${CMAKE_COMMAND}
-      -D way=${way} -D source=${CMAKE_CURRENT_SOURCE_DIR} -D gossamer_source=${PROJECT_SOURCE_DIR}
-      -D gossamer_build=${PROJECT_BINARY_DIR} -D build=${CMAKE_CURRENT_BINARY_DIR}/${way}
-      -P ${CMAKE_CURRENT_SOURCE_DIR}/use.cmake)
-    set_tests_properties(consumer_${way} PROPERTIES LABELS slow TIMEOUT 2400)
-  endforeach()
-  set_tests_properties(consumer_add_subdirectory PROPERTIES PROCESSORS 2)
+  set(use -D source=${CMAKE_CURRENT_SOURCE_DIR} -D gossamer_source=${PROJECT_SOURCE_DIR}
+    -D gossamer_build=${PROJECT_BINARY_DIR} -P use.cmake LABEL slow TIMEOUT 2400 PROCESSORS 2 COST 300)
+  gossamer_suite(consumer_find_package COMMAND ${CMAKE_COMMAND} -D way=find_package ${use} TIER full
+    NEEDS gossamer installed_gossamer installed_testing installed_redis_emitter)
+  gossamer_suite(consumer_add_subdirectory COMMAND ${CMAKE_COMMAND} -D way=add_subdirectory ${use} TIER full)
+  gossamer_long(fetch_content COMMAND ${CMAKE_COMMAND} -D way=fetch_content ${use})
   return()
 endif()
 
 project(consumer LANGUAGES CXX)
 if(GOSSAMER_SOURCE)
   add_subdirectory(${GOSSAMER_SOURCE} gossamer)
+elseif(GOSSAMER_URL)
+  include(FetchContent)
+  set(GOSSAMER_PROGRAM ON)
+  FetchContent_Declare(gossamer GIT_REPOSITORY ${GOSSAMER_URL} GIT_TAG ${GOSSAMER_COMMIT})
+  FetchContent_MakeAvailable(gossamer)
 else()
   find_package(gossamer 0.1 REQUIRED)
 endif()
@@ -24,4 +27,4 @@ add_executable(consumer main.cpp)
 target_link_libraries(consumer PRIVATE gossamer::gossamer)
 # The tests of that program, which need no port.
 add_executable(consumer_test test.cpp)
-target_link_libraries(consumer_test PRIVATE gossamer::testing)
+target_link_libraries(consumer_test PRIVATE gossamer::testing gossamer::engineio)  # released programs also name the parts

@@ -1,7 +1,8 @@
-# Builds and runs the consumer in an empty folder, against an installed gossamer (way=find_package) or
-# with its source folder (way=add_subdirectory). Compiler, build type and sanitizers are those of
-# the build under test, except that the second way compiles all of gossamer again, as fast as it can.
+# Builds and runs the consumer in an empty folder: against an installed gossamer (way=find_package), with its source
+# folder (way=add_subdirectory), or with a clone of its last commit (way=fetch_content). Compiler, build type and sanitizers
+# are those of the build under test, except that the last two compile all of gossamer again, as fast as they can.
 
+set(build ${gossamer_build}/tests/consumer/${way})
 file(STRINGS ${gossamer_build}/CMakeCache.txt lines REGEX "^[A-Za-z_]+:[A-Z]+=")
 foreach(line IN LISTS lines)
   if(line MATCHES "^(CMAKE_BUILD_TYPE|CMAKE_CXX_COMPILER|CMAKE_CXX_FLAGS|CMAKE_CXX_FLAGS_DEBUG|GOSSAMER_SANITIZE|GOSSAMER_CCACHE|CMAKE_PREFIX_PATH|CMAKE_EXE_LINKER_FLAGS|CAF_ROOT|CMAKE_INSTALL_LIBDIR):[A-Z]+=(.*)$")
@@ -26,17 +27,24 @@ if(CAF_ROOT)
   list(APPEND settings -DCAF_ROOT=${CAF_ROOT})
 endif()
 
-if(way STREQUAL "add_subdirectory")
+if(NOT way STREQUAL "find_package")
   set(GOSSAMER_SANITIZE "")
-  list(APPEND settings -DCMAKE_UNITY_BUILD=ON -DCMAKE_CXX_FLAGS_DEBUG=-O0 -DCMAKE_EXE_LINKER_FLAGS=)
+  list(APPEND settings -DCMAKE_UNITY_BUILD=ON -DCMAKE_UNITY_BUILD_BATCH_SIZE=24 -DCMAKE_CXX_FLAGS_DEBUG=-O0
+       -DCMAKE_EXE_LINKER_FLAGS=)
 endif()
 
 if(way STREQUAL "find_package")
   run(install ${CMAKE_COMMAND} --install ${gossamer_build} --prefix ${build}-prefix)
   list(APPEND settings -DCMAKE_PREFIX_PATH=${build}-prefix)
 else()
-  list(APPEND settings -DGOSSAMER_SOURCE=${gossamer_source} -DGOSSAMER_SANITIZE=${GOSSAMER_SANITIZE}
-       -DCMAKE_PREFIX_PATH=${CMAKE_PREFIX_PATH})
+  if(way STREQUAL "fetch_content")
+    execute_process(COMMAND git -C ${gossamer_source} rev-parse HEAD OUTPUT_VARIABLE commit OUTPUT_STRIP_TRAILING_WHITESPACE
+      COMMAND_ERROR_IS_FATAL ANY)
+    list(APPEND settings -DGOSSAMER_URL=file://${gossamer_source} -DGOSSAMER_COMMIT=${commit})
+  else()
+    list(APPEND settings -DGOSSAMER_SOURCE=${gossamer_source})
+  endif()
+  list(APPEND settings -DCMAKE_PREFIX_PATH=${CMAKE_PREFIX_PATH})
   if(GOSSAMER_CCACHE)
     set(ENV{CCACHE_NOHASHDIR} 1)
     list(APPEND settings -DCMAKE_CXX_COMPILER_LAUNCHER=${GOSSAMER_CCACHE})
@@ -44,9 +52,13 @@ else()
 endif()
 
 run(configure ${CMAKE_COMMAND} -S ${source} -B ${build} ${settings})
-run(build ${CMAKE_COMMAND} --build ${build} --target consumer consumer_test)
+run(build ${CMAKE_COMMAND} --build ${build} --target consumer consumer_test -j 2)
 run(consumer ${build}/consumer)
 run(consumer_test ${build}/consumer_test)
+if(way STREQUAL "fetch_content")
+  run(build ${CMAKE_COMMAND} --build ${build} --target gossamer -j 2)
+  run(program ${build}/_deps/gossamer-build/gateway/gossamer --version)
+endif()
 if(way STREQUAL "find_package")
   execute_process(COMMAND ${CMAKE_COMMAND} -S ${source}/optional -B ${build}-optional ${settings}
     OUTPUT_VARIABLE output ERROR_VARIABLE output RESULT_VARIABLE failed)

@@ -10,12 +10,12 @@ list(TRANSFORM simulation_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 
 # gossamer_unity(TARGET): compiles several sources together, because their headers take most of the time.
 function(gossamer_unity target)
-  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 8)
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 24)
 endfunction()
 
 # A few runs with the options of the build, so with sanitizers if the preset has them.
 gossamer_test(simulation_test simulation_test.cpp ${simulation_sources}
-  LIBS gossamer_directory gossamer_cluster gossamer_links_crypto LABEL slow TIMEOUT 900)
+  LIBS gossamer_directory gossamer_cluster gossamer_links_crypto LABEL slow COST 60)
 gossamer_unity(simulation_test)
 
 add_subdirectory(fast)

@@ -1,5 +1,5 @@
-// Measures the figures of docs/internals/membership.md: how fast a crash or a join is known, how often a
-// living node is declared dead, and how much an idle cluster sends.
+// Measures the figures of docs/internals/membership.md: how fast a crash or a join is known, how
+// often a living node is declared dead, and how much an idle cluster sends.
 #pragma once
 
 #include "tests/simulation/membership_node.hpp"

@@ -79,10 +79,10 @@ int main(int argc, char** argv) {
                  "what runs on each machine: a whole node under a load, or its membership only")
       ->check(CLI::IsMember({"node", "membership"}));
   app.add_flag("--trace", o.trace, "print the transcript of every run");
-  app.add_option(
-      "--figures", o.figures,
-      "measure and print a table of docs/internals/membership.md: crash, kill, join, false, traffic, "
-      "pause, heal or all");
+  app.add_option("--figures", o.figures,
+                 "measure and print a table of docs/internals/membership.md: crash, kill, join, "
+                 "false, traffic, "
+                 "pause, heal or all");
   app.add_flag("--quick", o.quick, "with --figures: fewer trials");
   CLI11_PARSE(app, argc, argv);
   if (!o.figures.empty()) {

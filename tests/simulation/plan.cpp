@@ -32,7 +32,7 @@ double share(random_source& random, double max) {
 }
 
 /// Hours or days. No two machines get clocks that agree, so each is alone.
-std::int64_t wrong_clock(const fault& f) {
+std::int64_t wrong_clock_of(const fault& f) {
   const auto hours = static_cast<std::int64_t>(2 * (1 + f.machine) + 40 * (f.pattern % 20));
   return (f.step < 0 ? -1 : 1) * hours * 3'600'000'000;
 }
@@ -51,7 +51,7 @@ fault draw_fault(random_source& random, const plan& p) {
   f.pattern = random.next();
   f.lasts = drawn(random, milliseconds(500), p.gentle ? milliseconds(3000) : milliseconds(25'000));
   if (f.kind == fault_kind::restart && random.below(2) == 0) f.lasts /= 50;
-  if (f.kind == fault_kind::wrong_clock) f.step = wrong_clock(f);
+  if (f.kind == fault_kind::wrong_clock) f.step = wrong_clock_of(f);
   // Long enough for the others to declare it dead.
   if (f.kind == fault_kind::unwell && p.gentle) f.lasts = seconds(27);
   return f;

@@ -27,16 +27,14 @@ target_link_libraries(simulation_fast PUBLIC Boost::headers fmt::fmt PRIVATE Ope
 add_executable(simulation ../main.cpp)
 find_package(Threads REQUIRED)
 target_link_libraries(simulation PRIVATE simulation_fast Threads::Threads)
-gossamer_group(tests_slow simulation)
 
 # The runs that every change must pass.
 function(simulation_run name)
-  add_test(NAME ${name} COMMAND simulation ${ARGN} --threads 0)
-  set_tests_properties(${name} PROPERTIES LABELS slow TIMEOUT 900 PROCESSORS 2)
+  gossamer_suite(${name} COMMAND $<TARGET_FILE:simulation> ${ARGN} --threads 1 TIER full LABEL slow TIMEOUT 1800 COST 250)
 endfunction()
 simulation_run(simulation_nodes --count 500 --minutes 0.5)
 simulation_run(simulation_membership --of membership --count 2000)
 simulation_run(simulation_large --of membership --nodes 1000 --count 1 --minutes 0.25)
 
-gossamer_test(simulation_figures_test ../figures_test.cpp LIBS simulation_fast LABEL slow TIMEOUT 900)
+gossamer_test(simulation_figures_test ../figures_test.cpp LIBS simulation_fast LABEL slow TIER full COST 60)
 add_subdirectory(../planted planted)

@@ -18,5 +18,5 @@ plant_into(directory expected_interest.cpp local_interest.cpp own_counts.cpp roo
 plant_into(cluster ack_gatherer.cpp batch_queue.cpp exchange.cpp exchange_turn.cpp incoming_link.cpp outgoing_link.cpp)
 
 gossamer_test(simulation_planted_test planted_test.cpp ${planted_sources}
-  LIBS simulation_fast LABEL slow TIMEOUT 900)
+  LIBS simulation_fast LABEL slow TIER full COST 60)
 gossamer_unity(simulation_planted_test)

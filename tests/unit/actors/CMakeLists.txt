@@ -1,8 +1,8 @@
-gossamer_test(actors_test fake_clients.cpp joining_test.cpp connect_test.cpp events_test.cpp broadcast_test.cpp old_clients_test.cpp unfinished_test.cpp LIBS gossamer_actors LABEL actor)
-gossamer_test(nodes_test actor_names_test.cpp fake_clients.cpp nodes_test.cpp ${PROJECT_SOURCE_DIR}/gateway/testing/memory_nodes.cpp LIBS gossamer_actors LABEL actor)
-gossamer_test(groups_test fake_clients.cpp groups_test.cpp socket_actor_test.cpp LIBS gossamer_actors LABEL actor)
-gossamer_test(ordering_test fake_clients.cpp ordering_test.cpp crossing_test.cpp LIBS gossamer_actors LABEL actor)
-gossamer_test(face_test fake_clients.cpp face_test.cpp listeners_test.cpp lifetime_test.cpp LIBS gossamer_actors LABEL actor)
-gossamer_test(user_code_test fake_clients.cpp coroutine_handlers_test.cpp user_code_test.cpp LIBS gossamer_actors LABEL actor)
-gossamer_test(parser_test fake_clients.cpp parser_test.cpp LIBS gossamer_actors LABEL actor)
-gossamer_test(recovery_test fake_clients.cpp recovery_log_model_test.cpp recovery_log_test.cpp recovery_return_test.cpp recovery_test.cpp LIBS gossamer_actors LABEL actor)
+# nodes_test.cpp is last, because its gossamer::testing hides the namespace of GoogleTest.
+gossamer_test(actors_test
+  fake_clients.cpp joining_test.cpp connect_test.cpp events_test.cpp broadcast_test.cpp old_clients_test.cpp unfinished_test.cpp
+  face_test.cpp listeners_test.cpp lifetime_test.cpp coroutine_handlers_test.cpp user_code_test.cpp
+  actor_names_test.cpp groups_test.cpp socket_actor_test.cpp ordering_test.cpp crossing_test.cpp parser_test.cpp
+  recovery_log_model_test.cpp recovery_log_test.cpp recovery_return_test.cpp recovery_test.cpp nodes_test.cpp
+  LIBS gossamer_actors gossamer_testing LABEL actor COST 60)
+set_target_properties(actors_test PROPERTIES UNITY_BUILD_BATCH_SIZE 12)

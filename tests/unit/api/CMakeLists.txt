@@ -9,4 +9,4 @@ gossamer_test(api_examples_test
   ${examples}/waiting.cpp
   ${examples}/testing.cpp ${examples}/volatile.cpp
   LIBS gossamer_testing gossamer_redis_emitter OpenSSL::SSL LABEL gateway)
-gossamer_plain_spawn(${examples}/actors.cpp)
+set_target_properties(api_examples_test PROPERTIES UNITY_BUILD_BATCH_SIZE 10)

@@ -1,3 +1,5 @@
 if(TARGET gossamer_chat)
   gossamer_test(chat_test hall_test.cpp words_test.cpp LIBS gossamer_chat)
+else()
+  gossamer_skipped(chat_test "needs GOSSAMER_EXAMPLES")
 endif()

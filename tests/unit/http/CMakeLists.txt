@@ -6,3 +6,4 @@ gossamer_test(http_loopback_test
     connection_loopback_test.cpp http_loopback_test.cpp listener_loopback_test.cpp
     refusal_loopback_test.cpp test_client.cpp tls_loopback_test.cpp
     LIBS gossamer_http OpenSSL::SSL LABEL gateway)
+gossamer_compile_alone(model_test.cpp static_files_test.cpp)

@@ -5,3 +5,4 @@ gossamer_test(websocket_test
   frame_rules_test.cpp handshake_test.cpp oracle_compare.cpp
   oracle_test.cpp stream_generator.cpp
   LIBS gossamer_websocket ZLIB::ZLIB)
+gossamer_compile_alone(deflate_test.cpp frame_rules_test.cpp stream_generator.cpp)

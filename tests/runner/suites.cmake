@@ -1,0 +1,45 @@
+# How a command becomes a suite of tests/run.sh.
+
+foreach(tier default full long)
+  add_custom_target(tests_${tier})
+endforeach()
+add_dependencies(tests_full tests_default)
+
+# gossamer_suite(NAME COMMAND program arguments... [TIER default|full|long] [LABEL label] [ENVIRONMENT A=1...]
+#                [NEEDS targets...] [TIMEOUT seconds] [PROCESSORS slots] [COST seconds])
+#
+# The command runs in the current source folder; exit code 77 means skipped. An argument with {filter} in it takes the
+# FILTER of tests/run.sh, and is left out without one. The target suite_NAME builds NEEDS and each target that the
+# command or the environment names by $<TARGET_FILE:...>. A core has two slots, because most suites wait more than they
+# compute. Suites with a high COST start first.
+function(gossamer_suite name)
+  cmake_parse_arguments(arg "" "TIER;LABEL;TIMEOUT;PROCESSORS;COST" "COMMAND;ENVIRONMENT;NEEDS"
+    TIER default TIMEOUT 900 PROCESSORS 1 COST 1 ${ARGN})
+  add_test(NAME ${name} COMMAND ${PROJECT_SOURCE_DIR}/tests/runner/filtered.sh ${arg_COMMAND}
+    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set(labels ${arg_TIER} ${arg_LABEL})
+  set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${arg_TIMEOUT} PROCESSORS ${arg_PROCESSORS}
+    COST ${arg_COST} ENVIRONMENT "${arg_ENVIRONMENT}" SKIP_RETURN_CODE 77)
+
+  string(REGEX MATCHALL "TARGET_FILE:[a-z0-9_]+" programs "${arg_COMMAND};${arg_ENVIRONMENT}")
+  list(TRANSFORM programs REPLACE "TARGET_FILE:" "")
+  add_custom_target(suite_${name})
+  foreach(target IN LISTS programs arg_NEEDS)
+    add_dependencies(suite_${name} ${target})
+  endforeach()
+  add_dependencies(tests_${arg_TIER} suite_${name})
+endfunction()
+
+# gossamer_skipped(NAME REASON [options of gossamer_suite]): a suite that this build cannot run. It counts as skipped.
+function(gossamer_skipped name reason)
+  gossamer_suite(${name} ${ARGN} COMMAND sh -c [[echo "$0" && exit 77]] "${reason}")
+endfunction()
+
+# gossamer_long(NAME [options of gossamer_suite]): the suite long_NAME of `tests/run.sh --long`.
+function(gossamer_long name)
+  gossamer_suite(long_${name} TIER long TIMEOUT 7200 ${ARGN})
+endfunction()
+
+# The beginnings of commands. A missing interpreter fails its suites.
+set(python python3 -B)
+set(node_test node --test --test-reporter=tap --test-name-pattern={filter})
