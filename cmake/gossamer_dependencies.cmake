@@ -1,5 +1,5 @@
 # Every library gossamer links, found in one place: by its own build and by find_package(gossamer).
-# docs/dependencies.md says why each of them.
+# docs/building.md says why each of them.
 #
 # If one is missing, our own build ends. Programs decide themselves: gossamer is then not found, with the reason.
 
@@ -47,7 +47,7 @@ gossamer_needs_module(prometheus_cpp prometheus-cpp-core)
 if(NOT CMAKE_FIND_PACKAGE_NAME AND NOT TARGET gossamer_msgpack)
   find_path(MSGPACK_CXX_INCLUDE_DIR msgpack/v3/parse.hpp DOC "Folder of msgpack-cxx 4.1 or later")
   if(NOT MSGPACK_CXX_INCLUDE_DIR)
-    message(FATAL_ERROR "msgpack-cxx is missing (msgpack.hpp): deploy/install-deps.sh brings it, docs/dependencies.md says how")
+    message(FATAL_ERROR "msgpack-cxx is missing (msgpack.hpp): deploy/install-deps.sh brings it, docs/building.md says how")
   endif()
   add_library(gossamer_msgpack INTERFACE IMPORTED GLOBAL)
   target_include_directories(gossamer_msgpack INTERFACE ${MSGPACK_CXX_INCLUDE_DIR})

@@ -34,7 +34,7 @@ case $system in
   "debian 12") boost=1.81 clang=14 chromium=chromium ;;
   "debian 13") boost=1.83 clang=19 chromium=chromium ;;
   "ubuntu 24.04") boost=1.83 clang=14 chromium= ;;
-  *) die "knows Debian 12, Debian 13 and Ubuntu 24.04, this is: $system. docs/dependencies.md lists what is needed." ;;
+  *) die "knows Debian 12, Debian 13 and Ubuntu 24.04, this is: $system. docs/building.md lists what is needed." ;;
 esac
 
 packages=(
@@ -111,7 +111,7 @@ run_apt update || { tail -20 "$log" >&2; die "apt-get update failed"; }
 if [[ ${#missing[@]} -ne 0 ]] && ! run_apt install -y --no-install-recommends --no-remove "${missing[@]}"; then
   tail -20 "$log" >&2
   if grep -q 'no-remove\|remove is disabled' "$log"; then
-    die "another Boost is in the way: remove libboost-dev (docs/dependencies.md, Boost) and try again"
+    die "another Boost is in the way: remove libboost-dev (docs/building.md, Boost) and try again"
   fi
   die "apt-get install failed"
 fi

@@ -2,7 +2,7 @@
 # Starts a cluster: several nodes on this machine, or on the hosts of an inventory, over ssh.
 #
 #   deploy/cluster/up.sh [--nodes N] [--port N]     N nodes here (default: 3, behind port 3000)
-#   deploy/cluster/up.sh --inventory FILE           see docs/clustering.md
+#   deploy/cluster/up.sh --inventory FILE           see docs/cluster.md
 #
 # --program PATH: instead of the `gossamer` in PATH, or else the one of the quickstart; a program that calls gossamer::launched. Hosts that are up stay as they are. If one
 # cannot start, those that this call has started end again.
