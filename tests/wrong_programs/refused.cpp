@@ -82,6 +82,7 @@ gossamer::task<> waits(gossamer::server& io, gossamer::socket s, std::string tex
   const order named{"ACME", 1};
   (void)co_await s.ask(place, named);
   (void)co_await s.ask<int>("place", std::string("ACME"));
+  (void)co_await io.blocking(std::function<int()>([text] { return 1; }));  // refused by g++ 12: would destroy this lambda twice
   auto later = io.blocking([text] { return text; });
   (void)co_await later;
   (void)co_await io.emit_with_ack(place, order{"ACME", 1});  // refused by g++ 12: would destroy this temporary twice

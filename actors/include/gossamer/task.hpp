@@ -46,9 +46,6 @@ template <class T>
 concept checked_rvalue = checks_awaits && !std::is_trivially_destructible_v<T>;
 template <class T>
 concept checked_aggregate = checked_rvalue<T> && std::is_aggregate_v<T>;
-// A lambda with captures cannot be assigned to, unlike a std::function.
-template <class T>
-concept checked_lambda = checked_rvalue<T> && !std::is_move_assignable_v<T>;
 
 template <class... Ts>
 inline constexpr await_hazard hazard_of_values = (checked_aggregate<Ts> || ...)
@@ -56,13 +53,14 @@ inline constexpr await_hazard hazard_of_values = (checked_aggregate<Ts> || ...)
                                                      : await_hazard::none;
 template <class Function>
 inline constexpr await_hazard hazard_of_function =
-    checked_lambda<Function> ? await_hazard::lambda : hazard_of_values<Function>;
+    checked_rvalue<Function> ? await_hazard::lambda : await_hazard::none;
 
 /// Compiles only without a hazard.
 template <class Awaited, await_hazard Hazard>
 constexpr void check_await() {
   static_assert(Hazard != await_hazard::aggregate,
-                "gossamer: g++ 12 would destroy this temporary twice: give it a name first");
+                "gossamer: g++ 12 would destroy this temporary twice: give it a name first, and "
+                "use the name without std::move");
   static_assert(Hazard != await_hazard::lambda,
                 "gossamer: g++ 12 would destroy this lambda twice: capture by reference, or give "
                 "it a name");
