@@ -1,8 +1,10 @@
 #include "gateway/program/config.hpp"
 
 #include "gateway/cluster/terms.hpp"
+#include "gossamer/ascii.hpp"
 
 #include <algorithm>
+#include <array>
 #include <fmt/format.h>
 #include <regex>
 #include <toml++/toml.h>
@@ -72,12 +74,14 @@ std::string in_quotes(std::string_view text) {
 
 // `cookie` also takes the cookie's name, or an empty text for none.
 std::vector<given> with_cookie_name(const std::vector<given>& values) {
+  // Never names, so that `off` cannot turn the cookie on.
+  constexpr std::array switches{"true", "false", "1", "0", "on", "off", "yes", "no"};
   std::vector<given> all;
   for (auto one : values) {
     if (one.key == "cookie" && one.values.size() == 1) {
       auto& text = one.values.front();
       if (text.empty()) text = "false";
-      if (text != "true" && text != "false" && text != "1" && text != "0") {
+      if (std::ranges::count(switches, lower_case(text)) == 0) {
         all.push_back({"cookie_name", {std::exchange(text, "true")}, one.place});
       }
     }

@@ -10,7 +10,7 @@ from pathlib import Path
 from urllib.request import ProxyHandler, build_opener
 
 from ports import free_ports
-from program import PATIENCE_S, POLLING, Case, Running, run
+from program import PATIENCE_S, POLLING, Case, Running, open_session, run
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
@@ -64,6 +64,8 @@ class Settings(Case):
             got = self.effective(*arguments)
             self.assertEqual((got["cookie"], got["cookie_name"]), wanted, arguments)
         self.assertIn("must be a name", self.refused("--cookie", "a b"))
+        for word in ("off", "No", "False"):
+            self.assertIn("must be true or false", self.refused(GOSSAMER_COOKIE=word))
 
     def test_a_file_with_both_names_of_an_option_is_refused(self):
         both = self.file("both.toml", "recovery_bytes_max = 5\nconnection_state_recovery_bytes_max = 6\n")
@@ -111,9 +113,11 @@ class Nodes(Case):
 
     def test_routes_answer_and_metrics_keep_their_types_and_labels(self):
         port, plain, bridged, no_redis = (free_ports() for _ in range(4))
-        self.node("a", port=port, ops=f"127.0.0.1:{plain}")
+        owner = self.node("a", port=port, ops=f"127.0.0.1:{plain}")
         flags = (f"--cluster-join=127.0.0.1:{port}", f"--redis=redis://127.0.0.1:{no_redis}")
-        self.node("b", *flags, ops=f"127.0.0.1:{bridged}").line("b has joined the cluster")
+        proxy = self.node("b", *flags, ops=f"127.0.0.1:{bridged}")
+        proxy.line("b has joined the cluster")
+        self.assertEqual(proxy.ask(open_session(owner), "POST", "40")[1], b"ok")
         get = build_opener(ProxyHandler({})).open
         for route in ("healthz", "readyz"):
             with get(f"http://127.0.0.1:{plain}/{route}", timeout=PATIENCE_S) as response:
