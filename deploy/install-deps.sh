@@ -55,7 +55,7 @@ if [[ $with_tests == yes ]]; then
   packages+=(
     libgtest-dev libgmock-dev googletest libbenchmark-dev libsqlitecpp-dev
     "clang-$clang" "clang-format-$clang" "clang-tidy-$clang" "libclang-rt-$clang-dev"
-    shellcheck python3 git dpkg-dev redis-server nginx jq openssl curl systemd
+    shellcheck python3 git dpkg-dev redis-server nginx jq openssl curl systemd iproute2 procps
     python3-socketio python3-requests python3-websocket python3-pip
     ruby ruby-msgpack ruby-redis
   )

@@ -1,8 +1,5 @@
 # Real clients and handwritten protocol tests against the programs. The packages come from `npm ci --prefix tests/clients`.
 set(server SERVER_BIN=$<TARGET_FILE:conformance>)
-if(GOSSAMER_SANITIZE)
-  list(APPEND server TEST_SLOWNESS=2)
-endif()
 
 # gossamer_client_test(NAME FILE environment...)
 function(gossamer_client_test name file)

@@ -14,6 +14,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { releases } from '../clients/lib/deps.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
+import { select } from './lib/select.mjs';
 
 const patience_ms = 120_000;
 const program = process.env.GOSSAMER_PROGRAM;
@@ -370,7 +371,7 @@ const { values, positionals } = parseArgs({
 });
 const options = Object.fromEntries(Object.entries(values).map(([name, value]) => [name, Number(value)]));
 for (let round = 0; round < options.repeat; round++) {
-  for (const name of positionals.length ? positionals : Object.keys(cases)) {
+  for (const name of select(cases, positionals)) {
     const began = Date.now();
     await cases[name](options);
     console.log(`ok   ${name} (${((Date.now() - began) / 1000).toFixed(1)} s)`);

@@ -19,6 +19,7 @@ import { startNginx } from '../clients/lib/nginx.mjs';
 import { ask, connect, formed, startNodes } from '../clients/lib/nodes.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { until, within } from '../clients/lib/server.mjs';
+import { select } from './lib/select.mjs';
 
 const margin = 1000; // ms
 const transports = [['polling'], ['polling', 'websocket'], ['websocket']];
@@ -323,17 +324,12 @@ const { values, positionals } = parseArgs({
     upgrades: { type: 'string' },
   },
 });
-const unknown = positionals.filter((name) => !(name in cases));
-if (unknown.length > 0) {
-  console.error(`unknown: ${unknown.join(', ')}. Cases: ${Object.keys(cases).join(', ')}`);
-  process.exit(2);
-}
 const numbers = Object.fromEntries(['clients', 'rooms', 'seconds', 'seed', 'repeat'].map((name) => [name, Number(values[name])]));
 numbers.balanced = values.balanced;
 if (values.upgrades !== undefined) numbers.transports = values.upgrades === 'yes' ? ['polling', 'websocket'] : ['polling'];
 for (let round = 0; round < numbers.repeat; round++) {
   for (const size of values.nodes.split(',').map(Number)) {
-    for (const name of positionals.length > 0 ? positionals : Object.keys(cases)) {
+    for (const name of select(cases, positionals)) {
       await run(name, size, numbers.seed + round, numbers);
     }
   }

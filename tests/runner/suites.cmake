@@ -17,6 +17,9 @@ function(gossamer_suite name)
     TIER default TIMEOUT 900 PROCESSORS 1 COST 1 ${ARGN})
   add_test(NAME ${name} COMMAND ${PROJECT_SOURCE_DIR}/tests/runner/filtered.sh ${arg_COMMAND}
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  if(GOSSAMER_SANITIZE)
+    list(APPEND arg_ENVIRONMENT TEST_SLOWNESS=2)  # stretches the few limits in real time
+  endif()
   set(labels ${arg_TIER} ${arg_LABEL})
   set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${arg_TIMEOUT} PROCESSORS ${arg_PROCESSORS}
     COST ${arg_COST} ENVIRONMENT "${arg_ENVIRONMENT}" SKIP_RETURN_CODE 77)

@@ -25,6 +25,7 @@ export const of_one_node = { skip: nodes > 1 && 'a session can return only to it
 export const patience_ms = 30_000;
 /** For timeouts of the server that a test is not about. They can neither end a slow test nor cause a close that it waits for. */
 export const never_ms = 10 * patience_ms;
+const stop_ms = 5_000 * Number(process.env.TEST_SLOWNESS ?? 1);
 
 function command() {
   if (process.env.SERVER_CMD) return process.env.SERVER_CMD.trim().split(/\s+/);
@@ -89,7 +90,7 @@ export const pongs = { interval: 300, timeout: 1500 };
 /**
  * Starts a server of the given profile ('conformance', 'matrix' or 'load').
  * Returns its addresses and stop(), which expects what the contract promises: still alive, and exit code 0
- * after SIGTERM. `line` is the command line instead of that of SERVER_BIN or SERVER_CMD. See fleet.mjs for NODES.
+ * within 5 s of SIGTERM. `line` is the command line instead of that of SERVER_BIN or SERVER_CMD. See fleet.mjs for NODES.
  */
 export async function startServer(profile, env = {}, line = command()) {
   if (nodes > 1 && env.NODE_PORT === undefined && line[0] === process.env.SERVER_BIN) return (await import('./fleet.mjs')).startFleet(nodes, profile, env);
@@ -106,7 +107,7 @@ export async function startServer(profile, env = {}, line = command()) {
     async stop() {
       assert.ok(this.alive(), `the server ended during the tests (${child.exitCode} ${child.signalCode})\n${errors()}`);
       child.kill('SIGTERM');
-      const timer = setTimeout(() => child.kill('SIGKILL'), patience_ms);
+      const timer = setTimeout(() => child.kill('SIGKILL'), stop_ms);
       const end = await ended;
       clearTimeout(timer);
       assert.deepEqual(end, { code: 0, signal: null }, `the server did not end cleanly\n${errors()}`);
