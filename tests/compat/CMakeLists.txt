@@ -20,6 +20,10 @@ function(gossamer_release commit)
       return()
     endif()
     file(ARCHIVE_EXTRACT INPUT ${tree}.tar DESTINATION ${tree})
+    # One example expects the text of a log line, which the two releases word differently.
+    file(READ ${tree}/docs/api/examples/options.cpp text)
+    string(REPLACE "'save' held lane" "'save' blocked lane" text "${text}")
+    file(WRITE ${tree}/docs/api/examples/options.cpp "${text}")
   endif()
 
   file(GLOB sources ${tree}/docs/api/examples/*.cpp)
