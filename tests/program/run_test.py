@@ -115,7 +115,8 @@ class Ends(Case):
                 self.assertIn('stopped clean=true', server.lines[-1])
 
     def test_after_answering_pending_requests(self):
-        with Running('--listen', '127.0.0.1:0') as server:
+        # One lane reads the requests in order. Across lanes, the POST and the stop may overtake the poll.
+        with Running('--listen', '127.0.0.1:0', '--lanes', '1') as server:
             target = open_session(server)
             waiting = server.connect()
             waiting.request('GET', target)
