@@ -11,4 +11,4 @@ add_library(gossamer_actors STATIC
   nodes/node_messages.cpp nodes/post_office_caf.cpp nodes/post_office_letters_caf.cpp nodes/stand_in_caf.cpp
   client/acceptor.cpp client/client_core_joining.cpp client/client_core.cpp client/end_socket.cpp client/socket_actor_caf.cpp)
 gossamer_library(gossamer_actors)
-target_link_libraries(gossamer_actors PUBLIC gossamer_rooms gossamer_socketio gossamer_lanes gossamer_links)
+target_link_libraries(gossamer_actors PUBLIC gossamer_rooms gossamer_socketio gossamer_lanes gossamer_node)

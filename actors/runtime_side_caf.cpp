@@ -3,8 +3,8 @@
 #include "runtime/lanes/actor_runtime_caf.hpp"
 #include "runtime/lanes/errc.hpp"
 #include "runtime/lanes/scheduler_caf.hpp"
-#include "runtime/links/basp_carrier.hpp"
-#include "runtime/links/node_identity_caf.hpp"
+#include "runtime/links/basp/basp_carrier.hpp"
+#include "runtime/links/basp/node_identity_caf.hpp"
 
 #include <boost/system/system_error.hpp>
 

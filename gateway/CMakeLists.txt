@@ -1,8 +1,9 @@
 add_library(gossamer_gateway STATIC
-  cluster/cluster_actors_caf.cpp cluster/cluster_side.cpp cluster/control_socket.cpp cluster/forward_codec.cpp cluster/forwarded_requests.cpp cluster/inventory.cpp
-  cluster/members_text.cpp cluster/node_host.cpp cluster/parted_bodies.cpp cluster/relayed_websockets.cpp
-  cluster/server_inventory.cpp cluster/session_forwarder.cpp cluster/session_forwarder_serving.cpp
-  cluster/sought_sessions.cpp cluster/terms.cpp cluster/text_table.cpp
+  admin/control_socket.cpp admin/inventory.cpp admin/members_text.cpp admin/server_inventory.cpp admin/text_table.cpp
+  cluster/cluster_actors_caf.cpp cluster/cluster_side.cpp cluster/node_host.cpp cluster/terms.cpp
+  forwarding/chunked_bodies.cpp forwarding/forward_codec.cpp forwarding/forwarded_requests.cpp
+  forwarding/relayed_websockets.cpp forwarding/session_forwarder.cpp forwarding/session_forwarder_serving.cpp
+  forwarding/session_lookup.cpp
   blocking_pool.cpp delayed_calls.cpp launched.cpp listen_address.cpp option_table.cpp option_table_texts.cpp server.cpp server_life.cpp server_notices.cpp server_polling.cpp signal_wakes.cpp)
 gossamer_library(gossamer_gateway)
 target_compile_definitions(gossamer_gateway PRIVATE GOSSAMER_VERSION="${gossamer_VERSION}")

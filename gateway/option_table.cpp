@@ -2,7 +2,7 @@
 
 #include "gateway/cluster/terms.hpp"
 #include "gateway/server_parts.hpp"
-#include "runtime/links/seed_source.hpp"
+#include "runtime/discovery/seed_source.hpp"
 #include "runtime/redis/url.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "gossamer/server.hpp"
 
-#include "gateway/cluster/server_inventory.hpp"
+#include "gateway/admin/server_inventory.hpp"
 #include "gateway/cluster/terms.hpp"
 #include "gateway/http/cors.hpp"
 #include "gateway/http/fresh_tls.hpp"

@@ -72,7 +72,7 @@ class far_actors {
   // -- for the node. Runs on: the service lane ----------------------------------------------------
 
   /// Sends a frame to a node.
-  using sender = std::function<error_code(const node_id& to, bytes frame, cluster::importance how)>;
+  using sender = std::function<error_code(const node_id& to, bytes frame, cluster::priority how)>;
   virtual void open(const node_id& self, sender send) = 0;
   /// A member has come.
   virtual void met(const node_id& who) = 0;

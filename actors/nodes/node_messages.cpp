@@ -13,7 +13,7 @@
 
 namespace gossamer::detail {
 
-using cluster::importance;
+using cluster::priority;
 
 namespace {
 
@@ -53,15 +53,15 @@ class ack_forwarder final : public ack_sink {
   void settle(const socket_id& who, const result<args>& answer) override {
     if (!answer) {  // the node that asks has its own clock
       if (answer.error() != errc::ack_timeout)
-        nodes_->answer(to_, cluster::ack_left{request_, who});
+        nodes_->send_to(to_, cluster::ack_left{request_, who});
       return;
     }
-    nodes_->answer(to_,
-                   cluster::ack_answer{request_, who, as_array(*answer), attachments_of(*answer)});
+    nodes_->send_to(to_,
+                    cluster::ack_answer{request_, who, as_array(*answer), attachments_of(*answer)});
   }
   void lane_done() override {
     if (lanes_left_.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
-    nodes_->answer(to_, cluster::ack_expect{request_, asked_.load(std::memory_order_relaxed)});
+    nodes_->send_to(to_, cluster::ack_expect{request_, asked_.load(std::memory_order_relaxed)});
   }
 
  private:
@@ -82,11 +82,11 @@ void send_found(cluster::port& nodes, const node_id& to, cluster::request_id req
     part_bytes += last.handshake_json.size() + last.data_json.size();
     for (const auto& room : last.rooms) part_bytes += room.size();
     if (part.sockets.size() < part_sockets_max && part_bytes < part_bytes_max) continue;
-    nodes.answer(to, std::exchange(part, {request, part.part + 1, false, {}}));
+    nodes.send_to(to, std::exchange(part, {request, part.part + 1, false, {}}));
     part_bytes = 0;
   }
   part.last = true;
-  nodes.answer(to, std::move(part));
+  nodes.send_to(to, std::move(part));
 }
 
 void send_found(cluster::port& nodes, const node_id& to, cluster::request_id request,
@@ -97,11 +97,11 @@ void send_found(cluster::port& nodes, const node_id& to, cluster::request_id req
     part_bytes += sizeof(std::string) + room.size();
     part.rooms.push_back(std::move(room));
     if (part_bytes < part_bytes_max) continue;
-    nodes.answer(to, std::exchange(part, {request, part.part + 1, false, {}}));
+    nodes.send_to(to, std::exchange(part, {request, part.part + 1, false, {}}));
     part_bytes = 0;
   }
   part.last = true;
-  nodes.answer(to, std::move(part));
+  nodes.send_to(to, std::move(part));
 }
 
 }  // namespace
@@ -140,7 +140,7 @@ void node_messages::carry_out(const request& r, cluster::broadcast& m) {
   auto to = on_this_node(std::move(m.to), r.held);
   to.flags.is_volatile = m.image.is_volatile;
   auto* const recovery = to.flags.is_volatile ? nullptr : server_.recovering;
-  const auto how = to.flags.is_volatile ? importance::optional : importance::data;
+  const auto how = to.flags.is_volatile ? priority::optional : priority::data;
   const auto cost = delivery_cost + m.image.size_bytes();
   const auto event = std::make_shared<const arrived_event>(std::move(m.image), std::move(m.from));
   const auto job = std::make_shared<const selection_job>(*r.nsp.core, to);
@@ -175,10 +175,10 @@ void node_messages::carry_out(const request& r, cluster::broadcast_ack& m) {
     job = std::make_shared<const selection_job>(*r.nsp.core, to);
     lanes = job->lanes();
   }
-  if (lanes == 0) return port_->answer(r.of.from, cluster::ack_expect{m.request, 0});
-  const auto allowed = port_->assign(r.of, lanes, importance::data);
+  if (lanes == 0) return port_->send_to(r.of.from, cluster::ack_expect{m.request, 0});
+  const auto allowed = port_->assign(r.of, lanes, priority::data);
   const auto unasked = static_cast<std::uint32_t>(std::popcount(lanes & ~allowed));
-  if (allowed == 0) return port_->answer(r.of.from, cluster::ack_expect{m.request, unasked});
+  if (allowed == 0) return port_->send_to(r.of.from, cluster::ack_expect{m.request, unasked});
   const auto id = next_ack_id(r.nsp);
   const auto cost = delivery_cost + m.image.size_bytes();
   const auto event =
@@ -222,7 +222,7 @@ void node_messages::carry_out(const request& r, cluster::fetch_sockets& m) {
 void node_messages::carry_out(const request& r, cluster::count_sockets& m) {
   count_sockets(r.nsp, on_this_node(std::move(m.which), r.held),
                 [port = port_, to = r.of.from, request = m.request](const counted_sockets& found) {
-                  port->answer(to, cluster::socket_count{request, found.sockets});
+                  port->send_to(to, cluster::socket_count{request, found.sockets});
                 });
 }
 
@@ -253,11 +253,11 @@ void node_messages::call_handlers(const request& r, cluster::event_image image,
   const auto answered = std::make_shared<std::atomic<bool>>(!asked);
   const auto answer = [port = port_, to = r.of.from, asked, answered](const result<args>& values) {
     if (answered->exchange(true)) return;
-    if (!values) return port->answer(to, cluster::refused{*asked, values.error().message()});
-    port->answer(to, cluster::server_answer{*asked, as_array(*values), attachments_of(*values)});
+    if (!values) return port->send_to(to, cluster::refused{*asked, values.error().message()});
+    port->send_to(to, cluster::server_answer{*asked, as_array(*values), attachments_of(*values)});
   };
   lane& home = server_.lanes().at(std::size_t{0});
-  if (port_->assign(r.of, cluster::set_of(home.index()), importance::data) == 0) {
+  if (port_->assign(r.of, cluster::set_of(home.index()), priority::data) == 0) {
     return answer(errc::lane_full);
   }
   const auto cost = delivery_cost + image.size_bytes();

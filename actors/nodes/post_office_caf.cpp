@@ -11,7 +11,7 @@
 
 namespace gossamer::detail {
 
-using cluster::importance;
+using cluster::priority;
 
 namespace {
 
@@ -119,7 +119,7 @@ void post_office::announce(const named_actor& one) {
 void post_office::tell(const node_id& to, const bytes& frame) {
   const auto at = peers_.find(to);
   if (at == peers_.end() || at->second.is_behind) return;
-  if (!give_(to, frame, importance::control)) return;
+  if (!give_(to, frame, priority::control)) return;
   at->second.is_behind = true;
   service_->arm(*this, service_->now() + repeat_after);
 }

@@ -60,7 +60,7 @@ class post_office final : public far_actors,
   struct outgoing {
     node_id to{};  // none: all members
     bytes frame{};
-    cluster::importance how = cluster::importance::control;
+    cluster::priority how = cluster::priority::control;
     caf::strong_actor_ptr asker{};  // who gets an error if it is refused
     caf::message_id id{};
     caf::actor_id ended = 0;  // the actor whose end this tells

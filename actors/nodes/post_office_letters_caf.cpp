@@ -8,7 +8,7 @@
 
 namespace gossamer::detail {
 
-using cluster::importance;
+using cluster::priority;
 
 namespace {
 
@@ -33,7 +33,7 @@ void post_office::send(const stand_in& to, caf::mailbox_element_ptr what) {
   }
   const bool is_urgent = id.is_response() || what->is_high_priority();
   if (wrong || !is_urgent || frame.size() > urgent_bytes_max) {
-    one.how = importance::data;
+    one.how = priority::data;
     if (id.is_response()) one.asker = to.ctrl();  // a short error can take its place
   }
   if (wrong) return refuse(wrong, one.asker, id);
@@ -69,7 +69,7 @@ bool post_office::push(outgoing one) {
   {
     const std::lock_guard lock(outbox_mutex_);
     if (!is_open_) return true;  // there are no others
-    const std::size_t at_most = (one.how == importance::data ? 1 : 2) * outbox_bytes_max;
+    const std::size_t at_most = (one.how == priority::data ? 1 : 2) * outbox_bytes_max;
     if (one.is_letter() && outbox_bytes_ + one.frame.size() > at_most) return false;
     outbox_bytes_ += one.frame.size();
     outbox_.push_back(std::move(one));

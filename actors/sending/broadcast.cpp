@@ -147,7 +147,7 @@ error_code send_beyond(const nsp_core& nsp, const audience& to, const socketio::
   if (nodes == nullptr) return {};
   auto image = image_for_nodes(nsp, to, frames);
   if (!image) return {};
-  const auto how = to.flags.is_volatile ? cluster::importance::optional : cluster::importance::data;
+  const auto how = to.flags.is_volatile ? cluster::priority::optional : cluster::priority::data;
   return as_lane_full(nodes->send(
       cluster::broadcast{std::move(*image), by_names(to), to.sender ? id_of(*to.sender) : ""},
       how));
@@ -197,7 +197,7 @@ error_code sockets_join(const nsp_ref& nsp, const audience& which, std::vector<s
   if (!in) return gone(nsp);
   if (auto* const nodes = nodes_for(*nsp.core, which)) {
     (void)nodes->send(cluster::sockets_join{nsp.core->name(), by_names(which), names},
-                      cluster::importance::control);
+                      cluster::priority::control);
   }
   const auto job = std::make_shared<const selection_job>(*nsp.core, which);
   const auto mask = job->lanes();
@@ -225,7 +225,7 @@ error_code sockets_leave(const nsp_ref& nsp, const audience& which,
   if (!in) return gone(nsp);
   if (auto* const nodes = nodes_for(*nsp.core, which)) {
     (void)nodes->send(cluster::sockets_leave{nsp.core->name(), by_names(which), names},
-                      cluster::importance::control);
+                      cluster::priority::control);
   }
   const auto job = std::make_shared<const selection_job>(*nsp.core, which);
   return on_lanes(job, delivery_cost, post_kind::control,
@@ -239,7 +239,7 @@ error_code disconnect_sockets(const nsp_ref& nsp, const audience& which, bool cl
   if (!in) return gone(nsp);
   if (auto* const nodes = nodes_for(*nsp.core, which)) {
     (void)nodes->send(cluster::sockets_disconnect{nsp.core->name(), by_names(which), close},
-                      cluster::importance::control);
+                      cluster::priority::control);
   }
   const auto job = std::make_shared<const selection_job>(*nsp.core, which);
   return on_lanes(job, delivery_cost, post_kind::control, [job, close](lane_index here) {

@@ -4,7 +4,7 @@
 #include "runtime/lanes/actor_runtime_caf.hpp"
 #include "runtime/lanes/lane_caf.hpp"
 #include "runtime/lanes/scheduler_caf.hpp"
-#include "runtime/links/node_identity_caf.hpp"
+#include "runtime/links/basp/node_identity_caf.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/expected.hpp>

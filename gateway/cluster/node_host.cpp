@@ -169,7 +169,7 @@ void node_host::open(links::cluster_settings settings, outcome& done) {
     for (const auto& port : ports_) port->set_count(key, sum);
   });
   const auto& self = node_->self();
-  actors_->open(self.id, [this](const node_id& to, bytes frame, cluster::importance how) {
+  actors_->open(self.id, [this](const node_id& to, bytes frame, cluster::priority how) {
     return node_->send(to, cluster::carried{cluster::layer::actors, std::move(frame)}, how);
   });
   lanes_.set_tag(self.tag);

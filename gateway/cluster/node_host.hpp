@@ -10,14 +10,14 @@
 #pragma once
 
 #include "actors/nodes/far_actors.hpp"
-#include "gateway/cluster/control_socket.hpp"
+#include "gateway/admin/control_socket.hpp"
 #include "gossamer/cluster.hpp"
 #include "gossamer/options.hpp"
 #include "gossamer/result.hpp"
 #include "runtime/lanes/lane_group.hpp"
 #include "runtime/lanes/timer_wheel.hpp"
-#include "runtime/links/cluster_node.hpp"
-#include "runtime/links/node_port.hpp"
+#include "runtime/node/cluster_node.hpp"
+#include "runtime/node/node_port.hpp"
 
 #include <functional>
 #include <future>

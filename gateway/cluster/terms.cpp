@@ -1,7 +1,7 @@
 #include "gateway/cluster/terms.hpp"
 
-#include "runtime/links/link_keys.hpp"
-#include "runtime/links/small_file.hpp"
+#include "runtime/discovery/small_file.hpp"
+#include "runtime/links/crypto/link_keys.hpp"
 
 #include <fmt/format.h>
 

@@ -4,8 +4,8 @@
 #pragma once
 
 #include "gossamer/options.hpp"
-#include "runtime/links/cluster_settings.hpp"
-#include "runtime/links/node_address.hpp"
+#include "runtime/net/node_address.hpp"
+#include "runtime/node/cluster_settings.hpp"
 
 #include <cstddef>
 #include <optional>

@@ -1,6 +1,6 @@
 #include "gateway/program/cluster_command.hpp"
 
-#include "gateway/cluster/control_socket.hpp"
+#include "gateway/admin/control_socket.hpp"
 #include "gateway/http/socket_address.hpp"
 #include "gateway/launched.hpp"
 #include "gateway/program/arguments.hpp"

@@ -1,6 +1,6 @@
 #include "gateway/program/fleet.hpp"
 
-#include "runtime/links/membership_news.hpp"
+#include "runtime/node/membership_news.hpp"
 
 #include <algorithm>
 #include <charconv>

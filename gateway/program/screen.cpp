@@ -1,7 +1,7 @@
 #include "gateway/program/screen.hpp"
 
-#include "gateway/cluster/text_table.hpp"
-#include "runtime/links/membership_news.hpp"
+#include "gateway/admin/text_table.hpp"
+#include "runtime/node/membership_news.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -1,6 +1,6 @@
 #include "gateway/redis/bridge.hpp"
 
-#include "runtime/links/seed_source.hpp"
+#include "runtime/discovery/seed_source.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>

@@ -168,7 +168,7 @@ bool bridged_port::is_alone() const noexcept {
 
 // -- to others ------------------------------------------------------------------------------------
 
-error_code bridged_port::send(cluster::message what, cluster::importance how) {
+error_code bridged_port::send(cluster::message what, cluster::priority how) {
   if (is_open_) {
     if (auto text = writer_->text_of(what)) {
       const auto size = text->channel.size() + text->payload.size();
@@ -258,13 +258,13 @@ void bridged_port::deliver(const cluster::receipt& of, cluster::message what) {
   if (bridge_ != nullptr) bridge_->handled(of.place);
 }
 
-void bridged_port::answer(const node_id& to, cluster::message what) {
-  if (to != bridge::others) return inner_->answer(to, std::move(what));
+void bridged_port::send_to(const node_id& to, cluster::message what) {
+  if (to != bridge::others) return inner_->send_to(to, std::move(what));
   post([what = std::move(what)](bridge& by) mutable { by.answer(std::move(what)); });
 }
 
 cluster::lane_set bridged_port::assign(const cluster::receipt& of, cluster::lane_set to,
-                                       cluster::importance how) {
+                                       cluster::priority how) {
   return of.from == bridge::others ? to : inner_->assign(of, to, how);
 }
 

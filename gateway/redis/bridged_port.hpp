@@ -49,16 +49,16 @@ class bridged_port final : public cluster::port,
   [[nodiscard]] count sockets_elsewhere(std::string_view nsp) override;
   [[nodiscard]] count watch(std::string_view nsp, std::string_view room) override;
   [[nodiscard]] bool is_alone() const noexcept override;
-  [[nodiscard]] error_code send(cluster::message what, cluster::importance how) override;
+  [[nodiscard]] error_code send(cluster::message what, cluster::priority how) override;
   [[nodiscard]] error_code ask(cluster::message question, duration timeout,
                                outcome_handler done) override;
   [[nodiscard]] error_code ask(cluster::broadcast_ack question, acks_handler done) override;
   [[nodiscard]] std::shared_ptr<const tag_owners> tags() const override;
   void set_sessions(session_receiver* to) override;
   void seek(std::string_view nsp, std::string_view room, std::uint64_t question) override;
-  void answer(const node_id& to, cluster::message what) override;
+  void send_to(const node_id& to, cluster::message what) override;
   [[nodiscard]] cluster::lane_set assign(const cluster::receipt& of, cluster::lane_set to,
-                                         cluster::importance how) override;
+                                         cluster::priority how) override;
   void handled(const cluster::receipt& of, cluster::lane_set by) override;
 
  private:

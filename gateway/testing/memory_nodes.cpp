@@ -100,7 +100,7 @@ void memory_port::recount() {
 
 // -- messages -------------------------------------------------------------------------------------
 
-error_code memory_port::send(message what, cluster::importance) {
+error_code memory_port::send(message what, cluster::priority) {
   for (const auto& other : others()) other->get(self_.id, what);
   return {};
 }
@@ -108,7 +108,7 @@ error_code memory_port::send(message what, cluster::importance) {
 void memory_port::get(const node_id& from, const message& what) {
   if (receiver_ == nullptr) {
     const auto no = denial_of(what);
-    if (no) answer(from, *no);
+    if (no) send_to(from, *no);
     return;
   }
   open_.emplace(++arrived_, 0);
@@ -116,7 +116,7 @@ void memory_port::get(const node_id& from, const message& what) {
 }
 
 cluster::lane_set memory_port::assign(const cluster::receipt&, cluster::lane_set to,
-                                      cluster::importance) {
+                                      cluster::priority) {
   return to & ~held_lanes;
 }
 
@@ -153,7 +153,7 @@ error_code memory_port::ask(cluster::broadcast_ack question, acks_handler done) 
   return {};
 }
 
-void memory_port::answer(const node_id& to, message what) {
+void memory_port::send_to(const node_id& to, message what) {
   if (is_mute) return;
   for (const auto& other : others()) {
     if (other->self_.id == to) other->hear(self_.id, what);

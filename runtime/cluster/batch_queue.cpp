@@ -19,7 +19,7 @@ time_point batch_queue::due() const {
 
 batch_queue::extent batch_queue::measure() const {
   // Leaves space for two messages of the link itself, and for a directory_head before each message.
-  constexpr std::size_t count_max = bounds::blob_messages_max / 2 - 1;
+  constexpr std::size_t count_max = bounds::batch_messages_max / 2 - 1;
   extent e;
   for (const waiting& w : waiting_) {
     if (e.count == count_max) break;

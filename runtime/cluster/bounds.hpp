@@ -9,8 +9,8 @@
 namespace gossamer::cluster::bounds {
 
 inline constexpr std::size_t message_bytes_max = 16U << 20U;
-inline constexpr std::size_t blob_bytes_max = message_bytes_max + (1U << 20U);
-inline constexpr std::size_t blob_messages_max = 65'536;
+inline constexpr std::size_t batch_bytes_max = message_bytes_max + (1U << 20U);
+inline constexpr std::size_t batch_messages_max = 65'536;
 
 inline constexpr std::size_t name_bytes_max = 4096;    // namespace, sender, header field
 inline constexpr std::size_t room_bytes_max = 65'536;  // a room's name

@@ -76,7 +76,7 @@ result<record> take_record(std::string_view& rest) {
   return taken;
 }
 
-error_code take_in(blob& into, const record& r, std::uint64_t& head) {
+error_code take_in(batch& into, const record& r, std::uint64_t& head) {
   const bool of_the_link = r.type >= link_types_begin;
   const std::uint64_t sequence = into.head.sequence + into.count;
   // Unknown types count too, or later messages would get wrong numbers.
@@ -152,9 +152,9 @@ result<bytes> encode(const message& m, std::uint8_t version) {
   });
 }
 
-bytes make_blob(const blob_head& head, std::span<const bytes> records) {
-  GOSSAMER_CHECK(records.size() <= bounds::blob_messages_max);
-  std::size_t size = blob_head_bytes;
+bytes make_batch(const batch_head& head, std::span<const bytes> records) {
+  GOSSAMER_CHECK(records.size() <= bounds::batch_messages_max);
+  std::size_t size = batch_head_bytes;
   for (const bytes& r : records) size += r.size();
   return bytes::filled(size, [&](char* at) {
     put(at, head.version, 1);
@@ -170,20 +170,20 @@ bytes make_blob(const blob_head& head, std::span<const bytes> records) {
   });
 }
 
-result<blob> decode(std::string_view input) {
-  if (input.size() > bounds::blob_bytes_max) return errc::too_large;
+result<batch> decode(std::string_view input) {
+  if (input.size() > bounds::batch_bytes_max) return errc::too_large;
   if (input.empty()) return errc::malformed;
-  blob b;
+  batch b;
   b.head.version = static_cast<std::uint8_t>(input[0]);
   if (b.head.version < version_min || b.head.version > version_max) return errc::wrong_version;
-  if (input.size() < blob_head_bytes || input[1] != little_endian) return errc::malformed;
+  if (input.size() < batch_head_bytes || input[1] != little_endian) return errc::malformed;
   b.head.session = get(input, 2, 8);
   b.head.sequence = get(input, 10, 8);
   b.head.bytes_before = get(input, 18, 8);
   const std::size_t count = get(input, 26, 4);
-  if (count > bounds::blob_messages_max) return errc::too_large;
+  if (count > bounds::batch_messages_max) return errc::too_large;
   if (std::max(b.head.sequence, b.head.bytes_before) >= position_max) return errc::malformed;
-  std::string_view rest = input.substr(blob_head_bytes);
+  std::string_view rest = input.substr(batch_head_bytes);
   b.messages.reserve(std::min({count, rest.size() / record_head_bytes, reserved_max}));
   std::uint64_t head = 0;
   for (std::size_t i = 0; i < count; ++i) {

@@ -1,9 +1,9 @@
 // Encodes and decodes the messages between nodes.
 //
-// A blob is a version byte, its position in the link session, and records. A record is a type, a
-// size and the message's fields. A hello is the only blob without a version, so that any two nodes
+// A batch is a version byte, its position in the link session, and records. A record is a type, a
+// size and the message's fields. A hello is the only batch without a version, so that any two nodes
 // can read it. The decoder skips and counts unknown types, ignores bytes after
-// the known fields, and leaves fields that the blob's version lacks at their defaults. So later
+// the known fields, and leaves fields that the batch's version lacks at their defaults. So later
 // versions can add types, and fields at the end.
 //
 // Limits: bounds.hpp; every length and count is checked before anything is allocated for it.
@@ -51,8 +51,8 @@ struct hello {
   bool operator==(const hello&) const = default;
 };
 [[nodiscard]] bytes encode_hello(const hello& h);
-[[nodiscard]] bool is_hello(std::string_view bytes_of_a_blob);
-[[nodiscard]] result<hello> decode_hello(std::string_view bytes_of_a_blob);
+[[nodiscard]] bool is_hello(std::string_view bytes_of_a_batch);
+[[nodiscard]] result<hello> decode_hello(std::string_view bytes_of_a_batch);
 
 /// Messages with these types belong to the link itself, and are not numbered.
 inline constexpr std::uint8_t link_types_begin = 240;
@@ -60,25 +60,25 @@ inline constexpr std::uint8_t link_types_begin = 240;
 /// The type byte of a message; `docs/internals/wire/cluster.md` lists them.
 [[nodiscard]] std::uint8_t type_of(const message& m);
 
-/// Encodes a message as a record of that version. The same record can go into the blobs of many
+/// Encodes a message as a record of that version. The same record can go into the batches of many
 /// links.
 [[nodiscard]] result<bytes> encode(const message& m, std::uint8_t version);
 
-/// The position of a blob: the number of its first message in this link session, and the bytes of
+/// The position of a batch: the number of its first message in this link session, and the bytes of
 /// all messages before it.
-struct blob_head {
+struct batch_head {
   std::uint8_t version = version_max;
   std::uint64_t session = 0;
   std::uint64_t sequence = 0;
   std::uint64_t bytes_before = 0;
-  bool operator==(const blob_head&) const = default;
+  bool operator==(const batch_head&) const = default;
 };
-inline constexpr std::size_t blob_head_bytes = 30;
+inline constexpr std::size_t batch_head_bytes = 30;
 /// Numbers and bytes of one link session stay below this.
 inline constexpr std::uint64_t position_max = 1ULL << 62U;
 
-/// Makes a blob of the records, at most blob_messages_max of them.
-[[nodiscard]] bytes make_blob(const blob_head& head, std::span<const bytes> records);
+/// Makes a batch of the records, at most batch_messages_max of them.
+[[nodiscard]] bytes make_batch(const batch_head& head, std::span<const bytes> records);
 
 struct numbered {
   std::uint64_t sequence = 0;
@@ -87,9 +87,9 @@ struct numbered {
   std::uint64_t head = 0;  // of the last directory_head before it
 };
 
-struct blob {
-  blob_head head;
-  /// How many numbers the messages of this blob use, including those of unknown types.
+struct batch {
+  batch_head head;
+  /// How many numbers the messages of this batch use, including those of unknown types.
   std::uint64_t count = 0;
   /// The size of these messages, including those of unknown types.
   std::uint64_t size_bytes = 0;
@@ -99,6 +99,6 @@ struct blob {
   std::size_t skipped_count = 0;  // messages of unknown type
 };
 
-[[nodiscard]] result<blob> decode(std::string_view bytes_of_a_blob);
+[[nodiscard]] result<batch> decode(std::string_view bytes_of_a_batch);
 
 }  // namespace gossamer::cluster

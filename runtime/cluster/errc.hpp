@@ -11,8 +11,8 @@ namespace gossamer::cluster {
 
 enum class errc {
   malformed = 1,      // a message ends early, or a field exceeds its limit
-  too_large,          // a message or blob exceeds its size limit
-  wrong_version,      // this node does not know the blob's version
+  too_large,          // a message or batch exceeds its size limit
+  wrong_version,      // this node does not know the batch's version
   no_common_version,  // there is no version that both nodes know
   over_window,        // the peer sent more than its credit allows
   link_full,          // the queue of the link is full; the message was not sent

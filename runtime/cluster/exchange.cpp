@@ -74,7 +74,7 @@ void exchange::greet(peer& p, time_point now) {
   if (now < p.greet_at) return;
   const bool asks = !p.its_hello.has_value();
   p.greet_at = asks ? now + settings_.link.query_after : time_point::max();
-  effects_.blobs.push_back(
+  effects_.batches.push_back(
       {p.who.id, encode_hello({settings_.versions, settings_.link.window_bytes, asks})});
 }
 
@@ -159,13 +159,13 @@ const incoming_link* exchange::incoming(const node_id& peer) const {
 
 // -- to others ------------------------------------------------------------------------------------
 
-error_code exchange::send(const node_id& to, const message& m, importance how, time_point now) {
+error_code exchange::send(const node_id& to, const message& m, priority how, time_point now) {
   const auto failed = send(std::span(&to, 1), m, how, now);
   return failed.empty() ? error_code() : failed.front().second;
 }
 
 std::vector<std::pair<node_id, error_code>> exchange::send(std::span<const node_id> to,
-                                                           const message& m, importance how,
+                                                           const message& m, priority how,
                                                            time_point now) {
   std::vector<std::pair<node_id, error_code>> failed;
   encoded_once once(m);
@@ -209,7 +209,7 @@ result<request_id> exchange::request(std::span<const node_id> of, message asked,
   const auto members = members_of(of);
   // Before sending, so that a refused message can end the wait for its member.
   if (const auto failed = requests_.start(id, members, timeout, now)) return failed;
-  for (const auto& [who, why] : send(of, asked, importance::control, now)) {
+  for (const auto& [who, why] : send(of, asked, priority::control, now)) {
     if (why == errc::unknown_peer) {
       requests_.member_gone(who);
     } else {
@@ -226,7 +226,7 @@ result<request_id> exchange::request_acks(std::span<const node_id> to, bool here
   if (here) members.push_back(settings_.self);
   if (const auto failed = acks_.start(m.request, members, m.timeout, now)) return failed;
   const request_id id = m.request;
-  for (const auto& [who, why] : send(to, message(std::move(m)), importance::data, now)) {
+  for (const auto& [who, why] : send(to, message(std::move(m)), priority::data, now)) {
     if (why == errc::unknown_peer) {
       acks_.member_gone(who);
     } else {
@@ -242,7 +242,7 @@ void exchange::hear(message answer, time_point) {
 
 // -- from others ----------------------------------------------------------------------------------
 
-error_code exchange::receive(const node_id& from, std::string_view blob_bytes, time_point now) {
+error_code exchange::receive(const node_id& from, std::string_view batch_bytes, time_point now) {
   const auto at = peers_.find(from);
   if (at == peers_.end() || !at->second.out) {
     ++counters_.from_strangers;
@@ -250,15 +250,15 @@ error_code exchange::receive(const node_id& from, std::string_view blob_bytes, t
   }
   peer& p = at->second;
   touch(p);
-  if (is_hello(blob_bytes)) {
-    const error_code failed = meet(p, blob_bytes);
-    if (failed) ++counters_.refused_blobs;
+  if (is_hello(batch_bytes)) {
+    const error_code failed = meet(p, batch_bytes);
+    if (failed) ++counters_.refused_batches;
     return failed;
   }
-  auto decoded = decode(blob_bytes);
+  auto decoded = decode(batch_bytes);
   if (decoded && !settings_.versions.has(decoded->head.version)) decoded = errc::wrong_version;
   if (!decoded) {
-    ++counters_.refused_blobs;
+    ++counters_.refused_batches;
     return decoded.error();
   }
   // `accept` changes the session, so note it first.
@@ -267,7 +267,7 @@ error_code exchange::receive(const node_id& from, std::string_view blob_bytes, t
   for (const message& m : decoded->of_the_link) of_the_link(p, m, now);
   auto arrived = p.in.accept(std::move(*decoded), now);
   if (!arrived) {
-    ++counters_.refused_blobs;
+    ++counters_.refused_batches;
     return arrived.error();
   }
   if (before != 0 && p.in.session() != before) notice(from, link_event::restarted, 1);
@@ -325,7 +325,7 @@ bool exchange::take_answer(const node_id& from, message& m, std::size_t size_byt
 }
 
 lane_set exchange::assign(const node_id& from, const message_place& place, lane_set to,
-                          importance how, time_point now) {
+                          priority how, time_point now) {
   const auto at = peers_.find(from);
   if (at == peers_.end()) return to;
   touch(at->second);

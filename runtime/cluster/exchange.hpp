@@ -5,7 +5,7 @@
 // peer keep their order, whatever they are. A peer's messages are passed
 // on once and in order. Requests wait for members, so a death ends the wait for that member.
 //
-//     send, request -> outgoing_link -> blobs -> connection      (to each peer)
+//     send, request -> outgoing_link -> batches -> connection      (to each peer)
 //
 //     connection -> receive -> incoming_link -+-> messages: deliveries
 //                                             +-> answers: outcomes of requests
@@ -62,7 +62,7 @@ struct link_notice {
 
 /// What the owner must do, in this order.
 struct exchange_effects {
-  struct outgoing_blob {
+  struct outgoing_batch {
     node_id to;
     bytes content;
   };
@@ -79,7 +79,7 @@ struct exchange_effects {
   std::vector<delivery> deliveries;
   std::vector<request_outcome> requests;
   std::vector<ack_outcome> acks;
-  std::vector<outgoing_blob> blobs;
+  std::vector<outgoing_batch> batches;
 };
 
 struct exchange_settings {
@@ -92,8 +92,8 @@ struct exchange_settings {
 };
 
 struct exchange_counters {
-  std::uint64_t from_strangers = 0;  // blobs from nodes that are not members
-  std::uint64_t refused_blobs = 0;   // malformed, wrong version, over the window
+  std::uint64_t from_strangers = 0;   // batches from nodes that are not members
+  std::uint64_t refused_batches = 0;  // malformed, wrong version, over the window
 };
 
 class exchange {
@@ -118,11 +118,10 @@ class exchange {
   /// Messages that are sent from now on depend on this change of this node's directory. Call it
   /// after each of its actions, with its `head`.
   void set_directory_head(std::uint64_t change) { head_ = change; }
-  [[nodiscard]] error_code send(const node_id& to, const message& m, importance how,
-                                time_point now);
+  [[nodiscard]] error_code send(const node_id& to, const message& m, priority how, time_point now);
   /// Encodes the message once. Returns the peers to which it could not be sent, with the reason.
   std::vector<std::pair<node_id, error_code>> send(std::span<const node_id> to, const message& m,
-                                                   importance how, time_point now);
+                                                   priority how, time_point now);
   /// Sends a request to each of `of`: fetch_sockets, count_sockets or server_emit_ack. This sets
   /// its id.
   [[nodiscard]] result<request_id> request(std::span<const node_id> of, message question,
@@ -135,7 +134,7 @@ class exchange {
   void hear(message answer, time_point now);
 
   // From others.
-  [[nodiscard]] error_code receive(const node_id& from, std::string_view blob_bytes,
+  [[nodiscard]] error_code receive(const node_id& from, std::string_view batch_bytes,
                                    time_point now);
   /// The text for the log, and for the peer, when the connection is closed because of this error.
   [[nodiscard]] std::string reason(const node_id& peer, error_code why) const;
@@ -143,7 +142,7 @@ class exchange {
   /// much of the link's window, so it is dropped for them, and the sender is told. A node with one
   /// lane does not need this.
   [[nodiscard]] lane_set assign(const node_id& from, const message_place& place, lane_set to,
-                                importance how, time_point now);
+                                priority how, time_point now);
   /// These lanes have handled the message.
   void consumed(const node_id& from, const message_place& place, time_point now,
                 lane_set by = ~lane_set{0});
@@ -192,7 +191,7 @@ class exchange {
   void dispatch(peer& p, std::uint64_t session, numbered m, time_point now);
   [[nodiscard]] bool take_answer(const node_id& from, message& m, std::size_t size_bytes);
   void notice(const node_id& peer, link_event what, std::uint64_t count);
-  [[nodiscard]] bool fits(const peer& p, std::size_t size_bytes, importance how) const;
+  [[nodiscard]] bool fits(const peer& p, std::size_t size_bytes, priority how) const;
   void touch(peer& p);
   void serve(peer& p, time_point now);
   void index(peer& p, time_point due, std::size_t held_bytes);

@@ -27,8 +27,8 @@ void exchange::touch(peer& p) {
   if (!std::exchange(p.touched, true)) touched_.push_back(p.who.id);
 }
 
-bool exchange::fits(const peer& p, std::size_t size_bytes, importance how) const {
-  if (how == importance::control) return true;
+bool exchange::fits(const peer& p, std::size_t size_bytes, priority how) const {
+  if (how == priority::control) return true;
   const std::size_t all = settings_.link.all_links_bytes_max;
   return held_bytes_ + size_bytes <= all || p.held_bytes + size_bytes <= all / peers_.size();
 }
@@ -52,7 +52,7 @@ void exchange::serve(peer& p, time_point now) {
   if (const auto due = p.in.due(now)) p.out->attach(*due);
   p.in.handed_over();
   for (bytes& content : p.out->flush(now)) {
-    effects_.blobs.push_back({p.who.id, std::move(content)});
+    effects_.batches.push_back({p.who.id, std::move(content)});
   }
   watch_degraded(p);
   index(p, due_of(p), p.out->queued_bytes() + p.out->flying_bytes());

@@ -21,7 +21,7 @@
 
 namespace gossamer::cluster {
 
-/// Marks the byte order, in hellos, blobs and as the first byte of each body.
+/// Marks the byte order, in hellos, batches and as the first byte of each body.
 inline constexpr char little_endian = 1;
 
 class field_writer {

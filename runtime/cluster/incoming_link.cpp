@@ -44,7 +44,7 @@ std::uint64_t incoming_link::advance_over(std::uint64_t position, std::uint64_t 
   return missing;
 }
 
-result<incoming_link::arrival> incoming_link::accept(blob b, time_point now) {
+result<incoming_link::arrival> incoming_link::accept(batch b, time_point now) {
   arrival in;
   if (!adopt(b.head.session) || b.head.sequence < expected_) {
     counters_.duplicates += b.count;
@@ -112,13 +112,13 @@ void incoming_link::forgive(time_point now) {
   }
 }
 
-lane_set incoming_link::assign(const message_place& place, lane_set to, importance how,
+lane_set incoming_link::assign(const message_place& place, lane_set to, priority how,
                                time_point now) {
   const auto at = outstanding_.find(place.sequence);
   if (place.session != session_ || at == outstanding_.end() || at->second.lanes != 0) return to;
   outstanding& m = at->second;
   for_each_lane(to, [&](std::size_t lane) {
-    if (how != importance::control && !has_space(lane, m.size_bytes, now)) return;
+    if (how != priority::control && !has_space(lane, m.size_bytes, now)) return;
     m.lanes |= lane_set{1} << lane;
   });
   const lane_set allowed = m.lanes;

@@ -60,13 +60,13 @@ class incoming_link {
     std::vector<numbered> messages;
     std::uint64_t lost = 0;  // missing messages before these
   };
-  [[nodiscard]] result<arrival> accept(blob b, time_point now);
+  [[nodiscard]] result<arrival> accept(batch b, time_point now);
   /// The peer asks for credit and reports its position. Returns the number of newly missing
   /// messages.
   [[nodiscard]] std::uint64_t queried(const credit_query& q);
   /// The message is for these lanes. Returns those that may get it now. The others hold too much;
   /// for them it is dropped. Control messages are never dropped.
-  [[nodiscard]] lane_set assign(const message_place& place, lane_set to, importance how,
+  [[nodiscard]] lane_set assign(const message_place& place, lane_set to, priority how,
                                 time_point now);
   /// These lanes have handled the message. By default all have.
   void consumed(const message_place& place, time_point now, lane_set by = ~lane_set{0});

@@ -36,7 +36,7 @@ struct link_settings {
 };
 
 /// What happens to a message when others wait.
-enum class importance : std::uint8_t {
+enum class priority : std::uint8_t {
   optional,  // dropped if anything waits for the window (`errc::dropped`)
   data,      // refused when the queue is full
   control,   // refused when the reserve is full too

@@ -257,7 +257,7 @@ struct credit_query {
   bool operator==(const credit_query&) const = default;
 };
 
-/// A message of the link itself: the messages after it in the same blob depend on the sender's
+/// A message of the link itself: the messages after it in the same batch depend on the sender's
 /// interest up to this change of its directory.
 struct directory_head {
   std::uint64_t change = 0;

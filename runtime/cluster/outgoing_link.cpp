@@ -8,8 +8,8 @@
 
 namespace gossamer::cluster {
 
-bool outgoing_link::fits(std::size_t size, importance how) const {
-  const bool reserved = how == importance::control;
+bool outgoing_link::fits(std::size_t size, priority how) const {
+  const bool reserved = how == priority::control;
   const std::size_t bytes_max =
       settings_.queue_bytes_max + (reserved ? settings_.reserve_bytes : 0);
   const std::size_t count_max =
@@ -26,8 +26,8 @@ void outgoing_link::open(std::uint8_t version, std::uint64_t window_bytes) {
   queue_.set_batch_bytes(std::min<std::uint64_t>(settings_.batch_bytes, window_bytes));
 }
 
-error_code outgoing_link::push(bytes record, std::uint64_t head, importance how, time_point now) {
-  if (how == importance::optional && !queue_.empty() && !window_open()) {
+error_code outgoing_link::push(bytes record, std::uint64_t head, priority how, time_point now) {
+  if (how == priority::optional && !queue_.empty() && !window_open()) {
     ++counters_.dropped;
     return errc::dropped;
   }
@@ -69,9 +69,9 @@ std::vector<bytes> outgoing_link::link_records(time_point now) {
   return records;
 }
 
-/// Adds the next batch to the records, and makes a blob of them.
-bytes outgoing_link::blob_of_next(std::vector<bytes> records) {
-  const blob_head head{version_, session_, next_, sent_bytes_};
+/// Adds the next batch to the records, and makes a batch of them.
+bytes outgoing_link::batch_of_next(std::vector<bytes> records) {
+  const batch_head head{version_, session_, next_, sent_bytes_};
   std::uint64_t depends_on = 0;
   for (batch_queue::waiting& w : queue_.take()) {
     if (w.head != depends_on) records.push_back(record_of(directory_head{w.head}));
@@ -81,27 +81,27 @@ bytes outgoing_link::blob_of_next(std::vector<bytes> records) {
     records.push_back(std::move(w.record));
   }
   counters_.sent += next_ - head.sequence;
-  return make_blob(head, records);
+  return make_batch(head, records);
 }
 
 std::vector<bytes> outgoing_link::flush(time_point now) {
-  std::vector<bytes> blobs;
+  std::vector<bytes> batches;
   std::vector<bytes> records = link_records(now);
   while (queue_.due() <= now && window_open()) {
     // The first message in flight starts the wait for credit.
     if (settled()) query_at_ = now + settings_.query_after;
-    blobs.push_back(blob_of_next(std::exchange(records, {})));
+    batches.push_back(batch_of_next(std::exchange(records, {})));
   }
   // Credit and queries must go out even if the window is closed.
   if (!records.empty()) {
-    blobs.push_back(make_blob({version_, session_, next_, sent_bytes_}, records));
+    batches.push_back(make_batch({version_, session_, next_, sent_bytes_}, records));
   }
-  counters_.blobs += blobs.size();
+  counters_.batches += batches.size();
   if (degraded_ && queue_.size_bytes() <= settings_.queue_bytes_max / 2 &&
       queue_.count() <= settings_.queue_messages_max / 2) {
     degraded_ = false;
   }
-  return blobs;
+  return batches;
 }
 
 outgoing_link::damage outgoing_link::granted(const credit& c, time_point now) {

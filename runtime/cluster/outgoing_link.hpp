@@ -4,7 +4,7 @@
 // the peer reports it as lost, or as dropped for some of its lanes; or the connection breaks and
 // this reports it as unconfirmed. It is never sent twice. `push` reports a refused message at once.
 //
-//     push -> [ queue, bounded ] -> window open? -> blob -> connection
+//     push -> [ queue, bounded ] -> window open? -> batch -> connection
 //                                       ^                       |
 //                                       +--- credit (free bytes) +
 //
@@ -31,7 +31,7 @@ namespace gossamer::cluster {
 
 struct outgoing_counters {
   std::uint64_t sent = 0;  // messages
-  std::uint64_t blobs = 0;
+  std::uint64_t batches = 0;
   std::uint64_t dropped_there = 0;  // the peer reports that they did not reach all their lanes
   std::uint64_t refused = 0;        // link_full
   std::uint64_t dropped = 0;        // volatile
@@ -56,10 +56,10 @@ class outgoing_link {
   void open(std::uint8_t version, std::uint64_t window_bytes);
 
   /// Queues an encoded message, which depends on the change `head` of this node's directory.
-  [[nodiscard]] error_code push(bytes record, std::uint64_t head, importance how, time_point now);
-  /// Adds the newest credit for the other direction to the next blob.
+  [[nodiscard]] error_code push(bytes record, std::uint64_t head, priority how, time_point now);
+  /// Adds the newest credit for the other direction to the next batch.
   void attach(const credit& c);
-  /// The blobs to send now, in order.
+  /// The batches to send now, in order.
   [[nodiscard]] std::vector<bytes> flush(time_point now);
 
   struct damage {
@@ -92,12 +92,12 @@ class outgoing_link {
   [[nodiscard]] const outgoing_counters& counters() const { return counters_; }
 
  private:
-  [[nodiscard]] bool fits(std::size_t size, importance how) const;
+  [[nodiscard]] bool fits(std::size_t size, priority how) const;
   [[nodiscard]] bool window_open() const;
   [[nodiscard]] bool settled() const { return confirmed_ == next_ && free_bytes_ == sent_bytes_; }
   [[nodiscard]] bytes record_of(const message& m) const;
   [[nodiscard]] std::vector<bytes> link_records(time_point now);
-  [[nodiscard]] bytes blob_of_next(std::vector<bytes> records);
+  [[nodiscard]] bytes batch_of_next(std::vector<bytes> records);
 
   link_settings settings_;
   std::uint8_t version_;

@@ -88,7 +88,7 @@ class port {
 
   /// Sends to each node that may have sockets or actors for the message; a `server_emit` to all.
   /// Errors: link_full; unknown_peer after the node has ended.
-  [[nodiscard]] virtual error_code send(message what, importance how) = 0;
+  [[nodiscard]] virtual error_code send(message what, priority how) = 0;
   /// Asks the same nodes, and calls `done` once, on the first lane. Errors: those of `send`.
   using outcome_handler = std::function<void(request_outcome)>;
   [[nodiscard]] virtual error_code ask(message question, duration timeout,
@@ -132,10 +132,10 @@ class port {
   // -- from other nodes ---------------------------------------------------------------------------
 
   /// Sends to this node, after all that this thread has sent before. A node may send to itself.
-  virtual void answer(const node_id& to, message what) = 0;
+  virtual void send_to(const node_id& to, message what) = 0;
   /// Says for which lanes the message is, and returns those that may get it: a lane that stands
   /// still gets only a part of the link's window. Runs on: the service lane, within `receive`.
-  [[nodiscard]] virtual lane_set assign(const receipt& of, lane_set to, importance how) = 0;
+  [[nodiscard]] virtual lane_set assign(const receipt& of, lane_set to, priority how) = 0;
   /// These lanes have handled the message.
   virtual void handled(const receipt& of, lane_set by = ~lane_set{0}) = 0;
 };

@@ -12,8 +12,8 @@
 #include "runtime/lanes/pollable.hpp"
 #include "runtime/lanes/timer_wheel.hpp"
 #include "runtime/lanes/unique_fd.hpp"
-#include "runtime/links/link_handshake.hpp"
-#include "runtime/links/link_sockets.hpp"
+#include "runtime/links/legacy/link_handshake.hpp"
+#include "runtime/net/link_sockets.hpp"
 
 #include <optional>
 #include <string>
@@ -36,7 +36,7 @@ class link_attempt final : private pollable, private timer, private link_dialer:
     ~owner() = default;
   };
   struct identity {
-    link_card card;
+    peer_info card;
     link_keys keys;
   };
 
@@ -57,7 +57,7 @@ class link_attempt final : private pollable, private timer, private link_dialer:
   /// The address that was dialled, or from which the peer came.
   [[nodiscard]] const membership::address& address() const { return address_; }
   [[nodiscard]] link_end end() const { return end_; }
-  [[nodiscard]] const link_card& peer() const { return *handshake_->peer(); }
+  [[nodiscard]] const peer_info& peer() const { return *handshake_->peer(); }
   [[nodiscard]] bool greeted() const { return greeted_; }
 
   /// Only after on_greeted. False if the peer has gone; then nothing else is called.

@@ -1,12 +1,12 @@
-// Port: carries parcels between this node and others. `node_hub` implements it with CAF.
+// Port: carries frames between this node and others. `node_hub` implements it with CAF.
 //
 // A link is a connection that has been authenticated. The caller gives it a number, which is never
-// used again. Parcels of a link arrive in order, or the link closes.
+// used again. Frames of a link arrive in order, or the link closes.
 //
 // Runs on: the service lane, both ways.
 #pragma once
 
-#include "runtime/links/link_keys.hpp"
+#include "runtime/links/crypto/link_keys.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -21,9 +21,9 @@ enum class link_number : std::uint64_t {};
 
 class carrier_events {
  public:
-  /// The other end can be reached now. No parcel arrives before this.
+  /// The other end can be reached now. No frame arrives before this.
   virtual void on_open(link_number which) = 0;
-  virtual void on_parcel(link_number which, std::string_view parcel) = 0;
+  virtual void on_frame(link_number which, std::string_view frame) = 0;
   /// The last call for this link. From now on `open` accepts another link to the same process.
   virtual void on_closed(link_number which) = 0;
 
@@ -43,7 +43,7 @@ class link_carrier {
   /// be no other link to that process. `on_open` or `on_closed` follows.
   virtual void open(link_number which, int fd, link_end own, std::string_view peer) = 0;
   /// Does nothing if the link is not open.
-  virtual void send(link_number which, std::string parcel) = 0;
+  virtual void send(link_number which, std::string frame) = 0;
   /// Closes the link at once: what waits in it is lost. `on_closed` follows.
   virtual void close(link_number which) = 0;
   /// What this node has sent to the link and the kernel has not taken yet.

@@ -37,7 +37,7 @@ void link_table::postpone(entry& e, time_point now) {
   wake_ = now;
 }
 
-link_table::judgement link_table::judge(const link_card& peer, std::optional<address> dialled,
+link_table::judgement link_table::judge(const peer_info& peer, std::optional<address> dialled,
                                         time_point now) {
   wake_ = now;
   if (peer.transport == transport_) return {.why = link_refusal::same_node};
@@ -63,7 +63,7 @@ link_table::judgement link_table::judge(const link_card& peer, std::optional<add
   return take_in(peer, e, now);
 }
 
-link_table::judgement link_table::take_in(const link_card& peer, entry& e, time_point now) {
+link_table::judgement link_table::take_in(const peer_info& peer, entry& e, time_point now) {
   e.current = link{link_number{++last_number_}, peer.transport, peer.epoch, now};
   e.dialling = e.wanted = false;
   return {.what = judgement::kind::open, .number = e.current->number};

@@ -1,6 +1,6 @@
 // Decides which connections a node opens and accepts, so that each pair of nodes has one link.
 //
-// Pure. The driver dials, runs the handshakes and carries the parcels. It reports what happens, and
+// Pure. The driver dials, runs the handshakes and carries the frames. It reports what happens, and
 // does what `take` returns.
 //
 //     want, set_member -> dial -> (handshake) -> judge -> open -> closed
@@ -21,9 +21,9 @@
 #pragma once
 
 #include "runtime/base/time.hpp"
-#include "runtime/links/handshake_message.hpp"
-#include "runtime/links/link_card.hpp"
+#include "runtime/links/legacy/handshake_message.hpp"
 #include "runtime/links/link_carrier.hpp"
+#include "runtime/links/peer_info.hpp"
 
 #include <cstdint>
 #include <map>
@@ -63,7 +63,7 @@ class link_table {
   /// A handshake has shown who the peer is. `dialled` is the address that this node dialled, if it
   /// did. `wait`: another link must close first, so ask again after the next `closed`. If this
   /// refuses a peer that was dialled, also call `failed`.
-  [[nodiscard]] judgement judge(const link_card& peer, std::optional<membership::address> dialled,
+  [[nodiscard]] judgement judge(const peer_info& peer, std::optional<membership::address> dialled,
                                 time_point now);
   void closed(link_number which, time_point now);
 
@@ -97,7 +97,7 @@ class link_table {
     std::optional<membership::address> advertised;  // if this is another address of that node
   };
 
-  [[nodiscard]] judgement take_in(const link_card& peer, entry& e, time_point now);
+  [[nodiscard]] judgement take_in(const peer_info& peer, entry& e, time_point now);
   void close(entry& e);
   void postpone(entry& e, time_point now);
   [[nodiscard]] bool needs_link(const entry& e) const;

@@ -58,14 +58,14 @@ void node_links::send_packet(const address& to, std::string_view packet) {
   home_.mark_dirty(*this);
 }
 
-void node_links::send_blob(const address& at, const node_id& from, const node_id& to,
-                           std::string_view blob) {
+void node_links::send_batch(const address& at, const node_id& from, const node_id& to,
+                            std::string_view batch) {
   if (cut_) return;
-  auto& blobs = waiting_[at].blobs;
-  if (blobs.empty() || blobs.back().size_bytes() + blob.size() > parcel_bytes_wanted) {
-    blobs.emplace_back();
+  auto& batches = waiting_[at].batches;
+  if (batches.empty() || batches.back().size_bytes() + batch.size() > frame_bytes_wanted) {
+    batches.emplace_back();
   }
-  blobs.back().add_blob(from, to, blob);
+  batches.back().add_batch(from, to, batch);
   home_.mark_dirty(*this);
 }
 
@@ -107,9 +107,9 @@ void node_links::on_timer(time_point) {
 }
 
 void node_links::send(link_number number, link& to, outbox& what) {
-  if (what.blobs.empty()) what.blobs.emplace_back();
-  for (const std::string& packet : what.packets) what.blobs.front().add_packet(packet);
-  for (parcel_writer& each : what.blobs) {
+  if (what.batches.empty()) what.batches.emplace_back();
+  for (const std::string& packet : what.packets) what.batches.front().add_packet(packet);
+  for (frame_writer& each : what.batches) {
     std::string sealed;
     to.sealer.seal(each.take(lanes_turn_), sealed);
     carrier_->send(number, std::move(sealed));
@@ -186,13 +186,13 @@ void node_links::on_failed(link_attempt& which, error_code code, std::string_vie
   end(find(which));
 }
 
-/// Membership sends its packets again. Blobs wait for the next link, if it is a member.
+/// Membership sends its packets again. Batches wait for the next link, if it is a member.
 void node_links::drop_packets(const address& at) {
   const auto found = waiting_.find(at);
   if (found == waiting_.end()) return;
   counters_.packets_dropped += found->second.packets.size();
   found->second.packets.clear();
-  if (found->second.blobs.empty()) waiting_.erase(found);
+  if (found->second.batches.empty()) waiting_.erase(found);
 }
 
 void node_links::on_greeted(link_attempt& which) {
@@ -222,7 +222,7 @@ void node_links::refuse(attempt_list::iterator at, link_refusal why) {
 
 void node_links::open(attempt_list::iterator at, link_number number) {
   link_attempt& one = **at;
-  const link_card& peer = one.peer();
+  const peer_info& peer = one.peer();
   if (one.end() == link_end::acceptor && !one.accept()) {
     table_.closed(number, home_.now());
     return end(at);
@@ -245,21 +245,21 @@ void node_links::on_open(link_number which) {
   home_.mark_dirty(*this);
 }
 
-void node_links::on_parcel(link_number which, std::string_view sealed) {
+void node_links::on_frame(link_number which, std::string_view sealed) {
   const auto found = links_.find(which);
   if (found == links_.end()) return;
   const address from = found->second.at;
   const auto plain = found->second.opener.open(sealed);
-  const auto read = plain ? read_parcel(*plain) : result<parcel>(plain.error());
+  const auto read = plain ? read_frame(*plain) : result<link_frame>(plain.error());
   if (!read) {
-    ++counters_.bad_parcels;
+    ++counters_.bad_frames;
     home_.log().warn("peer {} sent a message that is {}", from.text(), read.error().message());
     return carrier_->close(which);
   }
   if (read->lanes_turn) owner_.on_alive(from);
-  for (const parcel_part& part : read->parts) {
-    if (part.is_blob) {
-      owner_.on_blob(part.from, part.to, part.content);
+  for (const frame_part& part : read->parts) {
+    if (part.is_batch) {
+      owner_.on_batch(part.from, part.to, part.content);
     } else {
       owner_.on_packet(from, part.content);
     }

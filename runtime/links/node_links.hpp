@@ -1,16 +1,16 @@
 // The links of a node: finds out with whom it has a connection, opens what is missing, and carries
-// packets and blobs.
+// packets and batches.
 //
 //     link_listener -+-> link_attempt -> link_table -> link_carrier
 //     dial orders ---+
 //
-// All that goes to one node in a turn travels as one sealed parcel, or as several if it is much.
+// All that goes to one node in a turn travels as one sealed frame, or as several if it is much.
 // What waits for a link is sent when it opens, in order.
 //
 // Runs on: the service lane.
 // Owns: attempts, ciphers and waiting parts. The carrier owns the connections.
 // Limits: `attempts_max` unfinished handshakes of others; a new one replaces the oldest. For a node
-// without a link, `packets_waiting_max` packets wait until a dial fails. Blobs wait without a
+// without a link, `packets_waiting_max` packets wait until a dial fails. Batches wait without a
 // limit, because the credit of `cluster::exchange` limits them.
 #pragma once
 
@@ -18,8 +18,8 @@
 #include "runtime/lanes/lane.hpp"
 #include "runtime/links/link_attempt.hpp"
 #include "runtime/links/link_carrier.hpp"
+#include "runtime/links/link_frame.hpp"
 #include "runtime/links/link_table.hpp"
-#include "runtime/links/parcel.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -40,7 +40,7 @@ class link_events {
  public:
   /// `from` is the address that the sender advertises.
   virtual void on_packet(const membership::address& from, std::string_view packet) = 0;
-  virtual void on_blob(const node_id& from, const node_id& to, std::string_view blob) = 0;
+  virtual void on_batch(const node_id& from, const node_id& to, std::string_view batch) = 0;
   /// Something arrived, and all lanes of that node had turned lately.
   virtual void on_alive(const membership::address& from) = 0;
   virtual void on_broken(const membership::address& at) = 0;
@@ -56,7 +56,7 @@ struct link_counters {
   std::uint64_t broken = 0;
   std::uint64_t crowded_out = 0;  // unfinished handshakes that a new one replaced
   std::uint64_t packets_dropped = 0;
-  std::uint64_t bad_parcels = 0;
+  std::uint64_t bad_frames = 0;
   std::map<error_code, std::uint64_t> failed;  // handshakes by reason
 };
 
@@ -76,8 +76,8 @@ class node_links final : private link_listener::owner,
  public:
   static constexpr std::size_t attempts_max = 256;
   static constexpr std::size_t packets_waiting_max = 64;
-  /// A parcel is larger only if one blob is.
-  static constexpr std::size_t parcel_bytes_wanted = 256U << 10U;
+  /// A frame is larger only if one batch is.
+  static constexpr std::size_t frame_bytes_wanted = 256U << 10U;
 
   /// The card and the keys of this node now, for a new handshake.
   using identity_source = std::function<link_attempt::identity()>;
@@ -93,8 +93,8 @@ class node_links final : private link_listener::owner,
   /// Opens a link if there is none.
   void send_packet(const membership::address& to, std::string_view packet);
   /// The node at `at` must be a member.
-  void send_blob(const membership::address& at, const node_id& from, const node_id& to,
-                 std::string_view blob);
+  void send_batch(const membership::address& at, const node_id& from, const node_id& to,
+                  std::string_view batch);
   /// Whether all lanes of this node have turned lately.
   void set_lanes_turn(bool turn) { lanes_turn_ = turn; }
   /// Closes all links at once, and opens none until this is called with false.
@@ -118,7 +118,7 @@ class node_links final : private link_listener::owner,
   };
   struct outbox {
     std::vector<std::string> packets;
-    std::deque<parcel_writer> blobs;
+    std::deque<frame_writer> batches;
   };
   using attempt_list = std::list<std::unique_ptr<link_attempt>>;
 
@@ -126,7 +126,7 @@ class node_links final : private link_listener::owner,
   void on_greeted(link_attempt& which) override;
   void on_failed(link_attempt& which, error_code code, std::string_view why) override;
   void on_open(link_number which) override;
-  void on_parcel(link_number which, std::string_view sealed) override;
+  void on_frame(link_number which, std::string_view sealed) override;
   void on_closed(link_number which) override;
   void flush() override;
   void on_timer(time_point now) override;

@@ -17,5 +17,5 @@ target_link_libraries(gossamer_redis_publisher
 add_library(gossamer_redis STATIC connection_hiredis.cpp)
 gossamer_library(gossamer_redis)
 target_link_libraries(gossamer_redis
-  PUBLIC gossamer_redis_url gossamer_base gossamer_lanes gossamer_links
+  PUBLIC gossamer_redis_url gossamer_base gossamer_lanes gossamer_discovery
   PRIVATE gossamer_redis_tls PkgConfig::hiredis)

@@ -1,7 +1,7 @@
 #include "runtime/redis/connection_hiredis.hpp"
 
 #include "runtime/base/random.hpp"
-#include "runtime/links/resolver_cares.hpp"
+#include "runtime/discovery/resolver_cares.hpp"
 #include "runtime/redis/tls_hiredis.hpp"
 
 #include <hiredis/async.h>

@@ -1,7 +1,3 @@
-if(NOT TARGET gossamer_links_crypto)
-  add_subdirectory(${PROJECT_SOURCE_DIR}/runtime/links ${PROJECT_BINARY_DIR}/runtime/links)
-endif()
-
 set(simulation_sources
   cluster_node.cpp cluster_scenario.cpp figures.cpp links.cpp membership_node.cpp membership_scenario.cpp
   message_load.cpp message_talk.cpp network.cpp plan.cpp room_load.cpp scenario.cpp tables.cpp wired_node.cpp

@@ -54,7 +54,7 @@ void cluster_node::on_renewed() {
 }
 
 void cluster_node::on_unreadable(error_code why) {
-  wrong("cannot read a blob: " + why.message());
+  wrong("cannot read a batch: " + why.message());
 }
 
 void cluster_node::on_tick() {
@@ -102,7 +102,7 @@ void cluster_node::say_in(std::uint64_t room, bool last) {
               {{fmt::to_string(room)}, {}},
               {}};
   if (last) m.to.rooms.emplace_back(last_mark);
-  const auto failed = touch_exchange().send(to, m, importance::data, now());
+  const auto failed = touch_exchange().send(to, m, priority::data, now());
   if (last && !failed.empty()) wrong("cannot broadcast in a calm cluster");
 }
 
@@ -143,7 +143,7 @@ void cluster_node::summon() {
   std::string content;
   wire::put_fixed(content, room.hash, 8);
   const server_emit m{{fmt::to_string(talk_.next_number()), bytes(join_this), {bytes(content)}}};
-  (void)touch_exchange().send(to, m, importance::data, now());
+  (void)touch_exchange().send(to, m, priority::data, now());
   carry_out(directory().expect(now(), to, {&room, 1}));
   summoned_in_.push_back({room.hash, {}});
   if (summoned_in_.size() > summons_max) summoned_in_.pop_front();
@@ -169,7 +169,7 @@ void cluster_node::relay(const node_id& origin, std::uint64_t seq, std::uint64_t
     wire::put_fixed(content, part, 8);
   }
   const server_emit m{{fmt::to_string(talk_.next_number()), bytes("[]"), {bytes(content)}}};
-  (void)touch_exchange().send(to[random().below(to.size())], m, importance::data, now());
+  (void)touch_exchange().send(to[random().below(to.size())], m, priority::data, now());
 }
 
 void cluster_node::poked(const node_id& from, const server_emit& m) {

@@ -1,7 +1,7 @@
 // One boot of a node with membership only: SWIM and the envelope, connected as in a real node.
 #pragma once
 
-#include "runtime/links/aead_openssl.hpp"
+#include "runtime/links/crypto/aead_openssl.hpp"
 #include "runtime/membership/envelope.hpp"
 #include "runtime/membership/swim.hpp"
 #include "tests/simulation/world.hpp"

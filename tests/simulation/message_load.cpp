@@ -45,7 +45,7 @@ void message_load::give_to_lanes(const exchange_effects::delivery& d) {
     if (had_none) from_[d.from].waits_since[i] = now;
   }
   const lane_set allowed =
-      talk.assign(d.from, d.place, to, data ? importance::data : importance::control, now);
+      talk.assign(d.from, d.place, to, data ? priority::data : priority::control, now);
   if (!data && allowed != to) wrong_("drops a control message for a lane");
   const auto* in = std::as_const(node_).exchange().incoming(d.from);
   for (std::size_t i = 0; i < lanes; ++i) {

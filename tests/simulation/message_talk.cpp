@@ -23,7 +23,7 @@ socket_id message_load::socket_at(int index) const {
 }
 
 void message_load::tell(const std::vector<node_id>& to, const message& m) {
-  (void)node_.touch_exchange().send(to, m, importance::control, node_.now());
+  (void)node_.touch_exchange().send(to, m, priority::control, node_.now());
 }
 
 void message_load::work() {
@@ -42,8 +42,7 @@ void message_load::move_sockets() {
   inside_ = !inside_;
   message m = sockets_leave{"/", {}, {number}};
   if (inside_) m = sockets_join{"/", {}, {number}};
-  const auto failed =
-      node_.touch_exchange().send(node_.peers(), m, importance::control, node_.now());
+  const auto failed = node_.touch_exchange().send(node_.peers(), m, priority::control, node_.now());
   for (const auto& [id, why] : failed) {
     if (why == errc::link_full) wrong_("has no space left for a join or leave");
   }
@@ -56,7 +55,7 @@ void message_load::say() {
               {}};
   m.image.is_volatile = node_.random().below(5) == 0;
   (void)node_.touch_exchange().send(
-      node_.peers(), m, m.image.is_volatile ? importance::optional : importance::data, node_.now());
+      node_.peers(), m, m.image.is_volatile ? priority::optional : priority::data, node_.now());
 }
 
 message_load::asked message_load::new_request(const std::vector<node_id>& to,

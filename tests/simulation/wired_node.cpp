@@ -10,14 +10,14 @@
 namespace gossamer::simulation {
 
 using cluster::carried;
-using cluster::importance;
 using cluster::link_event;
+using cluster::priority;
 using directory::member_change;
 using membership::notice_kind;
 
 namespace {
 
-constexpr char blob_bytes = 'c';
+constexpr char batch_bytes = 'c';
 constexpr std::size_t header_bytes = 33;
 constexpr std::size_t time_bytes = 8;
 constexpr duration reconcile_interval = seconds(30);
@@ -106,18 +106,18 @@ void wired_node::datagram(time_point now, const address& from, std::string_view 
 
 void wired_node::link_message(time_point now, const address& from, std::string_view bytes) {
   begin_turn(now);
-  if (bytes.empty() || bytes[0] != blob_bytes) {
+  if (bytes.empty() || bytes[0] != batch_bytes) {
     members_.link_message(now, from, bytes);
   } else {
     wire::reader in(bytes.substr(1));
     const node_id source = take_id(in);
     const node_id target = take_id(in);
-    if (!in.failed()) blob(source, target, bytes.substr(header_bytes));
+    if (!in.failed()) batch(source, target, bytes.substr(header_bytes));
   }
   settle();
 }
 
-void wired_node::blob(const node_id& source, const node_id& target, std::string_view bytes) {
+void wired_node::batch(const node_id& source, const node_id& target, std::string_view bytes) {
   if (target != self()) return;
   const error_code failed = touch_exchange().receive(source, bytes, now_);
   if (failed && failed != cluster::errc::unknown_peer) on_unreadable(failed);
@@ -221,7 +221,7 @@ bool wired_node::post(const directory::send& s) {
   wire::put_fixed(content, static_cast<std::uint64_t>(now_.time_since_epoch().count()), time_bytes);
   content += perhaps_damaged(s.frame).view();
   const carried frame{cluster::layer::directory, bytes(content)};
-  return touch_exchange().send(s.to, frame, importance::control, now_) != cluster::errc::link_full;
+  return touch_exchange().send(s.to, frame, priority::control, now_) != cluster::errc::link_full;
 }
 
 /// Ends a turn.
@@ -236,7 +236,7 @@ void wired_node::settle() {
     for (auto& d : todo.deliveries) deliver(std::move(d));
     for (const auto& r : todo.requests) on_outcome(r);
     for (const auto& a : todo.acks) on_outcome(a);
-    for (const auto& b : todo.blobs) transmit(b);
+    for (const auto& b : todo.batches) transmit(b);
     exchange_wake_ = exchange_.wake();
   }
 }
@@ -256,10 +256,10 @@ void wired_node::deliver(cluster::exchange_effects::delivery d) {
   }
 }
 
-void wired_node::transmit(const cluster::exchange_effects::outgoing_blob& b) {
+void wired_node::transmit(const cluster::exchange_effects::outgoing_batch& b) {
   const auto* m = members_.swim().find(b.to);
   if (m == nullptr || chance_of_1000(options_.lost_of_1000)) return;
-  std::string out(1, blob_bytes);
+  std::string out(1, batch_bytes);
   put_id(out, self());
   put_id(out, b.to);
   out += b.content.view();

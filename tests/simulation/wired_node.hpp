@@ -2,7 +2,7 @@
 // nodes, the exchange carries all messages between two nodes in order, and the room directory's
 // frames are such messages. The derived class is the load; it gets all results.
 //
-// Each blob on a link names the sending and the receiving boot, because a simulated link connects
+// Each batch on a link names the sending and the receiving boot, because a simulated link connects
 // machines and a real one connects boots. Membership's own packets (syncs, pings over the link) are
 // sent separately, because the receiver may not yet be a member. For the checks, each frame of a
 // directory contains the time when it was written.
@@ -32,7 +32,7 @@ struct wired_options {
   membership_options membership;
   directory::settings timing;
   cluster::link_settings link;
-  /// Until this time some blobs are lost or delivered twice, and some frames of the directory are
+  /// Until this time some batches are lost or delivered twice, and some frames of the directory are
   /// damaged.
   time_point faults_until;
   std::uint32_t lost_of_1000 = 0;
@@ -106,10 +106,10 @@ class wired_node : public node {
  private:
   void noticed(const membership::notice& n);
   void renewed(const membership::member_record& r);
-  void blob(const node_id& source, const node_id& target, std::string_view bytes);
+  void batch(const node_id& source, const node_id& target, std::string_view bytes);
   void deliver(cluster::exchange_effects::delivery d);
   [[nodiscard]] bool post(const directory::send& s);
-  void transmit(const cluster::exchange_effects::outgoing_blob& b);
+  void transmit(const cluster::exchange_effects::outgoing_batch& b);
   [[nodiscard]] bool chance_of_1000(std::uint32_t share);
   [[nodiscard]] bytes perhaps_damaged(const bytes& frame);
 

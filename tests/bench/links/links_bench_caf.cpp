@@ -26,7 +26,7 @@ namespace gossamer::links {
 namespace {
 
 using cluster::carried;
-using cluster::importance;
+using cluster::priority;
 
 const std::string payload(200, 'x');
 
@@ -109,7 +109,7 @@ class flood {
     constexpr std::size_t per_turn = 1'000;
     const carried message{cluster::layer::actors, bytes(payload)};
     for (std::size_t i = 0; i < per_turn && left_ > 0; ++i) {
-      if (from_.node().send({&to_, 1}, message, importance::data)) {
+      if (from_.node().send({&to_, 1}, message, priority::data)) {
         --left_;
       } else if (insists_) {
         break;
@@ -164,7 +164,7 @@ double turn_us(std::uint64_t peers) {
   const carried message{layer::actors, bytes(payload)};
   const cost found = measure(turns, [&] {
     for (std::size_t i = 0; i < turns; ++i) {
-      static_cast<void>(one.send({2, 2}, message, importance::data, {}));
+      static_cast<void>(one.send({2, 2}, message, priority::data, {}));
       static_cast<void>(one.take({}));
       static_cast<void>(one.wake());
     }
@@ -183,7 +183,7 @@ double round_trip_p99(test_node& a, const node_id& b) {
   std::function<void()> ping = [&] {
     sent = clock::now();
     static_cast<void>(
-        a.node().send({&b, 1}, carried{cluster::layer::actors, bytes("ping")}, importance::data));
+        a.node().send({&b, 1}, carried{cluster::layer::actors, bytes("ping")}, priority::data));
   };
   a.on_service([&] {
     a.node().set_receiver([&](const cluster::receipt& of, const cluster::message&) {
@@ -212,7 +212,7 @@ void hold_one_of_three() {
   b.on_service([&] {
     b.node().set_receiver([&](const cluster::receipt& of, const cluster::message& m) {
       b.node().handled(of);
-      static_cast<void>(b.node().send({&of.from, 1}, m, importance::data));
+      static_cast<void>(b.node().send({&of.from, 1}, m, priority::data));
     });
   });
   const node_id to_b = id_of(b);

@@ -13,7 +13,7 @@ using namespace gossamer::cluster;
 
 namespace {
 
-std::vector<message> all_of(const blob& b) {
+std::vector<message> all_of(const batch& b) {
   std::vector<message> all = b.of_the_link;
   for (const auto& m : b.messages) all.push_back(m.what);
   return all;
@@ -31,7 +31,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     GOSSAMER_CHECK(record.has_value());
     records.push_back(std::move(*record));
   }
-  const auto second = decode(make_blob(first->head, records).view());
+  const auto second = decode(make_batch(first->head, records).view());
   GOSSAMER_CHECK(second.has_value());
   GOSSAMER_CHECK(all_of(*second) == all_of(*first));
   return 0;

@@ -1,4 +1,4 @@
-// Fuzzes the exchange of a node with blobs from two members, and with passing time, deaths and
+// Fuzzes the exchange of a node with batches from two members, and with passing time, deaths and
 // returns. It must not crash, and must stay within its memory limits.
 #include "runtime/base/check.hpp"
 #include "runtime/cluster/exchange.hpp"
@@ -18,7 +18,7 @@ const node_id others[] = {{2, 2}, {3, 3}};
 void ask(exchange& node, time_point now) {
   (void)node.request(others, fetch_sockets{{}, "/", {}}, seconds(1), now);
   (void)node.request_acks(others, true, {{}, seconds(1), {}, {}, {}}, now);
-  (void)node.send(others, server_emit{}, importance::data, now);
+  (void)node.send(others, server_emit{}, priority::data, now);
 }
 
 void check_bounds(const exchange& node, const exchange_settings& s) {
@@ -64,7 +64,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
     node.tick(now);
     for (const auto& d : node.take(now).deliveries) {
-      (void)node.assign(d.from, d.place, action, importance::data, now);
+      (void)node.assign(d.from, d.place, action, priority::data, now);
       node.consumed(d.from, d.place, now, action | 1U);
     }
     check_bounds(node, settings);

@@ -1,9 +1,9 @@
 // Fuzzes what a node makes of forwarded requests. Two others send whatever they like: requests,
 // answers, parts of bodies and credit, for streams that exist and for others. Between them, bodies
 // of this node travel as they should, and must arrive whole.
-#include "gateway/cluster/forward_codec.hpp"
-#include "gateway/cluster/forwarded_requests.hpp"
-#include "gateway/cluster/parted_bodies.hpp"
+#include "gateway/forwarding/chunked_bodies.hpp"
+#include "gateway/forwarding/forward_codec.hpp"
+#include "gateway/forwarding/forwarded_requests.hpp"
 #include "runtime/base/check.hpp"
 
 #include <cstddef>
@@ -60,7 +60,7 @@ class two_nodes {
   }
   // However much credit there is, no more than the limit may be under way.
   static void take(const std::vector<cluster::message>& sent) {
-    GOSSAMER_CHECK(sent.size() <= parted_bodies::unread_max / parted_bodies::part_max + 1);
+    GOSSAMER_CHECK(sent.size() <= chunked_bodies::unread_max / chunked_bodies::part_max + 1);
   }
   void serve() {
     const cluster::forward_request what{stream(), "/e", {}, bytes(text()), data()};
@@ -90,7 +90,7 @@ class two_nodes {
     const std::uint64_t own = streams + ++last_own_;
     std::string body(from_.ConsumeIntegralInRange<std::size_t>(0, 600'000), 'a');
     for (std::size_t i = 0; i < body.size(); i += 1000) body[i] = static_cast<char>(i / 1000);
-    parted_bodies other;
+    chunked_bodies other;
     auto parts = bodies_.send(there, cluster::forward_request{own, "/e", {}, {}, bytes(body)});
     for (std::size_t next = 0; next < parts.size(); ++next) {
       if (const auto* data = std::get_if<cluster::forward_data>(&parts[next])) {
@@ -105,7 +105,7 @@ class two_nodes {
 
   FuzzedDataProvider& from_;
   forwarded_requests requests_{{streams - 1, 2U << 20U}};
-  parted_bodies bodies_;
+  chunked_bodies bodies_;
   std::uint64_t last_own_ = 0;
 };
 

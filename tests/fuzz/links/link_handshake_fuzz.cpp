@@ -5,7 +5,7 @@
 // decides (bit 2). A stranger says the rest as it is. A peer with the secret says it as the bodies
 // of its sealed messages; before each one is its size, one byte.
 #include "runtime/base/check.hpp"
-#include "runtime/links/link_handshake.hpp"
+#include "runtime/links/legacy/link_handshake.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -19,8 +19,8 @@ using namespace gossamer::links;
 
 namespace {
 
-link_card card_of(std::uint64_t id) {
-  link_card card;
+peer_info card_of(std::uint64_t id) {
+  peer_info card;
   card.id = {id, id};
   card.name = "fuzzed";
   card.at = membership::address::v4(0x0a000001, 7946);

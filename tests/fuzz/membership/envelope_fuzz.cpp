@@ -1,7 +1,7 @@
 // Fuzzes the envelope of datagrams. It must only open datagrams that were sealed with a key of the
 // ring.
 #include "runtime/base/check.hpp"
-#include "runtime/links/aead_openssl.hpp"
+#include "runtime/links/crypto/aead_openssl.hpp"
 #include "runtime/membership/envelope.hpp"
 
 #include <cstddef>

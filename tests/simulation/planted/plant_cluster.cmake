@@ -20,7 +20,7 @@ plant(outgoing_link.cpp "    query_at_ = now + settings_.query_after;\n  }\n  if
 # 205: the messages of a batch are in reverse order
 plant(batch_queue.cpp "  bytes_ -= e.bytes;\n  return taken;"
   "  bytes_ -= e.bytes;\n  if (planted(205)) for (std::size_t i = 0; i < taken.size() / 2; ++i) std::swap(taken[i], taken[taken.size() - 1 - i]);\n  return taken;")
-# 206: the messages of a repeated blob are delivered twice
+# 206: the messages of a repeated batch are delivered twice
 plant(incoming_link.cpp "b.head.sequence < expected_) {" "(!planted(206) && b.head.sequence < expected_)) {")
 # 207: lost messages are not reported to the sender
 plant(incoming_link.cpp "assigned_, assigned_lost_, dropped_,"

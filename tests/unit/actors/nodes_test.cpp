@@ -265,7 +265,7 @@ TEST(Nodes, TheirInterestFollowsTheLastMemberOfEachLane) {
 TEST(Nodes, NonsenseIsForNobodyAndHeldLanesGetNothing) {
   crowd c;
   const auto send = [&](cluster::message what) {
-    (void)c.cluster.ports[0]->send(std::move(what), cluster::importance::data);
+    (void)c.cluster.ports[0]->send(std::move(what), cluster::priority::data);
   };
   cluster::event_image image{"/", bytes("no json"), {}};
   send(cluster::broadcast{image, {}, {}});

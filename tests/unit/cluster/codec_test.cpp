@@ -33,8 +33,8 @@ message as_of(std::uint8_t version, message m) {
   return m;
 }
 
-std::vector<message> decoded_messages(std::string_view blob_bytes) {
-  const auto b = decode(blob_bytes);
+std::vector<message> decoded_messages(std::string_view batch_bytes) {
+  const auto b = decode(batch_bytes);
   EXPECT_TRUE(b.has_value()) << b.error().message();
   std::vector<message> all;
   for (const auto& m : b->messages) all.push_back(m.what);
@@ -90,7 +90,7 @@ TEST(ClusterCodec, ReadsBackEveryMessage) {
   const auto all = one_of_each();
   ASSERT_EQ(all.size(), std::variant_size_v<message>);
   for (std::size_t i = 0; i < all.size(); ++i) ASSERT_EQ(all[i].index(), i);
-  EXPECT_EQ(decoded_messages(blob_of(all).view()), all);
+  EXPECT_EQ(decoded_messages(batch_of(all).view()), all);
 }
 
 TEST(ClusterCodec, KeepsTheBytesOfBothVersions) {
@@ -111,7 +111,7 @@ TEST(ClusterCodec, DecodesTheStoredBytesOfBothVersions) {
     const auto golden = read_golden(version);
     for (const message& m : one_of_each()) {
       const bytes record(unhex(golden.at(type_of(m))));
-      const auto read = decoded_messages(make_blob({version, 1, 0}, {&record, 1}).view());
+      const auto read = decoded_messages(make_batch({version, 1, 0}, {&record, 1}).view());
       EXPECT_EQ(read, std::vector{as_of(version, m)});
     }
   }
@@ -120,7 +120,7 @@ TEST(ClusterCodec, DecodesTheStoredBytesOfBothVersions) {
 TEST(ClusterCodec, IgnoresFieldsThatALaterVersionAdds) {
   for (const message& m : one_of_each()) {
     const auto record = raw_record(type_of(m), body_of(m) + "later");
-    EXPECT_EQ(decoded_messages(make_blob({version_max, 1, 0}, {&record, 1}).view()),
+    EXPECT_EQ(decoded_messages(make_batch({version_max, 1, 0}, {&record, 1}).view()),
               std::vector{m});
   }
 }
@@ -128,9 +128,9 @@ TEST(ClusterCodec, IgnoresFieldsThatALaterVersionAdds) {
 TEST(ClusterCodec, SkipsUnknownTypesAndCountsThemInTheOrder) {
   const std::vector records{record_of(ack_expect{request_id{1}, 1}), raw_record(200, "news"),
                             raw_record(255, ""), record_of(ack_expect{request_id{2}, 2})};
-  const auto b = decode(make_blob({version_max, 7, 100}, records).view());
+  const auto b = decode(make_batch({version_max, 7, 100}, records).view());
   ASSERT_TRUE(b.has_value());
-  EXPECT_EQ(b->head, (blob_head{version_max, 7, 100}));
+  EXPECT_EQ(b->head, (batch_head{version_max, 7, 100}));
   EXPECT_EQ(b->skipped_count, 2U);
   EXPECT_EQ(b->count, 3U);  // 255 belongs to the link, and has no number
   ASSERT_EQ(b->messages.size(), 2U);
@@ -140,9 +140,9 @@ TEST(ClusterCodec, SkipsUnknownTypesAndCountsThemInTheOrder) {
 
 TEST(ClusterCodec, RefusesOtherVersions) {
   for (const int version : {0, version_max + 1, 255}) {
-    std::string blob_bytes(blob_of({ack_expect{}}).view());
-    blob_bytes[0] = static_cast<char>(version);
-    EXPECT_EQ(decode(blob_bytes).error(), errc::wrong_version);
+    std::string batch_bytes(batch_of({ack_expect{}}).view());
+    batch_bytes[0] = static_cast<char>(version);
+    EXPECT_EQ(decode(batch_bytes).error(), errc::wrong_version);
     EXPECT_EQ(encode(ack_expect{}, static_cast<std::uint8_t>(version)).error(),
               errc::wrong_version);
   }
@@ -150,7 +150,7 @@ TEST(ClusterCodec, RefusesOtherVersions) {
 
 TEST(ClusterCodec, RefusesEveryTruncation) {
   for (const message& m : one_of_each()) {
-    const bytes whole = blob_of({m});
+    const bytes whole = batch_of({m});
     for (std::size_t cut = 0; cut < whole.size(); ++cut) {
       EXPECT_FALSE(decode(whole.view().substr(0, cut)).has_value()) << type_of(m) << ' ' << cut;
     }
@@ -158,14 +158,14 @@ TEST(ClusterCodec, RefusesEveryTruncation) {
     const std::string body = body_of(m);
     for (std::size_t cut = 0; cut < body.size(); ++cut) {
       const auto record = raw_record(type_of(m), std::string_view(body).substr(0, cut));
-      EXPECT_EQ(decode(make_blob({version_max, 1, 0}, {&record, 1}).view()).error(),
+      EXPECT_EQ(decode(make_batch({version_max, 1, 0}, {&record, 1}).view()).error(),
                 errc::malformed);
     }
   }
 }
 
 TEST(ClusterCodec, RefusesBytesAfterTheLastRecord) {
-  EXPECT_EQ(decode(std::string(blob_of({ack_expect{}}).view()) + "x").error(), errc::malformed);
+  EXPECT_EQ(decode(std::string(batch_of({ack_expect{}}).view()) + "x").error(), errc::malformed);
 }
 
 TEST(ClusterCodec, RefusesAForgedCount) {
@@ -173,35 +173,35 @@ TEST(ClusterCodec, RefusesAForgedCount) {
   std::string body = body_of(sockets_found{request_id{1}, 0, true, {}});
   for (std::size_t i = body.size() - 4; i < body.size(); ++i) body[i] = '\xff';
   auto record = raw_record(10, body);
-  EXPECT_EQ(decode(make_blob({version_max, 1, 0}, {&record, 1}).view()).error(), errc::malformed);
+  EXPECT_EQ(decode(make_batch({version_max, 1, 0}, {&record, 1}).view()).error(), errc::malformed);
   // Claims 16,384 sockets, but has no bytes for them.
   body[body.size() - 4] = '\x00';
   body[body.size() - 3] = '\x40';
   body[body.size() - 2] = body[body.size() - 1] = '\x00';
   record = raw_record(10, body);
-  EXPECT_EQ(decode(make_blob({version_max, 1, 0}, {&record, 1}).view()).error(), errc::malformed);
+  EXPECT_EQ(decode(make_batch({version_max, 1, 0}, {&record, 1}).view()).error(), errc::malformed);
 }
 
-TEST(ClusterCodec, RefusesForgedSizesOfRecordsAndBlobs) {
-  std::string blob_bytes(blob_of({ack_expect{}}).view());
-  for (const std::size_t at : {blob_head_bytes - 4, blob_head_bytes + 1}) {
-    std::string forged = blob_bytes;
+TEST(ClusterCodec, RefusesForgedSizesOfRecordsAndBatches) {
+  std::string batch_bytes(batch_of({ack_expect{}}).view());
+  for (const std::size_t at : {batch_head_bytes - 4, batch_head_bytes + 1}) {
+    std::string forged = batch_bytes;
     for (std::size_t i = at; i < at + 4; ++i) forged[i] = '\xff';
     EXPECT_EQ(decode(forged).error(), errc::too_large);
   }
-  EXPECT_EQ(decode(std::string(bounds::blob_bytes_max + 1, '\x02')).error(), errc::too_large);
+  EXPECT_EQ(decode(std::string(bounds::batch_bytes_max + 1, '\x02')).error(), errc::too_large);
 }
 
 TEST(ClusterCodec, RefusesPositionsThatWouldOverflow) {
-  for (const blob_head& head :
-       {blob_head{version_max, 1, ~0ULL, 0}, blob_head{version_max, 1, 0, position_max}}) {
-    EXPECT_EQ(decode(blob_of({ack_expect{}}, head).view()).error(), errc::malformed);
+  for (const batch_head& head :
+       {batch_head{version_max, 1, ~0ULL, 0}, batch_head{version_max, 1, 0, position_max}}) {
+    EXPECT_EQ(decode(batch_of({ack_expect{}}, head).view()).error(), errc::malformed);
   }
 }
 
 TEST(ClusterCodec, GivesEachMessageTheDirectoryHeadBeforeIt) {
-  const auto b = decode(blob_of({ack_expect{}, directory_head{5}, ack_expect{}, ack_expect{},
-                                 directory_head{6}, ack_expect{}})
+  const auto b = decode(batch_of({ack_expect{}, directory_head{5}, ack_expect{}, ack_expect{},
+                                  directory_head{6}, ack_expect{}})
                             .view());
   std::vector<std::uint64_t> heads;
   for (const numbered& m : b.value().messages) heads.push_back(m.head);
@@ -218,7 +218,7 @@ TEST(ClusterCodec, ReadsAHelloOfAnyVersion) {
   EXPECT_TRUE(is_hello(sent.view()));
   EXPECT_EQ(decode_hello(sent.view()).value(), h);
   EXPECT_EQ(decode_hello(std::string(sent.view()) + "later").value(), h);
-  EXPECT_FALSE(is_hello(blob_of({ack_expect{}}).view()));
+  EXPECT_FALSE(is_hello(batch_of({ack_expect{}}).view()));
   for (std::size_t cut = 0; cut < sent.size(); ++cut) {
     EXPECT_EQ(decode_hello(sent.view().substr(0, cut)).error(), errc::malformed);
   }
@@ -236,11 +236,11 @@ TEST(ClusterCodec, RefusesInvalidFlagsAndIds) {
   std::string body = body_of(ack_left{request_id{1}, socket_named(1)});
   body.back() = '!';
   auto record = raw_record(5, body);
-  EXPECT_EQ(decode(make_blob({version_max, 1, 0}, {&record, 1}).view()).error(), errc::malformed);
+  EXPECT_EQ(decode(make_batch({version_max, 1, 0}, {&record, 1}).view()).error(), errc::malformed);
   body = body_of(sockets_disconnect{"/", {}, true});
   body.back() = '\x02';
   record = raw_record(8, body);
-  EXPECT_EQ(decode(make_blob({version_max, 1, 0}, {&record, 1}).view()).error(), errc::malformed);
+  EXPECT_EQ(decode(make_batch({version_max, 1, 0}, {&record, 1}).view()).error(), errc::malformed);
 }
 
 TEST(ClusterCodec, RefusesToEncodeAnythingOverALimit) {
@@ -259,7 +259,7 @@ TEST(ClusterCodec, RefusesToEncodeAnythingOverALimit) {
 TEST(ClusterCodec, RefusesGarbageWithoutThrowing) {
   seeded_random random(1);
   for (int i = 0; i < 5'000; ++i) {
-    std::string noise(blob_of({one_of_each()[random.below(std::variant_size_v<message>)]}).view());
+    std::string noise(batch_of({one_of_each()[random.below(std::variant_size_v<message>)]}).view());
     for (std::uint64_t n = 1 + random.below(4); n > 0; --n) {
       noise[random.below(noise.size())] = static_cast<char>(random.next());
     }

@@ -5,7 +5,7 @@
 namespace gossamer::cluster {
 namespace {
 
-/// Three nodes that know each other. Blobs arrive at once.
+/// Three nodes that know each other. Batches arrive at once.
 class Exchange : public ::testing::Test {
  protected:
   void SetUp() override {
@@ -24,13 +24,13 @@ class Exchange : public ::testing::Test {
   exchange& node(std::uint64_t number) { return nodes_.at(number); }
   static node_id id(std::uint64_t number) { return {number, number}; }
 
-  /// Delivers blobs until none is in flight, and stores what the nodes report.
+  /// Delivers batches until none is in flight, and stores what the nodes report.
   void run(std::uint64_t silent = 0) {
     for (bool moved = true; moved;) {
       moved = false;
       for (auto& [i, one] : nodes_) {
         auto effects = one.take(now_);
-        for (auto& b : effects.blobs) {
+        for (auto& b : effects.batches) {
           moved = true;
           if (i == silent || b.to == id(silent)) continue;
           ASSERT_FALSE(node(b.to.low).receive(id(i), b.content.view(), now_));
@@ -53,11 +53,10 @@ class Exchange : public ::testing::Test {
 TEST_F(Exchange, SendsOneMessageToManyInOrder) {
   const std::vector both{id(2), id(3)};
   const broadcast said{image_of("[\"say\"]"), {{"lobby"}, {}}, "x"};
-  EXPECT_TRUE(
-      node(1)
-          .send(both, carried{layer::directory, bytes("interest")}, importance::control, now_)
-          .empty());
-  EXPECT_TRUE(node(1).send(both, said, importance::data, now_).empty());
+  EXPECT_TRUE(node(1)
+                  .send(both, carried{layer::directory, bytes("interest")}, priority::control, now_)
+                  .empty());
+  EXPECT_TRUE(node(1).send(both, said, priority::data, now_).empty());
   run();
   for (const std::uint64_t n : {2, 3}) {
     ASSERT_EQ(delivered_[n].size(), 2U);
@@ -76,7 +75,7 @@ TEST_F(Exchange, LimitsWhatWaitsForAllPeersTogether) {
   const carried kilobyte{layer::actors, bytes(std::string(1'000, 'x'))};
   const auto sent_to = [&](std::uint64_t n) {
     std::size_t sent = 0;
-    while (!one.send(id(n), kilobyte, importance::data, now_)) {
+    while (!one.send(id(n), kilobyte, priority::data, now_)) {
       ++sent;
       (void)one.take(now_);
     }
@@ -87,9 +86,9 @@ TEST_F(Exchange, LimitsWhatWaitsForAllPeersTogether) {
   EXPECT_LE(to_2, 100U);
   // The other peer still gets its share, and messages of the cluster itself pass.
   EXPECT_GT(sent_to(3), 40U);
-  EXPECT_FALSE(one.send(id(2), kilobyte, importance::control, now_));
+  EXPECT_FALSE(one.send(id(2), kilobyte, priority::control, now_));
   one.member_gone(id(2), true);
-  EXPECT_FALSE(one.send(id(3), kilobyte, importance::data, now_));
+  EXPECT_FALSE(one.send(id(3), kilobyte, priority::data, now_));
 }
 
 bytes hello_of(known_versions versions, std::uint64_t window_bytes = 1U << 20U) {
@@ -103,11 +102,10 @@ TEST_F(Exchange, UsesTheNewestVersionThatBothKnow) {
   const std::vector both{id(2), id(3)};
   one.member_up(node_named(2));
   one.member_up(node_named(3));
-  EXPECT_TRUE(
-      one.send(both, broadcast{image_of("[\"a\"]"), {}, "x"}, importance::data, t0).empty());
+  EXPECT_TRUE(one.send(both, broadcast{image_of("[\"a\"]"), {}, "x"}, priority::data, t0).empty());
   ASSERT_FALSE(one.receive(id(2), hello_of({1, 1}).view(), t0));
   ASSERT_FALSE(one.receive(id(3), hello_of({2, 9}).view(), t0));
-  for (const auto& b : one.take(t0).blobs) {
+  for (const auto& b : one.take(t0).batches) {
     if (is_hello(b.content.view())) continue;
     const auto read = decode(b.content.view());
     ASSERT_TRUE(read.has_value());
@@ -121,7 +119,7 @@ TEST_F(Exchange, NamesBothRangesIfThereIsNoCommonVersion) {
   EXPECT_EQ(why, errc::no_common_version);
   EXPECT_EQ(node(1).reason(id(2), why),
             "no common version: this node knows 1 to 2, and n2 knows 3 to 4");
-  EXPECT_EQ(node(1).send(id(2), refused{}, importance::data, now_), errc::no_common_version);
+  EXPECT_EQ(node(1).send(id(2), refused{}, priority::data, now_), errc::no_common_version);
   EXPECT_EQ(node(1).reason(id(2), errc::malformed), "malformed message");
 }
 
@@ -130,18 +128,18 @@ TEST_F(Exchange, RepeatsItsHelloUntilThePeerAnswers) {
   s.self = node_named(1);
   exchange one(s);
   one.member_up(node_named(2));
-  ASSERT_FALSE(one.send(id(2), refused{}, importance::data, t0));
+  ASSERT_FALSE(one.send(id(2), refused{}, priority::data, t0));
   for (const time_point when : {t0, t0 + 1s, t0 + 2s}) {
     EXPECT_LE(one.wake(), when);
-    const auto blobs = one.take(when).blobs;
-    ASSERT_EQ(blobs.size(), 1U);
-    EXPECT_TRUE(decode_hello(blobs[0].content.view())->asks);
-    EXPECT_TRUE(one.take(when).blobs.empty());
+    const auto batches = one.take(when).batches;
+    ASSERT_EQ(batches.size(), 1U);
+    EXPECT_TRUE(decode_hello(batches[0].content.view())->asks);
+    EXPECT_TRUE(one.take(when).batches.empty());
   }
   ASSERT_FALSE(one.receive(id(2), hello_of({}).view(), t0 + 2s));
-  const auto blobs = one.take(t0 + 2s).blobs;
-  ASSERT_EQ(blobs.size(), 1U);
-  EXPECT_EQ(decode(blobs[0].content.view())->count, 1U);
+  const auto batches = one.take(t0 + 2s).batches;
+  ASSERT_EQ(batches.size(), 1U);
+  EXPECT_EQ(decode(batches[0].content.view())->count, 1U);
 }
 
 /// Two nodes of which one has a window of 64 MiB and the other one of 1 MiB.
@@ -156,16 +154,16 @@ TEST_F(Exchange, RespectsTheWindowOfThePeer) {
   sender.member_up(node_named(2));
   receiver.member_up(node_named(1));
   const message m = carried{layer::actors, bytes(std::string(100'000, 'x'))};
-  for (int i = 0; i < 50; ++i) ASSERT_FALSE(sender.send(id(2), m, importance::data, t0));
+  for (int i = 0; i < 50; ++i) ASSERT_FALSE(sender.send(id(2), m, priority::data, t0));
   std::size_t came = 0;
   for (int i = 0; i < 100; ++i) {
-    for (const auto& b : sender.take(t0).blobs) {
+    for (const auto& b : sender.take(t0).batches) {
       ASSERT_FALSE(receiver.receive(id(1), b.content.view(), t0));
     }
     auto effects = receiver.take(t0);
     came += effects.deliveries.size();
     for (const auto& d : effects.deliveries) receiver.consumed(id(1), d.place, t0);
-    for (const auto& b : effects.blobs) {
+    for (const auto& b : effects.batches) {
       ASSERT_FALSE(sender.receive(id(2), b.content.view(), t0));
     }
     ASSERT_LE(sender.outgoing(id(2))->flying_bytes(), 1U << 20U);
@@ -178,11 +176,11 @@ TEST_F(Exchange, ContinuesForOtherLanesWhenOneIsHeld) {
   const message m = carried{layer::actors, bytes(std::string(100'000, 'x'))};
   std::uint64_t came = 0;
   for (int i = 0; i < 1000; ++i) {
-    ASSERT_FALSE(node(1).send(id(2), m, importance::data, now_));
+    ASSERT_FALSE(node(1).send(id(2), m, priority::data, now_));
     run();
     for (const auto& d : std::exchange(delivered_[2], {})) {
       const lane_set lanes = i % 2 == 0 ? 1 : 2;  // lane 0 is held
-      const lane_set now = node(2).assign(d.from, d.place, lanes, importance::data, now_);
+      const lane_set now = node(2).assign(d.from, d.place, lanes, priority::data, now_);
       if (now == 2) ++came;
       node(2).consumed(d.from, d.place, now_, 2);
     }
@@ -200,7 +198,7 @@ TEST_F(Exchange, ContinuesForOtherLanesWhenOneIsHeld) {
 
 TEST_F(Exchange, TellsWhichChangeOfTheDirectoryAMessageNeeds) {
   node(1).set_directory_head(12);
-  ASSERT_FALSE(node(1).send(id(2), carried{}, importance::data, now_));
+  ASSERT_FALSE(node(1).send(id(2), carried{}, priority::data, now_));
   run();
   EXPECT_EQ(delivered_[2].at(0).head, 12U);
 }
@@ -214,7 +212,7 @@ TEST_F(Exchange, DeliversRequestsAndAnswers) {
     const auto& question = std::get<count_sockets>(delivered_[n].at(0).what);
     EXPECT_EQ(question.request, *asked);
     ASSERT_FALSE(node(n).send(delivered_[n][0].from, socket_count{question.request, n},
-                              importance::control, now_));
+                              priority::control, now_));
   }
   run();
   ASSERT_EQ(requests_.size(), 1U);
@@ -228,7 +226,7 @@ TEST_F(Exchange, EndsTheWaitForAMemberThatDies) {
   ASSERT_TRUE(node(1).request(both, fetch_sockets{{}, "/", {}}, 5s, now_).has_value());
   run(3);
   ASSERT_FALSE(
-      node(2).send(id(1), sockets_found{request_id{1}, 0, true, {}}, importance::control, now_));
+      node(2).send(id(1), sockets_found{request_id{1}, 0, true, {}}, priority::control, now_));
   run(3);
   EXPECT_TRUE(requests_.empty());
   node(1).member_gone(id(3), false);
@@ -256,8 +254,8 @@ TEST_F(Exchange, SendsNoRequestsToNodesThatAreNotMembers) {
   ASSERT_TRUE(node(1).request(nobody, count_sockets{{}, "/", {}}, 5s, now_).has_value());
   run();
   EXPECT_EQ(requests_.at(0).gone.size(), 1U);
-  EXPECT_EQ(node(1).send(id(9), refused{}, importance::control, now_), errc::unknown_peer);
-  EXPECT_EQ(node(1).receive(id(9), blob_of({refused{}}).view(), now_), errc::unknown_peer);
+  EXPECT_EQ(node(1).send(id(9), refused{}, priority::control, now_), errc::unknown_peer);
+  EXPECT_EQ(node(1).receive(id(9), batch_of({refused{}}).view(), now_), errc::unknown_peer);
   EXPECT_EQ(node(1).counters().from_strangers, 1U);
 }
 
@@ -275,9 +273,9 @@ TEST_F(Exchange, GathersAcksOfAllNodes) {
     ASSERT_TRUE(owed.open(k, delivered_[n][0].from, question, now_));
     ASSERT_TRUE(owed.expect(k, socket_named(static_cast<int>(n))));
     const auto counted = owed.close(k);
-    ASSERT_FALSE(node(n).send(counted->to, counted->what, importance::control, now_));
+    ASSERT_FALSE(node(n).send(counted->to, counted->what, priority::control, now_));
     const auto said = owed.answer(k, socket_named(static_cast<int>(n)), bytes("[7]"), {});
-    ASSERT_FALSE(node(n).send(said->to, said->what, importance::control, now_));
+    ASSERT_FALSE(node(n).send(said->to, said->what, priority::control, now_));
   }
   run();
   ASSERT_EQ(acks_.size(), 1U);
@@ -286,10 +284,10 @@ TEST_F(Exchange, GathersAcksOfAllNodes) {
 }
 
 TEST_F(Exchange, ContinuesAfterABrokenConnection) {
-  ASSERT_FALSE(node(1).send(id(2), refused{}, importance::data, now_));
-  (void)node(1).take(now_);  // the blobs are lost
-  ASSERT_FALSE(node(1).send(id(2), ack_expect{}, importance::data, now_));
-  ASSERT_FALSE(node(1).send(id(2), carried{layer::actors, bytes("x")}, importance::data, now_));
+  ASSERT_FALSE(node(1).send(id(2), refused{}, priority::data, now_));
+  (void)node(1).take(now_);  // the batches are lost
+  ASSERT_FALSE(node(1).send(id(2), ack_expect{}, priority::data, now_));
+  ASSERT_FALSE(node(1).send(id(2), carried{layer::actors, bytes("x")}, priority::data, now_));
   node(1).connection_lost(id(2));
   run();
   EXPECT_EQ(notices_[1].at(0), (link_notice{id(2), link_event::unconfirmed, 1}));
@@ -299,7 +297,7 @@ TEST_F(Exchange, ContinuesAfterABrokenConnection) {
 
 TEST_F(Exchange, ReportsANewLinkSessionOfAPeer) {
   const auto say = [&](std::uint64_t from) {
-    ASSERT_FALSE(node(from).send(id(2), carried{}, importance::data, now_));
+    ASSERT_FALSE(node(from).send(id(2), carried{}, priority::data, now_));
     run();
   };
   say(1);
@@ -313,17 +311,17 @@ TEST_F(Exchange, ReportsANewLinkSessionOfAPeer) {
 }
 
 TEST_F(Exchange, DeliversNothingTwiceAfterADeadNodeReturns) {
-  ASSERT_FALSE(node(1).send(id(2), carried{layer::actors, bytes("1")}, importance::data, now_));
-  const auto first = node(1).take(now_).blobs;
+  ASSERT_FALSE(node(1).send(id(2), carried{layer::actors, bytes("1")}, priority::data, now_));
+  const auto first = node(1).take(now_).batches;
   ASSERT_FALSE(node(2).receive(id(1), first.at(0).content.view(), now_));
   node(2).member_gone(id(1), false);
-  ASSERT_FALSE(node(1).send(id(2), carried{layer::actors, bytes("2")}, importance::data, now_));
-  for (const auto& b : node(1).take(now_).blobs) {
+  ASSERT_FALSE(node(1).send(id(2), carried{layer::actors, bytes("2")}, priority::data, now_));
+  for (const auto& b : node(1).take(now_).batches) {
     EXPECT_EQ(node(2).receive(id(1), b.content.view(), now_), errc::unknown_peer);
   }
   node(2).member_up(node_named(1));
   ASSERT_FALSE(node(2).receive(id(1), first[0].content.view(), now_));  // a second time
-  ASSERT_FALSE(node(1).send(id(2), carried{layer::actors, bytes("3")}, importance::data, now_));
+  ASSERT_FALSE(node(1).send(id(2), carried{layer::actors, bytes("3")}, priority::data, now_));
   run();
   ASSERT_EQ(delivered_[2].size(), 2U);
   EXPECT_EQ(delivered_[2][1].what, message(carried{layer::actors, bytes("3")}));
@@ -346,7 +344,7 @@ TEST_F(Exchange, DoesNotSlowOthersForASlowReceiver) {
   const std::vector both{id(2), id(3)};
   bool full = false;
   for (int i = 0; i < 100; ++i) {
-    for (const auto& [who, why] : one.send(both, m, importance::data, t0)) {
+    for (const auto& [who, why] : one.send(both, m, priority::data, t0)) {
       EXPECT_EQ(who, id(2));
       EXPECT_EQ(why, errc::link_full);
       full = true;
@@ -354,12 +352,12 @@ TEST_F(Exchange, DoesNotSlowOthersForASlowReceiver) {
     const auto effects = one.take(t0);
     for (const auto& n : effects.notices)
       EXPECT_EQ(n, (link_notice{id(2), link_event::degraded, 1}));
-    for (const auto& b : effects.blobs) {
+    for (const auto& b : effects.batches) {
       if (b.to == id(2)) continue;
       const auto read = decode(b.content.view());
       const credit all{read->head.session, read->head.sequence + read->count, 0, 0,
                        read->head.bytes_before + read->size_bytes};
-      ASSERT_FALSE(one.receive(id(3), blob_of({all}).view(), t0));
+      ASSERT_FALSE(one.receive(id(3), batch_of({all}).view(), t0));
     }
   }
   EXPECT_TRUE(full);
@@ -377,10 +375,10 @@ TEST_F(Exchange, ForgetsTheStateOfAMemberThatLeft) {
 
 TEST_F(Exchange, ContinuesWithAnotherId) {
   const auto say = [&](const char* text) {
-    return node(1).send(id(2), carried{layer::actors, bytes(text)}, importance::data, now_);
+    return node(1).send(id(2), carried{layer::actors, bytes(text)}, priority::data, now_);
   };
   ASSERT_FALSE(say("under way"));
-  const auto under_way = node(1).take(now_).blobs;
+  const auto under_way = node(1).take(now_).batches;
   ASSERT_EQ(under_way.size(), 1U);
   ASSERT_FALSE(say("waiting"));
   nodes_.at(1).renewed(node_named(4));

@@ -78,10 +78,10 @@ inline bytes record_of(const message& m, std::uint8_t version = version_max) {
   return encode(m, version).value();
 }
 
-inline bytes blob_of(const std::vector<message>& all, blob_head head = {version_max, 1, 0}) {
+inline bytes batch_of(const std::vector<message>& all, batch_head head = {version_max, 1, 0}) {
   std::vector<bytes> records;
   for (const message& m : all) records.push_back(record_of(m, head.version));
-  return make_blob(head, records);
+  return make_batch(head, records);
 }
 
 /// A small message with a number.

@@ -6,8 +6,9 @@
 namespace gossamer::cluster {
 namespace {
 
-/// One direction of a link. Its connection loses and repeats blobs and breaks, and its consumer is
-/// slow and consumes in any order. The model has the numbers of accepted and of received messages.
+/// One direction of a link. Its connection loses and repeats batches and breaks, and its consumer
+/// is slow and consumes in any order. The model has the numbers of accepted and of received
+/// messages.
 class lossy_pair {
  public:
   explicit lossy_pair(std::uint64_t seed) : random_(seed) {
@@ -65,7 +66,7 @@ class lossy_pair {
 
  private:
   void produce() {
-    const auto how = static_cast<importance>(random_.below(3));
+    const auto how = static_cast<priority>(random_.below(3));
     const error_code failed = out_.push(small(next_), 0, how, now_);
     ++next_;
     if (failed) {
@@ -86,8 +87,8 @@ class lossy_pair {
       ++came_;
       const message_place place{session, m.sequence};
       in_.handed_over();
-      for (lane_set left = in_.assign(place, 1 + random_.below(3), importance::data, now_);
-           left != 0; left &= left - 1) {
+      for (lane_set left = in_.assign(place, 1 + random_.below(3), priority::data, now_); left != 0;
+           left &= left - 1) {
         work_.push_back({place, left & -left});
       }
     }

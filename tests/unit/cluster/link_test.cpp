@@ -45,7 +45,7 @@ TEST(BatchQueue, SendsAMessageLargerThanABatchAlone) {
 
 class Link : public ::testing::Test {
  protected:
-  error_code push(std::uint32_t number, importance how = importance::data) {
+  error_code push(std::uint32_t number, priority how = priority::data) {
     return out_.push(small(number), 0, how, t0);
   }
   Link() { out_.open(version_max, tight().window_bytes); }
@@ -109,13 +109,13 @@ TEST_F(Link, GivesCreditForConsumedMessagesInAnyOrder) {
 
 TEST_F(Link, SendsNothingBeforeItKnowsTheWindow) {
   outgoing_link out(tight(), version_max, 1);
-  ASSERT_FALSE(out.push(small(0), 0, importance::data, t0));
+  ASSERT_FALSE(out.push(small(0), 0, priority::data, t0));
   EXPECT_TRUE(out.flush(t0 + 1h).empty());
   EXPECT_EQ(out.wake(), time_point::max());
   out.open(version_min, 1000);
-  const auto blobs = out.flush(t0 + 1h);
-  ASSERT_EQ(blobs.size(), 1U);
-  EXPECT_EQ(decode(blobs[0].view())->head.version, version_min);
+  const auto batches = out.flush(t0 + 1h);
+  ASSERT_EQ(batches.size(), 1U);
+  EXPECT_EQ(decode(batches[0].view())->head.version, version_min);
 }
 
 TEST_F(Link, DropsDataForALaneThatStandsStill) {
@@ -125,11 +125,11 @@ TEST_F(Link, DropsDataForALaneThatStandsStill) {
   for (std::uint32_t i = 0; i < 4; ++i) ASSERT_FALSE(push(i));
   ASSERT_EQ(pass().size(), 4U);
   const lane_set both = set_of(held) | set_of(other);
-  EXPECT_EQ(in_.assign({1, 0}, both, importance::data, t0), both);
-  EXPECT_EQ(in_.assign({1, 1}, both, importance::data, t0), both);
+  EXPECT_EQ(in_.assign({1, 0}, both, priority::data, t0), both);
+  EXPECT_EQ(in_.assign({1, 1}, both, priority::data, t0), both);
   // Now half of the window is with lanes.
-  EXPECT_EQ(in_.assign({1, 2}, set_of(held), importance::data, later), lane_set{0});
-  EXPECT_EQ(in_.assign({1, 3}, set_of(held), importance::control, later), set_of(held));
+  EXPECT_EQ(in_.assign({1, 2}, set_of(held), priority::data, later), lane_set{0});
+  EXPECT_EQ(in_.assign({1, 3}, set_of(held), priority::control, later), set_of(held));
   EXPECT_EQ(in_.held_bytes(held), 3 * small_bytes);
   in_.consumed({1, 0}, t0, set_of(other));
   in_.consumed({1, 1}, t0, set_of(other));
@@ -153,7 +153,7 @@ TEST_F(Link, WaitsForABusyLaneAndNotForOneThatStandsStill) {
   const auto busy = set_of(lane_index{0});
   for (std::uint32_t i = 0; i < 8; ++i) ASSERT_FALSE(push(i));
   for (const auto& m : pass()) {
-    EXPECT_EQ(in_.assign({1, m.sequence}, busy, importance::data, t0), busy);
+    EXPECT_EQ(in_.assign({1, m.sequence}, busy, priority::data, t0), busy);
   }
   EXPECT_TRUE(pass().empty());
   EXPECT_EQ(in_.due(t0 + 100ms)->free_bytes, 0U);
@@ -165,8 +165,8 @@ TEST_F(Link, WaitsForABusyLaneAndNotForOneThatStandsStill) {
   EXPECT_EQ(out_.granted(*c, still_at), outgoing_link::damage{});
   const auto more = pass(still_at);
   ASSERT_EQ(more.size(), 2U);
-  EXPECT_EQ(in_.assign({1, 4}, busy, importance::data, still_at), lane_set{0});
-  EXPECT_EQ(in_.assign({1, 5}, 2, importance::data, still_at), lane_set{2});
+  EXPECT_EQ(in_.assign({1, 4}, busy, priority::data, still_at), lane_set{0});
+  EXPECT_EQ(in_.assign({1, 5}, 2, priority::data, still_at), lane_set{2});
   // Each message gives its bytes back once.
   for (std::uint64_t n = 0; n < 6; ++n) in_.consumed({1, n}, still_at);
   EXPECT_EQ(in_.outstanding_bytes(), 0U);
@@ -176,9 +176,9 @@ TEST_F(Link, WaitsForABusyLaneAndNotForOneThatStandsStill) {
 TEST_F(Link, LetsALargeMessagePassALaneThatStandsStill) {
   ASSERT_FALSE(push(0));
   ASSERT_EQ(pass().size(), 1U);
-  EXPECT_EQ(in_.assign({1, 0}, 1, importance::data, t0), 1U);
+  EXPECT_EQ(in_.assign({1, 0}, 1, priority::data, t0), 1U);
   const bytes large = record_of(carried{layer::actors, bytes(std::string(1000, 'x'))});
-  ASSERT_FALSE(out_.push(large, 0, importance::data, t0));
+  ASSERT_FALSE(out_.push(large, 0, priority::data, t0));
   EXPECT_TRUE(pass().empty());
   const auto asking = decode(out_.flush(t0 + 1s).at(0).view());
   EXPECT_EQ(in_.queried(std::get<credit_query>(asking->of_the_link.at(0))), 0U);
@@ -191,13 +191,13 @@ TEST_F(Link, ConfirmsMessagesOnlyWhenTheirLanesAreKnown) {
   (void)in_.accept(decode(out_.flush(t0).at(0).view()).value(), t0);
   EXPECT_EQ(in_.due(t0 + 1s)->position, 0U);
   in_.handed_over();
-  EXPECT_EQ(in_.assign({1, 0}, 1, importance::data, t0), 1U);
+  EXPECT_EQ(in_.assign({1, 0}, 1, priority::data, t0), 1U);
   EXPECT_EQ(in_.due(t0 + 2s)->position, 1U);
 }
 
 TEST_F(Link, CarriesTheDirectoryHeadOfEachMessage) {
   for (const std::uint64_t head : {7, 7, 7, 8}) {
-    ASSERT_FALSE(out_.push(small(0), head, importance::data, t0));
+    ASSERT_FALSE(out_.push(small(0), head, priority::data, t0));
   }
   std::vector<std::uint64_t> heads;
   for (const numbered& m : pass()) heads.push_back(m.head);
@@ -208,9 +208,9 @@ TEST_F(Link, RefusesMessagesWhenFullAndReportsWhenThereIsSpace) {
   for (std::uint32_t i = 0; i < 8; ++i) ASSERT_FALSE(push(i));
   EXPECT_EQ(push(8), errc::link_full);
   EXPECT_TRUE(out_.degraded());
-  EXPECT_FALSE(push(9, importance::control));
-  EXPECT_FALSE(push(10, importance::control));
-  EXPECT_EQ(push(11, importance::control), errc::link_full);
+  EXPECT_FALSE(push(9, priority::control));
+  EXPECT_FALSE(push(10, priority::control));
+  EXPECT_EQ(push(11, priority::control), errc::link_full);
   EXPECT_EQ(out_.counters().refused, 2U);
   ASSERT_EQ(pass().size(), 4U);
   EXPECT_TRUE(out_.degraded());  // six wait, more than half of eight
@@ -221,17 +221,17 @@ TEST_F(Link, RefusesMessagesWhenFullAndReportsWhenThereIsSpace) {
 }
 
 TEST_F(Link, DropsOptionalMessagesAsSoonAsOthersWait) {
-  for (std::uint32_t i = 0; i < 4; ++i) ASSERT_FALSE(push(i, importance::optional));
+  for (std::uint32_t i = 0; i < 4; ++i) ASSERT_FALSE(push(i, priority::optional));
   ASSERT_EQ(pass().size(), 4U);
   ASSERT_FALSE(push(4));
-  EXPECT_EQ(push(5, importance::optional), errc::dropped);
+  EXPECT_EQ(push(5, priority::optional), errc::dropped);
   EXPECT_EQ(out_.counters().dropped, 1U);
   EXPECT_FALSE(push(6));
 }
 
 TEST_F(Link, AcceptsOneMessageOfAnySizeWhenEmpty) {
   const bytes large = record_of(carried{layer::actors, bytes(std::string(1000, 'x'))});
-  ASSERT_FALSE(out_.push(large, 0, importance::data, t0));
+  ASSERT_FALSE(out_.push(large, 0, priority::data, t0));
   EXPECT_EQ(push(1), errc::link_full);
   EXPECT_EQ(pass().size(), 1U);
   ASSERT_FALSE(push(1));
@@ -256,7 +256,7 @@ TEST_F(Link, AsksAgainForLostCredit) {
 
 TEST_F(Link, ReportsTheNumberOfLostMessagesAtBothEnds) {
   for (std::uint32_t i = 0; i < 4; ++i) ASSERT_FALSE(push(i));
-  EXPECT_EQ(out_.flush(t0).size(), 2U);  // both blobs are lost
+  EXPECT_EQ(out_.flush(t0).size(), 2U);  // both batches are lost
   const auto asking = decode(out_.flush(t0 + 1s).at(0).view());
   EXPECT_EQ(in_.queried(std::get<credit_query>(asking->of_the_link.at(0))), 4U);
   EXPECT_EQ(out_.granted(*in_.due(t0 + 1s), t0 + 1s), (outgoing_link::damage{4, 0}));
@@ -269,11 +269,11 @@ TEST_F(Link, ReportsTheNumberOfLostMessagesAtBothEnds) {
 
 TEST_F(Link, DeliversNothingTwice) {
   for (std::uint32_t i = 0; i < 4; ++i) ASSERT_FALSE(push(i));
-  const auto blobs = out_.flush(t0);
-  ASSERT_EQ(blobs.size(), 2U);
-  EXPECT_EQ(in_.accept(decode(blobs[1].view()).value(), t0)->lost, 2U);
-  EXPECT_TRUE(in_.accept(decode(blobs[1].view()).value(), t0)->messages.empty());
-  EXPECT_TRUE(in_.accept(decode(blobs[0].view()).value(), t0)->messages.empty());
+  const auto batches = out_.flush(t0);
+  ASSERT_EQ(batches.size(), 2U);
+  EXPECT_EQ(in_.accept(decode(batches[1].view()).value(), t0)->lost, 2U);
+  EXPECT_TRUE(in_.accept(decode(batches[1].view()).value(), t0)->messages.empty());
+  EXPECT_TRUE(in_.accept(decode(batches[0].view()).value(), t0)->messages.empty());
   EXPECT_EQ(in_.counters().duplicates, 4U);
 }
 
@@ -303,14 +303,14 @@ TEST_F(Link, IgnoresCreditForMessagesThatWereNotSent) {
 
 TEST_F(Link, RefusesAPeerThatIgnoresItsCredit) {
   std::vector<bytes> many(3, small(0));
-  ASSERT_TRUE(in_.accept(decode(make_blob({version_max, 1, 0}, many).view()).value(), t0));
-  EXPECT_EQ(in_.accept(decode(make_blob({version_max, 1, 3}, many).view()).value(), t0).error(),
+  ASSERT_TRUE(in_.accept(decode(make_batch({version_max, 1, 0}, many).view()).value(), t0));
+  EXPECT_EQ(in_.accept(decode(make_batch({version_max, 1, 3}, many).view()).value(), t0).error(),
             errc::over_window);
 }
 
 TEST_F(Link, UnknownMessagesUseANumberButNoCredit) {
   const std::vector records{bytes(std::string_view("\xc8\x00\x00\x00\x00", 5)), small(1)};
-  const auto in = in_.accept(decode(make_blob({version_max, 1, 0}, records).view()).value(), t0);
+  const auto in = in_.accept(decode(make_batch({version_max, 1, 0}, records).view()).value(), t0);
   EXPECT_EQ(in->lost, 0U);
   EXPECT_EQ(in_.counters().skipped, 1U);
   in_.handed_over();

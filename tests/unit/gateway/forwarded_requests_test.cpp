@@ -1,4 +1,4 @@
-#include "gateway/cluster/forwarded_requests.hpp"
+#include "gateway/forwarding/forwarded_requests.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "gateway/cluster/members_text.hpp"
+#include "gateway/admin/members_text.hpp"
 
 #include <boost/json/parse.hpp>
 #include <gtest/gtest.h>

@@ -51,7 +51,7 @@ class played_member final : public cluster::port {
 
  private:
   [[nodiscard]] std::size_t backlog_for(const node_id&) const override { return backlog; }
-  void answer(const node_id&, cluster::message what) override {
+  void send_to(const node_id&, cluster::message what) override {
     const std::lock_guard lock(mutex_);
     heard_.push_back(std::move(what));
     changed_.notify_all();
@@ -68,12 +68,12 @@ class played_member final : public cluster::port {
   void when_published(published_handler) override {}
   count sockets_elsewhere(std::string_view) override { return {}; }
   count watch(std::string_view, std::string_view) override { return {}; }
-  error_code send(cluster::message, cluster::importance) override { return {}; }
+  error_code send(cluster::message, cluster::priority) override { return {}; }
   error_code ask(cluster::message, duration, outcome_handler) override { return {}; }
   error_code ask(cluster::broadcast_ack, acks_handler) override { return {}; }
   void seek(std::string_view, std::string_view, std::uint64_t) override {}
   cluster::lane_set assign(const cluster::receipt&, cluster::lane_set to,
-                           cluster::importance) override {
+                           cluster::priority) override {
     return to;
   }
   void handled(const cluster::receipt&, cluster::lane_set) override {}

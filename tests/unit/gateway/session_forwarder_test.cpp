@@ -1,9 +1,9 @@
 // A real Engine.IO server with real clients, beside a member that errs, is silent or dies.
-#include "gateway/cluster/session_forwarder.hpp"
+#include "gateway/forwarding/session_forwarder.hpp"
 
-#include "gateway/cluster/forward_codec.hpp"
 #include "gateway/delayed_calls.hpp"
 #include "gateway/engineio/query.hpp"
+#include "gateway/forwarding/forward_codec.hpp"
 #include "runtime/base/random.hpp"
 #include "tests/unit/gateway/played_member.hpp"
 #include "tests/unit/transport/test_server.hpp"
@@ -128,7 +128,7 @@ TEST_F(Forwarding, SendsNoMoreForFalseCredit) {
   auto client = node->connect();
   const auto stream = send(client, "POST", std::string(900'000, 'x'));
   std::size_t sent = 0;
-  while (sent < detail::parted_bodies::unread_max) {
+  while (sent < detail::chunked_bodies::unread_max) {
     sent += member->hears<forward_data>().payload.size();
   }
   for (int i = 1; i <= 100; ++i) {

@@ -1,9 +1,5 @@
-if(NOT TARGET gossamer_links_pure)
-  add_subdirectory(${PROJECT_SOURCE_DIR}/runtime/links ${PROJECT_BINARY_DIR}/runtime/links)
-endif()
-
 gossamer_test(links_test
   ../server/heap.cpp clustering_page_test.cpp handshake_attack_test.cpp handshake_format_test.cpp handshake_test.cpp link_cipher_test.cpp
   link_keys_test.cpp membership_news_test.cpp
-  LIBS gossamer_links_pure)
+  LIBS gossamer_links_pure gossamer_node_core)
 target_compile_definitions(links_test PRIVATE GOSSAMER_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

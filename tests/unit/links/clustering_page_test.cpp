@@ -1,5 +1,5 @@
 // docs/operations.md has every log line about members, with what to do.
-#include "runtime/links/membership_news.hpp"
+#include "runtime/node/membership_news.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // Two ends of a link's handshake in memory, and the bytes between them.
 #pragma once
 
-#include "runtime/links/link_handshake.hpp"
+#include "runtime/links/legacy/link_handshake.hpp"
 
 #include <gtest/gtest.h>
 
@@ -33,8 +33,8 @@ inline link_keys keys_of(std::initializer_list<std::uint8_t> fills, std::string_
   return {label, mode, ring};
 }
 
-inline link_card card_of(std::uint32_t n) {
-  link_card c;
+inline peer_info card_of(std::uint32_t n) {
+  peer_info c;
   c.id = {n, n};
   c.epoch = 1'700'000'000'000'000 + n;
   c.name = "node" + std::to_string(n);
@@ -70,8 +70,8 @@ struct stream {
 class conversation {
  public:
   conversation(const link_keys& dialler_keys, const link_keys& acceptor_keys,
-               const link_card& dialler_card = card_of(1),
-               const link_card& acceptor_card = card_of(2), std::uint64_t seed = 1)
+               const peer_info& dialler_card = card_of(1),
+               const peer_info& acceptor_card = card_of(2), std::uint64_t seed = 1)
       : random(seed),
         dialler(link_end::dialler, dialler_card, dialler_keys, random, t0),
         acceptor(link_end::acceptor, acceptor_card, acceptor_keys, random, t0) {}

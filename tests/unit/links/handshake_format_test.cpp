@@ -162,7 +162,7 @@ TEST(HandshakeFormat, AnUnknownReasonOfARefusalIsOther) {
 
 /// Else a peer could write whole lines into the log of this node.
 TEST(HandshakeFormat, TextOfAPeerHasNoControlCharacters) {
-  link_card card = card_of(1);
+  peer_info card = card_of(1);
   card.name = "a\nb\x1b[0m\x7f";
   EXPECT_EQ(decode_card(encode(card))->name, "a?b?[0m?");
   EXPECT_EQ(decode_verdict(encode(verdict{link_refusal::other, "a\r\nb"}))->text, "a??b");

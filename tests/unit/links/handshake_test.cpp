@@ -126,7 +126,7 @@ TEST(LinkHandshake, RefusesTheNodeItself) {
 }
 
 TEST(LinkHandshake, RefusesANodeWithoutACommonVersion) {
-  link_card later = card_of(1);
+  peer_info later = card_of(1);
   later.versions = {3, 4};
   conversation c(keys_of({1}), keys_of({1}), later, card_of(2));
   c.run();

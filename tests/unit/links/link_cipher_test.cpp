@@ -1,4 +1,4 @@
-#include "runtime/links/link_cipher.hpp"
+#include "runtime/links/legacy/link_cipher.hpp"
 
 #include <gtest/gtest.h>
 

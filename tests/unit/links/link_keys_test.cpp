@@ -1,4 +1,4 @@
-#include "runtime/links/link_keys.hpp"
+#include "runtime/links/crypto/link_keys.hpp"
 
 #include "tests/unit/links/conversation.hpp"
 

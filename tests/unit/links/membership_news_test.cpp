@@ -1,4 +1,4 @@
-#include "runtime/links/membership_news.hpp"
+#include "runtime/node/membership_news.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "runtime/links/discovery_plan.hpp"
+#include "runtime/discovery/discovery_plan.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "runtime/links/discovery.hpp"
+#include "runtime/discovery/discovery.hpp"
 
 #include "tests/unit/links_discovery/dns_server.hpp"
 #include "tests/unit/links_discovery/driven_lane.hpp"

@@ -1,6 +1,6 @@
-#include "runtime/links/peer_store.hpp"
+#include "runtime/discovery/peer_store.hpp"
 
-#include "runtime/links/seed_source.hpp"
+#include "runtime/discovery/seed_source.hpp"
 #include "tests/unit/links_discovery/driven_lane.hpp"
 
 #include <gmock/gmock.h>

@@ -1,4 +1,4 @@
-#include "runtime/links/program_output.hpp"
+#include "runtime/discovery/program_output.hpp"
 
 #include "tests/unit/links_discovery/driven_lane.hpp"
 

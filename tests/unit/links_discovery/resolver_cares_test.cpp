@@ -1,4 +1,4 @@
-#include "runtime/links/resolver_cares.hpp"
+#include "runtime/discovery/resolver_cares.hpp"
 
 #include "tests/unit/links_discovery/dns_server.hpp"
 #include "tests/unit/links_discovery/driven_lane.hpp"

@@ -1,4 +1,4 @@
-#include "runtime/links/seed_source.hpp"
+#include "runtime/discovery/seed_source.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -112,7 +112,7 @@ TEST(ClusterNode, JoinsThroughNodesOfOtherVersions) {
   const node_id to = b.on_service([&] { return b.node().self().id; });
   a.on_service([&] {
     a.node().send({&to, 1}, cluster::carried{cluster::layer::actors, bytes("hello")},
-                  cluster::importance::data);
+                  cluster::priority::data);
   });
   EXPECT_EQ(heard.get_future().get(), "hello");
 }

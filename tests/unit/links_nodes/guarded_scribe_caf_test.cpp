@@ -1,5 +1,5 @@
 // A connection between nodes whose other end reads slowly.
-#include "runtime/links/guarded_scribe_caf.hpp"
+#include "runtime/links/basp/guarded_scribe_caf.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>

@@ -22,8 +22,8 @@ address host(unsigned n) {
   return address::v4(0x0a000000U + n, 7946);
 }
 
-link_card card(unsigned n, std::string transport = {}, std::uint64_t epoch = 1) {
-  link_card c;
+peer_info card(unsigned n, std::string transport = {}, std::uint64_t epoch = 1) {
+  peer_info c;
   c.at = host(n);
   c.epoch = epoch;
   c.transport = transport.empty() ? "process-" + std::to_string(n) : std::move(transport);

@@ -1,7 +1,7 @@
 // Random orders of three servers through their real ports. The simulator checks the same of the
 // cores alone, in virtual time; here they go through queues, threads, CAF and sockets.
 #include "runtime/base/random.hpp"
-#include "runtime/links/node_port.hpp"
+#include "runtime/node/node_port.hpp"
 #include "tests/unit/links_nodes/test_node.hpp"
 
 #include <gtest/gtest.h>
@@ -15,7 +15,7 @@
 namespace gossamer::links {
 namespace {
 
-using cluster::importance;
+using cluster::priority;
 
 constexpr std::size_t nodes = 3;
 constexpr int orders = 4'000;  // of each node
@@ -65,16 +65,15 @@ class server final : public cluster::port::receiver {
       const auto number = std::to_string(i);
       const auto kind = random.below(6);
       if (kind == 0) {
-        expect(port_->send(cluster::sockets_join{"/", {{"r"}, {}}, {number}}, importance::control));
+        expect(port_->send(cluster::sockets_join{"/", {{"r"}, {}}, {number}}, priority::control));
       } else if (kind == 1) {
-        expect(
-            port_->send(cluster::sockets_leave{"/", {{"r"}, {}}, {number}}, importance::control));
+        expect(port_->send(cluster::sockets_leave{"/", {{"r"}, {}}, {number}}, priority::control));
       } else if (kind == 2) {
         ask(cluster::count_sockets{{}, "/", {{"r"}, {number}}});
       } else {
         std::string text("[\"n\",\"" + std::string(random.below(2000), 'x') + "\"]");
         cluster::event_image image{"/", bytes(text), {}, false, true};
-        expect(port_->send(cluster::broadcast{image, {{"r"}, {number}}, ""}, importance::data));
+        expect(port_->send(cluster::broadcast{image, {{"r"}, {number}}, ""}, priority::data));
       }
       if (i % 100 == 99) ask(cluster::count_sockets{{}, "/", {{"r"}, {"-1"}}}, i);
     }
@@ -116,11 +115,11 @@ class server final : public cluster::port::receiver {
       ++heard_;
     }
     if (const auto* asked = std::get_if<cluster::count_sockets>(&what)) {
-      port_->answer(of.from, cluster::socket_count{asked->request, 7});
+      port_->send_to(of.from, cluster::socket_count{asked->request, 7});
     }
     // Some are handled on another lane, and later.
     const bool is_data = std::holds_alternative<cluster::broadcast>(what);
-    const auto how = is_data ? importance::data : importance::control;
+    const auto how = is_data ? priority::data : priority::control;
     const auto lanes = port_->assign(of, 1, how);
     if (lanes == 0) return report("an event was dropped");
     (void)node_.lanes().at(std::size_t{0}).post([port = port_, of, lanes] {

@@ -1,4 +1,4 @@
-#include "runtime/links/stream_backlog.hpp"
+#include "runtime/node/stream_backlog.hpp"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 namespace gossamer::links {
 namespace {
 
-using cluster::importance;
+using cluster::priority;
 
 TEST(StreamBacklog, LeavesMostOfTheLinkToOthers) {
   const bytes part(std::string(stream_backlog::share_bytes / 4, 'x'));
@@ -17,13 +17,13 @@ TEST(StreamBacklog, LeavesMostOfTheLinkToOthers) {
   std::uint64_t sent = 0;
   const auto send = [&](const cluster::message& next) {
     EXPECT_EQ(std::get<cluster::forward_data>(next).stream, sent++);
-    return !link.push(part, 0, importance::control, {});
+    return !link.push(part, 0, priority::control, {});
   };
 
   backlog.drain(link, send);
   backlog.drain(link, send);
   EXPECT_EQ(sent, 4U);
-  for (int i = 0; i < 10; ++i) EXPECT_FALSE(link.push(part, 0, importance::data, {}));
+  for (int i = 0; i < 10; ++i) EXPECT_FALSE(link.push(part, 0, priority::data, {}));
 
   // It gets its share again although the queue of the others never empties.
   link.open(1, stream_backlog::share_bytes);

@@ -3,9 +3,9 @@
 #pragma once
 
 #include "runtime/lanes/actor_runtime_caf.hpp"
-#include "runtime/links/cluster_node.hpp"
-#include "runtime/links/node_hub_caf.hpp"
-#include "runtime/links/node_identity_caf.hpp"
+#include "runtime/links/basp/node_hub_caf.hpp"
+#include "runtime/links/basp/node_identity_caf.hpp"
+#include "runtime/node/cluster_node.hpp"
 
 #include <algorithm>
 #include <functional>

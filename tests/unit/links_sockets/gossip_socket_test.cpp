@@ -1,4 +1,4 @@
-#include "runtime/links/gossip_socket.hpp"
+#include "runtime/net/gossip_socket.hpp"
 
 #include "runtime/membership/envelope.hpp"
 #include "tests/unit/links_sockets/fixture.hpp"

@@ -1,6 +1,6 @@
-#include "runtime/links/link_sockets.hpp"
+#include "runtime/net/link_sockets.hpp"
 
-#include "runtime/links/ip_socket.hpp"
+#include "runtime/net/ip_socket.hpp"
 #include "tests/unit/links_sockets/fixture.hpp"
 
 #include <gtest/gtest.h>

@@ -1,7 +1,7 @@
 // Addresses as operators write them, their kinds, and the one that a node tells the others.
-#include "runtime/links/node_address.hpp"
+#include "runtime/net/node_address.hpp"
 
-#include "runtime/links/ip_socket.hpp"
+#include "runtime/net/ip_socket.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,3 @@
-# Builds the cipher of runtime/links, unless the top-level list has added that folder.
-if(NOT TARGET gossamer_links_crypto)
-  add_subdirectory(${PROJECT_SOURCE_DIR}/runtime/links ${PROJECT_BINARY_DIR}/runtime/links)
-endif()
-
 gossamer_test(membership_test
   codec_test.cpp envelope_test.cpp parts_test.cpp record_test.cpp swim_clock_test.cpp swim_identity_test.cpp
   swim_probe_test.cpp swim_rows_test.cpp swim_rules_test.cpp swim_unwell_test.cpp

@@ -1,6 +1,6 @@
 #include "runtime/membership/envelope.hpp"
 
-#include "runtime/links/aead_openssl.hpp"
+#include "runtime/links/crypto/aead_openssl.hpp"
 #include "runtime/membership/codec.hpp"
 
 #include <gtest/gtest.h>

@@ -1,7 +1,7 @@
 // Frames between actors of two nodes that arrive damaged: cut off, changed, or for somebody else.
 #include "actors/nodes/far_actors.hpp"
 #include "runtime/lanes/actor_runtime_caf.hpp"
-#include "runtime/links/node_identity_caf.hpp"
+#include "runtime/links/basp/node_identity_caf.hpp"
 #include "tests/unit/server/loopback.hpp"
 
 #include <caf/event_based_actor.hpp>

@@ -1,0 +1,73 @@
+#include "gateway/admin/members_text.hpp"
+
+#include "gateway/admin/text_table.hpp"
+#include "gossamer/json_string.hpp"
+#include "runtime/links/legacy/handshake_message.hpp"
+#include "runtime/node/membership_news.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <vector>
+
+namespace gossamer::detail {
+namespace {
+
+std::string in_quotes(std::string_view text) {
+  std::string out;
+  append_json_string(out, text);
+  return out;
+}
+
+std::string json_of(const member& m) {
+  const auto since =
+      std::chrono::duration_cast<std::chrono::milliseconds>(m.since.time_since_epoch());
+  return fmt::format(
+      R"({{"name":{},"id":"{}","address":"{}","state":"{}","leaving":{},"link":{},"since":{},"version":{},)"
+      R"("round_trip_us":{},"queued_bytes":{}}})",
+      in_quotes(m.name), m.id, m.address, text(m.state), m.leaving, m.linked, since.count(),
+      in_quotes(m.version), m.round_trip.count(), m.queued_bytes);
+}
+
+std::string bytes_text(std::size_t bytes) {
+  constexpr std::size_t kib = 1024;
+  if (bytes >= kib * kib) return fmt::format("{} MiB", bytes / (kib * kib));
+  return bytes >= kib ? fmt::format("{} KiB", bytes / kib) : fmt::format("{} B", bytes);
+}
+
+std::string round_trip_text(std::chrono::microseconds time) {
+  if (time.count() == 0) return "-";
+  return fmt::format("{:.1f} ms", static_cast<double>(time.count()) / 1000);
+}
+
+std::vector<std::string> row_of_member(const member& m, std::chrono::system_clock::time_point now,
+                                       bool is_self) {
+  const bool lives = m.state == member_state::up || m.state == member_state::suspect;
+  const auto age = std::chrono::duration_cast<std::chrono::seconds>(now - m.since);
+  const std::string link = is_self ? "this node" : m.linked ? "open" : lives ? "none" : "-";
+  return {links::printable(m.name),
+          m.address,
+          m.leaving && m.state == member_state::up ? "leaving" : std::string(text(m.state)),
+          links::rough_time(std::max(age, std::chrono::seconds(0))),
+          links::printable(m.version),
+          round_trip_text(m.round_trip),
+          link,
+          is_self || !lives ? "-" : bytes_text(m.queued_bytes)};
+}
+
+}  // namespace
+
+std::string members_json(std::span<const member> all) {
+  if (all.empty()) return R"({"self":null,"members":[]})";
+  std::string list;
+  for (const member& each : all) list += (list.empty() ? "" : ",") + json_of(each);
+  return fmt::format(R"({{"self":{},"members":[{}]}})", json_of(all.front()), list);
+}
+
+std::string members_table(std::span<const member> all, std::chrono::system_clock::time_point now) {
+  std::vector<std::vector<std::string>> rows{
+      {"NAME", "ADDRESS", "STATE", "SINCE", "VERSION", "ROUND TRIP", "LINK", "QUEUED"}};
+  for (const member& each : all) rows.push_back(row_of_member(each, now, &each == &all.front()));
+  return table_of(rows);
+}
+
+}  // namespace gossamer::detail

@@ -1,0 +1,14 @@
+// Counts the namespaces and rooms of a server.
+#pragma once
+
+#include "actors/table/server_core.hpp"
+#include "gateway/admin/inventory.hpp"
+
+#include <cstddef>
+
+namespace gossamer::detail {
+
+/// `of` must outlive the calls of the result, which any thread may make.
+[[nodiscard]] inventory inventory_of(const server_core& of, std::size_t lanes);
+
+}  // namespace gossamer::detail

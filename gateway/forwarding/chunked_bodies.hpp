@@ -1,0 +1,115 @@
+// Large bodies of clients' requests and answers on their way between nodes. They travel in parts,
+// so that others on the same link need not wait for all of them.
+//
+//     sender  == forward_data, forward_data, ... ==  the message with the last part ==>  receiver
+//             <== forward_credit for each part ==
+//
+// Pure. Limits: `unread_max` of a body may wait at the receiver's link, and `held_max` bytes of one
+// sender at the receiver. So a sender begins bodies of at most `begun_max` bytes, and the others
+// wait for their turn.
+#pragma once
+
+#include "gossamer/ids.hpp"
+#include "runtime/cluster/message.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace gossamer::detail {
+
+class chunked_bodies {
+ public:
+  static constexpr std::size_t part_max = 64U << 10U;
+  static constexpr std::size_t unread_max = 4 * part_max;
+  static constexpr std::size_t held_max = 64U << 20U;
+  static constexpr std::size_t begun_max = 4U << 20U;  // or one body of any size
+
+  /// A body of this size needs more than one part.
+  [[nodiscard]] static bool is_large(std::size_t size) { return size > part_max; }
+
+  // -- at the sender ------------------------------------------------------------------------------
+
+  /// What to send of a forward_request or forward_answer now, in this order. The rest follows with
+  /// the receiver's credit.
+  [[nodiscard]] std::vector<cluster::message> send(const node_id& to, cluster::message what);
+  [[nodiscard]] std::vector<cluster::message> credited(const node_id& from,
+                                                       const cluster::forward_credit& what);
+  /// Credit for a body that its receiver no longer wants: the sender need not wait.
+  static constexpr std::uint64_t all_credit = ~std::uint64_t{0};
+  /// False if the node owes no credit, or claims more than was sent. It owes one for each part.
+  [[nodiscard]] bool is_due(const node_id& from, const cluster::forward_credit& what) const;
+  [[nodiscard]] bool is_sending() const { return !leaving_.empty(); }
+  /// True if an earlier body for the same session is on its way. Then `what` is kept, and sent
+  /// after it.
+  [[nodiscard]] bool follow(const node_id& to, cluster::forward_request& what);
+
+  // -- at the receiver ----------------------------------------------------------------------------
+
+  /// Keeps a part, and returns what its sender must get.
+  [[nodiscard]] cluster::forward_credit received(const node_id& from,
+                                                 const cluster::forward_data& what);
+  /// The whole body of this message. Nothing if the sender has sent more than `held_max`.
+  [[nodiscard]] std::optional<std::string> complete(const node_id& from,
+                                                    const cluster::forward_request& last);
+  [[nodiscard]] std::optional<std::string> complete(const node_id& from,
+                                                    const cluster::forward_answer& last);
+
+  /// This node's request at `peer` has ended early. Returns what waited for its body, to be sent
+  /// now.
+  [[nodiscard]] std::vector<cluster::message> forget_asked(const node_id& peer,
+                                                           std::uint64_t stream);
+  /// A request of `peer` has ended early. Both nodes may use the same numbers for their streams.
+  [[nodiscard]] std::vector<cluster::message> forget_served(const node_id& peer,
+                                                            std::uint64_t stream);
+  void lose(const node_id& peer);
+
+ private:
+  /// The sender has sent this body to the session, or else to the client.
+  struct direction {
+    node_id peer;
+    std::uint64_t stream = 0;
+    bool to_session = false;
+    auto operator<=>(const direction&) const = default;
+  };
+  struct leaving {
+    cluster::message last;  // without its body
+    bytes body;
+    std::size_t sent = 0;
+    std::uint64_t credited = 0;
+    std::vector<cluster::forward_request> later{};  // for the same session
+    bool begun = false;
+  };
+  /// The bodies for one node.
+  struct turns {
+    std::size_t begun_bytes = 0;
+    std::deque<direction> waiting;
+  };
+  struct arriving {
+    std::string body;
+    std::uint64_t total = 0;
+    bool too_large = false;  // its body is dropped
+  };
+  // These add to `now` what is to be sent.
+  using messages = std::vector<cluster::message>;
+  void add(const node_id& to, cluster::message what, messages& now);
+  void begin_bodies(const node_id& to, messages& now);
+  void next_parts(const direction& to, messages& now);
+  void remove(const direction& to, messages& now);
+
+  [[nodiscard]] std::optional<std::string> take(const direction& from, const bytes& last);
+  void release(const node_id& from, std::size_t size);
+
+  std::map<direction, leaving> leaving_;
+  std::map<node_id, turns> turns_;
+  std::map<node_id, std::size_t> credits_owed_;
+  std::map<direction, arriving> arriving_;
+  std::map<node_id, std::size_t> held_;  // bytes in arriving_, by sender
+};
+
+}  // namespace gossamer::detail

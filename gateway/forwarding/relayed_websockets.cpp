@@ -1,0 +1,129 @@
+#include "gateway/forwarding/relayed_websockets.hpp"
+
+namespace gossamer::detail {
+
+using transport::post_to_front;
+using transport::post_to_link;
+
+void relay_end::send_data(bool to_session, bytes data) const {
+  counters->bytes += data.size();
+  port->send_to(peer, cluster::forward_data{stream, engine, to_session, std::move(data)});
+}
+
+bool relay_end::has_backlog() const {
+  return port->backlog_for(peer) >= crowded_bytes;
+}
+
+// -- at the connection ----------------------------------------------------------------------------
+
+void way_to_other_node::begin() {
+  begun_ = true;
+  if (!early_.empty()) received(std::exchange(early_, {}));
+  if (closed_) closed();
+}
+void way_to_other_node::give_to_client(const bytes& data) {
+  if (front->queued_bytes() <= queued_max_) {
+    return front->send({shared_frame::make(frame_kind::raw, {data.view()})});
+  }
+  counters->count(forward_refusal::too_large);
+  front->end(true);
+}
+void way_to_other_node::received(std::string data) {
+  if (begun_) return send_data(true, bytes(data));
+  early_ += data;
+}
+void way_to_other_node::sent(std::uint64_t total) {
+  if (begun_) port->send_to(peer, cluster::forward_credit{stream, engine, true, total});
+}
+void way_to_other_node::closed() {
+  closed_ = true;
+  if (begun_) port->send_to(peer, cluster::forward_close{stream, engine, true, true});
+}
+
+// -- at the session -------------------------------------------------------------------------------
+
+void way_to_front_node::consumed(std::uint64_t total) {
+  port->send_to(peer, cluster::forward_credit{stream, engine, false, total});
+}
+void way_to_front_node::send(std::vector<shared_frame> frames) {
+  // Frames of a turn travel together, but not more than a link takes in one message.
+  constexpr std::size_t part_max = 256U << 10U;
+  std::string part;
+  for (const auto& frame : frames) {
+    for (auto rest = frame.wire(); !rest.empty();) {
+      const auto size = std::min(rest.size(), part_max - part.size());
+      part.append(rest.data(), size);
+      rest.remove_prefix(size);
+      if (part.size() == part_max) send_data(false, bytes(std::exchange(part, {})));
+    }
+  }
+  if (!part.empty()) send_data(false, bytes(part));
+}
+void way_to_front_node::end(bool at_once) {
+  port->send_to(peer, cluster::forward_close{stream, engine, false, at_once});
+}
+
+// -- messages -------------------------------------------------------------------------------------
+
+template <class Message, class AtFront, class AtLink>
+bool relayed_websockets::post(const node_id& from, const Message& what, std::size_t size_bytes,
+                              AtFront at_front, AtLink at_link) {
+  if (what.to_session) {
+    const auto way = links_.find(from, what.stream);
+    if (way != nullptr) post_to_link(way->home, way, size_bytes, std::move(at_link));
+    return way != nullptr;
+  }
+  const auto way = fronts_.find(from, what.stream);
+  if (way != nullptr) post_to_front(way->home, way, size_bytes, std::move(at_front));
+  return way != nullptr;
+}
+
+bool relayed_websockets::receive(const node_id& from, const cluster::forward_data& what) {
+  const auto& data = what.payload;
+  return post(
+      from, what, data.size(), [data](way_to_other_node& to) { to.give_to_client(data); },
+      [data](way_to_front_node& to) {
+        if (to.link->received(std::string(data.view()))) return;
+        to.counters->count(forward_refusal::too_large);
+      });
+}
+
+bool relayed_websockets::receive(const node_id& from, const cluster::forward_credit& what) {
+  const auto total = what.total_bytes;
+  return post(
+      from, what, 0,
+      [total](way_to_other_node& to) {
+        if (!to.front->consumed(total)) to.counters->count(forward_refusal::malformed);
+      },
+      [total](way_to_front_node& to) {
+        if (!to.link->sent(total)) to.counters->count(forward_refusal::malformed);
+      });
+}
+
+bool relayed_websockets::receive(const node_id& from, const cluster::forward_close& what) {
+  return post(
+      from, what, 0, [at_once = what.at_once](way_to_other_node& to) { to.front->end(at_once); },
+      [](way_to_front_node& to) { to.link->closed(); });
+}
+
+void relayed_websockets::close_connections(std::size_t count) {
+  for (const auto& way : fronts_.some(count)) {
+    post_to_front(way->home, way, 0, [](way_to_other_node& to) { to.front->end(false); });
+  }
+}
+
+void relayed_websockets::lose(const node_id& who) {
+  for (const auto stream : fronts_.streams_of(who)) {
+    receive(who,
+            cluster::forward_close{stream, {}, false, false});  // what has come is for the client
+  }
+  for (const auto stream : links_.streams_of(who)) {
+    // The node may live, and only messages are lost.
+    if (const auto way = links_.find(who, stream)) {
+      way->port->send_to(who, cluster::forward_close{stream, way->engine, false, true});
+    }
+    receive(who, cluster::forward_close{stream, {}, true, true});
+  }
+}
+
+}  // namespace gossamer::detail

@@ -1,0 +1,152 @@
+// Lets clients reach their sessions through any node.
+//
+//     front's lane -- forward --> this ==> forward_request ==> the other's --> session's lane
+//     front's lane <------------- this <== forward_answer  <== the other's <-- answer
+//
+// The tag in a session's id names its node. If it names several, or the program made the id, they
+// are asked first. A client whose session's node dies gets the answer for an unknown session, and
+// one whose session's node never answers gets 504. A session whose client was at a node that dies
+// loses its request, as if the client had closed the connection.
+//
+// Runs on: any thread.
+#pragma once
+
+#include "gateway/forwarding/chunked_bodies.hpp"
+#include "gateway/forwarding/forwarded_requests.hpp"
+#include "gateway/forwarding/relayed_websockets.hpp"
+#include "gateway/forwarding/session_lookup.hpp"
+#include "gateway/transport/engine.hpp"
+#include "gateway/transport/session_nodes.hpp"
+#include "runtime/cluster/port.hpp"
+#include "runtime/lanes/lane_group.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace gossamer::detail {
+
+class session_forwarder final : public transport::session_nodes,
+                                private cluster::port::session_receiver,
+                                public std::enable_shared_from_this<session_forwarder> {
+ public:
+  /// Relays and large bodies wait long before a link has this backlog. If it has, it takes nothing:
+  /// all streams with its node end, and no new ones begin.
+  static constexpr std::size_t backlog_max = 512U << 20U;
+
+  /// Calls a function on a lane after a time, or never if the server stops.
+  using later = std::function<void(milliseconds, std::function<void()>)>;
+
+  session_forwarder(lane_group& lanes, std::shared_ptr<cluster::port> port, forward_limits at_most,
+                    later call_later);
+  /// Call it when the server's sessions have ended, on a thread that is no lane. Then nothing
+  /// arrives any more, and other nodes hear that the sessions are unknown.
+  void close();
+  /// The server stops. Ends the polls and WebSockets here whose sessions are elsewhere.
+  void end_clients();
+  /// True if nothing is on its way to clients at other nodes.
+  [[nodiscard]] bool is_idle();
+  void add(const std::shared_ptr<transport::engine>& engine);
+
+  /// The WebSockets here whose sessions are elsewhere.
+  [[nodiscard]] std::size_t relayed() { return relays_.connections(); }
+  /// Closes so many of them.
+  void close_relayed(std::size_t count) { relays_.close_connections(count); }
+
+  /// By node, for those that something was sent to.
+  using counts = std::map<node_id, std::shared_ptr<const forward_counters>>;
+  [[nodiscard]] counts sent() const;
+
+  /// Also true if the id is of no node, and this one has met others in the last second: it may not
+  /// know all of them yet.
+  [[nodiscard]] bool is_elsewhere(const session_id& id) const override;
+  [[nodiscard]] bool has_others() const override { return !port_->is_alone(); }
+  void generated_id_changed(const std::string& engine, const session_id& id, bool opened) override;
+  [[nodiscard]] transport::forward_result forward(const std::string& engine,
+                                                  transport::session_request&& request) override;
+  void join(const std::string& engine, lane& home, http::connection& on,
+            transport::websocket_request&& request) override;
+  void answer(const std::string& engine, std::uint64_t number, http::response&& content) override;
+
+ private:
+  using engine_ptr = std::shared_ptr<transport::engine>;
+
+  void receive(const node_id& from, cluster::message what) override;
+  void lost(const node_id& who) override;
+  void found(std::uint64_t question, std::vector<node_id> nodes) override;
+
+  // Requests of this node's clients. Call these with `mutex_` held.
+  void to_owner(const transport::engine& engine, std::optional<node_id> owner, std::uint64_t stream,
+                const transport::session_request& request);
+  /// Calls `then` with the session's node now or later, or with nothing.
+  void with_owner(const transport::engine& engine, const session_id& id,
+                  const session_lookup::found_handler& then);
+  [[nodiscard]] std::optional<node_id> owner_of(const transport::engine& engine,
+                                                const session_id& id) const;
+  void ask_for(std::uint64_t question);
+  void ask_for(std::uint64_t question, std::vector<node_id> nodes);
+  void carry_out(const session_lookup::outcome& what);
+  /// Requests of a session keep their order, unless they may overtake large bodies.
+  void send(const node_id& to, cluster::message what, bool may_overtake = false);
+  /// Sends what `bodies_` has released.
+  void send_all(const node_id& to, std::vector<cluster::message> ready);
+  void abort_there(std::uint64_t stream, const forwarded_requests::asked& what);
+  [[nodiscard]] std::shared_ptr<forward_counters> counters_of(const node_id& peer);
+  void check_time_later();
+
+  [[nodiscard]] bool is_stuck(const node_id& peer) const {
+    return port_->backlog_for(peer) >= backlog_max;
+  }
+  void check_time();
+  void count(const node_id& peer, forward_refusal why);
+  void begin_relay(const std::shared_ptr<way_to_other_node>& way, const node_id& at,
+                   const cluster::forward_request& what);
+  void give_to_client(const node_id& from, const cluster::forward_answer& what);
+  void confirm(const node_id& to, std::uint64_t stream, const forwarded_requests::asked& poll);
+  void no_server_at(const node_id& node, std::uint64_t stream);
+  void answer_client(std::uint64_t stream, const std::string& engine, http::response&& content);
+  void answer_client(const std::string& path, transport::session_answer&& with);
+
+  void take(const node_id& from, const cluster::forward_data& what);
+  void take(const node_id& from, const cluster::forward_credit& what);
+
+  // Requests from other nodes: session_forwarder_serving.cpp.
+  void serve(const node_id& from, cluster::forward_request&& what);
+  void serve_confirmations(const node_id& from, std::string_view streams);
+  void serve_websocket(const node_id& from, const cluster::forward_request& what,
+                       const transport::session_request& asked);
+  void to_session(const std::string& engine, transport::session_request&& request);
+  void refuse(const std::string& engine, transport::session_request&& request, unsigned status);
+
+  [[nodiscard]] static lane& home_of(lane_group& lanes, transport::engine& in,
+                                     const session_id& id);
+  [[nodiscard]] engine_ptr find(std::string_view path) const;
+
+  lane_group& lanes_;
+  const std::shared_ptr<cluster::port> port_;
+  const later call_later_;
+  mutable std::mutex engines_mutex_;
+  std::vector<std::weak_ptr<transport::engine>> engines_;
+
+  /// While it is held, messages pass to the port, so they keep their order.
+  mutable std::mutex mutex_;
+  forwarded_requests requests_;
+  chunked_bodies bodies_;
+  session_lookup sought_;
+  std::map<node_id, std::shared_ptr<forward_counters>> sent_;
+  std::map<std::pair<lane_index, node_id>, std::string> to_confirm_;  // streams, as varints
+  bool will_check_time_ = false;
+
+  relayed_websockets relays_;
+  std::atomic<std::uint64_t> last_relay_{0};
+};
+
+}  // namespace gossamer::detail

@@ -1,0 +1,66 @@
+// Finds the seeds of a node, again and again while it runs, because members come and go.
+//
+// `discovery_plan` says when it looks at each source. A change of a file is noticed within
+// `file_interval`.
+//
+// Runs on: its lane, which never waits for DNS or programs. It reads files there, so they should be
+//   on a local disk.
+// Owns: the lookups that are under way. The destructor ends them.
+// Errors: a source that fails is logged once, and once more when it works again.
+#pragma once
+
+#include "runtime/discovery/discovery_plan.hpp"
+#include "runtime/discovery/seed_lookup.hpp"
+#include "runtime/discovery/seed_source.hpp"
+#include "runtime/lanes/lane.hpp"
+#include "runtime/membership/address.hpp"
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace gossamer::links {
+
+struct discovery_settings {
+  std::vector<seed_source> sources{};
+  membership::address self{};                     // is never a seed
+  std::vector<membership::address> remembered{};  // see peer_store
+  std::string dns_servers{};                      // for tests, see resolver_cares
+};
+
+class discovery final : private timer {
+ public:
+  static constexpr duration file_interval = seconds(2);
+
+  using changed = std::function<void(std::vector<membership::address>)>;
+  /// Calls `tell` with all seeds whenever they change, for `swim::seeds_resolved`. The first call
+  /// comes in a later turn.
+  discovery(lane& home, discovery_settings s, changed tell);
+  discovery(const discovery&) = delete;
+  discovery& operator=(const discovery&) = delete;
+  ~discovery() override;
+
+  /// Call it with false when the node has found the first member, and with true when the last one
+  /// is gone. At first the node is alone.
+  void set_alone(bool alone);
+
+ private:
+  void on_timer(time_point now) override;
+  void check_files(time_point now);
+  void take(std::size_t source, const seed_answer& answer);
+
+  lane& home_;
+  std::vector<seed_source> sources_;
+  std::string dns_servers_;
+  changed tell_;
+  discovery_plan plan_;
+  std::vector<std::unique_ptr<seed_lookup>> lookups_;  // one for each source; most are null
+  std::vector<std::size_t> stamps_;                    // of the files, one for each source
+  bool has_files_ = false;
+  time_point files_at_;
+  std::vector<membership::address> told_;
+};
+
+}  // namespace gossamer::links

@@ -1,0 +1,79 @@
+// When a node looks at which source of seeds, and which seeds follow from the answers.
+//
+//     alone         each source at once, then after 1, 2, 4, 8 and every 10 s
+//     has members   each source every minute, or when the TTL of its DNS records ends, if that is
+//                   earlier; but at most every 10 s
+//
+// A source that finds nothing keeps its last seeds. The peers that an earlier boot remembered
+// count only while the node is alone: at once if there are no other seeds, or else after 5 s.
+//
+// Pure: the caller asks the sources and passes their answers.
+// Limits: `seeds_max` seeds. If there are more, each source has its share.
+#pragma once
+
+#include "runtime/base/random.hpp"
+#include "runtime/base/time.hpp"
+#include "runtime/discovery/seed_source.hpp"
+#include "runtime/membership/address.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <set>
+#include <span>
+#include <vector>
+
+namespace gossamer::links {
+
+class discovery_plan {
+ public:
+  static constexpr duration retry_min = seconds(1);
+  static constexpr duration retry_max = seconds(10);
+  static constexpr duration refresh = seconds(60);
+  static constexpr duration remembered_after = seconds(5);
+  /// All intervals are up to this part longer or shorter, so that nodes do not ask together.
+  static constexpr double jitter = 0.2;
+
+  /// The node is alone at first. `self` is its own address, which is never a seed. `random` must
+  /// outlive the object.
+  discovery_plan(std::span<const seed_source> sources, const membership::address& self,
+                 std::vector<membership::address> remembered, random_source& random,
+                 time_point now);
+
+  /// The numbers of the sources to look at now. Pass the answer of each to `answered`.
+  [[nodiscard]] std::vector<std::size_t> due(time_point now);
+
+  /// What an operator should know about a source.
+  enum class news : std::uint8_t { none, faulty, works_again };
+  [[nodiscard]] news answered(std::size_t source, const seed_answer& answer, time_point now);
+
+  /// The source has changed, so it is due now.
+  void changed(std::size_t source, time_point now) { sources_[source].next = now; }
+  /// Call it when the first member is found, and when the last one is gone.
+  void set_alone(bool alone, time_point now);
+
+  /// Sorted, without duplicates.
+  [[nodiscard]] std::vector<membership::address> seeds(time_point now) const;
+  /// When to call `due` and `seeds` next; time_point::max() if never.
+  [[nodiscard]] time_point wake(time_point now) const;
+
+ private:
+  struct source {
+    bool fixed = false;  // an address
+    bool asked = false;
+    bool faulty = false;
+    time_point next;
+    duration retry = retry_min;
+    std::vector<membership::address> found;  // the last good answer
+  };
+  [[nodiscard]] duration interval_after(source& s, const seed_answer& answer);
+  void add(std::set<membership::address>& all, const membership::address& one) const;
+
+  std::vector<source> sources_;
+  membership::address self_;
+  std::vector<membership::address> remembered_;
+  random_source& random_;
+  bool alone_ = true;
+  time_point alone_since_;
+};
+
+}  // namespace gossamer::links

@@ -1,0 +1,113 @@
+#include "runtime/discovery/peer_store.hpp"
+
+#include "runtime/discovery/seed_source.hpp"
+#include "runtime/discovery/small_file.hpp"
+#include "runtime/membership/record.hpp"
+#include "runtime/net/address_text.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <fmt/format.h>
+#include <utility>
+
+namespace gossamer::links {
+
+using membership::address;
+
+namespace {
+
+constexpr std::string_view heading = "gossamer peers 1";
+constexpr std::size_t file_bytes_max = 64U << 10U;
+
+/// The rest of the next line, which must begin with `word` and a blank.
+std::optional<std::string_view> field(std::string_view& text, std::string_view word) {
+  const auto end = text.find('\n');
+  if (end == std::string_view::npos) return std::nullopt;
+  std::string_view line = text.substr(0, end);
+  if (!line.starts_with(word) || !line.substr(word.size()).starts_with(' ')) return std::nullopt;
+  text.remove_prefix(end + 1);
+  return line.substr(word.size() + 1);
+}
+
+std::optional<std::uint64_t> number_field(std::string_view& text, std::string_view word) {
+  const auto value = field(text, word);
+  return value ? number_in<std::uint64_t>(*value) : std::nullopt;
+}
+
+}  // namespace
+
+std::string remembered_peers::text() const {
+  std::string out = fmt::format("{}\nepoch {}\n", heading, epoch);
+  for (const address& peer : peers) out += fmt::format("peer {}\n", peer.text());
+  return out + fmt::format("end {}\n", peers.size());
+}
+
+std::optional<remembered_peers> remembered_peers::parse(std::string_view text) {
+  remembered_peers read;
+  if (!text.starts_with(heading)) return std::nullopt;
+  text.remove_prefix(std::min(heading.size() + 1, text.size()));
+  const auto epoch = number_field(text, "epoch");
+  if (!epoch) return std::nullopt;
+  read.epoch = *epoch;
+  while (const auto peer = field(text, "peer")) {
+    const auto at = parse_address(*peer);
+    if (!at || read.peers.size() == seeds_max) return std::nullopt;
+    read.peers.push_back(*at);
+  }
+  if (number_field(text, "end") != read.peers.size()) return std::nullopt;
+  return read;
+}
+
+peer_store::peer_store(lane& home, const std::string& folder)
+    : home_(home), path_(folder + "/peers") {
+  const auto content = read_small_file(path_, file_bytes_max);
+  if (content) {
+    if (auto read = remembered_peers::parse(*content)) {
+      latest_ = written_ = std::move(*read);
+    } else {
+      home.log().warn("peers not read file={} reason=it is damaged", path_);
+    }
+  } else if (content.error() != boost::system::errc::no_such_file_or_directory) {
+    home.log().warn("peers not read file={} reason={}", path_, content.error().message());
+  }
+}
+
+peer_store::~peer_store() = default;  // as that of each future of std::async, `writing_` waits
+
+std::uint64_t peer_store::begin_epoch(std::uint64_t wall_microseconds) {
+  latest_.epoch = membership::next_epoch(latest_.epoch, wall_microseconds);
+  write(latest_);
+  written_ = latest_;
+  return latest_.epoch;
+}
+
+void peer_store::keep(std::uint64_t epoch, std::vector<address> living) {
+  home_.check();
+  std::sort(living.begin(), living.end());
+  if (living.size() > seeds_max) living.resize(seeds_max);
+  latest_.epoch = epoch;
+  if (!living.empty()) latest_.peers = std::move(living);
+  if (latest_ != written_ && !armed()) home_.arm(*this, write_at_);
+}
+
+void peer_store::on_timer(time_point now) {
+  if (latest_ == written_) return;
+  write_at_ = now + write_interval;
+  const bool busy = writing_.valid() && writing_.wait_for(seconds(0)) != std::future_status::ready;
+  if (busy) return home_.arm(*this, write_at_);  // the disk is slow
+  writing_ = std::async(std::launch::async, [this, what = latest_] { write(what); });
+  written_ = latest_;
+}
+
+void peer_store::write(const remembered_peers& what) {
+  const auto done = replace_file(path_, what.text());
+  const bool was_failing = std::exchange(failing_, !done);
+  if (was_failing == failing_) return;
+  if (done) {
+    home_.log().info("peers are written again file={}", path_);
+  } else {
+    home_.log().warn("peers not written file={} reason={}", path_, done.error().message());
+  }
+}
+
+}  // namespace gossamer::links

@@ -1,0 +1,192 @@
+#include "runtime/discovery/resolver_cares.hpp"
+
+#include <algorithm>
+#include <ares.h>
+#include <arpa/nameser.h>
+#include <chrono>
+#include <cstring>
+#include <fmt/format.h>
+#include <netinet/in.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <utility>
+
+namespace gossamer::links {
+
+using membership::address;
+
+class resolver_cares::watched_socket final : public pollable {
+ public:
+  watched_socket(resolver_cares& owner, int fd) : owner_(owner), fd_(fd) {}
+  watched_socket(const watched_socket&) = delete;
+  watched_socket& operator=(const watched_socket&) = delete;
+  ~watched_socket() { owner_.home_.forget(fd_, *this); }
+
+  /// If the lane cannot watch the socket, the lookup ends by its time limits.
+  void want(bool readable, bool writable) {
+    const std::uint32_t events = (readable ? EPOLLIN : 0U) | (writable ? EPOLLOUT : 0U);
+    static_cast<void>(watched_ ? owner_.home_.modify(fd_, *this, events)
+                               : owner_.home_.watch(fd_, *this, events));
+    watched_ = true;
+  }
+  void on_ready(std::uint32_t events) override {
+    const bool broken = (events & (EPOLLERR | EPOLLHUP)) != 0;
+    // This may destroy the object, because c-ares may close the socket.
+    owner_.process(broken || (events & EPOLLIN) != 0 ? fd_ : ARES_SOCKET_BAD,
+                   broken || (events & EPOLLOUT) != 0 ? fd_ : ARES_SOCKET_BAD);
+  }
+
+ private:
+  resolver_cares& owner_;
+  int fd_;
+  bool watched_ = false;
+};
+
+namespace {
+
+address address_of(const sockaddr& from, std::uint16_t port) {
+  if (from.sa_family == AF_INET) {
+    sockaddr_in v4{};
+    std::memcpy(&v4, &from, sizeof v4);
+    return address::v4(ntohl(v4.sin_addr.s_addr), port);
+  }
+  sockaddr_in6 v6{};
+  std::memcpy(&v6, &from, sizeof v6);
+  address made{{}, port};
+  std::copy(std::begin(v6.sin6_addr.s6_addr), std::end(v6.sin6_addr.s6_addr), made.ip.begin());
+  return made;
+}
+
+}  // namespace
+
+// They are called while c-ares works, so they only take notes. An exception must not pass through
+// its C code.
+struct resolver_cares::callbacks {
+  static void socket_changed(void* context, int fd, int readable, int writable) noexcept {
+    auto& sockets = static_cast<resolver_cares*>(context)->sockets_;
+    if (readable == 0 && writable == 0) {
+      sockets.erase(fd);
+      return;
+    }
+    auto& watched = sockets[fd];
+    if (!watched) {
+      watched = std::make_unique<watched_socket>(*static_cast<resolver_cares*>(context), fd);
+    }
+    watched->want(readable != 0, writable != 0);
+  }
+
+  static void addresses(void* context, int status, int, ares_addrinfo* reply) noexcept {
+    const auto& q = *static_cast<const question*>(context);
+    const std::unique_ptr<ares_addrinfo, decltype(&ares_freeaddrinfo)> owned(reply,
+                                                                             &ares_freeaddrinfo);
+    seed_answer& answer = q.asker->answer_;
+    for (const auto* each = reply == nullptr ? nullptr : reply->nodes; each != nullptr;
+         each = each->ai_next) {
+      if (answer.found.size() == seeds_max) break;
+      answer.found.push_back(address_of(*each->ai_addr, q.name.port));
+      const seconds ttl(each->ai_ttl);
+      answer.lifetime = std::min(answer.lifetime.value_or(ttl), ttl);
+    }
+    q.asker->answered(status, q.name);
+  }
+
+  static void services(void* context, int status, int, unsigned char* reply, int size) noexcept {
+    const auto& q = *static_cast<const question*>(context);
+    ares_srv_reply* first = nullptr;
+    if (status == ARES_SUCCESS) status = ares_parse_srv_reply(reply, size, &first);
+    for (const auto* each = first; each != nullptr; each = each->next) {
+      const std::string_view host = each->host;
+      // RFC 2782: the target `.` means that there is no such service.
+      if (host.empty() || host == "." || each->port == 0) continue;
+      // Without a dot at the end, the search domains would be tried first.
+      q.asker->add({std::string(host) + (host.ends_with('.') ? "" : "."), each->port, false});
+    }
+    ares_free_data(first);
+    q.asker->answered(status, q.name);
+  }
+};
+
+void resolver_cares::closer::operator()(ares_channeldata* channel) const {
+  ares_destroy(channel);
+}
+
+resolver_cares::resolver_cares(lane& home, const std::string& servers, std::vector<dns_name> names,
+                               finished done)
+    : home_(home), done_(std::move(done)), deadline_(home.now() + time_max) {
+  home.check();
+  const int status = names.empty() ? ARES_SUCCESS : open_channel(servers);
+  if (status == ARES_SUCCESS) {
+    for (dns_name& name : names) add(std::move(name));
+  } else {
+    answer_.fault = fmt::format("cannot look up names: {}", ares_strerror(status));
+  }
+  proceed();
+}
+
+resolver_cares::~resolver_cares() = default;
+
+int resolver_cares::open_channel(const std::string& servers) {
+  static const int library = ares_library_init(ARES_LIB_INIT_ALL);
+  if (library != ARES_SUCCESS) return library;
+  ares_options how{};
+  how.timeout = static_cast<int>(patience.count());
+  how.tries = tries;
+  how.sock_state_cb = &callbacks::socket_changed;
+  how.sock_state_cb_data = this;
+  ares_channeldata* made = nullptr;
+  const int status =
+      ares_init_options(&made, &how, ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES | ARES_OPT_SOCK_STATE_CB);
+  channel_.reset(made);
+  if (status != ARES_SUCCESS || servers.empty()) return status;
+  return ares_set_servers_ports_csv(made, servers.c_str());
+}
+
+void resolver_cares::add(dns_name name) {
+  if (questions_.size() < seeds_max) questions_.push_back({this, std::move(name)});
+}
+
+void resolver_cares::process(int readable, int writable) {
+  ares_process_fd(channel_.get(), readable, writable);
+  proceed();
+}
+
+void resolver_cares::proceed() {
+  while (open_ < queries_max && asked_ < questions_.size()) ask(questions_[asked_++]);
+  if (open_ == 0) return home_.arm(*this, home_.now());
+  timeval buffer{};
+  const timeval* wait = ares_timeout(channel_.get(), nullptr, &buffer);
+  const auto when = wait == nullptr ? deadline_
+                                    : home_.now() + seconds(wait->tv_sec) +
+                                          std::chrono::microseconds(wait->tv_usec);
+  home_.arm(*this, std::min(when, deadline_));
+}
+
+void resolver_cares::ask(question& q) {
+  ++open_;
+  const char* name = q.name.text.c_str();
+  if (q.name.is_service) {
+    return ares_search(channel_.get(), name, ns_c_in, ns_t_srv, &callbacks::services, &q);
+  }
+  const ares_addrinfo_hints wanted{ARES_AI_NOSORT | ARES_AI_ENVHOSTS, AF_UNSPEC, SOCK_DGRAM, 0};
+  ares_getaddrinfo(channel_.get(), name, nullptr, &wanted, &callbacks::addresses, &q);
+}
+
+void resolver_cares::answered(int status, const dns_name& name) {
+  --open_;
+  if (status == ARES_SUCCESS || !answer_.fault.empty()) return;
+  const char* why = status == ARES_EDESTRUCTION ? "No answer in time" : ares_strerror(status);
+  answer_.fault = fmt::format("{}: {}", excerpt(name.text), why);
+}
+
+void resolver_cares::on_timer(time_point now) {
+  if (open_ != 0 && now < deadline_) return process(ARES_SOCKET_BAD, ARES_SOCKET_BAD);
+  channel_.reset();  // calls back for the names that are still open
+  if (asked_ < questions_.size() && answer_.fault.empty()) {
+    answer_.fault = "There was no time for all names";
+  }
+  const finished done = std::move(done_);
+  done(std::move(answer_));  // may destroy this object
+}
+
+}  // namespace gossamer::links

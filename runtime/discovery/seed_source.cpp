@@ -1,0 +1,210 @@
+#include "runtime/discovery/seed_source.hpp"
+
+#include "gossamer/ascii.hpp"
+#include "runtime/net/address_text.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <utility>
+
+namespace gossamer::links {
+
+namespace {
+
+using membership::address;
+
+constexpr std::size_t shown_bytes_max = 200;
+constexpr std::size_t name_bytes_max = 253;  // RFC 1035, 2.3.4, without the last dot
+constexpr std::size_t label_bytes_max = 63;
+
+constexpr std::string_view service_prefix = "srv:";
+constexpr std::string_view file_prefix = "file:";
+constexpr std::string_view program_prefix = "exec:";
+
+constexpr std::string_view allowed_in_lists =
+    "10.0.0.1:7946, [fd00::1]:7946, node.example:7946 and srv:_gossamer._udp.example";
+constexpr std::string_view allowed_outside = ", file:/path and exec:/path/to/program";
+
+/// Either the value or why there is none.
+template <class T>
+using checked = boost::system::result<T, std::string_view>;
+using entry = std::variant<address, dns_name>;
+
+struct host_text {
+  std::string host;
+  std::optional<std::string_view> port;
+  bool bracketed = false;
+};
+
+host_text split(std::string_view text) {
+  if (text.starts_with('[')) {
+    const auto end = text.find("]:");
+    if (end != std::string_view::npos) {
+      return {std::string(text.substr(1, end - 1)), text.substr(end + 2), true};
+    }
+    if (text.ends_with(']')) return {std::string(text.substr(1, text.size() - 2)), {}, true};
+  }
+  // With more than one colon it is an IPv6 address without a port.
+  const auto colon = text.find(':');
+  if (colon == std::string_view::npos || text.find(':', colon + 1) != std::string_view::npos) {
+    return {std::string(text), {}, false};
+  }
+  return {std::string(text.substr(0, colon)), text.substr(colon + 1), false};
+}
+
+/// 0 if the text is not a port.
+std::uint16_t port_of(const std::optional<std::string_view>& text) {
+  if (!text) return default_port;
+  return number_in<std::uint16_t>(*text).value_or(0);
+}
+
+std::optional<address> address_of(const host_text& where, std::uint16_t port) {
+  const auto v4 = where.bracketed ? std::nullopt : ipv4_in(where.host, port);
+  const bool may_be_v6 = where.bracketed || !where.port;
+  return v4 || !may_be_v6 ? v4 : ipv6_in(where.host, port);
+}
+
+/// Names may have underscores: services have them, and so do containers.
+bool is_label(std::string_view label) {
+  return !label.empty() && label.size() <= label_bytes_max && label.front() != '-' &&
+         std::all_of(label.begin(), label.end(),
+                     [](char c) { return is_alphanumeric(c) || c == '-' || c == '_'; });
+}
+
+bool is_name(std::string_view text) {
+  if (text.ends_with('.')) text.remove_suffix(1);
+  if (text.size() > name_bytes_max) return false;
+  // `10.0.0` or `10.0.0.256` is a mistyped address. No top-level domain is a number.
+  const std::string_view last = text.substr(text.rfind('.') + 1);
+  if (std::all_of(last.begin(), last.end(), is_digit)) return false;
+  while (true) {
+    const auto dot = text.find('.');
+    if (!is_label(text.substr(0, dot))) return false;
+    if (dot == std::string_view::npos) return true;
+    text.remove_prefix(dot + 1);
+  }
+}
+
+checked<entry> parse_entry(std::string_view text) {
+  if (text.starts_with(service_prefix)) {
+    text.remove_prefix(service_prefix.size());
+    if (!is_name(text)) return std::string_view("this is not the name of a service");
+    return entry(dns_name{std::string(text), 0, true});
+  }
+  const host_text where = split(text);
+  const std::uint16_t port = port_of(where.port);
+  if (port == 0) return std::string_view("the port must be from 1 to 65535");
+  if (const auto found = address_of(where, port)) {
+    if (!can_be_seed(*found)) return std::string_view("no node can have this address");
+    return entry(*found);
+  }
+  if (where.bracketed || !is_name(where.host)) {
+    return std::string_view("this is neither an address nor a name");
+  }
+  return entry(dns_name{where.host, port, false});
+}
+
+std::string refusal_of(std::string_view text, std::string_view why, bool in_list) {
+  return fmt::format("'{}': {}; allowed are {}{}", excerpt(text), why, allowed_in_lists,
+                     in_list ? "" : allowed_outside);
+}
+
+std::vector<std::string> words_of(std::string_view text) {
+  constexpr std::string_view blanks = " \t\r\v\f";
+  std::vector<std::string> words;
+  for (auto at = text.find_first_not_of(blanks); at != std::string_view::npos;) {
+    const auto end = std::min(text.find_first_of(blanks, at), text.size());
+    words.emplace_back(text.substr(at, end - at));
+    at = text.find_first_not_of(blanks, end);
+  }
+  return words;
+}
+
+checked<seed_program> parse_program(std::string_view text) {
+  if (!text.starts_with('/')) {
+    return std::string_view("the program must be given with its whole path");
+  }
+  if (text.find_first_of("'\"\\") != std::string_view::npos) {
+    return std::string_view(
+        "quotes and backslashes are not supported, because no shell reads them; put the command "
+        "into a script");
+  }
+  return seed_program{words_of(text)};
+}
+
+}  // namespace
+
+std::optional<address> parse_address(std::string_view text) {
+  const host_text where = split(text);
+  const std::uint16_t port = port_of(where.port);
+  return port == 0 ? std::nullopt : address_of(where, port);
+}
+
+bool can_be_seed(const address& a) {
+  if (a.port == 0) return false;
+  if (a.is_v4()) return a.ip[12] != 0 && a.ip[12] < 224;  // not multicast, reserved or broadcast
+  const bool unspecified =
+      std::all_of(a.ip.begin(), a.ip.end(), [](auto byte) { return byte == 0; });
+  return !unspecified && a.ip[0] != 0xff;
+}
+
+std::string excerpt(std::string_view text) {
+  std::string out(text.substr(0, shown_bytes_max));
+  std::replace_if(
+      out.begin(), out.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
+  if (text.size() > shown_bytes_max) out += "...";
+  return out;
+}
+
+boost::system::result<seed_source, bad_seed_source> parse_seed_source(std::string_view text) {
+  text = trimmed(text);
+  const auto refused = [&](std::string_view why) {
+    return bad_seed_source{refusal_of(text, why, false)};
+  };
+  std::string_view rest = text;
+  if (text.starts_with(file_prefix)) {
+    rest.remove_prefix(file_prefix.size());
+    if (!rest.starts_with('/')) return refused("the file must be given with its whole path");
+    return seed_source{std::string(text), seed_file{std::string(rest)}};
+  }
+  if (text.starts_with(program_prefix)) {
+    rest.remove_prefix(program_prefix.size());
+    auto program = parse_program(rest);
+    if (!program) return refused(program.error());
+    return seed_source{std::string(text), std::move(*program)};
+  }
+  auto parsed = parse_entry(text);
+  if (!parsed) return refused(parsed.error());
+  seed_source made{std::string(text), {}};
+  std::visit([&](auto& one) { made.what = std::move(one); }, *parsed);
+  return made;
+}
+
+seed_list read_seeds(std::string_view text) {
+  seed_list all;
+  for (std::size_t line_number = 1; !text.empty(); ++line_number) {
+    const auto end = std::min(text.find('\n'), text.size());
+    const std::string_view line = text.substr(0, std::min(text.find('#'), end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+    for (const std::string& word : words_of(line)) {
+      if (all.addresses.size() + all.names.size() == seeds_max) {
+        all.fault = fmt::format("only the first {} entries count", seeds_max);
+        return all;
+      }
+      auto parsed = parse_entry(word);
+      if (!parsed) {
+        if (all.fault.empty()) {
+          all.fault =
+              fmt::format("line {}: {}", line_number, refusal_of(word, parsed.error(), true));
+        }
+      } else if (auto* at = std::get_if<address>(&*parsed)) {
+        all.addresses.push_back(*at);
+      } else {
+        all.names.push_back(std::move(std::get<dns_name>(*parsed)));
+      }
+    }
+  }
+  return all;
+}
+
+}  // namespace gossamer::links

@@ -1,0 +1,84 @@
+// Where a node finds its seeds, the members through which it joins: parses what an operator lists.
+//
+//     10.0.0.1  10.0.0.1:7946  [fd00::1]:7946    an address; 7946 is the default port
+//     node.example  node.example:7946            a name: all its A and AAAA records
+//     srv:_gossamer._udp.example                 a name with SRV records, which have the ports
+//     file:/etc/gossamer/seeds                   a file with addresses and names
+//     exec:/usr/bin/find-nodes --zone a          a program that prints addresses and names
+//
+// Files and output have the first three forms, separated by lines or blanks. `#` begins a comment.
+//
+// Pure.
+// Limits: `seeds_max` addresses and names in a file or output. The others are ignored.
+// Errors: a sentence with the wrong value, the reason and the forms that are allowed.
+#pragma once
+
+#include "gossamer/result.hpp"
+#include "runtime/base/time.hpp"
+#include "runtime/membership/address.hpp"
+#include "runtime/net/node_address.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace gossamer::links {
+
+inline constexpr std::size_t seeds_max = 1024;
+
+/// A name to look up in DNS.
+struct dns_name {
+  std::string text;
+  std::uint16_t port = default_port;  // not for services: their records have ports
+  bool is_service = false;
+  friend bool operator==(const dns_name&, const dns_name&) = default;
+};
+struct seed_file {
+  std::string path;
+  friend bool operator==(const seed_file&, const seed_file&) = default;
+};
+struct seed_program {
+  std::vector<std::string> arguments;  // the first one is the path of the program
+  friend bool operator==(const seed_program&, const seed_program&) = default;
+};
+
+struct seed_source {
+  std::string text;  // as the operator wrote it
+  std::variant<membership::address, dns_name, seed_file, seed_program> what;
+};
+
+/// Why a source is refused, as a sentence for the operator.
+struct bad_seed_source {
+  std::string text;
+};
+[[nodiscard]] boost::system::result<seed_source, bad_seed_source> parse_seed_source(
+    std::string_view text);
+
+/// The content of a file, or the output of a program.
+struct seed_list {
+  std::vector<membership::address> addresses{};
+  std::vector<dns_name> names{};
+  std::string fault{};  // why an entry was ignored; empty if none was
+};
+[[nodiscard]] seed_list read_seeds(std::string_view text);
+
+/// What one look at a source has found. It may have addresses and a fault.
+struct seed_answer {
+  std::vector<membership::address> found{};
+  std::string fault{};                // why something was not found; empty if everything was
+  std::optional<seconds> lifetime{};  // the shortest TTL of the DNS records
+};
+
+/// Reads `10.0.0.1`, `10.0.0.1:7946`, `::1`, `[::1]` or `[::1]:7946`. Empty for other texts.
+[[nodiscard]] std::optional<membership::address> parse_address(std::string_view text);
+/// False for addresses that no node can have, such as 0.0.0.0, multicast addresses and port 0.
+[[nodiscard]] bool can_be_seed(const membership::address& a);
+/// Text from outside, for a log line: its first 200 bytes, with `?` for bytes that are not
+/// printable ASCII.
+[[nodiscard]] std::string excerpt(std::string_view text);
+
+}  // namespace gossamer::links

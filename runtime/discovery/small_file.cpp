@@ -1,0 +1,82 @@
+#include "runtime/discovery/small_file.hpp"
+
+#include "runtime/lanes/unique_fd.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdint>
+#include <cstdio>
+#include <fcntl.h>
+#include <functional>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace gossamer::links {
+
+namespace {
+
+unique_fd open_file(const std::string& path, int flags) {
+  return unique_fd(::open(path.c_str(), flags | O_CLOEXEC, 0644));
+}
+
+result<void> write_all(int fd, std::string_view content) {
+  while (!content.empty()) {
+    const auto written = ::write(fd, content.data(), content.size());
+    if (written < 0 && errno == EINTR) continue;
+    if (written < 0) return last_error();
+    content.remove_prefix(static_cast<std::size_t>(written));
+  }
+  return {};
+}
+
+result<void> write_new(const std::string& path, std::string_view content) {
+  const unique_fd made = open_file(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW);
+  if (!made) return last_error();
+  if (const auto written = write_all(made.get(), content); !written) return written;
+  if (::fsync(made.get()) != 0) return last_error();
+  return {};
+}
+
+}  // namespace
+
+result<std::string> read_small_file(const std::string& path, std::size_t bytes_max) {
+  const unique_fd file = open_file(path, O_RDONLY | O_NONBLOCK);
+  struct stat about {};
+  if (!file || ::fstat(file.get(), &about) != 0) return last_error();
+  if (!S_ISREG(about.st_mode)) return make_error_code(boost::system::errc::invalid_argument);
+  std::string content;
+  char buffer[4096];
+  while (true) {
+    const auto size = ::read(file.get(), buffer, sizeof buffer);
+    if (size < 0 && errno == EINTR) continue;
+    if (size < 0) return last_error();
+    if (size == 0) return content;
+    content.append(buffer, static_cast<std::size_t>(size));
+    if (content.size() > bytes_max) return make_error_code(boost::system::errc::file_too_large);
+  }
+}
+
+result<void> replace_file(const std::string& path, std::string_view content) {
+  const std::string made = path + ".new";
+  if (const auto written = write_new(made, content); !written) return written;
+  if (::rename(made.c_str(), path.c_str()) != 0) return last_error();
+  // The new name is in the folder, which has to be written too.
+  const unique_fd folder = open_file(path.substr(0, path.rfind('/') + 1), O_RDONLY | O_DIRECTORY);
+  if (!folder || ::fsync(folder.get()) != 0) return last_error();
+  return {};
+}
+
+std::size_t file_stamp(const std::string& path) {
+  struct stat about {};
+  if (::stat(path.c_str(), &about) != 0) return 0;
+  std::size_t stamp = 1;
+  for (const auto part :
+       {static_cast<std::uint64_t>(about.st_ino), static_cast<std::uint64_t>(about.st_size),
+        static_cast<std::uint64_t>(about.st_mtim.tv_sec),
+        static_cast<std::uint64_t>(about.st_mtim.tv_nsec)}) {
+    stamp = stamp * 0x9e3779b97f4a7c15U + std::hash<std::uint64_t>()(part);
+  }
+  return stamp;
+}
+
+}  // namespace gossamer::links

@@ -1,0 +1,240 @@
+#include "runtime/links/basp/node_hub_caf.hpp"
+
+#include "runtime/base/check.hpp"
+#include "runtime/lanes/actors_caf.hpp"
+#include "runtime/links/basp/basp_carrier.hpp"
+
+#include <caf/actor_cast.hpp>
+#include <caf/io/basp_broker.hpp>
+#include <caf/io/middleman.hpp>
+#include <caf/io/network/default_multiplexer.hpp>
+#include <caf/node_id.hpp>
+#include <caf/send.hpp>
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <utility>
+
+namespace gossamer::links {
+namespace {
+
+// BASP wants a port for each published actor, but only uses it as a key.
+constexpr std::uint16_t hub_key = 1;
+
+caf::actor basp_of(caf::actor_system& system) {
+  return system.middleman().named_broker<caf::io::basp_broker>(caf::atom("BASP"));
+}
+
+}  // namespace
+
+class node_hub::hub_actor final : public lean_actor {
+ public:
+  hub_actor(caf::actor_config& config, guard_limits limits, carrier_events* owner)
+      : lean_actor(config),
+        limits_(limits),
+        owner_(owner),
+        basp_(basp_of(system())),
+        transport_(to_string(system().node())) {}
+
+  [[nodiscard]] const char* name() const override { return "node_hub"; }
+  [[nodiscard]] const std::string& transport() const { return transport_; }
+
+  void open(link_number which, int fd, link_end own, std::string_view peer);
+  void send(link_number which, std::string frame);
+  void close(link_number which);
+  [[nodiscard]] std::size_t unsent_bytes(link_number which) const;
+  void end();
+
+ protected:
+  // The credit between two nodes limits what can arrive.
+  [[nodiscard]] post_kind post_kind_of(const caf::type_erased_tuple&) const noexcept override {
+    return post_kind::control;
+  }
+  void on_message(caf::mailbox_element& message) override;
+  void on_down_message(caf::down_msg& down) override;
+
+ private:
+  struct link {
+    link_number number{};
+    caf::intrusive_ptr<guarded_scribe> connection;
+    caf::strong_actor_ptr other;  // the hub of the other node, once it is known
+  };
+  using link_map = std::map<caf::node_id, link>;
+
+  [[nodiscard]] link_map::iterator find(link_number which);
+  void connected(const caf::node_id& peer, const caf::message& answer);
+  void received(const caf::strong_actor_ptr& from, std::string_view frame);
+  void opened(link& which, caf::strong_actor_ptr other);
+  void closed(link_map::iterator at);
+  void say(const link& to, std::string frame);
+
+  const guard_limits limits_;
+  carrier_events* owner_;
+  const caf::actor basp_;
+  const std::string transport_;
+  link_map links_;
+  std::map<caf::message_id, caf::node_id> connecting_;
+};
+
+void node_hub::hub_actor::open(link_number which, int fd, link_end own, std::string_view peer) {
+  caf::node_id id;
+  const bool readable = caf::parse(caf::string_view(peer.data(), peer.size()), id) == caf::none;
+  auto& network = static_cast<lane_multiplexer&>(system().middleman().backend());
+  auto connection = caf::make_counted<guarded_scribe>(network, fd, limits_);
+  if (!readable || id == system().node() || links_.contains(id)) {
+    (void)home().post([this, keep = caf::strong_actor_ptr(ctrl()), which] {
+      if (owner_ != nullptr) owner_->on_closed(which);
+    });
+    return;
+  }
+  links_.emplace(id, link{which, connection, nullptr});
+  caf::io::scribe_ptr handed(std::move(connection));
+  if (own == link_end::acceptor) {
+    caf::anon_send(basp_, caf::publish_atom_v, std::move(handed), hub_key,
+                   caf::strong_actor_ptr(ctrl()), std::set<std::string>{});
+    return;
+  }
+  const caf::message_id request = new_request_id(caf::message_priority::normal);
+  connecting_.emplace(request.response_id(), id);
+  basp_->enqueue(ctrl(), request,
+                 caf::make_message(caf::connect_atom_v, std::move(handed), hub_key), context());
+}
+
+void node_hub::hub_actor::send(link_number which, std::string frame) {
+  const auto at = find(which);
+  if (at != links_.end() && at->second.other != nullptr) say(at->second, std::move(frame));
+}
+
+void node_hub::hub_actor::say(const link& to, std::string frame) {
+  to.other->enqueue(ctrl(), caf::make_message_id(), caf::make_message(std::move(frame)), context());
+}
+
+void node_hub::hub_actor::close(link_number which) {
+  const auto at = find(which);
+  if (at == links_.end()) return;
+  at->second.connection->cut();
+  // BASP reports the end to those who wait for an answer or monitor the other hub. Here neither is
+  // so: the other node has not sent anything yet.
+  const bool is_connecting = std::any_of(connecting_.begin(), connecting_.end(),
+                                         [&](const auto& one) { return one.second == at->first; });
+  if (at->second.other == nullptr && !is_connecting) closed(at);
+}
+
+std::size_t node_hub::hub_actor::unsent_bytes(link_number which) const {
+  for (const auto& [id, one] : links_) {
+    if (one.number == which) return one.connection->unsent_bytes();
+  }
+  return 0;
+}
+
+void node_hub::hub_actor::end() {
+  owner_ = nullptr;
+  for (const auto& [id, one] : links_) one.connection->cut();
+  terminate(caf::exit_reason::user_shutdown);
+}
+
+node_hub::hub_actor::link_map::iterator node_hub::hub_actor::find(link_number which) {
+  return std::find_if(links_.begin(), links_.end(),
+                      [which](const auto& one) { return one.second.number == which; });
+}
+
+// -- what CAF reports ----------------------------------------------------------------------------
+
+void node_hub::hub_actor::on_message(caf::mailbox_element& message) {
+  if (owner_ == nullptr) return;
+  if (message.mid.is_response()) {
+    const auto asked = connecting_.extract(message.mid);
+    if (!asked.empty()) connected(asked.mapped(), message.move_content_to_message());
+    return;
+  }
+  const caf::type_erased_tuple& content = message.content();
+  if (!content.match_elements<std::string>()) return drop_unknown(message);
+  received(message.sender, content.get_as<std::string>(0));
+}
+
+void node_hub::hub_actor::connected(const caf::node_id& peer, const caf::message& answer) {
+  const auto at = links_.find(peer);
+  if (at == links_.end()) return;
+  const bool reached =
+      answer.match_elements<caf::node_id, caf::strong_actor_ptr, std::set<std::string>>() &&
+      answer.get_as<caf::node_id>(0) == peer && answer.get_as<caf::strong_actor_ptr>(1) != nullptr;
+  if (!reached) return closed(at);
+  opened(at->second, answer.get_as<caf::strong_actor_ptr>(1));
+  say(at->second, {});  // tells the other hub who this is
+  owner_->on_open(at->second.number);
+}
+
+void node_hub::hub_actor::received(const caf::strong_actor_ptr& from, std::string_view frame) {
+  const auto at = from == nullptr ? links_.end() : links_.find(from->node());
+  if (at == links_.end()) return;  // the rest of a link that was closed
+  const link_number number = at->second.number;
+  if (at->second.other == nullptr) {
+    opened(at->second, from);
+    owner_->on_open(number);
+  }
+  if (!frame.empty() && owner_ != nullptr) owner_->on_frame(number, frame);
+}
+
+void node_hub::hub_actor::opened(link& which, caf::strong_actor_ptr other) {
+  which.other = std::move(other);
+  monitor(which.other);
+}
+
+void node_hub::hub_actor::on_down_message(caf::down_msg& down) {
+  const auto at = links_.find(down.source.node());
+  if (at != links_.end() && at->second.other == down.source) closed(at);
+}
+
+void node_hub::hub_actor::closed(link_map::iterator at) {
+  const link_number number = at->second.number;
+  at->second.connection->cut();  // the other hub may have ended on a connection that still works
+  links_.erase(at);
+  if (owner_ != nullptr) owner_->on_closed(number);
+}
+
+// -- node_hub ------------------------------------------------------------------------------------
+
+node_hub::node_hub(caf::actor_system& system, lane& service, guard_limits limits,
+                   carrier_events& owner) {
+  GOSSAMER_CHECK(system.has_middleman());
+  const auto handle = spawn_on<hub_actor>(service, limits, &owner);
+  auto* actor = static_cast<hub_actor*>(caf::actor_cast<caf::abstract_actor*>(handle));
+  hub_ = std::shared_ptr<hub_actor>(actor, [handle](hub_actor*) {});
+}
+
+node_hub::~node_hub() {
+  hub_->end();
+}
+
+const std::string& node_hub::transport() const {
+  return hub_->transport();
+}
+
+void node_hub::open(link_number which, int fd, link_end own, std::string_view peer) {
+  hub_->open(which, fd, own, peer);
+}
+
+void node_hub::send(link_number which, std::string frame) {
+  hub_->send(which, std::move(frame));
+}
+
+void node_hub::close(link_number which) {
+  hub_->close(which);
+}
+
+std::size_t node_hub::unsent_bytes(link_number which) const {
+  return hub_->unsent_bytes(which);
+}
+
+carrier_factory basp_carrier(caf::actor_system& system, lane& service) {
+  // A frame is as large as the largest message in it. The windows of links limit what waits.
+  static constexpr guard_limits limits{64U << 20U, 64U << 20U};
+  if (!system.has_middleman()) return {};
+  return [&system, &service](carrier_events& owner) {
+    return std::make_unique<node_hub>(system, service, limits, owner);
+  };
+}
+
+}  // namespace gossamer::links

@@ -1,0 +1,50 @@
+// The one actor of a node that talks to other nodes. It carries the frames of all links as CAF
+// messages over BASP, CAF's protocol between nodes.
+//
+//     dialling node                              accepting node
+//     connect ---- BASP handshake ----->  publish: the hub
+//     on_open <--- the hub's handle -----
+//     "" ------------- first message ---> on_open: knows the other hub as its sender
+//
+// Each connection has been authenticated before it gets here. BASP never listens or connects
+// itself, because it accepts everybody and allocates what they ask for.
+//
+// Runs on: the service lane.
+// Owns: the hub's actor and the connections.
+// Limits: `guard_limits` for each connection. The owner closes a link that does not open in time.
+#pragma once
+
+#include "runtime/lanes/lane.hpp"
+#include "runtime/links/basp/guarded_scribe_caf.hpp"
+#include "runtime/links/link_carrier.hpp"
+
+#include <caf/actor_system.hpp>
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+namespace gossamer::links {
+
+class node_hub final : public link_carrier {
+ public:
+  /// `system` must have been prepared with `links::configure`, and run on lanes. `owner` must
+  /// outlive this object.
+  node_hub(caf::actor_system& system, lane& service, guard_limits limits, carrier_events& owner);
+  node_hub(const node_hub&) = delete;
+  node_hub& operator=(const node_hub&) = delete;
+  /// Cuts all links. `owner` hears nothing of it.
+  ~node_hub() override;
+
+  [[nodiscard]] const std::string& transport() const override;
+  void open(link_number which, int fd, link_end own, std::string_view peer) override;
+  void send(link_number which, std::string frame) override;
+  void close(link_number which) override;
+  [[nodiscard]] std::size_t unsent_bytes(link_number which) const override;
+
+ private:
+  class hub_actor;
+  std::shared_ptr<hub_actor> hub_;  // also a handle to the actor
+};
+
+}  // namespace gossamer::links

@@ -1,0 +1,64 @@
+#include "runtime/links/basp/node_identity_caf.hpp"
+
+#include "runtime/base/check.hpp"
+#include "runtime/base/random.hpp"
+#include "runtime/lanes/scheduler_caf.hpp"
+#include "runtime/links/basp/lane_multiplexer_caf.hpp"
+
+#include <caf/actor_system.hpp>
+#include <caf/io/middleman.hpp>
+#include <caf/node_id.hpp>
+
+#include <cstddef>
+#include <cstdint>
+
+namespace gossamer::links {
+namespace {
+
+/// Sets the id after the middleman has computed its own, and before that starts BASP, which copies
+/// it. Then gives CAF's network loop to the service lane, and takes it back before the middleman
+/// stops. CAF initialises and starts modules in the order of their slots, and stops them in the
+/// reverse order. This slot follows the middleman's.
+class node_identity final : public caf::actor_system::module {
+ public:
+  explicit node_identity(caf::actor_system& system) : system_(system) {}
+
+  void start() override { network().attach(lanes()); }
+  void stop() override { network().detach(lanes()); }
+  void init(caf::actor_system_config&) override {
+    kernel_random random;
+    caf::node_id::default_data::host_id_type host;
+    for (auto& byte : host) byte = static_cast<std::uint8_t>(random.next());
+    const auto process = static_cast<std::uint32_t>(1 + random.below(0x7fffffff));
+    // CAF has no setter. The object itself is not const.
+    const_cast<caf::node_id&>(system_.node()) = caf::make_node_id(process, host);
+  }
+  [[nodiscard]] id_t id() const override { return network_manager; }
+  void* subtype_ptr() override { return this; }
+
+ private:
+  [[nodiscard]] lane_multiplexer& network() const {
+    return static_cast<lane_multiplexer&>(system_.middleman().backend());
+  }
+  [[nodiscard]] lane_group& lanes() const {
+    auto* const scheduler = lane_scheduler::of(system_);
+    GOSSAMER_CHECK(scheduler != nullptr);
+    return scheduler->lanes();
+  }
+
+  caf::actor_system& system_;
+};
+
+}  // namespace
+
+void configure(caf::actor_system_config& config) {
+  config.load<caf::io::middleman, lane_multiplexer>();
+  config.set("middleman.manual-multiplexing", true);
+  // Messages are decoded on the thread that reads them, which saves a change of threads.
+  config.set("middleman.workers", std::size_t{0});
+  config.module_factories.push_back([](caf::actor_system& system) -> caf::actor_system::module* {
+    return new node_identity(system);
+  });
+}
+
+}  // namespace gossamer::links

@@ -1,0 +1,87 @@
+// The messages of a link's handshake, and their bytes. `docs/internals/wire/links.md` describes
+// them.
+//
+// A message is a head with its type and size, and a body. Decoders ignore bytes after the known
+// fields of a body, so that later versions can add some.
+//
+// Limits: every length and count is checked before anything is allocated for it.
+// Errors: `errc::malformed`.
+#pragma once
+
+#include "runtime/links/crypto/link_keys.hpp"
+#include "runtime/links/errc.hpp"
+#include "runtime/links/legacy/key_share.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace gossamer::links {
+
+/// The message types in the order in which they are sent. Each end sends a card.
+enum class handshake_type : std::uint8_t { greeting = 1, answer = 2, card = 3, verdict = 4 };
+
+inline constexpr std::size_t handshake_head_bytes = 7;
+/// Of one message with its head. The five messages of a handshake have less than 4 KiB.
+inline constexpr std::size_t handshake_message_max = 800;
+
+struct handshake_head {
+  handshake_type type{};
+  std::size_t body_bytes = 0;
+};
+[[nodiscard]] std::string encode(const handshake_head& head);
+/// False if `begin`, the first bytes of a message, cannot be of a gossamer link.
+[[nodiscard]] bool is_handshake(std::string_view begin);
+/// `bytes` has a whole head.
+[[nodiscard]] handshake_head decode_head(std::string_view bytes);
+
+/// Neither secret nor authentic when it arrives. The cards authenticate it later.
+struct greeting {
+  static constexpr std::size_t keys_max = 16;
+
+  /// The newest format of the handshake that the node knows. All formats begin with these fields.
+  std::uint8_t format = 1;
+  std::uint64_t label_hash = 0;
+  std::string key_part;              // the public part of a key_share
+  std::vector<link_key_id> key_ids;  // the primary key first
+};
+[[nodiscard]] std::string encode(const greeting& g);
+[[nodiscard]] result<greeting> decode_greeting(std::string_view body);
+
+/// The acceptor's greeting. Its format is the one that both use.
+struct greeting_answer {
+  std::optional<link_key_id> key;  // none if the two nodes have no key in common
+  greeting own;
+};
+[[nodiscard]] std::string encode(const greeting_answer& a);
+[[nodiscard]] result<greeting_answer> decode_answer(std::string_view body);
+
+/// Why a node does not want a link. The numbers are those on the wire.
+enum class link_refusal : std::uint8_t {
+  other = 1,      // also a reason that this version does not know
+  same_node = 2,  // the node has dialled itself
+  clock = 3,      // the clocks of the two nodes differ too much
+  versions = 4,   // there is no version of the messages that both know
+  duplicate = 5,  // the two nodes have another link
+  replaced = 6,   // a later boot has taken the dialler's place
+};
+[[nodiscard]] std::string_view text_of(link_refusal why);
+
+/// The acceptor's decision.
+struct verdict {
+  static constexpr std::size_t text_bytes_max = 200;
+
+  std::optional<link_refusal> refused;
+  std::string text;  // details for the log
+};
+/// Cuts the text at its limit.
+[[nodiscard]] std::string encode(const verdict& v);
+[[nodiscard]] result<verdict> decode_verdict(std::string_view body);
+
+/// Text of a peer for a log line: control characters become `?`.
+[[nodiscard]] std::string printable(std::string_view text);
+
+}  // namespace gossamer::links

@@ -1,0 +1,214 @@
+#include "runtime/links/legacy/link_handshake.hpp"
+
+#include "runtime/base/check.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace gossamer::links {
+
+namespace {
+
+greeting greet(const link_keys& keys, const key_share& share) {
+  greeting out;
+  out.label_hash = keys.label_hash();
+  out.key_ids = keys.ids();
+  out.key_part = share.public_part();
+  return out;
+}
+
+std::string described(link_refusal why, std::string_view details) {
+  const std::string_view reason = text_of(why);
+  return details.empty() ? std::string(reason) : fmt::format("{} ({})", reason, details);
+}
+
+/// What the acceptor can decide without its owner.
+std::optional<link_refusal> objection(const peer_info& own, const peer_info& peer) {
+  // Also the answer to somebody who connects a node with itself.
+  if (own.id == peer.id) return link_refusal::same_node;
+  if (!cluster::common_version(own.versions, peer.versions)) return link_refusal::versions;
+  return {};
+}
+
+}  // namespace
+
+link_handshake::link_handshake(link_end end, peer_info own, link_keys keys, random_source& random,
+                               time_point now)
+    : end_(end),
+      own_(std::move(own)),
+      keys_(std::move(keys)),
+      share_(random),
+      greeting_(greet(keys_, share_)),
+      deadline_(now + patience),
+      next_(end == link_end::dialler ? handshake_type::answer : handshake_type::greeting) {
+  if (end == link_end::dialler) say(handshake_type::greeting, encode(greeting_));
+}
+
+std::size_t link_handshake::wanted() const {
+  if (phase_ != handshake_phase::talking) return 0;
+  const std::string_view arrived = std::string_view(transcript_).substr(message_at_);
+  if (arrived.size() < handshake_head_bytes) return handshake_head_bytes - arrived.size();
+  return handshake_head_bytes + decode_head(arrived).body_bytes - arrived.size();
+}
+
+result<void> link_handshake::receive(std::string_view bytes) {
+  GOSSAMER_CHECK(bytes.size() <= wanted());
+  transcript_ += bytes;
+  const std::string_view arrived = std::string_view(transcript_).substr(message_at_);
+  if (!is_handshake(arrived)) return fail(errc::not_a_link);
+  if (arrived.size() < handshake_head_bytes) return {};
+  const handshake_head head = decode_head(arrived);
+  if (head.type != next_ || head.body_bytes > handshake_message_max - handshake_head_bytes) {
+    return fail(errc::malformed);
+  }
+  if (wanted() != 0) return {};
+  return take(arrived.substr(handshake_head_bytes));
+}
+
+/// Takes a complete message.
+result<void> link_handshake::take(std::string_view body) {
+  std::string plain(body);
+  if (opener_) {
+    const std::string_view before(transcript_.data(), message_at_ + handshake_head_bytes);
+    auto opened = opener_->open(body, before);
+    if (!opened) return fail(errc::not_authentic);
+    plain = std::move(*opened);
+  }
+  message_at_ = transcript_.size();
+  switch (next_) {
+    case handshake_type::greeting: return take_greeting(plain);
+    case handshake_type::answer: return take_answer(plain);
+    case handshake_type::card: return take_card(plain);
+    case handshake_type::verdict: return take_verdict(plain);
+  }
+  return fail(errc::malformed);
+}
+
+result<void> link_handshake::take_greeting(std::string_view body) {
+  const auto theirs = decode_greeting(body);
+  if (!theirs) return fail(errc::malformed);
+  const bool same_label = theirs->label_hash == keys_.label_hash();
+  const link_key* key = same_label ? keys_.common(theirs->key_ids) : nullptr;
+  // The dialler gets an answer even if the link is impossible, so that both logs have the reason.
+  greeting_answer answer{{}, greeting_};
+  if (key != nullptr) answer.key = key->id;
+  answer.own.format = std::min(greeting_.format, theirs->format);
+  say(handshake_type::answer, encode(answer));
+  if (key == nullptr) return compare(*theirs);
+  if (!begin_session(*key, *theirs)) return fail(errc::malformed);
+  say(handshake_type::card, encode(own_));
+  next_ = handshake_type::card;
+  return {};
+}
+
+result<void> link_handshake::take_answer(std::string_view body) {
+  const auto answer = decode_answer(body);
+  if (!answer) return fail(errc::malformed);
+  if (answer->own.format > greeting_.format) return fail(errc::wrong_version);
+  const link_key* key = answer->key ? keys_.find(*answer->key) : nullptr;
+  if (key == nullptr) return compare(answer->own);
+  if (!begin_session(*key, answer->own)) return fail(errc::malformed);
+  next_ = handshake_type::card;
+  return {};
+}
+
+/// Finds out why two nodes have no common key.
+errc link_handshake::compare(const greeting& theirs) {
+  if (theirs.label_hash != keys_.label_hash()) return fail(errc::other_cluster);
+  return fail(errc::secret_differs,
+              fmt::format("refused: secret differs (its keys {}, ours {})", text_of(theirs.key_ids),
+                          text_of(greeting_.key_ids)));
+}
+
+bool link_handshake::begin_session(const link_key& key, const greeting& theirs) {
+  const auto secret = share_.common_secret(theirs.key_part);
+  if (!secret) return false;
+  exchanged_keys exchanged{greeting_.key_part, theirs.key_part, *secret};
+  if (end_ == link_end::acceptor) std::swap(exchanged.dialler_part, exchanged.acceptor_part);
+  const session_keys keys = derive(key, exchanged, end_);
+  sealer_.emplace(keys.handshake.send);
+  opener_.emplace(keys.handshake.receive);
+  message_keys_ = keys.messages;
+  return true;
+}
+
+result<void> link_handshake::take_card(std::string_view body) {
+  auto card = decode_card(body);
+  if (!card) return fail(errc::malformed);
+  peer_ = std::move(*card);
+  if (end_ == link_end::dialler) {
+    say(handshake_type::card, encode(own_));
+    next_ = handshake_type::verdict;
+    return {};
+  }
+  phase_ = handshake_phase::deciding;
+  if (const auto why = objection(own_, *peer_)) {
+    refuse(*why);
+    return errc::refused;
+  }
+  return {};
+}
+
+result<void> link_handshake::take_verdict(std::string_view body) {
+  const auto v = decode_verdict(body);
+  if (!v) return fail(errc::malformed);
+  if (v->refused) {
+    refusal_ = v->refused;
+    return fail(errc::refused, "refused this node: " + described(*v->refused, v->text));
+  }
+  phase_ = handshake_phase::open;
+  return {};
+}
+
+void link_handshake::accept() {
+  GOSSAMER_CHECK(phase_ == handshake_phase::deciding);
+  say(handshake_type::verdict, encode(verdict{}));
+  phase_ = handshake_phase::open;
+}
+
+void link_handshake::refuse(link_refusal why, std::string_view text) {
+  GOSSAMER_CHECK(phase_ == handshake_phase::deciding);
+  say(handshake_type::verdict, encode(verdict{why, std::string(text)}));
+  refusal_ = why;
+  (void)fail(errc::refused, "refused: " + described(why, text));
+}
+
+const direction_keys& link_handshake::keys() const {
+  GOSSAMER_CHECK(phase_ == handshake_phase::open);
+  return message_keys_;
+}
+
+time_point link_handshake::deadline() const {
+  const bool over = phase_ == handshake_phase::open || phase_ == handshake_phase::failed;
+  return over ? time_point::max() : deadline_;
+}
+
+result<void> link_handshake::tick(time_point now) {
+  if (now < deadline()) return {};
+  return fail(errc::too_slow);
+}
+
+/// Sends a message. The associated data of a sealed one is everything that was said before it, so a
+/// node accepts a card only from a peer that has seen the same greetings.
+void link_handshake::say(handshake_type type, std::string_view body) {
+  const std::size_t begin = transcript_.size();
+  if (sealer_) {
+    transcript_ += encode(handshake_head{type, body.size() + sealed_overhead_bytes});
+    std::string sealed;
+    sealer_->seal(body, sealed, transcript_);
+    transcript_ += sealed;
+  } else {
+    transcript_ += encode(handshake_head{type, body.size()});
+    transcript_ += body;
+  }
+  message_at_ = transcript_.size();
+  output_.append(transcript_, begin);
+}
+
+errc link_handshake::fail(errc why, std::string text) {
+  phase_ = handshake_phase::failed;
+  why_ = text.empty() ? make_error_code(why).message() : std::move(text);
+  return why;
+}
+
+}  // namespace gossamer::links

@@ -1,0 +1,43 @@
+// What the two ends of a link tell each other about themselves.
+//
+// A card is fields in a fixed order. The decoder ignores bytes after the known fields, so that
+// later versions can add some.
+//
+// Limits: a name of 1 to 64 bytes, a transport of at most 64 bytes. Names end up in logs, so the
+// decoder replaces control characters by `?`.
+// Errors: `errc::malformed`.
+#pragma once
+
+#include "gossamer/ids.hpp"
+#include "runtime/cluster/codec.hpp"
+#include "runtime/links/errc.hpp"
+#include "runtime/membership/address.hpp"
+#include "runtime/membership/record.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace gossamer::links {
+
+struct peer_info {
+  static constexpr std::size_t transport_bytes_max = 64;
+
+  node_id id;
+  std::uint64_t epoch = 0;  // boot epoch
+  std::string name;
+  membership::address at;  // where others reach the node
+  cluster::known_versions versions;
+  std::uint64_t window_bytes = 0;  // what the node accepts before it gives new credit
+  std::uint64_t clock = 0;         // wall time in microseconds when the handshake began
+  std::string transport;           // opaque: how the layer below calls the node
+
+  bool operator==(const peer_info&) const = default;
+};
+
+/// The card must be within the limits. It is this node's own.
+[[nodiscard]] std::string encode(const peer_info& card);
+[[nodiscard]] result<peer_info> decode_card(std::string_view body);
+
+}  // namespace gossamer::links

@@ -1,0 +1,161 @@
+#include "runtime/net/gossip_socket.hpp"
+
+#include "runtime/base/check.hpp"
+#include "runtime/membership/envelope.hpp"
+#include "runtime/net/ip_socket.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <linux/sock_diag.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <utility>
+
+namespace gossamer::links {
+
+using membership::address;
+
+unsent reason_of(int error) {
+  switch (error) {
+    case ENETUNREACH:
+    case EHOSTUNREACH:
+    case ENETDOWN:
+    case EHOSTDOWN:
+    case EADDRNOTAVAIL:
+    case EAFNOSUPPORT:
+    case EINVAL: return unsent::no_route;  // EINVAL: for example from loopback to another machine
+    case EAGAIN:
+    case ENOBUFS:
+    case ENOMEM: return unsent::buffer_full;
+    case EMSGSIZE: return unsent::too_large;
+    case EPERM:
+    case EACCES: return unsent::forbidden;
+    default: return unsent::other;
+  }
+}
+
+/// Datagrams that one system call receives. It has its own memory, because the receiver may use the
+/// lane's read buffer.
+struct gossip_socket::batch {
+  static constexpr std::size_t size_max = 32;
+  struct datagram {
+    socket_address from;
+    iovec place{};
+    std::array<char, membership::envelope::datagram_bytes_max> bytes;
+  };
+
+  /// For recvmmsg(), which changes the headers.
+  mmsghdr* prepare() {
+    for (std::size_t i = 0; i < size_max; ++i) {
+      datagram& d = datagrams[i];
+      d.place = {d.bytes.data(), d.bytes.size()};
+      headers[i] = {};
+      headers[i].msg_hdr.msg_name = d.from.get();
+      headers[i].msg_hdr.msg_namelen = sizeof d.from.storage;
+      headers[i].msg_hdr.msg_iov = &d.place;
+      headers[i].msg_hdr.msg_iovlen = 1;
+    }
+    return headers.data();
+  }
+
+  std::array<mmsghdr, size_max> headers;
+  std::array<datagram, size_max> datagrams;
+};
+
+result<std::unique_ptr<gossip_socket>> gossip_socket::open(lane& home, const address& at,
+                                                           receiver& to) {
+  auto socket = open_bound_socket(protocol::udp, at);
+  if (!socket) return socket.error();
+  const auto local = address_of(*socket);
+  if (!local) return local.error();
+  const int wanted = receive_buffer_wanted;
+  ::setsockopt(socket->get(), SOL_SOCKET, SO_RCVBUF, &wanted, sizeof wanted);
+  std::unique_ptr<gossip_socket> made(new gossip_socket(home, to, std::move(*socket), *local));
+  if (const auto watched = home.watch(made->fd_.get(), *made, EPOLLIN); !watched) {
+    return watched.error();
+  }
+  return made;
+}
+
+gossip_socket::gossip_socket(lane& home, receiver& to, unique_fd socket, const address& local)
+    : home_(home),
+      receiver_(to),
+      fd_(std::move(socket)),
+      local_(local),
+      batch_(std::make_unique<batch>()) {}
+
+gossip_socket::~gossip_socket() {
+  home_.forget(fd_.get(), *this);
+}
+
+int gossip_socket::receive_buffer_bytes() const {
+  int granted = 0;
+  socklen_t size = sizeof granted;
+  ::getsockopt(fd_.get(), SOL_SOCKET, SO_RCVBUF, &granted, &size);
+  return granted / 2;  // the kernel doubles what it grants, for its own headers
+}
+
+std::uint64_t gossip_socket::lost_by_kernel() const {
+  std::array<std::uint32_t, SK_MEMINFO_VARS> info{};
+  socklen_t size = sizeof info;
+  ::getsockopt(fd_.get(), SOL_SOCKET, SO_MEMINFO, info.data(), &size);
+  return info[SK_MEMINFO_DROPS];
+}
+
+// The socket is not connected. So the kernel reports no ICMP errors here, which are about other
+// datagrams.
+void gossip_socket::send(const address& to, std::string_view bytes) {
+  const socket_address at = to_socket_address(to, family_of(local_));
+  if (::sendto(fd_.get(), bytes.data(), bytes.size(), 0, at.get(), at.size) >= 0) {
+    return counters_.sent.add();
+  }
+  counters_.unsent_by_reason[static_cast<std::size_t>(reason_of(errno))].add();
+}
+
+void gossip_socket::on_ready(std::uint32_t) {
+  drain();
+}
+
+bool gossip_socket::drain() {
+  const handler_scope named(home_, "gossip");
+  GOSSAMER_CHECK(!std::exchange(draining_, true));
+  home_.mark_dirty(*this);  // flush() ends the turn
+  bool more = true;
+  while (more && taken_ < datagrams_per_turn) more = take_batch();
+  draining_ = false;
+  return !more;
+}
+
+void gossip_socket::flush() {
+  taken_ = 0;
+}
+
+/// False if nothing is left.
+bool gossip_socket::take_batch() {
+  const std::size_t wanted = std::min(batch::size_max, datagrams_per_turn - taken_);
+  const int got = ::recvmmsg(fd_.get(), batch_->prepare(), static_cast<unsigned>(wanted),
+                             MSG_DONTWAIT, nullptr);
+  if (got < 0) {
+    if (errno == EAGAIN) return false;
+    ++taken_;  // An error of the socket is reported once. Datagrams may wait behind it.
+    return true;
+  }
+  const auto count = static_cast<std::size_t>(got);
+  taken_ += count;
+  for (std::size_t i = 0; i < count; ++i) pass_on(i);
+  return count == wanted;
+}
+
+void gossip_socket::pass_on(std::size_t index) {
+  const mmsghdr& header = batch_->headers[index];
+  if ((header.msg_hdr.msg_flags & MSG_TRUNC) != 0) return counters_.oversized.add();
+  counters_.received.add();
+  const auto& datagram = batch_->datagrams[index];
+  try {
+    receiver_.on_datagram(to_address(datagram.from), {datagram.bytes.data(), header.msg_len});
+  } catch (...) {
+    home_.report_exception();
+  }
+}
+
+}  // namespace gossamer::links

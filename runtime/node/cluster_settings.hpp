@@ -1,0 +1,47 @@
+// How a node takes part in a cluster.
+#pragma once
+
+#include "runtime/cluster/codec.hpp"
+#include "runtime/cluster/link_settings.hpp"
+#include "runtime/directory/settings.hpp"
+#include "runtime/discovery/seed_source.hpp"
+#include "runtime/membership/address.hpp"
+#include "runtime/membership/envelope.hpp"
+#include "runtime/membership/profile.hpp"
+#include "runtime/membership/record.hpp"
+
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace gossamer::links {
+
+struct cluster_settings {
+  /// Unique in the cluster. Empty: the machine's name and the port.
+  std::string name;
+  /// For datagrams and links. Port 0: any port that is free for both.
+  membership::address listen;
+  /// Where the others reach this node: `auto`, or an IP address with or without a port.
+  std::string advertise = "auto";
+  /// Nodes with another label never join.
+  std::string label;
+  membership::encryption encryption = membership::encryption::off;
+  membership::key_ring keys;
+  std::vector<seed_source> join;
+  /// A folder for `peer_store`. Empty: nothing is remembered.
+  std::string state_dir;
+  membership::profile timing;
+  /// The protocol versions that this node knows: of membership, and of messages.
+  membership::version_range versions = membership::own_versions;
+  cluster::known_versions message_versions;
+  /// If a lane has not turned for this time, the node counts as unwell.
+  duration lane_dead = seconds(15);
+  /// Called when the node cannot be a member: it is unwell, or another node has its name.
+  std::function<void()> when_unfit;
+  /// Of this build, for people.
+  std::string version;
+  cluster::link_settings link;
+  directory::settings rooms;
+};
+
+}  // namespace gossamer::links

@@ -1,0 +1,51 @@
+#include "runtime/node/lane_pulse.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace gossamer::links {
+
+lane_pulse::lane_pulse(lane_group& lanes, duration dead_after,
+                       std::function<void(const state&)> tell)
+    : lanes_(lanes),
+      dead_after_(dead_after),
+      tell_(std::move(tell)),
+      turns_(std::make_shared<turns>(lanes.size())),
+      posted_(lanes.size()),
+      due_(lanes.service().now() + interval) {
+  reset(lanes.service().now());
+  lanes.service().arm(*this, due_);
+}
+
+void lane_pulse::reset(time_point now) {
+  for (auto& each : turns_->last) each = now.time_since_epoch().count();
+  std::fill(posted_.begin(), posted_.end(), now);
+}
+
+void lane_pulse::on_timer(time_point now) {
+  // The whole process was stopped, so the other lanes had no chance to turn either.
+  if (now > due_ + 2 * interval) reset(now);
+  due_ = now + interval;
+  lanes_.service().arm(*this, due_);
+  state found;
+  for (std::size_t i = 0; i < lanes_.size(); ++i) {
+    const time_point last{duration(turns_->last[i].load(std::memory_order_acquire))};
+    if (now - last > 3 * interval) found.fresh = false;
+    if (now - last > dead_after_ && !found.dead) found.dead = lanes_.at(i).index();
+    // One token at a time, so that a lane that stands still does not collect them.
+    if (last >= posted_[i]) send_token(i, now);
+  }
+  if (found.fresh == state_.fresh && found.dead == state_.dead) return;
+  state_ = found;
+  tell_(state_);
+}
+
+void lane_pulse::send_token(std::size_t index, time_point now) {
+  posted_[index] = now;
+  static_cast<void>(lanes_.at(index).post([shared = turns_, index, now](const lane& here) {
+    const time_point seen = std::max(here.now(), now);
+    shared->last[index].store(seen.time_since_epoch().count(), std::memory_order_release);
+  }));
+}
+
+}  // namespace gossamer::links

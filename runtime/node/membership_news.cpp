@@ -1,0 +1,117 @@
+#include "runtime/node/membership_news.hpp"
+
+#include "runtime/links/legacy/handshake_message.hpp"
+
+#include <fmt/format.h>
+#include <utility>
+
+namespace gossamer::links {
+
+using membership::notice;
+using membership::notice_kind;
+using membership::refusal;
+
+namespace {
+
+std::string clock_text(seconds ahead) {
+  return fmt::format("{} {}", rough_time(std::chrono::abs(ahead)),
+                     ahead < seconds(0) ? "behind" : "ahead");
+}
+
+std::string refused(const notice& n, const std::string& who) {
+  switch (n.why) {
+    case refusal::clock:
+      return fmt::format("clock of {} is {}: refused until one of the two clocks is corrected", who,
+                         clock_text(n.clock_ahead));
+    case refusal::epoch:
+      return fmt::format("{} refused: its boot epoch is damaged; remove its cluster_state_dir",
+                         who);
+    case refusal::versions:
+      return fmt::format("{} refused: no common protocol version; update the older node", who);
+    case refusal::full: return fmt::format("{} refused: this node has too many members", who);
+    case refusal::other: break;
+  }
+  return fmt::format("{} refused", who);
+}
+
+std::string refused_by(const notice& n, const std::string& who) {
+  switch (n.why) {
+    case refusal::clock:
+      return fmt::format("{} refuses this node: this clock is {}; correct one of the two", who,
+                         clock_text(-n.clock_ahead));
+    case refusal::epoch:
+      return fmt::format(
+          "{} refuses this node: its boot epoch is damaged; remove cluster_state_dir", who);
+    case refusal::versions:
+      return fmt::format("{} refuses this node: no common protocol version; update the older node",
+                         who);
+    case refusal::full: return fmt::format("{} refuses this node: it has too many members", who);
+    case refusal::other: break;
+  }
+  return fmt::format("{} refuses this node", who);
+}
+
+}  // namespace
+
+std::string rough_time(seconds time) {
+  if (time >= std::chrono::hours(2)) return fmt::format("{} h", time / std::chrono::hours(1));
+  if (time >= std::chrono::minutes(2)) return fmt::format("{} min", time / std::chrono::minutes(1));
+  return fmt::format("{} s", time.count());
+}
+
+news news_of(const notice& n) {
+  const std::string name = printable(n.about.name);
+  const std::string at = n.about.at.text();
+  const std::string who = fmt::format("{} at {}", name, at);
+  switch (n.kind) {
+    case notice_kind::up: return {log_level::info, fmt::format("member {} is up", who)};
+    case notice_kind::suspected:
+      return {log_level::warn, fmt::format("member {} is suspect: it does not answer probes", who)};
+    case notice_kind::recovered:
+      return {log_level::info, fmt::format("member {} answers again", who)};
+    case notice_kind::down:
+      return {log_level::warn,
+              fmt::format("member {} is down: nobody could reach it, and it did not object", who)};
+    case notice_kind::left: return {log_level::info, fmt::format("member {} has left", who)};
+    case notice_kind::replaced:
+      return {log_level::info, fmt::format("member {} was restarted", who)};
+    case notice_kind::updated: return {log_level::debug, fmt::format("member {} has changed", who)};
+    case notice_kind::joined:
+      return {log_level::info, fmt::format("{} has joined the cluster", name)};
+    case notice_kind::refuted:
+      return {log_level::warn,
+              "others suspected this node: is it overloaded, or does its network lose datagrams?"};
+    case notice_kind::tag_changed:
+      return {log_level::debug, "an earlier node has the same tag: new ids get another one"};
+    case notice_kind::renewed:
+      return {log_level::warn, "others have given up this node: it joins again with a new id"};
+    case notice_kind::paused:
+      return {log_level::warn, "this process stood still: others may have suspected it"};
+    case notice_kind::resolve_seeds: return {log_level::debug, "looks for seeds again"};
+    case notice_kind::left_cluster: return {log_level::info, "left the cluster"};
+    case notice_kind::name_conflict:
+      return {log_level::error,
+              fmt::format("the node at {} has this node's name, {}: give each its own cluster_name",
+                          at, name)};
+    case notice_kind::name_taken:
+      return {log_level::error,
+              fmt::format("the name {} belongs to the node at {}, so this node leaves the cluster: "
+                          "give it another cluster_name",
+                          name, at)};
+    case notice_kind::address_contest:
+      return {log_level::error,
+              fmt::format("another process says that it is at {} too: do two nodes have the same "
+                          "cluster_advertise?",
+                          at)};
+    case notice_kind::udp_blocked:
+      return {log_level::warn,
+              fmt::format("members answer on links, but not by UDP: does a firewall block UDP port "
+                          "{}?",
+                          n.about.at.port)};
+    case notice_kind::refused: return {log_level::warn, refused(n, who)};
+    case notice_kind::refused_by: return {log_level::warn, refused_by(n, who)};
+  }
+  return {};
+}
+
+}  // namespace gossamer::links

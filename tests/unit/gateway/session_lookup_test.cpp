@@ -1,0 +1,116 @@
+#include "gateway/forwarding/session_lookup.hpp"
+
+#include "gateway/forwarding/forward_codec.hpp"
+#include "runtime/base/random.hpp"
+
+#include <gtest/gtest.h>
+
+namespace gossamer::detail {
+namespace {
+
+const node_id first_node{1, 1};
+const node_id second_node{1, 2};
+const std::string engine = "/socket.io/";
+constexpr time_point start{};
+
+session_id id_of(char c) {
+  return *session_id::parse(std::string(session_id::length, c));
+}
+
+class SessionLookup : public testing::Test {
+ protected:
+  std::optional<std::uint64_t> seek(char id, time_point now = start) {
+    return all.seek(
+        engine, id_of(id), [this](std::optional<node_id> at) { found.push_back(at); }, now);
+  }
+  void carry_out(const session_lookup::outcome& what) {
+    for (const auto& then : what.waiting) then(what.at);
+  }
+  session_lookup all;
+  std::vector<std::optional<node_id>> found;
+};
+
+TEST_F(SessionLookup, AreAtTheNodeThatSaysSo) {
+  EXPECT_EQ(seek('x'), 1U);
+  EXPECT_EQ(seek('x'), 0U);  // it is asked already
+  carry_out(all.asked(1, {first_node, second_node}));
+  carry_out(all.answered(1, first_node, false));
+  EXPECT_TRUE(found.empty());
+  carry_out(all.answered(1, second_node, true));
+  EXPECT_EQ(found, (std::vector<std::optional<node_id>>{second_node, second_node}));
+  EXPECT_EQ(all.known(id_of('x')), second_node);
+  EXPECT_TRUE(all.empty());
+  (void)all.lose(second_node);
+  EXPECT_FALSE(all.known(id_of('x')));
+}
+
+TEST_F(SessionLookup, AreAskedForTwiceBeforeNobodyHasThem) {
+  (void)seek('x');
+  EXPECT_EQ(all.asked(1, {}).ask_again, 1U);
+  EXPECT_EQ(all.asked(1, {first_node}).ask_again, 0U);
+  carry_out(all.answered(1, second_node, true));  // was not asked
+  EXPECT_TRUE(found.empty());
+  for (const auto& one : all.lose(first_node)) carry_out(one);
+  EXPECT_EQ(found, (std::vector<std::optional<node_id>>{std::nullopt}));
+}
+
+TEST_F(SessionLookup, EndWhenNobodyAnswers) {
+  (void)seek('x');
+  (void)seek('y', start + seconds(1));
+  (void)all.asked(1, {first_node});
+  for (const auto& one : all.expire(start + session_lookup::patience)) carry_out(one);
+  EXPECT_EQ(found.size(), 1U);
+  EXPECT_FALSE(all.empty());
+}
+
+TEST_F(SessionLookup, HaveALimit) {
+  seeded_random random(1);
+  for (std::size_t i = 0; i < session_lookup::sought_max; ++i) {
+    ASSERT_TRUE(all.seek(engine, session_id(random, {}, {}), {}, start));
+  }
+  EXPECT_FALSE(seek('x'));
+}
+
+// -- what nodes write about a request -------------------------------------------------------------
+
+TEST(ForwardCodec, KeepsAllThatTheSessionNeeds) {
+  transport::session_request r;
+  r.what = transport::session_request::kind::post_body;
+  r.octet_stream = r.is_confirmed_later = true;
+  r.asked.method = engineio::http_method::post;
+  r.asked.transport = engineio::transport_name::polling;
+  r.asked.revision = 4;
+  r.asked.base64 = r.asked.jsonp = r.asked.has_sid = true;
+  const auto read = request_with(parameters_of(r).view());
+  ASSERT_TRUE(read);
+  EXPECT_EQ(read->what, r.what);
+  EXPECT_TRUE(read->octet_stream);
+  EXPECT_EQ(read->asked.method, r.asked.method);
+  EXPECT_EQ(read->asked.transport, r.asked.transport);
+  EXPECT_EQ(read->asked.revision, 4);
+  EXPECT_TRUE(read->asked.base64 && read->asked.jsonp && read->asked.has_sid);
+  EXPECT_TRUE(read->is_confirmed_later);
+  const auto of_older_node = request_with(parameters_of(r).view().substr(0, 8));
+  EXPECT_FALSE(of_older_node.value().is_confirmed_later);
+  EXPECT_FALSE(request_with("short"));
+  EXPECT_FALSE(request_with("\xff\xff\xff\xff\xff\xff\xff\xff"));
+}
+
+TEST(ForwardCodec, KeepsTheFieldsOfAnUpgrade) {
+  transport::websocket_request r;
+  r.key = "key";
+  r.more_fields = "A: b\r\n";
+  r.extensions = "permessage-deflate";
+  transport::websocket_request read;
+  ASSERT_TRUE(read_upgrade_fields(upgrade_fields_of(r).view(), read));
+  EXPECT_EQ(read.key, "key");
+  EXPECT_EQ(read.protocol, "");
+  EXPECT_EQ(read.more_fields, "A: b\r\n");
+  EXPECT_TRUE(read.deflate());
+  EXPECT_FALSE(read_upgrade_fields("no end", read));
+  EXPECT_EQ(fields_in("A: b\r\nC: d\r\n").text(), "A: b\r\nC: d\r\n");
+  EXPECT_EQ(fields_in("nonsense").text(), "");
+}
+
+}  // namespace
+}  // namespace gossamer::detail
