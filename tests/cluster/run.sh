@@ -9,6 +9,8 @@
 #                                                                     with WebSockets that land on another node
 #   tests/cluster/run.sh launch [CASE...] [--nodes N] [--clients N] [--rate N] [--repeat N]
 #                                                                     `gossamer cluster`, with all or some cases of launch.mjs
+#   tests/cluster/run.sh links [CASE...] [--repeat N] [--jobs N]      faults of links, in network namespaces
+#   tests/cluster/run.sh roll [CASE...] [--repeat N]                  from the previous release to this version
 #   tests/cluster/run.sh [launch...] ssh [--repeat N]                 deploy/cluster, with three hosts
 #
 # GOSSAMER_PROGRAM, GOSSAMER_HELD_NODE, SERVER_BIN (examples/conformance), CUSTOM_ACTOR_BIN and MATCHMAKER_BIN are the programs; by
@@ -22,6 +24,7 @@ export SERVER_BIN=${SERVER_BIN:-$build/examples/conformance/conformance}
 export CUSTOM_ACTOR_BIN=${CUSTOM_ACTOR_BIN:-$build/examples/custom_actor/custom_actor}
 export MATCHMAKER_BIN=${MATCHMAKER_BIN:-$build/examples/matchmaker/matchmaker}
 if [[ ! ${1:-} =~ ^[a-z] ]]; then exec python3 -B "$folder/cases.py" "$@"; fi
+if [[ $1 == links || $1 == roll ]]; then exec node "$folder/$1.mjs" "${@:2}"; fi
 
 # Names come first, then flags. Names of the same program run in one call.
 names=()

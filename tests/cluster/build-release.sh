@@ -1,0 +1,37 @@
+#!/usr/bin/env bash
+# build-release.sh COMMIT: builds the conformance server of an earlier commit and prints its path, as the only line on stdout.
+#
+# The program is cached in ${XDG_CACHE_HOME:-~/.cache}/gossamer. Exits with 77 if the history lacks the commit, as in a
+# shallow clone or a tarball.
+set -euo pipefail
+
+say() { echo "build-release: $*" >&2; }
+if [[ $# -ne 1 ]]; then
+  say "usage: build-release.sh COMMIT"
+  exit 2
+fi
+root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+if ! commit=$(git -C "$root" rev-parse --verify --quiet "$1^{commit}"); then
+  say "the history has no commit $1"
+  exit 77
+fi
+
+cache="${XDG_CACHE_HOME:-$HOME/.cache}/gossamer"
+program="$cache/release-${commit:0:12}/conformance"
+mkdir -p "${program%/*}"
+exec 9> "$cache/release.lock"
+flock 9  # another run may be building it
+
+# An upgrade of the system may have removed a library that the cached program needs.
+if [[ ! -x $program || $(ldd "$program" 2>&1) == *"not found"* ]]; then
+  work="$cache/release.build"  # always the same path, so that ccache can reuse the files of an earlier attempt
+  rm -rf "$work"
+  mkdir "$work"
+  trap 'rm -rf "$work"' EXIT
+  say "building $1, which takes several minutes"
+  git -C "$root" archive "$commit" | tar -x -C "$work"
+  cmake -S "$work" --preset release -DCMAKE_BUILD_TYPE=Release -DGOSSAMER_BENCH=OFF >&2
+  cmake --build "$work/build/release" --target conformance --parallel "${CMAKE_BUILD_PARALLEL_LEVEL:-2}" >&2
+  mv "$work/build/release/examples/conformance/conformance" "$program"
+fi
+echo "$program"

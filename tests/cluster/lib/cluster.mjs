@@ -1,0 +1,88 @@
+// Starts and stops the nodes of one test or benchmark.
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { freePorts } from '../../clients/lib/ports.mjs';
+import { Node } from './node.mjs';
+import { waitFor } from './wait.mjs';
+
+export const secret = 'the secret that the nodes of this test share';
+
+const ports_per_node = 5; // three apps, operators, peers
+
+export class Cluster {
+  /** The latest process of each node, in the order of names and addresses. */
+  nodes = [];
+  /** Every process, also those that were replaced. */
+  history = [];
+
+  /** With `ownHosts`, which needs a network namespace, the cluster ports are on 127.0.0.11 and the next addresses. */
+  constructor({ ownHosts = false } = {}) {
+    this.ownHosts = ownHosts;
+    this.folder = mkdtempSync(path.join(tmpdir(), 'gossamer-cluster-'));
+    process.once('exit', () => rmSync(this.folder, { recursive: true, force: true }));
+  }
+
+  /** Starts one node for each of `programs`, named a, b and so on. They may not have found each other yet. */
+  async launch(programs, env = {}) {
+    const first = await freePorts(programs.length * ports_per_node);
+    this.places = programs.map((_, i) => {
+      const port = first + i * ports_per_node;
+      const host = this.ownHosts ? `127.0.0.${11 + i}` : '127.0.0.1';
+      return { name: String.fromCharCode(97 + i), host, port, opsPort: port + 3, nodePort: port + 4, folder: this.folder };
+    });
+    const seeds = this.places.map(({ host, nodePort }) => `${host}:${nodePort}`).join(',');
+    // The profile `default` does not take a node on a busy machine for dead as soon as `fast` does.
+    const defaults = { PROFILE: 'load', CLUSTER_PROFILE: 'default', LANES: 1, LOG: 'info' };
+    this.env = { ...defaults, JOIN: seeds, CLUSTER_SECRET: secret, ...env };
+    return Promise.all(programs.map((program, i) => this.startNode(i, program)));
+  }
+
+  /** Starts `count` nodes of SERVER_BIN and waits for their links. */
+  async start(count, env = {}) {
+    const nodes = await this.launch(Array(count).fill(process.env.SERVER_BIN), env);
+    await this.healthy();
+    return nodes;
+  }
+
+  /** Starts the node with this index, for the first time or after its process has ended. */
+  async startNode(index, program = process.env.SERVER_BIN) {
+    const node = new Node(program, this.places[index], this.env);
+    this.nodes[index] = node;
+    this.history.push(node);
+    await node.start();
+    return node;
+  }
+
+  /** Waits until each node has a link to each other one, and is ready. */
+  async healthy() {
+    for (const node of this.nodes) {
+      await waitFor(async () => await node.metric('link_open') === this.nodes.length - 1, `all links of ${node.name}`);
+      await waitFor(async () => await node.unreadyReason() === null, `readiness of ${node.name}`);
+    }
+  }
+
+  /** `expected` has the gaps of an app by node name, each as "cause peer", in any order. A node that it leaves out has none. */
+  assertGaps(expected = {}, app = 0) {
+    for (const node of this.history) {
+      assert.deepEqual(node.gapsOf(app).sort(), [...expected[node.name] ?? []].sort(), `the gaps of ${node.name}`);
+    }
+  }
+
+  async stop() {
+    await Promise.all(this.nodes.map((node) => node.stop()));
+  }
+
+  async kill() {
+    await Promise.all(this.nodes.map((node) => node.kill()));
+  }
+
+  /** For the report of a failure. */
+  describe() {
+    return this.history.map((node) => {
+      const gaps = node.gaps.map(({ cause, peer, app }) => `${cause} ${peer} ${app}`).join(', ');
+      return `--- ${node.name} (${node.program}), gaps: ${gaps || 'none'}\n${node.log.slice(-6000)}`;
+    }).join('\n');
+  }
+}

@@ -1,0 +1,125 @@
+// Cases of links.mjs in which a node cannot be reached or takes nothing. It learns of the gap, and the others lose nothing.
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { holesIn } from './checker.mjs';
+import { slowness, waitFor } from './wait.mjs';
+
+const unreachable_ms = 30_000;
+const overflow_ms = 5_000;
+
+/** Every status of `node` says that `peer` is up but has no link. */
+async function assertShowsNoLink(node, peer) {
+  await waitFor(async () => await node.metric('link_open', { peer: peer.name }) === 0, `link_open 0 at ${node.name}`);
+  await node.logs(`cluster: no working link to ${peer.name}`);
+  await waitFor(async () => {
+    const { state, link } = await node.member(peer);
+    return state === 'up' && link === false;
+  }, `${peer.name} as up and without a link at ${node.name}`);
+  assert.match((await node.command(['members'])).output, new RegExp(`^${peer.name} .* none `, 'm'));
+  assert.match((await node.command(['doctor'])).output, new RegExp(`^BAD  node ${peer.name} at .* has no link`, 'm'));
+}
+
+/** Cuts `node` from `others` until all of them have reported it, and then heals the network. Only `loser` may turn unready. */
+async function outage({ cluster, network }, { node, others, tcpOnly, loser }) {
+  const directions = others.flatMap((other) => [[node, other], [other, node]]);
+  const lacksLink = async (one) => (await one.unreadyReason())?.includes('no link') ?? false;
+  const assertRestIsReady = async () => {
+    for (const one of cluster.nodes) assert.ok(one === loser || !await lacksLink(one), `${one.name} turned unready`);
+  };
+  const cutAt = performance.now();
+  network.cut(node, others, { tcpOnly });
+  for (const [from, to] of directions) await assertShowsNoLink(from, to);
+  await waitFor(async () => {
+    await assertRestIsReady();
+    return lacksLink(loser);
+  }, `${loser.name} as unready`);
+  for (const [from, to] of directions) await from.reportsGap('unreachable', to);
+  // The last sign of life may be a heartbeat older than the cut.
+  const firstGapAt = Math.min(...cluster.nodes.flatMap((one) => one.gaps).map(({ at }) => at));
+  assert.ok(firstGapAt - cutAt > unreachable_ms - 2000, `a gap after only ${Math.round(firstGapAt - cutAt)} ms`);
+  await sleep(2000); // readiness follows a view that is up to 1 s old
+  await assertRestIsReady();
+  assert.ok(await lacksLink(loser), `${loser.name} turned ready without its links`);
+
+  network.heal();
+  for (const [from, to] of directions) await from.reportsGap('unreachable', to, { times: 2 });
+  await cluster.healthy();
+}
+
+const unreachableTwice = (...peers) => peers.flatMap((peer) => Array(2).fill(`unreachable ${peer}`));
+
+/** Nothing passes between a and b, and both reach c. They lack one link each, so the greater name turns unready. */
+export async function pairCut({ cluster, traffic, network }) {
+  const [a, b, c] = await cluster.start(3);
+  await traffic.talkers([a, b, c]);
+  await traffic.flowing();
+  await outage({ cluster, network }, { node: a, others: [b], tcpOnly: false, loser: b });
+  return () => cluster.assertGaps({ a: unreachableTwice('b'), b: unreachableTwice('a') });
+}
+
+/** Node a has no TCP. It lacks the most links, so it turns unready although it has the least name. */
+export async function isolatedNode({ cluster, traffic, network }) {
+  const [a, b, c] = await cluster.start(3);
+  await traffic.talkers([a, b, c]);
+  await traffic.flowing();
+  await outage({ cluster, network }, { node: a, others: [b, c], tcpOnly: true, loser: a });
+  return () => cluster.assertGaps({ a: unreachableTwice('b', 'c'), b: unreachableTwice('a'), c: unreachableTwice('a') });
+}
+
+/** Starts three nodes with a small queue. After `fault`, a floods the room, and b must get all of it while c takes nothing. */
+async function floodPast({ cluster, traffic }, fault) {
+  const [a, b, c] = await cluster.start(3, { LINK_QUEUE_BYTES: 256 << 10 });
+  const [sender, reader] = await traffic.talkers([a, b]);
+  await traffic.listener(c);
+  await traffic.flowing();
+  fault(a, c);
+  sender.send(200, 50_000);
+  await traffic.delivered(sender, [sender, reader]);
+  assert.deepEqual(holesIn(reader.from(sender.name)), []);
+  return [a, b, c];
+}
+
+/** The link from a to c is cut during a flood. */
+export async function overflow({ cluster, traffic, network }) {
+  const [a, , c] = await floodPast({ cluster, traffic }, (from, to) => network.cut(from, [to], { tcpOnly: true }));
+  await sleep(overflow_ms + 1000); // in case the flood was read at once
+  network.heal();
+  await c.reportsGap('overflow', a);
+  return () => cluster.assertGaps({ c: ['overflow a'] });
+}
+
+/** The process of c is stopped during a flood, until the others take it for dead. */
+export async function stoppedPeer({ cluster, traffic }) {
+  const [a, b, c] = await floodPast({ cluster, traffic }, (_, peer) => peer.child.kill('SIGSTOP'));
+  for (const node of [a, b]) await node.seesDown(c);
+  c.child.kill('SIGCONT');
+  for (const node of [a, b]) {
+    await node.reportsGap('partition', c);
+    await c.reportsGap('partition', node);
+  }
+  return () => {
+    for (const node of [a, b]) assert.deepEqual(node.gapsOf(), ['partition c']);
+  };
+}
+
+/** A handler blocks one of the two lanes of c during a flood. The other lane and the other nodes get everything. */
+export async function blockedLane({ cluster, traffic }) {
+  const [a, b, c] = await cluster.start(3, { PROFILE: 'matrix', LANES: 2 });
+  const [sender] = await traffic.talkers([a, b]);
+  const readers = [];
+  for (let i = 0; i < 4; i++) readers.push(await traffic.listener(c)); // each goes to the lane with the fewest connections
+  await traffic.flowing();
+  for (const reader of readers) reader.mayDisconnect = true; // a blocked lane sends no pings
+  readers[0].socket.emit('hold', 5000 * slowness);
+  sender.send(120, 100_000);
+  await waitFor(() => c.gapsOf().length > 0, 'a gap at c');
+  const { peer } = c.gaps[0];
+  await c.reportsGap('blocked_lane', cluster.nodes.find(({ name }) => name === peer));
+  await traffic.flowing();
+  const complete = readers.filter((reader) => reader.connected && holesIn(reader.from(sender.name)).length === 0);
+  assert.ok(complete.length > 0, 'the lane that was not blocked lost events too');
+  return () => {
+    assert.deepEqual([...a.gaps, ...b.gaps], []);
+    assert.deepEqual(c.gaps.filter(({ cause }) => cause !== 'blocked_lane'), []);
+  };
+}

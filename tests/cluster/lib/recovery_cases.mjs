@@ -1,0 +1,78 @@
+// Cases of links.mjs about what a gap means for sessions.
+import assert from 'node:assert/strict';
+import { recovery_app as app } from './client.mjs';
+import { waitFor } from './wait.mjs';
+
+// Sessions are kept for longer than any case takes, so only a gap can prevent their recovery.
+const env = { PROFILE: 'matrix', CLUSTER_PROFILE: 'fast', RECOVERY_MS: 3_600_000 };
+
+/** Parts two nodes until each takes the other for dead. Returns when both have reported the gap. */
+async function partitionAndHeal(network, a, b) {
+  network.cut(a, [b]);
+  await a.seesDown(b);
+  await b.seesDown(a);
+  network.heal();
+  await a.reportsGap('partition', b, { app });
+  await b.reportsGap('partition', a, { app });
+}
+
+const partition_gaps = { a: ['partition b'], b: ['partition a'] };
+
+async function recoversAfterAbsence(traffic, client) {
+  await traffic.flowing();
+  await client.goAway();
+  await traffic.flowing();
+  return client.comeBack();
+}
+
+/** Clients on both sides are away during a partition. */
+export async function partition({ cluster, traffic, network }) {
+  const [a, b] = await cluster.start(2, env);
+  await traffic.talkers([a, b], { app });
+  const [awayA, awayB, present] = await Promise.all([a, b, b].map((node) => traffic.listener(node, { app })));
+  assert.equal(await recoversAfterAbsence(traffic, awayB), true, 'no recovery before the partition');
+  await traffic.flowing();
+
+  for (const client of [awayA, awayB]) await client.goAway();
+  await partitionAndHeal(network, a, b);
+  for (const client of [awayA, awayB]) assert.equal(await client.comeBack(), false, `${client.name} recovered across the gap`);
+  assert.deepEqual(present.disconnects, []);
+  assert.equal(await recoversAfterAbsence(traffic, present), false, 'a session that was connected at the gap recovered');
+  assert.equal(await recoversAfterAbsence(traffic, await traffic.listener(b, { app })), true, 'no recovery after the partition');
+  return () => [0, 1, app].forEach((each) => cluster.assertGaps(partition_gaps, each));
+}
+
+/** With the policy `reconnect`, a gap closes the transports. After that kind of disconnect, clients return by themselves. */
+export async function reconnectPolicy({ cluster, traffic, network }) {
+  const [a, b] = await cluster.start(2, { ...env, ON_GAP: 'reconnect' });
+  const clients = [...await traffic.talkers([a, b], { app }), await traffic.listener(b, { app, polling: true })];
+  await traffic.flowing();
+  for (const client of clients) client.mayDisconnect = true;
+  await partitionAndHeal(network, a, b);
+  for (const client of clients) {
+    await waitFor(() => !client.connected, `the disconnect of ${client.name}`);
+    // A POST that crosses the close is refused, which a polling client may notice first.
+    assert.match(client.disconnects.join(), client.polling ? /^transport (close|error)$/ : /^transport close$/);
+    assert.equal(await client.comeBack(), false, `${client.name} recovered across the gap`);
+  }
+  await traffic.talkers([a, b], { app });
+  return () => cluster.assertGaps(partition_gaps, app);
+}
+
+/** A node is killed and started again while a client of another node is away. */
+export async function death({ cluster, traffic }) {
+  const [a, b, c] = await cluster.start(3, { ...env, ON_GAP: 'reconnect' });
+  const [, , victim] = await traffic.talkers([a, b, c], { app });
+  const away = await traffic.listener(a, { app });
+  await traffic.flowing();
+  await away.goAway();
+  victim.mayDisconnect = true;
+  await c.kill();
+  for (const node of [a, b]) await node.seesDown(c);
+  const successor = await cluster.startNode(2);
+  await cluster.healthy();
+  await traffic.talker(successor, { app });
+  await traffic.flowing();
+  assert.equal(await away.comeBack(), true, 'the death of another node prevented a recovery');
+  return () => [0, 1, app].forEach((each) => cluster.assertGaps({}, each));
+}
