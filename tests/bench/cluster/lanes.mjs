@@ -1,0 +1,87 @@
+// CPU time of the service lane per event that crosses from one node to another, by the number of lanes of both nodes. The room
+// has the same 16 members in each run, spread over all lanes of the receiving node.
+//
+//   SERVER_BIN=build/release/examples/conformance/conformance node tests/bench/cluster/lanes.mjs
+//     [--lanes 1,2,8] [--events N] [--rate EVENTS_PER_SECOND] [--burst N] [--bytes N] [--rounds N]
+//
+// Each figure is the median of the rounds. The rounds of all lane counts are interleaved.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { allCounted, CountingClient, cpuMicroseconds, median } from '../../cluster/lib/bench.mjs';
+import { Cluster } from '../../cluster/lib/cluster.mjs';
+
+const member_count = 16;
+const service_thread = 'gossamer-svc';
+
+const defaults = { lanes: '1,2,8', events: '6000', rate: '2000', burst: '200', bytes: '100', rounds: '3' };
+const { values } = parseArgs({
+  options: Object.fromEntries(Object.entries(defaults).map(([name, value]) => [name, { type: 'string', default: value }])),
+});
+const [events, rate, burst, bytes, rounds] = ['events', 'rate', 'burst', 'bytes', 'rounds'].map((name) => Number(values[name]));
+const laneCounts = values.lanes.split(',').map(Number);
+
+/** Each sends `events` events with `send(count)`. `arrived()` waits for all that were sent. */
+const loads = {
+  async paced(send) {
+    const began = performance.now();
+    for (let sent = 0; sent < events; await sleep(1)) {
+      const due = Math.min(events, Math.floor((performance.now() - began) * rate / 1000));
+      for (; sent < due; sent++) send(1);
+    }
+  },
+  async bursts(send, arrived) {
+    for (let sent = 0; sent < events; sent += burst) {
+      send(Math.min(burst, events - sent));
+      await arrived();
+    }
+  },
+};
+
+/** Microseconds per event for each load: { paced: [receiver, sender], ... }. */
+async function measure(lanes) {
+  const cluster = new Cluster();
+  const [source, target] = await cluster.launch(Array(2).fill(process.env.SERVER_BIN), { LANES: lanes });
+  const members = [];
+  while (members.length < member_count) { // one by one: each goes to the lane with the fewest connections
+    members.push(await CountingClient.direct(target));
+    await members.at(-1).request('421["join","room"]');
+  }
+  const sender = await CountingClient.direct(source);
+  await sender.warmUp(members, 'room', 'room');
+
+  const payload = 'x'.repeat(bytes);
+  let total = 0;
+  const send = (count) => {
+    sender.emit(count, 'room', 'room', payload);
+    total += count;
+  };
+  const arrived = () => allCounted(members, total);
+  const cpu = () => [target, source].map((node) => cpuMicroseconds(node, service_thread));
+  send(burst);
+  await arrived();
+  const costs = {};
+  for (const [name, load] of Object.entries(loads)) {
+    const before = cpu();
+    await load(send, arrived);
+    await arrived();
+    costs[name] = cpu().map((after, i) => (after - before[i]) / events);
+  }
+  for (const client of [sender, ...members]) client.ws.terminate();
+  await cluster.stop();
+  return costs;
+}
+
+const results = laneCounts.map(() => []);
+for (let round = 0; round < rounds; round++) {
+  for (const [i, lanes] of laneCounts.entries()) results[i].push(await measure(lanes));
+}
+const printRow = (...cells) => console.log(cells.map((cell) => String(cell).padStart(12)).join(''));
+console.log(`Service lane CPU per event of ${bytes} B: ${rate} a second (paced), or ${burst} at a time (bursts)`);
+printRow('load', 'lanes', 'receiver us', 'ratio', 'sender us', 'ratio');
+for (const load of Object.keys(loads)) {
+  const medians = results.map((runs) => [0, 1].map((side) => median(runs.map((costs) => costs[load][side]))));
+  for (const [i, costs] of medians.entries()) {
+    printRow(load, laneCounts[i], ...costs.flatMap((cost, side) => [cost.toFixed(2), (cost / medians[0][side]).toFixed(2)]));
+  }
+}
+process.exit(0);
