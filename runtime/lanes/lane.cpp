@@ -2,6 +2,7 @@
 
 #include "runtime/base/check.hpp"
 #include "runtime/lanes/lane_core.hpp"
+#include "runtime/lanes/wake_batch.hpp"
 
 namespace gossamer {
 
@@ -81,8 +82,8 @@ post_result lane::post(std::unique_ptr<delivery> what, post_kind kind) {
   const bool feeds = from != nullptr && !from->is_service();
   const auto pushed =
       core_->box.push(what, kind, feeds ? inbox::sender::lane : inbox::sender::other);
-  if (pushed.wake) core_->poke();
-  if (pushed.congested) from->core_->pause_for(*core_);
+  if (pushed.wake && !wake_batch::takes(*this, group_)) core_->poke();
+  if (pushed.congested) core_->feeders.pause(*from);
   return pushed.result;
 }
 

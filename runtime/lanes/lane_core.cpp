@@ -68,7 +68,8 @@ void lane_core::drop_rest() noexcept {
     if (each->cost_bytes != 0) ++dropped;  // markers of drain_lanes cost nothing
   }
   dropped_at_exit.store(dropped);
-  wake_waiting();
+  until_reading.clear();
+  feeders.resume();
 }
 
 void lane_core::keep(std::unique_ptr<delivery> what) {
@@ -101,7 +102,9 @@ void lane_core::look(bool waits) noexcept {
   if (waits) mark.set_idle();
   listens = paused_on == 0;
   if (listens) ears.look_begins();
+  if (waits) offer_to_wake();
   seen = fds.poll(!listens, event_room, waits);
+  if (waits) wake_others();
   batch = seen.events;
   self.clock_stale_ = true;
 }

@@ -12,10 +12,12 @@
 #include "runtime/lanes/lane_options.hpp"
 #include "runtime/lanes/lane_times.hpp"
 #include "runtime/lanes/manual_clock.hpp"
+#include "runtime/lanes/paused_lanes.hpp"
 #include "runtime/lanes/poller.hpp"
 
 #include <array>
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -63,11 +65,12 @@ struct lane_core {
   void poke() noexcept;
 
   // -- pausing (lane_pause.cpp)
-  void pause_for(lane_core& full) noexcept;             // runs on: this lane, after it fed `full`
-  bool add_waiting(lane_core& feeder) noexcept;         // any thread
   void release_bytes(std::size_t cost_bytes) noexcept;  // runs on: this lane
-  void wake_waiting() noexcept;                         // runs on: this lane
   void take_resumes() noexcept;                         // runs on: this lane
+
+  // -- waking others (wake_batch.cpp). Runs on: the lane.
+  void offer_to_wake() noexcept;
+  void wake_others() noexcept;
 
   // -- watchdog (lane_watch.cpp). Runs on: the lane.
   void enter(std::string_view name) noexcept;
@@ -101,11 +104,12 @@ struct lane_core {
   hearing ears;
 
   std::size_t paused_on = 0;  // number of full lanes because of which this one does not read
-  std::atomic<std::size_t> resumes{0};  // how many of them have drained since then
-  std::mutex waiting_mutex;
-  std::vector<std::shared_ptr<lane>>
-      waiting;  // lanes that wait for this one's queue; their group may have ended
-  std::atomic<bool> any_waiting{false};
+  std::atomic<std::size_t> resumes{0};               // how many of them have drained since then
+  std::vector<std::function<void()>> until_reading;  // see `when_reading`
+  paused_lanes feeders{[this] { return box.relaxed() || box_closed.load(); }};
+  // While the lane sleeps: its own bit, and those of the lanes that it must wake. Otherwise 0.
+  std::atomic<std::uint64_t> wakes_owed{0};
+  std::array<std::atomic<lane*>, lane_count_max> siblings{};  // those of these bits
   std::atomic<bool> box_closed{false};
   std::mutex kept_mutex;
   std::vector<std::unique_ptr<delivery>> kept;  // posted after the lane had ended

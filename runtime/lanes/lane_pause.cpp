@@ -1,54 +1,65 @@
-// Backpressure between lanes: a lane that feeds a full queue stops reading from its clients.
-//
-// The feeding lane first adds itself to the full lane's list, and then checks the queue again. The
-// full lane first subtracts the bytes, and then checks the list. So at least one of them sees the
+// The feeding lane first adds itself to the list, and then checks the queue again. The queue's
+// owner first subtracts the bytes, and then checks the list. So at least one of them sees the
 // other.
 #include "runtime/lanes/lane_core.hpp"
+#include "runtime/lanes/paused_lanes.hpp"
 
 #include <algorithm>
 
 namespace gossamer {
 
-void lane_core::pause_for(lane_core& full) noexcept {
-  if (!full.add_waiting(*this)) return;
-  ++paused_on;
-  pauses.add();
-  paused_now.store(true);
-}
-
-bool lane_core::add_waiting(lane_core& feeder) noexcept {
-  const std::lock_guard lock(waiting_mutex);
-  const auto is_feeder = [&](const auto& one) { return one.get() == &feeder.self; };
-  if (std::any_of(waiting.begin(), waiting.end(), is_feeder)) return false;
-  waiting.push_back(feeder.self.shared_from_this());
-  any_waiting.store(true);
-  if (!box.relaxed() && !box_closed.load()) return true;
-  waiting.pop_back();
-  any_waiting.store(!waiting.empty());
-  return false;
-}
-
-void lane_core::release_bytes(std::size_t cost_bytes) noexcept {
-  if (box.release(cost_bytes) && any_waiting.load()) wake_waiting();
+bool paused_lanes::pause(lane& feeder) noexcept {
+  {
+    const std::lock_guard lock(mutex_);
+    const auto is_feeder = [&](const auto& one) { return one.get() == &feeder; };
+    if (std::any_of(waiting_.begin(), waiting_.end(), is_feeder)) return false;
+    waiting_.push_back(feeder.shared_from_this());
+    any_.store(true);
+    if (is_relieved_()) {
+      waiting_.pop_back();
+      any_.store(!waiting_.empty());
+      return false;
+    }
+  }
+  lane_core& core = feeder.core();
+  ++core.paused_on;
+  core.pauses.add();
+  core.paused_now.store(true);
+  return true;
 }
 
 // Other lanes may have filled the queue again. Then this wakes no lane, because each would add
 // another burst to a full queue. When that load is released, this is called again.
-void lane_core::wake_waiting() noexcept {
-  const std::lock_guard lock(waiting_mutex);
-  if (!box.relaxed() && !box_closed.load()) return;
-  for (const auto& feeder : waiting) {
+void paused_lanes::resume() noexcept {
+  if (!any_.load()) return;
+  const std::lock_guard lock(mutex_);
+  if (!is_relieved_()) return;
+  for (const auto& feeder : waiting_) {
     feeder->core().resumes.fetch_add(1);
     feeder->core().wake();
   }
-  waiting.clear();
-  any_waiting.store(false);
+  waiting_.clear();
+  any_.store(false);
+}
+
+bool is_paused(lane& home) noexcept {
+  return home.core().paused_on != 0;
+}
+
+void when_reading(lane& home, std::function<void()> what) {
+  home.core().until_reading.push_back(std::move(what));
+}
+
+void lane_core::release_bytes(std::size_t cost_bytes) noexcept {
+  if (box.release(cost_bytes)) feeders.resume();
 }
 
 void lane_core::take_resumes() noexcept {
   if (resumes.load(std::memory_order_relaxed) == 0) return;
   paused_on -= resumes.exchange(0);
-  if (paused_on == 0) paused_now.store(false);
+  if (paused_on != 0) return;
+  paused_now.store(false);
+  for (auto& what : std::exchange(until_reading, {})) (void)self.post(std::move(what));
 }
 
 }  // namespace gossamer

@@ -1,0 +1,74 @@
+// A bounded queue from any thread to one consumer, which runs in deliveries on its lane. Only the
+// first item after a rest asks for such a delivery.
+//
+// Runs on: any thread, except where marked.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <limits>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+namespace gossamer {
+
+enum class handoff : std::uint8_t {
+  queued,
+  first,  // queued, and the caller must post the consumer's next run
+  full,
+  closed,
+};
+
+template <class Item>
+class handoff_queue {
+ public:
+  static constexpr std::size_t unlimited = std::numeric_limits<std::size_t>::max();
+
+  /// Refuses the item if more than `bytes_max` would wait with it.
+  [[nodiscard]] handoff push(Item&& item, std::size_t size_bytes = 0,
+                             std::size_t bytes_max = unlimited) {
+    const std::lock_guard lock(mutex_);
+    if (closed_) return handoff::closed;
+    if (bytes_ + size_bytes > bytes_max) return handoff::full;
+    waiting_.push_back(std::move(item));
+    bytes_ += size_bytes;
+    return std::exchange(scheduled_, true) ? handoff::queued : handoff::first;
+  }
+
+  /// Replaces the items of `into` by all that wait. Runs on: the consumer.
+  void take(std::vector<Item>& into) {
+    into.clear();
+    const std::lock_guard lock(mutex_);
+    into.swap(waiting_);
+    bytes_ = 0;
+  }
+
+  /// Ends a run of the consumer, which may have a rest of what it has taken. True if it must post
+  /// another one.
+  [[nodiscard]] bool runs_again(bool has_rest) {
+    const std::lock_guard lock(mutex_);
+    return scheduled_ = has_rest || !waiting_.empty();
+  }
+
+  /// True if nothing waits, and the consumer has no rest.
+  [[nodiscard]] bool is_idle() const {
+    const std::lock_guard lock(mutex_);
+    return !scheduled_;
+  }
+
+  /// Refuses all later items. `take` returns the earlier ones.
+  void close() {
+    const std::lock_guard lock(mutex_);
+    closed_ = true;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  std::vector<Item> waiting_;
+  std::size_t bytes_ = 0;
+  bool scheduled_ = false;
+  bool closed_ = false;
+};
+
+}  // namespace gossamer

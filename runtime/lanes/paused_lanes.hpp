@@ -1,0 +1,42 @@
+// Backpressure: a lane that feeds a full queue stops reading from its clients. It still writes, and
+// runs deliveries and timers.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+namespace gossamer {
+
+class lane;
+
+/// The lanes that wait for one queue.
+class paused_lanes {
+ public:
+  /// `is_relieved` says whether they may read again. It is called on any thread.
+  explicit paused_lanes(std::function<bool()> is_relieved) : is_relieved_(std::move(is_relieved)) {}
+
+  /// Call it when `feeder` has added to the full queue. True if that pauses it now.
+  /// Runs on: `feeder`.
+  bool pause(lane& feeder) noexcept;
+  /// Call it when the queue has become shorter. Any thread.
+  void resume() noexcept;
+
+ private:
+  const std::function<bool()> is_relieved_;
+  std::mutex mutex_;
+  std::vector<std::shared_ptr<lane>> waiting_;  // their group may have ended
+  std::atomic<bool> any_{false};
+};
+
+/// True while the lane does not read. Input of clients that reaches it by other ways must wait too.
+/// Runs on: the lane.
+[[nodiscard]] bool is_paused(lane& home) noexcept;
+/// Posts `what` to the paused lane when it reads again; never, if it ends before. Runs on: the
+/// lane.
+void when_reading(lane& home, std::function<void()> what);
+
+}  // namespace gossamer
