@@ -54,4 +54,11 @@ if(NOT CMAKE_FIND_PACKAGE_NAME AND NOT TARGET gossamer_msgpack)
   target_compile_definitions(gossamer_msgpack INTERFACE MSGPACK_NO_BOOST)
 endif()
 
+if(NOT CMAKE_FIND_PACKAGE_NAME)
+  find_path(CEREAL_INCLUDE_DIR cereal/cereal.hpp DOC "Folder of cereal 1.3 or later")
+  if(NOT CEREAL_INCLUDE_DIR)
+    message(FATAL_ERROR "cereal is missing (libcereal-dev): deploy/install-deps.sh brings it")
+  endif()
+endif()
+
 set(gossamer_has_dependencies TRUE)

@@ -40,7 +40,7 @@ esac
 packages=(
   g++ cmake ninja-build pkg-config ccache mold ca-certificates
   "libboost$boost-dev" "libboost-json$boost-dev" "libboost-url$boost-dev"
-  libcaf-dev libhiredis-dev libssl-dev libc-ares-dev zlib1g-dev libbrotli-dev
+  libcaf-dev libcereal-dev libhiredis-dev libssl-dev libc-ares-dev zlib1g-dev libbrotli-dev
   libfmt-dev libspdlog-dev libcli11-dev libtomlplusplus-dev prometheus-cpp-dev libjemalloc-dev
 )
 # Debian 12's package of msgpack-cxx wants another Boost (1.74) than the one gossamer needs, and only one of them can
@@ -55,7 +55,7 @@ if [[ $with_tests == yes ]]; then
   packages+=(
     libgtest-dev libgmock-dev googletest libbenchmark-dev libsqlitecpp-dev
     "clang-$clang" "clang-format-$clang" "clang-tidy-$clang" "libclang-rt-$clang-dev"
-    shellcheck python3 git dpkg-dev redis-server nginx jq openssl curl systemd iproute2 procps
+    shellcheck python3 git dpkg-dev redis-server nginx jq openssl curl systemd iproute2 nftables procps
     python3-socketio python3-requests python3-websocket python3-pip
     ruby ruby-msgpack ruby-redis
   )

@@ -1,8 +1,8 @@
 #include "gateway/option_table.hpp"
 
-#include "gateway/cluster/terms.hpp"
 #include "gateway/server_parts.hpp"
 #include "runtime/discovery/seed_source.hpp"
+#include "runtime/links/crypto/link_keys.hpp"
 #include "runtime/redis/url.hpp"
 
 #include <algorithm>
@@ -46,6 +46,9 @@ constexpr allowed_values label{.words = "up to 64 characters without blanks",
 constexpr allowed_values scope{
     .words = "up to 100 characters without blanks",
     .accepts = [](std::string_view text) { return is_label(text, 100); }};
+constexpr allowed_values gap_policy{
+    .words = "notify or reconnect",
+    .accepts = [](std::string_view text) { return text == "notify" || text == "reconnect"; }};
 constexpr allowed_values node_address{
     .words = "an IP address as 10.0.0.1:7946 or 0.0.0.0:7946, or empty",
     .accepts = [](std::string_view text) {
@@ -63,8 +66,7 @@ constexpr allowed_values seeds{
 constexpr allowed_values secret{.words = "at least 16 bytes, or empty",
                                 .accepts =
                                     [](std::string_view text) {
-                                      return text.empty() ||
-                                             text.size() >= detail::cluster_secret_min;
+                                      return text.empty() || text.size() >= links::secret_bytes_min;
                                     },
                                 .is_secret = true};
 constexpr allowed_values redis_url{
@@ -250,6 +252,12 @@ rows cluster_rows(cluster_options& of) {
        "bodies that wait for sessions on other nodes"},
       {group + "forward_requests_max", &of.forward_requests_max, count,
        "POSTs that wait for sessions on other nodes"},
+      {group + "link_queue_bytes_max", &of.link_queue_bytes_max, bytes,
+       "what waits for another node before its sources are slowed"},
+      {group + "on_gap", &of.on_gap, gap_policy,
+       "reconnect: clients that may have missed events are closed"},
+      {group + "legacy_links", &of.legacy_links, yes_or_no,
+       "nodes of releases before TLS links may join"},
   };
 }
 

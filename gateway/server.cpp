@@ -102,6 +102,7 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given,
                    .connections_max = 64, .on_service_lane = true, .log = settings.log}),
       metrics(std::make_shared<ops::metrics>(ops_sources())),
       wake_fd(::eventfd(0, EFD_CLOEXEC)) {
+  core.table().on_gap = [to = gaps](const gap& what, auto lanes) { to->report(what, lanes); };
   if (nodes != nullptr) core.enter_cluster(std::move(nodes));
   if (!settings.cluster.listen.empty()) {
     enter_cluster();
@@ -120,6 +121,20 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given,
     };
   }
   add_engine(how, core.sessions());
+}
+
+// Delayed calls end before the engines do.
+std::shared_ptr<detail::gap_reporter> server::parts::make_gap_reporter() {
+  return std::make_shared<detail::gap_reporter>(
+      settings.log,
+      [calls = delayed, &lanes = runtime->lanes()](milliseconds delay, std::function<void()> what) {
+        const detail::foreign_scope on_the_first_lane;
+        (void)calls->add(lanes, delay, std::move(what));
+      },
+      [this](const gap& what, std::uint64_t lanes) {
+        cluster->tell(what);
+        if (settings.cluster.on_gap == "reconnect" && serves) engines.front()->reconnect(lanes);
+      });
 }
 
 void server::parts::enter_cluster() {
@@ -206,6 +221,7 @@ ops::sources server::parts::ops_sources() {
             return forwarder == nullptr ? detail::session_forwarder::counts() : forwarder->sent();
           },
           [this] { return bridge == nullptr ? nullptr : &bridge->counters(); },
+          [this] { return gaps->counted(); },
           settings.lane_hangs_after};
 }
 

@@ -24,6 +24,9 @@ std::string server::parts::not_ready() const {
   if (draining) return "the server stops";
   if (!serves) return "the server does not listen yet";
   if (!cluster->has_joined()) return "the node looks for others";
+  if (const auto view = cluster->view(); view != nullptr && !view->yields_to.empty()) {
+    return "the node has no link to " + view->yields_to;
+  }
   if (bridge != nullptr && !bridge->counters().has_tried) return "the server connects to Redis";
   return {};
 }

@@ -12,6 +12,7 @@
 #include "actors/socketio_server.hpp"
 #include "gateway/blocking_pool.hpp"
 #include "gateway/cluster/cluster_side.hpp"
+#include "gateway/cluster/gap_reporter.hpp"
 #include "gateway/delayed_calls.hpp"
 #include "gateway/fair_share.hpp"
 #include "gateway/forwarding/session_forwarder.hpp"
@@ -74,6 +75,7 @@ struct server::parts {
   const std::shared_ptr<detail::cluster_side> cluster;
   std::shared_ptr<redis::bridged_port> bridge;           // null without Redis
   std::shared_ptr<detail::session_forwarder> forwarder;  // null without a cluster
+  const std::shared_ptr<detail::gap_reporter> gaps = make_gap_reporter();
   detail::socketio_server core;
   http::router routes;
   detail::front_door door;
@@ -95,6 +97,7 @@ struct server::parts {
 
  private:
   void enter_cluster();
+  [[nodiscard]] std::shared_ptr<detail::gap_reporter> make_gap_reporter();
   [[nodiscard]] std::shared_ptr<cluster::port> with_redis(std::shared_ptr<cluster::port> nodes);
   void notify();
   void notify_again();

@@ -12,9 +12,10 @@
 // docs/internals/decisions/actors-across-nodes.md and docs/internals/wire/cluster.md.
 //
 // Runs on: any thread, except where marked.
-// Limits: `letter_bytes_max`; `outbox_bytes_max` wait for the service lane, and then those of the
-//   link; `unread_bytes_max` for each actor here. Beyond them a request gets an error, also in
-//   place of its answer, and another message is dropped, counted and logged.
+// Limits: `letter_bytes_max`; the node's `backpressure`, and `outbox_bytes_max` with the answers
+//   that it lets pass; `unread_bytes_max` for each actor here. Beyond them a request gets an error,
+//   also in place of its answer. Another message is dropped, counted and logged, and its receiver's
+//   node gets a gap.
 #pragma once
 
 #include "gossamer/bytes.hpp"
@@ -22,6 +23,7 @@
 #include "gossamer/result.hpp"
 #include "runtime/cluster/link_settings.hpp"
 #include "runtime/lanes/lane_group.hpp"
+#include "runtime/node/backpressure.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -41,7 +43,7 @@ namespace gossamer::detail {
 class far_actors {
  public:
   static constexpr std::size_t letter_bytes_max = 1U << 20U;
-  static constexpr std::size_t outbox_bytes_max = 64U << 20U;
+  static constexpr std::size_t outbox_bytes_max = 128U << 20U;
   static constexpr std::size_t unread_bytes_max = 8U << 20U;
 
   far_actors() = default;
@@ -71,9 +73,16 @@ class far_actors {
 
   // -- for the node. Runs on: the service lane ----------------------------------------------------
 
-  /// Sends a frame to a node.
-  using sender = std::function<error_code(const node_id& to, bytes frame, cluster::priority how)>;
-  virtual void open(const node_id& self, sender send) = 0;
+  struct node_side {
+    /// Sends a frame to a node.
+    std::function<error_code(const node_id& to, bytes frame, cluster::priority how)> send;
+    /// A message for an actor of that node, or from that node for an actor here, was dropped.
+    std::function<void(const node_id& to)> dropped_for = [](const node_id&) {};
+    std::function<void(const node_id& from)> dropped_from = [](const node_id&) {};
+    std::shared_ptr<links::backpressure> pressure =
+        std::make_shared<links::backpressure>(cluster::link_settings{});
+  };
+  virtual void open(const node_id& self, node_side node) = 0;
   /// A member has come.
   virtual void met(const node_id& who) = 0;
   /// It has gone, or is taken for dead.

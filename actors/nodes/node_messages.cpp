@@ -132,6 +132,29 @@ void node_messages::receive(const cluster::receipt& of, cluster::message&& what)
       what);
 }
 
+// -- gaps -----------------------------------------------------------------------------------------
+
+void node_messages::missed(const gap& what) {
+  report(what, ~cluster::lane_set{0} >> (lane_count_max - server_.lanes().size()));
+}
+
+void node_messages::report(const gap& what, cluster::lane_set lanes) {
+  if (!what.affects_clients) lanes = 0;
+  for (auto left = lanes; server_.recovering != nullptr && left != 0; left &= left - 1) {
+    server_.recovering->missed(lane_index(std::countr_zero(left)));
+  }
+  if (server_.on_gap) server_.on_gap(what, lanes);
+}
+
+cluster::lane_set node_messages::assign(const cluster::receipt& of, cluster::lane_set wanted,
+                                        priority how, bool is_for_clients) {
+  const auto allowed = port_->assign(of, wanted, how);
+  if (allowed != wanted && how != priority::optional) {
+    report({gap_cause::blocked_lane, port_->name_of(of.from), is_for_clients}, wanted & ~allowed);
+  }
+  return allowed;
+}
+
 // -- events ---------------------------------------------------------------------------------------
 
 void node_messages::carry_out(const request& r, cluster::broadcast& m) {
@@ -142,26 +165,28 @@ void node_messages::carry_out(const request& r, cluster::broadcast& m) {
   auto* const recovery = to.flags.is_volatile ? nullptr : server_.recovering;
   const auto how = to.flags.is_volatile ? priority::optional : priority::data;
   const auto cost = delivery_cost + m.image.size_bytes();
-  const auto event = std::make_shared<const arrived_event>(std::move(m.image), std::move(m.from));
-  const auto job = std::make_shared<const selection_job>(*r.nsp.core, to);
-  const auto choose = [&](std::uint64_t wanted) {
-    const auto allowed = port_->assign(r.of, wanted, how);
-    for (auto left = wanted & ~allowed; recovery != nullptr && left != 0; left &= left - 1) {
-      recovery->refused(lane_index(std::countr_zero(left)));
-    }
-    return allowed;
+  // One object, so that each further lane costs the service lane one counted pointer.
+  struct shared {
+    shared(cluster::broadcast& m, nsp_core& nsp, const audience& to, const holding& of)
+        : event(std::move(m.image), std::move(m.from)), job(nsp, to), held(of) {}
+    const arrived_event event;
+    const selection_job job;
+    const holding& held;  // the job keeps it
   };
+  const auto all = std::make_shared<const shared>(m, *r.nsp.core, to, *r.held);
+  const auto choose = [&](std::uint64_t wanted) { return assign(r.of, wanted, how); };
   // The link's window limits what waits for the lanes, so their queues accept all of it.
-  (void)on_receivers(job, recovery, cost, post_kind::control, choose,
-                     [=, port = port_, of = r.of](lane_index here, std::uint64_t stamp) {
-                       if (event->open(*job) == nullptr) {
-                       } else if (recovery != nullptr || job->has_sockets(here)) {
-                         lane_event now(recovery, job->nsp, here, event->frames(job->nsp), stamp);
-                         fan_out(*job, here, now);
+  (void)on_receivers(job_ptr(all, &all->job), recovery, cost, post_kind::control, choose,
+                     [all, recovery](lane_index here, std::uint64_t stamp) {
+                       const auto& [event, job, held] = *all;
+                       if (event.open(job) == nullptr) {
+                       } else if (recovery != nullptr || job.has_sockets(here)) {
+                         lane_event now(recovery, job.nsp, here, event.frames(job.nsp), stamp);
+                         fan_out(job, here, now);
                        } else {
-                         tell_actors(*job, here, {});
+                         tell_actors(job, here, {});
                        }
-                       port->handled(of, cluster::set_of(here));
+                       held.port->handled(held.of, cluster::set_of(here));
                      });
 }
 
@@ -176,7 +201,7 @@ void node_messages::carry_out(const request& r, cluster::broadcast_ack& m) {
     lanes = job->lanes();
   }
   if (lanes == 0) return port_->send_to(r.of.from, cluster::ack_expect{m.request, 0});
-  const auto allowed = port_->assign(r.of, lanes, priority::data);
+  const auto allowed = assign(r.of, lanes, priority::data);
   const auto unasked = static_cast<std::uint32_t>(std::popcount(lanes & ~allowed));
   if (allowed == 0) return port_->send_to(r.of.from, cluster::ack_expect{m.request, unasked});
   const auto id = next_ack_id(r.nsp);
@@ -257,7 +282,7 @@ void node_messages::call_handlers(const request& r, cluster::event_image image,
     port->send_to(to, cluster::server_answer{*asked, as_array(*values), attachments_of(*values)});
   };
   lane& home = server_.lanes().at(std::size_t{0});
-  if (port_->assign(r.of, cluster::set_of(home.index()), priority::data) == 0) {
+  if (assign(r.of, cluster::set_of(home.index()), priority::data, false) == 0) {
     return answer(errc::lane_full);
   }
   const auto cost = delivery_cost + image.size_bytes();

@@ -27,6 +27,7 @@ class node_messages final : public cluster::port::receiver {
 
  private:
   void receive(const cluster::receipt& of, cluster::message&& what) override;
+  void missed(const gap& what) override;
   [[nodiscard]] std::size_t room_size(std::string_view nsp, std::string_view room) override;
 
   // What a message holds until all lanes are done with it.
@@ -49,6 +50,11 @@ class node_messages final : public cluster::port::receiver {
   void carry_out(const request& r, cluster::server_emit_ack& m);
   void call_handlers(const request& r, cluster::event_image image,
                      std::optional<cluster::request_id> asked);
+
+  /// Of `wanted`, the lanes that may get the message. For the others it is a gap.
+  [[nodiscard]] cluster::lane_set assign(const cluster::receipt& of, cluster::lane_set wanted,
+                                         cluster::priority how, bool is_for_clients = true);
+  void report(const gap& what, cluster::lane_set lanes);
 
   server_core& server_;
   const std::shared_ptr<cluster::port> port_;

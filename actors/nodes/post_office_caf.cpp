@@ -16,7 +16,6 @@ using cluster::priority;
 namespace {
 
 constexpr auto any_number = ~std::uint64_t{0};
-constexpr milliseconds repeat_after{100};  // what a full link has refused
 
 std::string frame_of(actor_frame kind) {
   return {static_cast<char>(kind)};
@@ -115,19 +114,9 @@ void post_office::announce(const named_actor& one) {
   push_to_all(frame);
 }
 
-/// For all but letters. The member must know them, so all is told again if one is refused.
+/// For all but letters. After a gap both nodes tell everything again.
 void post_office::tell(const node_id& to, const bytes& frame) {
-  const auto at = peers_.find(to);
-  if (at == peers_.end() || at->second.is_behind) return;
-  if (!give_(to, frame, priority::control)) return;
-  at->second.is_behind = true;
-  service_->arm(*this, service_->now() + repeat_after);
-}
-
-void post_office::on_timer(time_point) {
-  for (auto& [who, about] : peers_) {
-    if (std::exchange(about.is_behind, false)) tell_all(who, true);
-  }
+  if (peers_.contains(to)) (void)node_.send(to, frame, priority::control);
 }
 
 void post_office::tell_all(const node_id& to, bool asks) {
@@ -153,13 +142,12 @@ void post_office::tell_all(const node_id& to, bool asks) {
 
 // -- members --------------------------------------------------------------------------------------
 
-void post_office::open(const node_id& self, sender give) {
+void post_office::open(const node_id& self, node_side node) {
   renewed(self);
-  give_ = std::move(give);
+  node_ = std::move(node);
   caf::binary_serializer sink(&unit_, own_node_);
   auto own = system_.node();
   (void)sink(own);
-  const std::lock_guard lock(outbox_mutex_);
   is_open_ = true;
 }
 
@@ -191,14 +179,14 @@ void post_office::gone(const node_id& who) {
 }
 
 void post_office::close() {
-  timer::cancel();
-  {
-    const std::lock_guard lock(outbox_mutex_);
-    is_open_ = false;
-    outbox_.clear();
+  is_open_ = false;
+  outbox_.close();
+  for (int pass = 0; pass < 2; ++pass) {  // what it has taken, and what waits
+    for (const outgoing& one : sending_) node_.pressure->withdraw(one.admitted_bytes);
+    outbox_.take(sending_);
   }
+  next_ = 0;
   peers_.clear();
-  give_ = {};
   names_.forget_members();
   stand_ins_.clear();
   {

@@ -11,8 +11,8 @@
 #include "actors/nodes/named_actors_caf.hpp"
 #include "actors/nodes/stand_in_caf.hpp"
 #include "runtime/directory/key_owner.hpp"
+#include "runtime/lanes/handoff_queue.hpp"
 #include "runtime/lanes/log_brake.hpp"
-#include "runtime/lanes/timer_wheel.hpp"
 
 #include <caf/proxy_registry.hpp>
 #include <caf/scoped_execution_unit.hpp>
@@ -31,7 +31,6 @@ namespace gossamer::detail {
 class post_office final : public far_actors,
                           public stand_in::postman,
                           private caf::proxy_registry::backend,
-                          private timer,
                           public std::enable_shared_from_this<post_office> {
  public:
   post_office(caf::actor_system& system, lane_group& lanes);
@@ -43,14 +42,14 @@ class post_office final : public far_actors,
   [[nodiscard]] std::uint64_t view() const override { return view_now_; }
   [[nodiscard]] counts counted() const override { return {sent_, received_, refused_}; }
 
-  void open(const node_id& self, sender give) override;
+  void open(const node_id& self, node_side node) override;
   void met(const node_id& who) override;
   void gone(const node_id& who) override;
   void missed(const node_id& who) override { tell_all(who, true); }
   void renewed(const node_id& self) override;
   void changed() override;
   void receive(const node_id& from, std::string_view frame) override;
-  [[nodiscard]] bool is_idle() override;
+  [[nodiscard]] bool is_idle() override { return outbox_.is_idle(); }
   void close() override;
 
   void send(const stand_in& to, caf::mailbox_element_ptr what) override;
@@ -58,20 +57,21 @@ class post_office final : public far_actors,
 
  private:
   struct outgoing {
-    node_id to{};  // none: all members
-    bytes frame{};
+    node_id to{};   // none: all members
+    bytes frame{};  // empty: a message for that node was dropped
     cluster::priority how = cluster::priority::control;
     caf::strong_actor_ptr asker{};  // who gets an error if it is refused
     caf::message_id id{};
     caf::actor_id ended = 0;  // the actor whose end this tells
+    std::size_t admitted_bytes = 0;
     [[nodiscard]] bool is_letter() const {
-      return static_cast<actor_frame>(frame.view().front()) == actor_frame::letter;
+      return !frame.empty() &&
+             static_cast<actor_frame>(frame.view().front()) == actor_frame::letter;
     }
   };
   /// A member, and what it wants to know.
   struct peer {
     std::set<caf::actor_id> watched;  // actors of this node
-    bool is_behind = false;           // it did not get all frames
   };
 
   caf::strong_actor_ptr make_proxy(caf::node_id node, caf::actor_id actor) override;
@@ -80,8 +80,10 @@ class post_office final : public far_actors,
   /// Those with the name, this node's first.
   [[nodiscard]] std::vector<caf::actor> find(const std::string& name, std::size_t at_most);
   void refuse(const caf::error& why, const caf::strong_actor_ptr& asker, caf::message_id id);
+  /// The same, and the node `to` gets a gap if nobody else learns of it.
+  void refuse_to(const outgoing& one, const caf::error& why);
   /// False if too much waits.
-  bool push(outgoing one);
+  bool push(outgoing&& one);
   void push(const node_id& to, const std::string& frame) { (void)push({to, bytes(frame)}); }
   void push_to_all(const std::string& frame) { push(node_id{}, frame); }
   void announce(const named_actor& one);
@@ -91,7 +93,6 @@ class post_office final : public far_actors,
   void tell(const node_id& to, const bytes& frame);
   /// All that the member must know. With `asks` it does the same.
   void tell_all(const node_id& to, bool asks);
-  void on_timer(time_point now) override;
 
   void hello(const node_id& from, wire::reader frame);
   void watch(const node_id& from, caf::actor_id who);
@@ -115,14 +116,13 @@ class post_office final : public far_actors,
   known_actors known_;
   named_actors names_{[this](const named_actor& one) { announce(one); }};
 
-  std::mutex outbox_mutex_;
-  std::vector<outgoing> outbox_;
-  std::size_t outbox_bytes_ = 0;
-  bool called_ = false;  // the service lane will empty it
-  bool is_open_ = false;
+  node_side node_;  // set before `is_open_`; only its `pressure` is for any thread
+  std::atomic<bool> is_open_{false};
+  handoff_queue<outgoing> outbox_;
+  std::mutex gaps_mutex_;
+  std::set<node_id> gaps_;  // whose marker waits in the outbox
 
   // Only on the service lane.
-  sender give_;
   std::vector<char> own_node_;  // CAF's id of this node, as CAF writes it
   directory::view_number view_;
   std::atomic<std::uint64_t> view_now_;

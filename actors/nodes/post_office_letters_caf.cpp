@@ -12,7 +12,8 @@ using cluster::priority;
 
 namespace {
 
-constexpr std::size_t urgent_bytes_max = 4096;  // of a letter that may use the reserve of a link
+/// Answers up to this size are never refused for backpressure.
+constexpr std::size_t urgent_bytes_max = 4096;
 
 }  // namespace
 
@@ -36,14 +37,24 @@ void post_office::send(const stand_in& to, caf::mailbox_element_ptr what) {
     one.how = priority::data;
     if (id.is_response()) one.asker = to.ctrl();  // a short error can take its place
   }
-  if (wrong) return refuse(wrong, one.asker, id);
+  if (wrong) return refuse_to(one, wrong);
   if (is_here(what->sender)) {
     known_.add(what->sender);
     if (id.is_request()) known_.asks({what->sender, id, to.home(), clock::now()});
   }
   one.frame = bytes(frame.data(), frame.size());
-  const auto asker = one.asker;
-  if (!push(std::move(one))) refuse(error_with(errc::link_full, "to another node"), asker, id);
+  // A letter that is refused is not moved.
+  // NOLINTNEXTLINE(bugprone-use-after-move)
+  if (!push(std::move(one))) refuse_to(one, error_with(errc::link_full, "to another node"));
+}
+
+void post_office::refuse_to(const outgoing& one, const caf::error& why) {
+  refuse(why, one.asker, one.id);
+  if (one.asker != nullptr) return;
+  std::unique_lock lock(gaps_mutex_);
+  if (!gaps_.insert(one.to).second) return;
+  lock.unlock();
+  (void)push({.to = one.to});
 }
 
 void post_office::tell_unlinked() {
@@ -65,42 +76,39 @@ void post_office::refuse(const caf::error& why, const caf::strong_actor_ptr& ask
 
 // -- the outbox -----------------------------------------------------------------------------------
 
-bool post_office::push(outgoing one) {
-  {
-    const std::lock_guard lock(outbox_mutex_);
-    if (!is_open_) return true;  // there are no others
-    const std::size_t at_most = (one.how == priority::data ? 1 : 2) * outbox_bytes_max;
-    if (one.is_letter() && outbox_bytes_ + one.frame.size() > at_most) return false;
-    outbox_bytes_ += one.frame.size();
-    outbox_.push_back(std::move(one));
-    if (std::exchange(called_, true)) return true;
-  }
-  (void)service_->post([self = shared_from_this()] { self->run(); });
-  return true;
+bool post_office::push(outgoing&& one) {
+  if (!is_open_) return true;  // there are no others
+  const std::size_t size = one.frame.size();
+  const bool is_letter = one.is_letter();
+  if (is_letter && !node_.pressure->admit(size, one.how)) return false;
+  const std::size_t admitted = one.admitted_bytes = is_letter ? size : 0;
+  const handoff pushed =
+      outbox_.push(std::move(one), size, is_letter ? outbox_bytes_max : outbox_.unlimited);
+  if (pushed == handoff::first) (void)service_->post([self = shared_from_this()] { self->run(); });
+  if (pushed == handoff::full || pushed == handoff::closed) node_.pressure->withdraw(admitted);
+  return pushed != handoff::full;
 }
 
 /// A part of the outbox in each turn, because the lane has other work.
 void post_office::run() {
   constexpr std::size_t frames_per_turn = 1000;
   if (next_ == sending_.size()) {
-    sending_.clear();
+    outbox_.take(sending_);
     next_ = 0;
-    const std::lock_guard lock(outbox_mutex_);
-    sending_.swap(outbox_);
-    outbox_bytes_ = 0;
   }
   const std::size_t end = std::min(sending_.size(), next_ + frames_per_turn);
   for (; next_ < end; ++next_) carry_out(std::exchange(sending_[next_], {}));
-  {
-    const std::lock_guard lock(outbox_mutex_);
-    called_ = next_ < sending_.size() || !outbox_.empty();
-    if (!called_) return;
-  }
+  if (!outbox_.runs_again(next_ < sending_.size())) return;
   (void)service_->post([self = shared_from_this()] { self->run(); });
 }
 
 void post_office::carry_out(const outgoing& one) {
-  if (one.to == node_id{}) {
+  node_.pressure->passed_on(one.admitted_bytes);
+  if (one.frame.empty()) {
+    const std::lock_guard lock(gaps_mutex_);
+    gaps_.erase(one.to);
+    node_.dropped_for(one.to);
+  } else if (one.to == node_id{}) {
     for (const auto& [who, about] : peers_) tell(who, one.frame);
   } else if (one.ended != 0) {
     const auto at = peers_.find(one.to);
@@ -111,16 +119,11 @@ void post_office::carry_out(const outgoing& one) {
     tell(one.to, one.frame);
   } else if (!peers_.contains(one.to)) {
     refuse(caf::exit_reason::remote_link_unreachable, one.asker, one.id);
-  } else if (const auto failed = give_(one.to, one.frame, one.how)) {
+  } else if (const auto failed = node_.send(one.to, one.frame, one.how)) {
     refuse(error_with(errc::link_full, failed.message()), one.asker, one.id);
   } else {
     ++sent_;
   }
-}
-
-bool post_office::is_idle() {
-  const std::lock_guard lock(outbox_mutex_);
-  return !called_;
 }
 
 // -- receiving ------------------------------------------------------------------------------------
@@ -147,6 +150,7 @@ void post_office::letter_arrived(const node_id& from, std::string_view frame) {
     if (in.id.is_request()) known_.answered(in.from_here, in.id);  // it is answered on this node
   }
   const auto to = own_actor(in.to);
+  if (wrong && in.id.is_async()) node_.dropped_from(from);
   if (wrong) return refuse(wrong, in.id.is_response() ? to : in.from, in.id);
   if (in.id.is_response()) known_.answered(in.to, in.id);
   const std::size_t size = frame.size();
@@ -157,6 +161,7 @@ void post_office::letter_arrived(const node_id& from, std::string_view frame) {
   }
   const auto unread = unread_of(in.to);
   if (*unread + size > unread_bytes_max && !in.id.is_response()) {
+    if (in.id.is_async()) node_.dropped_from(from);
     return refuse(error_with(errc::link_full, "the actor does not read its messages"), in.from,
                   in.id);
   }

@@ -156,10 +156,9 @@ error_code send_beyond(const nsp_core& nsp, const audience& to, const socketio::
 /// `actor`: the room actor that sends it, and does not get it.
 error_code send_everywhere(nsp_core& nsp, const audience& to, socketio::frame_set frames,
                            const void* actor = nullptr) {
-  const auto beyond = send_beyond(nsp, to, frames);
-  const auto here =
-      send_here(std::make_shared<const selection_job>(nsp, to, actor), std::move(frames));
-  return here ? here : beyond;
+  // What the links refuse reaches nobody, so the caller can try again.
+  if (const auto refused = send_beyond(nsp, to, frames)) return refused;
+  return send_here(std::make_shared<const selection_job>(nsp, to, actor), std::move(frames));
 }
 
 error_code broadcast(nsp_core& nsp, const audience& to, socketio::frame_set frames) {

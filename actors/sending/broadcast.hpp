@@ -40,7 +40,7 @@ error_code on_receivers(const job_ptr& job, recovery* recovery, std::size_t cost
     worst = on_lanes(
         job, mask & ~own_bit, cost, kind, [act, now](lane_index here) { act(here, now); },
         [recovery](lane_index here) {
-          if (recovery != nullptr) recovery->refused(here);
+          if (recovery != nullptr) recovery->missed(here);
         });
   });
   if ((mask & own_bit) != 0) act(own->index(), stamp);

@@ -107,8 +107,8 @@ recovery::lane_part& recovery::part(lane_index lane) const {
 
 // -- sending --------------------------------------------------------------------------------------
 
-void recovery::refused(lane_index lane) {
-  part(lane).refused.fetch_add(1, std::memory_order_relaxed);
+void recovery::missed(lane_index lane) {
+  part(lane).missed.fetch_add(1, std::memory_order_relaxed);
 }
 
 recovery::stored recovery::store(const nsp_core& nsp, lane_index here,
@@ -181,7 +181,7 @@ void recovery::begin(socket_core& socket) {
   auto& lane = server_.lanes().at(socket.home_lane);
   auto& mine = part(socket.home_lane);
   const session_id pid(lane.random(), server_.lanes().tag(), lane.index());
-  mine.of(socket) = {true, pid, {}};
+  mine.of(socket) = {true, pid, {}, mine.missed.load(std::memory_order_relaxed)};
   mine.connected[pid] = &socket;
 }
 
@@ -207,7 +207,9 @@ bool recovery::leave(const socket_core& socket, disconnect_reason reason) {
   std::vector<rooms::room_ptr> rooms;
   for (const auto& one : socket.memberships()) rooms.push_back(one.where);
   for (const auto& room : rooms) session.rooms.push_back(room.get());
-  session.holds = hold(socket.nsp, socket.home_lane, socket.id, std::move(rooms));
+  auto held = hold(socket.nsp, socket.home_lane, socket.id, std::move(rooms));
+  held->missed_before = ended.missed_before;
+  session.holds = std::move(held);
   put(socket.home_lane, std::move(session));
   return true;
 }
@@ -216,7 +218,7 @@ std::shared_ptr<recovery::holdings> recovery::hold(nsp_core& nsp, lane_index her
                                                    const socket_id& id,
                                                    std::vector<rooms::room_ptr> rooms) {
   auto held = std::make_shared<holdings>(nsp, here, id, std::move(rooms));
-  held->refused_before = part(here).refused.load(std::memory_order_relaxed);
+  held->missed_before = part(here).missed.load(std::memory_order_relaxed);
   return held;
 }
 

@@ -104,9 +104,10 @@ class recovery {
     const auto found = moved_.find(who.id);
     return found == moved_.end() ? who.home : found->second;
   }
-  /// Notes that a lane has refused a broadcast: its sessions that are away may have a gap. Any
-  /// thread.
-  void refused(lane_index lane);
+  /// A lane has missed an event. None of its present sessions will recover, whether its client is
+  /// away or connected. Any thread.
+  void missed(lane_index lane);
+
   struct stored {
     socketio::frame_set frames;  // with the offset
     std::uint64_t position = 0;

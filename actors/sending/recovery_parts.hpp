@@ -21,6 +21,7 @@ struct recovery::live {
   bool used = false;
   session_id pid;
   recovery_tail tail;
+  std::uint64_t missed_before = 0;  // by its lane, when the session began there
 };
 
 // What a lane holds for a session that is away.
@@ -30,7 +31,7 @@ struct recovery::holdings {
   std::vector<rooms::room_ptr> rooms;
   boost::json::object data;
   std::vector<std::pair<const void*, std::shared_ptr<void>>> typed_data;
-  std::uint64_t refused_before = 0;
+  std::uint64_t missed_before = 0;
   bool claimed = false;  // a client is coming back to it
 
   holdings(nsp_core& its_nsp, lane_index lane, const socket_id& its_id,
@@ -116,7 +117,7 @@ struct recovery::lane_part final : timer {
   boost::unordered_flat_map<session_id, socket_core*, short_id_hash> connected;
   std::unordered_map<std::uint64_t, std::unique_ptr<arrival>> arrivals;
   std::uint64_t last_arrival = 0;
-  std::atomic<std::uint64_t> refused{0};
+  std::atomic<std::uint64_t> missed{0};
   std::atomic<std::size_t> shown_sessions{0}, shown_events{0}, shown_bytes{0};
   bool armed = false;
 };

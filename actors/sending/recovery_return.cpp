@@ -39,7 +39,8 @@ bool recovery::is_whole(lane_index here, const return_ticket& ticket) {
   const auto* session = mine.log.find(ticket.pid);
   if (session == nullptr || session->until <= mine.now()) return false;
   const auto& held = *static_cast<const holdings*>(session->holds.get());
-  if (held.refused_before != mine.refused.load(std::memory_order_relaxed)) return false;
+  if (held.missed_before != mine.missed.load(std::memory_order_relaxed)) return false;
+  if (server_.nodes != nullptr && server_.nodes->may_miss_messages()) return false;
   return mine.log.has_since(session->tail, ticket.offset);
 }
 
@@ -177,11 +178,11 @@ void recovery::hand_over(const std::shared_ptr<move>& moving) {
   auto& mine = part(moving->from);
   auto session = mine.log.take(moving->ticket.pid);
   mine.show();
-  // Stays true if the session is gone or this lane has refused an event: the tail then has a gap.
+  // Stays true if the session is gone or this lane has missed an event: the tail then has a gap.
   moving->tail.cut = true;
   if (session) {
     auto& held = *static_cast<holdings*>(session->holds.get());
-    if (held.refused_before == mine.refused.load(std::memory_order_relaxed)) {
+    if (held.missed_before == mine.missed.load(std::memory_order_relaxed)) {
       mine.log.has_until(session->tail, moving->ticket.offset);
       moving->tail = mine.log.leave(session->tail, moving->end);
     }
@@ -244,9 +245,10 @@ std::optional<recovery::resumed> recovery::resume(socket_core& socket,
   mine.show();
   resumed back;
   back.missed = std::move(*mine.log.since(session.tail, ticket.offset));
-  back.rooms = static_cast<const holdings*>(session.holds.get())->rooms;
+  const auto& held = *static_cast<const holdings*>(session.holds.get());
+  back.rooms = held.rooms;
   back.holds = std::move(session.holds);
-  mine.of(socket) = {true, ticket.pid, std::move(session.tail)};
+  mine.of(socket) = {true, ticket.pid, std::move(session.tail), held.missed_before};
   mine.connected[ticket.pid] = &socket;
   counts_.recovered.fetch_add(1, std::memory_order_relaxed);
   return back;

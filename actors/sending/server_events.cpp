@@ -47,8 +47,8 @@ error_code emit_to_servers(const nsp_ref& nsp, std::string_view event, const arg
   }
   auto image = socketio::image_of(name, event, items);
   if (!done) {
-    (void)nodes->send(cluster::server_emit{std::move(image)}, cluster::priority::control);
-    return {};
+    return as_lane_full(
+        nodes->send(cluster::server_emit{std::move(image)}, cluster::priority::data));
   }
   const auto answered = std::make_shared<const broadcast_ack_handler>(std::move(done));
   const auto failed = nodes->ask(

@@ -172,6 +172,8 @@ class server_core {
   std::shared_ptr<room_actors> actors;
   /// The way to other nodes; null without a cluster. Set it before the first namespace is made.
   std::shared_ptr<cluster::port> nodes;
+  /// Gets each gap, with the lanes whose clients may be affected. Runs on: the service lane.
+  std::function<void(const gap&, cluster::lane_set)> on_gap;
 
  private:
   struct slot {

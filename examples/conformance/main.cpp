@@ -20,6 +20,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <gossamer/actors.hpp>
+#include <gossamer/cluster.hpp>
 #include <gossamer/engine_session.hpp>
 #include <gossamer/parser.hpp>
 #include <memory>
@@ -110,11 +111,17 @@ gossamer::cluster_options cluster_of(unsigned offset) {
   gossamer::cluster_options how;
   if (!conformance::is_node()) return how;
   how.name = env("NODE_NAME", "a");
-  how.listen = "127.0.0.1:" + env("NODE_PORT", "");
+  how.listen = env("NODE_HOST", "127.0.0.1") + ":" + env("NODE_PORT", "");
   std::istringstream seeds(env("JOIN", ""));
   for (std::string one; std::getline(seeds, one, ',');) how.join.push_back(one);
   how.secret = env("CLUSTER_SECRET", "");
-  how.profile = "fast";
+  how.profile = env("CLUSTER_PROFILE", "fast");
+  how.control_dir = env("CONTROL_DIR", "");
+  how.on_gap = env("ON_GAP", "notify");
+  how.legacy_links = env("LEGACY_LINKS", "1") == "1";
+  if (const auto size = env("LINK_QUEUE_BYTES", ""); !size.empty()) {
+    how.link_queue_bytes_max = std::stoul(size);
+  }
   how.scope = "app" + std::to_string(offset);
   return how;
 }
@@ -219,12 +226,26 @@ other_apps other_apps_of(const std::string& profile, echo_acceptor& echo) {
 }
 
 bool listen(gossamer::server& io, unsigned offset) {
+  io.cluster().on_gap([offset](const gossamer::gap& lost) {
+    std::printf("GAP %s %s %u\n", std::string(text(lost.cause)).c_str(),
+                lost.node.empty() ? "-" : lost.node.c_str(), offset);
+    std::fflush(stdout);
+  });
   const auto where = address_of(offset);
   const auto bound = io.listen(where);
   if (!bound) {
     std::fprintf(stderr, "cannot listen on %s:%u: %s\n", where.host.c_str(), where.port,
                  bound.error().message().c_str());
   }
+  return bound.has_value();
+}
+
+bool listen_ops(gossamer::server& io) {
+  const auto port = static_cast<std::uint16_t>(std::stoul(env("OPS_PORT", "0")));
+  if (port == 0) return true;
+  const auto bound = io.listen_ops({.host = env("HOST", "127.0.0.1"), .port = port});
+  if (!bound)
+    std::fprintf(stderr, "cannot listen on OPS_PORT: %s\n", bound.error().message().c_str());
   return bound.has_value();
 }
 
@@ -269,7 +290,7 @@ int serve() {
   const auto others = other_apps_of(profile, echo);
   bool all = listen(io, 0);
   for (const auto& other : others) all = all && listen(other->io, other->offset);
-  if (!all) return 1;
+  if (!all || !listen_ops(io)) return 1;
   std::puts("READY");
   std::fflush(stdout);
   wait_for(ends);

@@ -1,8 +1,6 @@
 #include "gateway/admin/control_socket.hpp"
 
 #include "gateway/admin/members_text.hpp"
-#include "gateway/cluster/node_host.hpp"
-#include "gateway/cluster/terms.hpp"
 
 #include <algorithm>
 #include <csignal>
@@ -51,12 +49,13 @@ void change_keys(links::cluster_node& node, change what, const http::routed_requ
   if (node.keys().empty()) {
     return response.status(conflict).send("this node has no secret: restart it with one\n");
   }
-  if (secret.size() < cluster_secret_min) {
+  if (secret.size() < links::secret_bytes_min) {
     return response.status(bad_request)
-        .send(fmt::format("a secret must have at least {} bytes\n", cluster_secret_min));
+        .send(fmt::format("a secret must have at least {} bytes\n", links::secret_bytes_min));
   }
   const auto changed = (node.keys().*what)(links::cluster_key(secret));
   if (!changed) return response.status(conflict).send(changed.error().message() + "\n");
+  if (what == &membership::key_ring::remove) node.close_revoked_links();
   response.send(node.key_names() + "\n");
 }
 

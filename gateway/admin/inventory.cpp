@@ -1,7 +1,7 @@
 #include "gateway/admin/inventory.hpp"
 
 #include "gateway/admin/text_table.hpp"
-#include "runtime/links/legacy/handshake_message.hpp"
+#include "runtime/links/verdict.hpp"
 
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>

@@ -2,8 +2,10 @@
 
 #include "gateway/admin/text_table.hpp"
 #include "gossamer/json_string.hpp"
-#include "runtime/links/legacy/handshake_message.hpp"
+#include "runtime/links/verdict.hpp"
+#include "runtime/node/cluster_node.hpp"
 #include "runtime/node/membership_news.hpp"
+#include "runtime/node/partial_partition.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -54,7 +56,32 @@ std::vector<std::string> row_of_member(const member& m, std::chrono::system_cloc
           is_self || !lives ? "-" : bytes_text(m.queued_bytes)};
 }
 
+member_state state_of(membership::status s) {
+  switch (s) {
+    case membership::status::alive: return member_state::up;
+    case membership::status::suspect: return member_state::suspect;
+    case membership::status::dead: return member_state::down;
+    case membership::status::left: break;
+  }
+  return member_state::left;
+}
+
 }  // namespace
+
+member public_member(const links::member_view& from) {
+  const auto age =
+      std::chrono::duration_cast<std::chrono::system_clock::duration>(clock::now() - from.since);
+  return {from.record.name,
+          from.record.id.text(),
+          from.record.at.text(),
+          state_of(from.state),
+          std::chrono::system_clock::now() - age,
+          std::string(links::version_in(from.record.metadata)),
+          from.linked,
+          from.queued_bytes,
+          std::chrono::duration_cast<std::chrono::microseconds>(from.round_trip),
+          from.record.leaving};
+}
 
 std::string members_json(std::span<const member> all) {
   if (all.empty()) return R"({"self":null,"members":[]})";

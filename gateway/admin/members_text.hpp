@@ -9,7 +9,14 @@
 #include <span>
 #include <string>
 
+namespace gossamer::links {
+struct member_view;
+}
+
 namespace gossamer::detail {
+
+/// The member as programs see it.
+[[nodiscard]] member public_member(const links::member_view& from);
 
 /// `{"self":{...},"members":[{"name":"a","state":"up",...}]}`. The first member is this node.
 [[nodiscard]] std::string members_json(std::span<const member> all);

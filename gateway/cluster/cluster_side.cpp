@@ -1,5 +1,6 @@
 #include "gateway/cluster/cluster_side.hpp"
 
+#include "gateway/admin/members_text.hpp"
 #include "runtime/directory/key_owner.hpp"
 
 #include <algorithm>
@@ -39,6 +40,10 @@ void cluster_handle::on_member(const plain_function<void(const member&)>& handle
   side_->on_member(handler.get());
 }
 
+void cluster_handle::on_gap(const plain_function<void(const gap&)>& handler) {
+  side_->on_gap(handler.get());
+}
+
 key_owner cluster_handle::owner_of(std::string_view key) const {
   return side_->owner_of(std::string(key));
 }
@@ -64,7 +69,7 @@ void cluster_side::enter(lane_group& lanes, const cluster_options& how, const st
   if (actors_ != host_->actors()) actors_->close();
   actors_ = host_->actors();
   scope_ = scope;
-  port_ = std::make_shared<links::node_port>(lanes, scope, how.label);
+  port_ = std::make_shared<links::node_port>(lanes, scope, how.label, host_->signals());
 }
 
 void cluster_side::show(const inventory& what) {
@@ -124,6 +129,11 @@ void cluster_side::on_member(std::function<void(const member&)> what) {
   handlers_.push_back(std::make_shared<const std::function<void(const member&)>>(std::move(what)));
 }
 
+void cluster_side::on_gap(std::function<void(const gap&)> what) {
+  const std::lock_guard lock(mutex_);
+  gap_handlers_.push_back(std::make_shared<const std::function<void(const gap&)>>(std::move(what)));
+}
+
 void cluster_side::unknown_session(std::string_view sid, const logger& log) {
   const auto id = session_id::parse(sid);
   const auto tags = port_ == nullptr ? nullptr : port_->tags();
@@ -158,7 +168,7 @@ cluster_side::term cluster_side::term_of(const std::string& key) const {
   const auto& self = now->members.front().record;
   const bool here = *owner == self.name;
   term found{{*owner, here, now->number}};
-  if (here && !self.leaving) found.life = {self.epoch, self.incarnation};
+  if (here && !self.leaving) found.life = {self.epoch, now->refutations};
   return found;
 }
 
@@ -193,12 +203,21 @@ void cluster_side::tell_owners() {
   run_waiting(calls);
 }
 
-void cluster_side::tell(const member& changed) {
+template <class T>
+void cluster_side::tell_all(const std::vector<handler<T>>& handlers, const T& what) {
   std::unique_lock lock(mutex_);
-  for (const auto& each : handlers_) waiting_.emplace_back([each, changed] { (*each)(changed); });
-  const std::size_t calls = handlers_.size();
+  for (const auto& each : handlers) waiting_.emplace_back([each, what] { (*each)(what); });
+  const std::size_t calls = handlers.size();
   lock.unlock();
   run_waiting(calls);
+}
+
+void cluster_side::tell(const member& changed) {
+  tell_all(handlers_, changed);
+}
+
+void cluster_side::tell(const gap& what) {
+  tell_all(gap_handlers_, what);
 }
 
 /// The lane may run calls that were scheduled together in any order, so each runs the oldest one.

@@ -64,6 +64,9 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   /// Null before the node has started.
   [[nodiscard]] std::shared_ptr<const links::cluster_view> view() const;
   void on_member(std::function<void(const member&)> what);
+  void on_gap(std::function<void(const gap&)> what);
+  /// Calls the handlers of `on_gap`.
+  void tell(const gap& what);
   /// This server does not know the session. Logs it, at most once a minute, if no member can have
   /// made its id.
   void unknown_session(std::string_view sid, const logger& log);
@@ -77,9 +80,11 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   /// Shared by all its calls, because it may have state.
   template <class T>
   using handler = std::shared_ptr<const std::function<void(const T&)>>;
+  template <class T>
+  void tell_all(const std::vector<handler<T>>& handlers, const T& what);
   struct term {
     key_owner owner;
-    /// Epoch and incarnation of this node, if it is the owner and stays.
+    /// Epoch and refutations of this node, if it is the owner and stays.
     std::pair<std::uint64_t, std::uint64_t> life{};
   };
   struct watched_key {
@@ -101,6 +106,7 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   log_brake brake_;
   std::mutex mutex_;
   std::vector<handler<member>> handlers_;
+  std::vector<handler<gap>> gap_handlers_;
   std::vector<watched_key> keys_;
   std::deque<std::function<void()>> waiting_;  // calls of handlers, in order
 };

@@ -1,5 +1,6 @@
 #include "gateway/cluster/node_host.hpp"
 
+#include "gateway/admin/members_text.hpp"
 #include "gateway/cluster/terms.hpp"
 #include "gossamer/errc.hpp"
 #include "runtime/lanes/left_behind.hpp"
@@ -36,16 +37,6 @@ all_hosts& hosts() {
   return all;
 }
 
-member_state state_of(status s) {
-  switch (s) {
-    case status::alive: return member_state::up;
-    case status::suspect: return member_state::suspect;
-    case status::dead: return member_state::down;
-    case status::left: break;
-  }
-  return member_state::left;
-}
-
 std::optional<status> status_after(notice_kind kind) {
   switch (kind) {
     case notice_kind::up:
@@ -59,21 +50,6 @@ std::optional<status> status_after(notice_kind kind) {
 }
 
 }  // namespace
-
-member public_member(const links::member_view& from) {
-  const auto age =
-      std::chrono::duration_cast<std::chrono::system_clock::duration>(clock::now() - from.since);
-  return {from.record.name,
-          from.record.id.text(),
-          from.record.at.text(),
-          state_of(from.state),
-          std::chrono::system_clock::now() - age,
-          from.record.metadata,
-          from.linked,
-          from.queued_bytes,
-          std::chrono::duration_cast<std::chrono::microseconds>(from.round_trip),
-          from.record.leaving};
-}
 
 links::checked<std::shared_ptr<node_host>> node_host::enter(
     lane_group& lanes, const cluster_options& how, const std::string& scope,
@@ -108,7 +84,8 @@ node_host::node_host(lane_group& lanes, cluster_options how, links::carrier_fact
     : lanes_(lanes),
       options_(std::move(how)),
       make_carrier_(std::move(make_carrier)),
-      actors_(std::move(actors)) {}
+      actors_(std::move(actors)),
+      signals_(std::make_shared<links::node_signals>(link_settings_of(options_))) {}
 
 node_host::~node_host() {
   const std::lock_guard lock(hosts().mutex);
@@ -153,31 +130,54 @@ void node_host::open(links::cluster_settings settings, outcome& done) {
   if (options_.exit_when_unwell) {
     settings.when_unfit = [] { std::quick_exit(unwell_exit_code); };
   }
-  auto opened = links::cluster_node::open(lanes_, std::move(settings), make_carrier_,
-                                          [this](const auto& n) { on_notice(n); });
+  auto opened =
+      links::cluster_node::open(lanes_, std::move(settings), make_carrier_, listeners(), signals_);
   if (!opened) return done.set_value(opened.error());
   node_ = std::move(*opened);
   met_at_ = lanes_.service().now();
-  node_->set_receiver(
-      [this](const auto& of, cluster::message&& what) { on_message(of, std::move(what)); });
-  node_->set_loss_listener([this](const node_id& who) {
-    publish_tags();
-    for (const auto& port : ports_) port->lose(who);
-  });
-  node_->set_gap_listener([this](const node_id& who) { actors_->missed(who); });
-  node_->set_count_listener([this](auto key, auto sum) {
-    for (const auto& port : ports_) port->set_count(key, sum);
-  });
   const auto& self = node_->self();
-  actors_->open(self.id, [this](const node_id& to, bytes frame, cluster::priority how) {
-    return node_->send(to, cluster::carried{cluster::layer::actors, std::move(frame)}, how);
-  });
+  actors_->open(self.id, side_for_actors());
   lanes_.set_tag(self.tag);
   lanes_.options().log.info(
       "cluster: node {} listens on {}{}", self.name, self.at.text(),
       node_->keys().empty() ? ", for this machine only: it has no secret" : "");
   flush();
   done.set_value(std::nullopt);
+}
+
+links::cluster_node::listeners node_host::listeners() {
+  links::cluster_node::listeners tell;
+  tell.member = [this](const auto& n) { on_notice(n); };
+  tell.message = [this](const auto& of, cluster::message&& what) {
+    on_message(of, std::move(what));
+  };
+  tell.count = [this](auto key, auto sum) {
+    for (const auto& port : ports_) port->set_count(key, sum);
+  };
+  tell.streams_lost = [this](const node_id& who) {
+    publish_tags();
+    for (const auto& port : ports_) port->lose(who);
+  };
+  tell.missed = [this](const node_id& who) { actors_->missed(who); };
+  tell.gap = [this](const gap& what) {
+    for (const auto& port : ports_) port->report(what);
+  };
+  return tell;
+}
+
+far_actors::node_side node_host::side_for_actors() {
+  far_actors::node_side side;
+  side.send = [this](const node_id& to, bytes frame, cluster::priority how) {
+    return node_->send(to, cluster::carried{cluster::layer::actors, std::move(frame)}, how);
+  };
+  side.dropped_for = [this](const node_id& to) {
+    (void)node_->send(to, cluster::gap_marker{false}, cluster::priority::control);
+  };
+  side.dropped_from = [this](const node_id& from) {
+    node_->report_gap(from, gap_cause::refused, false);
+  };
+  side.pressure = {signals_, &signals_->pressure};
+  return side;
 }
 
 void node_host::connect(std::shared_ptr<links::node_port> port) {

@@ -70,6 +70,7 @@ class node_host final : private timer,
   /// False if the options name no seeds.
   [[nodiscard]] bool looks_for_others() const { return !options_.join.empty(); }
   [[nodiscard]] const std::shared_ptr<far_actors>& actors() const { return actors_; }
+  [[nodiscard]] const std::shared_ptr<links::node_signals>& signals() const { return signals_; }
   [[nodiscard]] bool is_ending() const;
   /// Null before the node has started. Any thread.
   [[nodiscard]] std::shared_ptr<const links::cluster_view> latest() const;
@@ -84,6 +85,8 @@ class node_host final : private timer,
   // These run on the service lane.
   [[nodiscard]] std::vector<control_socket::server> servers() const;
   void open(links::cluster_settings settings, outcome& done);
+  [[nodiscard]] links::cluster_node::listeners listeners();
+  [[nodiscard]] far_actors::node_side side_for_actors();
   void on_notice(const membership::notice& n);
   void on_message(const cluster::receipt& of, cluster::message&& what);
   [[nodiscard]] std::shared_ptr<const cluster::port::tag_owners> tags() const;
@@ -97,6 +100,7 @@ class node_host final : private timer,
   const cluster_options options_;
   const links::carrier_factory make_carrier_;
   const std::shared_ptr<far_actors> actors_;
+  const std::shared_ptr<links::node_signals> signals_;
 
   std::mutex starting_;
   bool started_ = false;
@@ -119,8 +123,5 @@ class node_host final : private timer,
   bool ending_ = false;                    // the last user has gone
   std::optional<std::future<void>> left_;  // while it ends
 };
-
-/// The member as programs see it. Runs on: any thread.
-[[nodiscard]] member public_member(const links::member_view& from);
 
 }  // namespace gossamer::detail

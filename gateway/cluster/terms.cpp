@@ -47,9 +47,9 @@ links::checked<std::string> read_secret(const std::string& path) {
   const auto end = text->find_last_not_of(" \t\r\n");
   const std::string secret = text->substr(0, end == std::string::npos ? 0 : end + 1);
   // A complaint could be made of a string too.
-  if (secret.size() >= cluster_secret_min) return {boost::system::in_place_value, secret};
+  if (secret.size() >= links::secret_bytes_min) return {boost::system::in_place_value, secret};
   return complaint{fmt::format("{}: must have a secret of at least {} bytes, but has {}", path,
-                               cluster_secret_min, secret.size())};
+                               links::secret_bytes_min, secret.size())};
 }
 
 std::optional<std::string> contradiction_in(const cluster_options& of) {
@@ -71,6 +71,12 @@ std::optional<std::string> contradiction_in(const cluster_options& of) {
       of.listen);
 }
 
+cluster::link_settings link_settings_of(const cluster_options& of) {
+  cluster::link_settings made;
+  made.queue_bytes_max = of.link_queue_bytes_max;
+  return made;
+}
+
 links::checked<links::cluster_settings> settings_of(const cluster_options& of) {
   links::cluster_settings made;
   const auto listen = links::parse_host_and_port(of.listen);
@@ -88,6 +94,8 @@ links::checked<links::cluster_settings> settings_of(const cluster_options& of) {
   made.state_dir = of.state_dir;
   made.timing = timing_of(of.profile);
   made.lane_dead = of.lane_dead;
+  made.link = link_settings_of(of);
+  made.legacy_links = of.legacy_links;
   return made;
 }
 

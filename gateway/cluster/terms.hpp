@@ -19,8 +19,9 @@ namespace gossamer::detail {
 /// Reads the files with secrets. The options have no contradictions.
 [[nodiscard]] links::checked<links::cluster_settings> settings_of(const cluster_options& of);
 
-inline constexpr std::size_t cluster_secret_min = 16;  // bytes
 /// Reads a secret from a file, without blanks and line feeds at its end.
 [[nodiscard]] links::checked<std::string> read_secret(const std::string& path);
+
+[[nodiscard]] cluster::link_settings link_settings_of(const cluster_options& of);
 
 }  // namespace gossamer::detail

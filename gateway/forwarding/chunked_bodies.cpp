@@ -62,14 +62,14 @@ void chunked_bodies::begin_bodies(const node_id& to, messages& now) {
 void chunked_bodies::next_parts(const direction& to, messages& now) {
   leaving& rest = leaving_.at(to);
   const auto follows = [&](auto& last) {
-    while (rest.body.size() - rest.sent > part_max) {
-      if (rest.sent + part_max > rest.credited + unread_max) return false;
+    while (rest.body.size() - rest.window.sent() > part_max) {
+      if (!rest.window.may_send()) return false;
       now.emplace_back(forward_data{to.stream, last.engine, to.to_session,
-                                    part_of(rest.body, rest.sent, part_max)});
-      rest.sent += part_max;
+                                    part_of(rest.body, rest.window.sent(), part_max)});
+      rest.window.add(part_max);
       ++credits_owed_[to.peer];
     }
-    last.body = part_of(rest.body, rest.sent, part_max);
+    last.body = part_of(rest.body, rest.window.sent(), part_max);
     return true;
   };
   auto* const asked = std::get_if<forward_request>(&rest.last);
@@ -115,8 +115,8 @@ std::vector<message> chunked_bodies::credited(const node_id& from, const forward
   const auto found = leaving_.find(to);
   if (found == leaving_.end() || !found->second.begun) return {};
   // A peer cannot have got more than was sent.
-  const auto total = std::min<std::uint64_t>(what.total_bytes, found->second.sent);
-  found->second.credited = std::max(found->second.credited, total);
+  const auto total = std::min<std::uint64_t>(what.total_bytes, found->second.window.sent());
+  found->second.window.credit(total);
   messages now;
   next_parts(to, now);
   begin_bodies(from, now);
@@ -126,7 +126,7 @@ std::vector<message> chunked_bodies::credited(const node_id& from, const forward
 bool chunked_bodies::is_due(const node_id& from, const forward_credit& what) const {
   const auto found = leaving_.find({from, what.stream, !what.to_session});
   if (found == leaving_.end()) return credits_owed_.contains(from);  // for its last parts
-  return what.total_bytes <= found->second.sent || what.total_bytes == all_credit;
+  return what.total_bytes <= found->second.window.sent() || what.total_bytes == all_credit;
 }
 
 // -- at the receiver ------------------------------------------------------------------------------
@@ -135,7 +135,7 @@ forward_credit chunked_bodies::received(const node_id& from, const forward_data&
   arriving& rest = arriving_[{from, what.stream, what.to_session}];
   const std::size_t size = what.payload.size();
   std::size_t& held = held_[from];
-  rest.total += size;
+  rest.window.add(size);
   if (rest.too_large || held + size > held_max) {
     held -= std::exchange(rest.body, {}).size();
     rest.too_large = true;
@@ -143,7 +143,7 @@ forward_credit chunked_bodies::received(const node_id& from, const forward_data&
     held += size;
     rest.body += what.payload.view();
   }
-  return {what.stream, what.engine, !what.to_session, rest.total};
+  return {what.stream, what.engine, !what.to_session, rest.window.report(0, 0).value_or(0)};
 }
 
 std::optional<std::string> chunked_bodies::complete(const node_id& from,

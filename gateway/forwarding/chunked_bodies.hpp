@@ -4,11 +4,12 @@
 //     sender  == forward_data, forward_data, ... ==  the message with the last part ==>  receiver
 //             <== forward_credit for each part ==
 //
-// Pure. Limits: `unread_max` of a body may wait at the receiver's link, and `held_max` bytes of one
-// sender at the receiver. So a sender begins bodies of at most `begun_max` bytes, and the others
-// wait for their turn.
+// Pure. Limits: a window (stream_credit.hpp) of a body may wait at the receiver's link, and
+// `held_max` bytes of one sender at the receiver. So a sender begins bodies of at most `begun_max`
+// bytes, and the others wait for their turn.
 #pragma once
 
+#include "gateway/transport/stream_credit.hpp"
 #include "gossamer/ids.hpp"
 #include "runtime/cluster/message.hpp"
 
@@ -25,8 +26,7 @@ namespace gossamer::detail {
 
 class chunked_bodies {
  public:
-  static constexpr std::size_t part_max = 64U << 10U;
-  static constexpr std::size_t unread_max = 4 * part_max;
+  static constexpr std::size_t part_max = transport::stream_step_bytes;
   static constexpr std::size_t held_max = 64U << 20U;
   static constexpr std::size_t begun_max = 4U << 20U;  // or one body of any size
 
@@ -80,8 +80,7 @@ class chunked_bodies {
   struct leaving {
     cluster::message last;  // without its body
     bytes body;
-    std::size_t sent = 0;
-    std::uint64_t credited = 0;
+    transport::credit_sender window;
     std::vector<cluster::forward_request> later{};  // for the same session
     bool begun = false;
   };
@@ -92,7 +91,7 @@ class chunked_bodies {
   };
   struct arriving {
     std::string body;
-    std::uint64_t total = 0;
+    transport::credit_receiver window;
     bool too_large = false;  // its body is dropped
   };
   // These add to `now` what is to be sent.

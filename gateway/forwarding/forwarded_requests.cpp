@@ -20,10 +20,11 @@ transport::request_key forwarded_requests::key_of(std::uint64_t stream) {
 bool forwarded_requests::ask(std::uint64_t stream, asked what) {
   const auto known = asked_.find(stream);
   const bool is_one_more = what.is_posted && (known == asked_.end() || !known->second.is_posted);
-  if (is_one_more && posted_ >= at_most_.requests) return false;
-  if (what.body_bytes != 0 && asked_bytes_ + what.body_bytes > at_most_.body_bytes) return false;
-  if (is_one_more) ++posted_;
-  asked_bytes_ += what.body_bytes;
+  if (is_one_more && used_->requests >= at_most_.requests) return false;
+  if (what.body_bytes != 0 && used_->body_bytes + what.body_bytes > at_most_.body_bytes)
+    return false;
+  if (is_one_more) ++used_->requests;
+  used_->body_bytes += what.body_bytes;
   if (known == asked_.end()) {
     asked_.emplace(stream, std::move(what));
   } else {
@@ -80,8 +81,8 @@ std::optional<forwarded_requests::asked> forwarded_requests::answered(std::uint6
 std::optional<forwarded_requests::asked> forwarded_requests::abort(std::uint64_t stream) {
   auto known = asked_.extract(stream);
   if (known.empty()) return std::nullopt;
-  if (known.mapped().is_posted) --posted_;
-  asked_bytes_ -= known.mapped().body_bytes;
+  if (known.mapped().is_posted) --used_->requests;
+  used_->body_bytes -= known.mapped().body_bytes;
   return std::move(known.mapped());
 }
 

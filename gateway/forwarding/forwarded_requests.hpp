@@ -8,9 +8,11 @@
 #include "gossamer/ids.hpp"
 #include "runtime/base/time.hpp"
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <unordered_map>
@@ -26,9 +28,18 @@ struct forward_limits {
   std::size_t body_bytes = 0;
 };
 
+/// What counts for these limits. Tables on several threads may share it, and then exceed a limit by
+/// one request each.
+struct forward_usage {
+  std::atomic<std::size_t> requests{0};
+  std::atomic<std::size_t> body_bytes{0};
+};
+
 class forwarded_requests {
  public:
-  explicit forwarded_requests(forward_limits at_most) : at_most_(at_most) {}
+  explicit forwarded_requests(forward_limits at_most, std::shared_ptr<forward_usage> used =
+                                                          std::make_shared<forward_usage>())
+      : at_most_(at_most), used_(std::move(used)) {}
 
   /// A request at another node.
   struct asked {
@@ -97,9 +108,8 @@ class forwarded_requests {
   [[nodiscard]] ended abort_if(Test test);
 
   const forward_limits at_most_;
+  const std::shared_ptr<forward_usage> used_;
   std::unordered_map<std::uint64_t, asked> asked_;
-  std::size_t posted_ = 0;  // among them
-  std::size_t asked_bytes_ = 0;
   std::unordered_map<std::uint64_t, served> served_;
   std::map<std::pair<node_id, std::uint64_t>, std::uint64_t> numbers_;  // by sender and stream
   std::uint64_t last_number_ = 0;

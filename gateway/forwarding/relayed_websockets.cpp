@@ -21,10 +21,8 @@ void way_to_other_node::begin() {
   if (!early_.empty()) received(std::exchange(early_, {}));
   if (closed_) closed();
 }
-void way_to_other_node::give_to_client(const bytes& data) {
-  if (front->queued_bytes() <= queued_max_) {
-    return front->send({shared_frame::make(frame_kind::raw, {data.view()})});
-  }
+void way_to_other_node::give_to_client(const std::vector<shared_frame>& frames) {
+  if (front->queued_bytes() <= queued_max_) return front->send(frames);
   counters->count(forward_refusal::too_large);
   front->end(true);
 }
@@ -42,10 +40,35 @@ void way_to_other_node::closed() {
 
 // -- at the session -------------------------------------------------------------------------------
 
+void frames_for_node::add(const relay_end& from, std::vector<shared_frame> frames) {
+  of_lane& mine = lanes_[static_cast<std::size_t>(from.home.index())];
+  mine.batch.add(from.stream, std::move(frames));
+  if (mine.batch.is_full()) return flush(from);
+  if (std::exchange(mine.will_flush, true)) return;
+  // Relays send at the end of a turn, and this runs at the start of the next.
+  (void)from.home.post([self = shared_from_this(), &mine, from] {
+    mine.will_flush = false;
+    self->flush(from);
+  });
+}
+
+void frames_for_node::flush(const relay_end& from) {
+  relay_batch& batch = lanes_[static_cast<std::size_t>(from.home.index())].batch;
+  if (batch.empty()) return;
+  const std::lock_guard lock(mutex_);
+  cluster::forward_frames taken = batch.take(known_);
+  taken.engine = from.engine;
+  for (const auto& frame : taken.frames) from.counters->bytes += frame.content.size();
+  from.port->send_to(from.peer, std::move(taken));
+}
+
 void way_to_front_node::consumed(std::uint64_t total) {
   port->send_to(peer, cluster::forward_credit{stream, engine, false, total});
 }
 void way_to_front_node::send(std::vector<shared_frame> frames) {
+  if (shared_ != nullptr && relay_batch::takes(frames))
+    return shared_->add(*this, std::move(frames));
+  if (shared_ != nullptr) shared_->flush(*this);
   // Frames of a turn travel together, but not more than a link takes in one message.
   constexpr std::size_t part_max = 256U << 10U;
   std::string part;
@@ -60,6 +83,7 @@ void way_to_front_node::send(std::vector<shared_frame> frames) {
   if (!part.empty()) send_data(false, bytes(part));
 }
 void way_to_front_node::end(bool at_once) {
+  if (shared_ != nullptr) shared_->flush(*this);
   port->send_to(peer, cluster::forward_close{stream, engine, false, at_once});
 }
 
@@ -81,7 +105,10 @@ bool relayed_websockets::post(const node_id& from, const Message& what, std::siz
 bool relayed_websockets::receive(const node_id& from, const cluster::forward_data& what) {
   const auto& data = what.payload;
   return post(
-      from, what, data.size(), [data](way_to_other_node& to) { to.give_to_client(data); },
+      from, what, data.size(),
+      [data](way_to_other_node& to) {
+        to.give_to_client({shared_frame::make(frame_kind::raw, {data.view()})});
+      },
       [data](way_to_front_node& to) {
         if (to.link->received(std::string(data.view()))) return;
         to.counters->count(forward_refusal::too_large);
@@ -106,6 +133,39 @@ bool relayed_websockets::receive(const node_id& from, const cluster::forward_clo
       [](way_to_front_node& to) { to.link->closed(); });
 }
 
+void relayed_websockets::receive(const node_id& from, const cluster::forward_frames& what) {
+  using frame_lists = std::vector<received_frames::frame_list>;
+  const auto lists = std::make_shared<const frame_lists>(received_[from].receive(what));
+  using receivers = std::vector<std::pair<std::shared_ptr<way_to_other_node>, std::size_t>>;
+  std::map<lane*, receivers> by_lane;
+  for (std::size_t i = 0; i < what.groups.size(); ++i) {
+    fronts_.find_each(from, what.groups[i].streams, [&](std::shared_ptr<way_to_other_node> way) {
+      if (way != nullptr) by_lane[&way->home].emplace_back(std::move(way), i);
+    });
+  }
+  for (auto& [home, ways] : by_lane) {
+    const std::size_t cost = transport::relay_message_cost * ways.size();
+    (void)home->post(
+        [lists, all = std::move(ways)] {
+          for (const auto& [way, group] : all) {
+            if (way->front == nullptr) continue;
+            const auto& frames = (*lists)[group];
+            frames ? way->give_to_client(*frames) : way->front->end(true);
+          }
+        },
+        cost);
+  }
+}
+
+std::shared_ptr<frames_for_node> relayed_websockets::frames_for(const node_id& front,
+                                                                std::size_t lanes) {
+  auto& shared = sent_[front];
+  // Nanoseconds grow faster than ids, so they are above those of an earlier object.
+  const auto first_id = static_cast<std::uint64_t>(clock::now().time_since_epoch().count());
+  if (shared == nullptr) shared = std::make_shared<frames_for_node>(lanes, first_id);
+  return shared;
+}
+
 void relayed_websockets::close_connections(std::size_t count) {
   for (const auto& way : fronts_.some(count)) {
     post_to_front(way->home, way, 0, [](way_to_other_node& to) { to.front->end(false); });
@@ -113,6 +173,8 @@ void relayed_websockets::close_connections(std::size_t count) {
 }
 
 void relayed_websockets::lose(const node_id& who) {
+  sent_.erase(who);
+  received_.erase(who);
   for (const auto stream : fronts_.streams_of(who)) {
     receive(who,
             cluster::forward_close{stream, {}, false, false});  // what has come is for the client

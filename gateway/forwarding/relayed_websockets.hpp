@@ -7,6 +7,7 @@
 // Runs on: any thread.
 #pragma once
 
+#include "gateway/forwarding/shared_frames.hpp"
 #include "gateway/transport/forward_counters.hpp"
 #include "gateway/transport/relay.hpp"
 #include "gossamer/ids.hpp"
@@ -27,6 +28,31 @@ namespace gossamer::detail {
 
 using transport::forward_counters;
 using transport::forward_refusal;
+
+struct relay_end;
+
+/// In a relay's stream: its front takes `forward_frames`.
+inline constexpr std::uint64_t shared_frames_bit = std::uint64_t{1} << 61U;
+
+/// The frames of all sessions here for the connections at one node. Each lane sends one message for
+/// its turn.
+class frames_for_node final : public std::enable_shared_from_this<frames_for_node> {
+ public:
+  frames_for_node(std::size_t lanes, std::uint64_t first_id) : lanes_(lanes), known_(first_id) {}
+
+  /// These run on the lane of `from`. Call `flush` before any other message of its stream.
+  void add(const relay_end& from, std::vector<shared_frame> frames);
+  void flush(const relay_end& from);
+
+ private:
+  struct alignas(64) of_lane {
+    relay_batch batch;
+    bool will_flush = false;
+  };
+  std::vector<of_lane> lanes_;
+  std::mutex mutex_;  // messages reach the port in the order in which they use `known_`
+  sent_frames known_;
+};
 
 /// One end of a relay between nodes, and the way to the other end.
 struct relay_end {
@@ -54,7 +80,7 @@ class way_to_other_node final : public transport::way_to_session, public relay_e
       : relay_end(std::move(end)), queued_max_(queued_max) {}
   /// The session is at `peer`.
   void begin();
-  void give_to_client(const bytes& data);
+  void give_to_client(const std::vector<shared_frame>& frames);
   void received(std::string data) override;
   void sent(std::uint64_t total) override;
   void closed() override;
@@ -70,11 +96,16 @@ class way_to_other_node final : public transport::way_to_session, public relay_e
 /// At the session.
 class way_to_front_node final : public transport::way_to_front, public relay_end {
  public:
-  explicit way_to_front_node(relay_end end) : relay_end(std::move(end)) {}
+  /// `shared` is null if the front does not take `forward_frames`.
+  way_to_front_node(relay_end end, std::shared_ptr<frames_for_node> shared)
+      : relay_end(std::move(end)), shared_(std::move(shared)) {}
   void consumed(std::uint64_t total) override;
   void send(std::vector<shared_frame> frames) override;
   void end(bool at_once) override;
   [[nodiscard]] bool is_crowded() const override { return has_backlog(); }
+
+ private:
+  const std::shared_ptr<frames_for_node> shared_;
 };
 
 /// The ends of one kind, by the node at the other end and the stream.
@@ -95,6 +126,16 @@ class relay_ends {
     const auto found = all_.find({peer, stream});
     return found == all_.end() ? nullptr : found->second.lock();
   }
+  /// Calls `visit(way)` for each of the streams, with null if there is none.
+  template <class Visit>
+  void find_each(const node_id& peer, const std::vector<std::uint64_t>& streams, Visit visit) {
+    const std::lock_guard lock(mutex_);
+    for (const std::uint64_t stream : streams) {
+      const auto found = all_.find({peer, stream});
+      visit(found == all_.end() ? nullptr : found->second.lock());
+    }
+  }
+
   /// Those that still exist, at most so many.
   [[nodiscard]] std::vector<std::shared_ptr<Way>> some(std::size_t at_most) {
     const std::lock_guard lock(mutex_);
@@ -133,13 +174,18 @@ class relayed_websockets {
   bool receive(const node_id& from, const cluster::forward_data& what);
   bool receive(const node_id& from, const cluster::forward_credit& what);
   bool receive(const node_id& from, const cluster::forward_close& what);
+  /// Runs on: the service lane.
+  void receive(const node_id& from, const cluster::forward_frames& what);
+  /// For the relays whose fronts are at this node. Runs on: the service lane.
+  [[nodiscard]] std::shared_ptr<frames_for_node> frames_for(const node_id& front,
+                                                            std::size_t lanes);
   /// The connections here whose sessions are elsewhere.
   [[nodiscard]] std::size_t connections() { return fronts_.count(); }
   /// The relays whose sessions are here, or were.
   [[nodiscard]] std::size_t links() { return links_.count(); }
   /// Closes so many of the connections.
   void close_connections(std::size_t count);
-  /// Ends all relays with this node, as if the connections had broken.
+  /// Ends all relays with this node, as if the connections had broken. Runs on: the service lane.
   void lose(const node_id& who);
 
  private:
@@ -150,6 +196,8 @@ class relayed_websockets {
 
   relay_ends<way_to_other_node> fronts_;
   relay_ends<way_to_front_node> links_;
+  std::map<node_id, std::shared_ptr<frames_for_node>> sent_;
+  std::map<node_id, received_frames> received_;
 };
 
 }  // namespace gossamer::detail

@@ -8,6 +8,9 @@
 // one whose session's node never answers gets 504. A session whose client was at a node that dies
 // loses its request, as if the client had closed the connection.
 //
+// The state has shards, each with a mutex. A session's id chooses the shard, and the streams of its
+// requests name it, so all requests of a session keep their order.
+//
 // Runs on: any thread.
 #pragma once
 
@@ -22,11 +25,13 @@
 
 #include <atomic>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <shared_mutex>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -79,24 +84,55 @@ class session_forwarder final : public transport::session_nodes,
  private:
   using engine_ptr = std::shared_ptr<transport::engine>;
 
+  // A stream names a request, unless it has one of these bits.
+  static constexpr std::uint64_t relay_bit = std::uint64_t{1} << 63U;
+  static constexpr std::uint64_t lookup_bit = std::uint64_t{1} << 62U;
+  // Three bits of a stream, or of the number of a request that is served here, name its shard.
+  static constexpr unsigned shard_shift = 56;
+  static constexpr std::size_t shard_count = 8;
+
+  /// While its mutex is held, messages pass to the port, so they keep their order.
+  struct shard {
+    shard(std::size_t index, forward_limits at_most, std::shared_ptr<forward_usage> used)
+        : mark(std::uint64_t{index} << shard_shift), requests(at_most, std::move(used)) {}
+
+    const std::uint64_t mark;
+    std::mutex mutex;
+    forwarded_requests requests;
+    chunked_bodies bodies;
+    session_lookup lookup;
+    std::map<std::pair<lane_index, node_id>, std::string> to_confirm;  // streams, as varints
+  };
+  [[nodiscard]] shard& shard_of(std::uint64_t stream) {
+    return shards_[(stream >> shard_shift) % shard_count];
+  }
+  [[nodiscard]] shard& shard_of(const session_id& id) {
+    return shards_[short_id_hash()(id) % shard_count];
+  }
+  [[nodiscard]] static std::uint64_t unmarked(std::uint64_t stream) {
+    return stream & ((std::uint64_t{1} << shard_shift) - 1);
+  }
+
   void receive(const node_id& from, cluster::message what) override;
   void lost(const node_id& who) override;
-  void found(std::uint64_t question, std::vector<node_id> nodes) override;
+  void found(std::uint64_t number, std::vector<node_id> nodes) override;
 
-  // Requests of this node's clients. Call these with `mutex_` held.
-  void to_owner(const transport::engine& engine, std::optional<node_id> owner, std::uint64_t stream,
-                const transport::session_request& request);
+  // Where a session is: session_forwarder_lookup.cpp. Hold the mutex of its shard.
   /// Calls `then` with the session's node now or later, or with nothing.
   void with_owner(const transport::engine& engine, const session_id& id,
                   const session_lookup::found_handler& then);
   [[nodiscard]] std::optional<node_id> owner_of(const transport::engine& engine,
-                                                const session_id& id) const;
-  void ask_for(std::uint64_t question);
-  void ask_for(std::uint64_t question, std::vector<node_id> nodes);
-  void carry_out(const session_lookup::outcome& what);
+                                                const session_id& id);
+  void look_up(shard& in, std::uint64_t number);
+  void look_up(shard& in, std::uint64_t number, std::vector<node_id> nodes);
+  void carry_out(shard& in, const session_lookup::outcome& what);
+
+  // Requests of this node's clients. Hold the mutex of their shard.
+  void to_owner(const transport::engine& engine, std::optional<node_id> owner, std::uint64_t stream,
+                const transport::session_request& request);
   /// Requests of a session keep their order, unless they may overtake large bodies.
-  void send(const node_id& to, cluster::message what, bool may_overtake = false);
-  /// Sends what `bodies_` has released.
+  void send(shard& in, const node_id& to, cluster::message what, bool may_overtake = false);
+  /// Sends what `chunked_bodies` has released.
   void send_all(const node_id& to, std::vector<cluster::message> ready);
   void abort_there(std::uint64_t stream, const forwarded_requests::asked& what);
   [[nodiscard]] std::shared_ptr<forward_counters> counters_of(const node_id& peer);
@@ -133,17 +169,12 @@ class session_forwarder final : public transport::session_nodes,
   lane_group& lanes_;
   const std::shared_ptr<cluster::port> port_;
   const later call_later_;
-  mutable std::mutex engines_mutex_;
+  mutable std::shared_mutex tables_mutex_;  // for the next two, which rarely change
   std::vector<std::weak_ptr<transport::engine>> engines_;
-
-  /// While it is held, messages pass to the port, so they keep their order.
-  mutable std::mutex mutex_;
-  forwarded_requests requests_;
-  chunked_bodies bodies_;
-  session_lookup sought_;
   std::map<node_id, std::shared_ptr<forward_counters>> sent_;
-  std::map<std::pair<lane_index, node_id>, std::string> to_confirm_;  // streams, as varints
-  bool will_check_time_ = false;
+
+  std::deque<shard> shards_;
+  std::atomic<bool> will_check_time_{false};
 
   relayed_websockets relays_;
   std::atomic<std::uint64_t> last_relay_{0};

@@ -19,14 +19,15 @@ void session_forwarder::serve(const node_id& from, cluster::forward_request&& wh
   if (request->asked.upgrade()) return serve_websocket(from, what, *request);
   std::optional<std::string> body;
   {
-    const std::lock_guard lock(mutex_);
-    body = bodies_.complete(from, what);
-    const auto number = requests_.serve(
+    shard& in = shard_of(what.stream);
+    const std::lock_guard lock(in.mutex);
+    body = in.bodies.complete(from, what);
+    const auto number = in.requests.serve(
         {from, what.stream, what.engine, what.session, request->is_confirmed_later});
-    request->from = {number, transport::other_node};
+    request->from = {number | in.mark, transport::other_node};
     if (request->what == kind::aborted) {
-      send_all(from, bodies_.forget_served(from, what.stream));
-      (void)requests_.finish(number);
+      send_all(from, in.bodies.forget_served(from, what.stream));
+      (void)in.requests.finish(number);
     }
   }
   const auto engine = find(what.engine);
@@ -40,15 +41,18 @@ void session_forwarder::serve(const node_id& from, cluster::forward_request&& wh
 
 void session_forwarder::serve_confirmations(const node_id& from, std::string_view streams) {
   std::map<std::pair<lane*, engine_ptr>, std::vector<session_request>> by_lane;
-  const std::lock_guard lock(mutex_);
   for (wire::reader rest(streams); rest.left() != 0 && !rest.failed();) {
-    const auto number = requests_.number_of(from, rest.varint(~std::uint64_t{0}));
-    const auto poll = requests_.finish(number);
+    const std::uint64_t stream = rest.varint(~std::uint64_t{0});
+    shard& in = shard_of(stream);
+    const std::lock_guard lock(in.mutex);
+    const auto number = in.requests.number_of(from, stream);
+    const auto poll = in.requests.finish(number);
     if (!poll) counters_of(from)->count(forward_refusal::unknown_stream);
     const auto engine = poll ? find(poll->engine) : nullptr;
     if (engine == nullptr) continue;
     auto& all = by_lane[{&home_of(lanes_, *engine, poll->session), engine}];
-    all.emplace_back(notice(poll->session, kind::passed_on)).from = {number, transport::other_node};
+    all.emplace_back(notice(poll->session, kind::passed_on)).from = {number | in.mark,
+                                                                     transport::other_node};
   }
   for (auto& one : by_lane) {
     (void)one.first.first->post(
@@ -69,11 +73,10 @@ void session_forwarder::serve_websocket(const node_id& from, const cluster::forw
     return port_->send_to(from, cluster::forward_close{what.stream, what.engine, false, true});
   }
   lane& home = home_of(lanes_, *engine, what.session);
-  std::unique_lock lock(mutex_);
-  auto counters = counters_of(from);
-  lock.unlock();
+  const bool shares = (what.stream & shared_frames_bit) != 0;
   const auto way = std::make_shared<way_to_front_node>(
-      relay_end{home, port_, what.stream, what.engine, from, std::move(counters)});
+      relay_end{home, port_, what.stream, what.engine, from, counters_of(from)},
+      shares ? relays_.frames_for(from, lanes_.size()) : nullptr);
   relays_.add(way);
   (void)home.post([engine, way, request = std::move(request)](lane& here) {
     engine->sessions_of(here).join_relayed(way, request);
@@ -119,11 +122,12 @@ void session_forwarder::refuse(const std::string& path, session_request&& reques
 
 void session_forwarder::answer(const std::string& engine, std::uint64_t number,
                                http::response&& content) {
-  const std::lock_guard lock(mutex_);
-  const auto asked = requests_.answer(number);
+  shard& in = shard_of(number);
+  const std::lock_guard lock(in.mutex);
+  const auto asked = in.requests.answer(unmarked(number));
   if (!asked) return;
   const auto body = content.shared ? content.shared.payload() : std::string_view(content.body);
-  send(asked->from,
+  send(in, asked->from,
        cluster::forward_answer{asked->stream, engine, static_cast<std::uint16_t>(content.status),
                                content.compressible, bytes(content.headers.text()), bytes(body)});
 }

@@ -115,6 +115,8 @@ void collect_lanes(scrape& to, lane_group& lanes) {
                                "Deliveries from other lanes and threads that a lane has run.");
   auto& pauses = to.counter("gossamer_lane_pauses_total",
                             "Times that a lane stopped reading because it fed a full queue.");
+  auto& busy = to.counter("gossamer_lane_busy_seconds_total",
+                          "Time that a lane has spent in turns. Its rate is the utilisation.");
   auto& longest =
       to.gauge("gossamer_lane_longest_turn_seconds", "The longest turn since the start.");
   auto& exceptions =
@@ -124,6 +126,7 @@ void collect_lanes(scrape& to, lane_group& lanes) {
     bytes.add(number(now.queue_bytes), {{"lane", name}});
     delivered.add(number(now.delivered), {{"lane", name}});
     pauses.add(number(now.pauses), {{"lane", name}});
+    busy.add(in_seconds(turns_of(*which).sum()), {{"lane", name}});
     longest.add(in_seconds(now.longest_turn), {{"lane", name}});
     exceptions.add(number(now.exceptions), {{"lane", name}});
   }

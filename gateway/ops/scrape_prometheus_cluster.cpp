@@ -15,16 +15,19 @@ using membership::status;
 constexpr std::array<std::string_view, 4> states{"up", "suspect", "down", "left"};
 
 /// By the values of links::errc, which begin at 1.
-constexpr std::array<std::string_view, 9> link_errors{"",
-                                                      "not_a_link",
-                                                      "malformed",
-                                                      "wrong_version",
-                                                      "other_cluster",
-                                                      "secret_differs",
-                                                      "not_authentic",
-                                                      "too_slow",
-                                                      "refused"};
-static_assert(static_cast<std::size_t>(links::errc::refused) + 1 == link_errors.size());
+constexpr std::array<std::string_view, 12> link_errors{"",
+                                                       "not_a_link",
+                                                       "malformed",
+                                                       "wrong_version",
+                                                       "other_cluster",
+                                                       "secret_differs",
+                                                       "not_authentic",
+                                                       "too_slow",
+                                                       "refused",
+                                                       "other_key",
+                                                       "downgrade",
+                                                       "legacy_off"};
+static_assert(static_cast<std::size_t>(links::errc::legacy_off) + 1 == link_errors.size());
 
 void collect_members(scrape& to, const cluster_view& now) {
   std::array<std::uint64_t, states.size()> count{};
@@ -67,7 +70,12 @@ void collect_letters(scrape& to, const cluster_view& now) {
 void collect_links(scrape& to, const cluster_view& now) {
   to.counter("gossamer_links_total", "Links to other nodes, by what happened to them.")
       .add(number(now.links.opened), {{"event", "opened"}})
-      .add(number(now.links.broken), {{"event", "closed"}});
+      .add(number(now.links.broken), {{"event", "closed"}})
+      .add(number(now.links.timed_out), {{"event", "timed_out"}});
+  to.counter(
+      "gossamer_link_backpressure_total",
+      "Times that a lane was paused or data was refused, because too much waited for a node.",
+      number(now.slowed));
   auto& failed = to.counter("gossamer_link_handshake_failures_total",
                             "Connections that became no link, by reason.");
   std::array<std::uint64_t, link_errors.size()> count{};
@@ -111,8 +119,22 @@ void collect_forwarded(scrape& to, const cluster_view& now, const sources& from)
   }
 }
 
+void collect_gaps(scrape& to, const sources& from) {
+  auto& gaps = to.counter(
+      "gossamer_gaps_total",
+      "Times that messages of a living node or of Redis were lost for this server, by cause.");
+  const auto counts = from.gaps();
+  for (std::size_t i = 0; i < counts.size(); ++i) {
+    gaps.add(number(counts.at(i)), {{"cause", std::string(text(static_cast<gap_cause>(i)))}});
+  }
+}
+
 void collect_peers(scrape& to, const cluster_view& now) {
-  auto& open = to.gauge("gossamer_link_open", "1 if there is a link to that member.");
+  auto& open = to.gauge("gossamer_link_open", "1 if the link to that member works.");
+  auto& legacy =
+      to.gauge("gossamer_link_legacy", "1 if that member is of a release before TLS links.");
+  auto& resent = to.counter("gossamer_link_resent_total",
+                            "Messages that were sent to that member again, over a new connection.");
   auto& queued = to.gauge("gossamer_link_queued_bytes", "What waits for that member.");
   auto& credit = to.gauge("gossamer_link_credit_bytes",
                           "What may be sent to that member before it must confirm some.");
@@ -127,6 +149,8 @@ void collect_peers(scrape& to, const cluster_view& now) {
     dropped.add(number(m.dropped), {{"peer", peer}});
     if (!lives) continue;
     open.add(m.linked ? 1 : 0, {{"peer", peer}});
+    legacy.add(m.is_legacy ? 1 : 0, {{"peer", peer}});
+    resent.add(number(m.resent), {{"peer", peer}});
     queued.add(number(m.queued_bytes), {{"peer", peer}});
     credit.add(number(m.credit_bytes), {{"peer", peer}});
   }
@@ -152,6 +176,7 @@ void collect_redis(scrape& to, const sources& from) {
 
 void collect_cluster(scrape& to, const sources& from) {
   const auto now = from.cluster();
+  if (now != nullptr || from.bridge() != nullptr) collect_gaps(to, from);
   if (now == nullptr) return;
   collect_members(to, *now);
   collect_letters(to, *now);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/table/server_core.hpp"
+#include "gateway/cluster/gap_reporter.hpp"
 #include "gateway/http/server.hpp"
 #include "gateway/redis/counters.hpp"
 #include "gateway/transport/counters.hpp"
@@ -35,6 +36,7 @@ struct sources {
   std::function<std::map<node_id, std::shared_ptr<const transport::forward_counters>>()>
       forwarded_to;
   std::function<const redis::bridge_counters*()> bridge;  // to Redis; null without it
+  std::function<detail::gap_reporter::counts()> gaps;
   milliseconds lane_hangs_after{5'000};
 };
 

@@ -35,13 +35,15 @@ bool names_several_rooms(std::string_view payload) {
 // -- life -----------------------------------------------------------------------------------------
 
 bridge::bridge(lane_group& lanes, const bridge_settings& how, std::shared_ptr<writer> by,
-               const room_interest& interest, bridge_counters& counters, receiver deliver)
+               const room_interest& interest, bridge_counters& counters, receiver deliver,
+               gap_listener missed)
     : home_(lanes.service()),
       writer_(std::move(by)),
       namespace_as_socket_id_(how.namespace_as_socket_id),
       interest_(interest),
       counters_(counters),
       deliver_(std::move(deliver)),
+      missed_(std::move(missed)),
       log_(lanes.options().log),
       connection_(home_, how.where,
                   fmt::format("{}-beat#{}", writer_->key(), writer_->uids().own()), *this) {
@@ -67,6 +69,7 @@ bridge::~bridge() {
 }
 
 void bridge::on_up() {
+  if (counters_.has_tried) missed_(gap_cause::redis);  // before sessions may recover again
   counters_.up = true;
   counters_.has_tried = true;
   log_.info("redis: connected");
@@ -135,6 +138,7 @@ void bridge::on_message(std::string_view subscribed, std::string_view channel,
   ++counters_.received;
   if (payload.size() > message_max) {
     ++counters_.refused;
+    missed_(gap_cause::refused);
     if (brake_.lets("large", home_.now())) {
       log_.warn("redis: a message of {} bytes is dropped, at most {} are read", payload.size(),
                 message_max);
@@ -213,6 +217,7 @@ void bridge::hear_event(const subscription& on, std::string_view channel,
 bool bridge::deliver(cluster::message what, std::size_t size) {
   if (held_bytes_ + size > held_max) {
     ++counters_.refused;
+    missed_(gap_cause::blocked_lane);
     if (brake_.lets("full", home_.now())) {
       log_.warn("redis: events are dropped, because a handler holds a lane");
     }

@@ -57,8 +57,11 @@ class bridge final : private connection::owner, private timer {
   static constexpr node_id others{0x7265646973, 0};
 
   using receiver = std::function<void(const cluster::receipt&, cluster::message)>;
+  /// Messages from Redis are lost.
+  using gap_listener = std::function<void(gap_cause)>;
   bridge(lane_group& lanes, const bridge_settings& how, std::shared_ptr<writer> by,
-         const room_interest& interest, bridge_counters& counters, receiver deliver);
+         const room_interest& interest, bridge_counters& counters, receiver deliver,
+         gap_listener missed);
   bridge(const bridge&) = delete;
   bridge& operator=(const bridge&) = delete;
   ~bridge();
@@ -141,6 +144,7 @@ class bridge final : private connection::owner, private timer {
   const room_interest& interest_;
   bridge_counters& counters_;
   const receiver deliver_;
+  const gap_listener missed_;
   const logger log_;
   log_brake brake_;
   std::map<std::string, subscription, std::less<>> subscriptions_;  // by channel or pattern
@@ -157,8 +161,6 @@ class bridge final : private connection::owner, private timer {
   std::map<std::string, asked_there, std::less<>> asked_there_;  // by the id in Redis
   cluster::pending_requests requests_;
   cluster::ack_gatherer acks_;
-  std::map<cluster::request_id, outcome_handler> outcome_handlers_;
-  std::map<cluster::request_id, acks_handler> acks_handlers_;
   connection connection_;  // ends first, because its end answers commands
 };
 

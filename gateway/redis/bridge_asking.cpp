@@ -105,10 +105,9 @@ void bridge::ask(const cluster::message& question, duration timeout, outcome_han
                  if (count == 0U) return done({});
                  const cluster::request_id id{++last_};
                  const auto left = std::max(until - home_.now(), duration::zero());
-                 if (!count || requests_.start(id, servers(*count), left, home_.now())) {
+                 if (!count || requests_.start(id, servers(*count), left, home_.now(), {done})) {
                    return done(incomplete<cluster::request_outcome>());
                  }
-                 outcome_handlers_.emplace(id, std::move(done));
                  const asked_there about{
                      .id = id, .type = what.type, .counts_only = counts_only, .servers = *count};
                  send_question(nsp, std::move(what), about);
@@ -126,10 +125,9 @@ void bridge::ask(cluster::broadcast_ack question, acks_handler done) {
                  if (count == 0U) return done({});
                  const cluster::request_id id{++last_};
                  const auto left = std::max(until - home_.now(), duration::zero());
-                 if (!count || acks_.start(id, servers(1), left, home_.now())) {
+                 if (!count || acks_.start(id, servers(1), left, home_.now(), {done})) {
                    return done(incomplete<cluster::ack_outcome>());
                  }
-                 acks_handlers_.emplace(id, std::move(done));
                  request what{.type = request_type::broadcast,
                               .which = std::move(question.to),
                               .event = std::move(question.image),
@@ -187,13 +185,11 @@ void bridge::finish() {
   };
   for (auto& one : requests_.take_finished()) {
     forget(one.id);
-    const auto done = outcome_handlers_.extract(one.id);
-    if (!done.empty()) done.mapped()(std::move(one));
+    one.call_requester();
   }
   for (auto& one : acks_.take_finished()) {
     forget(one.id);
-    const auto done = acks_handlers_.extract(one.id);
-    if (!done.empty()) done.mapped()(std::move(one));
+    one.call_requester();
   }
   arm();
 }

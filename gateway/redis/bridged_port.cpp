@@ -50,7 +50,8 @@ void bridged_port::open(const bridge_settings& how,
   (void)service_->post([self = shared_from_this(), how] {
     self->bridge_ = std::make_unique<bridge>(
         self->lanes_, how, self->writer_, self->interest_, self->counters_,
-        [port = self.get()](const auto& of, auto what) { port->deliver(of, std::move(what)); });
+        [port = self.get()](const auto& of, auto what) { port->deliver(of, std::move(what)); },
+        [port = self.get()](gap_cause why) { port->report(why); });
     self->run();
     self->on_timer(self->service_->now());
     self->bridge_->start();
@@ -77,34 +78,22 @@ void bridged_port::close(time_point until) {
 }
 
 void bridged_port::post(order what, std::size_t bytes) {
-  {
-    const std::lock_guard lock(mutex_);
-    if (bytes != 0 && waiting_bytes_ + bytes > queue_bytes_max) {
-      ++counters_.lost;
-      return;
-    }
-    waiting_.push_back(std::move(what));
-    waiting_bytes_ += bytes;
-    if (std::exchange(called_, true)) return;
-  }
-  (void)service_->post([self = shared_from_this()] { self->run(); });
+  const handoff pushed =
+      queue_.push(std::move(what), bytes, bytes == 0 ? queue_.unlimited : queue_bytes_max);
+  if (pushed == handoff::full) ++counters_.lost;
+  if (pushed == handoff::first) (void)service_->post([self = shared_from_this()] { self->run(); });
 }
 
 void bridged_port::run() {
+  if (is_open_ && bridge_ == nullptr) return;  // `open` calls again when it has made the bridge
   std::vector<order> all;
+  queue_.take(all);
+  if (queue_.runs_again(false)) (void)service_->post([self = shared_from_this()] { self->run(); });
+  if (bridge_ == nullptr) return;  // it does not listen yet, or no more
   named more;
   {
     const std::lock_guard lock(mutex_);
-    if (is_open_ && bridge_ == nullptr) return;  // `open` calls again when it has made the bridge
-    all.swap(waiting_);
     more.swap(new_namespaces_);
-    waiting_bytes_ = 0;
-    called_ = false;
-  }
-  if (bridge_ == nullptr) {  // it does not listen yet, or no more
-    const std::lock_guard lock(mutex_);
-    new_namespaces_.merge(more);  // those that came meanwhile are newer
-    return;
   }
   for (auto& [name, used] : more) {
     bridge_->add_namespace(name);
@@ -169,13 +158,13 @@ bool bridged_port::is_alone() const noexcept {
 // -- to others ------------------------------------------------------------------------------------
 
 error_code bridged_port::send(cluster::message what, cluster::priority how) {
-  if (is_open_) {
-    if (auto text = writer_->text_of(what)) {
-      const auto size = text->channel.size() + text->payload.size();
-      post([text = std::move(*text)](bridge& to) { to.publish(text); }, size);
-    }
+  auto text = is_open_ ? writer_->text_of(what) : std::nullopt;
+  const error_code failed = inner_ == nullptr ? error_code() : inner_->send(std::move(what), how);
+  if (text && failed != cluster::errc::link_full) {  // after that error the caller may try again
+    const auto size = text->channel.size() + text->payload.size();
+    post([text = std::move(*text)](bridge& to) { to.publish(text); }, size);
   }
-  return inner_ == nullptr ? error_code() : inner_->send(std::move(what), how);
+  return failed;
 }
 
 /// Calls `done` when both have answered, with all of it. Both answer on the first lane.
@@ -250,6 +239,20 @@ void bridged_port::set_receiver(receiver* to) {
   }
   if (inner_ != nullptr) inner_->set_receiver(to);
   if (to == nullptr) post([](bridge& by) { by.end_questions(); });
+}
+
+void bridged_port::report(gap_cause why) {
+  const std::lock_guard lock(receiving_);
+  if (receiver_ != nullptr) receiver_->missed({why, {}});
+}
+
+std::string bridged_port::name_of(const node_id& who) const {
+  return who == bridge::others ? std::string() : inner_->name_of(who);
+}
+
+bool bridged_port::may_miss_messages() const {
+  const bool is_away = is_open_ && counters_.has_tried && !counters_.up;
+  return is_away || (inner_ != nullptr && inner_->may_miss_messages());
 }
 
 void bridged_port::deliver(const cluster::receipt& of, cluster::message what) {

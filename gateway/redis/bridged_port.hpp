@@ -12,6 +12,7 @@
 #include "gateway/redis/bridge.hpp"
 #include "gateway/redis/room_interest.hpp"
 #include "runtime/cluster/port.hpp"
+#include "runtime/lanes/handoff_queue.hpp"
 #include "runtime/lanes/once.hpp"
 
 #include <atomic>
@@ -60,6 +61,8 @@ class bridged_port final : public cluster::port,
   [[nodiscard]] cluster::lane_set assign(const cluster::receipt& of, cluster::lane_set to,
                                          cluster::priority how) override;
   void handled(const cluster::receipt& of, cluster::lane_set by) override;
+  [[nodiscard]] std::string name_of(const node_id& who) const override;
+  [[nodiscard]] bool may_miss_messages() const override;
 
  private:
   using in_use = std::weak_ptr<const std::atomic<std::uint64_t>>;  // until the namespace ends
@@ -69,6 +72,7 @@ class bridged_port final : public cluster::port,
   void post(order what, std::size_t bytes = 0);
   void run();
   void on_timer(time_point now) override;
+  void report(gap_cause why);
   void deliver(const cluster::receipt& of, cluster::message what);
   template <class Outcome>
   [[nodiscard]] std::function<void(Outcome)> shared_by_two(std::function<void(Outcome)> done);
@@ -84,10 +88,8 @@ class bridged_port final : public cluster::port,
   bridge_counters counters_;
   room_interest interest_;
 
+  handoff_queue<order> queue_;
   std::mutex mutex_;
-  std::vector<order> waiting_;
-  std::size_t waiting_bytes_ = 0;
-  bool called_ = false;
   named new_namespaces_;
 
   std::mutex receiving_;

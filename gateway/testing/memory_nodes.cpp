@@ -133,10 +133,10 @@ error_code memory_port::ask(message question, duration timeout, outcome_handler 
         if constexpr (requires { m.request; }) m.request = id;
       },
       question);
-  if (const auto failed = requests_.start(id, other_members(), timeout, first_.now())) {
+  if (const auto failed =
+          requests_.start(id, other_members(), timeout, first_.now(), {std::move(done)})) {
     return failed;
   }
-  questions_.emplace(id, std::move(done));
   for (const auto& other : others()) other->get(self_.id, question);
   finish();
   return {};
@@ -144,10 +144,10 @@ error_code memory_port::ask(message question, duration timeout, outcome_handler 
 
 error_code memory_port::ask(cluster::broadcast_ack question, acks_handler done) {
   const request_id id = question.request = request_id{++last_question_};
-  if (const auto failed = acks_.start(id, other_members(), question.timeout, first_.now())) {
+  if (const auto failed =
+          acks_.start(id, other_members(), question.timeout, first_.now(), {std::move(done)})) {
     return failed;
   }
-  ack_questions_.emplace(id, std::move(done));
   for (const auto& other : others()) other->get(self_.id, question);
   finish();
   return {};
@@ -187,12 +187,10 @@ void memory_port::hear(const node_id& from, const message& what) {
 /// Calls back on the first lane, and sets the timer for the questions that remain.
 void memory_port::finish() {
   for (auto& one : requests_.take_finished()) {
-    const auto asked = questions_.extract(one.id);
-    (void)first_.post([done = asked.mapped(), one = std::move(one)] { done(one); });
+    (void)first_.post([one = std::move(one)]() mutable { one.call_requester(); });
   }
   for (auto& one : acks_.take_finished()) {
-    const auto asked = ack_questions_.extract(one.id);
-    (void)first_.post([done = asked.mapped(), one = std::move(one)] { done(one); });
+    (void)first_.post([one = std::move(one)]() mutable { one.call_requester(); });
   }
   const auto next = std::min(requests_.deadline(), acks_.deadline());
   if (next == time_point::max()) return;

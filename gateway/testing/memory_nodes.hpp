@@ -82,8 +82,6 @@ class memory_port final : public cluster::port,
   receiver* receiver_ = nullptr;
   cluster::pending_requests requests_;
   cluster::ack_gatherer acks_;
-  std::map<cluster::request_id, outcome_handler> questions_;
-  std::map<cluster::request_id, acks_handler> ack_questions_;
   std::uint64_t last_question_ = 0;
   std::uint64_t arrived_ = 0;
   std::map<std::uint64_t, cluster::lane_set> open_;  // messages that are not handled

@@ -214,6 +214,14 @@ void engine::close_over(milliseconds time) {
   }
 }
 
+void engine::reconnect(std::uint64_t lanes) {
+  for (const auto& each : parts_) {
+    if (((lanes >> static_cast<unsigned>(each->home.index())) & 1U) == 0) continue;
+    (void)each->home.post(
+        [alive = shared_from_this()](lane& here) { alive->sessions_of(here).reconnect(); });
+  }
+}
+
 void engine::close(milliseconds at_most, std::function<void()> done) {
   if (!begin_to_close()) return;
   // Each lane calls this; the last call reports.

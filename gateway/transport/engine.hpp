@@ -48,6 +48,9 @@ class engine final : public http::request_handler, public engine_base {
   /// Closes the sessions that are open now, one after the other over this time. Call it before
   /// `close`, which closes the rest.
   void close_over(milliseconds time);
+  /// Closes the present sessions of these lanes (a bit for each), 500 a second on each, so that
+  /// their clients connect again.
+  void reconnect(std::uint64_t lanes);
   /// Accepts no new sessions and closes the open ones for a server shutdown. Polling clients may
   /// fetch their close packet until `at_most` has passed. Calls `done` (may be empty) on some lane
   /// when no session is left. Call this once.

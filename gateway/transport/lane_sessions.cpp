@@ -8,6 +8,7 @@
 #include "gateway/transport/websocket_link.hpp"
 #include "gateway/websocket/handshake.hpp"
 #include "runtime/base/random.hpp"
+#include "runtime/lanes/paused_lanes.hpp"
 
 #include <utility>
 
@@ -228,6 +229,12 @@ void lane_sessions::call_later(const session_id& id, void (session_driver::*what
   static_cast<void>(home_.post(std::move(deliver), size_bytes));
 }
 
+void lane_sessions::call_when_reading(const session_id& id, void (session_driver::*what)()) {
+  when_reading(home_, [engine = engine_.weak_from_this(), this, id, what] {
+    if (const auto alive = engine.lock()) call_later(id, what);
+  });
+}
+
 void lane_sessions::session_upgraded(session_driver& session) {
   counters_.polling.subtract();
   counters_.websocket.add();
@@ -266,6 +273,18 @@ void lane_sessions::flush() {
 // ---- the end ----
 
 void lane_sessions::close_over(duration time) {
+  close_as_ = disconnect_reason::server_shutting_down;
+  close_in_turn(time);
+}
+
+void lane_sessions::reconnect() {
+  constexpr milliseconds for_each{2};
+  if (close_as_ == disconnect_reason::server_shutting_down || all_closed_) return;
+  close_in_turn(for_each * static_cast<milliseconds::rep>(sessions_.size()));
+}
+
+void lane_sessions::close_in_turn(duration time) {
+  to_close_.clear();
   for (const session_driver* session : sessions_.all()) to_close_.push_back(session->id());
   if (to_close_.empty()) return;
   between_closes_ = time / static_cast<duration::rep>(to_close_.size());
@@ -279,7 +298,7 @@ void lane_sessions::close_some(time_point now) {
   for (; !to_close_.empty() && next_close_ <= now; next_close_ += between_closes_) {
     session_driver* session = sessions_.find(to_close_.back());
     to_close_.pop_back();
-    if (session != nullptr) session->close(disconnect_reason::server_shutting_down);
+    if (session != nullptr) session->close(close_as_);
   }
   if (!to_close_.empty()) home_.arm(*this, next_close_);
 }

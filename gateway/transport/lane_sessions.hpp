@@ -62,6 +62,8 @@ class lane_sessions final : private flushable, private timer {
 
   /// Closes the present sessions one after the other, evenly over this time.
   void close_over(duration time);
+  /// The same at a fixed rate, while the server goes on. Does nothing after `close_over`.
+  void reconnect();
   /// Closes all sessions. At `until`, ends those that still wait for a poll. Calls `done` when none
   /// is left.
   void close_all(time_point until, std::function<void()> done);
@@ -78,6 +80,8 @@ class lane_sessions final : private flushable, private timer {
   /// now. Until then `size_bytes` count towards the queue.
   void call_later(const session_id& id, void (session_driver::*what)(),
                   std::size_t size_bytes = 64);
+  /// The same, when the paused lane reads again.
+  void call_when_reading(const session_id& id, void (session_driver::*what)());
   void session_upgraded(session_driver& session);
   void session_ended(session_driver& session, engineio::close_cause cause);
   /// Destroys the client at the end of the turn.
@@ -95,6 +99,7 @@ class lane_sessions final : private flushable, private timer {
   void refuse(const session_request& request, engineio::errc why);
   void refuse(websocket_link& on, const websocket_request& request, engineio::errc why);
   void report_if_empty();
+  void close_in_turn(duration time);
   void close_some(time_point now);
 
   engine_base& engine_;
@@ -111,7 +116,8 @@ class lane_sessions final : private flushable, private timer {
   shared_frame pong_;
   shared_frame probe_pong_;
   std::unique_ptr<websocket::deflater> deflater_;  // null until it is needed
-  std::vector<session_id> to_close_;               // in turn, by `close_over`
+  disconnect_reason close_as_ = disconnect_reason::forced_close;
+  std::vector<session_id> to_close_;  // in turn, by `close_over`
   time_point next_close_{};
   duration between_closes_{};
   std::function<void()> all_closed_;

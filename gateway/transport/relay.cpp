@@ -2,6 +2,7 @@
 
 #include "gateway/http/connection.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/lanes/paused_lanes.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -64,14 +65,14 @@ relay_front::~relay_front() {
 }
 
 void relay_front::on_bytes(std::span<char> data) {
-  given_ += data.size();
+  to_session_.add(data.size());
   session_->received(std::string(data.data(), data.size()));
   pace_reading();
 }
 
 void relay_front::pace_reading() {
   if (told_closed_) return;
-  if (given_ - consumed_ >= relay_unread_max) return below_.pause_reading();
+  if (!to_session_.may_send()) return below_.pause_reading();
   if (!session_->is_crowded()) return below_.resume_reading();
   below_.pause_reading();
   wake_by(below_.home().now() + crowded_pause);
@@ -86,12 +87,11 @@ void relay_front::on_timer(time_point now) {
   if (now >= ends_at_) return end(false);
   wake_by(ends_at_);
   pace_reading();
-  report_sent(below_.queued_bytes() == 0 ? relay_step : 1);
+  report_sent(below_.queued_bytes() == 0 ? stream_step_bytes : 1);
 }
 
 bool relay_front::consumed(std::uint64_t total) {
-  if (total <= consumed_ || total > given_) return false;
-  consumed_ = total;
+  if (!to_session_.credit(total)) return false;
   pace_reading();
   return true;
 }
@@ -104,19 +104,16 @@ void relay_front::send(const std::vector<shared_frame>& frames) {
   if (!told_closed_) ends_at_ = time_point::max();
   for (const shared_frame& frame : frames) {
     below_.send(frame);
-    received_ += frame.size_bytes();
+    to_client_.add(frame.size_bytes());
   }
-  report_sent(relay_step);
+  report_sent(stream_step_bytes);
 }
 
 void relay_front::report_sent(std::size_t at_least) {
   const std::size_t queued = below_.queued_bytes();
-  const std::uint64_t sent = received_ - std::min<std::uint64_t>(queued, received_);
   // The session ends a client that takes nothing, so it must hear of slow progress too.
-  if (queued >= relay_step) wake_by(below_.home().now() + report_interval);
-  if (sent < reported_ + at_least) return;
-  reported_ = sent;
-  session_->sent(sent);
+  if (queued >= stream_step_bytes) wake_by(below_.home().now() + report_interval);
+  if (const auto total = to_client_.report(queued, at_least)) session_->sent(*total);
 }
 
 void relay_front::end(bool at_once) {
@@ -159,7 +156,7 @@ std::size_t relayed_link::send(const shared_frame& frame) {
   if (ended_) return 0;
   if (queued_bytes() == 0) last_progress_ = home_.now();
   frames_.push_back(frame);
-  given_ += frame.size_bytes();
+  waiting_bytes_ += frame.size_bytes();
   home_.mark_dirty(*this);
   return queued_bytes();
 }
@@ -175,14 +172,15 @@ void relayed_link::flush() {
 // The last frames need no credit: the front gives the client a limited time for them.
 void relayed_link::post_frames() {
   if (frames_.empty()) return;
-  const bool is_short_goodbye = ended_ && given_ - posted_ <= relay_step;
+  const bool is_short_goodbye = ended_ && waiting_bytes_ <= stream_step_bytes;
   if (!is_short_goodbye && front_->is_crowded()) {
     if (!armed()) home_.arm(*this, home_.now() + crowded_pause);
     return;
   }
   auto last = frames_.begin();
-  for (; last != frames_.end() && (ended_ || posted_ - sent_ < relay_unread_max); ++last) {
-    posted_ += last->size_bytes();
+  for (; last != frames_.end() && (ended_ || to_client_.may_send()); ++last) {
+    to_client_.add(last->size_bytes());
+    waiting_bytes_ -= last->size_bytes();
   }
   if (last == frames_.end()) return front_->send(std::exchange(frames_, {}));
   if (last == frames_.begin()) return;
@@ -191,9 +189,8 @@ void relayed_link::post_frames() {
 }
 
 bool relayed_link::sent(std::uint64_t total) {
-  if (total <= sent_ || total > posted_) return false;
   const bool was_queued = queued_bytes() != 0;
-  sent_ = total;
+  if (!to_client_.credit(total)) return false;
   last_progress_ = home_.now();
   if (!frames_.empty()) home_.mark_dirty(*this);
   if (was_queued && queued_bytes() == 0) drained();
@@ -202,10 +199,11 @@ bool relayed_link::sent(std::uint64_t total) {
 
 bool relayed_link::received(std::string data) {
   if (ended_) return true;
-  if (held_data_.size() > 2 * relay_unread_max) {
+  if (held_data_.size() > 2 * stream_window_bytes) {
     abort();
     return false;
   }
+  if (!held_ && is_paused(home_)) resume_later();
   if (held_ || resuming_) {
     held_data_ += data;
   } else {
@@ -216,8 +214,8 @@ bool relayed_link::received(std::string data) {
 
 void relayed_link::process(std::string data) {
   consume(data);
-  consumed_ += data.size() - held_data_.size();  // held data counts after its release
-  if (consumed_ - told_ >= relay_step) front_->consumed(told_ = consumed_);
+  to_session_.add(data.size() - held_data_.size());  // held data counts after its release
+  if (const auto total = to_session_.report()) front_->consumed(*total);
 }
 
 void relayed_link::hold_back(std::span<char> rest) {
@@ -227,12 +225,21 @@ void relayed_link::hold_back(std::span<char> rest) {
 // Held data is consumed in a separate call, before any data that arrives until then.
 void relayed_link::release() {
   held_ = false;
+  resume_later();
+}
+
+void relayed_link::resume_later() {
   if (std::exchange(resuming_, true)) return;
-  post_to_link(home_, front_, 0, [](way_to_front& way) { way.link->resume(); });
+  auto call = [way = front_] {
+    if (way->link != nullptr) way->link->resume();
+  };
+  if (is_paused(home_)) return when_reading(home_, std::move(call));
+  (void)home_.post(std::move(call), relay_message_cost);
 }
 
 void relayed_link::resume() {
   resuming_ = false;
+  if (is_paused(home_)) return resume_later();
   if (!held_) process(std::exchange(held_data_, {}));
   if (closes_) close_later();
 }

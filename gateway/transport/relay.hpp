@@ -13,12 +13,13 @@
 // On one node it is used for connections that cannot move: those with TLS, or with an earlier
 // answer still queued.
 //
-// Limits: each end stops when `relay_unread_max` of its bytes are not reported as taken, or the way
-// is crowded. The front then stops reading. The link keeps the frames, which it shares with their
-// other receivers. They count for the client's byte budget, and so does the front's queue. Both
-// ends report in steps of `relay_step`, so short messages cost no report.
+// Limits: each end stops when its window (stream_credit.hpp) is full, or the way is crowded. The
+// front then stops reading. The link keeps the frames, which it shares with their other receivers.
+// They count for the client's byte budget, and so does the front's queue. A link on a paused lane
+// consumes nothing, so its front stops reading too.
 #pragma once
 
+#include "gateway/transport/stream_credit.hpp"
 #include "gateway/transport/websocket_link.hpp"
 #include "gossamer/result.hpp"
 #include "runtime/lanes/lane.hpp"
@@ -39,8 +40,6 @@ namespace gossamer::transport {
 class relay_front;
 class relayed_link;
 
-inline constexpr std::size_t relay_unread_max = 256U << 10U;
-inline constexpr std::size_t relay_step = relay_unread_max / 4;
 inline constexpr std::size_t relay_message_cost = 128;  // in a lane's queue, besides the data
 
 /// The way from a front to its session. Both do nothing if the other end is gone.
@@ -120,7 +119,7 @@ class relay_front final : public http::protocol {
   ~relay_front() override;
 
   void on_bytes(std::span<char> data) override;
-  void on_drained() override { report_sent(relay_step); }
+  void on_drained() override { report_sent(stream_step_bytes); }
   /// The session's last frames are on their way, and then its end.
   bool on_half_closed() override;
   void on_timer(time_point now) override;
@@ -140,10 +139,8 @@ class relay_front final : public http::protocol {
 
   http::connection& below_;
   std::shared_ptr<way_to_session> session_;
-  std::uint64_t given_ = 0;     // bytes of the client, sent to the session
-  std::uint64_t consumed_ = 0;  // of these, read by the session
-  std::uint64_t received_ = 0;  // bytes of frames from the session
-  std::uint64_t reported_ = 0;  // of these, reported to the session as sent
+  credit_sender to_session_;   // bytes of the client
+  credit_receiver to_client_;  // bytes of frames
   time_point ends_at_;
   time_point wakes_at_ = time_point::max();
   bool told_closed_ = false;
@@ -160,10 +157,12 @@ class relayed_link final : public websocket_link, private flushable, private tim
   std::size_t send(const shared_frame& frame) override;
   /// Without one step: the front may have sent that much and not reported it.
   [[nodiscard]] std::size_t queued_bytes() const override {
-    return given_ - std::min<std::uint64_t>(posted_, sent_ + relay_step);
+    return waiting_bytes_ + std::max<std::uint64_t>(to_client_.unreported(), stream_step_bytes) -
+           stream_step_bytes;
   }
   [[nodiscard]] bool unsent_from_earlier_turn() const override {
-    return armed() || posted_ - sent_ >= 2 * relay_step;  // one report may be on its way
+    return armed() ||
+           to_client_.unreported() >= 2 * stream_step_bytes;  // one report may be on its way
   }
   [[nodiscard]] time_point last_progress() const override { return last_progress_; }
   [[nodiscard]] bool relayed() const override { return true; }
@@ -189,6 +188,7 @@ class relayed_link final : public websocket_link, private flushable, private tim
   void close_later();
   void stop_taking();
   void process(std::string data);
+  void resume_later();
   void resume();
   void post_end(bool at_once);
 
@@ -196,11 +196,9 @@ class relayed_link final : public websocket_link, private flushable, private tim
   std::shared_ptr<way_to_front> front_;
   std::vector<shared_frame> frames_;  // not yet passed to the front
   std::string held_data_;             // received while held
-  std::uint64_t consumed_ = 0;        // bytes of the client
-  std::uint64_t told_ = 0;            // of these, reported to the front
-  std::uint64_t given_ = 0;           // bytes of all frames passed to send()
-  std::uint64_t posted_ = 0;          // of these, passed to the front
-  std::uint64_t sent_ = 0;            // of these, taken by the front's kernel
+  std::size_t waiting_bytes_ = 0;     // of `frames_`
+  credit_receiver to_session_;        // bytes of the client
+  credit_sender to_client_;  // bytes of frames; credit is what the front's kernel has taken
   time_point last_progress_{};
   bool held_ = false;
   bool resuming_ = false;  // released, but the held data is not consumed yet

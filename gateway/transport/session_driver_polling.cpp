@@ -9,6 +9,7 @@
 #include "runtime/base/limits.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/lanes/lane.hpp"
+#include "runtime/lanes/paused_lanes.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -52,16 +53,21 @@ void session_driver::post_body(const request_key& from, std::string body, bool o
   receive_post(std::move(post));
 }
 
-// Delivers a limited number of packets per turn, since the lane has other clients to serve.
+// Delivers a limited number of packets per turn, since the lane has other clients to serve. A
+// paused lane delivers none: a POST may have come through another lane or node.
 void session_driver::receive_post(unread_post&& post) {
   engineio::payload_reader reader(std::string_view(post.body).substr(post.read_bytes), post.form);
-  for (std::size_t n = 0; n < limits::payload_packets_per_turn; ++n) {
+  for (std::size_t n = 0; n < limits::payload_packets_per_turn && !is_paused(home()); ++n) {
     if (reader.done() || !session_.open()) return end_post(post);
     receive_packet(reader, post.from);
   }
   if (reader.done() || !session_.open()) return end_post(post);
   post.read_bytes = post.body.size() - reader.rest().size();
-  owner_.call_later(id_, &session_driver::continue_post, post.size_bytes());
+  if (is_paused(home())) {
+    owner_.call_when_reading(id_, &session_driver::continue_post);
+  } else {
+    owner_.call_later(id_, &session_driver::continue_post, post.size_bytes());
+  }
   unread_ = std::make_unique<unread_post>(std::move(post));
   rearm();
 }

@@ -3,8 +3,8 @@
 namespace gossamer::cluster {
 
 error_code ack_gatherer::start(request_id id, std::span<const member> asked, duration timeout,
-                               time_point now) {
-  const auto opened = open_.open(id, now + timeout);
+                               time_point now, requester<ack_outcome> by) {
+  const auto opened = open_.open(id, now + timeout, std::move(by));
   if (!opened) return opened.error();
   collection& c = (*opened)->second;
   c.result.id = id;

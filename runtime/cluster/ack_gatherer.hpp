@@ -55,7 +55,7 @@ class ack_gatherer {
 
   /// `asked` are the nodes that get the event, including this one if it has such sockets.
   [[nodiscard]] error_code start(request_id id, std::span<const member> asked, duration timeout,
-                                 time_point now);
+                                 time_point now, requester<ack_outcome> by = {});
   void expect(const ack_expect& m, const node_id& from);
   void answer(ack_answer m, const node_id& from);
   void left(const ack_left& m, const node_id& from);
@@ -64,9 +64,14 @@ class ack_gatherer {
   bool refuse(request_id id, const node_id& from);
   void member_gone(const node_id& who);
   void expire(time_point now);
+  /// Ends the requests of this owner without an outcome.
+  void abandon(const void* owner) { open_.abandon(owner); }
 
-  [[nodiscard]] std::vector<ack_outcome> take_finished() { return open_.take_finished(); }
+  [[nodiscard]] std::vector<finished_request<ack_outcome>> take_finished() {
+    return open_.take_finished();
+  }
   [[nodiscard]] time_point deadline() const { return open_.deadline(); }
+  [[nodiscard]] bool has_finished() const { return open_.has_finished(); }
   [[nodiscard]] bool waits_for(request_id id) const { return open_.contains(id); }
   [[nodiscard]] std::size_t size() const { return open_.size(); }
   [[nodiscard]] std::size_t kept_bytes() const { return open_.kept_bytes(); }
@@ -85,7 +90,7 @@ class ack_gatherer {
       return gone || refused || (expected && settled.size() >= *expected);
     }
   };
-  struct collection : open_request {
+  struct collection : open_request<ack_outcome> {
     std::map<node_id, asked_node> nodes;
     std::size_t open_nodes = 0;
     ack_outcome result;

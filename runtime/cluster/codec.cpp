@@ -1,7 +1,6 @@
 #include "runtime/cluster/codec.hpp"
 
 #include "runtime/base/check.hpp"
-#include "runtime/cluster/field_io.hpp"
 #include "runtime/cluster/fields.hpp"
 
 #include <algorithm>
@@ -19,7 +18,8 @@ constexpr std::size_t link_types = 3;
 constexpr std::size_t record_head_bytes = 5;
 constexpr std::size_t hello_bytes = 13;
 constexpr std::size_t reserved_max = 1024;  // messages, for a count that may be forged
-constexpr std::size_t scratch_bytes_max = 1U << 20U;
+/// Marks the byte order, in hellos, batches and as the first byte of each body.
+constexpr std::uint8_t little_endian = 1;
 
 /// Types are 1, 2, ... in the order of the variant. The link's own messages come last.
 constexpr std::uint8_t type_at(std::size_t index) {
@@ -27,24 +27,24 @@ constexpr std::uint8_t type_at(std::size_t index) {
   return static_cast<std::uint8_t>(index < verbs ? index + 1 : link_types_begin + index - verbs);
 }
 
-void put(char*& at, std::uint64_t value, unsigned size) {
-  for (unsigned i = 0; i < size; ++i) *at++ = static_cast<char>(value >> (8U * i));
-}
-
-std::uint64_t get(std::string_view from, std::size_t at, unsigned size) {
-  std::uint64_t value = 0;
-  for (unsigned i = size; i-- > 0;) {
-    value = (value << 8U) | static_cast<std::uint8_t>(from[at + i]);
-  }
-  return value;
+/// `size` bytes with these values.
+template <class... Values>
+bytes written(std::size_t size, const Values&... values) {
+  return bytes::filled(size, [&](char* to) {
+    span_writer out(version_max);
+    out.write_to(to);
+    out(values...);
+    GOSSAMER_CHECK(out.size() == size);
+  });
 }
 
 template <class Message>
 result<message> read_as(std::string_view body, std::uint8_t version) {
-  field_reader in(body, version);
+  span_reader in(body, version);
+  std::uint8_t order = 0;
   Message m;
-  fields(in, m);
-  if (in.failed()) return errc::malformed;
+  in(order, m);
+  if (!in.check(order == little_endian)) return errc::malformed;
   return message(std::move(m));
 }
 
@@ -65,14 +65,13 @@ struct record {
   std::size_t size_bytes = 0;
 };
 
-result<record> take_record(std::string_view& rest) {
-  if (rest.size() < record_head_bytes) return errc::malformed;
-  const std::size_t size = get(rest, 1, 4);
+result<record> take_record(span_reader& in) {
+  std::uint8_t type = 0;
+  std::uint32_t size = 0;
+  in(type, size);
   if (size > bounds::message_bytes_max) return errc::too_large;
-  if (size > rest.size() - record_head_bytes) return errc::malformed;
-  const record taken{static_cast<std::uint8_t>(rest[0]), rest.substr(record_head_bytes, size),
-                     record_head_bytes + size};
-  rest.remove_prefix(taken.size_bytes);
+  const record taken{type, in.take(size), record_head_bytes + size};
+  if (in.failed()) return errc::malformed;
   return taken;
 }
 
@@ -108,14 +107,8 @@ std::optional<std::uint8_t> common_version(const known_versions& a, const known_
 }
 
 bytes encode_hello(const hello& h) {
-  return bytes::filled(hello_bytes, [&](char* at) {
-    put(at, 0, 1);
-    put(at, little_endian, 1);
-    put(at, h.versions.oldest, 1);
-    put(at, h.versions.newest, 1);
-    put(at, h.window_bytes, 8);
-    put(at, h.asks ? 1 : 0, 1);
-  });
+  return written(hello_bytes, std::uint8_t{0}, little_endian, h.versions.oldest, h.versions.newest,
+                 h.window_bytes, h.asks);
 }
 
 bool is_hello(std::string_view input) {
@@ -123,13 +116,15 @@ bool is_hello(std::string_view input) {
 }
 
 result<hello> decode_hello(std::string_view input) {
-  if (!is_hello(input) || input.size() < hello_bytes || input[1] != little_endian) {
-    return errc::malformed;
-  }
-  const hello h{{static_cast<std::uint8_t>(input[2]), static_cast<std::uint8_t>(input[3])},
-                get(input, 4, 8),
-                (get(input, 12, 1) & 1U) != 0};
-  if (h.versions.oldest == 0 || h.versions.oldest > h.versions.newest) return errc::malformed;
+  span_reader in(input, version_max);
+  std::uint8_t kind = 0;
+  std::uint8_t order = 0;
+  std::uint8_t flags = 0;
+  hello h;
+  in(kind, order, h.versions.oldest, h.versions.newest, h.window_bytes, flags);
+  h.asks = (flags & 1U) != 0;
+  const bool has_versions = h.versions.oldest != 0 && h.versions.oldest <= h.versions.newest;
+  if (!in.check(kind == 0 && order == little_endian && has_versions)) return errc::malformed;
   return h;
 }
 
@@ -139,59 +134,45 @@ std::uint8_t type_of(const message& m) {
 
 result<bytes> encode(const message& m, std::uint8_t version) {
   if (version < version_min || version > version_max) return errc::wrong_version;
-  thread_local std::string body;  // keeps its memory
-  if (body.capacity() > scratch_bytes_max) body = {};
-  field_writer out(body, version);
-  std::visit([&](const auto& one) { fields(out, one); }, m);
+  span_writer out(version);
+  const auto write_body = [&] { std::visit([&](const auto& one) { out(little_endian, one); }, m); };
+  write_body();
+  const std::size_t size = out.size();
   if (out.failed()) return errc::malformed;
-  if (body.size() > bounds::message_bytes_max) return errc::too_large;
-  return bytes::filled(record_head_bytes + body.size(), [&](char* at) {
-    put(at, type_of(m), 1);
-    put(at, body.size(), 4);
-    std::copy(body.begin(), body.end(), at);
+  if (size > bounds::message_bytes_max) return errc::too_large;
+  return bytes::filled(record_head_bytes + size, [&](char* to) {
+    out.write_to(to);
+    out(type_of(m), static_cast<std::uint32_t>(size));
+    write_body();
   });
 }
 
-bytes make_batch(const batch_head& head, std::span<const bytes> records) {
-  GOSSAMER_CHECK(records.size() <= bounds::batch_messages_max);
-  std::size_t size = batch_head_bytes;
-  for (const bytes& r : records) size += r.size();
-  return bytes::filled(size, [&](char* at) {
-    put(at, head.version, 1);
-    put(at, little_endian, 1);
-    put(at, head.session, 8);
-    put(at, head.sequence, 8);
-    put(at, head.bytes_before, 8);
-    put(at, records.size(), 4);
-    for (const bytes& r : records) {
-      std::memcpy(at, r.data(), r.size());
-      at += r.size();
-    }
-  });
+bytes encode_head(const batch_head& head, std::size_t count) {
+  GOSSAMER_CHECK(count <= bounds::batch_messages_max);
+  return written(batch_head_bytes, head.version, little_endian, head.session, head.sequence,
+                 head.bytes_before, static_cast<std::uint32_t>(count));
 }
 
 result<batch> decode(std::string_view input) {
   if (input.size() > bounds::batch_bytes_max) return errc::too_large;
   if (input.empty()) return errc::malformed;
+  span_reader in(input, version_max);
   batch b;
-  b.head.version = static_cast<std::uint8_t>(input[0]);
+  std::uint8_t order = 0;
+  std::uint32_t count = 0;
+  in(b.head.version, order, b.head.session, b.head.sequence, b.head.bytes_before, count);
   if (b.head.version < version_min || b.head.version > version_max) return errc::wrong_version;
-  if (input.size() < batch_head_bytes || input[1] != little_endian) return errc::malformed;
-  b.head.session = get(input, 2, 8);
-  b.head.sequence = get(input, 10, 8);
-  b.head.bytes_before = get(input, 18, 8);
-  const std::size_t count = get(input, 26, 4);
+  if (!in.check(order == little_endian)) return errc::malformed;
   if (count > bounds::batch_messages_max) return errc::too_large;
   if (std::max(b.head.sequence, b.head.bytes_before) >= position_max) return errc::malformed;
-  std::string_view rest = input.substr(batch_head_bytes);
-  b.messages.reserve(std::min({count, rest.size() / record_head_bytes, reserved_max}));
+  b.messages.reserve(std::min<std::size_t>({count, in.left() / record_head_bytes, reserved_max}));
   std::uint64_t head = 0;
   for (std::size_t i = 0; i < count; ++i) {
-    const auto r = take_record(rest);
+    const auto r = take_record(in);
     if (!r) return r.error();
     if (const auto failed = take_in(b, *r, head)) return failed;
   }
-  if (!rest.empty()) return errc::malformed;
+  if (in.left() != 0) return errc::malformed;
   return b;
 }
 

@@ -26,7 +26,9 @@ namespace gossamer::cluster {
 
 /// The versions that this build can use. Between two nodes it uses the newest that both know.
 inline constexpr std::uint8_t version_min = 1;
-inline constexpr std::uint8_t version_max = 2;
+inline constexpr std::uint8_t version_max = 3;
+/// From this version on a sender resumes after a broken connection, and links use TLS.
+inline constexpr std::uint8_t version_resuming = 3;
 
 /// The versions that a node can read and write.
 struct known_versions {
@@ -77,8 +79,8 @@ inline constexpr std::size_t batch_head_bytes = 30;
 /// Numbers and bytes of one link session stay below this.
 inline constexpr std::uint64_t position_max = 1ULL << 62U;
 
-/// Makes a batch of the records, at most batch_messages_max of them.
-[[nodiscard]] bytes make_batch(const batch_head& head, std::span<const bytes> records);
+/// The bytes before `count` records, at most batch_messages_max of them.
+[[nodiscard]] bytes encode_head(const batch_head& head, std::size_t count);
 
 struct numbered {
   std::uint64_t sequence = 0;
@@ -94,7 +96,7 @@ struct batch {
   /// The size of these messages, including those of unknown types.
   std::uint64_t size_bytes = 0;
   std::vector<numbered> messages;
-  /// credit, credit_query, directory_head
+  /// credit, heartbeat, directory_head
   std::vector<message> of_the_link;
   std::size_t skipped_count = 0;  // messages of unknown type
 };

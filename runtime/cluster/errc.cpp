@@ -19,6 +19,7 @@ std::string_view text_of(errc e) {
     case errc::dropped: return "a volatile message was dropped because others wait";
     case errc::unknown_peer: return "not a member of the cluster";
     case errc::too_many_requests: return "too many pending requests";
+    case errc::out_of_order: return "a batch is missing";
   }
   return "unknown cluster error";
 }

@@ -19,6 +19,7 @@ enum class errc {
   dropped,            // a volatile message, and other messages wait
   unknown_peer,       // not a member of the cluster
   too_many_requests,  // the largest number of requests is pending
+  out_of_order,       // a batch follows one that never arrived; the next connection resumes
 };
 
 [[nodiscard]] const boost::system::error_category& category() noexcept;

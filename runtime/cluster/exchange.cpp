@@ -24,43 +24,33 @@ class encoded_once {
   std::array<std::optional<result<bytes>>, version_max + 1> records_;
 };
 
-template <class Message>
-concept question = std::is_same_v<Message, fetch_sockets> ||
-    std::is_same_v<Message, count_sockets> || std::is_same_v<Message, server_emit_ack>;
-
 }  // namespace
-
-std::string_view text_of(link_event what) {
-  switch (what) {
-    case link_event::degraded: return "degraded";
-    case link_event::relieved: return "relieved";
-    case link_event::lost: return "lost";
-    case link_event::dropped: return "dropped";
-    case link_event::missed: return "missed";
-    case link_event::restarted: return "restarted";
-    case link_event::unconfirmed: return "unconfirmed";
-    case link_event::unsent: return "unsent";
-  }
-  return "unknown";
-}
 
 // -- members --------------------------------------------------------------------------------------
 
-void exchange::member_up(const member& who) {
-  peer& p = peers_.try_emplace(who.id, settings_.link).first->second;
-  p.who = who;
-  if (p.out) return;
-  p.out.emplace(settings_.link, settings_.versions.newest, ++last_session_);
-  p.greet_at = time_point::min();
-  open(p);
-  touch(p);
+exchange::peer* exchange::living(const node_id& id) {
+  const auto at = peers_.find(id);
+  return at == peers_.end() || !at->second.health ? nullptr : &at->second;
 }
 
-/// Opens the link if the peer's hello is known and has a version that this node knows too.
-void exchange::open(peer& p) {
-  if (!p.its_hello) return;
-  const auto version = common_version(settings_.versions, p.its_hello->versions);
-  if (version) p.out->open(*version, p.its_hello->window_bytes);
+const exchange::peer* exchange::living(const node_id& id) const {
+  const auto at = peers_.find(id);
+  return at == peers_.end() || !at->second.health ? nullptr : &at->second;
+}
+
+void exchange::member_up(const member& who, time_point now) {
+  if (living(who.id) != nullptr) return;
+  auto at = peers_.find(who.id);
+  if (at == peers_.end()) {
+    outgoing_link out(settings_.link, settings_.versions.newest, ++last_session_);
+    at = peers_.emplace(who.id, peer{who, std::move(out), incoming_link(settings_.link)}).first;
+  } else {
+    open_gaps_[who.id] = gap_cause::partition;
+  }
+  peer& p = at->second;
+  p.health.emplace(settings_.link, now);
+  p.greet_at = time_point::min();
+  touch(p);
 }
 
 /// False if the peer's hello has no version that this node knows.
@@ -68,23 +58,14 @@ bool exchange::can_read(const peer& p) const {
   return !p.its_hello || common_version(settings_.versions, p.its_hello->versions).has_value();
 }
 
-/// Repeats this node's hello until it has the peer's. A hello can be lost, or arrive before the
-/// peer knows this node.
-void exchange::greet(peer& p, time_point now) {
-  if (now < p.greet_at) return;
-  const bool asks = !p.its_hello.has_value();
-  p.greet_at = asks ? now + settings_.link.query_after : time_point::max();
-  effects_.batches.push_back(
-      {p.who.id, encode_hello({settings_.versions, settings_.link.window_bytes, asks})});
-}
-
 error_code exchange::meet(peer& p, std::string_view hello_bytes) {
   const auto its = decode_hello(hello_bytes);
   if (!its) return its.error();
   p.its_hello = *its;
   if (its->asks) p.greet_at = time_point::min();
-  if (!can_read(p)) return errc::no_common_version;
-  open(p);
+  const auto version = common_version(settings_.versions, its->versions);
+  if (!version) return errc::no_common_version;
+  p.out.open(*version, its->window_bytes);
   return {};
 }
 
@@ -103,17 +84,14 @@ std::string exchange::reason(const node_id& id, error_code why) const {
 void exchange::member_gone(const node_id& who, bool for_ever) {
   const auto at = peers_.find(who);
   if (at == peers_.end()) return;
-  if (at->second.out) {
-    // First the messages in flight, then those that were never sent.
-    notice(who, link_event::unconfirmed, at->second.out->connection_lost(0));
-    notice(who, link_event::unsent, at->second.out->close());
-    at->second.out.reset();
-  }
-  index(at->second, time_point::max(), 0);
-  at->second.degraded = false;
+  peer& p = at->second;
+  if (p.health) discard(p, gap_cause::partition);
+  p.out.connection_lost();
+  p.health.reset();
+  open_gaps_.erase(who);
+  index(p, time_point::max(), 0, 0);
   requests_.member_gone(who);
   acks_.member_gone(who);
-  owed_.origin_gone(who);
   if (for_ever) {
     peers_.erase(at);
   } else {
@@ -121,20 +99,21 @@ void exchange::member_gone(const node_id& who, bool for_ever) {
   }
 }
 
-void exchange::renewed(const member& self) {
-  settings_.self = self;
+void exchange::renewed(time_point now) {
   head_ = 0;
   for (auto& [id, p] : peers_) {
-    connection_lost(id);
-    if (p.out) p.out->clear_heads();
+    if (!p.health) continue;
+    discard(p, gap_cause::partition);
+    open_gaps_[id] = gap_cause::partition;
+    connection_lost(id, now);
   }
 }
 
 void exchange::forget_surplus() {
   std::size_t gone = 0;
-  for (const auto& [id, p] : peers_) gone += p.out ? 0U : 1U;
+  for (const auto& [id, p] : peers_) gone += p.health ? 0U : 1U;
   for (auto at = peers_.begin(); gone > remembered_max && at != peers_.end();) {
-    if (at->second.out) {
+    if (at->second.health) {
       ++at;
     } else {
       at = peers_.erase(at);
@@ -144,17 +123,54 @@ void exchange::forget_surplus() {
 }
 
 bool exchange::is_up(const node_id& who) const {
-  return outgoing(who) != nullptr;
+  return living(who) != nullptr;
 }
 
-const outgoing_link* exchange::outgoing(const node_id& peer) const {
-  const auto at = peers_.find(peer);
-  return at == peers_.end() || !at->second.out ? nullptr : &*at->second.out;
+const outgoing_link* exchange::outgoing(const node_id& id) const {
+  const peer* const p = living(id);
+  return p == nullptr ? nullptr : &p->out;
+}
+
+std::optional<link_state> exchange::state_of(const node_id& id) const {
+  const peer* const p = living(id);
+  return p == nullptr ? std::nullopt : std::optional(p->health->state());
+}
+
+const outgoing_counters* exchange::sent_to(const node_id& id) const {
+  const auto at = peers_.find(id);
+  return at == peers_.end() ? nullptr : &at->second.out.counters();
 }
 
 const incoming_link* exchange::incoming(const node_id& peer) const {
   const auto at = peers_.find(peer);
   return at == peers_.end() ? nullptr : &at->second.in;
+}
+
+// -- connections ----------------------------------------------------------------------------------
+
+void exchange::connection_opened(const node_id& id, time_point now) {
+  peer* const p = living(id);
+  if (p == nullptr) return;
+  touch(*p);
+  p->health->heard(now);
+  p->greet_at = time_point::min();
+  p->out.connection_opened();
+}
+
+void exchange::connection_lost(const node_id& id, time_point now) {
+  peer* const p = living(id);
+  if (p == nullptr) return;
+  touch(*p);
+  p->health->lost(now);
+  p->out.connection_lost();
+}
+
+void exchange::transferred(const node_id& id, bool incoming, bool outgoing, time_point now) {
+  peer* const p = living(id);
+  if (p == nullptr) return;
+  touch(*p);
+  if (incoming) p->health->heard(now);
+  if (outgoing) p->out.progressed(now);
 }
 
 // -- to others ------------------------------------------------------------------------------------
@@ -170,21 +186,17 @@ std::vector<std::pair<node_id, error_code>> exchange::send(std::span<const node_
   std::vector<std::pair<node_id, error_code>> failed;
   encoded_once once(m);
   for (const node_id& id : to) {
-    const auto at = peers_.find(id);
-    if (at == peers_.end() || !at->second.out) {
+    peer* const p = living(id);
+    if (p == nullptr) {
       failed.emplace_back(id, errc::unknown_peer);
       continue;
     }
-    outgoing_link& link = *at->second.out;
-    const auto& record = once.as(link.version());
-    const error_code why = !can_read(at->second) ? errc::no_common_version
-                           : !record             ? record.error()
-                           : !fits(at->second, record->size(), how)
-                               ? make_error_code(errc::link_full)
-                               : link.push(*record, head_, how, now);
+    const auto& record = once.as(p->out.version());
+    const error_code why = !can_read(*p) ? errc::no_common_version
+                           : !record     ? record.error()
+                                         : p->out.push(*record, head_, how, now);
     if (why) failed.emplace_back(id, why);
-    watch_degraded(at->second);
-    touch(at->second);
+    touch(*p);
   }
   return failed;
 }
@@ -198,102 +210,105 @@ std::vector<member> exchange::members_of(std::span<const node_id> ids) const {
   return members;
 }
 
+/// Call it when `waiting` has the request, so that a refused message can end the wait for its
+/// member.
+template <class Table>
+void exchange::send_request(Table& waiting, request_id id, std::span<const node_id> to,
+                            const message& m, priority how, time_point now) {
+  for (const auto& [who, why] : send(to, m, how, now)) {
+    if (why == errc::unknown_peer) {
+      waiting.member_gone(who);
+    } else {
+      (void)waiting.refuse(id, who);
+    }
+  }
+}
+
 result<request_id> exchange::request(std::span<const node_id> of, message asked, duration timeout,
-                                     time_point now) {
+                                     time_point now, requester<request_outcome> by) {
   const request_id id = next_request();
   std::visit(
       [&](auto& m) {
-        if constexpr (question<std::decay_t<decltype(m)>>) m.request = id;
+        if constexpr (requires { m.request; }) m.request = id;
       },
       asked);
-  const auto members = members_of(of);
-  // Before sending, so that a refused message can end the wait for its member.
-  if (const auto failed = requests_.start(id, members, timeout, now)) return failed;
-  for (const auto& [who, why] : send(of, asked, priority::control, now)) {
-    if (why == errc::unknown_peer) {
-      requests_.member_gone(who);
-    } else {
-      (void)requests_.refuse(id, who);
-    }
+  if (const auto failed = requests_.start(id, members_of(of), timeout, now, std::move(by))) {
+    return failed;
   }
+  send_request(requests_, id, of, asked, priority::control, now);
   return id;
 }
 
-result<request_id> exchange::request_acks(std::span<const node_id> to, bool here, broadcast_ack m,
-                                          time_point now) {
-  m.request = next_request();
-  auto members = members_of(to);
-  if (here) members.push_back(settings_.self);
-  if (const auto failed = acks_.start(m.request, members, m.timeout, now)) return failed;
-  const request_id id = m.request;
-  for (const auto& [who, why] : send(to, message(std::move(m)), priority::data, now)) {
-    if (why == errc::unknown_peer) {
-      acks_.member_gone(who);
-    } else {
-      (void)acks_.refuse(id, who);
-    }
+result<request_id> exchange::request_acks(std::span<const node_id> to, broadcast_ack m,
+                                          time_point now, requester<ack_outcome> by) {
+  const request_id id = m.request = next_request();
+  if (const auto failed = acks_.start(id, members_of(to), m.timeout, now, std::move(by))) {
+    return failed;
   }
+  send_request(acks_, id, to, message(std::move(m)), priority::data, now);
   return id;
 }
 
-void exchange::hear(message answer, time_point) {
-  (void)take_answer(settings_.self.id, answer, 0);
+void exchange::abandon(const void* owner) {
+  requests_.abandon(owner);
+  acks_.abandon(owner);
 }
 
 // -- from others ----------------------------------------------------------------------------------
 
 error_code exchange::receive(const node_id& from, std::string_view batch_bytes, time_point now) {
-  const auto at = peers_.find(from);
-  if (at == peers_.end() || !at->second.out) {
+  peer* const p = living(from);
+  if (p == nullptr) {
     ++counters_.from_strangers;
     return errc::unknown_peer;
   }
-  peer& p = at->second;
-  touch(p);
+  touch(*p);
+  p->health->heard(now);
+  error_code failed;
   if (is_hello(batch_bytes)) {
-    const error_code failed = meet(p, batch_bytes);
-    if (failed) ++counters_.refused_batches;
-    return failed;
+    failed = meet(*p, batch_bytes);
+  } else if (auto decoded = decode(batch_bytes); !decoded) {
+    failed = decoded.error();
+  } else if (!settings_.versions.has(decoded->head.version)) {
+    failed = errc::wrong_version;
+  } else {
+    failed = take_batch(*p, std::move(*decoded), now);
   }
-  auto decoded = decode(batch_bytes);
-  if (decoded && !settings_.versions.has(decoded->head.version)) decoded = errc::wrong_version;
-  if (!decoded) {
-    ++counters_.refused_batches;
-    return decoded.error();
+  if (failed) ++counters_.refused_batches;
+  return failed;
+}
+
+error_code exchange::take_batch(peer& p, batch b, time_point now) {
+  const std::uint64_t session_before = p.in.session();
+  std::optional<gap_cause> lost;
+  for (const message& m : b.of_the_link) {
+    if (const auto* granted = std::get_if<credit>(&m)) {
+      const std::uint64_t dropped = p.out.granted(*granted, now);
+      if (dropped != 0) effects_.notices.push_back({p.who.id, link_event::dropped, dropped});
+    } else if (const auto* beat = std::get_if<heartbeat>(&m)) {
+      if (p.in.heard(*beat) != 0) lost = beat->cause;
+    }
   }
-  // `accept` changes the session, so note it first.
-  const std::uint64_t before = p.in.session();
-  const std::uint64_t session = decoded->head.session;
-  for (const message& m : decoded->of_the_link) of_the_link(p, m, now);
-  auto arrived = p.in.accept(std::move(*decoded), now);
-  if (!arrived) {
-    ++counters_.refused_batches;
-    return arrived.error();
-  }
-  if (before != 0 && p.in.session() != before) notice(from, link_event::restarted, 1);
-  notice(from, link_event::missed, arrived->lost);
-  for (numbered& m : arrived->messages) dispatch(p, session, std::move(m), now);
+  // A sender of an earlier version begins a session with each connection, a later one only if it
+  // has forgotten this node.
+  const auto unnamed = b.head.version < version_resuming ? gap_cause::reset : gap_cause::partition;
+  auto arrived = p.in.accept(std::move(b), now);
+  const bool restarted = session_before != 0 && p.in.session() != session_before;
+  if (lost || restarted || (arrived && arrived->lost != 0)) missed(p, lost.value_or(unnamed));
+  if (!arrived) return arrived.error();
+  if (p.out.is_working()) link_works(p);
+  for (numbered& m : arrived->messages) dispatch(p, std::move(m), now);
   return {};
 }
 
-void exchange::of_the_link(peer& p, const message& m, time_point now) {
-  if (const auto* granted = std::get_if<credit>(&m)) {
-    const auto damage = p.out->granted(*granted, now);
-    notice(p.who.id, link_event::lost, damage.lost);
-    notice(p.who.id, link_event::dropped, damage.dropped);
-  } else if (const auto* asked = std::get_if<credit_query>(&m)) {
-    notice(p.who.id, link_event::missed, p.in.queried(*asked));
-  }
-}
-
-void exchange::dispatch(peer& p, std::uint64_t session, numbered m, time_point now) {
-  const message_place place{session, m.sequence};
+void exchange::dispatch(peer& p, numbered m, time_point now) {
+  const message_place place{p.in.session(), m.sequence};
   // Answers are consumed here. All other messages go to the owner, which reports when it has
   // consumed them.
   if (take_answer(p.who.id, m.what, m.size_bytes)) {
     p.in.consumed(place, now);
   } else {
-    effects_.deliveries.push_back({p.who.id, place, std::move(m.what), m.head});
+    effects_.deliveries.push_back({p.who.id, place, std::move(m.what), m.head, m.size_bytes});
   }
 }
 
@@ -340,11 +355,12 @@ void exchange::consumed(const node_id& from, const message_place& place, time_po
   at->second.in.consumed(place, now, by);
 }
 
-void exchange::connection_lost(const node_id& peer) {
-  const auto at = peers_.find(peer);
-  if (at == peers_.end() || !at->second.out) return;
+void exchange::consumed_through(const node_id& from, const message_place& place, lane_index lane,
+                                time_point now) {
+  const auto at = peers_.find(from);
+  if (at == peers_.end()) return;
   touch(at->second);
-  notice(peer, link_event::unconfirmed, at->second.out->connection_lost(++last_session_));
+  at->second.in.consumed_through(place, lane, now);
 }
 
 }  // namespace gossamer::cluster

@@ -1,9 +1,9 @@
-// The messages of one node with all others: links, requests, acks.
+// The messages of one node with all others: links, gaps, requests, acks.
 //
 // Pure. The owner reports members, connections, bytes and time, and carries out what `take`
-// returns. Two nodes that meet exchange a hello first: their versions and windows. Messages to one
-// peer keep their order, whatever they are. A peer's messages are passed
-// on once and in order. Requests wait for members, so a death ends the wait for that member.
+// returns. Two nodes that meet exchange a hello first: their versions and windows. A message that
+// `send` accepts arrives once and in order, or the peer gets a `gap` notice, or one of the two
+// nodes never returns. Requests wait for members, so a death ends the wait for that member.
 //
 //     send, request -> outgoing_link -> batches -> connection      (to each peer)
 //
@@ -11,8 +11,8 @@
 //                                             +-> answers: outcomes of requests
 //
 // Limits: those of its parts. Bytes from a node that is not a member are ignored.
-// Errors: errc::unknown_peer, errc::link_full, errc::dropped, errc::too_many_requests, and those of
-//   the codec. After an error of `receive` close the connection; `reason` says why.
+// Errors: errc::unknown_peer, errc::dropped, errc::too_many_requests, and those of the codec. After
+//   an error of `receive` close the connection; `reason` says why.
 #pragma once
 
 #include "gossamer/bytes.hpp"
@@ -21,16 +21,15 @@
 #include "runtime/cluster/codec.hpp"
 #include "runtime/cluster/errc.hpp"
 #include "runtime/cluster/incoming_link.hpp"
+#include "runtime/cluster/link_health.hpp"
 #include "runtime/cluster/link_settings.hpp"
 #include "runtime/cluster/member.hpp"
 #include "runtime/cluster/outgoing_link.hpp"
-#include "runtime/cluster/owed_acks.hpp"
 #include "runtime/cluster/pending_requests.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <span>
@@ -42,21 +41,20 @@
 namespace gossamer::cluster {
 
 enum class link_event : std::uint8_t {
-  degraded,     // the queue to the peer is full: messages are refused
-  relieved,     // the queue has space again
-  lost,         // `count` of our messages never reached the peer
-  dropped,      // `count` of our messages did not reach all lanes of the peer, because one is held
-  missed,       // `count` of its messages never reached us
-  restarted,    // the peer began a new link session: earlier messages may never have reached us
-  unconfirmed,  // the connection broke while `count` of our messages were in flight
-  unsent,       // the peer has gone, and `count` of our messages were not sent
+  timed_out,  // nothing arrives: close the connection, if there is one
+  missing,    // there has been no working link for `reconnect_within`
+  restored,   // a link works after `missing`
+  discarded,  // `count` of our messages were given up, because of `cause`
+  dropped,    // `count` of our messages did not reach all lanes of the peer, because one is held
+  missed,     // some of its messages will never arrive; the deliveries follow them
+  gap,        // the application must learn of a loss, because of `cause`
 };
-[[nodiscard]] std::string_view text_of(link_event what);
 
 struct link_notice {
   node_id peer;
   link_event what;
   std::uint64_t count = 0;
+  gap_cause cause{};
   bool operator==(const link_notice&) const = default;
 };
 
@@ -64,7 +62,7 @@ struct link_notice {
 struct exchange_effects {
   struct outgoing_batch {
     node_id to;
-    bytes content;
+    batch_parts parts;
   };
   /// A message for the layers above. Call `assign` before the next `take` if it goes to lanes, and
   /// `consumed` when it has been handled. It depends on the sender's interest up to the change
@@ -74,45 +72,49 @@ struct exchange_effects {
     message_place place;
     message what;
     std::uint64_t head = 0;
+    std::size_t size_bytes = 0;
   };
   std::vector<link_notice> notices;
   std::vector<delivery> deliveries;
-  std::vector<request_outcome> requests;
-  std::vector<ack_outcome> acks;
+  std::vector<finished_request<request_outcome>> requests;
+  std::vector<finished_request<ack_outcome>> acks;
   std::vector<outgoing_batch> batches;
 };
 
 struct exchange_settings {
-  member self;
   known_versions versions;
   link_settings link;
   request_limits requests;
   request_limits acks;
-  owed_limits owed;
 };
 
 struct exchange_counters {
   std::uint64_t from_strangers = 0;   // batches from nodes that are not members
-  std::uint64_t refused_batches = 0;  // malformed, wrong version, over the window
+  std::uint64_t refused_batches = 0;  // malformed, wrong version, over the window, out of order
 };
 
 class exchange {
  public:
-  explicit exchange(exchange_settings settings)
-      : settings_(std::move(settings)),
-        requests_(settings_.requests),
-        acks_(settings_.acks),
-        owed_(settings_.owed) {}
+  explicit exchange(const exchange_settings& settings)
+      : settings_(settings), requests_(settings_.requests), acks_(settings_.acks) {}
 
   // Members.
-  void member_up(const member& who);
-  /// The member is dead. `for_ever`: it has left, or a later boot has replaced it.
+  void member_up(const member& who, time_point now);
+  /// The member is dead. `for_ever`: it has left, or a later boot has replaced it. Otherwise both
+  /// nodes get a gap if it returns.
   void member_gone(const node_id& who, bool for_ever);
-  /// This node continues with another id, so for others it is a new member. Answers to its earlier
-  /// requests go to the old id, so these requests end by timeout. Renew the directory too, before
-  /// the next `take`.
-  void renewed(const member& self);
+  /// This node continues with another id, so for others it is a new member, and all links have a
+  /// gap. Answers to its earlier requests go to the old id, so these requests end by timeout. Renew
+  /// the directory too, before the next `take`.
+  void renewed(time_point now);
   [[nodiscard]] bool is_up(const node_id& who) const;
+
+  // Connections.
+  void connection_opened(const node_id& peer, time_point now);
+  void connection_lost(const node_id& peer, time_point now);
+  /// Bytes have arrived, or have been taken by the peer's machine. A large message on a slow
+  /// connection must not look like silence.
+  void transferred(const node_id& peer, bool incoming, bool outgoing, time_point now);
 
   // To others.
   /// Messages that are sent from now on depend on this change of this node's directory. Call it
@@ -122,16 +124,19 @@ class exchange {
   /// Encodes the message once. Returns the peers to which it could not be sent, with the reason.
   std::vector<std::pair<node_id, error_code>> send(std::span<const node_id> to, const message& m,
                                                    priority how, time_point now);
-  /// Sends a request to each of `of`: fetch_sockets, count_sockets or server_emit_ack. This sets
-  /// its id.
-  [[nodiscard]] result<request_id> request(std::span<const node_id> of, message question,
-                                           duration timeout, time_point now);
-  /// Emits to the sockets of each of `to`. With `here`, this node's own sockets are included: the
-  /// owner emits to them itself, and passes their answers to `hear`, as if it were a peer.
-  [[nodiscard]] result<request_id> request_acks(std::span<const node_id> to, bool here,
-                                                broadcast_ack m, time_point now);
-  /// Takes this node's answers to its own request_acks.
-  void hear(message answer, time_point now);
+  /// Sends a request to each of `of`: fetch_sockets, fetch_rooms, count_sockets or server_emit_ack.
+  /// This sets its id.
+  [[nodiscard]] result<request_id> request(std::span<const node_id> of, message asked,
+                                           duration timeout, time_point now,
+                                           requester<request_outcome> by = {});
+  /// Emits to the sockets of each of `to`, and gathers their acks.
+  [[nodiscard]] result<request_id> request_acks(std::span<const node_id> to, broadcast_ack m,
+                                                time_point now, requester<ack_outcome> by = {});
+  /// Ends the requests of this owner without an outcome.
+  void abandon(const void* owner);
+  /// The longest queue of a peer that makes progress, in bytes, at the last `take`. The owner must
+  /// slow its sources while this is over `link_settings::queue_bytes_max`.
+  [[nodiscard]] std::size_t pressure() const;
 
   // From others.
   [[nodiscard]] error_code receive(const node_id& from, std::string_view batch_bytes,
@@ -139,27 +144,29 @@ class exchange {
   /// The text for the log, and for the peer, when the connection is closed because of this error.
   [[nodiscard]] std::string reason(const node_id& peer, error_code why) const;
   /// The message is for these lanes. Pass it only to those that this returns. The others hold too
-  /// much of the link's window, so it is dropped for them, and the sender is told. A node with one
-  /// lane does not need this.
+  /// much of the link's window, so it is dropped for them: that is a gap, which the owner reports.
   [[nodiscard]] lane_set assign(const node_id& from, const message_place& place, lane_set to,
                                 priority how, time_point now);
   /// These lanes have handled the message.
   void consumed(const node_id& from, const message_place& place, time_point now,
                 lane_set by = ~lane_set{0});
-  void connection_lost(const node_id& peer);
+  /// The lane has handled this message, and all earlier ones that it got from that node.
+  void consumed_through(const node_id& from, const message_place& place, lane_index lane,
+                        time_point now);
+  /// True while messages of a member are known to be missing, and its link does not work yet.
+  [[nodiscard]] bool has_open_gap() const { return !open_gaps_.empty(); }
 
-  /// The acks that this node's sockets owe to other nodes.
-  [[nodiscard]] owed_acks& owed() { return owed_; }
-
-  /// Ends requests whose time is over.
-  void tick(time_point now);
   /// Returns what must be done now. Call it at the end of each turn.
   [[nodiscard]] exchange_effects take(time_point now);
-  /// When to call `tick` and `take` next.
+  /// When to call `take` next.
   [[nodiscard]] time_point wake() const;
 
+  /// Null, or empty, if that node is no member.
   [[nodiscard]] const outgoing_link* outgoing(const node_id& peer) const;
+  [[nodiscard]] std::optional<link_state> state_of(const node_id& peer) const;
+  /// Also of a member that is dead and may return.
   [[nodiscard]] const incoming_link* incoming(const node_id& peer) const;
+  [[nodiscard]] const outgoing_counters* sent_to(const node_id& peer) const;
   [[nodiscard]] const pending_requests& requests() const { return requests_; }
   [[nodiscard]] const ack_gatherer& acks() const { return acks_; }
   [[nodiscard]] const exchange_counters& counters() const { return counters_; }
@@ -167,47 +174,55 @@ class exchange {
  private:
   /// How many dead nodes are remembered, so that their links can continue from the same state.
   static constexpr std::size_t remembered_max = 1024;
+
   struct peer {
     member who;
-    std::optional<outgoing_link> out;  // only while the peer is alive
+    outgoing_link out;
     incoming_link in;
-    std::optional<hello> its_hello;
+    std::optional<link_health> health{};  // only while the peer is a member
+    std::optional<hello> its_hello{};
     time_point greet_at = time_point::min();  // when it gets our hello next
-    bool degraded = false;
     bool touched = false;
     time_point due = time_point::max();
     std::size_t held_bytes = 0;  // what waits for it, or is not confirmed by it
-    explicit peer(const link_settings& s) : in(s) {}
   };
-  using peer_map = std::map<node_id, peer>;
 
+  /// Null if that node is no member.
+  [[nodiscard]] peer* living(const node_id& id);
+  [[nodiscard]] const peer* living(const node_id& id) const;
   [[nodiscard]] std::vector<member> members_of(std::span<const node_id> ids) const;
   [[nodiscard]] request_id next_request() { return request_id{++last_request_}; }
+  template <class Table>
+  void send_request(Table& waiting, request_id id, std::span<const node_id> to, const message& m,
+                    priority how, time_point now);
   [[nodiscard]] error_code meet(peer& p, std::string_view hello_bytes);
-  void open(peer& p);
-  void greet(peer& p, time_point now);
   [[nodiscard]] bool can_read(const peer& p) const;
-  void of_the_link(peer& p, const message& m, time_point now);
-  void dispatch(peer& p, std::uint64_t session, numbered m, time_point now);
+  [[nodiscard]] error_code take_batch(peer& p, batch b, time_point now);
+  void dispatch(peer& p, numbered m, time_point now);
   [[nodiscard]] bool take_answer(const node_id& from, message& m, std::size_t size_bytes);
-  void notice(const node_id& peer, link_event what, std::uint64_t count);
-  [[nodiscard]] bool fits(const peer& p, std::size_t size_bytes, priority how) const;
-  void touch(peer& p);
-  void serve(peer& p, time_point now);
-  void index(peer& p, time_point due, std::size_t held_bytes);
-  [[nodiscard]] static time_point due_of(const peer& p);
-  void watch_degraded(peer& p);
   void forget_surplus();
 
+  // exchange_turn.cpp
+  void touch(peer& p);
+  void serve(peer& p, time_point now);
+  void greet(peer& p, time_point now);
+  void watch(peer& p, time_point now);
+  void link_works(peer& p);
+  void missed(peer& p, gap_cause why);
+  void discard(peer& p, gap_cause why);
+  [[nodiscard]] bool overflows(const peer& p, time_point now) const;
+  void index(peer& p, time_point due, std::size_t held_bytes, std::size_t pressure);
+
   exchange_settings settings_;
-  peer_map peers_;
+  std::map<node_id, peer> peers_;
+  std::map<node_id, gap_cause> open_gaps_;  // reported when the link works
   // A turn costs nothing for peers that have nothing to do.
   std::vector<node_id> touched_;                   // since the last `take`
   std::set<std::pair<time_point, node_id>> dues_;  // of the others
+  std::map<node_id, std::size_t> pressures_;       // those above 0
   std::size_t held_bytes_ = 0;                     // of all peers
   pending_requests requests_;
   ack_gatherer acks_;
-  owed_acks owed_;
   exchange_effects effects_;
   exchange_counters counters_;
   std::uint64_t last_request_ = 0;

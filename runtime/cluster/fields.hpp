@@ -1,251 +1,228 @@
-// The fields of each message in the order of the wire, written once for both encoding and decoding.
+// The fields of each message in the order of the wire, as cereal's `serialize` functions.
 //
-// Only codec.cpp includes this. `Io` is a field_writer or a field_reader. Both stop at the first
-// field that exceeds its limit. `since(n)` is true if the version has the fields that version n
-// added.
+// Only codec.cpp includes this. `Archive` is a span_writer or a span_reader.
 #pragma once
 
 #include "runtime/cluster/bounds.hpp"
 #include "runtime/cluster/message.hpp"
+#include "runtime/cluster/span_archive.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <string>
+#include <vector>
 
 namespace gossamer::cluster {
 
-/// The type of the message that Io reads into or writes from.
-template <class Io, class Message>
-using of = typename Io::template argument<Message>;
-
-template <class Io>
-void io_rooms(Io& io, of<Io, std::vector<std::string>> names) {
-  io.list(names, bounds::rooms_max, 4, [&](auto& name) { io.text(name, bounds::room_bytes_max); });
+inline text_field<std::string> name_field(std::string& name) {
+  return {name, bounds::name_bytes_max};
 }
 
-template <class Io>
-void io_attachments(Io& io, of<Io, std::vector<bytes>> all) {
-  io.list(all, bounds::attachments_max, 4,
-          [&](auto& one) { io.blob(one, bounds::message_bytes_max); });
+inline text_field<bytes> data_field(bytes& data) {
+  return {data, bounds::message_bytes_max};
 }
 
-template <class Io>
-void io_selection(Io& io, of<Io, selection> s) {
-  io_rooms(io, s.rooms);
-  io_rooms(io, s.except);
+inline auto rooms_field(std::vector<std::string>& rooms) {
+  const auto each = [](std::string& room) {
+    return text_field<std::string>{room, bounds::room_bytes_max};
+  };
+  return list_field<std::string, decltype(each)>{rooms, bounds::rooms_max, 4, each};
 }
 
-template <class Io>
-void io_image(Io& io, of<Io, event_image> image) {
-  io.text(image.nsp, bounds::name_bytes_max);
-  io.flag(image.is_volatile);
-  io.flag(image.compress);
-  io.blob(image.json, bounds::message_bytes_max);
-  io_attachments(io, image.attachments);
+inline auto attachments_field(std::vector<bytes>& all) {
+  return list_field<bytes, decltype(&data_field)>{all, bounds::attachments_max, 4, &data_field};
 }
 
-template <class Io>
-void fields(Io& io, of<Io, broadcast> m) {
-  io_image(io, m.image);
-  io_selection(io, m.to);
-  if (io.since(2)) io.text(m.from, bounds::name_bytes_max);
+/// For items that the archives know.
+template <class Item>
+auto list_of(std::vector<Item>& all, std::size_t count_max, std::size_t item_bytes_min) {
+  const auto each = [](Item& item) -> Item& { return item; };
+  return list_field<Item, decltype(each)>{all, count_max, item_bytes_min, each};
 }
 
-template <class Io>
-void fields(Io& io, of<Io, broadcast_ack> m) {
-  io.number(m.request);
-  io.time(m.timeout);
-  io_image(io, m.image);
-  io_selection(io, m.to);
-  if (io.since(2)) io.text(m.from, bounds::name_bytes_max);
+template <class Archive>
+void serialize(Archive& io, selection& m) {
+  io(rooms_field(m.rooms), rooms_field(m.except));
 }
 
-template <class Io>
-void fields(Io& io, of<Io, ack_expect> m) {
-  io.number(m.request);
-  io.number(m.count);
+template <class Archive>
+void serialize(Archive& io, event_image& m) {
+  io(name_field(m.nsp), m.is_volatile, m.compress, data_field(m.json),
+     attachments_field(m.attachments));
 }
 
-template <class Io>
-void fields(Io& io, of<Io, ack_answer> m) {
-  io.number(m.request);
-  io.id(m.socket);
-  io.blob(m.json, bounds::message_bytes_max);
-  io_attachments(io, m.attachments);
+template <class Archive>
+void serialize(Archive& io, broadcast& m) {
+  io(m.image, m.to);
+  if (io.since(2)) io(name_field(m.from));
 }
 
-template <class Io>
-void fields(Io& io, of<Io, ack_left> m) {
-  io.number(m.request);
-  io.id(m.socket);
+template <class Archive>
+void serialize(Archive& io, broadcast_ack& m) {
+  io(m.request, timeout_field{m.timeout}, m.image, m.to);
+  if (io.since(2)) io(name_field(m.from));
 }
 
-template <class Io>
-void fields(Io& io, of<Io, sockets_join> m) {
-  io.text(m.nsp, bounds::name_bytes_max);
-  io_selection(io, m.which);
-  io_rooms(io, m.rooms);
+template <class Archive>
+void serialize(Archive& io, ack_expect& m) {
+  io(m.request, m.count);
 }
 
-template <class Io>
-void fields(Io& io, of<Io, sockets_leave> m) {
-  io.text(m.nsp, bounds::name_bytes_max);
-  io_selection(io, m.which);
-  io_rooms(io, m.rooms);
+template <class Archive>
+void serialize(Archive& io, ack_answer& m) {
+  io(m.request, m.socket, data_field(m.json), attachments_field(m.attachments));
 }
 
-template <class Io>
-void fields(Io& io, of<Io, sockets_disconnect> m) {
-  io.text(m.nsp, bounds::name_bytes_max);
-  io_selection(io, m.which);
-  io.flag(m.close);
+template <class Archive>
+void serialize(Archive& io, ack_left& m) {
+  io(m.request, m.socket);
 }
 
-template <class Io>
-void fields(Io& io, of<Io, fetch_sockets> m) {
-  io.number(m.request);
-  io.text(m.nsp, bounds::name_bytes_max);
-  io_selection(io, m.which);
+template <class Archive>
+void serialize(Archive& io, sockets_join& m) {
+  io(name_field(m.nsp), m.which, rooms_field(m.rooms));
 }
 
-template <class Io>
-void io_found(Io& io, of<Io, found_socket> s) {
-  io.id(s.id);
-  io_rooms(io, s.rooms);
-  io.blob(s.data_json, bounds::message_bytes_max);
-  io.blob(s.handshake_json, bounds::message_bytes_max);
+template <class Archive>
+void serialize(Archive& io, sockets_leave& m) {
+  io(name_field(m.nsp), m.which, rooms_field(m.rooms));
 }
 
-template <class Io>
-void fields(Io& io, of<Io, sockets_found> m) {
-  io.number(m.request);
-  io.number(m.part, bounds::parts_max);
-  io.flag(m.last);
-  io.list(m.sockets, bounds::found_sockets_max, 32, [&](auto& one) { io_found(io, one); });
+template <class Archive>
+void serialize(Archive& io, sockets_disconnect& m) {
+  io(name_field(m.nsp), m.which, m.close);
 }
 
-template <class Io>
-void fields(Io& io, of<Io, server_emit> m) {
-  io_image(io, m.image);
+template <class Archive>
+void serialize(Archive& io, fetch_sockets& m) {
+  io(m.request, name_field(m.nsp), m.which);
 }
 
-template <class Io>
-void fields(Io& io, of<Io, server_emit_ack> m) {
-  io.number(m.request);
-  io.time(m.timeout);
-  io_image(io, m.image);
+template <class Archive>
+void serialize(Archive& io, found_socket& m) {
+  io(m.id, rooms_field(m.rooms), data_field(m.data_json), data_field(m.handshake_json));
 }
 
-template <class Io>
-void fields(Io& io, of<Io, server_answer> m) {
-  io.number(m.request);
-  io.blob(m.json, bounds::message_bytes_max);
-  io_attachments(io, m.attachments);
+template <class Archive>
+void serialize(Archive& io, sockets_found& m) {
+  io(m.request, m.part, m.last, list_of(m.sockets, bounds::found_sockets_max, 32));
+  io.check(m.part <= bounds::parts_max);
 }
 
-template <class Io>
-void fields(Io& io, of<Io, count_sockets> m) {
-  io.number(m.request);
-  io.text(m.nsp, bounds::name_bytes_max);
-  io_selection(io, m.which);
+template <class Archive>
+void serialize(Archive& io, server_emit& m) {
+  io(m.image);
 }
 
-template <class Io>
-void fields(Io& io, of<Io, socket_count> m) {
-  io.number(m.request);
-  io.number(m.count);
+template <class Archive>
+void serialize(Archive& io, server_emit_ack& m) {
+  io(m.request, timeout_field{m.timeout}, m.image);
 }
 
-template <class Io>
-void fields(Io& io, of<Io, refused> m) {
-  io.number(m.request);
-  io.text(m.reason, bounds::name_bytes_max);
+template <class Archive>
+void serialize(Archive& io, server_answer& m) {
+  io(m.request, data_field(m.json), attachments_field(m.attachments));
 }
 
-template <class Io>
-void fields(Io& io, of<Io, forward_request> m) {
-  io.number(m.stream);
-  io.text(m.engine, bounds::name_bytes_max);
-  io.id(m.session);
-  io.blob(m.head, bounds::message_bytes_max);
-  io.blob(m.body, bounds::message_bytes_max);
+template <class Archive>
+void serialize(Archive& io, count_sockets& m) {
+  io(m.request, name_field(m.nsp), m.which);
 }
 
-template <class Io>
-void fields(Io& io, of<Io, forward_answer> m) {
-  io.number(m.stream);
-  io.text(m.engine, bounds::name_bytes_max);
-  io.number(m.status);
-  io.flag(m.compressible);
-  io.blob(m.head, bounds::message_bytes_max);
-  io.blob(m.body, bounds::message_bytes_max);
+template <class Archive>
+void serialize(Archive& io, socket_count& m) {
+  io(m.request, m.count);
 }
 
-template <class Io>
-void fields(Io& io, of<Io, forward_data> m) {
-  io.number(m.stream);
-  io.text(m.engine, bounds::name_bytes_max);
-  io.flag(m.to_session);
-  io.blob(m.payload, bounds::message_bytes_max);
+template <class Archive>
+void serialize(Archive& io, refused& m) {
+  io(m.request, name_field(m.reason));
 }
 
-template <class Io>
-void fields(Io& io, of<Io, forward_credit> m) {
-  io.number(m.stream);
-  io.text(m.engine, bounds::name_bytes_max);
-  io.flag(m.to_session);
-  io.number(m.total_bytes);
+template <class Archive>
+void serialize(Archive& io, forward_request& m) {
+  io(m.stream, name_field(m.engine), m.session, data_field(m.head), data_field(m.body));
 }
 
-template <class Io>
-void fields(Io& io, of<Io, forward_close> m) {
-  io.number(m.stream);
-  io.text(m.engine, bounds::name_bytes_max);
-  io.flag(m.to_session);
-  io.flag(m.at_once);
+template <class Archive>
+void serialize(Archive& io, forward_answer& m) {
+  io(m.stream, name_field(m.engine), m.status, m.compressible, data_field(m.head),
+     data_field(m.body));
 }
 
-template <class Io>
-void fields(Io& io, of<Io, carried> m) {
-  io.number(m.whose);
-  io.blob(m.payload, bounds::message_bytes_max);
+template <class Archive>
+void serialize(Archive& io, forward_data& m) {
+  io(m.stream, name_field(m.engine), m.to_session, data_field(m.payload));
 }
 
-template <class Io>
-void fields(Io& io, of<Io, fetch_rooms> m) {
-  io.number(m.request);
-  io.text(m.nsp, bounds::name_bytes_max);
+template <class Archive>
+void serialize(Archive& io, forward_credit& m) {
+  io(m.stream, name_field(m.engine), m.to_session, m.total_bytes);
 }
 
-template <class Io>
-void fields(Io& io, of<Io, rooms_found> m) {
-  io.number(m.request);
-  io.number(m.part, bounds::parts_max);
-  io.flag(m.last);
-  io_rooms(io, m.rooms);
+template <class Archive>
+void serialize(Archive& io, forward_close& m) {
+  io(m.stream, name_field(m.engine), m.to_session, m.at_once);
 }
 
-template <class Io>
-void fields(Io& io, of<Io, room_watched> m) {
-  io.text(m.nsp, bounds::name_bytes_max);
-  io.text(m.room, bounds::room_bytes_max);
+template <class Archive>
+void serialize(Archive& io, carried& m) {
+  io(m.whose, data_field(m.payload));
 }
 
-template <class Io>
-void fields(Io& io, of<Io, credit> m) {
-  io.number(m.session);
-  io.number(m.position);
-  io.number(m.lost);
-  io.number(m.dropped);
-  io.number(m.free_bytes);
+template <class Archive>
+void serialize(Archive& io, fetch_rooms& m) {
+  io(m.request, name_field(m.nsp));
 }
 
-template <class Io>
-void fields(Io& io, of<Io, credit_query> m) {
-  io.number(m.session);
-  io.number(m.position);
-  io.number(m.position_bytes);
+template <class Archive>
+void serialize(Archive& io, rooms_found& m) {
+  io(m.request, m.part, m.last, rooms_field(m.rooms));
+  io.check(m.part <= bounds::parts_max);
 }
 
-template <class Io>
-void fields(Io& io, of<Io, directory_head> m) {
-  io.number(m.change);
+template <class Archive>
+void serialize(Archive& io, room_watched& m) {
+  io(name_field(m.nsp), text_field<std::string>{m.room, bounds::room_bytes_max});
+}
+
+template <class Archive>
+void serialize(Archive& io, gap_marker& m) {
+  io(m.affects_clients);
+}
+
+template <class Archive>
+void serialize(Archive& io, relayed_frame& m) {
+  io(m.id, data_field(m.content));
+}
+
+template <class Archive>
+void serialize(Archive& io, relay_group& m) {
+  io(list_of(m.frames, bounds::relay_items_max, 4), list_of(m.streams, bounds::relay_items_max, 8));
+}
+
+template <class Archive>
+void serialize(Archive& io, forward_frames& m) {
+  io(name_field(m.engine), m.oldest_id, list_of(m.frames, bounds::relay_items_max, 12),
+     list_of(m.groups, bounds::relay_items_max, 8));
+}
+
+template <class Archive>
+void serialize(Archive& io, credit& m) {
+  io(m.session, m.position, m.lost, m.dropped, m.free_bytes);
+}
+
+template <class Archive>
+void serialize(Archive& io, heartbeat& m) {
+  io(m.session, m.position, m.position_bytes);
+  if (io.since(3)) io(m.cause);
+  // A later version may know more causes.
+  if constexpr (Archive::is_loading::value) m.cause = std::min(m.cause, gap_cause::reset);
+}
+
+template <class Archive>
+void serialize(Archive& io, directory_head& m) {
+  io(m.change);
 }
 
 }  // namespace gossamer::cluster

@@ -46,34 +46,42 @@ std::uint64_t incoming_link::advance_over(std::uint64_t position, std::uint64_t 
 
 result<incoming_link::arrival> incoming_link::accept(batch b, time_point now) {
   arrival in;
-  if (!adopt(b.head.session) || b.head.sequence < expected_) {
+  const std::uint64_t end = b.head.sequence + b.count;
+  if (!adopt(b.head.session) || end <= expected_) {
     counters_.duplicates += b.count;
     return in;
   }
+  // Senders of earlier versions never resend, so what is missing is lost.
+  if (b.head.sequence > expected_ && b.head.version >= version_resuming) return errc::out_of_order;
   counters_.skipped += b.skipped_count;
   in.lost = advance_over(b.head.sequence, b.head.bytes_before);
   if (b.count == 0) return in;
+  counters_.duplicates +=
+      std::erase_if(b.messages, [this](const numbered& m) { return m.sequence < expected_; });
+  std::size_t fresh_bytes = 0;
+  for (const numbered& m : b.messages) fresh_bytes += m.size_bytes;
   // One message may be larger than the window if nothing else is in flight.
-  const bool alone = outstanding_bytes_ == 0;
-  for (const numbered& m : b.messages) {
-    outstanding_[m.sequence].size_bytes = m.size_bytes;
-    outstanding_bytes_ += m.size_bytes;
+  if (outstanding_bytes_ != 0 && outstanding_bytes_ + fresh_bytes > settings_.window_bytes) {
+    return errc::over_window;
   }
+  for (const numbered& m : b.messages) {
+    outstanding_.emplace_hint(outstanding_.end(), m.sequence, outstanding{m.size_bytes});
+  }
+  outstanding_bytes_ += fresh_bytes;
   in.messages = std::move(b.messages);
-  expected_ += b.count;
-  expected_bytes_ += b.size_bytes;
+  expected_ = end;
+  expected_bytes_ = std::max(expected_bytes_ + fresh_bytes, b.head.bytes_before + b.size_bytes);
   counters_.received += in.messages.size();
   report_by(now + settings_.report_after);
   if (outstanding_bytes_ > settings_.window_bytes / 2) {
     forgive_at_ = std::min(forgive_at_, now + settings_.lane_patience);
   }
-  if (!alone && outstanding_bytes_ > settings_.window_bytes) return errc::over_window;
   return in;
 }
 
-std::uint64_t incoming_link::queried(const credit_query& q) {
+std::uint64_t incoming_link::heard(const heartbeat& q) {
   if (q.position >= position_max || q.position_bytes >= position_max || !adopt(q.session)) return 0;
-  // The sender waits, so answer at once. Its next message may need the whole window.
+  // The sender may wait, so answer at once. Its next message may need the whole window.
   report_at_ = forgive_at_ = time_point::min();
   return advance_over(q.position, q.position_bytes);
 }
@@ -139,7 +147,21 @@ lane_set incoming_link::assign(const message_place& place, lane_set to, priority
 
 void incoming_link::consumed(const message_place& place, time_point now, lane_set by) {
   const auto at = outstanding_.find(place.sequence);
-  if (place.session != session_ || at == outstanding_.end()) return;
+  if (place.session == session_ && at != outstanding_.end()) release(at, by, now);
+}
+
+void incoming_link::consumed_through(const message_place& place, lane_index lane, time_point now) {
+  if (place.session != session_) return;
+  std::uint64_t& next = backlogs_[static_cast<std::size_t>(lane)].next;
+  auto at = outstanding_.lower_bound(next);
+  while (at != outstanding_.end() && at->first <= place.sequence) {
+    const auto one = at++;
+    if ((one->second.lanes & set_of(lane)) != 0) release(one, set_of(lane), now);
+  }
+  next = std::max(next, place.sequence + 1);
+}
+
+void incoming_link::release(outstanding_map::iterator at, lane_set by, time_point now) {
   outstanding& m = at->second;
   const bool held = m.lanes != 0;
   for_each_lane(m.lanes & by, [&](std::size_t lane) {
@@ -163,6 +185,7 @@ std::optional<credit> incoming_link::due(time_point now) {
   const std::uint64_t free_bytes = expected_bytes_ - outstanding_bytes_;
   const bool much =
       free_bytes - reported_bytes_ >= std::max<std::size_t>(settings_.window_bytes / 4, 1);
+  if (session_ == 0) report_at_ = time_point::max();
   if (session_ == 0 || (!much && now < report_at_)) return std::nullopt;
   reported_bytes_ = free_bytes;
   report_at_ = assigned_ == expected_ ? time_point::max() : now + settings_.report_after;

@@ -1,8 +1,9 @@
 // The receiving end of a link from a peer: order, duplicates, gaps, credit.
 //
-// Pure. It passes on each message of a link session once and in order, and counts lost ones. The
-// owner reports which messages are consumed, in any order. Each gives its bytes back at once, so a
-// message that is held stops no other.
+// Pure. It passes on each message of a link session once and in order, over any number of
+// connections. Messages are lost only if the sender's heartbeat says so. The owner reports which
+// messages are consumed, in any order. Each gives its bytes back at once, so a message that is held
+// stops no other.
 //
 // The owner also says to which lanes it passes a message. A lane that turns may fill the window:
 // then the peer waits for it. A lane that stands still may hold as much of the window as no lane
@@ -11,7 +12,8 @@
 // there is space for the others. A lane never holds more than a whole window.
 //
 // Limits: link_settings.hpp.
-// Errors: errc::over_window if the peer ignores its credit; then close the connection.
+// Errors: errc::over_window if the peer ignores its credit, errc::out_of_order if a batch is
+// missing; then close the connection.
 #pragma once
 
 #include "gossamer/ids.hpp"
@@ -25,8 +27,8 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
-#include <unordered_map>
 #include <vector>
 
 namespace gossamer::cluster {
@@ -61,15 +63,16 @@ class incoming_link {
     std::uint64_t lost = 0;  // missing messages before these
   };
   [[nodiscard]] result<arrival> accept(batch b, time_point now);
-  /// The peer asks for credit and reports its position. Returns the number of newly missing
-  /// messages.
-  [[nodiscard]] std::uint64_t queried(const credit_query& q);
+  /// Call it before `accept` for the same batch. Returns the number of newly lost messages.
+  [[nodiscard]] std::uint64_t heard(const heartbeat& q);
   /// The message is for these lanes. Returns those that may get it now. The others hold too much;
   /// for them it is dropped. Control messages are never dropped.
   [[nodiscard]] lane_set assign(const message_place& place, lane_set to, priority how,
                                 time_point now);
   /// These lanes have handled the message. By default all have.
   void consumed(const message_place& place, time_point now, lane_set by = ~lane_set{0});
+  /// The lane has handled this message, and all earlier ones that it got.
+  void consumed_through(const message_place& place, lane_index lane, time_point now);
   /// Call it when the owner gets the accepted messages, and assigns them before the next `due`.
   /// Credit confirms only assigned messages, so no break of the connection hides a dropped one.
   void handed_over();
@@ -90,15 +93,18 @@ class incoming_link {
     lane_set lanes = 0;     // that have not yet handled it; none if it was not assigned
     bool forgiven = false;  // no longer uses the window
   };
+  using outstanding_map = std::map<std::uint64_t, outstanding>;  // by number
   struct backlog {
     std::size_t size_bytes = 0;
-    time_point moved_at{};  // when the lane last handled a message, or had none
+    time_point moved_at{};   // when the lane last handled a message, or had none
+    std::uint64_t next = 0;  // it has handled all of its messages before this number
   };
   [[nodiscard]] bool adopt(std::uint64_t session);
   [[nodiscard]] std::uint64_t advance_over(std::uint64_t position, std::uint64_t position_bytes);
   [[nodiscard]] bool stands_still(std::size_t lane, time_point now) const;
   [[nodiscard]] bool has_space(std::size_t lane, std::size_t size, time_point now) const;
   void forgive(time_point now);
+  void release(outstanding_map::iterator at, lane_set by, time_point now);
   void report_by(time_point when) { report_at_ = std::min(report_at_, when); }
 
   link_settings settings_;
@@ -109,7 +115,7 @@ class incoming_link {
   std::uint64_t dropped_ = 0;         // of this session
   std::uint64_t assigned_ = 0;        // the owner has all messages before this number
   std::uint64_t assigned_lost_ = 0;   // the lost ones of these
-  std::unordered_map<std::uint64_t, outstanding> outstanding_;  // by number
+  outstanding_map outstanding_;
   std::size_t outstanding_bytes_ = 0;
   std::size_t held_bytes_ = 0;  // of messages that lanes have; each counts once
   std::array<backlog, lane_count_max> backlogs_{};

@@ -13,33 +13,39 @@ struct link_settings {
   /// consumed. Peers learn this when they meet it, and may have other windows. A message that
   /// is larger than the window may be sent if nothing else is in flight.
   std::size_t window_bytes = 8U << 20U;
-  /// What may wait for the window. When the queue is full, messages are refused
-  /// (`errc::link_full`), and the peer counts as degraded until half of the queue is free.
-  std::size_t queue_bytes_max = 8U << 20U;
-  std::size_t queue_messages_max = 65'536;
-  /// Limits what waits for all peers together. Over it, a peer that holds more than its share gets
-  /// no more data, so that standing peers do not stop the traffic of others.
+  /// When so much waits for the window of a peer that makes progress, the sources are slowed.
+  std::size_t queue_bytes_max = 16U << 20U;
+  /// What sources may still add after that, because a handler cannot be stopped. At twice as much
+  /// the queue is discarded, whatever the peer does.
+  std::size_t headroom_bytes = 48U << 20U;
+  /// Limits what waits for all peers together. Over it, the queue of a stalled peer that holds more
+  /// than its share is discarded.
   std::size_t all_links_bytes_max = 256U << 20U;
-  /// Additional space for messages of the cluster itself (interest, answers, leaves).
-  std::size_t reserve_bytes = 1U << 20U;
-  std::size_t reserve_messages = 4096;
   std::size_t batch_bytes = 64U << 10U;
-  duration batch_delay{};
-  /// A sender that has seen no progress for this time asks for credit. A node that does not know
-  /// the window of a peer asks for it as often.
-  duration query_after = seconds(1);
+
+  duration heartbeat_interval = seconds(1);
+  /// A connection on which nothing has arrived for this time is closed.
+  duration silence_max = seconds(3);
   /// A receiver sends credit after a quarter of the window, or after this time.
   duration report_after = milliseconds(100);
-  /// A lane that has messages and has handled none for this time stands still. Until then it may
+  /// A lane that has messages and has handled none for this time is stalled. Until then it may
   /// fill the window, so that the sender waits and nothing is dropped.
-  duration lane_patience = milliseconds(200);
+  duration lane_patience = seconds(1);
+  /// A peer that has messages and has taken none for this time is stalled, and slows no source.
+  /// Longer than `lane_patience`, because one stalled lane does not make a stalled peer.
+  duration stalled_after = milliseconds(1500);
+  /// After this time a full queue for such a peer is discarded, and a missing link is reported.
+  /// A new connection takes less.
+  duration reconnect_within = seconds(5);
+  /// A member that has had no working link for this time is unreachable.
+  duration unreachable_after = seconds(30);
 };
 
 /// What happens to a message when others wait.
 enum class priority : std::uint8_t {
   optional,  // dropped if anything waits for the window (`errc::dropped`)
-  data,      // refused when the queue is full
-  control,   // refused when the reserve is full too
+  data,      // its source is slowed or refused, and a stalled lane may miss it
+  control,   // always accepted
 };
 
 }  // namespace gossamer::cluster

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "gossamer/bytes.hpp"
+#include "gossamer/gap.hpp"
 #include "gossamer/ids.hpp"
 #include "gossamer/selection.hpp"
 #include "runtime/base/time.hpp"
@@ -235,6 +236,37 @@ struct room_watched {
   bool operator==(const room_watched&) const = default;
 };
 
+/// The sender could not send a message at this position of the link.
+struct gap_marker {
+  bool affects_clients = true;  // false: it was for an actor
+  bool operator==(const gap_marker&) const = default;
+};
+
+/// A WebSocket frame for relayed clients. The receiver keeps one that has an `id`, and a later one
+/// with that id has no `content`.
+struct relayed_frame {
+  std::uint64_t id = 0;
+  bytes content;
+  bool operator==(const relayed_frame&) const = default;
+};
+
+/// Each of `streams` gets these frames in this order. They are indexes into the message's frames.
+struct relay_group {
+  std::vector<std::uint32_t> frames;
+  std::vector<std::uint64_t> streams;
+  bool operator==(const relay_group&) const = default;
+};
+
+/// What forward_data would bring to many relayed clients, with each frame only once. The receiver
+/// may forget the frames with an id below `oldest_id`.
+struct forward_frames {
+  std::string engine;
+  std::uint64_t oldest_id = 0;
+  std::vector<relayed_frame> frames;
+  std::vector<relay_group> groups;
+  bool operator==(const forward_frames&) const = default;
+};
+
 /// A message of the link itself. All messages before number `position` of this link session have
 /// arrived or are lost. `lost` of them never arrived, and `dropped` did not reach all their lanes.
 /// `free_bytes` of all messages of the session no longer use the window. It always has the newest
@@ -248,13 +280,15 @@ struct credit {
   bool operator==(const credit&) const = default;
 };
 
-/// A message of the link itself: the sender has sent all messages before `position`, which have
-/// `position_bytes`, and waits for credit.
-struct credit_query {
+/// A message of the link itself: the sender will not send the messages before `position` again,
+/// which have `position_bytes`. If the receiver lacks some, they are lost, because of `cause`. The
+/// answer is credit.
+struct heartbeat {
   std::uint64_t session = 0;
   std::uint64_t position = 0;
   std::uint64_t position_bytes = 0;
-  bool operator==(const credit_query&) const = default;
+  gap_cause cause = gap_cause::reset;  // since version 3
+  bool operator==(const heartbeat&) const = default;
 };
 
 /// A message of the link itself: the messages after it in the same batch depend on the sender's
@@ -264,11 +298,12 @@ struct directory_head {
   bool operator==(const directory_head&) const = default;
 };
 
-using message = std::variant<broadcast, broadcast_ack, ack_expect, ack_answer, ack_left,
-                             sockets_join, sockets_leave, sockets_disconnect, fetch_sockets,
-                             sockets_found, server_emit, server_emit_ack, server_answer,
-                             count_sockets, socket_count, refused, forward_request, forward_answer,
-                             forward_data, forward_credit, forward_close, carried, fetch_rooms,
-                             rooms_found, room_watched, credit, credit_query, directory_head>;
+using message =
+    std::variant<broadcast, broadcast_ack, ack_expect, ack_answer, ack_left, sockets_join,
+                 sockets_leave, sockets_disconnect, fetch_sockets, sockets_found, server_emit,
+                 server_emit_ack, server_answer, count_sockets, socket_count, refused,
+                 forward_request, forward_answer, forward_data, forward_credit, forward_close,
+                 carried, fetch_rooms, rooms_found, room_watched, gap_marker, forward_frames,
+                 credit, heartbeat, directory_head>;
 
 }  // namespace gossamer::cluster

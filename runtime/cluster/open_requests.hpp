@@ -13,6 +13,7 @@
 #include "runtime/cluster/message.hpp"
 
 #include <cstddef>
+#include <functional>
 #include <iterator>
 #include <map>
 #include <optional>
@@ -27,10 +28,29 @@ struct request_limits {
   std::size_t bytes_max = 64U << 20U;
 };
 
+/// Who gets the outcome of a request.
+template <class Outcome>
+struct requester {
+  std::function<void(Outcome)> done{};  // may be empty
+  const void* owner = nullptr;          // for `abandon`
+};
+
+/// The outcome of a request that has ended, with its requester.
+template <class Outcome>
+struct finished_request : Outcome {
+  std::function<void(Outcome)> done;
+
+  void call_requester() {
+    if (done) done(std::move(static_cast<Outcome&>(*this)));
+  }
+};
+
 /// The members that all kinds of requests have.
+template <class Outcome>
 struct open_request {
   time_point deadline;
   std::size_t kept_bytes = 0;
+  requester<Outcome> by;
 };
 
 /// `Request` derives from open_request. `Outcome` is its result.
@@ -42,11 +62,12 @@ class open_requests {
   explicit open_requests(request_limits limits) : limits_(limits) {}
 
   /// `id` must be new.
-  [[nodiscard]] result<place> open(request_id id, time_point deadline) {
+  [[nodiscard]] result<place> open(request_id id, time_point deadline, requester<Outcome> by) {
     if (open_.size() >= limits_.requests_max) return errc::too_many_requests;
     const auto [at, fresh] = open_.try_emplace(id);
     GOSSAMER_CHECK(fresh);
     at->second.deadline = deadline;
+    at->second.by = std::move(by);
     deadlines_.emplace(deadline, id);
     return at;
   }
@@ -67,8 +88,15 @@ class open_requests {
     open_.erase(at);
   }
   void finish(place at, Outcome outcome) {
+    finished_.push_back({std::move(outcome), std::move(at->second.by.done)});
     forget(at);
-    finished_.push_back(std::move(outcome));
+  }
+
+  /// Ends the requests of this owner without an outcome.
+  void abandon(const void* owner) {
+    for_each([&](place at) {
+      if (at->second.by.owner == owner) forget(at);
+    });
   }
   /// A request whose time is over.
   [[nodiscard]] std::optional<place> overdue(time_point now) {
@@ -81,7 +109,10 @@ class open_requests {
     for (auto at = open_.begin(); at != open_.end();) visit(std::exchange(at, std::next(at)));
   }
 
-  [[nodiscard]] std::vector<Outcome> take_finished() { return std::exchange(finished_, {}); }
+  [[nodiscard]] std::vector<finished_request<Outcome>> take_finished() {
+    return std::exchange(finished_, {});
+  }
+  [[nodiscard]] bool has_finished() const { return !finished_.empty(); }
   [[nodiscard]] time_point deadline() const {
     return deadlines_.empty() ? time_point::max() : deadlines_.begin()->first;
   }
@@ -94,7 +125,7 @@ class open_requests {
   std::map<request_id, Request> open_;
   std::set<std::pair<time_point, request_id>> deadlines_;
   std::size_t kept_bytes_ = 0;
-  std::vector<Outcome> finished_;
+  std::vector<finished_request<Outcome>> finished_;
 };
 
 }  // namespace gossamer::cluster

@@ -8,46 +8,31 @@
 
 namespace gossamer::cluster {
 
-bool outgoing_link::fits(std::size_t size, priority how) const {
-  const bool reserved = how == priority::control;
-  const std::size_t bytes_max =
-      settings_.queue_bytes_max + (reserved ? settings_.reserve_bytes : 0);
-  const std::size_t count_max =
-      settings_.queue_messages_max + (reserved ? settings_.reserve_messages : 0);
-  if (queue_.count() >= count_max) return false;
-  // An empty queue accepts one message of any size.
-  return queue_.empty() || queue_.size_bytes() + size <= bytes_max;
-}
-
 void outgoing_link::open(std::uint8_t version, std::uint64_t window_bytes) {
   version_ = version;
   window_bytes_ = window_bytes;
-  // So that only a single message can be larger than the window.
-  queue_.set_batch_bytes(std::min<std::uint64_t>(settings_.batch_bytes, window_bytes));
+  heartbeat_at_ = time_point::min();
 }
 
 error_code outgoing_link::push(bytes record, std::uint64_t head, priority how, time_point now) {
-  if (how == priority::optional && !queue_.empty() && !window_open()) {
+  const bool is_behind = resuming_ || flying_bytes() + queued_bytes() > window_bytes();
+  if (how == priority::optional && queued_count() != 0 && is_behind) {
     ++counters_.dropped;
     return errc::dropped;
   }
-  if (!fits(record.size(), how)) {
-    ++counters_.refused;
-    degraded_ = true;
-    return errc::link_full;
-  }
-  queue_.push(std::move(record), head, now);
+  if (kept_.empty() && !gap_is_unconfirmed_) progress_at_ = now;
+  end_bytes_ += record.size();
+  kept_.push_back({std::move(record), head});
   return {};
 }
 
-void outgoing_link::attach(const credit& c) {
-  attached_ = c;
-}
+// -- batches --------------------------------------------------------------------------------------
 
-/// True if the window has space for the next batch.
-bool outgoing_link::window_open() const {
-  if (!window_bytes_) return false;
-  return flying_bytes() == 0 || flying_bytes() + queue_.next_bytes() <= *window_bytes_;
+/// A message that is larger than the window may be sent alone.
+bool outgoing_link::can_send() const {
+  if (resuming_ || queued_count() == 0) return false;
+  const std::size_t size = kept_[next_ - confirmed_].record.size();
+  return flying_bytes() == 0 || flying_bytes() + size <= window_bytes();
 }
 
 bytes outgoing_link::record_of(const message& m) const {
@@ -56,98 +41,115 @@ bytes outgoing_link::record_of(const message& m) const {
   return std::move(*record);
 }
 
-std::vector<bytes> outgoing_link::link_records(time_point now) {
-  std::vector<bytes> records;
-  if (!window_bytes_) return records;
-  if (attached_) records.push_back(record_of(*attached_));
-  attached_.reset();
-  if (now >= query_at_ && !settled()) {
-    records.push_back(record_of(credit_query{session_, next_, sent_bytes_}));
-    ++counters_.queries;
-    query_at_ = now + settings_.query_after;
+void outgoing_link::add_link_records(batch_parts& parts, time_point now) {
+  // While it resumes, any batch may be the first that the peer gets after a gap.
+  if (now >= heartbeat_at_ || resuming_) {
+    parts.push_back(record_of(heartbeat{session_, confirmed_, confirmed_bytes_, discarded_for_}));
+    heartbeat_at_ = now + settings_.heartbeat_interval;
   }
-  return records;
+  if (attached_) parts.push_back(record_of(*std::exchange(attached_, std::nullopt)));
 }
 
-/// Adds the next batch to the records, and makes a batch of them.
-bytes outgoing_link::batch_of_next(std::vector<bytes> records) {
-  const batch_head head{version_, session_, next_, sent_bytes_};
+void outgoing_link::add_messages(batch_parts& parts) {
+  const std::uint64_t begin_bytes = next_bytes_;
   std::uint64_t depends_on = 0;
-  for (batch_queue::waiting& w : queue_.take()) {
-    if (w.head != depends_on) records.push_back(record_of(directory_head{w.head}));
-    depends_on = w.head;
-    ++next_;
-    sent_bytes_ += w.record.size();
-    records.push_back(std::move(w.record));
+  while (can_send() && parts.size() + 2 <= bounds::batch_messages_max) {
+    const entry& one = kept_[next_ - confirmed_];
+    const std::size_t size = next_bytes_ - begin_bytes;
+    if (size != 0 && size + one.record.size() > settings_.batch_bytes) break;
+    if (one.head != depends_on) parts.push_back(record_of(directory_head{one.head}));
+    depends_on = one.head;
+    parts.push_back(one.record);
+    if (next_ < sent_) ++counters_.resent;
+    sent_ = std::max(sent_, ++next_);
+    next_bytes_ += one.record.size();
   }
-  counters_.sent += next_ - head.sequence;
-  return make_batch(head, records);
 }
 
-std::vector<bytes> outgoing_link::flush(time_point now) {
-  std::vector<bytes> batches;
-  std::vector<bytes> records = link_records(now);
-  while (queue_.due() <= now && window_open()) {
-    // The first message in flight starts the wait for credit.
-    if (settled()) query_at_ = now + settings_.query_after;
-    batches.push_back(batch_of_next(std::exchange(records, {})));
-  }
-  // Credit and queries must go out even if the window is closed.
-  if (!records.empty()) {
-    batches.push_back(make_batch({version_, session_, next_, sent_bytes_}, records));
-  }
-  counters_.batches += batches.size();
-  if (degraded_ && queue_.size_bytes() <= settings_.queue_bytes_max / 2 &&
-      queue_.count() <= settings_.queue_messages_max / 2) {
-    degraded_ = false;
+std::vector<batch_parts> outgoing_link::flush(time_point now) {
+  std::vector<batch_parts> batches;
+  while (wake() <= now) {
+    const batch_head head{version_, session_, next_, next_bytes_};
+    batch_parts& parts = batches.emplace_back();
+    parts.reserve(4);
+    parts.emplace_back();
+    add_link_records(parts, now);
+    add_messages(parts);
+    parts.front() = encode_head(head, parts.size() - 1);
   }
   return batches;
 }
 
-outgoing_link::damage outgoing_link::granted(const credit& c, time_point now) {
+time_point outgoing_link::wake() const {
+  if (!window_bytes_) return time_point::max();
+  return attached_ || can_send() ? time_point::min() : heartbeat_at_;
+}
+
+// -- what the peer and the connection do ----------------------------------------------------------
+
+std::uint64_t outgoing_link::granted(const credit& c, time_point now) {
   // Never trust a peer's numbers.
-  if (c.session != session_ || c.position > next_ || c.free_bytes > sent_bytes_ ||
-      c.lost > c.position || c.dropped > c.position) {
+  if (c.session != session_ || c.position > sent_ || c.free_bytes > end_bytes_ ||
+      c.dropped > c.position) {
     ++counters_.odd_credits;
-    return {};
+    return 0;
   }
-  if (c.position > confirmed_ || c.free_bytes > free_bytes_) {
-    confirmed_ = std::max(confirmed_, c.position);
-    free_bytes_ = std::max(free_bytes_, c.free_bytes);
-    query_at_ = now + settings_.query_after;
+  if (c.position > confirmed_ || c.free_bytes > free_bytes_) progress_at_ = now;
+  if (c.position >= confirmed_ && std::exchange(gap_is_unconfirmed_, false)) progress_at_ = now;
+  for (; confirmed_ < c.position; ++confirmed_) {
+    confirmed_bytes_ += kept_.front().record.size();
+    kept_.pop_front();
   }
-  if (settled()) query_at_ = time_point::max();
-  const damage newly{c.lost - std::min(c.lost, reported_.lost),
-                     c.dropped - std::min(c.dropped, reported_.dropped)};
-  reported_.lost += newly.lost;
-  reported_.dropped += newly.dropped;
-  counters_.lost += newly.lost;
-  counters_.dropped_there += newly.dropped;
+  next_ = std::max(next_, confirmed_);
+  next_bytes_ = std::max(next_bytes_, confirmed_bytes_);
+  free_bytes_ = std::max(free_bytes_, c.free_bytes);
+  // Earlier heartbeats may have found no connection, and the peer needs one before any message.
+  if (std::exchange(resuming_, false)) heartbeat_at_ = time_point::min();
+  const std::uint64_t newly = c.dropped - std::min(c.dropped, reported_dropped_);
+  reported_dropped_ = c.dropped;
+  counters_.dropped_there += newly;
   return newly;
 }
 
-std::uint64_t outgoing_link::connection_lost(std::uint64_t new_session) {
-  const std::uint64_t lost = unconfirmed();
-  counters_.unconfirmed += lost;
-  session_ = new_session;
-  next_ = sent_bytes_ = confirmed_ = free_bytes_ = 0;
-  reported_ = {};
-  attached_.reset();
-  query_at_ = time_point::max();
-  return lost;
+void outgoing_link::connection_lost() {
+  resuming_ = true;
+  next_ = confirmed_;
+  next_bytes_ = confirmed_bytes_;
 }
 
-std::uint64_t outgoing_link::close() {
-  const std::uint64_t unsent = queue_.clear();
-  counters_.unsent += unsent;
-  return unsent;
+std::uint64_t outgoing_link::discard(gap_cause why) {
+  const std::uint64_t count = kept_.size();
+  counters_.discarded += count;
+  confirmed_ = next_ = sent_ = end() + 1;  // one number is never used
+  confirmed_bytes_ = next_bytes_ = end_bytes_;
+  kept_ = {};
+  discarded_for_ = why;
+  gap_is_unconfirmed_ = true;
+  heartbeat_at_ = time_point::min();
+  return count;
 }
 
-time_point outgoing_link::wake() const {
-  if (!window_bytes_) return time_point::max();
-  const time_point batch = window_open() ? queue_.due() : time_point::max();
-  const time_point link = attached_ ? time_point::min() : query_at_;
-  return std::min(batch, link);
+// -- progress -------------------------------------------------------------------------------------
+
+bool outgoing_link::is_stalled(time_point now) const {
+  return !kept_.empty() && now - progress_at_ >= settings_.stalled_after;
+}
+
+std::size_t outgoing_link::pressure(time_point now) const {
+  return is_stalled(now) ? 0 : queue_cost();
+}
+
+bool outgoing_link::overflows(time_point now) const {
+  if (queue_cost() > settings_.queue_bytes_max + 2 * settings_.headroom_bytes) return true;
+  return queue_cost() > settings_.queue_bytes_max &&
+         now - progress_at_ >= settings_.reconnect_within;
+}
+
+time_point outgoing_link::progress_deadline(time_point now) const {
+  if (queued_count() == 0) return time_point::max();
+  if (!is_stalled(now)) return progress_at_ + settings_.stalled_after;
+  if (queue_cost() <= settings_.queue_bytes_max) return time_point::max();
+  return progress_at_ + settings_.reconnect_within;
 }
 
 }  // namespace gossamer::cluster

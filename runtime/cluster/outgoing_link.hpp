@@ -1,45 +1,40 @@
-// The sending end of a link to a peer: queue, batches, credit.
+// The sending end of a link to a peer: queue, batches, credit, resending.
 //
-// Pure. Messages are sent in the order of `push`. A message ends in one of three ways: it arrives;
-// the peer reports it as lost, or as dropped for some of its lanes; or the connection breaks and
-// this reports it as unconfirmed. It is never sent twice. `push` reports a refused message at once.
+// Pure. Messages are numbered in the order of `push`, and kept until the peer confirms them. A
+// message either arrives, or `discard` gives it up, and the next heartbeat tells the peer so.
 //
-//     push -> [ queue, bounded ] -> window open? -> batch -> connection
-//                                       ^                       |
-//                                       +--- credit (free bytes) +
+//     confirmed_            next_               end
+//         | sent, unconfirmed | waiting for the window |
 //
-// The window is the peer's. Nothing is sent before the peer has announced it. Credit always has the
-// newest state, so a lost or repeated one does no harm. A sender that gets no credit asks for it.
+// After a broken connection `next_` returns to `confirmed_`, and only heartbeats are sent until the
+// peer's credit says where it stands. Nothing is sent before the peer has announced its window.
 //
-// Limits: link_settings.hpp.
-// Errors: errc::link_full, errc::dropped.
+// Limits: link_settings.hpp. The owner enforces those of the queue; see `pressure` and `overflows`.
 #pragma once
 
 #include "gossamer/bytes.hpp"
 #include "runtime/base/time.hpp"
-#include "runtime/cluster/batch_queue.hpp"
 #include "runtime/cluster/errc.hpp"
 #include "runtime/cluster/link_settings.hpp"
 #include "runtime/cluster/message.hpp"
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <vector>
 
 namespace gossamer::cluster {
 
+/// The bytes of a batch are these parts, joined. Records are shared with other links.
+using batch_parts = std::vector<bytes>;
+
 struct outgoing_counters {
-  std::uint64_t sent = 0;  // messages
-  std::uint64_t batches = 0;
-  std::uint64_t dropped_there = 0;  // the peer reports that they did not reach all their lanes
-  std::uint64_t refused = 0;        // link_full
+  std::uint64_t resent = 0;
+  std::uint64_t discarded = 0;      // given up; some may have arrived
   std::uint64_t dropped = 0;        // volatile
-  std::uint64_t lost = 0;           // the peer reports that they never arrived
-  std::uint64_t unconfirmed = 0;    // the connection broke; they may have arrived
-  std::uint64_t unsent = 0;         // still waiting when the peer went
-  std::uint64_t queries = 0;
-  std::uint64_t odd_credits = 0;  // of another session, or beyond what was sent
+  std::uint64_t dropped_there = 0;  // the peer reports that they did not reach all their lanes
+  std::uint64_t odd_credits = 0;    // of another session, or beyond what was sent
 };
 
 class outgoing_link {
@@ -47,72 +42,96 @@ class outgoing_link {
   /// `session` must be larger than that of every earlier link to this peer. `newest` is the version
   /// for messages that wait before `open`: a reader ignores the fields that it does not know.
   outgoing_link(const link_settings& settings, std::uint8_t newest, std::uint64_t session)
-      : settings_(settings),
-        version_(newest),
-        session_(session),
-        queue_(settings.batch_bytes, settings.batch_delay) {}
+      : settings_(settings), version_(newest), session_(session) {}
 
   /// The peer's window, and the newest version that both know.
   void open(std::uint8_t version, std::uint64_t window_bytes);
 
   /// Queues an encoded message, which depends on the change `head` of this node's directory.
+  /// Errors: errc::dropped, for an optional message.
   [[nodiscard]] error_code push(bytes record, std::uint64_t head, priority how, time_point now);
   /// Adds the newest credit for the other direction to the next batch.
-  void attach(const credit& c);
+  void attach(const credit& c) { attached_ = c; }
   /// The batches to send now, in order.
-  [[nodiscard]] std::vector<bytes> flush(time_point now);
-
-  struct damage {
-    std::uint64_t lost = 0;
-    std::uint64_t dropped = 0;
-    bool operator==(const damage&) const = default;
-  };
-  /// Handles credit from the peer. Returns how many more messages it reports as lost and dropped.
-  [[nodiscard]] damage granted(const credit& c, time_point now);
-  /// The connection broke, but the peer is still a member. Waiting messages go over the next
-  /// connection, in a new link session. Returns the number of unconfirmed messages.
-  [[nodiscard]] std::uint64_t connection_lost(std::uint64_t new_session);
-  /// This node's directory begins a new stream, so the numbers of the old one mean nothing.
-  void clear_heads() { queue_.clear_heads(); }
-  /// The peer has gone. Returns the number of messages that will not be sent.
-  [[nodiscard]] std::uint64_t close();
-
+  [[nodiscard]] std::vector<batch_parts> flush(time_point now);
   /// When to call `flush` next.
   [[nodiscard]] time_point wake() const;
-  [[nodiscard]] bool degraded() const { return degraded_; }
+
+  /// Handles credit from the peer. Returns how many more messages it reports as dropped.
+  [[nodiscard]] std::uint64_t granted(const credit& c, time_point now);
+  /// The peer's machine takes bytes, although a whole message may not have arrived yet.
+  void progressed(time_point now) { progress_at_ = now; }
+
+  /// What is not confirmed goes over the next connection.
+  void connection_lost();
+  void connection_opened() { heartbeat_at_ = time_point::min(); }
+  /// Gives up all messages, and returns their number. The peer sees a gap even if there are none.
+  std::uint64_t discard(gap_cause why);
+
+  /// True if the peer has answered on this connection.
+  [[nodiscard]] bool is_working() const { return !resuming_; }
+  [[nodiscard]] bool is_stalled(time_point now) const;
+  /// The bytes that should slow the sources: what waits, unless the peer is stalled.
+  [[nodiscard]] std::size_t pressure(time_point now) const;
+  /// True if the queue must be discarded.
+  [[nodiscard]] bool overflows(time_point now) const;
+  /// When one of these three may change without an event.
+  [[nodiscard]] time_point progress_deadline(time_point now) const;
+
   [[nodiscard]] std::uint8_t version() const { return version_; }
-  [[nodiscard]] std::uint64_t session() const { return session_; }
-  [[nodiscard]] std::size_t queued_bytes() const { return queue_.size_bytes(); }
-  [[nodiscard]] std::size_t queued_count() const { return queue_.count(); }
+  [[nodiscard]] std::size_t queued_bytes() const { return end_bytes_ - next_bytes_; }
+  [[nodiscard]] std::size_t queued_count() const { return end() - next_; }
   /// What uses the peer's window.
-  [[nodiscard]] std::size_t flying_bytes() const { return sent_bytes_ - free_bytes_; }
-  /// Messages that may not have arrived.
+  [[nodiscard]] std::size_t flying_bytes() const {
+    return next_bytes_ > free_bytes_ ? next_bytes_ - free_bytes_ : 0;
+  }
+  /// Messages that were sent and may not have arrived.
   [[nodiscard]] std::uint64_t unconfirmed() const { return next_ - confirmed_; }
+  /// The numbers of the next message to send, and of the next one to be pushed.
+  [[nodiscard]] std::uint64_t next() const { return next_; }
+  [[nodiscard]] std::uint64_t end() const { return confirmed_ + kept_.size(); }
   [[nodiscard]] std::uint64_t window_bytes() const { return window_bytes_.value_or(0); }
   [[nodiscard]] const outgoing_counters& counters() const { return counters_; }
 
  private:
-  [[nodiscard]] bool fits(std::size_t size, priority how) const;
-  [[nodiscard]] bool window_open() const;
-  [[nodiscard]] bool settled() const { return confirmed_ == next_ && free_bytes_ == sent_bytes_; }
+  /// The memory of a waiting message besides its record.
+  static constexpr std::size_t entry_bytes = 64;
+
+  struct entry {
+    bytes record;
+    std::uint64_t head = 0;
+  };
+
+  [[nodiscard]] std::size_t queue_cost() const {
+    return queued_bytes() + queued_count() * entry_bytes;
+  }
+  [[nodiscard]] bool can_send() const;
   [[nodiscard]] bytes record_of(const message& m) const;
-  [[nodiscard]] std::vector<bytes> link_records(time_point now);
-  [[nodiscard]] bytes batch_of_next(std::vector<bytes> records);
+  void add_link_records(batch_parts& parts, time_point now);
+  void add_messages(batch_parts& parts);
 
   link_settings settings_;
   std::uint8_t version_;
   std::uint64_t session_;
-  batch_queue queue_;
   std::optional<std::uint64_t> window_bytes_;
-  // Of this session:
-  std::uint64_t next_ = 0;        // number of the next message
-  std::uint64_t sent_bytes_ = 0;  // of all messages before it
-  std::uint64_t confirmed_ = 0;   // all before it have arrived or are lost
-  std::uint64_t free_bytes_ = 0;  // of the sent ones, no longer in the window
-  damage reported_;
+  std::deque<entry> kept_;  // from `confirmed_` on
+
+  // Each position is a message's number, and the bytes of all messages before it.
+  std::uint64_t confirmed_ = 0;  // all before it have arrived or were discarded
+  std::uint64_t confirmed_bytes_ = 0;
+  std::uint64_t next_ = 0;
+  std::uint64_t next_bytes_ = 0;
+  std::uint64_t sent_ = 0;  // the highest `next_` so far
+  std::uint64_t end_bytes_ = 0;
+  std::uint64_t free_bytes_ = 0;  // no longer use the window
+
+  bool resuming_ = true;
+  bool gap_is_unconfirmed_ = false;                 // the peer has made no progress since `discard`
+  gap_cause discarded_for_ = gap_cause::partition;  // also if the peer has forgotten this link
   std::optional<credit> attached_;
-  time_point query_at_ = time_point::max();
-  bool degraded_ = false;
+  time_point heartbeat_at_ = time_point::min();
+  time_point progress_at_{};
+  std::uint64_t reported_dropped_ = 0;
   outgoing_counters counters_;
 };
 

@@ -3,8 +3,8 @@
 namespace gossamer::cluster {
 
 error_code pending_requests::start(request_id id, std::span<const member> asked, duration timeout,
-                                   time_point now) {
-  const auto opened = open_.open(id, now + timeout);
+                                   time_point now, requester<request_outcome> by) {
+  const auto opened = open_.open(id, now + timeout, std::move(by));
   if (!opened) return opened.error();
   request& r = (*opened)->second;
   for (const member& m : asked) r.members.try_emplace(m.id, asked_member{m, state::waiting, {}});

@@ -61,7 +61,7 @@ class pending_requests {
   /// Waits for one answer from each of `asked`. The request is complete at once if `asked` is
   /// empty. `id` must be new.
   [[nodiscard]] error_code start(request_id id, std::span<const member> asked, duration timeout,
-                                 time_point now);
+                                 time_point now, requester<request_outcome> by = {});
 
   /// Part number `part` of a member's answer. `size_bytes` is its size on the wire; the size of the
   /// object is added.
@@ -72,13 +72,18 @@ class pending_requests {
   bool refuse(request_id id, const node_id& from);
   void member_gone(const node_id& who);
   void expire(time_point now);
+  /// Ends the requests of this owner without an outcome.
+  void abandon(const void* owner) { open_.abandon(owner); }
   /// Ends the request without a result.
   void cancel(request_id id);
 
   /// The requests that have ended since the last call, in their order.
-  [[nodiscard]] std::vector<request_outcome> take_finished() { return open_.take_finished(); }
+  [[nodiscard]] std::vector<finished_request<request_outcome>> take_finished() {
+    return open_.take_finished();
+  }
   /// When to call `expire` next.
   [[nodiscard]] time_point deadline() const { return open_.deadline(); }
+  [[nodiscard]] bool has_finished() const { return open_.has_finished(); }
   [[nodiscard]] bool waits_for(request_id id) const { return open_.contains(id); }
   [[nodiscard]] std::size_t size() const { return open_.size(); }
   [[nodiscard]] std::size_t kept_bytes() const { return open_.kept_bytes(); }
@@ -91,7 +96,7 @@ class pending_requests {
     state now = state::waiting;
     std::vector<message> parts;
   };
-  struct request : open_request {
+  struct request : open_request<request_outcome> {
     std::map<node_id, asked_member> members;
     std::size_t waiting_count = 0;
   };

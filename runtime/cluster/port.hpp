@@ -7,7 +7,8 @@
 // a message also knows the interest that this node had before it.
 //
 // Runs on: any thread, except where marked.
-// Limits: the bytes that wait for the node. Beyond them, data is refused (`errc::link_full`).
+// Limits: while too much waits for a node, a lane that sends data stops reading from its clients,
+// and other threads get `errc::link_full`. A message that is refused is sent to no node.
 #pragma once
 
 #include "runtime/cluster/ack_gatherer.hpp"
@@ -37,6 +38,7 @@ namespace gossamer::cluster {
 struct receipt {
   node_id from;
   message_place place;
+  std::size_t size_bytes = 0;
 };
 
 class port {
@@ -46,6 +48,8 @@ class port {
     /// A message of another node. Report it to `port::handled` when all is done.
     /// Runs on: the service lane, so it may not wait and may not call the application.
     virtual void receive(const receipt& of, message&& what) = 0;
+    /// Messages for this server are lost. Runs on: the service lane.
+    virtual void missed(const gap& what) = 0;
     /// The sockets in a room of this node. Runs on: the service lane.
     [[nodiscard]] virtual std::size_t room_size(std::string_view nsp, std::string_view room) = 0;
 
@@ -55,7 +59,7 @@ class port {
   virtual ~port() = default;
 
   /// Messages of other nodes go to `to` from now on. With null, the server ends: this returns when
-  /// `receive` has, and all open questions end, without the answers that are missing.
+  /// `receive` has, and all open requests end, without the answers that are missing.
   virtual void set_receiver(receiver* to) = 0;
 
   // -- interest -----------------------------------------------------------------------------------
@@ -91,10 +95,9 @@ class port {
   [[nodiscard]] virtual error_code send(message what, priority how) = 0;
   /// Asks the same nodes, and calls `done` once, on the first lane. Errors: those of `send`.
   using outcome_handler = std::function<void(request_outcome)>;
-  [[nodiscard]] virtual error_code ask(message question, duration timeout,
-                                       outcome_handler done) = 0;
+  [[nodiscard]] virtual error_code ask(message request, duration timeout, outcome_handler done) = 0;
   using acks_handler = std::function<void(ack_outcome)>;
-  [[nodiscard]] virtual error_code ask(broadcast_ack question, acks_handler done) = 0;
+  [[nodiscard]] virtual error_code ask(broadcast_ack request, acks_handler done) = 0;
 
   // -- sessions of clients ------------------------------------------------------------------------
 
@@ -116,7 +119,7 @@ class port {
     /// The node has gone, or messages from and to it may be lost. `tags` shows it already.
     virtual void lost(const node_id& who) = 0;
     /// The answer to `seek`: the other nodes that may have joined.
-    virtual void found(std::uint64_t question, std::vector<node_id> nodes) = 0;
+    virtual void found(std::uint64_t number, std::vector<node_id> nodes) = 0;
 
    protected:
     ~session_receiver() = default;
@@ -127,16 +130,21 @@ class port {
   /// the port drops none of them: their senders must look at this number, and wait.
   [[nodiscard]] virtual std::size_t backlog_for(const node_id&) const { return 0; }
   /// Asks which nodes have reported this room with `room_changed`.
-  virtual void seek(std::string_view nsp, std::string_view room, std::uint64_t question) = 0;
+  virtual void seek(std::string_view nsp, std::string_view room, std::uint64_t number) = 0;
 
   // -- from other nodes ---------------------------------------------------------------------------
 
   /// Sends to this node, after all that this thread has sent before. A node may send to itself.
   virtual void send_to(const node_id& to, message what) = 0;
+  /// The name of another node. Runs on: the service lane, within `receive`.
+  [[nodiscard]] virtual std::string name_of(const node_id& who) const { return who.text(); }
+  /// True while messages of other servers may be lost, and the gap is not reported yet.
+  [[nodiscard]] virtual bool may_miss_messages() const { return false; }
   /// Says for which lanes the message is, and returns those that may get it: a lane that stands
   /// still gets only a part of the link's window. Runs on: the service lane, within `receive`.
   [[nodiscard]] virtual lane_set assign(const receipt& of, lane_set to, priority how) = 0;
-  /// These lanes have handled the message.
+  /// With one lane: it has handled this message, and all earlier ones of that node. Otherwise: all
+  /// is done, which must be reported once for each message.
   virtual void handled(const receipt& of, lane_set by = ~lane_set{0}) = 0;
 };
 
@@ -145,7 +153,7 @@ class port {
 [[nodiscard]] std::string* scoped_name_of(message& m);
 /// True for the messages that `session_receiver` gets.
 [[nodiscard]] bool is_for_sessions(const message& m);
-/// Says no to a question, or takes the place of an answer that cannot be sent. None for others.
+/// Says no to a request, or takes the place of an answer that cannot be sent. None for others.
 [[nodiscard]] std::optional<refused> refusal_of(const message& m, std::string_view reason);
 /// What a node answers if it has no server for the message, or none any more. None for others.
 [[nodiscard]] std::optional<message> denial_of(const message& m);

@@ -58,8 +58,6 @@ struct writing {
   bool told_more = false;
   std::uint64_t progress = 0;  // value of `acked` when the last digest was due
   std::optional<sync_job> sync;
-  /// When the peer is shown a gap, because the link refused changes for it.
-  time_point gap_at = time_point::max();
 };
 
 struct peer {

@@ -128,7 +128,6 @@ actions room_directory::tick(time_point now) {
 void room_directory::run_peer(peer& p, time_point now) {
   if (now >= p.reads.ack_at) send_ack(p);
   if (now >= p.reads.retry_at) ask(p, now);
-  if (now >= p.writes.gap_at) show_gap(p);
   if (now >= p.digest_at) send_digest(p, now);
 }
 
@@ -171,7 +170,7 @@ actions room_directory::finish(time_point now) {
   for (const auto& [id, p] : peers_) {
     wake_ = std::min(wake_, p.purge_at);
     if (!p.up) continue;
-    wake_ = std::min({wake_, p.reads.ack_at, p.reads.retry_at, p.writes.gap_at, p.digest_at});
+    wake_ = std::min({wake_, p.reads.ack_at, p.reads.retry_at, p.digest_at});
   }
   actions done = std::exchange(out_, {});
   done.recounted = remote_.take_changed_sums();

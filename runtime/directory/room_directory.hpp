@@ -74,9 +74,6 @@ class room_directory {
   [[nodiscard]] actions link_lost(time_point now, const node_id& peer);
   /// Frames of the peer were lost although the link still holds. Requests its stream again.
   [[nodiscard]] actions frames_lost(time_point now, const node_id& peer);
-  /// The link has refused this frame, because it is full. What the frame says reaches the peer
-  /// later, as changes or by a sync.
-  [[nodiscard]] actions frame_refused(time_point now, const send& refused);
   /// Data from `from` has arrived that was sent when its `head()` was `seq`.
   [[nodiscard]] actions depends(time_point now, const node_id& from, std::uint64_t seq);
   [[nodiscard]] actions member_changed(time_point now, member_change change, const member& about);

@@ -65,22 +65,6 @@ void room_directory::show_gap(peer& p) {
   post(p, update{epoch_, 0, log_.head() + 2, true, false, {}});
 }
 
-actions room_directory::frame_refused(time_point now, const send& refused) {
-  const auto found = peers_.find(refused.to);
-  const result<message> m = decode(refused.frame.view());
-  if (found == peers_.end() || !found->second.up || !m) return finish(now);
-  peer& p = found->second;
-  const time_point later = now + settings_.ask_pace;
-  if (std::holds_alternative<update>(*m) || std::holds_alternative<part>(*m)) {
-    p.writes = writing{};
-    p.writes.gap_at = later;
-  } else if (std::holds_alternative<ack>(*m)) {
-    p.reads.ack_at = std::min(p.reads.ack_at, later);
-  }
-  // Questions and digests are repeated anyway.
-  return finish(now);
-}
-
 void room_directory::send_updates(peer& p) {
   writing& w = p.writes;
   const std::uint64_t credit =

@@ -18,6 +18,9 @@ std::string_view text_of(errc e) {
     case errc::not_authentic: return "sent a message that the key does not open";
     case errc::too_slow: return "is too slow";
     case errc::refused: return "refused";
+    case errc::other_key: return "must try another of its keys";
+    case errc::downgrade: return "knows TLS, so it gets no link of an older release";
+    case errc::legacy_off: return "is of an older release, and cluster_legacy_links is off";
   }
   return "failed for an unknown reason";
 }

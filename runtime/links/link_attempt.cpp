@@ -1,6 +1,8 @@
 #include "runtime/links/link_attempt.hpp"
 
 #include "runtime/base/check.hpp"
+#include "runtime/links/legacy/link_handshake.hpp"
+#include "runtime/links/tls_handshake.hpp"
 
 #include <array>
 #include <cerrno>
@@ -11,7 +13,10 @@
 namespace gossamer::links {
 
 link_attempt::link_attempt(lane& home, owner& to, identity self)
-    : home_(home), owner_(to), self_(std::move(self)) {}
+    : home_(home),
+      owner_(to),
+      self_(std::move(self)),
+      uses_tls_(self_.card.versions.newest >= cluster::version_resuming) {}
 
 link_attempt::~link_attempt() {
   unwatch();
@@ -19,9 +24,18 @@ link_attempt::~link_attempt() {
 
 void link_attempt::dial(const membership::address& peer, const membership::address& own) {
   address_ = peer;
+  own_ = own;
+  connect();
+}
+
+void link_attempt::connect() {
+  unwatch();
+  fd_ = {};
+  handshake_.reset();
+  has_heard_ = false;
   dialer_.emplace(home_, static_cast<link_dialer::owner&>(*this));
-  home_.arm(*this, link_handshake::patience);
-  if (const auto begun = dialer_->dial(peer, own); !begun) fail(begun.error());
+  home_.arm(*this, handshake::patience);
+  if (const auto begun = dialer_->dial(address_, own_); !begun) fail(begun.error());
 }
 
 void link_attempt::on_dialled(link_dialer&, result<unique_fd> connection) {
@@ -37,13 +51,31 @@ void link_attempt::take(unique_fd accepted, const membership::address& from) {
 
 void link_attempt::begin(unique_fd connection) {
   fd_ = std::move(connection);
-  handshake_.emplace(end_, self_.card, self_.keys, home_.random(), home_.now());
-  home_.arm(*this, link_handshake::patience);
+  home_.arm(*this, handshake::patience);
   if (const auto watching = home_.watch(fd_.get(), *this, EPOLLIN); !watching) {
     return fail(watching.error());
   }
   watched_ = true;
-  if (!send()) fail(last_error());
+  if (end_ == link_end::dialler && choose_handshake() && !send()) fail(last_error());
+}
+
+/// False if an acceptor has no byte yet, or has failed.
+bool link_attempt::choose_handshake() {
+  if (end_ == link_end::acceptor) {
+    char first = 0;
+    const ssize_t got = ::recv(fd_.get(), &first, 1, MSG_PEEK);
+    if (got < 0 && (errno == EAGAIN || errno == EINTR)) return false;
+    if (first == link_handshake::first_byte) uses_tls_ = false;
+  }
+  if (uses_tls_) {
+    handshake_ = std::make_unique<tls_handshake>(end_, self_.card, self_.keys, key_index_);
+  } else if (self_.allows_legacy) {
+    handshake_ = std::make_unique<link_handshake>(end_, self_.card, self_.keys, home_.random());
+  } else {
+    fail(errc::legacy_off);
+    return false;
+  }
+  return true;
 }
 
 void link_attempt::abandon() {
@@ -65,15 +97,17 @@ bool link_attempt::send() {
 }
 
 void link_attempt::on_ready(std::uint32_t) {
-  std::array<char, handshake_message_max> buffer{};
+  if (handshake_ == nullptr && !choose_handshake()) return;
+  std::array<char, 1024> buffer{};
   while (const std::size_t wanted = std::min(handshake_->wanted(), buffer.size())) {
     const ssize_t got = ::recv(fd_.get(), buffer.data(), wanted, 0);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
-    if (got < 0) return fail(last_error());
-    if (got == 0) return fail(errc::not_a_link, "closed the connection during the handshake");
+    if (got < 0) return on_closed(last_error());
+    if (got == 0) return on_closed(errc::not_a_link, "closed the connection during the handshake");
+    has_heard_ = true;
     const auto taken = handshake_->receive({buffer.data(), static_cast<std::size_t>(got)});
     const bool answered = send();  // also after an error, to tell the peer
-    if (!taken) return fail(taken.error(), handshake_->why());
+    if (!taken) return on_refused(taken.error());
     if (!answered) return fail(last_error());
   }
   // From now on the lane must not report the bytes of the next layer.
@@ -82,8 +116,28 @@ void link_attempt::on_ready(std::uint32_t) {
   owner_.on_greeted(*this);
 }
 
+void link_attempt::on_closed(error_code code, std::string_view why) {
+  if (end_ == link_end::acceptor || !uses_tls_ || has_heard_) {
+    return why.empty() ? fail(code) : fail(code, why);
+  }
+  if (!self_.allows_legacy) {
+    return fail(errc::legacy_off,
+                "does not answer TLS: if it is of an older release, it needs cluster_legacy_links");
+  }
+  uses_tls_ = false;
+  connect();
+}
+
+void link_attempt::on_refused(error_code code) {
+  const bool has_another_key = end_ == link_end::dialler && uses_tls_ &&
+                               code == errc::secret_differs &&
+                               ++key_index_ < self_.keys.keys().size();
+  if (has_another_key) return connect();
+  fail(code, handshake_->why());
+}
+
 void link_attempt::on_timer(time_point) {
-  fail(errc::too_slow, handshake_ ? "is too slow" : "does not answer");
+  fail(errc::too_slow, fd_ ? "is too slow" : "does not answer");
 }
 
 void link_attempt::fail(error_code code) {
@@ -111,7 +165,7 @@ void link_attempt::refuse(link_refusal why, std::string_view text) {
 link_attempt::opened link_attempt::release() {
   GOSSAMER_CHECK(handshake_->phase() == handshake_phase::open);
   cancel();
-  return {std::move(fd_), handshake_->keys()};
+  return {std::move(fd_), handshake_->release()};
 }
 
 }  // namespace gossamer::links

@@ -3,18 +3,23 @@
 //     dial -> connected -+-> handshake -> on_greeted -> accept, refuse -> on_ready_to_open
 //     accepted ----------+
 //
+// A dialler tries TLS with each of its keys. A node of an older release closes the connection
+// without a word, and is then dialled with the old handshake. An acceptor tells the two by the
+// first byte.
+//
 // Runs on: the service lane.
 // Owns: the connection, until `release`.
-// Limits: `link_handshake::patience` for connecting, and again for everything after it.
+// Limits: `handshake::patience` for connecting, and again for everything after it.
 #pragma once
 
 #include "runtime/lanes/lane.hpp"
 #include "runtime/lanes/pollable.hpp"
 #include "runtime/lanes/timer_wheel.hpp"
 #include "runtime/lanes/unique_fd.hpp"
-#include "runtime/links/legacy/link_handshake.hpp"
+#include "runtime/links/handshake.hpp"
 #include "runtime/net/link_sockets.hpp"
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -38,6 +43,7 @@ class link_attempt final : private pollable, private timer, private link_dialer:
   struct identity {
     peer_info card;
     link_keys keys;
+    bool allows_legacy = true;
   };
 
   /// The arguments must outlive it, except `self`.
@@ -66,7 +72,7 @@ class link_attempt final : private pollable, private timer, private link_dialer:
 
   struct opened {
     unique_fd connection;
-    direction_keys keys;
+    link_security security;
   };
   /// The connection, with no byte read that follows the handshake. Only when both ends agree.
   [[nodiscard]] opened release();
@@ -76,6 +82,10 @@ class link_attempt final : private pollable, private timer, private link_dialer:
   void on_ready(std::uint32_t events) override;
   void on_timer(time_point now) override;
   void begin(unique_fd connection);
+  void connect();
+  [[nodiscard]] bool choose_handshake();
+  void on_closed(error_code code, std::string_view why = {});
+  void on_refused(error_code code);
   void unwatch();
   [[nodiscard]] bool send();
   void fail(error_code code, std::string_view why);
@@ -85,9 +95,13 @@ class link_attempt final : private pollable, private timer, private link_dialer:
   owner& owner_;
   identity self_;
   membership::address address_;
+  membership::address own_;
+  bool uses_tls_;
+  std::size_t key_index_ = 0;
+  bool has_heard_ = false;
   link_end end_ = link_end::dialler;
   std::optional<link_dialer> dialer_;
-  std::optional<link_handshake> handshake_;
+  std::unique_ptr<handshake> handshake_;
   unique_fd fd_;
   bool watched_ = false;
   bool greeted_ = false;

@@ -17,7 +17,15 @@
 
 namespace gossamer::links {
 
+class tls_stream;
+
 enum class link_number : std::uint64_t {};
+
+/// The bytes of a connection so far.
+struct link_traffic {
+  std::uint64_t received = 0;
+  std::uint64_t delivered = 0;  // the peer's machine has acknowledged them
+};
 
 class carrier_events {
  public:
@@ -40,14 +48,17 @@ class link_carrier {
   static constexpr std::size_t transport_bytes_max = 64;
 
   /// Takes over the descriptor of a connection to the process `peer`, its `transport`. There must
-  /// be no other link to that process. `on_open` or `on_closed` follows.
-  virtual void open(link_number which, int fd, link_end own, std::string_view peer) = 0;
+  /// be no other link to that process. `on_open` or `on_closed` follows. Without `tls` the stream
+  /// is plain.
+  virtual void open(link_number which, int fd, std::shared_ptr<tls_stream> tls, link_end own,
+                    std::string_view peer) = 0;
   /// Does nothing if the link is not open.
   virtual void send(link_number which, std::string frame) = 0;
   /// Closes the link at once: what waits in it is lost. `on_closed` follows.
   virtual void close(link_number which) = 0;
   /// What this node has sent to the link and the kernel has not taken yet.
   [[nodiscard]] virtual std::size_t unsent_bytes(link_number which) const = 0;
+  [[nodiscard]] virtual link_traffic traffic(link_number which) const = 0;
 };
 
 /// Makes the carrier of a node, which reports to the given object.

@@ -30,24 +30,23 @@ void begin_part(std::string& out, std::uint8_t type, std::size_t content_bytes) 
 }  // namespace
 
 void frame_writer::add_packet(std::string_view membership_packet) {
-  begin_part(parts_, packet_type, membership_packet.size());
-  parts_ += membership_packet;
+  begin_part(frame_, packet_type, membership_packet.size());
+  frame_ += membership_packet;
 }
 
-void frame_writer::add_batch(const node_id& from, const node_id& to, std::string_view batch) {
-  begin_part(parts_, batch_type, 32 + batch.size());
-  put(parts_, from);
-  put(parts_, to);
-  parts_ += batch;
+void frame_writer::add_batch(const node_id& from, const node_id& to, std::span<const bytes> batch) {
+  std::size_t size = 32;
+  for (const bytes& part : batch) size += part.size();
+  frame_.reserve(frame_.size() + 5 + size);
+  begin_part(frame_, batch_type, size);
+  put(frame_, from);
+  put(frame_, to);
+  for (const bytes& part : batch) frame_ += part.view();
 }
 
 std::string frame_writer::take(bool lanes_turn) {
-  std::string out;
-  out.reserve(1 + parts_.size());
-  wire::put_u8(out, lanes_turn ? lanes_turn_bit : 0);
-  out += parts_;
-  parts_.clear();
-  return out;
+  frame_[0] = static_cast<char>(lanes_turn ? lanes_turn_bit : 0);
+  return std::exchange(frame_, std::string(1, '\0'));
 }
 
 result<link_frame> read_frame(std::string_view bytes) {

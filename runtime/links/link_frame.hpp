@@ -4,10 +4,12 @@
 // Errors: `errc::malformed`.
 #pragma once
 
+#include "gossamer/bytes.hpp"
 #include "gossamer/ids.hpp"
 #include "runtime/links/errc.hpp"
 
 #include <cstddef>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,14 +22,14 @@ class frame_writer {
   void add_packet(std::string_view membership_packet);
   /// `from` and `to` name the boots that the batch is for. A process may get a new id while a link
   /// lasts.
-  void add_batch(const node_id& from, const node_id& to, std::string_view batch);
-  [[nodiscard]] std::size_t size_bytes() const { return parts_.size(); }
+  void add_batch(const node_id& from, const node_id& to, std::span<const bytes> batch);
+  [[nodiscard]] std::size_t size_bytes() const { return frame_.size() - 1; }
   /// Returns the frame, and begins another. `lanes_turn`: all lanes of this node have turned
   /// lately, so it can serve clients.
   [[nodiscard]] std::string take(bool lanes_turn);
 
  private:
-  std::string parts_;
+  std::string frame_ = std::string(1, '\0');  // the flags, and the parts
 };
 
 struct frame_part {

@@ -33,7 +33,7 @@ void link_table::failed(const address& at, time_point now) {
 
 void link_table::postpone(entry& e, time_point now) {
   const duration pause = retry_min * (1U << std::min(e.failures++, 4U));
-  e.dial_at = now + std::min(pause, retry_max);
+  e.dial_at = now + std::min(pause, e.is_member ? member_retry_max : retry_max);
   wake_ = now;
 }
 
@@ -89,7 +89,7 @@ void link_table::closed(link_number which, time_point now) {
   } else {
     postpone(e, now);  // otherwise two nodes that cannot keep a link would dial without a pause
   }
-  if (found->first < own_) e.dial_at = std::max(e.dial_at, now + patience);
+  if (found->first < own_) e.dial_at = std::max(e.dial_at, now + redial_patience);
   for (auto& [at, other] : entries_) {
     if (other.advertised == found->first) other.advertised.reset();
   }

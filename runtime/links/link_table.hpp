@@ -21,9 +21,9 @@
 #pragma once
 
 #include "runtime/base/time.hpp"
-#include "runtime/links/legacy/handshake_message.hpp"
 #include "runtime/links/link_carrier.hpp"
 #include "runtime/links/peer_info.hpp"
+#include "runtime/links/verdict.hpp"
 
 #include <cstdint>
 #include <map>
@@ -39,6 +39,9 @@ class link_table {
   static constexpr duration patience = seconds(3);
   static constexpr duration retry_min = seconds(1);
   static constexpr duration retry_max = seconds(10);
+  static constexpr duration member_retry_max = seconds(2);
+  /// The larger address waits so long after a link has closed.
+  static constexpr duration redial_patience = milliseconds(500);
   /// If a link breaks after this time, the next dial comes at once: clients wait for it.
   static constexpr duration sound_after = milliseconds(500);
   static constexpr duration stranger_time = seconds(30);

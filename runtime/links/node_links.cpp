@@ -1,11 +1,20 @@
 #include "runtime/links/node_links.hpp"
 
+#include "runtime/links/legacy/link_cipher.hpp"
+
 #include <algorithm>
 #include <utility>
 
 namespace gossamer::links {
 
 using membership::address;
+
+namespace {
+
+constexpr duration look_interval = milliseconds(250);
+constexpr std::uint64_t more_than_heartbeats = 4096;  // bytes
+
+}  // namespace
 
 node_links::node_links(lane& home, link_events& owner, const address& own,
                        const carrier_factory& make_carrier, identity_source self)
@@ -47,6 +56,35 @@ void node_links::close(const address& at) {
   if (const auto number = table_.find(at)) carrier_->close(*number);
 }
 
+node_links::link_map::iterator node_links::open_link(const address& at) {
+  const auto number = table_.find(at);
+  const auto found = number ? links_.find(*number) : links_.end();
+  return found != links_.end() && found->second.open ? found : links_.end();
+}
+
+bool node_links::time_out(const address& at) {
+  const auto found = open_link(at);
+  if (found == links_.end()) return false;
+  ++counters_.timed_out;
+  carrier_->close(found->first);
+  return true;
+}
+
+void node_links::close_revoked() {
+  const link_keys keys = self_().keys;
+  std::vector<link_number> revoked;
+  for (const auto& [number, one] : links_) {
+    if (keys.find(one.key) == nullptr) revoked.push_back(number);
+  }
+  for (const link_number each : revoked) carrier_->close(each);
+  // Their handshakes have the former keys.
+  while (!attempts_.empty()) {
+    const link_attempt& first = *attempts_.front();
+    if (first.end() == link_end::dialler) table_.failed(first.address(), home_.now());
+    end(attempts_.begin());
+  }
+}
+
 void node_links::send_packet(const address& to, std::string_view packet) {
   if (cut_) return;
   outbox& out = waiting_[to];
@@ -59,23 +97,19 @@ void node_links::send_packet(const address& to, std::string_view packet) {
 }
 
 void node_links::send_batch(const address& at, const node_id& from, const node_id& to,
-                            std::string_view batch) {
-  if (cut_) return;
-  auto& batches = waiting_[at].batches;
-  if (batches.empty() || batches.back().size_bytes() + batch.size() > frame_bytes_wanted) {
-    batches.emplace_back();
-  }
-  batches.back().add_batch(from, to, batch);
+                            std::span<const bytes> batch) {
+  if (cut_ || open_link(at) == links_.end()) return;
+  auto& frames = waiting_[at].batches;
+  if (frames.empty() || frames.back().size_bytes() >= frame_bytes_wanted) frames.emplace_back();
+  frames.back().add_batch(from, to, batch);
   home_.mark_dirty(*this);
 }
 
 void node_links::flush() {
   ended_.clear();
   for (auto at = waiting_.begin(); at != waiting_.end();) {
-    const auto number = table_.find(at->first);
-    const auto found = number ? links_.find(*number) : links_.end();
-    if (found != links_.end() && found->second.open) {
-      send(*number, found->second, at->second);
+    if (const auto found = open_link(at->first); found != links_.end()) {
+      send(found->first, found->second, at->second);
       at = waiting_.erase(at);
     } else {
       table_.want(at->first, home_.now());
@@ -83,8 +117,21 @@ void node_links::flush() {
     }
   }
   carry_out(table_.take(home_.now()));
-  const time_point next = std::min(table_.wake(), close_silent(home_.now()));
-  if (next != time_point::max()) home_.arm(*this, next);
+  const time_point next = std::min(
+      {table_.wake(), close_silent(home_.now()), links_.empty() ? time_point::max() : look_at_});
+  if (next != time_point::max() && (next != armed_for_ || !armed())) {
+    home_.arm(*this, armed_for_ = next);
+  }
+}
+
+void node_links::look_at_traffic() {
+  for (auto& [number, one] : links_) {
+    const link_traffic now = carrier_->traffic(number);
+    const bool incoming = now.received != std::exchange(one.traffic.received, now.received);
+    const std::uint64_t before = std::exchange(one.traffic.delivered, now.delivered);
+    const bool outgoing = now.delivered >= before + more_than_heartbeats;
+    if (one.open && (incoming || outgoing)) owner_.on_transfer(one.at, incoming, outgoing);
+  }
 }
 
 time_point node_links::close_silent(time_point now) {
@@ -94,7 +141,7 @@ time_point node_links::close_silent(time_point now) {
     if (each.open) continue;
     if (now >= each.open_by) {
       silent.push_back(number);
-      each.open_by = now + link_handshake::patience;  // if the carrier does not end it
+      each.open_by = now + handshake::patience;  // if the carrier does not end it
     }
     next = std::min(next, each.open_by);
   }
@@ -102,7 +149,11 @@ time_point node_links::close_silent(time_point now) {
   return next;
 }
 
-void node_links::on_timer(time_point) {
+void node_links::on_timer(time_point now) {
+  if (now >= look_at_) {
+    look_at_ = now + look_interval;
+    look_at_traffic();
+  }
   home_.mark_dirty(*this);
 }
 
@@ -110,9 +161,9 @@ void node_links::send(link_number number, link& to, outbox& what) {
   if (what.batches.empty()) what.batches.emplace_back();
   for (const std::string& packet : what.packets) what.batches.front().add_packet(packet);
   for (frame_writer& each : what.batches) {
-    std::string sealed;
-    to.sealer.seal(each.take(lanes_turn_), sealed);
-    carrier_->send(number, std::move(sealed));
+    std::string frame = each.take(lanes_turn_);
+    if (to.legacy != nullptr) to.legacy->sealer.seal(std::exchange(frame, {}), frame);
+    carrier_->send(number, std::move(frame));
   }
 }
 
@@ -176,23 +227,23 @@ void node_links::on_failed(link_attempt& which, error_code code, std::string_vie
   const auto says = [&](link_refusal one) {
     return why.find(text_of(one)) != std::string_view::npos;
   };
-  const bool is_usual = says(link_refusal::same_node) || says(link_refusal::duplicate);
+  const bool is_usual =
+      code == errc::other_key || says(link_refusal::same_node) || says(link_refusal::duplicate);
   home_.log().write(is_usual ? log_level::debug : log_level::info, "peer {} {}",
                     which.address().text(), why);
   if (which.end() == link_end::dialler) {
     drop_packets(which.address());
     table_.failed(which.address(), home_.now());
+    if (code == boost::system::errc::connection_refused) owner_.on_refused(which.address());
   }
   end(find(which));
 }
 
-/// Membership sends its packets again. Batches wait for the next link, if it is a member.
+/// Membership sends its packets again.
 void node_links::drop_packets(const address& at) {
-  const auto found = waiting_.find(at);
-  if (found == waiting_.end()) return;
-  counters_.packets_dropped += found->second.packets.size();
-  found->second.packets.clear();
-  if (found->second.batches.empty()) waiting_.erase(found);
+  if (open_link(at) != links_.end()) return;  // the peer has dialled
+  const auto dropped = waiting_.extract(at);
+  if (!dropped.empty()) counters_.packets_dropped += dropped.mapped().packets.size();
 }
 
 void node_links::on_greeted(link_attempt& which) {
@@ -228,10 +279,11 @@ void node_links::open(attempt_list::iterator at, link_number number) {
     return end(at);
   }
   auto opened = one.release();
-  links_.emplace(number,
-                 link{peer.at, peer.name, link_sealer(opened.keys.send),
-                      link_opener(opened.keys.receive), home_.now() + link_handshake::patience});
-  carrier_->open(number, opened.connection.release(), one.end(), peer.transport);
+  link_security& security = opened.security;
+  links_.emplace(number, link{peer.at, peer.name, security.key, std::move(security.legacy),
+                              home_.now() + handshake::patience});
+  carrier_->open(number, opened.connection.release(), std::move(security.tls), one.end(),
+                 peer.transport);
   end(at);
 }
 
@@ -242,15 +294,20 @@ void node_links::on_open(link_number which) {
   opened.open = true;
   ++counters_.opened;
   home_.log().debug("link open peer={} at={}", opened.name, opened.at.text());
+  owner_.on_opened(opened.at);
   home_.mark_dirty(*this);
 }
 
-void node_links::on_frame(link_number which, std::string_view sealed) {
+void node_links::on_frame(link_number which, std::string_view frame) {
   const auto found = links_.find(which);
   if (found == links_.end()) return;
   const address from = found->second.at;
-  const auto plain = found->second.opener.open(sealed);
-  const auto read = plain ? read_frame(*plain) : result<link_frame>(plain.error());
+  result<std::string> unsealed{std::string()};
+  if (const auto& legacy = found->second.legacy) {
+    unsealed = legacy->opener.open(frame);
+    if (unsealed) frame = *unsealed;
+  }
+  const auto read = unsealed ? read_frame(frame) : result<link_frame>(unsealed.error());
   if (!read) {
     ++counters_.bad_frames;
     home_.log().warn("peer {} sent a message that is {}", from.text(), read.error().message());
@@ -289,7 +346,8 @@ void node_links::on_closed(link_number which) {
 std::vector<link_view> node_links::view() const {
   std::vector<link_view> all;
   for (const auto& [number, one] : links_) {
-    all.push_back({one.at, one.name, one.open, carrier_->unsent_bytes(number)});
+    all.push_back(
+        {one.at, one.name, one.open, carrier_->unsent_bytes(number), one.legacy != nullptr});
   }
   return all;
 }

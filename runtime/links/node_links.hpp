@@ -4,14 +4,14 @@
 //     link_listener -+-> link_attempt -> link_table -> link_carrier
 //     dial orders ---+
 //
-// All that goes to one node in a turn travels as one sealed frame, or as several if it is much.
-// What waits for a link is sent when it opens, in order.
+// All that goes to one node in a turn travels as one frame, or as several if it is much.
+// Packets that wait for a link are sent when it opens. Batches are only sent over an open link,
+// since `cluster::exchange` sends them again.
 //
 // Runs on: the service lane.
-// Owns: attempts, ciphers and waiting parts. The carrier owns the connections.
+// Owns: attempts and waiting parts. The carrier owns the connections.
 // Limits: `attempts_max` unfinished handshakes of others; a new one replaces the oldest. For a node
-// without a link, `packets_waiting_max` packets wait until a dial fails. Batches wait without a
-// limit, because the credit of `cluster::exchange` limits them.
+// without a link, `packets_waiting_max` packets wait until a dial fails.
 #pragma once
 
 #include "gossamer/log.hpp"
@@ -43,7 +43,12 @@ class link_events {
   virtual void on_batch(const node_id& from, const node_id& to, std::string_view batch) = 0;
   /// Something arrived, and all lanes of that node had turned lately.
   virtual void on_alive(const membership::address& from) = 0;
+  virtual void on_opened(const membership::address& at) = 0;
   virtual void on_broken(const membership::address& at) = 0;
+  /// The machine has refused a connection, so no process listens there.
+  virtual void on_refused(const membership::address& at) = 0;
+  /// Bytes have arrived lately, or the peer's machine has taken more than heartbeats.
+  virtual void on_transfer(const membership::address& at, bool incoming, bool outgoing) = 0;
 
  protected:
   ~link_events() = default;
@@ -54,6 +59,7 @@ struct link_counters {
   std::uint64_t accepted = 0;
   std::uint64_t opened = 0;
   std::uint64_t broken = 0;
+  std::uint64_t timed_out = 0;    // among the broken ones
   std::uint64_t crowded_out = 0;  // unfinished handshakes that a new one replaced
   std::uint64_t packets_dropped = 0;
   std::uint64_t bad_frames = 0;
@@ -66,6 +72,7 @@ struct link_view {
   std::string name;
   bool open = false;
   std::size_t unsent_bytes = 0;
+  bool is_legacy = false;
 };
 
 class node_links final : private link_listener::owner,
@@ -92,9 +99,9 @@ class node_links final : private link_listener::owner,
   void set_member(const membership::address& at, bool is_member);
   /// Opens a link if there is none.
   void send_packet(const membership::address& to, std::string_view packet);
-  /// The node at `at` must be a member.
+  /// Does nothing without an open link.
   void send_batch(const membership::address& at, const node_id& from, const node_id& to,
-                  std::string_view batch);
+                  std::span<const bytes> batch);
   /// Whether all lanes of this node have turned lately.
   void set_lanes_turn(bool turn) { lanes_turn_ = turn; }
   /// Closes all links at once, and opens none until this is called with false.
@@ -102,6 +109,10 @@ class node_links final : private link_listener::owner,
 
   /// Closes the link to this node, e.g. because its messages are wrong. A member gets another one.
   void close(const membership::address& at);
+  /// The same for a link on which nothing arrives. False if there is no open one.
+  bool time_out(const membership::address& at);
+  /// Closes the links that were opened with a key that this node no longer has.
+  void close_revoked();
 
   [[nodiscard]] const std::string& transport() const { return carrier_->transport(); }
   [[nodiscard]] std::vector<link_view> view() const;
@@ -111,22 +122,24 @@ class node_links final : private link_listener::owner,
   struct link {
     membership::address at;
     std::string name;
-    link_sealer sealer;
-    link_opener opener;
-    time_point open_by;  // closed then if it is not open
+    link_key_id key{};
+    std::shared_ptr<legacy_ciphers> legacy;  // null with TLS
+    time_point open_by;                      // closed then if it is not open
     bool open = false;
+    link_traffic traffic{};  // at the last look
   };
   struct outbox {
     std::vector<std::string> packets;
     std::deque<frame_writer> batches;
   };
+  using link_map = std::map<link_number, link>;
   using attempt_list = std::list<std::unique_ptr<link_attempt>>;
 
   void on_incoming(unique_fd connection, const membership::address& from) override;
   void on_greeted(link_attempt& which) override;
   void on_failed(link_attempt& which, error_code code, std::string_view why) override;
   void on_open(link_number which) override;
-  void on_frame(link_number which, std::string_view sealed) override;
+  void on_frame(link_number which, std::string_view frame) override;
   void on_closed(link_number which) override;
   void flush() override;
   void on_timer(time_point now) override;
@@ -137,6 +150,8 @@ class node_links final : private link_listener::owner,
   void refuse(attempt_list::iterator at, link_refusal why);
   void end(attempt_list::iterator at);
   void crowd_out();
+  [[nodiscard]] link_map::iterator open_link(const membership::address& at);
+  void look_at_traffic();
   /// Closes links whose other end has said nothing in time. Returns when to call it next.
   [[nodiscard]] time_point close_silent(time_point now);
   void carry_out(const link_table::orders& what);
@@ -154,7 +169,9 @@ class node_links final : private link_listener::owner,
   std::unique_ptr<link_listener> listener_;
   attempt_list attempts_;  // the oldest first
   attempt_list ended_;     // destroyed at the end of the turn
-  std::map<link_number, link> links_;
+  link_map links_;
+  time_point look_at_{};
+  time_point armed_for_{};
   std::map<membership::address, outbox> waiting_;  // only those with something to send
   link_counters counters_;
   bool lanes_turn_ = true;

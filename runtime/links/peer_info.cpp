@@ -2,7 +2,7 @@
 
 #include "runtime/base/check.hpp"
 #include "runtime/base/wire.hpp"
-#include "runtime/links/legacy/handshake_message.hpp"
+#include "runtime/links/verdict.hpp"
 
 #include <algorithm>
 

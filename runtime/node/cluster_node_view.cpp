@@ -10,28 +10,43 @@
 namespace gossamer::links {
 
 cluster_view cluster_node::view() const {
-  std::map<membership::address, std::size_t> links;  // open ones, with what they have not sent
+  std::map<membership::address, link_view> links;  // open ones
   for (const link_view& each : links_->view()) {
-    if (each.open) links.emplace(each.at, each.unsent_bytes);
+    if (each.open) links.emplace(each.at, each);
   }
-  cluster_view all{home_.now(),        {},         swim_->health(), swim_->counted(),
-                   links_->counters(), key_names()};
+  const auto* const yields = core_->yields();
+  cluster_view all{home_.now(),
+                   {},
+                   core_->swim().health(),
+                   core_->swim().counted(),
+                   links_->counters(),
+                   key_names(),
+                   yields == nullptr ? "" : yields->record.name,
+                   core_->refutations(),
+                   signals_->pressure.slowed()};
   const auto add = [&](const membership::member& m) {
     member_view seen{m.record, m.state, m.since, m.round_trip};
+    seen.linked = core_->exchange().state_of(m.record.id) == cluster::link_state::working;
     if (const auto link = links.find(m.record.at); link != links.end() && m.is_live()) {
-      seen.linked = true;
-      seen.queued_bytes = link->second;
+      seen.is_legacy = link->second.is_legacy;
+      seen.queued_bytes = link->second.unsent_bytes;
     }
-    if (const auto* const out = exchange_->outgoing(m.record.id)) {
+    if (const auto* const out = link_to(m.record.id)) {
       seen.queued_bytes += out->queued_bytes();
       seen.credit_bytes =
           out->window_bytes() > out->flying_bytes() ? out->window_bytes() - out->flying_bytes() : 0;
     }
-    seen.dropped = dropped(m.record);
+    if (const auto* const sent = core_->exchange().sent_to(m.record.id)) {
+      seen.dropped = sent->dropped;
+      seen.resent = sent->resent;
+    }
+    if (const auto lost = dropped_.find(m.record.name); lost != dropped_.end()) {
+      seen.dropped += lost->second;
+    }
     all.members.push_back(std::move(seen));
   };
-  for (const auto* m : swim_->live()) add(*m);
-  for (const node_id& id : swim_->gone()) add(*swim_->find(id));
+  for (const auto* m : core_->swim().live()) add(*m);
+  for (const node_id& id : core_->swim().gone()) add(*core_->swim().find(id));
   // Of boots that have ended, only the newest one of its name says something, and only if no other
   // is alive.
   const auto has_ended = [](const member_view& one) {
@@ -53,23 +68,44 @@ cluster_view cluster_node::view() const {
 }
 
 bool cluster_node::is_idle() const {
-  const auto all = view().members;
-  return std::all_of(all.begin() + 1, all.end(), [&](const member_view& one) {
-    const auto* const out = link_to(one.record.id);
-    return !one.linked || out == nullptr || out->queued_count() + out->unconfirmed() == 0;
+  return std::ranges::all_of(core_->swim().live(), [&](const membership::member* m) {
+    const auto* const out = link_to(m->record.id);
+    const bool is_hopeless =
+        core_->exchange().state_of(m->record.id) > cluster::link_state::connecting;
+    return out == nullptr || is_hopeless || out->queued_count() + out->unconfirmed() == 0;
   });
 }
 
-std::uint64_t cluster_node::dropped_now(const node_id& peer) const {
-  const auto* const out = exchange_->outgoing(peer);
-  if (out == nullptr) return 0;
-  const auto& now = out->counters();
-  return now.refused + now.dropped + now.lost + now.dropped_there + now.unconfirmed;
+void cluster_node::count_dropped(const cluster::link_notice& n) {
+  constexpr std::size_t names_max = 1024;
+  if (n.count == 0) return;
+  if (dropped_.size() >= names_max) dropped_.erase(dropped_.begin());
+  dropped_[name_of(n.peer)] += n.count;
 }
 
-std::uint64_t cluster_node::dropped(const membership::member_record& peer) const {
-  const auto before = dropped_before_.find(peer.name);
-  return dropped_now(peer.id) + (before == dropped_before_.end() ? 0 : before->second);
+void cluster_node::log_link(const cluster::link_notice& n) {
+  using cluster::link_event;
+  const auto* const m = core_->swim().find(n.peer);
+  // Nobody waits for the last messages between nodes that part.
+  if (has_left_ || self().leaving || m == nullptr || m->record.leaving || !m->is_live()) return;
+  const std::string& name = m->record.name;
+  const auto& log = home_.log();
+  // While a peer is overloaded, losses would be logged several times a second.
+  const auto is_news = [&](std::string_view what) {
+    return n.count != 0 && brake_.lets(fmt::format("{} {}", what, name), home_.now());
+  };
+  if (n.what == link_event::missing) {
+    log.warn("cluster: no working link to {} at {}, although it is a member", name,
+             m->record.at.text());
+  } else if (n.what == link_event::restored) {
+    log.info("cluster: the link to {} works again", name);
+  } else if (n.what == link_event::discarded && is_news("discarded")) {
+    log.warn("cluster: {} messages for {} were discarded ({}), and it gets a gap", n.count, name,
+             text(n.cause));
+  } else if (n.what == link_event::dropped && is_news("dropped")) {
+    log.warn("cluster: {} events did not reach all clients of {}: a handler holds a lane", n.count,
+             name);
+  }
 }
 
 std::string cluster_node::key_names() const {

@@ -38,6 +38,8 @@ struct cluster_settings {
   duration lane_dead = seconds(15);
   /// Called when the node cannot be a member: it is unwell, or another node has its name.
   std::function<void()> when_unfit;
+  /// Whether nodes of releases before TLS get links.
+  bool legacy_links = true;
   /// Of this build, for people.
   std::string version;
   cluster::link_settings link;

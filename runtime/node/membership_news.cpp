@@ -1,6 +1,6 @@
 #include "runtime/node/membership_news.hpp"
 
-#include "runtime/links/legacy/handshake_message.hpp"
+#include "runtime/links/verdict.hpp"
 
 #include <fmt/format.h>
 #include <utility>

@@ -1,20 +1,22 @@
 // One server's port to its cluster: a queue from the lanes to the node.
 //
-//     lanes -- orders, in order --> [ queue ] -- once per turn --> cluster_node
+//     lanes -- commands, in order --> [ queue ] -- once per turn --> cluster_node
 //
-// It works from its construction on. Before the node has started, the orders wait; after it has
+// It works from its construction on. Before the node has started, the commands wait; after it has
 // ended, they are dropped.
 //
 // Runs on: any thread, except where marked.
-// Limits: `queue_bytes_max` of data. Control messages, answers and interest are always accepted.
+// Limits: `backpressure` for data. Control messages, answers and interest are always accepted.
 #pragma once
 
 #include "runtime/cluster/port.hpp"
 #include "runtime/cluster/watched_rooms.hpp"
 #include "runtime/directory/key.hpp"
 #include "runtime/directory/room_directory.hpp"
+#include "runtime/lanes/handoff_queue.hpp"
 #include "runtime/lanes/lane_group.hpp"
 #include "runtime/lanes/timer_wheel.hpp"
+#include "runtime/node/completion_reports.hpp"
 #include "runtime/node/remote_counts.hpp"
 #include "runtime/node/stream_backlog.hpp"
 
@@ -35,16 +37,17 @@
 namespace gossamer::links {
 
 class cluster_node;
+struct node_signals;
 
 class node_port final : public cluster::port,
                         private timer,
                         public std::enable_shared_from_this<node_port> {
  public:
-  static constexpr std::size_t queue_bytes_max = 64U << 20U;
-  static constexpr std::size_t orders_per_turn = 1000;
+  static constexpr std::size_t commands_per_turn = 1000;
 
   /// `scope` has no blanks. All nodes of the cluster have the same `label`.
-  node_port(lane_group& lanes, std::string scope, std::string_view label);
+  node_port(lane_group& lanes, std::string scope, std::string_view label,
+            std::shared_ptr<node_signals> signals);
 
   /// True if a message for this namespace is for this port.
   [[nodiscard]] bool serves(std::string_view scoped_nsp) const;
@@ -66,8 +69,10 @@ class node_port final : public cluster::port,
 
   /// The tags of all nodes have changed.
   void set_tags(std::shared_ptr<const tag_owners> now) { tags_.store(std::move(now)); }
-  /// A member has gone, or its link has broken. Runs on: the service lane.
+  /// A member has gone, or messages to or from it are lost. Runs on: the service lane.
   void lose(const node_id& who);
+  /// Runs on: the service lane.
+  void report(const gap& what);
 
   /// The other members, and why a broadcast to these rooms reaches them or not. Without rooms: to
   /// the namespace. Runs on: the service lane.
@@ -82,7 +87,7 @@ class node_port final : public cluster::port,
   [[nodiscard]] std::shared_ptr<const tag_owners> tags() const override { return tags_.load(); }
   void set_sessions(session_receiver* to) override;
   [[nodiscard]] std::size_t backlog_for(const node_id& to) const override;
-  void seek(std::string_view nsp, std::string_view room, std::uint64_t question) override;
+  void seek(std::string_view nsp, std::string_view room, std::uint64_t number) override;
   [[nodiscard]] bool is_alone() const noexcept override { return alone_; }
   void set_alone(bool alone) noexcept { alone_ = alone; }
   void socket_changed(std::string_view nsp, bool joined) override;
@@ -92,13 +97,15 @@ class node_port final : public cluster::port,
   [[nodiscard]] count sockets_elsewhere(std::string_view nsp) override;
   [[nodiscard]] count watch(std::string_view nsp, std::string_view room) override;
   [[nodiscard]] error_code send(cluster::message what, cluster::priority how) override;
-  [[nodiscard]] error_code ask(cluster::message question, duration timeout,
+  [[nodiscard]] error_code ask(cluster::message what, duration timeout,
                                outcome_handler done) override;
-  [[nodiscard]] error_code ask(cluster::broadcast_ack question, acks_handler done) override;
+  [[nodiscard]] error_code ask(cluster::broadcast_ack what, acks_handler done) override;
   void send_to(const node_id& to, cluster::message what) override;
   [[nodiscard]] cluster::lane_set assign(const cluster::receipt& of, cluster::lane_set to,
                                          cluster::priority how) override;
   void handled(const cluster::receipt& of, cluster::lane_set by) override;
+  [[nodiscard]] std::string name_of(const node_id& who) const override;
+  [[nodiscard]] bool may_miss_messages() const override;
 
  private:
   struct presence {
@@ -111,7 +118,7 @@ class node_port final : public cluster::port,
     bool joined = false;
   };
   struct publication {
-    std::uint64_t number = 0;
+    cluster::requester<std::vector<std::string>> by;
   };
   struct reading {
     std::uint64_t key = 0;
@@ -119,64 +126,56 @@ class node_port final : public cluster::port,
   };
   struct search {
     directory::room_key room;
-    std::uint64_t question = 0;
+    std::uint64_t number = 0;
   };
   struct outgoing {
     cluster::message what;
     cluster::priority how{};
+    std::size_t admitted_bytes = 0;
   };
-  struct question {
+  struct request {
     cluster::message what;
     duration timeout{};
-    std::uint64_t number = 0;
+    cluster::requester<cluster::request_outcome> by;
   };
-  struct question_with_acks {
+  struct request_with_acks {
     cluster::broadcast_ack what;
-    std::uint64_t number = 0;
+    cluster::requester<cluster::ack_outcome> by;
+    std::size_t admitted_bytes = 0;
   };
   struct reply {
     node_id to;
     cluster::message what;
   };
-  struct done {
-    cluster::receipt of;
-    cluster::lane_set by = 0;
-  };
-  using order = std::variant<presence, interest, publication, reading, search, outgoing, question,
-                             question_with_acks, reply, done>;
+  struct server_ends {};
+  using command = std::variant<presence, interest, publication, reading, search, outgoing, request,
+                               request_with_acks, reply, server_ends>;
 
-  // Open questions. Their handlers stay here, so that they end with the server and not with the
-  // node.
-  using found = std::variant<std::monostate, cluster::request_outcome, cluster::ack_outcome,
-                             std::vector<std::string>>;
-  using handler = std::function<void(found)>;
-  /// 0 if the server has ended.
-  [[nodiscard]] std::uint64_t keep(handler what);
-  void forget(std::uint64_t number);
-  void finish(std::uint64_t number, found with);
-  void end_questions();
-
-  [[nodiscard]] error_code push(order what, std::size_t data_bytes = 0);
+  /// False if the node has ended.
+  bool push(command what);
+  template <class Outcome>
+  [[nodiscard]] cluster::requester<Outcome> on_first_lane(std::function<void(Outcome)> done) const;
   [[nodiscard]] std::string scoped(std::string_view nsp) const;
   [[nodiscard]] std::vector<node_id> targets(cluster::message& m);
   [[nodiscard]] std::vector<directory::room_key> keys_of(
       std::string_view nsp, const std::vector<std::string>& rooms) const;
   void run();
-  [[nodiscard]] bool take_orders();
+  [[nodiscard]] bool take_commands();
   void carry_out_until(std::size_t end);
   void carry_out(const presence& p);
   void carry_out(const interest& i);
-  void carry_out(const publication& p);
+  void carry_out(publication& p);
   void carry_out(const reading& r);
   void carry_out(const search& s);
   void carry_out(outgoing& o);
-  void carry_out(question& q);
-  void carry_out(question_with_acks& q);
+  void carry_out(request& r);
+  void carry_out(request_with_acks& r);
+  void carry_out(server_ends);
   void carry_out(reply& r);
   void send_backlogs();
   void drop_backlog(const node_id& to);
   void count_as_sent(const node_id& to, std::size_t size_bytes);
-  void carry_out(const done& d);
+  void collect_reports();
 
   [[nodiscard]] count read(std::uint64_t key, std::optional<cluster::room_watched> room);
   void tell_watched(std::span<const node_id> whom);
@@ -191,31 +190,29 @@ class node_port final : public cluster::port,
   remote_counts counts_;
 
   std::atomic<bool> alone_{true};
-  mutable std::mutex mutex_;
-  std::map<node_id, std::size_t> backlog_bytes_;  // also of orders that are not carried out yet
-  std::vector<order> waiting_;
-  std::size_t waiting_bytes_ = 0;  // of data
-  bool called_ = false;            // the service lane will run the orders
-  bool closed_ = false;
+  const std::shared_ptr<node_signals> signals_;
+  handoff_queue<command> queue_;
+  completion_reports reports_;
+
+  mutable std::mutex backlog_mutex_;
+  std::map<node_id, std::size_t> backlog_bytes_;  // also of commands that are not carried out yet
 
   std::mutex receiving_;
   receiver* receiver_ = nullptr;
   session_receiver* sessions_ = nullptr;
   std::atomic<std::shared_ptr<const tag_owners>> tags_;
 
-  std::mutex asking_;
-  std::map<std::uint64_t, handler> questions_;
-  std::uint64_t last_question_ = 0;
-  bool ended_ = false;
-
   // Only on the service lane.
   cluster_node* node_ = nullptr;
-  std::vector<order> orders_;  // that are carried out
+  std::vector<command> commands_;  // that are carried out
   std::size_t next_ = 0;
+  std::size_t unhandled_ = 0;                       // messages that the receiver has
+  bool has_ended_ = false;                          // the server
   cluster::watched_rooms watched_;                  // by other nodes
   time_point tell_watched_at_ = time_point::max();  // the rooms that this server watches
 
-  static constexpr duration backlog_interval = milliseconds(10);
+  /// How often it looks at the reports and the backlogs, while there are some.
+  static constexpr duration poll_interval = milliseconds(10);
   std::map<node_id, stream_backlog> backlogs_;
   bool has_backlog_ = false;
   time_point due_{};  // of the timer

@@ -25,6 +25,13 @@ class stream_backlog {
     const auto data = [](const auto& it) -> std::size_t {
       if constexpr (requires { it.body.size(); }) return it.body.size();
       if constexpr (requires { it.payload.size(); }) return it.payload.size();
+      if constexpr (requires { it.groups.size(); }) {
+        std::size_t sum = 0;
+        for (const auto& frame : it.frames) sum += sizeof frame + frame.content.size();
+        for (const auto& group : it.groups)
+          sum += 4 * group.frames.size() + 8 * group.streams.size();
+        return sum;
+      }
       return 0;
     };
     return sizeof m + std::visit(data, m);
@@ -35,18 +42,18 @@ class stream_backlog {
     waiting_.push_back(std::move(what));
   }
 
-  /// Gives messages to `send`, which puts them into the queue of `link`, or returns false if that
-  /// is full. Returns their bytes.
+  /// Gives messages to `send`, which puts them into the queue of `link`. Returns their bytes.
   template <class Send>
   std::size_t drain(const cluster::outgoing_link& link, Send send) {
-    if (link.queued_count() == 0 || link.counters().sent >= last_) in_link_ = 0;
+    if (link.queued_count() == 0 || link.next() >= last_) in_link_ = 0;
     const std::size_t before = bytes_;
-    while (!waiting_.empty() && in_link_ < share_bytes && send(waiting_.front())) {
+    while (!waiting_.empty() && in_link_ < share_bytes) {
+      send(waiting_.front());
       const std::size_t size = bytes_of(waiting_.front());
       waiting_.pop_front();
       bytes_ -= size;
       in_link_ += size;
-      last_ = link.counters().sent + link.queued_count();
+      last_ = link.end();
     }
     return before - bytes_;
   }
@@ -57,7 +64,7 @@ class stream_backlog {
   std::deque<cluster::message> waiting_;
   std::size_t bytes_ = 0;
   std::size_t in_link_ = 0;  // at most so much is in the link's queue
-  std::uint64_t last_ = 0;   // it has left when the link has sent so many messages
+  std::uint64_t last_ = 0;   // it has left when the link has reached this number
 };
 
 }  // namespace gossamer::links

@@ -1,5 +1,5 @@
 set(simulation_sources
-  cluster_node.cpp cluster_scenario.cpp figures.cpp links.cpp membership_node.cpp membership_scenario.cpp
+  cluster_node.cpp cluster_scenario.cpp figures.cpp ledger.cpp links.cpp membership_node.cpp membership_scenario.cpp
   message_load.cpp message_talk.cpp network.cpp plan.cpp room_load.cpp scenario.cpp tables.cpp wired_node.cpp
   world.cpp)
 list(TRANSFORM simulation_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
@@ -11,7 +11,7 @@ endfunction()
 
 # A few runs with the options of the build, so with sanitizers if the preset has them.
 gossamer_test(simulation_test simulation_test.cpp ${simulation_sources}
-  LIBS gossamer_directory gossamer_cluster gossamer_links_crypto LABEL slow COST 60)
+  LIBS gossamer_node_core gossamer_links_crypto LABEL slow COST 60)
 gossamer_unity(simulation_test)
 
 add_subdirectory(fast)

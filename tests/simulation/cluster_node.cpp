@@ -22,12 +22,12 @@ constexpr duration relayed_for = milliseconds(900);
 }  // namespace
 
 cluster_node::cluster_node(environment& env, const boot_info& boot, const cluster_options& options,
-                           time_point now, listener heard)
+                           time_point now, ledger& messages, listener heard)
     : wired_node(env, boot, options.wired, now),
       options_(options),
       heard_(std::move(heard)),
       rooms_(*this, [this](const std::string& what) { wrong(what); }),
-      talk_(*this, options.work_max, [this](const std::string& what) { wrong(what); }) {}
+      talk_(*this, messages, options.work_max, [this](const std::string& what) { wrong(what); }) {}
 
 void cluster_node::start(time_point now) {
   work_at_ = now + milliseconds(50);
@@ -42,15 +42,16 @@ void cluster_node::leave(time_point now) {
 }
 
 void cluster_node::on_member(const membership::notice& n) {
-  if (heard_.member) heard_.member(members(), n);
+  heard_.member(*this, n);
+  if (n.kind == notice_kind::renewed) rooms_.renewed();
   if (n.kind == notice_kind::down) talk_.member_gone(n.about.id, false);
   const bool for_ever = n.kind == notice_kind::left || n.kind == notice_kind::replaced;
   if (for_ever) talk_.member_gone(n.about.id, true);
 }
 
-void cluster_node::on_renewed() {
-  talk_.renewed();
-  rooms_.renewed();
+void cluster_node::on_link(const link_notice& n) {
+  talk_.link(n);
+  heard_.link(*this, n);
 }
 
 void cluster_node::on_unreadable(error_code why) {
@@ -73,6 +74,7 @@ void cluster_node::work() {
     return;
   }
   work_at_ = now() + milliseconds(10 + random().below(1000));
+  if (exchange().pressure() > options().link.queue_bytes_max) return;
   // Rarely, because every node that joins or leaves such a room tells all others.
   if (random().below(24) == 0) return summon();
   const std::uint64_t drawn = random().below(8);
@@ -102,8 +104,7 @@ void cluster_node::say_in(std::uint64_t room, bool last) {
               {{fmt::to_string(room)}, {}},
               {}};
   if (last) m.to.rooms.emplace_back(last_mark);
-  const auto failed = touch_exchange().send(to, m, priority::data, now());
-  if (last && !failed.empty()) wrong("cannot broadcast in a calm cluster");
+  talk_.send_numbered(to, m, priority::data);
 }
 
 bool cluster_node::passed_over(std::uint64_t room, const node_id& who) const {
@@ -143,7 +144,7 @@ void cluster_node::summon() {
   std::string content;
   wire::put_fixed(content, room.hash, 8);
   const server_emit m{{fmt::to_string(talk_.next_number()), bytes(join_this), {bytes(content)}}};
-  (void)touch_exchange().send(to, m, priority::data, now());
+  talk_.send_numbered(to, m, priority::data);
   carry_out(directory().expect(now(), to, {&room, 1}));
   summoned_in_.push_back({room.hash, {}});
   if (summoned_in_.size() > summons_max) summoned_in_.pop_front();
@@ -169,7 +170,7 @@ void cluster_node::relay(const node_id& origin, std::uint64_t seq, std::uint64_t
     wire::put_fixed(content, part, 8);
   }
   const server_emit m{{fmt::to_string(talk_.next_number()), bytes("[]"), {bytes(content)}}};
-  (void)touch_exchange().send(to[random().below(to.size())], m, priority::data, now());
+  talk_.send_numbered({to[random().below(to.size())]}, m, priority::data);
 }
 
 void cluster_node::poked(const node_id& from, const server_emit& m) {

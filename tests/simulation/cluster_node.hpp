@@ -1,4 +1,4 @@
-// A simulated node of a cluster: the three pure cores, and a load that uses all of them. Broadcasts
+// A simulated node of a cluster: the node's core, and a load that uses all of it. Broadcasts
 // to rooms go to the nodes that the directory returns.
 #pragma once
 
@@ -27,7 +27,8 @@ struct cluster_options {
 class cluster_node final : public wired_node {
  public:
   struct listener {
-    membership_node::listener member;
+    std::function<void(const cluster_node&, const membership::notice&)> member;
+    std::function<void(const cluster_node&, const cluster::link_notice&)> link;
     std::function<void(const cluster_node&, const directory::notice&)> peer;
     /// A broadcast to a room goes to these nodes.
     std::function<void(const cluster_node&, std::uint64_t room, const std::vector<node_id>&)>
@@ -38,7 +39,7 @@ class cluster_node final : public wired_node {
   };
 
   cluster_node(environment& env, const boot_info& boot, const cluster_options& options,
-               time_point now, listener heard);
+               time_point now, ledger& messages, listener heard);
 
   void start(time_point now) override;
   void leave(time_point now) override;
@@ -62,13 +63,9 @@ class cluster_node final : public wired_node {
  private:
   void on_member(const membership::notice& n) override;
   void on_peer(const directory::notice& n) override { heard_.peer(*this, n); }
-  void on_link(const cluster::link_notice& n) override { talk_.link(n); }
+  void on_link(const cluster::link_notice& n) override;
   void on_message(cluster::exchange_effects::delivery d) override;
-  void on_outcome(const cluster::request_outcome& r) override { talk_.ended(r); }
-  void on_outcome(const cluster::ack_outcome& r) override { talk_.ended(r); }
   void on_unreadable(error_code why) override;
-  void on_renewing() override { talk_.renewing(); }
-  void on_renewed() override;
   void on_tick() override;
   [[nodiscard]] time_point load_wake() const override;
 

@@ -10,8 +10,6 @@ namespace {
 constexpr std::size_t last_rooms_max = 60;
 constexpr duration published_within = seconds(1);
 constexpr duration between_last_words = milliseconds(150);
-/// Messages that are sent so shortly before the end may still be in flight.
-constexpr duration on_its_way = milliseconds(500);
 
 /// Limits so small that every kind of backlog, split and resync happens.
 directory::settings tight_directory(random_source& random) {
@@ -28,6 +26,8 @@ directory::settings tight_directory(random_source& random) {
 void tighten(cluster::link_settings& link, random_source& random) {
   link.window_bytes = 1000 + random.below(3000);
   link.queue_bytes_max = 1000 + random.below(4000);
+  link.headroom_bytes = 20'000;
+  link.unreachable_after = seconds(6 + random.below(10));
   link.batch_bytes = 200 + random.below(500);
 }
 
@@ -40,21 +40,30 @@ void cluster_scenario::begin(world& w, const plan& p) {
   for (std::size_t i = 0; i < std::min<std::size_t>(3, p.machines); ++i) {
     wired.membership.seeds.push_back(world::address_of(i));
   }
-  if (random.below(4) == 0) wired.membership.greeting = milliseconds(500);
+  wired.faults_until = w.now() + p.faults_end;
+  options_.load_until = w.now() + p.faults_end + seconds(20);
+  if (p.seed == 0) return;
+  vary(random);
+  if (p.links_only) {
+    wired.link = {};
+    one_version_ = 0;
+    gaps_are_wrong_ = true;
+  }
+}
+
+void cluster_scenario::vary(random_source& random) {
+  wired_options& wired = options_.wired;
+  if (random.below(2) == 0) wired.membership.greeting = milliseconds(500);
   if (random.below(2) == 0) wired.timing = tight_directory(random);
   if (random.below(2) == 0) tighten(wired.link, random);
-  if (random.below(3) == 0) wired.link.batch_delay = milliseconds(random.below(20));
-  if (random.below(4) == 0) wired.damaged_of_1000 = 3;
-  if (random.below(2) == 0) wired.lost_of_1000 = 1 + static_cast<std::uint32_t>(random.below(30));
+  if (random.below(4) == 0) wired.damaged_of_1000 = 6;
+  if (random.below(2) == 0) wired.lost_of_1000 = 1 + static_cast<std::uint32_t>(random.below(10));
   if (random.below(3) == 0) wired.doubled_of_1000 = 10;
   if (random.below(3) == 0) options_.work_max = milliseconds(10 + random.below(400));
   if (random.below(3) == 0) one_version_ = random.next();
   if (random.below(2) == 0) the_version_ = cluster::version_max;
   own_windows_ = random.below(2) == 0;
-  if (random.below(3) == 0) wired.refused_of_1000 = 20;
   few_tags_ = random.below(4) == 0;
-  wired.faults_until = w.now() + p.faults_end;
-  options_.load_until = w.now() + p.faults_end + seconds(20);
 }
 
 std::unique_ptr<node> cluster_scenario::make(environment& env, const boot_info& boot) {
@@ -66,6 +75,7 @@ std::unique_ptr<node> cluster_scenario::make(environment& env, const boot_info& 
   if (few_tags_) options.wired.membership.tag = node_tag{static_cast<std::uint32_t>(boot.boot % 3)};
   cluster_node::listener heard;
   heard.member = [this](const auto& who, const auto& n) { heard_member(who, n); };
+  heard.link = [this](const auto& who, const auto& n) { heard_link(who, n); };
   heard.peer = [this](const auto& who, const auto& n) { heard_peer(who, n); };
   heard.routed = [this](const auto& who, std::uint64_t room, const auto& to) {
     routed(who, room, to);
@@ -74,8 +84,9 @@ std::unique_ptr<node> cluster_scenario::make(environment& env, const boot_info& 
     summoned(who, by, room);
   };
   heard.wrong = [this](const auto& who, const std::string& what) { wrong(who, what); };
-  auto made = std::make_unique<cluster_node>(env, boot, options, world_->now(), std::move(heard));
-  world_->persist_epoch(boot.machine, made->members().swim().self().epoch);
+  auto made =
+      std::make_unique<cluster_node>(env, boot, options, world_->now(), ledger_, std::move(heard));
+  world_->persist_epoch(boot.machine, made->swim().self().epoch);
   return made;
 }
 
@@ -105,7 +116,7 @@ std::vector<cluster_node*> cluster_scenario::all() const {
 
 // -- at any time ----------------------------------------------------------------------------------
 
-void cluster_scenario::heard_member(const membership_node& who, const membership::notice& n) {
+void cluster_scenario::heard_member(const cluster_node& who, const membership::notice& n) {
   const std::size_t machine = who.boot().machine;
   world_->trace(fmt::format("n{} says {} {}#{:04x}", machine, text_of(n.kind), n.about.name,
                             n.about.id.low & 0xffffU));
@@ -116,6 +127,15 @@ void cluster_scenario::heard_member(const membership_node& who, const membership
       violated(*world_, fmt::format("n{}: two boots of one address alive", machine));
     }
   }
+}
+
+void cluster_scenario::heard_link(const cluster_node& who, const cluster::link_notice& n) {
+  const std::size_t machine = who.boot().machine;
+  world_->trace(fmt::format("n{} link to {:04x}: event {}, {}", machine, n.peer.low & 0xffffU,
+                            static_cast<int>(n.what), text(n.cause)));
+  if (n.what != cluster::link_event::gap) return;
+  ++gaps_[machine];
+  if (gaps_are_wrong_ || calm_) wrong(who, fmt::format("has a needless gap: {}", text(n.cause)));
 }
 
 void cluster_scenario::heard_peer(const cluster_node& who, const directory::notice& n) {
@@ -282,9 +302,6 @@ void cluster_scenario::end(world&) {
     check_last_words(*from);
     from->talk().audit_calm(world_->now());
     broadcasts_heard_ += from->talk().broadcasts_heard();
-    for (cluster_node* to : all()) {
-      if (to != from) check_account(*from, *to);
-    }
   }
 }
 
@@ -298,28 +315,6 @@ void cluster_scenario::check_last_words(const cluster_node& who) {
       wrong(who, fmt::format("heard {} last broadcasts to a room, not {}", count, expected));
     }
   }
-}
-
-/// Every message that a link accepted was delivered, or reported to the sender.
-void cluster_scenario::check_account(cluster_node& from, cluster_node& to) {
-  if (from.murmured(to.self(), world_->now() - on_its_way)) return;
-  const auto* in = to.exchange().incoming(from.self());
-  if (in == nullptr || from.exchange().outgoing(to.self()) == nullptr) return;
-  const std::uint64_t taken = from.talk().taken_for(to.self());
-  const std::uint64_t came =
-      in->counters().received - to.talk().account_of(from.self()).came_before;
-  const std::uint64_t reported = from.talk().account_of(to.self()).reported;
-  const std::uint64_t lost = from.talk().account_of(to.self()).lost;
-  const std::string counts = fmt::format(" for n{}: {} taken, {} delivered, {} reported",
-                                         to.boot().machine, taken, came, reported);
-  const std::uint64_t dropped =
-      in->counters().dropped - to.talk().account_of(from.self()).dropped_before;
-  if (dropped > from.talk().account_of(to.self()).dropped + reported) {
-    wrong(from, fmt::format("was not told of {} dropped messages", dropped) + counts);
-  }
-  if (came > taken) wrong(from, "more was delivered than was sent" + counts);
-  if (came + reported < taken) wrong(from, "messages vanished" + counts);
-  if (came + lost > taken) wrong(from, "delivered messages are reported as lost" + counts);
 }
 
 }  // namespace gossamer::simulation

@@ -3,6 +3,8 @@
 // At any time:
 // - no message of a sender arrives twice or before an earlier one (invariants 1 and 2); messages
 //   after a join or leave find it done (3);
+// - a message that is not volatile is never skipped without a gap (4), and faults of links alone
+//   cause no gap;
 // - if a node tells another that it is in a room, it is among the room's targets there. A join that
 //   all nodes acknowledged is known to each of them, and a join that a node requested is known to
 //   that node from then on. A trusted table lacks no old entry. Nothing is sent to a node that is
@@ -16,8 +18,8 @@
 // view has exactly the running nodes (6). Every node knows exactly what every other node published,
 // and that is exactly where it has members. Counts are correct, and digests agree (5). At the end:
 // a broadcast to a room reaches each node with members once, and no other. Every queue and window
-// is empty, and no request is open. Between any two nodes each accepted message was delivered or
-// reported (4). No peer has lost its sync again.
+// is empty, every link works, and no request is open. Between any two nodes each accepted message
+// was delivered, or its receiver has reported a gap (4). No peer has lost its sync again.
 #pragma once
 
 #include "tests/simulation/cluster_node.hpp"
@@ -34,6 +36,7 @@ namespace gossamer::simulation {
 class cluster_scenario final : public scenario {
  public:
   [[nodiscard]] std::unique_ptr<node> make(environment& env, const boot_info& boot) override;
+  /// The plan's seed varies the settings. With seed 0 they are the defaults.
   void begin(world& w, const plan& p) override;
   void introduce(world&) override {
   }  // seeds are enough for the number of nodes that a directory can have
@@ -45,12 +48,16 @@ class cluster_scenario final : public scenario {
 
   /// The sum over all nodes that run at the end, so that a run without messages does not pass.
   [[nodiscard]] std::uint64_t broadcasts_heard() const { return broadcasts_heard_; }
+  /// The number of gaps by machine, without those that have none.
+  [[nodiscard]] const std::map<std::size_t, std::size_t>& gaps() const { return gaps_; }
+  [[nodiscard]] cluster_node* running(std::size_t machine) const;
 
  private:
-  [[nodiscard]] cluster_node* running(std::size_t machine) const;
+  void vary(random_source& random);
   [[nodiscard]] const cluster_node* running(const node_id& id) const;
   [[nodiscard]] std::vector<cluster_node*> all() const;
-  void heard_member(const membership_node& who, const membership::notice& n);
+  void heard_member(const cluster_node& who, const membership::notice& n);
+  void heard_link(const cluster_node& who, const cluster::link_notice& n);
   void heard_peer(const cluster_node& who, const directory::notice& n);
   void check_synced(const cluster_node& who, const node_id& about);
   void summoned(const cluster_node& who, const node_id& by, std::uint64_t room);
@@ -62,7 +69,6 @@ class cluster_scenario final : public scenario {
   void check_counts(const cluster_node& who);
   void begin_last_words();
   void check_last_words(const cluster_node& who);
-  void check_account(cluster_node& from, cluster_node& to);
   void wrong(const cluster_node& who, const std::string& what);
 
   world* world_ = nullptr;
@@ -72,6 +78,9 @@ class cluster_scenario final : public scenario {
   bool own_windows_ = false;  // each machine has another window
   bool few_tags_ = false;
   bool calm_ = false;
+  bool gaps_are_wrong_ = false;
+  ledger ledger_;
+  std::map<std::size_t, std::size_t> gaps_;
   std::set<std::uint64_t> last_rooms_;
   std::uint64_t broadcasts_heard_ = 0;
 };

@@ -31,14 +31,14 @@ void world::pump(std::size_t from, std::size_t to) {
   s.busy = false;
   while (!s.queue.empty()) {
     // A machine without a process refuses connections at once.
-    const bool refused = network_.reaches(from, to) && network_.reaches(to, from) && !is_up(to);
+    const bool refused = network_.connects(from, to) && !is_up(to);
     if (refused || now_ - s.head_since > link_patience) {
       break_link(from, to, true);
       return;
     }
     // Both the segment and its acknowledgement can be lost.
-    const bool through = network_.reaches(from, to) && network_.reaches(to, from) &&
-                         !network_.chance(network_.now.loss) && !network_.chance(network_.now.loss);
+    const bool through = network_.connects(from, to) && !network_.chance(network_.now.loss) &&
+                         !network_.chance(network_.now.loss);
     if (!through) {
       const auto backoff = milliseconds(200) * (1 << std::min<std::size_t>(s.attempts++, 4));
       s.busy = true;
@@ -86,6 +86,16 @@ void world::half_open(std::size_t knows, std::size_t other, duration at_most) {
   s.dead = true;
   at(now_ + at_most, [this, knows, other, generation = s.generation] {
     if (stream_of(other, knows).generation == generation) find_dead(other, knows);
+  });
+}
+
+void world::forget_link(std::size_t a, std::size_t b, duration at_most) {
+  for (const auto& [from, to] : {std::pair(a, b), std::pair(b, a)}) {
+    reset(from, to);
+    stream_of(from, to).dead = true;
+  }
+  at(now_ + at_most, [this, a, b, generation = stream_of(a, b).generation] {
+    if (stream_of(a, b).generation == generation) break_link(a, b, true);
   });
 }
 

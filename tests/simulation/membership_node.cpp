@@ -19,6 +19,15 @@ namespace {
 constexpr char membership_bytes = 'm';
 constexpr char greeting_bytes = 'h';
 
+std::string greeting_of(const node_id& id) {
+  std::string out(1, greeting_bytes);
+  wire::put_fixed(out, id.high, 8);
+  wire::put_fixed(out, id.low, 8);
+  return out;
+}
+
+}  // namespace
+
 membership::settings settings_of(const environment& env, const boot_info& boot,
                                  const membership_options& options) {
   membership::settings s;
@@ -34,15 +43,6 @@ membership::settings settings_of(const environment& env, const boot_info& boot,
   if (options.next_version) s.versions = {1, 2, 2};
   return s;
 }
-
-std::string greeting_of(const node_id& id) {
-  std::string out(1, greeting_bytes);
-  wire::put_fixed(out, id.high, 8);
-  wire::put_fixed(out, id.low, 8);
-  return out;
-}
-
-}  // namespace
 
 membership::aead_key membership_node::key(std::uint8_t number) {
   membership::aead_key made;

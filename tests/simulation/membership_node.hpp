@@ -32,6 +32,9 @@ struct membership_options {
   bool link_breaks = true;
 };
 
+[[nodiscard]] membership::settings settings_of(const environment& env, const boot_info& boot,
+                                               const membership_options& options);
+
 class membership_node final : public node {
  public:
   /// Gets every notice at once.

@@ -38,8 +38,8 @@ void message_load::give_to_lanes(const exchange_effects::delivery& d) {
   const time_point now = node_.now();
   const bool data = std::holds_alternative<broadcast>(d.what);
   const lane_set to = 1 + node_.random().below((1U << lanes) - 1);
-  auto& talk = node_.touch_exchange();
-  const auto* before = std::as_const(node_).exchange().incoming(d.from);
+  auto& talk = node_.exchange();
+  const auto* before = node_.exchange().incoming(d.from);
   for (std::size_t i = 0; i < lanes; ++i) {
     const bool had_none = before == nullptr || before->held_bytes(static_cast<lane_index>(i)) == 0;
     if (had_none) from_[d.from].waits_since[i] = now;
@@ -47,7 +47,7 @@ void message_load::give_to_lanes(const exchange_effects::delivery& d) {
   const lane_set allowed =
       talk.assign(d.from, d.place, to, data ? priority::data : priority::control, now);
   if (!data && allowed != to) wrong_("drops a control message for a lane");
-  const auto* in = std::as_const(node_).exchange().incoming(d.from);
+  const auto* in = node_.exchange().incoming(d.from);
   for (std::size_t i = 0; i < lanes; ++i) {
     const auto lane = static_cast<lane_index>(i);
     if ((allowed & set_of(lane)) == 0) continue;
@@ -99,18 +99,14 @@ void message_load::heard_question(const node_id& from, const count_sockets& m) {
   heard_number(from, number_in(m.nsp));
   const std::uint64_t mood = node_.random().below(40);
   if (mood == 0) return;  // this node never answers
-  const socket_count answer{m.request, count_of(node_.self())};
-  tell({from}, answer);
-  if (mood == 1) tell({from}, answer);
+  const socket_count count{m.request, count_of(node_.self())};
+  answer(from, count);
+  if (mood == 1) answer(from, count);
 }
 
-/// Invariants 1 and 2.
+/// Invariants 1, 2 and 4.
 void message_load::heard_number(const node_id& from, std::int64_t number) {
-  auto& last = from_[from].last;
-  if (number <= last) {
-    wrong_(fmt::format("gets {} from {:04x} after {}", number, from.low & 0xffffU, last));
-  }
-  last = number;
+  if (const auto wrong = ledger_.heard(from, node_.self(), number); !wrong.empty()) wrong_(wrong);
 }
 
 /// Invariant 3: after a leave the room is empty, and after a join it is not.
@@ -126,44 +122,21 @@ void message_load::heard_broadcast(const node_id& from, const broadcast& m) {
 }
 
 void message_load::asked_acks(const node_id& from, const broadcast_ack& m) {
-  const time_point now = node_.now();
-  const owed_acks::key k{"/", ++ack_ids_};
-  auto& owed = node_.touch_exchange().owed();
-  if (!owed.open(k, from, m, now)) {
-    tell({from}, refused{m.request, "full"});
-    return;
-  }
   for (int i = 0; i < sockets_of_a_node; ++i) {
-    const socket_id socket = socket_at(i);
-    (void)owed.expect(k, socket);
     if (node_.random().below(60) == 0) continue;  // this client never answers
-    late_.push_back(
-        {now + milliseconds(node_.random().below(300)), k, socket, node_.random().below(5) == 0});
+    message what = ack_answer{m.request, socket_at(i), bytes("[1]"), {}};
+    if (node_.random().below(5) == 0) what = ack_left{m.request, socket_at(i)};
+    late_.push_back({node_.now() + milliseconds(node_.random().below(300)), from, std::move(what)});
     if (node_.random().below(10) == 0) late_.push_back(late_.back());  // and this one twice
   }
-  if (const auto r = owed.close(k)) tell({r->to}, r->what);
+  answer(from, ack_expect{m.request, sockets_of_a_node});
 }
 
 void message_load::answer_late() {
-  const time_point now = node_.now();
-  for (auto at = late_.begin(); at != late_.end();) {
-    if (at->when > now) {
-      ++at;
-      continue;
-    }
-    auto& owed = node_.touch_exchange().owed();
-    const auto r = at->leaves ? owed.left(at->key, at->socket)
-                              : owed.answer(at->key, at->socket, bytes("[1]"), {});
-    at = late_.erase(at);
-    if (!r) continue;
-    if (r->to == node_.self()) {
-      node_.touch_exchange().hear(r->what, now);
-    } else {
-      tell({r->to}, r->what);
-      const bool again = node_.random().below(20) == 0;
-      if (again) tell({r->to}, r->what);
-    }
-  }
+  std::erase_if(late_, [this](const late_answer& one) {
+    if (one.when <= node_.now()) answer(one.to, one.what);
+    return one.when <= node_.now();
+  });
 }
 
 template <class Outcome>
@@ -173,7 +146,7 @@ void message_load::check_asked(const Outcome& r, const asked& a,
     if (!a.died.contains(m.id)) wrong_("reports a member as gone that is not: " + m.name);
   }
   for (const member& m : missing) {
-    if (a.died.contains(m.id) && !a.refused_maybe.contains(m.id)) {
+    if (a.died.contains(m.id)) {
       wrong_("waits for a member that is dead: " + m.name);
     }
   }

@@ -1,5 +1,4 @@
-// The load of messages: what a simulated node sends and requests, the counts of its links, and its
-// checks.
+// The load of messages: what a simulated node sends and requests, and its checks.
 #include "tests/simulation/message_load.hpp"
 
 #include <algorithm>
@@ -22,8 +21,16 @@ socket_id message_load::socket_at(int index) const {
   return *socket_id::parse(fmt::format("{:020}", number));
 }
 
-void message_load::tell(const std::vector<node_id>& to, const message& m) {
-  (void)node_.touch_exchange().send(to, m, priority::control, node_.now());
+void message_load::answer(const node_id& to, const message& m) {
+  (void)node_.exchange().send(to, m, priority::control, node_.now());
+}
+
+void message_load::send_numbered(const std::vector<node_id>& to, const message& m, priority how) {
+  for (const auto& [id, why] : node_.exchange().send(to, m, how, node_.now())) {
+    if (why != errc::dropped) wrong_("cannot send to a member: " + why.message());
+  }
+  if (how == priority::optional) return;
+  for (const node_id& id : to) ledger_.owe(node_.self(), id, number_ - 1);
 }
 
 void message_load::work() {
@@ -42,10 +49,7 @@ void message_load::move_sockets() {
   inside_ = !inside_;
   message m = sockets_leave{"/", {}, {number}};
   if (inside_) m = sockets_join{"/", {}, {number}};
-  const auto failed = node_.touch_exchange().send(node_.peers(), m, priority::control, node_.now());
-  for (const auto& [id, why] : failed) {
-    if (why == errc::link_full) wrong_("has no space left for a join or leave");
-  }
+  send_numbered(node_.peers(), m, priority::control);
 }
 
 /// Sends a broadcast to this node's room.
@@ -54,55 +58,33 @@ void message_load::say() {
               {{inside_ ? "inside" : "outside"}, {}},
               {}};
   m.image.is_volatile = node_.random().below(5) == 0;
-  (void)node_.touch_exchange().send(
-      node_.peers(), m, m.image.is_volatile ? priority::optional : priority::data, node_.now());
+  send_numbered(node_.peers(), m, m.image.is_volatile ? priority::optional : priority::data);
 }
 
-message_load::asked message_load::new_request(const std::vector<node_id>& to,
-                                              duration timeout) const {
-  asked a;
-  a.deadline = node_.now() + timeout;
-  a.members.insert(to.begin(), to.end());
-  for (const node_id& id : to) {
-    const auto* out = std::as_const(node_).exchange().outgoing(id);
-    if (out == nullptr) a.died.insert(id);
-    if (out != nullptr && out->queued_count() > 0) a.refused_maybe.insert(id);
-  }
-  return a;
+message_load::asked message_load::new_request(const std::vector<node_id>& to, duration timeout) {
+  for (const node_id& id : to) ledger_.owe(node_.self(), id, number_ - 1);
+  return {node_.now() + timeout, {to.begin(), to.end()}, {}};
 }
 
 void message_load::ask_count() {
   const auto to = node_.peers();
   const duration timeout = seconds(3 + node_.random().below(4));
   const count_sockets question{{}, fmt::to_string(next_number()), {}};
-  const asked a = new_request(to, timeout);
-  const auto id = node_.touch_exchange().request(to, question, timeout, node_.now());
+  const auto done = [this](const request_outcome& r) { ended(r); };
+  const auto id = node_.exchange().request(to, question, timeout, node_.now(), {done});
   if (!id) return wrong_("cannot send a request: " + id.error().message());
-  open_[*id] = a;
+  open_[*id] = new_request(to, timeout);
 }
 
 void message_load::ask_acks() {
-  const time_point now = node_.now();
   const auto to = node_.peers();
   broadcast_ack question;
   question.timeout = milliseconds(3000 + node_.random().below(4000));
   question.image = {fmt::to_string(next_number()), bytes("[\"ask\"]"), {}, false, true};
-  asked a = new_request(to, question.timeout);
-  auto& talk = node_.touch_exchange();
-  const auto id = talk.request_acks(to, true, question, now);
+  const auto done = [this](const ack_outcome& r) { ended(r); };
+  const auto id = node_.exchange().request_acks(to, question, node_.now(), {done});
   if (!id) return wrong_("cannot ask for acks: " + id.error().message());
-  a.members.insert(node_.self());
-  open_[*id] = a;
-  question.request = *id;
-  const owed_acks::key k{"/", ++ack_ids_};
-  auto& owed = talk.owed();
-  if (!owed.open(k, node_.self(), question, now)) return wrong_("has no space for its own acks");
-  for (int i = 0; i < sockets_of_a_node; ++i) {
-    const socket_id socket = socket_at(i);
-    (void)owed.expect(k, socket);
-    late_.push_back({now + milliseconds(50), k, socket, false});
-  }
-  talk.hear(owed.close(k)->what, now);
+  open_[*id] = new_request(to, question.timeout);
 }
 
 // -- events ---------------------------------------------------------------------------------------
@@ -110,7 +92,7 @@ void message_load::ask_acks() {
 void message_load::keep_up() {
   std::erase_if(jobs_, [this](const job& j) {
     if (j.done_at > node_.now()) return false;
-    node_.touch_exchange().consumed(j.from, j.place, node_.now(), set_of(j.lane));
+    node_.exchange().consumed(j.from, j.place, node_.now(), set_of(j.lane));
     return true;
   });
   answer_late();
@@ -124,55 +106,16 @@ time_point message_load::wake() const {
 }
 
 void message_load::member_gone(const node_id& who, bool for_ever) {
-  accounts_[who].taken_before = taken_for(who);
+  if (!for_ever) ledger_.owe(node_.self(), who, next_number());
   for (auto& [id, a] : open_) {
     if (a.members.contains(who)) a.died.insert(who);
   }
   if (for_ever) from_.erase(who);
 }
 
-void message_load::renewing() {
-  fresh_accounts_.clear();
-  const auto up = node_.peers();
-  std::set<node_id> known(up.begin(), up.end());
-  // Links exist for a while after a death.
-  for (const auto& [id, account] : accounts_) known.insert(id);
-  for (const node_id& id : known) {
-    const auto* out = std::as_const(node_).exchange().outgoing(id);
-    const auto* in = std::as_const(node_).exchange().incoming(id);
-    // The counter continues, so the new account begins with its negative value, modulo 2^64.
-    if (out != nullptr) fresh_accounts_[id].taken_before = 0 - out->counters().sent;
-    if (in == nullptr) continue;
-    fresh_accounts_[id].came_before = in->counters().received;
-    fresh_accounts_[id].dropped_before = in->counters().dropped;
-  }
-}
-
-std::uint64_t message_load::taken_for(const node_id& peer) const {
-  const auto at = accounts_.find(peer);
-  const std::uint64_t before = at == accounts_.end() ? 0 : at->second.taken_before;
-  const auto* out = std::as_const(node_).exchange().outgoing(peer);
-  return out == nullptr ? before : before + out->counters().sent + out->queued_count();
-}
-
 void message_load::link(const link_notice& n) {
-  account& a = accounts_[n.peer];
-  switch (n.what) {
-    case link_event::lost:
-      a.lost += n.count;
-      a.reported += n.count;
-      return;
-    case link_event::dropped: a.dropped += n.count; return;
-    case link_event::unconfirmed:
-    case link_event::unsent: a.reported += n.count; return;
-    case link_event::missed:
-      a.missed += n.count;
-      from_[n.peer].gap = true;
-      return;
-    case link_event::restarted: from_[n.peer].gap = true; return;
-    case link_event::degraded:
-    case link_event::relieved: return;
-  }
+  ledger_.noticed(node_.self(), n);
+  if (n.what == link_event::missed) from_[n.peer].gap = true;
 }
 
 // -- audits ---------------------------------------------------------------------------------------
@@ -186,10 +129,10 @@ void message_load::audit(time_point now) const {
   }
   const link_settings& bounds = node_.options().link;
   for (const node_id& id : node_.peers()) {
-    const auto* out = std::as_const(node_).exchange().outgoing(id);
+    const auto* out = node_.exchange().outgoing(id);
     if (out == nullptr) {
       wrong_("has no link to a member");
-    } else if (out->queued_bytes() > bounds.queue_bytes_max + bounds.reserve_bytes ||
+    } else if (out->queued_bytes() > bounds.queue_bytes_max + 2 * bounds.headroom_bytes ||
                (out->flying_bytes() > out->window_bytes() && out->unconfirmed() > 1)) {
       wrong_("a link exceeds its limits");
     }
@@ -197,18 +140,23 @@ void message_load::audit(time_point now) const {
 }
 
 void message_load::audit_calm(time_point now) const {
-  const cluster::exchange& talk = std::as_const(node_).exchange();
+  const cluster::exchange& talk = node_.exchange();
   if (!open_.empty() || talk.requests().size() + talk.acks().size() != 0) {
     wrong_("requests are still open in a calm cluster");
   }
   if (talk.requests().kept_bytes() + talk.acks().kept_bytes() != 0) {
     wrong_("keeps bytes of ended requests");
   }
+  if (talk.has_open_gap() || talk.pressure() > node_.options().link.queue_bytes_max ||
+      node_.core().yields() != nullptr) {
+    wrong_("has not recovered from a fault of its links");
+  }
   for (const node_id& id : node_.peers()) {
     const auto* out = talk.outgoing(id);
     const auto* in = talk.incoming(id);
     if (out == nullptr || in == nullptr) continue;
-    if (out->degraded()) wrong_("still reports a degraded link");
+    if (talk.state_of(id) != link_state::working) wrong_("a link does not work");
+    if (const auto lost = ledger_.settled(id, node_.self()); !lost.empty()) wrong_(lost);
     if (node_.murmured(id, now - murmur)) continue;
     if (out->queued_count() != 0) wrong_("messages still wait");
     if (out->flying_bytes() != 0) wrong_("messages were never settled");

@@ -1,5 +1,7 @@
 #include "tests/simulation/network.hpp"
 
+#include <algorithm>
+
 namespace gossamer::simulation {
 
 void network::block_datagrams(std::size_t machine, bool blocked) {
@@ -10,7 +12,20 @@ void network::block_datagrams(std::size_t machine, bool blocked) {
   }
 }
 
+void network::block_links(std::size_t a, std::size_t b, bool blocked) {
+  if (blocked) {
+    without_links_.insert(std::minmax(a, b));
+  } else {
+    without_links_.erase(std::minmax(a, b));
+  }
+}
+
+bool network::connects(std::size_t a, std::size_t b) const {
+  return reaches(a, b) && reaches(b, a) && !without_links_.contains(std::minmax(a, b));
+}
+
 void network::heal() {
+  without_links_.clear();
   now = conditions{};
   cuts_.clear();
   without_datagrams_.clear();

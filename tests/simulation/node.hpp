@@ -26,6 +26,8 @@ class environment {
   /// Sends in order for each pair of machines, over a connection that is opened on first use. If
   /// the connection breaks, undelivered messages are lost, and both ends get `link_lost`.
   virtual void send_link(const address& to, std::string bytes) = 0;
+  /// Ends the connection. This end gets `link_lost` at once, and the other one later.
+  virtual void close_link(const address& to) = 0;
   /// The machine's wall clock, which may step.
   [[nodiscard]] virtual std::uint64_t wall_microseconds() const = 0;
   [[nodiscard]] virtual random_source& random() = 0;

@@ -10,11 +10,11 @@ namespace gossamer::simulation {
 namespace {
 
 constexpr std::array<std::string_view, fault_kinds> names{
-    "loss",        "delay",          "duplication",  "reordering",        "one-way cut",
-    "isolation",   "halves",         "islands",      "datagrams blocked", "pause",
-    "crash",       "restart",        "leave",        "clock step",        "slow",
-    "full buffer", "junk",           "mass restart", "reinstall",         "wrong clock",
-    "unwell",      "half-open link", "crossed links"};
+    "loss",        "delay",          "duplication",   "reordering",        "one-way cut",
+    "isolation",   "halves",         "islands",       "datagrams blocked", "pause",
+    "crash",       "restart",        "leave",         "clock step",        "slow",
+    "full buffer", "junk",           "mass restart",  "reinstall",         "wrong clock",
+    "unwell",      "half-open link", "crossed links", "forgotten link",    "links blocked"};
 
 /// Faults that a healthy protocol survives without declaring any node dead.
 constexpr std::array gentle_kinds{
@@ -60,13 +60,15 @@ fault draw_fault(random_source& random, const plan& p) {
 /// Up to eight broken links, from random numbers of their own.
 void add_link_faults(plan& p, duration first) {
   seeded_random random(p.seed ^ 0x6c696e6bU);
+  p.links_only = random.below(6) == 0;
+  if (p.links_only) p.faults.clear();
   for (std::uint64_t n = random.below(9); n > 0; --n) {
     fault f;
     f.kind = static_cast<fault_kind>(fault_kinds - 1 - random.below(link_fault_kinds));
     f.machine = static_cast<std::size_t>(random.below(p.machines));
     f.other = (f.machine + 1 + static_cast<std::size_t>(random.below(p.machines - 1))) % p.machines;
     f.begins = drawn(random, first, p.faults_end);
-    f.lasts = drawn(random, milliseconds(1), seconds(8));
+    f.lasts = drawn(random, milliseconds(1), seconds(f.kind > fault_kind::crossed_links ? 18 : 8));
     p.faults.push_back(f);
   }
 }
@@ -162,6 +164,8 @@ void begin(const fault& f, world& w) {
     case fault_kind::unwell: w.set_unwell(f.machine, true); return;
     case fault_kind::half_open_link: w.half_open(f.machine, f.other, f.lasts); return;
     case fault_kind::crossed_links: w.cross(f.machine, f.other); return;
+    case fault_kind::forgotten_link: w.forget_link(f.machine, f.other, f.lasts); return;
+    case fault_kind::links_blocked: w.net().block_links(f.machine, f.other, true); return;
   }
 }
 
@@ -186,6 +190,8 @@ void end(const fault& f, world& w) {
     case fault_kind::mass_restart: isolate(w, f.other, false); return;
     case fault_kind::wrong_clock: w.correct_clock(f.machine); return;
     case fault_kind::unwell: w.set_unwell(f.machine, false); return;
+    case fault_kind::links_blocked: w.net().block_links(f.machine, f.other, false); return;
+    case fault_kind::forgotten_link:
     case fault_kind::pause:
     case fault_kind::clock_step:
     case fault_kind::half_open_link:
@@ -226,6 +232,8 @@ std::string fault::text() const {
     case fault_kind::reordering: return out + fmt::format(" share {:.2f}", share);
     case fault_kind::half_open_link:
     case fault_kind::crossed_links:
+    case fault_kind::forgotten_link:
+    case fault_kind::links_blocked:
     case fault_kind::one_way_cut: return out + fmt::format(" to n{}", other);
     case fault_kind::delay:
     case fault_kind::slow: return out + fmt::format(" {} ms", ms(amount));

@@ -35,10 +35,12 @@ enum class fault_kind : std::uint8_t {
   unwell,
   half_open_link,
   crossed_links,
+  forgotten_link,
+  links_blocked,
 };
-inline constexpr std::size_t fault_kinds = 23;
+inline constexpr std::size_t fault_kinds = 25;
 /// The last kinds are faults of links. They are drawn separately.
-inline constexpr std::size_t link_fault_kinds = 2;
+inline constexpr std::size_t link_fault_kinds = 4;
 [[nodiscard]] std::string_view text_of(fault_kind kind);
 
 struct fault {
@@ -65,6 +67,8 @@ struct plan {
   duration faults_end = seconds(60);
   /// Only faults that must not cause any deaths, one at a time.
   bool gentle = false;
+  /// Only faults of links, which must lose no message.
+  bool links_only = false;
   std::vector<fault> faults;
 };
 

@@ -96,7 +96,7 @@ void room_load::leave_one() {
 }
 
 void room_load::connect() {
-  const socket_id id(node_.random(), node_.members().swim().self().tag, lane_index{0});
+  const socket_id id(node_.random(), node_.swim().self().tag, lane_index{0});
   own_rooms_.push_back(keys().room("/", id.text()));
   node_.carry_out(node_.directory().join(node_.now(), own_rooms_.back(), joiner::own_id));
   node_.carry_out(node_.directory().adjust(node_.now(), socket_count(), 1));
@@ -177,7 +177,7 @@ void room_load::audit(time_point now) const {
 }
 
 void room_load::audit_peers(time_point now) const {
-  const auto& swim = node_.members().swim();
+  const auto& swim = node_.swim();
   const auto& table = node_.directory();
   for (const auto& [id, p] : table.peers()) {
     const auto* m = swim.find(id);

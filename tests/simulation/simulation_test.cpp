@@ -52,5 +52,61 @@ TEST(WholeNodes, ExchangeMessages) {
   EXPECT_GT(counted.broadcasts_heard(), 300U);
 }
 
+/// Four nodes with the default settings, whose links work.
+class FaultyLinks : public ::testing::Test {
+ protected:
+  FaultyLinks() {
+    const plan p{.machines = 4, .faults_end = seconds(120), .faults = {}};
+    nodes_.begin(world_, p);
+    schedule(p, world_);
+    world_.run_for(seconds(10));
+  }
+  ~FaultyLinks() override { EXPECT_EQ(nodes_.violations(), std::vector<std::string>{}); }
+
+  bool works(std::size_t from, std::size_t to) {
+    const auto state = nodes_.running(from)->exchange().state_of(nodes_.running(to)->self());
+    return state == cluster::link_state::working;
+  }
+  std::vector<std::size_t> unready() {
+    std::vector<std::size_t> machines;
+    for (std::size_t i = 0; i < world_.size(); ++i) {
+      if (nodes_.running(i)->core().yields() != nullptr) machines.push_back(i);
+    }
+    return machines;
+  }
+
+  cluster_scenario nodes_;
+  world world_{0, 4, [this](auto& env, const auto& boot) { return nodes_.make(env, boot); }};
+};
+
+TEST_F(FaultyLinks, AForgottenConnectionIsReplacedWithinFiveSeconds) {
+  world_.forget_link(0, 1, seconds(1000));
+  const time_point limit = world_.now() + seconds(5);
+  EXPECT_TRUE(world_.run_until_true(limit, [this] { return !works(0, 1); }));
+  EXPECT_TRUE(world_.run_until_true(limit, [this] { return works(0, 1) && works(1, 0); }));
+  EXPECT_TRUE(nodes_.gaps().empty());
+}
+
+TEST_F(FaultyLinks, OneOfTwoNodesWithoutALinkTurnsUnreadyAndBothHaveAGap) {
+  world_.net().block_links(0, 1, true);
+  world_.run_for(seconds(29));
+  EXPECT_TRUE(unready().empty());
+  EXPECT_TRUE(nodes_.gaps().empty());
+  world_.run_for(seconds(6));
+  EXPECT_EQ(unready(), std::vector<std::size_t>{1});
+  EXPECT_EQ(nodes_.gaps(), (std::map<std::size_t, std::size_t>{{0, 1}, {1, 1}}));
+  world_.net().block_links(0, 1, false);
+  world_.run_for(seconds(10));
+  EXPECT_TRUE(unready().empty());
+}
+
+TEST_F(FaultyLinks, OneBadNodeMakesNoOtherUnready) {
+  for (const std::size_t other : {1, 2, 3}) world_.net().block_links(0, other, true);
+  const std::vector<std::size_t> bad{0};
+  const auto another_is_unready = [&] { return !unready().empty() && unready() != bad; };
+  EXPECT_FALSE(world_.run_until_true(world_.now() + seconds(60), another_is_unready));
+  EXPECT_EQ(unready(), bad);
+}
+
 }  // namespace
 }  // namespace gossamer::simulation

@@ -3,24 +3,17 @@
 #include "runtime/base/wire.hpp"
 
 #include <algorithm>
-#include <optional>
-#include <string>
-#include <utility>
 
 namespace gossamer::simulation {
 
-using cluster::carried;
-using cluster::link_event;
-using cluster::priority;
-using directory::member_change;
-using membership::notice_kind;
+using membership::channel;
+using membership::member_record;
 
 namespace {
 
-constexpr char batch_bytes = 'c';
-constexpr std::size_t header_bytes = 33;
-constexpr std::size_t time_bytes = 8;
-constexpr duration reconcile_interval = seconds(30);
+constexpr char batch_mark = 'c';
+constexpr char packet_mark = 'm';
+constexpr std::size_t header_bytes = 41;
 
 void put_id(std::string& out, const node_id& id) {
   wire::put_fixed(out, id.high, 8);
@@ -32,31 +25,11 @@ node_id take_id(wire::reader& in) {
   return {high, in.fixed(8)};
 }
 
-std::optional<member_change> change_of(notice_kind kind) {
-  switch (kind) {
-    case notice_kind::up: return member_change::up;
-    case notice_kind::suspected: return member_change::suspected;
-    case notice_kind::recovered: return member_change::recovered;
-    case notice_kind::down: return member_change::down;
-    case notice_kind::left: return member_change::left;
-    case notice_kind::replaced: return member_change::replaced;
-    case notice_kind::updated: return member_change::updated;
-    default: return {};
-  }
-}
-
-directory::member directory_member(const membership::member_record& r) {
-  directory::member m{r.id, r.epoch, {r.tag}};
-  m.tags.insert(m.tags.end(), r.former_tags.begin(), r.former_tags.end());
-  return m;
-}
-
-cluster::exchange_settings settings_of(const wired_options& options,
-                                       const membership::member_record& self) {
-  cluster::exchange_settings s;
-  s.self = {self.id, self.name};
-  s.link = options.link;
-  s.versions = options.versions;
+links::core_settings core_settings_of(const environment& env, const boot_info& boot,
+                                      const wired_options& options) {
+  links::core_settings s{settings_of(env, boot, options.membership), options.timing, {}};
+  s.messages.link = options.link;
+  s.messages.versions = options.versions;
   return s;
 }
 
@@ -65,22 +38,22 @@ cluster::exchange_settings settings_of(const wired_options& options,
 wired_node::wired_node(environment& env, const boot_info& boot, const wired_options& options,
                        time_point now)
     : env_(env),
+      boot_(boot),
       options_(options),
       now_(now),
       written_at_(now),
-      members_(env, boot, options_.membership, now,
-               [this](const membership_node&, const membership::notice& n) { noticed(n); }),
-      directory_(options_.timing, directory_member(members_.swim().self()), env.random(), now),
-      exchange_(settings_of(options_, members_.swim().self())) {}
+      envelope_(options.membership.label, options.membership.encryption,
+                membership::key_ring(membership_node::key(1)), cipher_, env.random()),
+      core_(*this, core_settings_of(env, boot, options), env.random(), now) {}
 
 bool wired_node::lives(const node_id& id) const {
-  const membership::member* m = members_.swim().find(id);
+  const membership::member* m = swim().find(id);
   return m != nullptr && m->is_live();
 }
 
 std::vector<node_id> wired_node::peers() const {
   std::vector<node_id> ids;
-  for (const auto* m : members_.swim().live()) ids.push_back(m->record.id);
+  for (const auto* m : swim().live()) ids.push_back(m->record.id);
   return ids;
 }
 
@@ -93,190 +66,125 @@ bool wired_node::murmured(const node_id& peer, time_point since) const {
 
 void wired_node::start(time_point now) {
   begin_turn(now);
-  reconcile_at_ = now + reconcile_interval;
-  members_.start(now);
+  core_.start(now);
   settle();
 }
 
 void wired_node::datagram(time_point now, const address& from, std::string_view bytes) {
   begin_turn(now);
-  members_.datagram(now, from, bytes);
+  const auto packet = envelope_.open(bytes);
+  if (packet) core_.receive_packet(now, from, *packet, channel::datagram);
   settle();
 }
 
 void wired_node::link_message(time_point now, const address& from, std::string_view bytes) {
+  if (closing_.contains(from)) return;
   begin_turn(now);
-  if (bytes.empty() || bytes[0] != batch_bytes) {
-    members_.link_message(now, from, bytes);
+  if (connected_.insert(from).second) core_.link_opened(now, from);
+  if (bytes.at(0) == packet_mark) {
+    core_.receive_packet(now, from, bytes.substr(1), channel::link);
   } else {
     wire::reader in(bytes.substr(1));
     const node_id source = take_id(in);
     const node_id target = take_id(in);
-    if (!in.failed()) batch(source, target, bytes.substr(header_bytes));
+    written_at_ = time_point(duration(static_cast<duration::rep>(in.fixed(8))));
+    std::string batch(bytes.substr(header_bytes));
+    if (chance_of_1000(options_.damaged_of_1000)) damage_a_directory_frame(batch);
+    core_.receive_batch(now, source, target, batch);
+    if (options_.membership.greeting > duration{}) core_.link_alive(now, from);
   }
   settle();
 }
 
-void wired_node::batch(const node_id& source, const node_id& target, std::string_view bytes) {
-  if (target != self()) return;
-  const error_code failed = touch_exchange().receive(source, bytes, now_);
-  if (failed && failed != cluster::errc::unknown_peer) on_unreadable(failed);
-}
-
 void wired_node::link_lost(time_point now, const address& peer) {
   begin_turn(now);
-  members_.link_lost(now, peer);
-  std::vector<node_id> there;
-  for (const auto* m : members_.swim().live()) {
-    if (m->record.at == peer) there.push_back(m->record.id);
-  }
-  for (const node_id& id : there) {
-    touch_exchange().connection_lost(id);
-    carry_out(directory_.link_lost(now, id));
-  }
+  closing_.erase(peer);
+  connected_.erase(peer);
+  core_.link_broken(now, peer);
   settle();
 }
 
 void wired_node::tick(time_point now) {
   begin_turn(now);
-  members_.tick(now);
-  if (now >= directory_wake_) carry_out(directory_.tick(now));
-  if (now >= reconcile_at_) {
-    reconcile_at_ = now + reconcile_interval;
-    std::vector<directory::member> living;
-    for (const auto* m : members_.swim().live()) living.push_back(directory_member(m->record));
-    carry_out(directory_.reconcile(now, living));
-  }
-  if (now >= exchange_wake_) touch_exchange().tick(now);
+  core_.tick(now, env_.wall_microseconds());
   on_tick();
   settle();
 }
 
-time_point wired_node::wake() const {
-  return std::min({members_.wake(), directory_wake_, exchange_wake_, reconcile_at_, load_wake()});
-}
-
 void wired_node::unwell(time_point now, bool is_unwell) {
+  if (std::exchange(unwell_, is_unwell) == is_unwell) return;
   begin_turn(now);
-  members_.unwell(now, is_unwell);
+  core_.set_unwell(now, is_unwell);
   settle();
 }
 
 void wired_node::leave(time_point now) {
   begin_turn(now);
-  members_.leave(now);
+  core_.leave(now);
   settle();
-}
-
-// -- members --------------------------------------------------------------------------------------
-
-void wired_node::noticed(const membership::notice& n) {
-  const auto& r = n.about;
-  if (n.kind == notice_kind::up) {
-    touch_exchange().member_up({r.id, r.name});
-  }
-  on_member(n);
-  if (const auto change = change_of(n.kind)) {
-    carry_out(directory_.member_changed(now_, *change, directory_member(r)));
-  }
-  switch (n.kind) {
-    case notice_kind::down: touch_exchange().member_gone(r.id, false); break;
-    case notice_kind::left:
-    case notice_kind::replaced:
-      touch_exchange().member_gone(r.id, true);
-      murmurs_.erase(r.id);
-      break;
-    case notice_kind::tag_changed: directory_.add_tag(r.tag); break;
-    case notice_kind::renewed: renewed(r); break;
-    default: break;
-  }
-}
-
-/// Waiting messages are sent with the new id. Messages that were already sent have the old one.
-void wired_node::renewed(const membership::member_record& r) {
-  on_renewing();
-  touch_exchange().renewed({r.id, r.name});
-  carry_out(directory_.renew(now_, r.id, r.epoch));
-  directory_.add_tag(r.tag);
-  settle();
-  on_renewed();
 }
 
 // -- effects --------------------------------------------------------------------------------------
 
-void wired_node::carry_out(directory::actions todo) {
-  directory_wake_ = todo.wake;
-  exchange_.set_directory_head(directory_.head());
-  for (const directory::notice& n : todo.notices) on_peer(n);
-  for (const directory::send& s : todo.sends) {
-    if (!post(s)) carry_out(directory_.frame_refused(now_, s));
-  }
+void wired_node::transmit(const membership::actions& todo) {
+  for (const auto& d : todo.datagrams) env_.send_datagram(d.to, envelope_.seal(d.payload));
+  for (const auto& r : todo.reliables) send_link(r.to, packet_mark + r.payload);
+  for (const auto& n : todo.notices) stopped_ |= n.kind == membership::notice_kind::left_cluster;
 }
 
-/// Sends a frame of the directory. False if the link is full.
-bool wired_node::post(const directory::send& s) {
-  murmurs_[s.to] = now_;
-  if (chance_of_1000(options_.refused_of_1000)) return false;
-  std::string content;
-  wire::put_fixed(content, static_cast<std::uint64_t>(now_.time_since_epoch().count()), time_bytes);
-  content += perhaps_damaged(s.frame).view();
-  const carried frame{cluster::layer::directory, bytes(content)};
-  return touch_exchange().send(s.to, frame, priority::control, now_) != cluster::errc::link_full;
-}
-
-/// Ends a turn.
-void wired_node::settle() {
-  while (std::exchange(touched_, false)) {
-    auto todo = exchange_.take(now_);
-    for (const cluster::link_notice& n : todo.notices) {
-      on_link(n);
-      const bool gap = n.what == link_event::missed || n.what == link_event::restarted;
-      if (gap) carry_out(directory_.frames_lost(now_, n.peer));
-    }
-    for (auto& d : todo.deliveries) deliver(std::move(d));
-    for (const auto& r : todo.requests) on_outcome(r);
-    for (const auto& a : todo.acks) on_outcome(a);
-    for (const auto& b : todo.batches) transmit(b);
-    exchange_wake_ = exchange_.wake();
-  }
-}
-
-void wired_node::deliver(cluster::exchange_effects::delivery d) {
-  if (const auto* frame = std::get_if<carried>(&d.what)) {
-    murmurs_[d.from] = now_;
-    const std::string_view content = frame->payload.view();
-    wire::reader in(content);
-    written_at_ = time_point(duration(static_cast<duration::rep>(in.fixed(time_bytes))));
-    carry_out(directory_.receive(now_, d.from, content.substr(time_bytes)));
-    written_at_ = now_;
-    touch_exchange().consumed(d.from, d.place, now_);
-  } else {
-    if (d.head != 0) carry_out(directory_.depends(now_, d.from, d.head));
-    on_message(std::move(d));
-  }
-}
-
-void wired_node::transmit(const cluster::exchange_effects::outgoing_batch& b) {
-  const auto* m = members_.swim().find(b.to);
-  if (m == nullptr || chance_of_1000(options_.lost_of_1000)) return;
-  std::string out(1, batch_bytes);
+/// An unwell node cuts its links.
+void wired_node::transmit(const member_record& to, const cluster::batch_parts& batch) {
+  if (unwell_ || chance_of_1000(options_.lost_of_1000)) return;
+  std::string out(1, batch_mark);
   put_id(out, self());
-  put_id(out, b.to);
-  out += b.content.view();
-  if (chance_of_1000(options_.doubled_of_1000)) env_.send_link(m->record.at, out);
-  env_.send_link(m->record.at, std::move(out));
+  put_id(out, to.id);
+  const duration written = oldest_unconfirmed(to.id).time_since_epoch();
+  wire::put_fixed(out, static_cast<std::uint64_t>(written.count()), 8);
+  for (const bytes& part : batch) out += part.view();
+  if (chance_of_1000(options_.doubled_of_1000)) send_link(to.at, out);
+  send_link(to.at, std::move(out));
+}
+
+void wired_node::send_link(const address& to, std::string bytes) {
+  if (!closing_.contains(to)) env_.send_link(to, std::move(bytes));
+}
+
+void wired_node::close_link(const member_record& to, error_code why) {
+  if (why && why != cluster::errc::out_of_order) on_unreadable(why);
+  if (connected_.contains(to.at) && closing_.insert(to.at).second) env_.close_link(to.at);
+}
+
+void wired_node::on_directory(const directory::actions& done) {
+  for (const directory::send& s : done.sends) {
+    murmurs_[s.to] = now_;
+    if (const auto* out = exchange().outgoing(s.to)) written_[s.to].emplace_back(out->end(), now_);
+  }
+  for (const directory::notice& n : done.notices) on_peer(n);
+}
+
+time_point wired_node::oldest_unconfirmed(const node_id& peer) {
+  auto& written = written_[peer];
+  const auto* const out = exchange().outgoing(peer);
+  const std::uint64_t confirmed = out == nullptr ? 0 : out->next() - out->unconfirmed();
+  while (!written.empty() && written.front().first <= confirmed) written.pop_front();
+  return written.empty() ? now_ : written.front().second;
 }
 
 bool wired_node::chance_of_1000(std::uint32_t share) {
   return share != 0 && now_ < options_.faults_until && env_.random().below(1000) < share;
 }
 
-bytes wired_node::perhaps_damaged(const bytes& frame) {
-  if (frame.empty() || !chance_of_1000(options_.damaged_of_1000)) return frame;
-  std::string hit(frame.view());
-  char& c = hit[env_.random().below(hit.size())];
-  c = static_cast<char>(c ^ (1U << env_.random().below(8)));
-  return bytes(hit);
+void wired_node::damage_a_directory_frame(std::string& batch) {
+  const auto read = cluster::decode(batch);
+  if (!read) return;  // a hello
+  for (const cluster::numbered& m : read->messages) {
+    const auto* const frame = std::get_if<cluster::carried>(&m.what);
+    if (frame == nullptr) continue;
+    const std::string_view payload = frame->payload.view();
+    char& hit = batch.at(batch.rfind(payload) + env_.random().below(payload.size()));
+    hit = static_cast<char>(hit ^ (1U << env_.random().below(8)));
+    return;
+  }
 }
 
 }  // namespace gossamer::simulation

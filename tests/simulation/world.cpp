@@ -27,6 +27,9 @@ struct world::machine final : environment {
   void send_link(const address& to, std::string bytes) override {
     owner.post_link(index, to, std::move(bytes));
   }
+  void close_link(const address& to) override {
+    owner.half_open(index, owner.machine_at(to), link_patience);
+  }
   [[nodiscard]] std::uint64_t wall_microseconds() const override {
     const auto passed = std::chrono::duration_cast<std::chrono::microseconds>(owner.elapsed());
     return wall_at_start + static_cast<std::uint64_t>(passed.count() + wall_offset);

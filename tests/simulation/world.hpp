@@ -75,6 +75,9 @@ class world {
   /// The connection of the two breaks, and only `knows` learns it. What `other` sends is lost until
   /// it gets something over the next connection, at most for this time.
   void half_open(std::size_t knows, std::size_t other, duration at_most);
+  /// A firewall forgets the connection of the two. Everything is lost and neither learns it, until
+  /// one closes it, at most for this time.
+  void forget_link(std::size_t a, std::size_t b, duration at_most);
   /// Both have opened a connection at the same time, and that of `loser` is closed. What is on its
   /// way from `loser` is lost, and only `loser` learns this.
   void cross(std::size_t loser, std::size_t winner);

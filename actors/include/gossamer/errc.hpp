@@ -13,7 +13,7 @@ enum class errc {
   disconnected = 1,  // the socket is gone; nothing was sent
   ack_timeout,       // the client did not answer in time
   bad_arguments,     // the answer is not of the expected type
-  lane_full,         // the receiving lane's queue is at its bound; nothing was sent
+  lane_full,         // the queue of a lane or link is at its bound; nothing was sent
   server_stopped,    // the server is stopping or has stopped, or the namespace is gone
   dropped,           // a volatile packet was not sent, because the client is busy
   address_in_use,

@@ -9,6 +9,7 @@
 #include <future>
 #include <gossamer/actors.hpp>
 #include <gossamer/cluster.hpp>
+#include <iostream>
 #include <sstream>
 
 namespace gossamer::api {
@@ -67,6 +68,12 @@ TEST(ApiCluster, Options) {
   how.cluster.forward_bytes_max = 256 << 20;
   how.cluster.forward_requests_max = 50'000;
   // end
+  // example: cluster_options::link_queue_bytes_max, cluster_options::on_gap
+  // example: cluster_options::legacy_links
+  how.cluster.link_queue_bytes_max = 64 << 20;  // waits for a node before senders are slowed
+  how.cluster.on_gap = "reconnect";             // closes clients that may have missed events
+  how.cluster.legacy_links = false;             // only links with TLS
+  // end
   how.cluster.join.clear();
   const server io(how);
   // example: cluster_options::secret
@@ -81,6 +88,11 @@ TEST(ApiCluster, Members) {
   const auto joined = io.cluster().join();  // `listen` does this too
   // end
   ASSERT_TRUE(joined);
+  // example: cluster_handle::on_gap
+  io.cluster().on_gap([](const gossamer::gap& lost) {
+    std::cerr << "gap from " << lost.node << ": " << text(lost.cause) << '\n';
+  });
+  // end
   gossamer::server other(node_options("b", io.cluster().self().address));
   std::promise<std::string> seen;
   // example: cluster_handle::on_member, member::name, member::state, member::address, member_state

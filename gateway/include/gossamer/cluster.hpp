@@ -9,6 +9,7 @@
 // docs/cluster.md describes how nodes find and watch each other.
 #pragma once
 
+#include "gossamer/gap.hpp"
 #include "gossamer/plain_function.hpp"
 #include "gossamer/result.hpp"
 
@@ -80,6 +81,9 @@ class cluster_handle {
   /// Calls `handler(member)` for each change of another node's state, in order. Runs on: the first
   /// lane.
   void on_member(const plain_function<void(const member&)>& handler);
+  /// Calls `handler(gap)` after messages of a living node or of Redis were lost for this server.
+  /// Equal gaps within a second are one call. Runs on: the first lane.
+  void on_gap(const plain_function<void(const gap&)>& handler);
 
   // -- actors. Include <gossamer/actors.hpp> ------------------------------------------------------
 

@@ -97,6 +97,14 @@ struct cluster_options {
   /// of bodies, and complete POSTs. Beyond that a request gets 503.
   std::size_t forward_bytes_max = std::size_t{64} << 20U;
   std::size_t forward_requests_max = 10'000;
+  /// When so many bytes wait for another node, lanes that send stop reading from their clients, and
+  /// other threads get `errc::lane_full`.
+  std::size_t link_queue_bytes_max = std::size_t{16} << 20U;
+  /// What a gap does. `notify`: it calls the `on_gap` handlers. `reconnect`: it also closes the
+  /// transports of the clients that may be affected. It applies to gaps of Redis too.
+  std::string on_gap = "notify";
+  /// If true, nodes of releases before TLS links can join, for a rolling upgrade.
+  bool legacy_links = true;
 
   friend bool operator==(const cluster_options&, const cluster_options&) = default;
 };

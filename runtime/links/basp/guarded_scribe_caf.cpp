@@ -1,20 +1,52 @@
 #include "runtime/links/basp/guarded_scribe_caf.hpp"
 
+#include <algorithm>
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <utility>
 #include <vector>
 
 namespace gossamer::links {
 
-guarded_scribe::guarded_scribe(lane_multiplexer& network, int fd, guard_limits limits)
-    : scribe_impl(network, fd), network_(network), fd_(fd), limits_(limits) {
-  ack_writes(true);  // makes CAF call data_transferred
+guarded_scribe::guarded_scribe(lane_multiplexer& network, int fd, guard_limits limits,
+                               std::shared_ptr<tls_stream> tls)
+    : scribe(caf::io::connection_handle::from_int(fd)),
+      network_(network),
+      fd_(fd),
+      limits_(limits),
+      state_{.tls = std::move(tls)},
+      stream_(network, fd, state_) {
+  stream_.ack_writes(true);  // makes CAF call data_transferred
+}
+
+void guarded_scribe::graceful_shutdown() {
+  stream_.graceful_shutdown();
+  detach(&network_, false);
+}
+
+std::string guarded_scribe::addr() const {
+  const auto found = caf::io::network::remote_addr_of_fd(fd_);
+  return found ? *found : std::string();
+}
+
+std::uint16_t guarded_scribe::port() const {
+  const auto found = caf::io::network::remote_port_of_fd(fd_);
+  return found ? *found : std::uint16_t{0};
+}
+
+link_traffic guarded_scribe::traffic() const {
+  int in_kernel = 0;
+  if (::ioctl(fd_, SIOCOUTQ, &in_kernel) != 0) in_kernel = 0;
+  const std::uint64_t undelivered = unsent_bytes() + static_cast<std::size_t>(in_kernel);
+  return {state_.received, written_ - std::min(written_, undelivered)};
 }
 
 void guarded_scribe::configure_read(caf::io::receive_policy::config next) {
   // BASP asks for exactly the length that the peer has announced.
   if (next.second > limits_.frame_bytes_max) return exceed();
-  scribe_impl::configure_read(next);
+  stream_.configure_read(next);
+  if (!std::exchange(reads_, true)) stream_.start(this);
 }
 
 void guarded_scribe::flush() {
@@ -26,35 +58,38 @@ void guarded_scribe::flush() {
 // CAF itself would first ask the kernel whether it takes data, which is three system calls more.
 void guarded_scribe::offer_to_kernel(std::vector<char>& data) noexcept {
   const auto taken = ::send(fd_, data.data(), data.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
-  // After an error CAF finds it too, because it writes the rest.
+  // CAF writes what remains, and so finds any error itself.
   if (taken > 0) data.erase(data.begin(), data.begin() + taken);
 }
 
 void guarded_scribe::write_now() {
   write_is_due_ = false;
-  std::vector<char>& waiting = wr_buf();
-  if (unsent_bytes() == 0 && !cut_) offer_to_kernel(waiting);
+  std::vector<char>& waiting = stream_.wr_buf();
+  if (!plain_.empty() && !state_.tls->write({plain_.data(), plain_.size()}, waiting)) cut();
+  plain_.clear();
+  written_ += waiting.size() - counted_;
+  if (unsent_bytes() == 0 && !state_.is_cut) offer_to_kernel(waiting);
   const std::size_t unsent = unsent_bytes() + waiting.size() - counted_;
   if (unsent > limits_.unsent_bytes_max) exceed();
-  if (cut_) {
+  if (state_.is_cut) {
     std::vector<char>().swap(waiting);  // also returns the memory
     unsent_ = counted_ = 0;
     return;
   }
   unsent_ = unsent;
-  scribe_impl::flush();
+  stream_.flush(this);
   counted_ = waiting.size();  // the rest is in the buffer that is being sent
 }
 
 void guarded_scribe::data_transferred(caf::execution_unit*, std::size_t, std::size_t remaining) {
   unsent_ = remaining;
   // When the buffer that is being sent is empty, CAF swaps it with wr_buf().
-  counted_ = remaining == wr_buf().size() ? 0 : wr_buf().size();
+  counted_ = remaining == stream_.wr_buf().size() ? 0 : stream_.wr_buf().size();
 }
 
 void guarded_scribe::cut() noexcept {
   // The network thread then sees the end of the stream, as if the peer had closed it.
-  if (!cut_.exchange(true)) static_cast<void>(::shutdown(fd_, SHUT_RDWR));
+  if (!state_.is_cut.exchange(true)) static_cast<void>(::shutdown(fd_, SHUT_RDWR));
 }
 
 void guarded_scribe::exceed() noexcept {

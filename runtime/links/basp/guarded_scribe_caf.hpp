@@ -1,4 +1,4 @@
-// A connection of BASP, CAF's protocol between nodes, with limits.
+// A connection of BASP, CAF's protocol between nodes, with TLS below it and with limits.
 //
 // BASP itself allocates whatever length a peer announces, up to 4 GiB, and queues without limit for
 // a peer that does not read.
@@ -9,12 +9,17 @@
 #pragma once
 
 #include "runtime/links/basp/lane_multiplexer_caf.hpp"
+#include "runtime/links/basp/tls_policy_caf.hpp"
+#include "runtime/links/link_carrier.hpp"
 
-#include <caf/io/network/scribe_impl.hpp>
+#include <caf/io/network/stream_impl.hpp>
 #include <caf/io/receive_policy.hpp>
+#include <caf/io/scribe.hpp>
 
 #include <atomic>
 #include <cstddef>
+#include <memory>
+#include <string>
 #include <vector>
 
 namespace gossamer::links {
@@ -24,9 +29,20 @@ struct guard_limits {
   std::size_t unsent_bytes_max = 0;  // waiting to be sent
 };
 
-class guarded_scribe final : public caf::io::network::scribe_impl, public late_writer {
+class guarded_scribe final : public caf::io::scribe, public late_writer {
  public:
-  guarded_scribe(lane_multiplexer& network, int fd, guard_limits limits);
+  /// Without `tls` the stream is plain, for a node of an older release.
+  guarded_scribe(lane_multiplexer& network, int fd, guard_limits limits,
+                 std::shared_ptr<tls_stream> tls = nullptr);
+
+  void ack_writes(bool) override {}  // always on, for `data_transferred`
+  std::vector<char>& wr_buf() override { return state_.tls != nullptr ? plain_ : stream_.wr_buf(); }
+  std::vector<char>& rd_buf() override { return stream_.rd_buf(); }
+  void graceful_shutdown() override;
+  [[nodiscard]] std::string addr() const override;
+  [[nodiscard]] std::uint16_t port() const override;
+  void add_to_loop() override { stream_.activate(this); }
+  void remove_from_loop() override { stream_.passivate(); }
 
   void configure_read(caf::io::receive_policy::config next) override;
   /// BASP calls it for each message. The messages of a turn are written together.
@@ -40,6 +56,7 @@ class guarded_scribe final : public caf::io::network::scribe_impl, public late_w
   [[nodiscard]] std::size_t unsent_bytes() const noexcept {
     return unsent_.load(std::memory_order_relaxed);
   }
+  [[nodiscard]] link_traffic traffic() const;
   /// True if a limit was exceeded. Any thread.
   [[nodiscard]] bool exceeded() const noexcept { return exceeded_.load(); }
 
@@ -50,10 +67,14 @@ class guarded_scribe final : public caf::io::network::scribe_impl, public late_w
   lane_multiplexer& network_;
   const int fd_;
   const guard_limits limits_;
+  tls_policy::state state_;
+  caf::io::network::stream_impl<tls_policy> stream_;
+  std::vector<char> plain_;  // BASP has written it in this turn
+  std::uint64_t written_ = 0;
+  bool reads_ = false;
   std::atomic<std::size_t> unsent_{0};
-  std::size_t counted_ = 0;  // the part of wr_buf() that is in `unsent_`
+  std::size_t counted_ = 0;  // the part of the stream's wr_buf() that is in `unsent_`
   bool write_is_due_ = false;
-  std::atomic<bool> cut_{false};
   std::atomic<bool> exceeded_{false};
 };
 

@@ -41,10 +41,12 @@ class node_hub::hub_actor final : public lean_actor {
   [[nodiscard]] const char* name() const override { return "node_hub"; }
   [[nodiscard]] const std::string& transport() const { return transport_; }
 
-  void open(link_number which, int fd, link_end own, std::string_view peer);
+  void open(link_number which, int fd, std::shared_ptr<tls_stream> tls, link_end own,
+            std::string_view peer);
   void send(link_number which, std::string frame);
   void close(link_number which);
-  [[nodiscard]] std::size_t unsent_bytes(link_number which) const;
+  /// Null if there is no such link.
+  [[nodiscard]] const guarded_scribe* connection_of(link_number which) const;
   void end();
 
  protected:
@@ -78,11 +80,12 @@ class node_hub::hub_actor final : public lean_actor {
   std::map<caf::message_id, caf::node_id> connecting_;
 };
 
-void node_hub::hub_actor::open(link_number which, int fd, link_end own, std::string_view peer) {
+void node_hub::hub_actor::open(link_number which, int fd, std::shared_ptr<tls_stream> tls,
+                               link_end own, std::string_view peer) {
   caf::node_id id;
   const bool readable = caf::parse(caf::string_view(peer.data(), peer.size()), id) == caf::none;
   auto& network = static_cast<lane_multiplexer&>(system().middleman().backend());
-  auto connection = caf::make_counted<guarded_scribe>(network, fd, limits_);
+  auto connection = caf::make_counted<guarded_scribe>(network, fd, limits_, std::move(tls));
   if (!readable || id == system().node() || links_.contains(id)) {
     (void)home().post([this, keep = caf::strong_actor_ptr(ctrl()), which] {
       if (owner_ != nullptr) owner_->on_closed(which);
@@ -122,11 +125,11 @@ void node_hub::hub_actor::close(link_number which) {
   if (at->second.other == nullptr && !is_connecting) closed(at);
 }
 
-std::size_t node_hub::hub_actor::unsent_bytes(link_number which) const {
+const guarded_scribe* node_hub::hub_actor::connection_of(link_number which) const {
   for (const auto& [id, one] : links_) {
-    if (one.number == which) return one.connection->unsent_bytes();
+    if (one.number == which) return one.connection.get();
   }
-  return 0;
+  return nullptr;
 }
 
 void node_hub::hub_actor::end() {
@@ -212,8 +215,9 @@ const std::string& node_hub::transport() const {
   return hub_->transport();
 }
 
-void node_hub::open(link_number which, int fd, link_end own, std::string_view peer) {
-  hub_->open(which, fd, own, peer);
+void node_hub::open(link_number which, int fd, std::shared_ptr<tls_stream> tls, link_end own,
+                    std::string_view peer) {
+  hub_->open(which, fd, std::move(tls), own, peer);
 }
 
 void node_hub::send(link_number which, std::string frame) {
@@ -225,7 +229,13 @@ void node_hub::close(link_number which) {
 }
 
 std::size_t node_hub::unsent_bytes(link_number which) const {
-  return hub_->unsent_bytes(which);
+  const auto* const connection = hub_->connection_of(which);
+  return connection == nullptr ? 0 : connection->unsent_bytes();
+}
+
+link_traffic node_hub::traffic(link_number which) const {
+  const auto* const connection = hub_->connection_of(which);
+  return connection == nullptr ? link_traffic{} : connection->traffic();
 }
 
 carrier_factory basp_carrier(caf::actor_system& system, lane& service) {

@@ -1,13 +1,10 @@
 #include "runtime/links/crypto/link_keys.hpp"
 
-#include "runtime/base/check.hpp"
+#include "runtime/links/crypto/hkdf.hpp"
 
 #include <algorithm>
 #include <array>
 #include <fmt/format.h>
-#include <openssl/core_names.h>
-#include <openssl/kdf.h>
-#include <openssl/params.h>
 
 namespace gossamer::links {
 
@@ -15,25 +12,6 @@ using membership::aead_key;
 using membership::encryption;
 
 namespace {
-
-template <std::size_t Size>
-std::array<std::uint8_t, Size> hkdf(std::string key, std::string salt, std::string info) {
-  EVP_KDF* method = EVP_KDF_fetch(nullptr, "HKDF", nullptr);
-  EVP_KDF_CTX* context = EVP_KDF_CTX_new(method);
-  EVP_KDF_free(method);
-  GOSSAMER_CHECK(context != nullptr);
-  char digest[] = "SHA256";
-  const OSSL_PARAM parameters[] = {
-      OSSL_PARAM_construct_utf8_string(OSSL_KDF_PARAM_DIGEST, digest, 0),
-      OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_KEY, key.data(), key.size()),
-      OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_SALT, salt.data(), salt.size()),
-      OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_INFO, info.data(), info.size()),
-      OSSL_PARAM_construct_end()};
-  std::array<std::uint8_t, Size> out{};
-  GOSSAMER_CHECK(EVP_KDF_derive(context, out.data(), out.size(), parameters) == 1);
-  EVP_KDF_CTX_free(context);
-  return out;
-}
 
 template <class Number>
 Number number_of(const std::uint8_t* bytes) {
@@ -111,24 +89,6 @@ const link_key* link_keys::common(std::span<const link_key_id> theirs) const {
     if (std::find(theirs.begin(), theirs.end(), key.id) != theirs.end()) return &key;
   }
   return nullptr;
-}
-
-session_keys derive(const link_key& key, const exchanged_keys& exchanged, link_end own) {
-  const auto derived = hkdf<4 * sizeof(aead_key)>(
-      text_of(key.key).append(exchanged.common_secret),
-      std::string(exchanged.dialler_part).append(exchanged.acceptor_part), "gossamer link session");
-  const auto part = [&](std::size_t index) {
-    aead_key out;
-    std::copy_n(derived.begin() + index * out.size(), out.size(), out.begin());
-    return out;
-  };
-  // In the order of the bytes: from the dialler, from the acceptor.
-  session_keys out{{part(0), part(1)}, {part(2), part(3)}};
-  if (own == link_end::acceptor) {
-    std::swap(out.handshake.send, out.handshake.receive);
-    std::swap(out.messages.send, out.messages.receive);
-  }
-  return out;
 }
 
 }  // namespace gossamer::links

@@ -1,4 +1,4 @@
-// The keys of links: one for each key of the cluster, and from it new ones for each link.
+// The keys of links: one for each key of the cluster.
 //
 // All are derived with HKDF-SHA256 (RFC 5869), as `docs/internals/wire/links.md` describes. So
 // links never use a key that also seals datagrams. A node that may speak without a secret has one
@@ -20,6 +20,9 @@
 #include <vector>
 
 namespace gossamer::links {
+
+/// Of a secret that operators give.
+inline constexpr std::size_t secret_bytes_min = 16;
 
 /// The key of a cluster whose operators have agreed on a text. Any text gives a key, but only a
 /// long random one gives a good one.
@@ -71,25 +74,5 @@ class link_keys {
 
 /// Which end of a link a node is: the dialler opened the connection.
 enum class link_end : std::uint8_t { dialler, acceptor };
-
-/// The keys of one end, one for each direction.
-struct direction_keys {
-  membership::aead_key send{};
-  membership::aead_key receive{};
-};
-struct session_keys {
-  direction_keys handshake;
-  direction_keys messages;
-};
-
-/// New keys for one link, from the public parts of both ends and their common secret; see
-/// `key_share`.
-struct exchanged_keys {
-  std::string_view dialler_part;
-  std::string_view acceptor_part;
-  std::string common_secret;
-};
-[[nodiscard]] session_keys derive(const link_key& key, const exchanged_keys& exchanged,
-                                  link_end own);
 
 }  // namespace gossamer::links

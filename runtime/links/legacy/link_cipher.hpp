@@ -59,4 +59,9 @@ class link_opener {
   std::uint64_t next_ = 0;
 };
 
+struct legacy_ciphers {
+  link_sealer sealer;
+  link_opener opener;
+};
+
 }  // namespace gossamer::links

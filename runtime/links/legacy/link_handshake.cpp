@@ -17,35 +17,19 @@ greeting greet(const link_keys& keys, const key_share& share) {
   return out;
 }
 
-std::string described(link_refusal why, std::string_view details) {
-  const std::string_view reason = text_of(why);
-  return details.empty() ? std::string(reason) : fmt::format("{} ({})", reason, details);
-}
-
-/// What the acceptor can decide without its owner.
-std::optional<link_refusal> objection(const peer_info& own, const peer_info& peer) {
-  // Also the answer to somebody who connects a node with itself.
-  if (own.id == peer.id) return link_refusal::same_node;
-  if (!cluster::common_version(own.versions, peer.versions)) return link_refusal::versions;
-  return {};
-}
-
 }  // namespace
 
-link_handshake::link_handshake(link_end end, peer_info own, link_keys keys, random_source& random,
-                               time_point now)
-    : end_(end),
-      own_(std::move(own)),
+link_handshake::link_handshake(link_end end, peer_info own, link_keys keys, random_source& random)
+    : handshake(end, std::move(own)),
       keys_(std::move(keys)),
       share_(random),
       greeting_(greet(keys_, share_)),
-      deadline_(now + patience),
       next_(end == link_end::dialler ? handshake_type::answer : handshake_type::greeting) {
   if (end == link_end::dialler) say(handshake_type::greeting, encode(greeting_));
 }
 
 std::size_t link_handshake::wanted() const {
-  if (phase_ != handshake_phase::talking) return 0;
+  if (phase() != handshake_phase::talking) return 0;
   const std::string_view arrived = std::string_view(transcript_).substr(message_at_);
   if (arrived.size() < handshake_head_bytes) return handshake_head_bytes - arrived.size();
   return handshake_head_bytes + decode_head(arrived).body_bytes - arrived.size();
@@ -96,7 +80,7 @@ result<void> link_handshake::take_greeting(std::string_view body) {
   say(handshake_type::answer, encode(answer));
   if (key == nullptr) return compare(*theirs);
   if (!begin_session(*key, *theirs)) return fail(errc::malformed);
-  say(handshake_type::card, encode(own_));
+  say(handshake_type::card, encode(own()));
   next_ = handshake_type::card;
   return {};
 }
@@ -124,68 +108,36 @@ bool link_handshake::begin_session(const link_key& key, const greeting& theirs) 
   const auto secret = share_.common_secret(theirs.key_part);
   if (!secret) return false;
   exchanged_keys exchanged{greeting_.key_part, theirs.key_part, *secret};
-  if (end_ == link_end::acceptor) std::swap(exchanged.dialler_part, exchanged.acceptor_part);
-  const session_keys keys = derive(key, exchanged, end_);
+  if (end() == link_end::acceptor) std::swap(exchanged.dialler_part, exchanged.acceptor_part);
+  const session_keys keys = derive(key, exchanged, end());
   sealer_.emplace(keys.handshake.send);
   opener_.emplace(keys.handshake.receive);
   message_keys_ = keys.messages;
+  key_ = key.id;
   return true;
 }
 
 result<void> link_handshake::take_card(std::string_view body) {
   auto card = decode_card(body);
   if (!card) return fail(errc::malformed);
-  peer_ = std::move(*card);
-  if (end_ == link_end::dialler) {
-    say(handshake_type::card, encode(own_));
+  if (std::min(own().versions.newest, card->versions.newest) >= cluster::version_resuming) {
+    return fail(errc::downgrade);
+  }
+  if (end() == link_end::dialler) {
+    say(handshake_type::card, encode(own()));
     next_ = handshake_type::verdict;
-    return {};
   }
-  phase_ = handshake_phase::deciding;
-  if (const auto why = objection(own_, *peer_)) {
-    refuse(*why);
-    return errc::refused;
-  }
-  return {};
+  return take_peer(std::move(*card));
 }
 
-result<void> link_handshake::take_verdict(std::string_view body) {
-  const auto v = decode_verdict(body);
-  if (!v) return fail(errc::malformed);
-  if (v->refused) {
-    refusal_ = v->refused;
-    return fail(errc::refused, "refused this node: " + described(*v->refused, v->text));
-  }
-  phase_ = handshake_phase::open;
-  return {};
-}
-
-void link_handshake::accept() {
-  GOSSAMER_CHECK(phase_ == handshake_phase::deciding);
-  say(handshake_type::verdict, encode(verdict{}));
-  phase_ = handshake_phase::open;
-}
-
-void link_handshake::refuse(link_refusal why, std::string_view text) {
-  GOSSAMER_CHECK(phase_ == handshake_phase::deciding);
-  say(handshake_type::verdict, encode(verdict{why, std::string(text)}));
-  refusal_ = why;
-  (void)fail(errc::refused, "refused: " + described(why, text));
+link_security link_handshake::release() {
+  legacy_ciphers made{link_sealer(keys().send), link_opener(keys().receive)};
+  return {.key = key_, .legacy = std::make_shared<legacy_ciphers>(std::move(made))};
 }
 
 const direction_keys& link_handshake::keys() const {
-  GOSSAMER_CHECK(phase_ == handshake_phase::open);
+  GOSSAMER_CHECK(phase() == handshake_phase::open);
   return message_keys_;
-}
-
-time_point link_handshake::deadline() const {
-  const bool over = phase_ == handshake_phase::open || phase_ == handshake_phase::failed;
-  return over ? time_point::max() : deadline_;
-}
-
-result<void> link_handshake::tick(time_point now) {
-  if (now < deadline()) return {};
-  return fail(errc::too_slow);
 }
 
 /// Sends a message. The associated data of a sealed one is everything that was said before it, so a
@@ -203,12 +155,6 @@ void link_handshake::say(handshake_type type, std::string_view body) {
   }
   message_at_ = transcript_.size();
   output_.append(transcript_, begin);
-}
-
-errc link_handshake::fail(errc why, std::string text) {
-  phase_ = handshake_phase::failed;
-  why_ = text.empty() ? make_error_code(why).message() : std::move(text);
-  return why;
 }
 
 }  // namespace gossamer::links

@@ -100,7 +100,7 @@ node_id id_of(test_node& of) {
   return of.on_service([&of] { return of.node().self().id; });
 }
 
-/// Sends as fast as the link takes it: what is refused is sent in a later turn.
+/// Sends as fast as the link takes it: while its queue is full, it waits for a later turn.
 class flood {
  public:
   flood(test_node& from, const node_id& to, std::size_t messages, bool insists = true)
@@ -109,7 +109,9 @@ class flood {
     constexpr std::size_t per_turn = 1'000;
     const carried message{cluster::layer::actors, bytes(payload)};
     for (std::size_t i = 0; i < per_turn && left_ > 0; ++i) {
-      if (from_.node().send({&to_, 1}, message, priority::data)) {
+      if (from_.node().link_to(to_)->queued_bytes() <
+          cluster::link_settings{}.queue_bytes_max / 2) {
+        from_.node().send({&to_, 1}, message, priority::data);
         --left_;
       } else if (insists_) {
         break;
@@ -132,11 +134,10 @@ cost over_links(std::size_t messages) {
   test_node b(bench_settings("b", &a));
   std::promise<void> all;
   b.on_service([&] {
-    b.node().set_receiver(
-        [&, left = messages](const cluster::receipt& of, const cluster::message&) mutable {
-          b.node().handled(of);
-          if (--left == 0) all.set_value();
-        });
+    b.receiver = [&, left = messages](const cluster::receipt& of, const cluster::message&) mutable {
+      b.node().handled(of);
+      if (--left == 0) all.set_value();
+    };
   });
   const auto linked = [](test_node& each) { return each.linked().size() == 2; };
   if (!eventually([&] { return linked(a) && linked(b); })) std::exit(1);
@@ -153,13 +154,14 @@ cost over_links(std::size_t messages) {
 double turn_us(std::uint64_t peers) {
   using namespace cluster;
   constexpr std::size_t turns = 20'000;
-  exchange_settings how;
-  how.self = {{1, 1}, "self"};
-  exchange one(how);
+  exchange one({});
   for (std::uint64_t n = 2; n <= peers + 1; ++n) {
-    one.member_up({{n, n}, "peer"});
+    one.member_up({{n, n}, "peer"}, {});
     static_cast<void>(one.receive({n, n}, encode_hello({{}, 1ULL << 40U, false}).view(), {}));
   }
+  const std::string first_credit =
+      std::string(encode_head({}, 1).view()) + std::string(encode(credit{1}, version_max)->view());
+  static_cast<void>(one.receive({2, 2}, first_credit, {}));
   static_cast<void>(one.take({}));
   const carried message{layer::actors, bytes(payload)};
   const cost found = measure(turns, [&] {
@@ -186,15 +188,15 @@ double round_trip_p99(test_node& a, const node_id& b) {
         a.node().send({&b, 1}, carried{cluster::layer::actors, bytes("ping")}, priority::data));
   };
   a.on_service([&] {
-    a.node().set_receiver([&](const cluster::receipt& of, const cluster::message&) {
+    a.receiver = [&](const cluster::receipt& of, const cluster::message&) {
       a.node().handled(of);
       times.push_back(std::chrono::duration<double, std::micro>(clock::now() - sent).count());
       times.size() == rounds ? done.set_value() : ping();
-    });
+    };
     ping();
   });
   done.get_future().wait();
-  a.on_service([&] { a.node().set_receiver({}); });
+  a.on_service([&] { a.receiver = [&](const auto& of, auto&&) { a.node().handled(of); }; });
   std::sort(times.begin(), times.end());
   return times[rounds * 99 / 100];
 }
@@ -210,10 +212,10 @@ void hold_one_of_three() {
   };
   if (!eventually(whole)) std::exit(1);
   b.on_service([&] {
-    b.node().set_receiver([&](const cluster::receipt& of, const cluster::message& m) {
+    b.receiver = [&](const cluster::receipt& of, const cluster::message& m) {
       b.node().handled(of);
       static_cast<void>(b.node().send({&of.from, 1}, m, priority::data));
-    });
+    };
   });
   const node_id to_b = id_of(b);
   const node_id to_c = id_of(c);
@@ -221,7 +223,7 @@ void hold_one_of_three() {
   const std::size_t memory = resident_bytes();
   std::promise<void> release;
   static_cast<void>(c.lanes().service().post([&] { release.get_future().wait(); }));
-  flood sender(a, to_c, 1'000'000, false);  // until the link refuses more
+  flood sender(a, to_c, 1'000'000, false);  // until the queue is full
   a.on_service([&] { sender.turn(); });
   std::this_thread::sleep_for(seconds(1));
   const double during = round_trip_p99(a, to_b);

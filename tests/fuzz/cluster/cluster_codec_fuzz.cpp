@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -25,13 +26,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view input(reinterpret_cast<const char*>(data), size);
   const auto first = decode(input);
   if (!first) return 0;
-  std::vector<bytes> records;
+  std::string again(encode_head(first->head, all_of(*first).size()).view());
   for (const message& m : all_of(*first)) {
     auto record = encode(m, first->head.version);
     GOSSAMER_CHECK(record.has_value());
-    records.push_back(std::move(*record));
+    again += record->view();
   }
-  const auto second = decode(make_batch(first->head, records).view());
+  const auto second = decode(again);
   GOSSAMER_CHECK(second.has_value());
   GOSSAMER_CHECK(all_of(*second) == all_of(*first));
   return 0;

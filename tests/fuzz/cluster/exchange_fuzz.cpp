@@ -12,12 +12,11 @@ using namespace gossamer::cluster;
 
 namespace {
 
-const node_id self{1, 1};
 const node_id others[] = {{2, 2}, {3, 3}};
 
 void ask(exchange& node, time_point now) {
   (void)node.request(others, fetch_sockets{{}, "/", {}}, seconds(1), now);
-  (void)node.request_acks(others, true, {{}, seconds(1), {}, {}, {}}, now);
+  (void)node.request_acks(others, {{}, seconds(1), {}, {}, {}}, now);
   (void)node.send(others, server_emit{}, priority::data, now);
 }
 
@@ -27,7 +26,7 @@ void check_bounds(const exchange& node, const exchange_settings& s) {
   for (const node_id& id : others) {
     const auto* out = node.outgoing(id);
     if (out == nullptr) continue;
-    GOSSAMER_CHECK(out->queued_bytes() <= s.link.queue_bytes_max + s.link.reserve_bytes);
+    GOSSAMER_CHECK(out->queued_bytes() <= s.link.queue_bytes_max + 2 * s.link.headroom_bytes);
   }
 }
 
@@ -37,14 +36,13 @@ void check_bounds(const exchange& node, const exchange_settings& s) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   std::string_view rest(reinterpret_cast<const char*>(data), size);
   exchange_settings settings;
-  settings.self = {self, "self"};
   settings.requests = settings.acks = {16, 4096};
-  settings.link.window_bytes = settings.link.queue_bytes_max = 4096;
+  settings.link.window_bytes = settings.link.queue_bytes_max = settings.link.headroom_bytes = 4096;
   settings.link.batch_bytes = 256;
   exchange node(settings);
   time_point now{};
   for (const node_id& id : others) {
-    node.member_up({id, "peer"});
+    node.member_up({id, "peer"}, now);
     GOSSAMER_CHECK(!node.receive(id, encode_hello({{}, 4096, true}).view(), now));
   }
   while (rest.size() >= 3) {
@@ -56,13 +54,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const node_id& peer = others[action & 1U];
     switch (action >> 1U & 7U) {
       case 0: node.member_gone(peer, (action & 0x80U) != 0); break;
-      case 1: node.member_up({peer, "again"}); break;
+      case 1: node.member_up({peer, "again"}, now); break;
       case 2: ask(node, now); break;
-      case 3: now += milliseconds(action); break;
-      case 4: node.connection_lost(peer); break;
+      case 3: now += milliseconds(action * 20); break;
+      case 4: node.connection_lost(peer, now); break;
       default: (void)node.receive(peer, body, now);
     }
-    node.tick(now);
     for (const auto& d : node.take(now).deliveries) {
       (void)node.assign(d.from, d.place, action, priority::data, now);
       node.consumed(d.from, d.place, now, action | 1U);

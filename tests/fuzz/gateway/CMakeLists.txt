@@ -3,3 +3,4 @@ gossamer_fuzz(redis_dialect_fuzz redis_dialect_fuzz.cpp LIBS gossamer_redis_wire
 gossamer_fuzz(forward_fuzz
   forward_fuzz.cpp ${forwarding}/forward_codec.cpp ${forwarding}/forwarded_requests.cpp ${forwarding}/chunked_bodies.cpp
   LIBS gossamer_http gossamer_engineio gossamer_cluster)
+gossamer_fuzz(shared_frames_fuzz shared_frames_fuzz.cpp ${forwarding}/shared_frames.cpp LIBS gossamer_cluster)

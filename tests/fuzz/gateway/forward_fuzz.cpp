@@ -60,7 +60,7 @@ class two_nodes {
   }
   // However much credit there is, no more than the limit may be under way.
   static void take(const std::vector<cluster::message>& sent) {
-    GOSSAMER_CHECK(sent.size() <= chunked_bodies::unread_max / chunked_bodies::part_max + 1);
+    GOSSAMER_CHECK(sent.size() <= transport::stream_window_bytes / chunked_bodies::part_max + 1);
   }
   void serve() {
     const cluster::forward_request what{stream(), "/e", {}, bytes(text()), data()};

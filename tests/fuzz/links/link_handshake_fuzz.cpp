@@ -44,7 +44,7 @@ std::string_view first_body(std::string_view said) {
 
 class driver {
  public:
-  explicit driver(link_end end) : end_(end), tested_(end, card_of(1), keys(), random_, {}) {
+  explicit driver(link_end end) : end_(end), tested_(end, card_of(1), keys(), random_) {
     log_ = tested_.take_output();
   }
 
@@ -84,8 +84,7 @@ class driver {
     const auto& card = tested_.peer();
     if (card) GOSSAMER_CHECK(decode_card(encode(*card)).value() == *card);
     GOSSAMER_CHECK(tested_.wanted() <= handshake_message_max);
-    const bool over = !tested_.tick(tested_.deadline());
-    GOSSAMER_CHECK(over == (tested_.phase() == handshake_phase::failed));
+    const bool over = tested_.phase() == handshake_phase::failed;
     GOSSAMER_CHECK(tested_.why().empty() != over);
   }
 

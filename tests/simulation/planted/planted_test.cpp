@@ -47,8 +47,7 @@ INSTANTIATE_TEST_SUITE_P(Cluster, PlantedDefect,
                                            planting{207, 1}, planting{208, 1}, planting{209, 1},
                                            planting{210, 1}, planting{211, 1}, planting{212, 1},
                                            planting{213, 5}, planting{214, 1}, planting{215, 2},
-                                           planting{216, 5}, planting{217, 8}, planting{218, 2},
-                                           planting{219, 1}),
+                                           planting{216, 5}, planting{217, 8}, planting{219, 1}),
                          name_of);
 
 TEST(PlantedDefects, AreInactiveUntilEnabled) {

@@ -12,8 +12,13 @@ TABLE = {
     "runtime/directory": (("runtime/base",), ()),
     "runtime/cluster": (("runtime/base", "runtime/membership", "runtime/directory"), ()),
     "runtime/lanes": (("runtime/base",), ("asio", "caf", "thread")),
-    "runtime/links": ("...", ("asio", "caf", "thread", "openssl")),
-    "runtime/redis": (("runtime/base", "runtime/lanes", "runtime/links"), ("hiredis", "thread")),
+    "runtime/net": (("runtime/base", "runtime/membership", "runtime/lanes"), ("thread",)),
+    "runtime/discovery": (("runtime/base", "runtime/membership", "runtime/lanes", "runtime/net"), ("thread",)),
+    # With the folders of PARTS.
+    "runtime/links": (("runtime/base", "runtime/membership", "runtime/directory", "runtime/cluster", "runtime/lanes",
+                       "runtime/net"), ("caf", "thread", "openssl")),
+    "runtime/node": ("...", ("thread",)),
+    "runtime/redis": (("runtime/base", "runtime/lanes", "runtime/net", "runtime/discovery"), ("hiredis", "thread")),
     "actors/ports": (("runtime/base",), ()),
     "actors/socketio": (("runtime/base", "runtime/cluster"), ("json", "msgpack")),
     "actors/rooms": (("runtime/base", "runtime/lanes", "actors/ports"), ("caf", "thread")),
@@ -36,12 +41,15 @@ TABLE = {
     "gateway/redis": ("...", ("json", "msgpack", "openssl", "thread")),
     # The public face, as that of the actors.
     "gateway/include/gossamer": ("...", ("thread",)),
+    "gateway/forwarding": ("...", ("thread",)),
+    "gateway/admin": ("...", ("json", "thread")),
     "gateway/cluster": ("...", ("asio", "openssl", "json", "thread")),
     "gateway/ops": ("...", ("asio", "beast", "openssl", "json", "prometheus", "thread")),
     "gateway": ("...", ("asio", "beast", "openssl", "json", "thread")),
     "gateway/testing": ("...", ("json", "thread")),
     "gateway/program": (("...", "examples"), ("json", "programs", "thread")),  # it serves the chat
 }
+PARTS = {f"runtime/links/{part}": "runtime/links" for part in ("basp", "crypto", "legacy")}
 PURE = ("runtime/membership", "runtime/directory", "runtime/cluster", "actors/socketio",
         "gateway/engineio", "gateway/websocket")
 
@@ -90,7 +98,7 @@ def folder_of(name):
         if name.startswith(f"{public}/"):
             return public
     folder = name.rsplit("/", 1)[0].split("/include/gossamer")[0]
-    return folder if folder in TABLE else None
+    return folder if folder in TABLE else PARTS.get(folder)
 
 
 def allowed(folder):

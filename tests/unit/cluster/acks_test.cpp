@@ -117,46 +117,16 @@ TEST_F(AckGatherer, StaysWithinItsMemoryLimit) {
   EXPECT_EQ(acks_.kept_bytes(), 0U);
 }
 
-TEST(OwedAcks, ReportsEachAckOnce) {
-  owed_acks owed;
-  const owed_acks::key k{"/", 3};
-  const node_id origin{1, 1};
-  ASSERT_TRUE(owed.open(k, origin, {request, 5s, {}, {}, {}}, t0));
-  EXPECT_FALSE(owed.open(k, origin, {request, 5s, {}, {}, {}}, t0));
-  EXPECT_TRUE(owed.expect(k, socket_named(1)));
-  EXPECT_TRUE(owed.expect(k, socket_named(2)));
-  EXPECT_EQ(owed.close(k)->what, message(ack_expect{request, 2}));
-  EXPECT_EQ(owed.answer(k, socket_named(1), bytes("[]"), {})->what,
-            message(ack_answer{request, socket_named(1), bytes("[]"), {}}));
-  EXPECT_FALSE(owed.answer(k, socket_named(1), bytes("[]"), {}));
-  EXPECT_FALSE(owed.left(k, socket_named(3)));
-  EXPECT_EQ(owed.unasked(), 2U);
-  EXPECT_EQ(owed.left(k, socket_named(2))->to, origin);
-  EXPECT_EQ(owed.size(), 0U);
-  EXPECT_EQ(owed.socket_count(), 0U);
-}
-
-TEST(OwedAcks, EndsWithTheEmittingNodeOrTheTimeout) {
-  owed_acks owed;
-  for (std::uint32_t i = 1; i <= 2; ++i) {
-    ASSERT_TRUE(owed.open({"/", i}, {i, i}, {request, seconds(i), {}, {}, {}}, t0));
-    ASSERT_TRUE(owed.expect({"/", i}, socket_named(1)));
-  }
-  EXPECT_EQ(owed.deadline(), t0 + 1s);
-  owed.expire(t0 + 1s);
-  EXPECT_EQ(owed.size(), 1U);
-  owed.origin_gone({2, 2});
-  EXPECT_EQ(owed.size(), 0U);
-  EXPECT_EQ(owed.socket_count(), 0U);
-}
-
-TEST(OwedAcks, StaysWithinItsLimits) {
-  owed_acks owed({1, 1});
-  ASSERT_TRUE(owed.open({"/", 1}, {1, 1}, {}, t0));
-  EXPECT_FALSE(owed.open({"/", 2}, {1, 1}, {}, t0));
-  EXPECT_TRUE(owed.expect({"/", 1}, socket_named(1)));
-  EXPECT_FALSE(owed.expect({"/", 1}, socket_named(2)));
-  EXPECT_EQ(owed.size(), 0U);  // the caller answers `refused`
+TEST_F(AckGatherer, CallsTheRequesterUnlessItsOwnerHasAbandonedIt) {
+  int calls = 0;
+  const auto count = [&](const ack_outcome&) { ++calls; };
+  ASSERT_FALSE(acks_.start(request_id{1}, std::vector{node_named(1)}, 5s, t0, {count, this}));
+  ASSERT_FALSE(acks_.start(request_id{2}, std::vector{node_named(1)}, 5s, t0, {count, &calls}));
+  acks_.abandon(this);
+  acks_.expire(t0 + 5s);
+  for (auto& one : acks_.take_finished()) one.call_requester();
+  EXPECT_EQ(calls, 1);
+  EXPECT_EQ(acks_.size(), 0U);
 }
 
 struct socket {
@@ -166,28 +136,26 @@ struct socket {
 
 /// Sockets of three nodes answer, answer twice, leave or stay silent, in random order. Nodes die,
 /// and messages may arrive twice. The model is the set of sockets that must be in the result.
-TEST(AcksModel, GathererAndOwedAgreeWithTheModel) {
+TEST(AcksModel, GathererAgreesWithTheModel) {
   for (std::uint64_t seed = 1; seed <= 500; ++seed) {
     seeded_random random(seed);
     ack_gatherer gatherer;
-    std::map<std::uint64_t, owed_acks> nodes;
+    std::map<std::uint64_t, std::uint32_t> counts;
     std::vector<member> asked;
-    const broadcast_ack question{request, 5s, image_of("[]"), {}, {}};
     std::vector<socket> open;
     for (std::uint64_t n = 1; n <= 3; ++n) {
       asked.push_back(node_named(n));
-      ASSERT_TRUE(nodes[n].open({"/", 1}, {9, 9}, question, t0));
       for (std::uint64_t i = random.below(5); i > 0; --i) {
         open.push_back({n, static_cast<int>(n * 100 + i)});
-        ASSERT_TRUE(nodes[n].expect({"/", 1}, socket_named(open.back().number)));
+        ++counts[n];
       }
     }
     ASSERT_FALSE(gatherer.start(request, asked, 5s, t0));
-    const auto tell = [&](std::uint64_t n, const std::optional<owed_acks::reply>& r) {
-      for (std::uint64_t times = r ? 1 + random.below(2) : 0; times > 0; --times) {
-        if (const auto* e = std::get_if<ack_expect>(&r->what)) gatherer.expect(*e, {n, n});
-        if (const auto* a = std::get_if<ack_answer>(&r->what)) gatherer.answer(*a, {n, n});
-        if (const auto* l = std::get_if<ack_left>(&r->what)) gatherer.left(*l, {n, n});
+    const auto tell = [&](std::uint64_t n, const message& m) {
+      for (std::uint64_t times = 1 + random.below(2); times > 0; --times) {
+        if (const auto* e = std::get_if<ack_expect>(&m)) gatherer.expect(*e, {n, n});
+        if (const auto* a = std::get_if<ack_answer>(&m)) gatherer.answer(*a, {n, n});
+        if (const auto* l = std::get_if<ack_left>(&m)) gatherer.left(*l, {n, n});
       }
     };
     std::set<int> answered;
@@ -200,17 +168,17 @@ TEST(AcksModel, GathererAndOwedAgreeWithTheModel) {
         std::erase_if(open, [&](const socket& s) { return s.node == n; });
       }
       if (!dead.contains(n) && random.below(3) == 0 && closed.insert(n).second) {
-        tell(n, nodes[n].close({"/", 1}));
+        tell(n, ack_expect{request, counts[n]});
       }
       if (open.empty()) continue;
       const auto at = random.below(open.size());
       const socket s = open[at];
       open.erase(open.begin() + static_cast<std::ptrdiff_t>(at));
       if (random.below(4) == 0) {
-        tell(s.node, nodes[s.node].left({"/", 1}, socket_named(s.number)));
+        tell(s.node, ack_left{request, socket_named(s.number)});
       } else {
         answered.insert(s.number);
-        tell(s.node, nodes[s.node].answer({"/", 1}, socket_named(s.number), bytes("[]"), {}));
+        tell(s.node, ack_answer{request, socket_named(s.number), bytes("[]"), {}});
       }
     }
     const auto done = gatherer.take_finished();

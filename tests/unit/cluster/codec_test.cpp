@@ -27,10 +27,21 @@ std::string unhex(std::string_view text) {
 
 /// The messages that a node of that version can send.
 message as_of(std::uint8_t version, message m) {
+  if (auto* beat = std::get_if<heartbeat>(&m); beat && version < 3) beat->cause = gap_cause::reset;
   if (version >= 2) return m;
   if (auto* plain = std::get_if<broadcast>(&m)) plain->from.clear();
   if (auto* asking = std::get_if<broadcast_ack>(&m)) asking->from.clear();
   return m;
+}
+
+std::vector<message> known_in(std::uint8_t version) {
+  auto all = one_of_each();
+  std::erase_if(all, [version](const message& m) {
+    const bool is_new =
+        std::holds_alternative<gap_marker>(m) || std::holds_alternative<forward_frames>(m);
+    return is_new && version < 3;
+  });
+  return all;
 }
 
 std::vector<message> decoded_messages(std::string_view batch_bytes) {
@@ -73,14 +84,16 @@ std::map<int, std::string> read_golden(std::uint8_t version) {
 
 void write_golden(std::uint8_t version) {
   static const char* const names[] = {
-      "broadcast",     "broadcast_ack",   "ack_expect",         "ack_answer",    "ack_left",
-      "sockets_join",  "sockets_leave",   "sockets_disconnect", "fetch_sockets", "sockets_found",
-      "server_emit",   "server_emit_ack", "server_answer",      "count_sockets", "socket_count",
-      "refused",       "forward_request", "forward_answer",     "forward_data",  "forward_credit",
-      "forward_close", "carried",         "fetch_rooms",        "rooms_found",   "room_watched",
-      "credit",        "credit_query",    "directory_head"};
+      "broadcast",       "broadcast_ack",  "ack_expect",     "ack_answer",
+      "ack_left",        "sockets_join",   "sockets_leave",  "sockets_disconnect",
+      "fetch_sockets",   "sockets_found",  "server_emit",    "server_emit_ack",
+      "server_answer",   "count_sockets",  "socket_count",   "refused",
+      "forward_request", "forward_answer", "forward_data",   "forward_credit",
+      "forward_close",   "carried",        "fetch_rooms",    "rooms_found",
+      "room_watched",    "gap_marker",     "forward_frames", "credit",
+      "heartbeat",       "directory_head"};
   std::ofstream out(path_of(version));
-  for (const message& m : one_of_each()) {
+  for (const message& m : known_in(version)) {
     out << int{type_of(m)} << ' ' << names[m.index()] << ' ' << hex(record_of(m, version).view())
         << '\n';
   }
@@ -93,12 +106,12 @@ TEST(ClusterCodec, ReadsBackEveryMessage) {
   EXPECT_EQ(decoded_messages(batch_of(all).view()), all);
 }
 
-TEST(ClusterCodec, KeepsTheBytesOfBothVersions) {
-  for (const std::uint8_t version : {version_min, version_max}) {
-    if (std::getenv("GOLDEN_REWRITE") != nullptr) write_golden(version);
+TEST(ClusterCodec, KeepsTheBytesOfAllVersions) {
+  for (std::uint8_t version = version_min; version <= version_max; ++version) {
+    if (std::getenv("GOLDEN_REWRITE") != nullptr && version == version_max) write_golden(version);
     const auto golden = read_golden(version);
-    EXPECT_EQ(golden.size(), std::variant_size_v<message>);
-    for (const message& m : one_of_each()) {
+    EXPECT_EQ(golden.size(), known_in(version).size());
+    for (const message& m : known_in(version)) {
       const auto kept = golden.find(type_of(m));
       ASSERT_NE(kept, golden.end()) << int{type_of(m)};
       EXPECT_EQ(hex(record_of(m, version).view()), kept->second) << int{type_of(m)};
@@ -106,10 +119,10 @@ TEST(ClusterCodec, KeepsTheBytesOfBothVersions) {
   }
 }
 
-TEST(ClusterCodec, DecodesTheStoredBytesOfBothVersions) {
-  for (const std::uint8_t version : {version_min, version_max}) {
+TEST(ClusterCodec, DecodesTheStoredBytesOfAllVersions) {
+  for (std::uint8_t version = version_min; version <= version_max; ++version) {
     const auto golden = read_golden(version);
-    for (const message& m : one_of_each()) {
+    for (const message& m : known_in(version)) {
       const bytes record(unhex(golden.at(type_of(m))));
       const auto read = decoded_messages(make_batch({version, 1, 0}, {&record, 1}).view());
       EXPECT_EQ(read, std::vector{as_of(version, m)});

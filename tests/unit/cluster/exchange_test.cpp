@@ -9,14 +9,10 @@ namespace {
 class Exchange : public ::testing::Test {
  protected:
   void SetUp() override {
-    for (std::uint64_t i = 1; i <= 3; ++i) {
-      exchange_settings s;
-      s.self = node_named(i);
-      nodes_.try_emplace(i, s);
-    }
+    for (std::uint64_t i = 1; i <= 3; ++i) nodes_.insert_or_assign(i, exchange(settings_));
     for (auto& [i, one] : nodes_) {
       for (auto& [j, other] : nodes_) {
-        if (i != j) one.member_up(node_named(j));
+        if (i != j) one.member_up(node_named(j), now_);
       }
     }
     run();
@@ -33,7 +29,7 @@ class Exchange : public ::testing::Test {
         for (auto& b : effects.batches) {
           moved = true;
           if (i == silent || b.to == id(silent)) continue;
-          ASSERT_FALSE(node(b.to.low).receive(id(i), b.content.view(), now_));
+          ASSERT_FALSE(node(b.to.low).receive(id(i), joined(b.parts), now_));
         }
         for (auto& d : effects.deliveries) delivered_[i].push_back(std::move(d));
         for (auto& r : effects.requests) requests_.push_back(std::move(r));
@@ -42,6 +38,47 @@ class Exchange : public ::testing::Test {
       }
     }
   }
+
+  /// Lets time pass, while all but the silent node consume what they get.
+  void pass(duration d, std::uint64_t silent = 0) {
+    for (const time_point end = now_ + d; now_ < end;) {
+      now_ += 50ms;
+      run(silent);
+      for (auto& [i, all] : delivered_) {
+        for (const auto& one : all) node(i).consumed(one.from, one.place, now_);
+      }
+    }
+  }
+  void reconnect(std::uint64_t a, std::uint64_t b) {
+    for (const auto& [one, other] : {std::pair(a, b), std::pair(b, a)}) {
+      node(one).connection_lost(id(other), now_);
+      node(one).connection_opened(id(other), now_);
+    }
+  }
+  error_code say(std::uint64_t from, std::uint64_t to, std::string_view text) {
+    return node(from).send(id(to), carried{layer::actors, bytes(text)}, priority::data, now_);
+  }
+  std::string heard_by(std::uint64_t at) {
+    std::string all;
+    for (const auto& d : delivered_[at]) all += std::get<carried>(d.what).payload.view();
+    return all;
+  }
+  std::vector<gap_cause> gaps_at(std::uint64_t at) {
+    std::vector<gap_cause> causes;
+    for (const link_notice& n : notices_[at]) {
+      if (n.what == link_event::gap) causes.push_back(n.cause);
+    }
+    return causes;
+  }
+  std::ptrdiff_t count_at(std::uint64_t at, link_event what) {
+    return std::ranges::count(notices_[at], what, &link_notice::what);
+  }
+  void use_small_limits() {
+    settings_.link.window_bytes = settings_.link.queue_bytes_max = 10'000;
+    SetUp();
+  }
+
+  exchange_settings settings_;
   std::map<std::uint64_t, exchange> nodes_;
   std::map<std::uint64_t, std::vector<exchange_effects::delivery>> delivered_;
   std::map<std::uint64_t, std::vector<link_notice>> notices_;
@@ -66,29 +103,14 @@ TEST_F(Exchange, SendsOneMessageToManyInOrder) {
   }
 }
 
-TEST_F(Exchange, LimitsWhatWaitsForAllPeersTogether) {
-  exchange_settings s;
-  s.self = node_named(1);
-  s.link.all_links_bytes_max = 100'000;
-  exchange one(s);
-  for (const std::uint64_t n : {2, 3}) one.member_up(node_named(n));  // neither of them answers
-  const carried kilobyte{layer::actors, bytes(std::string(1'000, 'x'))};
-  const auto sent_to = [&](std::uint64_t n) {
-    std::size_t sent = 0;
-    while (!one.send(id(n), kilobyte, priority::data, now_)) {
-      ++sent;
-      (void)one.take(now_);
-    }
-    return sent;
-  };
-  const std::size_t to_2 = sent_to(2);
-  EXPECT_GT(to_2, 90U);
-  EXPECT_LE(to_2, 100U);
-  // The other peer still gets its share, and messages of the cluster itself pass.
-  EXPECT_GT(sent_to(3), 40U);
-  EXPECT_FALSE(one.send(id(2), kilobyte, priority::control, now_));
-  one.member_gone(id(2), true);
-  EXPECT_FALSE(one.send(id(3), kilobyte, priority::data, now_));
+TEST_F(Exchange, LimitsWhatWaitsForAllStalledPeersTogether) {
+  settings_.link.all_links_bytes_max = 100'000;
+  SetUp();
+  ASSERT_FALSE(say(1, 2, std::string(110'000, 'x')));
+  ASSERT_FALSE(say(1, 3, "within its share"));
+  pass(2s, 1);
+  ASSERT_EQ(count_at(1, link_event::discarded), 1);
+  EXPECT_EQ(notices_[1][0], (link_notice{id(2), link_event::discarded, 1, gap_cause::overflow}));
 }
 
 bytes hello_of(known_versions versions, std::uint64_t window_bytes = 1U << 20U) {
@@ -97,17 +119,20 @@ bytes hello_of(known_versions versions, std::uint64_t window_bytes = 1U << 20U) 
 
 TEST_F(Exchange, UsesTheNewestVersionThatBothKnow) {
   exchange_settings s;
-  s.self = node_named(1);
   exchange one(s);
   const std::vector both{id(2), id(3)};
-  one.member_up(node_named(2));
-  one.member_up(node_named(3));
+  one.member_up(node_named(2), now_);
+  one.member_up(node_named(3), now_);
   EXPECT_TRUE(one.send(both, broadcast{image_of("[\"a\"]"), {}, "x"}, priority::data, t0).empty());
   ASSERT_FALSE(one.receive(id(2), hello_of({1, 1}).view(), t0));
   ASSERT_FALSE(one.receive(id(3), hello_of({2, 9}).view(), t0));
-  for (const auto& b : one.take(t0).batches) {
-    if (is_hello(b.content.view())) continue;
-    const auto read = decode(b.content.view());
+  ASSERT_FALSE(one.receive(id(2), batch_of({credit{1}}, {1, 1, 0}).view(), t0));
+  ASSERT_FALSE(one.receive(id(3), batch_of({credit{2}}).view(), t0));
+  const auto batches = one.take(t0).batches;
+  EXPECT_EQ(batches.size(), 4U);
+  for (const auto& b : batches) {
+    if (is_hello(joined(b.parts))) continue;
+    const auto read = decode(joined(b.parts));
     ASSERT_TRUE(read.has_value());
     EXPECT_EQ(read->head.version, b.to == id(2) ? 1 : version_max);
     EXPECT_EQ(std::get<broadcast>(read->messages.at(0).what).from, b.to == id(2) ? "" : "x");
@@ -115,56 +140,54 @@ TEST_F(Exchange, UsesTheNewestVersionThatBothKnow) {
 }
 
 TEST_F(Exchange, NamesBothRangesIfThereIsNoCommonVersion) {
-  const error_code why = node(1).receive(id(2), hello_of({3, 4}).view(), now_);
+  const error_code why = node(1).receive(id(2), hello_of({4, 5}).view(), now_);
   EXPECT_EQ(why, errc::no_common_version);
   EXPECT_EQ(node(1).reason(id(2), why),
-            "no common version: this node knows 1 to 2, and n2 knows 3 to 4");
+            "no common version: this node knows 1 to 3, and n2 knows 4 to 5");
   EXPECT_EQ(node(1).send(id(2), refused{}, priority::data, now_), errc::no_common_version);
   EXPECT_EQ(node(1).reason(id(2), errc::malformed), "malformed message");
 }
 
 TEST_F(Exchange, RepeatsItsHelloUntilThePeerAnswers) {
   exchange_settings s;
-  s.self = node_named(1);
   exchange one(s);
-  one.member_up(node_named(2));
+  one.member_up(node_named(2), now_);
   ASSERT_FALSE(one.send(id(2), refused{}, priority::data, t0));
   for (const time_point when : {t0, t0 + 1s, t0 + 2s}) {
     EXPECT_LE(one.wake(), when);
     const auto batches = one.take(when).batches;
     ASSERT_EQ(batches.size(), 1U);
-    EXPECT_TRUE(decode_hello(batches[0].content.view())->asks);
+    EXPECT_TRUE(decode_hello(joined(batches[0].parts))->asks);
     EXPECT_TRUE(one.take(when).batches.empty());
   }
   ASSERT_FALSE(one.receive(id(2), hello_of({}).view(), t0 + 2s));
   const auto batches = one.take(t0 + 2s).batches;
   ASSERT_EQ(batches.size(), 1U);
-  EXPECT_EQ(decode(batches[0].content.view())->count, 1U);
+  EXPECT_TRUE(
+      std::holds_alternative<heartbeat>(decode(joined(batches[0].parts))->of_the_link.at(0)));
 }
 
 /// Two nodes of which one has a window of 64 MiB and the other one of 1 MiB.
 TEST_F(Exchange, RespectsTheWindowOfThePeer) {
   exchange_settings s;
-  s.self = node_named(1);
   s.link.window_bytes = s.link.queue_bytes_max = 64U << 20U;
   exchange sender(s);
-  s.self = node_named(2);
   s.link.window_bytes = 1U << 20U;
   exchange receiver(s);
-  sender.member_up(node_named(2));
-  receiver.member_up(node_named(1));
+  sender.member_up(node_named(2), now_);
+  receiver.member_up(node_named(1), now_);
   const message m = carried{layer::actors, bytes(std::string(100'000, 'x'))};
   for (int i = 0; i < 50; ++i) ASSERT_FALSE(sender.send(id(2), m, priority::data, t0));
   std::size_t came = 0;
   for (int i = 0; i < 100; ++i) {
     for (const auto& b : sender.take(t0).batches) {
-      ASSERT_FALSE(receiver.receive(id(1), b.content.view(), t0));
+      ASSERT_FALSE(receiver.receive(id(1), joined(b.parts), t0));
     }
     auto effects = receiver.take(t0);
     came += effects.deliveries.size();
     for (const auto& d : effects.deliveries) receiver.consumed(id(1), d.place, t0);
     for (const auto& b : effects.batches) {
-      ASSERT_FALSE(sender.receive(id(2), b.content.view(), t0));
+      ASSERT_FALSE(sender.receive(id(2), joined(b.parts), t0));
     }
     ASSERT_LE(sender.outgoing(id(2))->flying_bytes(), 1U << 20U);
   }
@@ -193,7 +216,7 @@ TEST_F(Exchange, ContinuesForOtherLanesWhenOneIsHeld) {
   for (const auto& n : notices_[1]) dropped += n.what == link_event::dropped ? n.count : 0;
   EXPECT_EQ(dropped, node(2).incoming(id(1))->counters().dropped);
   EXPECT_GT(dropped, 400U);
-  EXPECT_LE(node(2).incoming(id(1))->held_bytes(lane_index{0}), link_settings{}.window_bytes / 2);
+  EXPECT_LE(node(2).incoming(id(1))->held_bytes(lane_index{0}), link_settings{}.window_bytes);
 }
 
 TEST_F(Exchange, TellsWhichChangeOfTheDirectoryAMessageNeeds) {
@@ -234,7 +257,8 @@ TEST_F(Exchange, EndsTheWaitForAMemberThatDies) {
   ASSERT_EQ(requests_.size(), 1U);
   EXPECT_TRUE(requests_[0].complete);
   EXPECT_EQ(requests_[0].gone, std::vector{node_named(3)});
-  EXPECT_EQ(notices_[1].at(0), (link_notice{id(3), link_event::unconfirmed, 1}));
+  EXPECT_EQ(notices_[1].at(0),
+            (link_notice{id(3), link_event::discarded, 1, gap_cause::partition}));
 }
 
 TEST_F(Exchange, ReportsMembersThatDoNotAnswerInTime) {
@@ -242,9 +266,7 @@ TEST_F(Exchange, ReportsMembersThatDoNotAnswerInTime) {
   ASSERT_TRUE(node(1).request(both, count_sockets{{}, "/", {}}, 5s, now_).has_value());
   run();
   EXPECT_EQ(node(1).requests().deadline(), t0 + 5s);
-  now_ += 5s;
-  node(1).tick(now_);
-  run();
+  pass(5s);
   ASSERT_EQ(requests_.size(), 1U);
   EXPECT_EQ(requests_[0].missing, (std::vector{node_named(2), node_named(3)}));
 }
@@ -261,21 +283,14 @@ TEST_F(Exchange, SendsNoRequestsToNodesThatAreNotMembers) {
 
 TEST_F(Exchange, GathersAcksOfAllNodes) {
   const std::vector both{id(2), id(3)};
-  const auto asked =
-      node(1).request_acks(both, true, {{}, 5s, image_of("[\"age\"]"), {}, {}}, now_);
+  const auto asked = node(1).request_acks(both, {{}, 5s, image_of("[\"age\"]"), {}, {}}, now_);
   ASSERT_TRUE(asked.has_value());
-  node(1).hear(ack_expect{*asked, 0}, now_);
   run();
   for (const std::uint64_t n : {2, 3}) {
-    const owed_acks::key k{"/chat", 1};
-    auto& owed = node(n).owed();
-    const auto& question = std::get<broadcast_ack>(delivered_[n].at(0).what);
-    ASSERT_TRUE(owed.open(k, delivered_[n][0].from, question, now_));
-    ASSERT_TRUE(owed.expect(k, socket_named(static_cast<int>(n))));
-    const auto counted = owed.close(k);
-    ASSERT_FALSE(node(n).send(counted->to, counted->what, priority::control, now_));
-    const auto said = owed.answer(k, socket_named(static_cast<int>(n)), bytes("[7]"), {});
-    ASSERT_FALSE(node(n).send(said->to, said->what, priority::control, now_));
+    const request_id request = std::get<broadcast_ack>(delivered_[n].at(0).what).request;
+    const ack_answer said{request, socket_named(static_cast<int>(n)), bytes("[7]"), {}};
+    ASSERT_FALSE(node(n).send(id(1), ack_expect{request, 1}, priority::control, now_));
+    ASSERT_FALSE(node(n).send(id(1), said, priority::control, now_));
   }
   run();
   ASSERT_EQ(acks_.size(), 1U);
@@ -283,86 +298,112 @@ TEST_F(Exchange, GathersAcksOfAllNodes) {
   EXPECT_EQ(acks_[0].answers.size(), 2U);
 }
 
-TEST_F(Exchange, ContinuesAfterABrokenConnection) {
-  ASSERT_FALSE(node(1).send(id(2), refused{}, priority::data, now_));
-  (void)node(1).take(now_);  // the batches are lost
-  ASSERT_FALSE(node(1).send(id(2), ack_expect{}, priority::data, now_));
-  ASSERT_FALSE(node(1).send(id(2), carried{layer::actors, bytes("x")}, priority::data, now_));
-  node(1).connection_lost(id(2));
+TEST_F(Exchange, LosesNothingInAReset) {
+  ASSERT_FALSE(say(1, 2, "a"));
   run();
-  EXPECT_EQ(notices_[1].at(0), (link_notice{id(2), link_event::unconfirmed, 1}));
-  EXPECT_EQ(delivered_[2].size(), 1U);
+  ASSERT_FALSE(say(1, 2, "b"));
+  run(2);
+  ASSERT_FALSE(say(1, 2, "c"));
+  reconnect(1, 2);
+  run();
+  EXPECT_EQ(heard_by(2), "abc");
+  EXPECT_TRUE(notices_[1].empty());
   EXPECT_TRUE(notices_[2].empty());
 }
 
-TEST_F(Exchange, ReportsANewLinkSessionOfAPeer) {
-  const auto say = [&](std::uint64_t from) {
-    ASSERT_FALSE(node(from).send(id(2), carried{}, priority::data, now_));
-    run();
-  };
-  say(1);
-  EXPECT_TRUE(notices_[2].empty());  // its first session
-  node(1).member_gone(id(2), false);
-  node(1).member_up(node_named(2));
-  say(3);
-  EXPECT_TRUE(notices_[2].empty());
-  say(1);
-  EXPECT_EQ(notices_[2], (std::vector{link_notice{id(1), link_event::restarted, 1}}));
+TEST_F(Exchange, KeepsAnIdleLinkAlive) {
+  pass(60s);
+  EXPECT_TRUE(notices_[1].empty());
+  EXPECT_EQ(node(1).state_of(id(2)), link_state::working);
 }
 
-TEST_F(Exchange, DeliversNothingTwiceAfterADeadNodeReturns) {
-  ASSERT_FALSE(node(1).send(id(2), carried{layer::actors, bytes("1")}, priority::data, now_));
+TEST_F(Exchange, TimesOutASilentConnectionUnlessBytesArrive) {
+  pass(2s, 2);
+  node(3).transferred(id(2), true, false, now_);
+  pass(1s, 2);
+  EXPECT_EQ(notices_[1], (std::vector{link_notice{id(2), link_event::timed_out}}));
+  EXPECT_TRUE(notices_[3].empty());
+}
+
+TEST_F(Exchange, ReportsAMissingLinkAndLosesNothingIfItReturnsInTime) {
+  reconnect(1, 2);
+  ASSERT_FALSE(say(1, 2, "a"));
+  pass(29s, 2);
+  EXPECT_EQ(node(1).state_of(id(2)), link_state::missing);
+  EXPECT_EQ(count_at(1, link_event::missing), 1);
+  reconnect(1, 2);
+  run();
+  EXPECT_EQ(count_at(1, link_event::restored), 1);
+  EXPECT_EQ(heard_by(2), "a");
+  EXPECT_TRUE(gaps_at(2).empty());
+}
+
+TEST_F(Exchange, ReportsAGapAtBothEndsWhenALinkIsUnreachableAndWhenItReturns) {
+  reconnect(1, 2);
+  ASSERT_FALSE(say(1, 2, "a"));
+  pass(100s, 2);
+  for (const std::uint64_t n : {1, 2}) {
+    EXPECT_EQ(gaps_at(n), std::vector{gap_cause::unreachable});
+    EXPECT_TRUE(node(n).has_open_gap());
+  }
+  ASSERT_FALSE(say(1, 2, "b"));
+  reconnect(1, 2);
+  run();
+  EXPECT_EQ(heard_by(2), "b");
+  for (const std::uint64_t n : {1, 2}) {
+    EXPECT_EQ(gaps_at(n), std::vector(2, gap_cause::unreachable));
+    EXPECT_FALSE(node(n).has_open_gap());
+  }
+}
+
+TEST_F(Exchange, ReportsAGapAtBothEndsOnlyWhenADeadNodeReturns) {
+  ASSERT_FALSE(say(1, 2, "a"));
   const auto first = node(1).take(now_).batches;
-  ASSERT_FALSE(node(2).receive(id(1), first.at(0).content.view(), now_));
-  node(2).member_gone(id(1), false);
-  ASSERT_FALSE(node(1).send(id(2), carried{layer::actors, bytes("2")}, priority::data, now_));
-  for (const auto& b : node(1).take(now_).batches) {
-    EXPECT_EQ(node(2).receive(id(1), b.content.view(), now_), errc::unknown_peer);
-  }
-  node(2).member_up(node_named(1));
-  ASSERT_FALSE(node(2).receive(id(1), first[0].content.view(), now_));  // a second time
-  ASSERT_FALSE(node(1).send(id(2), carried{layer::actors, bytes("3")}, priority::data, now_));
+  ASSERT_FALSE(node(2).receive(id(1), joined(first.at(0).parts), now_));
   run();
-  ASSERT_EQ(delivered_[2].size(), 2U);
-  EXPECT_EQ(delivered_[2][1].what, message(carried{layer::actors, bytes("3")}));
-  EXPECT_EQ(notices_[2].at(0), (link_notice{id(1), link_event::missed, 1}));
+  node(2).member_gone(id(1), false);
+  pass(1s, 2);
+  EXPECT_TRUE(gaps_at(2).empty());
+  node(2).member_up(node_named(1), now_);
+  ASSERT_FALSE(node(2).receive(id(1), joined(first[0].parts), now_));  // a second time
+  ASSERT_FALSE(say(1, 2, "b"));
+  pass(1s);
+  EXPECT_EQ(heard_by(2), "ab");
+  EXPECT_EQ(gaps_at(1), std::vector{gap_cause::partition});
+  EXPECT_EQ(gaps_at(2), std::vector{gap_cause::partition});
 }
 
-TEST_F(Exchange, DoesNotSlowOthersForASlowReceiver) {
-  exchange_settings s;
-  s.self = node_named(1);
-  s.link.window_bytes = s.link.queue_bytes_max = 1000;
-  s.link.batch_bytes = 100;
-  exchange one(s);
-  one.member_up(node_named(2));
-  one.member_up(node_named(3));
-  for (const auto& who : {id(2), id(3)}) {
-    ASSERT_FALSE(one.receive(who, hello_of({}, 1000).view(), t0));
-  }
-  (void)one.take(t0);
-  const message m = carried{layer::actors, bytes(std::string(90, 'x'))};
-  const std::vector both{id(2), id(3)};
-  bool full = false;
+TEST_F(Exchange, ReportsAGapIfThePeerHasForgottenThisNode) {
+  node(1).member_gone(id(2), true);
+  node(1).member_up(node_named(2), now_);
+  run();
+  EXPECT_EQ(gaps_at(2), std::vector{gap_cause::partition});
+}
+
+TEST_F(Exchange, HasPressureWhileASlowPeerMakesProgress) {
+  use_small_limits();
+  for (int i = 0; i < 100; ++i) ASSERT_FALSE(say(1, 2, std::string(1000, 'x')));
+  run();
+  EXPECT_GT(node(1).pressure(), settings_.link.queue_bytes_max);
+  pass(5s);
+  EXPECT_EQ(node(1).pressure(), 0U);
+  EXPECT_EQ(delivered_[2].size(), 100U);
+  EXPECT_TRUE(gaps_at(2).empty());
+}
+
+TEST_F(Exchange, GivesAStalledPeerAGapAndServesTheOthers) {
+  use_small_limits();
   for (int i = 0; i < 100; ++i) {
-    for (const auto& [who, why] : one.send(both, m, priority::data, t0)) {
-      EXPECT_EQ(who, id(2));
-      EXPECT_EQ(why, errc::link_full);
-      full = true;
-    }
-    const auto effects = one.take(t0);
-    for (const auto& n : effects.notices)
-      EXPECT_EQ(n, (link_notice{id(2), link_event::degraded, 1}));
-    for (const auto& b : effects.batches) {
-      if (b.to == id(2)) continue;
-      const auto read = decode(b.content.view());
-      const credit all{read->head.session, read->head.sequence + read->count, 0, 0,
-                       read->head.bytes_before + read->size_bytes};
-      ASSERT_FALSE(one.receive(id(3), batch_of({all}).view(), t0));
-    }
+    for (const std::uint64_t to : {2, 3}) ASSERT_FALSE(say(1, to, std::string(1000, 'x')));
+    pass(100ms, 2);
+    EXPECT_TRUE(i < 16 || node(1).pressure() < settings_.link.queue_bytes_max) << i;
   }
-  EXPECT_TRUE(full);
-  EXPECT_LE(one.outgoing(id(2))->queued_bytes(), 1000U);
-  EXPECT_EQ(one.outgoing(id(3))->counters().sent, 100U);
+  EXPECT_EQ(delivered_[3].size(), 100U);
+  EXPECT_LE(node(1).outgoing(id(2))->queued_bytes(), settings_.link.queue_bytes_max);
+  reconnect(1, 2);
+  run();
+  EXPECT_EQ(gaps_at(2), std::vector{gap_cause::overflow});
+  EXPECT_TRUE(gaps_at(3).empty());
 }
 
 TEST_F(Exchange, ForgetsTheStateOfAMemberThatLeft) {
@@ -373,39 +414,27 @@ TEST_F(Exchange, ForgetsTheStateOfAMemberThatLeft) {
   EXPECT_NE(node(1).incoming(id(3)), nullptr);
 }
 
-TEST_F(Exchange, ContinuesWithAnotherId) {
-  const auto say = [&](const char* text) {
-    return node(1).send(id(2), carried{layer::actors, bytes(text)}, priority::data, now_);
-  };
-  ASSERT_FALSE(say("under way"));
-  const auto under_way = node(1).take(now_).batches;
-  ASSERT_EQ(under_way.size(), 1U);
-  ASSERT_FALSE(say("waiting"));
-  nodes_.at(1).renewed(node_named(4));
+TEST_F(Exchange, ContinuesWithAnotherIdAfterAGap) {
+  ASSERT_FALSE(say(1, 2, "old"));
+  nodes_.at(1).renewed(now_);
   nodes_.emplace(4, std::move(nodes_.at(1)));
   nodes_.erase(1);
   for (const std::uint64_t n : {2, 3}) {
     node(n).member_gone(id(1), true);
-    node(n).member_up(node_named(4));
+    node(n).member_up(node_named(4), now_);
   }
-  EXPECT_EQ(node(2).receive(id(1), under_way[0].content.view(), now_), errc::unknown_peer);
-  run();
-  EXPECT_EQ(notices_[4].at(0), (link_notice{id(2), link_event::unconfirmed, 1}));
-  ASSERT_EQ(delivered_[2].size(), 1U);
-  EXPECT_EQ(delivered_[2][0].from, id(4));
-  EXPECT_EQ(delivered_[2][0].what, message(carried{layer::actors, bytes("waiting")}));
+  ASSERT_FALSE(say(4, 2, "new"));
+  pass(2s);
+  EXPECT_EQ(heard_by(2), "new");
+  EXPECT_EQ(gaps_at(2), std::vector{gap_cause::partition});
+  EXPECT_EQ(gaps_at(4), std::vector(2, gap_cause::partition));
 }
 
 TEST_F(Exchange, EndsRequestsWithItsOldIdByTimeout) {
   const std::vector both{id(2), id(3)};
   ASSERT_TRUE(node(1).request(both, count_sockets{{}, "/", {}}, 5s, now_).has_value());
   (void)node(1).take(now_);
-  node(1).renewed(node_named(4));
-  const auto own = node(1).request_acks({}, true, {{}, 9s, image_of(R"(["age"])"), {}, {}}, now_);
-  ASSERT_TRUE(own.has_value());
-  node(1).hear(ack_expect{*own, 0}, now_);
-  EXPECT_TRUE(node(1).take(now_).acks.at(0).complete);  // its own sockets answer with the new id
-  node(1).tick(now_ + 5s);
+  node(1).renewed(now_);
   const auto ended = node(1).take(now_ + 5s).requests;
   ASSERT_EQ(ended.size(), 1U);
   EXPECT_TRUE(ended[0].timed_out);

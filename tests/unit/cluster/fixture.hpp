@@ -69,13 +69,27 @@ inline std::vector<message> one_of_each() {
           fetch_rooms{request, "/chat"},
           rooms_found{request, 2, false, {"lobby"}},
           room_watched{"/chat", "lobby"},
+          gap_marker{false},
+          forward_frames{"/socket.io/", 4, {{5, bytes("frame")}, {4, {}}}, {{{1, 0}, {9, 10}}}},
           credit{3, 100, 2, 1, 5000},
-          credit_query{3, 101, 6000},
+          heartbeat{3, 101, 6000, gap_cause::overflow},
           directory_head{77}};
 }
 
 inline bytes record_of(const message& m, std::uint8_t version = version_max) {
   return encode(m, version).value();
+}
+
+inline std::string joined(const batch_parts& parts) {
+  std::string all;
+  for (const bytes& part : parts) all += part.view();
+  return all;
+}
+
+inline bytes make_batch(const batch_head& head, std::span<const bytes> records) {
+  batch_parts parts{encode_head(head, records.size())};
+  parts.insert(parts.end(), records.begin(), records.end());
+  return bytes(joined(parts));
 }
 
 inline bytes batch_of(const std::vector<message>& all, batch_head head = {version_max, 1, 0}) {
@@ -93,12 +107,11 @@ inline std::uint32_t number_of(const message& m) {
 }
 inline const std::size_t small_bytes = small(0).size();
 
-/// A link with a window of four messages, a queue of eight, and batches of two.
+/// A link with a window of four messages, a queue of about eight, and batches of two.
 inline link_settings tight() {
   link_settings s;
   s.window_bytes = 4 * small_bytes;
-  s.queue_bytes_max = 8 * small_bytes;
-  s.reserve_bytes = 2 * small_bytes;
+  s.queue_bytes_max = s.headroom_bytes = 8 * (small_bytes + 64);
   s.batch_bytes = 2 * small_bytes;
   return s;
 }

@@ -3,52 +3,24 @@
 namespace gossamer::cluster {
 namespace {
 
-TEST(BatchQueue, MakesOneBatchPerTurn) {
-  batch_queue q(10 * small_bytes, {});
-  EXPECT_EQ(q.due(), time_point::max());
-  for (std::uint32_t i = 0; i < 3; ++i) q.push(small(i), 0, t0);
-  EXPECT_EQ(q.due(), t0);
-  EXPECT_EQ(q.take().size(), 3U);
-  EXPECT_TRUE(q.empty());
-  EXPECT_EQ(q.size_bytes(), 0U);
-}
-
-TEST(BatchQueue, SplitsBatchesAtTheirSizeAndKeepsTheOrder) {
-  batch_queue q(2 * small_bytes, {});
-  for (std::uint32_t i = 0; i < 5; ++i) q.push(small(i), 0, t0);
-  std::vector<batch_queue::waiting> all;
-  for (const std::size_t expected : {2, 2, 1}) {
-    EXPECT_EQ(q.next_bytes(), expected * small_bytes);
-    const auto batch = q.take();
-    EXPECT_EQ(batch.size(), expected);
-    all.insert(all.end(), batch.begin(), batch.end());
-  }
-  for (std::uint32_t i = 0; i < 5; ++i) EXPECT_EQ(all[i].record, small(i));
-}
-
-TEST(BatchQueue, WaitsForTheDelayUnlessTheBatchIsFull) {
-  batch_queue q(3 * small_bytes, 5ms);
-  q.push(small(0), 0, t0);
-  q.push(small(1), 0, t0 + 4ms);
-  EXPECT_EQ(q.due(), t0 + 5ms);
-  q.push(small(2), 0, t0 + 4ms);
-  EXPECT_LE(q.due(), t0 + 4ms);
-}
-
-TEST(BatchQueue, SendsAMessageLargerThanABatchAlone) {
-  batch_queue q(small_bytes, {});
-  q.push(record_of(carried{layer::actors, bytes(std::string(1000, 'x'))}), 0, t0);
-  q.push(small(1), 0, t0);
-  EXPECT_EQ(q.take().size(), 1U);
-  EXPECT_EQ(q.take().size(), 1U);
-}
-
 class Link : public ::testing::Test {
  protected:
   error_code push(std::uint32_t number, priority how = priority::data) {
     return out_.push(small(number), 0, how, t0);
   }
-  Link() { out_.open(version_max, tight().window_bytes); }
+  Link() {
+    out_.open(version_max, tight().window_bytes);
+    resume(t0);
+  }
+  /// The first heartbeat on a connection, and its answer.
+  void resume(time_point now) {
+    out_.connection_opened();
+    EXPECT_TRUE(pass(now).empty());
+    EXPECT_EQ(out_.granted(in_.due(now).value(), now), 0U);
+    if (out_.queued_count() != 0) return;
+    EXPECT_TRUE(pass(now).empty());
+    EXPECT_TRUE(in_.due(now));
+  }
   /// Credit for that many small messages, of which so many have arrived.
   static credit freed(std::uint64_t count, std::uint64_t arrived) {
     return {1, arrived, 0, 0, count * small_bytes};
@@ -56,10 +28,14 @@ class Link : public ::testing::Test {
   /// Sends what the window allows, and passes it to the receiver.
   std::vector<numbered> pass(time_point now = t0) {
     std::vector<numbered> all;
-    for (const bytes& content : out_.flush(now)) {
-      auto arrived = in_.accept(decode(content.view()).value(), now);
+    for (const batch_parts& parts : out_.flush(now)) {
+      auto b = decode(joined(parts)).value();
+      for (const message& m : b.of_the_link) {
+        const auto* const beat = std::get_if<heartbeat>(&m);
+        if (beat != nullptr && in_.heard(*beat) != 0) gaps_.push_back(beat->cause);
+      }
+      auto arrived = in_.accept(std::move(b), now);
       EXPECT_TRUE(arrived.has_value());
-      missed_ += arrived->lost;
       for (auto& m : arrived->messages) all.push_back(std::move(m));
     }
     in_.handed_over();
@@ -67,7 +43,7 @@ class Link : public ::testing::Test {
   }
   outgoing_link out_{tight(), version_max, 1};
   incoming_link in_{tight()};
-  std::uint64_t missed_ = 0;
+  std::vector<gap_cause> gaps_;
 };
 
 TEST_F(Link, SendsInOrderAndStopsAtTheWindow) {
@@ -87,7 +63,7 @@ TEST_F(Link, ContinuesWhenTheReceiverHasConsumed) {
   const auto c = in_.due(t0);
   ASSERT_TRUE(c);
   EXPECT_EQ(*c, freed(2, 4));
-  EXPECT_EQ(out_.granted(*c, t0), outgoing_link::damage{});
+  EXPECT_EQ(out_.granted(*c, t0), 0U);
   const auto next = pass();
   ASSERT_EQ(next.size(), 2U);
   EXPECT_EQ(number_of(next[0].what), 4U);
@@ -100,11 +76,11 @@ TEST_F(Link, GivesCreditForConsumedMessagesInAnyOrder) {
   const auto c = in_.due(t0);
   ASSERT_TRUE(c);
   EXPECT_EQ(*c, freed(3, 4));
-  EXPECT_EQ(out_.granted(*c, t0), outgoing_link::damage{});
+  EXPECT_EQ(out_.granted(*c, t0), 0U);
   EXPECT_EQ(out_.flying_bytes(), small_bytes);
-  EXPECT_EQ(pass().size(), 2U);  // the next batch has one more, for which there is no space
+  EXPECT_EQ(pass().size(), 3U);
   in_.consumed({1, 0}, t0);
-  EXPECT_EQ(in_.outstanding_bytes(), 2 * small_bytes);
+  EXPECT_EQ(in_.outstanding_bytes(), 3 * small_bytes);
 }
 
 TEST_F(Link, SendsNothingBeforeItKnowsTheWindow) {
@@ -115,7 +91,7 @@ TEST_F(Link, SendsNothingBeforeItKnowsTheWindow) {
   out.open(version_min, 1000);
   const auto batches = out.flush(t0 + 1h);
   ASSERT_EQ(batches.size(), 1U);
-  EXPECT_EQ(decode(batches[0].view())->head.version, version_min);
+  EXPECT_EQ(decode(joined(batches[0]))->head.version, version_min);
 }
 
 TEST_F(Link, DropsDataForALaneThatStandsStill) {
@@ -140,8 +116,8 @@ TEST_F(Link, DropsDataForALaneThatStandsStill) {
   const auto c = in_.due(t0 + 100ms);
   ASSERT_TRUE(c);
   EXPECT_EQ(*c, (credit{1, 4, 0, 1, small_bytes}));
-  EXPECT_EQ(out_.granted(*c, t0), (outgoing_link::damage{0, 1}));
-  EXPECT_EQ(out_.granted(*c, t0), outgoing_link::damage{});
+  EXPECT_EQ(out_.granted(*c, t0), 1U);
+  EXPECT_EQ(out_.granted(*c, t0), 0U);
   for (const std::uint64_t n : {0, 1, 3}) in_.consumed({1, n}, t0, set_of(held));
   EXPECT_EQ(in_.held_bytes(held), 0U);
   EXPECT_EQ(in_.outstanding_bytes(), 0U);
@@ -162,7 +138,7 @@ TEST_F(Link, WaitsForABusyLaneAndNotForOneThatStandsStill) {
   const auto c = in_.due(still_at);
   ASSERT_TRUE(c);
   EXPECT_EQ(c->free_bytes, 2 * small_bytes);
-  EXPECT_EQ(out_.granted(*c, still_at), outgoing_link::damage{});
+  EXPECT_EQ(out_.granted(*c, still_at), 0U);
   const auto more = pass(still_at);
   ASSERT_EQ(more.size(), 2U);
   EXPECT_EQ(in_.assign({1, 4}, busy, priority::data, still_at), lane_set{0});
@@ -180,15 +156,14 @@ TEST_F(Link, LetsALargeMessagePassALaneThatStandsStill) {
   const bytes large = record_of(carried{layer::actors, bytes(std::string(1000, 'x'))});
   ASSERT_FALSE(out_.push(large, 0, priority::data, t0));
   EXPECT_TRUE(pass().empty());
-  const auto asking = decode(out_.flush(t0 + 1s).at(0).view());
-  EXPECT_EQ(in_.queried(std::get<credit_query>(asking->of_the_link.at(0))), 0U);
-  EXPECT_EQ(out_.granted(*in_.due(t0 + 1s), t0 + 1s), outgoing_link::damage{});
+  EXPECT_TRUE(pass(t0 + 1s).empty());  // a heartbeat
+  EXPECT_EQ(out_.granted(*in_.due(t0 + 1s), t0 + 1s), 0U);
   EXPECT_EQ(pass(t0 + 1s).size(), 1U);
 }
 
 TEST_F(Link, ConfirmsMessagesOnlyWhenTheirLanesAreKnown) {
   ASSERT_FALSE(push(0));
-  (void)in_.accept(decode(out_.flush(t0).at(0).view()).value(), t0);
+  (void)in_.accept(decode(joined(out_.flush(t0).at(0))).value(), t0);
   EXPECT_EQ(in_.due(t0 + 1s)->position, 0U);
   in_.handed_over();
   EXPECT_EQ(in_.assign({1, 0}, 1, priority::data, t0), 1U);
@@ -204,20 +179,33 @@ TEST_F(Link, CarriesTheDirectoryHeadOfEachMessage) {
   EXPECT_EQ(heads, (std::vector<std::uint64_t>{7, 7, 7, 8}));
 }
 
-TEST_F(Link, RefusesMessagesWhenFullAndReportsWhenThereIsSpace) {
-  for (std::uint32_t i = 0; i < 8; ++i) ASSERT_FALSE(push(i));
-  EXPECT_EQ(push(8), errc::link_full);
-  EXPECT_TRUE(out_.degraded());
-  EXPECT_FALSE(push(9, priority::control));
-  EXPECT_FALSE(push(10, priority::control));
-  EXPECT_EQ(push(11, priority::control), errc::link_full);
-  EXPECT_EQ(out_.counters().refused, 2U);
+TEST_F(Link, SplitsBatchesAtTheirSize) {
+  for (std::uint32_t i = 0; i < 3; ++i) ASSERT_FALSE(push(i));
+  std::vector<std::uint64_t> counts;
+  for (const auto& parts : out_.flush(t0)) counts.push_back(decode(joined(parts))->count);
+  EXPECT_EQ(counts, (std::vector<std::uint64_t>{2, 1}));
+}
+
+TEST_F(Link, SlowsTheSourceOnlyWhileThePeerMakesProgress) {
+  for (std::uint32_t i = 0; i < 16; ++i) ASSERT_FALSE(push(i));
   ASSERT_EQ(pass().size(), 4U);
-  EXPECT_TRUE(out_.degraded());  // six wait, more than half of eight
-  for (const std::uint64_t n : {0, 1, 2, 3}) in_.consumed({1, n}, t0);
-  EXPECT_EQ(out_.granted(freed(4, 4), t0), outgoing_link::damage{});
-  ASSERT_EQ(pass().size(), 4U);
-  EXPECT_FALSE(out_.degraded());
+  EXPECT_GT(out_.pressure(t0), tight().queue_bytes_max);
+  const auto stalled_at = t0 + tight().stalled_after;
+  EXPECT_EQ(out_.progress_deadline(t0), stalled_at);
+  EXPECT_EQ(out_.pressure(stalled_at), 0U);
+  EXPECT_FALSE(out_.overflows(stalled_at));
+  EXPECT_TRUE(out_.overflows(t0 + tight().reconnect_within));
+  in_.consumed({1, 0}, stalled_at);
+  (void)out_.granted(in_.due(stalled_at).value(), stalled_at);
+  EXPECT_GT(out_.pressure(stalled_at), tight().queue_bytes_max);
+  EXPECT_FALSE(out_.overflows(t0 + tight().reconnect_within));
+}
+
+TEST_F(Link, OverflowsAtItsHardLimitWhateverThePeerDoes) {
+  for (std::uint32_t i = 0; i < 24; ++i) ASSERT_FALSE(push(i));
+  EXPECT_FALSE(out_.overflows(t0));
+  ASSERT_FALSE(push(24));
+  EXPECT_TRUE(out_.overflows(t0));
 }
 
 TEST_F(Link, DropsOptionalMessagesAsSoonAsOthersWait) {
@@ -229,12 +217,11 @@ TEST_F(Link, DropsOptionalMessagesAsSoonAsOthersWait) {
   EXPECT_FALSE(push(6));
 }
 
-TEST_F(Link, AcceptsOneMessageOfAnySizeWhenEmpty) {
+TEST_F(Link, SendsAMessageLargerThanTheWindowAlone) {
   const bytes large = record_of(carried{layer::actors, bytes(std::string(1000, 'x'))});
   ASSERT_FALSE(out_.push(large, 0, priority::data, t0));
-  EXPECT_EQ(push(1), errc::link_full);
-  EXPECT_EQ(pass().size(), 1U);
   ASSERT_FALSE(push(1));
+  EXPECT_EQ(pass().size(), 1U);
   EXPECT_TRUE(pass().empty());  // until that one is consumed
 }
 
@@ -243,61 +230,70 @@ TEST_F(Link, AsksAgainForLostCredit) {
   for (const auto& m : pass()) in_.consumed({1, m.sequence}, t0);
   ASSERT_TRUE(in_.due(t0));  // and never arrives
   EXPECT_EQ(out_.wake(), t0 + 1s);
-  const auto asking = out_.flush(t0 + 1s);
-  ASSERT_EQ(asking.size(), 1U);
-  const auto b = decode(asking[0].view());
-  EXPECT_EQ(b->count, 0U);
-  ASSERT_EQ(b->of_the_link, std::vector<message>{(credit_query{1, 4, 4 * small_bytes})});
-  EXPECT_EQ(in_.queried(std::get<credit_query>(b->of_the_link[0])), 0U);
+  EXPECT_TRUE(pass(t0 + 1s).empty());  // a heartbeat
   EXPECT_EQ(*in_.due(t0 + 1s), freed(4, 4));
-  EXPECT_EQ(out_.granted(freed(4, 4), t0 + 1s), outgoing_link::damage{});
+  EXPECT_EQ(out_.granted(freed(4, 4), t0 + 1s), 0U);
   EXPECT_EQ(pass(t0 + 1s).size(), 2U);
 }
 
-TEST_F(Link, ReportsTheNumberOfLostMessagesAtBothEnds) {
-  for (std::uint32_t i = 0; i < 4; ++i) ASSERT_FALSE(push(i));
-  EXPECT_EQ(out_.flush(t0).size(), 2U);  // both batches are lost
-  const auto asking = decode(out_.flush(t0 + 1s).at(0).view());
-  EXPECT_EQ(in_.queried(std::get<credit_query>(asking->of_the_link.at(0))), 4U);
-  EXPECT_EQ(out_.granted(*in_.due(t0 + 1s), t0 + 1s), (outgoing_link::damage{4, 0}));
-  EXPECT_EQ(out_.counters().lost, 4U);
-  EXPECT_EQ(out_.flying_bytes(), 0U);
-  ASSERT_FALSE(push(4));
-  EXPECT_EQ(pass().size(), 1U);
-  EXPECT_EQ(missed_, 0U);
+TEST_F(Link, ResendsWhatABrokenConnectionHasLost) {
+  for (std::uint32_t i = 0; i < 2; ++i) ASSERT_FALSE(push(i));
+  ASSERT_EQ(pass().size(), 2U);  // their credit is lost
+  for (std::uint32_t i = 2; i < 4; ++i) ASSERT_FALSE(push(i));
+  ASSERT_EQ(out_.flush(t0).size(), 1U);  // and this batch
+  out_.connection_lost();
+  EXPECT_FALSE(out_.is_working());
+  resume(t0);
+  const auto again = pass();
+  ASSERT_EQ(again.size(), 2U);
+  EXPECT_EQ(number_of(again[0].what), 2U);
+  EXPECT_EQ(out_.counters().resent, 2U);
+  EXPECT_TRUE(gaps_.empty());
 }
 
 TEST_F(Link, DeliversNothingTwice) {
-  for (std::uint32_t i = 0; i < 4; ++i) ASSERT_FALSE(push(i));
-  const auto batches = out_.flush(t0);
-  ASSERT_EQ(batches.size(), 2U);
-  EXPECT_EQ(in_.accept(decode(batches[1].view()).value(), t0)->lost, 2U);
-  EXPECT_TRUE(in_.accept(decode(batches[1].view()).value(), t0)->messages.empty());
-  EXPECT_TRUE(in_.accept(decode(batches[0].view()).value(), t0)->messages.empty());
-  EXPECT_EQ(in_.counters().duplicates, 4U);
+  for (std::uint32_t i = 0; i < 2; ++i) ASSERT_FALSE(push(i));
+  const auto b = decode(joined(out_.flush(t0).at(0))).value();
+  EXPECT_EQ(in_.accept(b, t0)->messages.size(), 2U);
+  EXPECT_TRUE(in_.accept(b, t0)->messages.empty());
+  EXPECT_EQ(in_.counters().duplicates, 2U);
 }
 
-TEST_F(Link, StartsANewSessionAfterALostConnection) {
+TEST_F(Link, RefusesABatchAfterAMissingOne) {
   for (std::uint32_t i = 0; i < 4; ++i) ASSERT_FALSE(push(i));
-  const auto old = out_.flush(t0);
-  ASSERT_FALSE(push(4));
-  EXPECT_EQ(out_.connection_lost(2), 4U);
-  EXPECT_EQ(pass().size(), 1U);
-  EXPECT_TRUE(in_.accept(decode(old[0].view()).value(), t0)->messages.empty());
-  EXPECT_EQ(out_.granted(freed(4, 4), t0), outgoing_link::damage{});
-  EXPECT_EQ(out_.counters().odd_credits, 1U);
-  in_.consumed({1, 0}, t0);  // belongs to the old session, so it does not count for the new one
-  EXPECT_EQ(in_.due(t0 + 1s)->free_bytes, 0U);
+  const auto batches = out_.flush(t0);
+  EXPECT_EQ(in_.accept(decode(joined(batches.at(1))).value(), t0).error(), errc::out_of_order);
+}
+
+TEST_F(Link, CountsMissingBatchesOfAnEarlierVersionAsLost) {
+  const std::vector records{record_of(ack_expect{}, 2)};
+  EXPECT_EQ(in_.accept(decode(make_batch({2, 1, 3}, records).view()).value(), t0)->lost, 3U);
+}
+
+TEST_F(Link, TellsThePeerOnceWhyItHasDiscardedMessages) {
+  for (std::uint32_t i = 0; i < 6; ++i) ASSERT_FALSE(push(i));
+  EXPECT_EQ(out_.discard(gap_cause::overflow), 6U);
+  ASSERT_FALSE(push(6));
+  EXPECT_TRUE(pass().empty());  // the discarded ones use the window until the peer answers
+  (void)out_.granted(in_.due(t0).value(), t0);
+  EXPECT_EQ(number_of(pass(t0 + 1s).at(0).what), 6U);
+  EXPECT_EQ(gaps_, std::vector{gap_cause::overflow});
+}
+
+TEST_F(Link, ShowsAGapEvenIfNothingWaited) {
+  EXPECT_EQ(out_.discard(gap_cause::partition), 0U);
+  EXPECT_TRUE(pass().empty());
+  EXPECT_EQ(gaps_, std::vector{gap_cause::partition});
 }
 
 TEST_F(Link, IgnoresCreditForMessagesThatWereNotSent) {
   ASSERT_FALSE(push(0));
   EXPECT_EQ(pass().size(), 1U);
-  for (const credit& c : {credit{1, 9, 0, 0, 0}, credit{1, 1, 9, 0, 0}, credit{1, 1, 0, 9, 0},
-                          credit{1, 1, 0, 0, small_bytes + 1}}) {
-    EXPECT_EQ(out_.granted(c, t0), outgoing_link::damage{});
+  for (const credit& c :
+       {credit{1, 9, 0, 0, 0}, credit{1, 1, 0, 9, 0}, credit{1, 1, 0, 0, small_bytes + 1}}) {
+    EXPECT_EQ(out_.granted(c, t0), 0U);
   }
-  EXPECT_EQ(out_.counters().odd_credits, 4U);
+  EXPECT_EQ(out_.counters().odd_credits, 3U);
   EXPECT_EQ(out_.flying_bytes(), small_bytes);
 }
 

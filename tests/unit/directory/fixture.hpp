@@ -89,8 +89,6 @@ class cluster {
     run(a, [&](auto& d) { return d.link_lost(now_, id(b)); });
     run(b, [&](auto& d) { return d.link_lost(now_, id(a)); });
   }
-  /// True if the link refuses the frame because it is full.
-  std::function<bool(std::size_t from, const send&)> refuses;
   /// Sees each frame before it reaches a node. If it returns false, the frame is lost.
   std::function<bool(std::size_t from, std::size_t to, std::string& frame)> tap;
 
@@ -163,10 +161,6 @@ class cluster {
     recounted.insert(recounted.end(), todo.recounted.begin(), todo.recounted.end());
     for (const send& s : todo.sends) {
       const std::size_t to = s.to.high - 1;
-      if (refuses && refuses(at, s)) {
-        run(at, [&](auto& d) { return d.frame_refused(now_, s); });
-        continue;
-      }
       if (chance(faults.loss)) continue;
       deliver_later(at, to, s);
       if (chance(faults.duplication)) deliver_later(at, to, s);

@@ -313,58 +313,5 @@ TEST_F(DirectoryRules, BugUnsubscribeStorm) {
   EXPECT_EQ(c[1].head(), before);
 }
 
-TEST(DirectoryLink, SendsRefusedChangesAgain) {
-  cluster c(2);
-  c.meet_all();
-  c.pass(100ms);
-  bool full = true;
-  c.refuses = [&](std::size_t from, const send&) { return full && from == 1; };
-  c.join(1, room("a"));
-  c.run(1, [&](auto& d) { return d.flush(c.now()); });
-  c.pass(300ms);
-  EXPECT_FALSE(c[0].said(c.id(1), room("a").hash));
-  EXPECT_FALSE(c[1].everybody_has(c[1].head()));
-  full = false;
-  c.pass(300ms);
-  EXPECT_EQ(c.targets(0, {room("a")}), std::vector<std::size_t>{1});
-  EXPECT_TRUE(c.all_synced());
-  EXPECT_TRUE(c[1].everybody_has(c[1].head()));
-  EXPECT_EQ(c[1].counted().syncs_sent, 0U);
-}
-
-TEST(DirectoryLink, FallsBackToASyncIfRefusedChangesAreTooOld) {
-  settings s;
-  s.window = 8;
-  cluster c(2, s);
-  c.meet_all();
-  c.pass(100ms);
-  bool full = true;
-  c.refuses = [&](std::size_t from, const send&) { return full && from == 1; };
-  for (int i = 0; i < 20; ++i) {
-    c.join(1, room("room " + std::to_string(i)));
-    c.pass(20ms);
-  }
-  full = false;
-  c.pass(500ms);
-  EXPECT_TRUE(c.all_synced());
-  EXPECT_TRUE(c.agree(0, 1));
-  EXPECT_EQ(c[1].counted().syncs_sent, 1U);
-}
-
-TEST(DirectoryLink, RepeatsARefusedAck) {
-  cluster c(2);
-  c.meet_all();
-  c.pass(100ms);
-  bool full = true;
-  c.refuses = [&](std::size_t from, const send&) { return full && from == 0; };
-  c.join(1, room("a"));
-  c.run(1, [&](auto& d) { return d.flush(c.now(), true); });
-  c.pass(50ms);
-  full = false;
-  EXPECT_FALSE(c[1].everybody_has(c[1].head()));
-  c.pass(200ms);
-  EXPECT_TRUE(c[1].everybody_has(c[1].head()));
-}
-
 }  // namespace
 }  // namespace gossamer::directory

@@ -5,6 +5,7 @@
 #include <array>
 #include <chrono>
 #include <functional>
+#include <gossamer/cluster.hpp>
 #include <gossamer/parser.hpp>
 #include <gossamer/server.hpp>
 #include <gossamer/testing.hpp>
@@ -79,6 +80,16 @@ TEST(Pages, Recovery) {
   // end
   gossamer::testing::server io(how);
   EXPECT_TRUE(io.connect().connected());
+}
+
+TEST(Pages, Gaps) {
+  gossamer::server io(gossamer::options{});
+  // begin: gaps
+  io.cluster().on_gap([&io](const gossamer::gap& lost) {
+    if (lost.affects_clients) io.local().emit("reload");  // the clients fetch their state again
+  });
+  // end
+  EXPECT_FALSE(io.local().emit("reload"));
 }
 
 TEST(Pages, Order) {

@@ -58,7 +58,7 @@ TEST(ChunkedBodies, ArriveWholeAndNeverHoldTheLinkForLong) {
     const std::string body = text_of(size);
     const auto asked = pass(sender, receiver, sender.send(far_node, post_with(body)));
     EXPECT_EQ(asked.body, body) << size;
-    EXPECT_LE(asked.together, chunked_bodies::unread_max / part + 1) << size;
+    EXPECT_LE(asked.together, transport::stream_window_bytes / part + 1) << size;
     const auto answered =
         pass(sender, receiver,
              sender.send(far_node, forward_answer{7, "/socket.io/", 200, true, {}, bytes(body)}));
@@ -82,12 +82,12 @@ TEST(ChunkedBodies, OfSeveralStreamsAndNodesStayApart) {
 TEST(ChunkedBodies, WaitForCreditThatIsTrue) {
   chunked_bodies sender;
   const auto first = sender.send(far_node, post_with(text_of(20 * part)));
-  ASSERT_EQ(first.size(), chunked_bodies::unread_max / part);
+  ASSERT_EQ(first.size(), transport::stream_window_bytes / part);
   EXPECT_TRUE(
       sender.credited(near_node, {7, "/socket.io/", false, 1U << 30U}).empty());  // not its peer
   // Nobody can have read what was not sent.
   EXPECT_EQ(sender.credited(far_node, {7, "/socket.io/", false, ~std::uint64_t{0}}).size(),
-            chunked_bodies::unread_max / part);
+            transport::stream_window_bytes / part);
   sender.lose(far_node);
   EXPECT_TRUE(sender.credited(far_node, {7, "/socket.io/", false, 8 * part}).empty());
 }

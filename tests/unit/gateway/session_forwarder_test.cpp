@@ -128,7 +128,7 @@ TEST_F(Forwarding, SendsNoMoreForFalseCredit) {
   auto client = node->connect();
   const auto stream = send(client, "POST", std::string(900'000, 'x'));
   std::size_t sent = 0;
-  while (sent < detail::chunked_bodies::unread_max) {
+  while (sent < transport::stream_window_bytes) {
     sent += member->hears<forward_data>().payload.size();
   }
   for (int i = 1; i <= 100; ++i) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "runtime/links/legacy/link_handshake.hpp"
+#include "runtime/links/tls_handshake.hpp"
 
 #include <gtest/gtest.h>
 
@@ -16,8 +17,6 @@ namespace gossamer::links {
 
 using membership::aead_key;
 using membership::encryption;
-
-inline const time_point t0 = time_point(std::chrono::hours(1000));
 
 inline aead_key key_of(std::uint8_t fill) {
   aead_key key;
@@ -67,14 +66,28 @@ struct stream {
   }
 };
 
-class conversation {
+template <class Handshake>
+Handshake begin_handshake(link_end end, const peer_info& own, const link_keys& keys,
+                          random_source& random, std::size_t key_index = 0) {
+  if constexpr (std::is_same_v<Handshake, tls_handshake>) {
+    return tls_handshake(end, own, keys, key_index);
+  } else {
+    return link_handshake(end, own, keys, random);
+  }
+}
+
+template <class Handshake>
+class conversation_of {
  public:
-  conversation(const link_keys& dialler_keys, const link_keys& acceptor_keys,
-               const peer_info& dialler_card = card_of(1),
-               const peer_info& acceptor_card = card_of(2), std::uint64_t seed = 1)
+  conversation_of(const link_keys& dialler_keys, const link_keys& acceptor_keys,
+                  const peer_info& dialler_card = card_of(1),
+                  const peer_info& acceptor_card = card_of(2), std::uint64_t seed = 1,
+                  std::size_t key_index = 0)
       : random(seed),
-        dialler(link_end::dialler, dialler_card, dialler_keys, random, t0),
-        acceptor(link_end::acceptor, acceptor_card, acceptor_keys, random, t0) {}
+        dialler(begin_handshake<Handshake>(link_end::dialler, dialler_card, dialler_keys, random,
+                                           key_index)),
+        acceptor(
+            begin_handshake<Handshake>(link_end::acceptor, acceptor_card, acceptor_keys, random)) {}
 
   /// Carries bytes until both ends are silent.
   void run() {
@@ -90,8 +103,8 @@ class conversation {
   }
 
   seeded_random random;
-  link_handshake dialler;
-  link_handshake acceptor;
+  Handshake dialler;
+  Handshake acceptor;
   stream from_dialler;
   stream from_acceptor;
   std::size_t piece = 4096;  // the largest number of bytes that arrive at once
@@ -107,7 +120,7 @@ class conversation {
     from_acceptor.add(acceptor.take_output() + next_layer);
   }
   /// True if a byte arrived.
-  bool carry(link_handshake& from, stream& way, link_handshake& to) {
+  bool carry(handshake& from, stream& way, handshake& to) {
     way.add(from.take_output());
     bool moved = false;
     while (to.wanted() != 0 && !way.unread().empty()) {
@@ -120,5 +133,8 @@ class conversation {
     return moved;
   }
 };
+
+using conversation = conversation_of<link_handshake>;
+using tls_conversation = conversation_of<tls_handshake>;
 
 }  // namespace gossamer::links

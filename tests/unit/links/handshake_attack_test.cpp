@@ -59,13 +59,12 @@ TEST(LinkAttack, MissingBytesDoNotOpenALink) {
     c.from_dialler.cut = size;
     c.run();
     EXPECT_FALSE(c.is_open());
-    EXPECT_EQ(c.acceptor.tick(c.acceptor.deadline()).error(), errc::too_slow);
   }
   for (std::size_t size = 0; size < all.acceptor; ++size) {
     conversation c(keys_of({1}), keys_of({1}));
     c.from_acceptor.cut = size;
     c.run();
-    EXPECT_EQ(c.dialler.tick(c.dialler.deadline()).error(), errc::too_slow);
+    EXPECT_EQ(c.dialler.phase(), handshake_phase::talking);
   }
 }
 

@@ -65,8 +65,8 @@ std::string message(handshake_type type, std::string_view body) {
 TEST(HandshakeFormat, HasTheBytesOfThePage) {
   one_letter d('d');
   one_letter a('a');
-  link_handshake dialler(link_end::dialler, card_of(1), keys_of({1}), d, t0);
-  link_handshake acceptor(link_end::acceptor, card_of(2), keys_of({1}), a, t0);
+  link_handshake dialler(link_end::dialler, card_of(1), keys_of({1}), d);
+  link_handshake acceptor(link_end::acceptor, card_of(2), keys_of({1}), a);
   const auto carry = [](link_handshake& from, link_handshake& to) {
     const std::string said = from.take_output();
     give(to, said);
@@ -86,7 +86,7 @@ TEST(HandshakeFormat, HasTheBytesOfThePage) {
 TEST(HandshakeFormat, LaterVersionsCanAddFields) {
   const link_keys keys = keys_of({1});
   seeded_random random(1);
-  link_handshake acceptor(link_end::acceptor, card_of(2), keys, random, t0);
+  link_handshake acceptor(link_end::acceptor, card_of(2), keys, random);
   const key_share share(random);
   greeting later{7, keys.label_hash(), share.public_part(), keys.ids()};
   const std::string first = message(handshake_type::greeting, encode(later) + "more");

@@ -8,8 +8,13 @@
 namespace gossamer::links {
 namespace {
 
-TEST(LinkHandshake, TellsBothEndsWhoTheOtherIs) {
-  conversation c(keys_of({1}), keys_of({1}));
+template <class Conversation>
+class EachHandshake : public ::testing::Test {};
+using both_kinds = ::testing::Types<conversation, tls_conversation>;
+TYPED_TEST_SUITE(EachHandshake, both_kinds);
+
+TYPED_TEST(EachHandshake, TellsBothEndsWhoTheOtherIs) {
+  TypeParam c(keys_of({1}), keys_of({1}));
   c.run();
   ASSERT_TRUE(c.is_open());
   EXPECT_EQ(c.dialler.peer(), card_of(2));
@@ -29,8 +34,8 @@ TEST(LinkHandshake, GivesBothEndsTheSameNewKeys) {
 }
 
 /// The acceptor's next layer speaks as soon as the link is open.
-TEST(LinkHandshake, ReadsNoByteOfTheNextLayer) {
-  conversation c(keys_of({1}), keys_of({1}));
+TYPED_TEST(EachHandshake, ReadsNoByteOfTheNextLayer) {
+  TypeParam c(keys_of({1}), keys_of({1}));
   c.next_layer = "hello";
   c.run();
   ASSERT_TRUE(c.is_open());
@@ -39,9 +44,9 @@ TEST(LinkHandshake, ReadsNoByteOfTheNextLayer) {
   EXPECT_EQ(c.acceptor.wanted(), 0U);
 }
 
-TEST(LinkHandshake, TakesItsBytesInPiecesOfAnySize) {
+TYPED_TEST(EachHandshake, TakesItsBytesInPiecesOfAnySize) {
   for (std::size_t piece = 1; piece < 200; ++piece) {
-    conversation c(keys_of({1}), keys_of({1}));
+    TypeParam c(keys_of({1}), keys_of({1}));
     c.piece = piece;
     c.run();
     EXPECT_TRUE(c.is_open()) << piece;
@@ -94,10 +99,10 @@ TEST(LinkHandshake, TellsBothEndsThatTheirSecretsDiffer) {
             "refused: secret differs (its keys none, ours " + text_of(theirs.ids()) + ")");
 }
 
-TEST(LinkHandshake, TellsBothEndsThatTheirLabelsDiffer) {
+TYPED_TEST(EachHandshake, TellsBothEndsThatTheirLabelsDiffer) {
   for (const bool secret : {true, false}) {
-    conversation c(secret ? keys_of({1}) : keys_of({}),
-                   secret ? keys_of({1}, "staging") : keys_of({}, "staging"));
+    TypeParam c(secret ? keys_of({1}) : keys_of({}),
+                secret ? keys_of({1}, "staging") : keys_of({}, "staging"));
     c.run();
     EXPECT_EQ(c.dialler_error, errc::other_cluster);
     EXPECT_EQ(c.acceptor_error, errc::other_cluster);
@@ -105,8 +110,8 @@ TEST(LinkHandshake, TellsBothEndsThatTheirLabelsDiffer) {
   }
 }
 
-TEST(LinkHandshake, TellsBothEndsWhyTheAcceptorRefuses) {
-  conversation c(keys_of({1}), keys_of({1}));
+TYPED_TEST(EachHandshake, TellsBothEndsWhyTheAcceptorRefuses) {
+  TypeParam c(keys_of({1}), keys_of({1}));
   c.refusal = link_refusal::duplicate;
   c.run();
   EXPECT_EQ(c.dialler_error, errc::refused);
@@ -116,8 +121,8 @@ TEST(LinkHandshake, TellsBothEndsWhyTheAcceptorRefuses) {
   EXPECT_EQ(c.acceptor.refusal(), link_refusal::duplicate);
 }
 
-TEST(LinkHandshake, RefusesTheNodeItself) {
-  conversation c(keys_of({1}), keys_of({1}), card_of(1), card_of(1));
+TYPED_TEST(EachHandshake, RefusesTheNodeItself) {
+  TypeParam c(keys_of({1}), keys_of({1}), card_of(1), card_of(1));
   c.run();
   EXPECT_EQ(c.acceptor_error, errc::refused);
   EXPECT_EQ(c.dialler_error, errc::refused);
@@ -125,45 +130,27 @@ TEST(LinkHandshake, RefusesTheNodeItself) {
   EXPECT_EQ(c.acceptor.refusal(), link_refusal::same_node);
 }
 
-TEST(LinkHandshake, RefusesANodeWithoutACommonVersion) {
+TYPED_TEST(EachHandshake, RefusesANodeWithoutACommonVersion) {
   peer_info later = card_of(1);
   later.versions = {3, 4};
-  conversation c(keys_of({1}), keys_of({1}), later, card_of(2));
+  TypeParam c(keys_of({1}), keys_of({1}), later, card_of(2));
   c.run();
   EXPECT_EQ(c.dialler.refusal(), link_refusal::versions);
   EXPECT_EQ(c.acceptor.refusal(), link_refusal::versions);
 }
 
-TEST(LinkHandshake, FailsAtItsDeadline) {
-  conversation c(keys_of({1}), keys_of({1}));
-  for (link_handshake* silent : {&c.dialler, &c.acceptor}) {
-    EXPECT_EQ(silent->deadline(), t0 + link_handshake::patience);
-    EXPECT_TRUE(silent->tick(silent->deadline() - milliseconds(1)).has_value());
-    EXPECT_EQ(silent->tick(silent->deadline()).error(), errc::too_slow);
-    EXPECT_EQ(silent->why(), "is too slow");
-    EXPECT_EQ(silent->phase(), handshake_phase::failed);
-    EXPECT_EQ(silent->wanted(), 0U);
-  }
-}
-
-/// A peer cannot extend the handshake by sending one byte after the other.
-TEST(LinkHandshake, HasOneDeadlineForAllMessages) {
-  conversation c(keys_of({1}), keys_of({1}));
-  const std::string greeting = c.dialler.take_output();
-  for (const char byte : greeting) {
-    ASSERT_TRUE(c.acceptor.receive({&byte, 1}).has_value());
-    EXPECT_EQ(c.acceptor.deadline(), t0 + link_handshake::patience);
-  }
-}
-
-TEST(LinkHandshake, HasNoDeadlineOnceItIsOpen) {
-  conversation c(keys_of({1}), keys_of({1}));
-  c.run();
-  for (link_handshake* open : {&c.dialler, &c.acceptor}) {
-    EXPECT_EQ(open->deadline(), time_point::max());
-    EXPECT_TRUE(open->tick(t0 + std::chrono::hours(1)).has_value());
-    EXPECT_EQ(open->phase(), handshake_phase::open);
-  }
+TEST(LinkHandshake, IsRefusedIfBothEndsKnowTls) {
+  peer_info first = card_of(1);
+  peer_info second = card_of(2);
+  first.versions = second.versions = {};
+  conversation both(keys_of({1}), keys_of({1}), first, second);
+  both.run();
+  EXPECT_NE(both.dialler.phase(), handshake_phase::open);
+  EXPECT_NE(both.acceptor.phase(), handshake_phase::open);
+  EXPECT_TRUE(both.dialler_error == errc::downgrade || both.acceptor_error == errc::downgrade);
+  conversation one(keys_of({1}), keys_of({1}), first, card_of(2));
+  one.run();
+  EXPECT_TRUE(one.is_open());
 }
 
 }  // namespace

@@ -105,9 +105,9 @@ TEST(ClusterNode, JoinsThroughNodesOfOtherVersions) {
   }
   std::promise<std::string> heard;
   b.on_service([&] {
-    b.node().set_receiver([&](const cluster::receipt&, const cluster::message& m) {
+    b.receiver = [&](const cluster::receipt&, const cluster::message& m) {
       heard.set_value(std::string(std::get<cluster::carried>(m).payload.view()));
-    });
+    };
   });
   const node_id to = b.on_service([&] { return b.node().self().id; });
   a.on_service([&] {
@@ -117,6 +117,62 @@ TEST(ClusterNode, JoinsThroughNodesOfOtherVersions) {
   EXPECT_EQ(heard.get_future().get(), "hello");
 }
 
+std::uint64_t failures(test_node& at, errc why) {
+  return at.on_service([&] {
+    const auto& failed = at.node().links().counters().failed;
+    const auto found = failed.find(why);
+    return found == failed.end() ? 0 : found->second;
+  });
+}
+
+TEST(ClusterNode, RefusesTheOldHandshakeIfItIsTurnedOff) {
+  cluster_settings strict = test_settings("a");
+  strict.legacy_links = false;
+  test_node a(strict);
+  cluster_settings old = joining("b", a);
+  old.message_versions = {1, 2};
+  test_node b(old);
+  EXPECT_TRUE(eventually([&] { return failures(a, errc::legacy_off) > 0; }));
+  EXPECT_THAT(a.linked(), ElementsAre("a"));
+}
+
+TEST(ClusterNode, ReplacesTheLinksOfARemovedKeyWithoutAGap) {
+  test_node a(test_settings("a"));
+  test_node b(joining("b", a));
+  ASSERT_TRUE(eventually([&] { return a.linked() == names{"a", "b"}; }));
+  membership::aead_key before;
+  membership::aead_key next;
+  before.fill(7);
+  next.fill(9);
+  for (test_node* const each : {&a, &b}) {
+    ASSERT_TRUE(each->on_service([&] { return each->node().keys().add(next).has_value(); }));
+  }
+  for (test_node* const each : {&a, &b}) {
+    ASSERT_TRUE(each->on_service([&] { return each->node().keys().use(next).has_value(); }));
+  }
+  const auto opened = [&] { return a.on_service([&] { return a.node().view().links.opened; }); };
+  const auto opened_before = opened();
+  a.on_service([&] {
+    EXPECT_TRUE(a.node().keys().remove(before).has_value());
+    a.node().close_revoked_links();
+  });
+  EXPECT_TRUE(eventually([&] { return opened() > opened_before && a.linked().size() == 2; }));
+  EXPECT_EQ(a.gaps + b.gaps, 0);
+}
+
+TEST(ClusterNode, ClosesAConnectionWhoseHandshakeIsTooSlow) {
+  test_node a(test_settings("a"));
+  const int fd = ::socket(AF_INET, SOCK_STREAM, 0);
+  sockaddr_in to{};
+  to.sin_family = AF_INET;
+  to.sin_port = htons(a.at().port);
+  to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  ASSERT_EQ(::connect(fd, reinterpret_cast<const sockaddr*>(&to), sizeof to), 0);
+  ASSERT_EQ(::send(fd, "\x16\x03", 2, MSG_NOSIGNAL), 2);
+  EXPECT_TRUE(eventually([&] { return failures(a, errc::too_slow) == 1; }));
+  ::close(fd);
+}
+
 TEST(ClusterNode, DoesNotKnowNodesWithAnotherSecret) {
   test_node a(test_settings("a"));
   cluster_settings other = joining("b", a);
@@ -124,14 +180,7 @@ TEST(ClusterNode, DoesNotKnowNodesWithAnotherSecret) {
   key.fill(8);
   other.keys = membership::key_ring(key);
   test_node b(other);
-  const auto refusals = [&] {
-    return a.on_service([&] {
-      const auto& failed = a.node().links().counters().failed;
-      const auto found = failed.find(errc::secret_differs);
-      return found == failed.end() ? 0 : found->second;
-    });
-  };
-  EXPECT_TRUE(eventually([&] { return refusals() > 1; }));
+  EXPECT_TRUE(eventually([&] { return failures(a, errc::secret_differs) > 1; }));
   EXPECT_THAT(a.linked(), ElementsAre("a"));
   EXPECT_THAT(b.linked(), ElementsAre("b"));
 }

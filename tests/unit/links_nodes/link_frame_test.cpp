@@ -8,7 +8,7 @@ namespace {
 TEST(LinkFrame, BringsItsPartsInOrder) {
   frame_writer writer;
   writer.add_packet("one");
-  writer.add_batch({1, 2}, {3, 4}, "two");
+  writer.add_batch({1, 2}, {3, 4}, std::vector{bytes("t"), bytes("wo")});
   writer.add_packet("");
   const std::string bytes = writer.take(true);
   EXPECT_EQ(writer.size_bytes(), 0U);
@@ -28,7 +28,7 @@ TEST(LinkFrame, BringsItsPartsInOrder) {
 
 TEST(LinkFrame, IsRefusedIfItEndsEarly) {
   frame_writer writer;
-  writer.add_batch({1, 2}, {3, 4}, "batch");
+  writer.add_batch({1, 2}, {3, 4}, std::vector{bytes("batch")});
   const std::string bytes = writer.take(false);
   EXPECT_TRUE(read_frame(bytes.substr(0, 1)));  // a frame without parts
   for (std::size_t size = 2; size < bytes.size(); ++size) {

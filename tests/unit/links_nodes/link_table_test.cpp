@@ -53,20 +53,19 @@ TEST(LinkTable, DialsAStrangerOnceWhenSomethingWaitsForIt) {
   EXPECT_THAT(t.take(t0 + seconds(100)).dial, IsEmpty());
 }
 
-TEST(LinkTable, WaitsLongerAfterEachFailure) {
+TEST(LinkTable, DialsAMemberAtLeastEveryTwoSeconds) {
   link_table t = table(1);
   t.set_member(host(2), true, t0);
   std::vector<duration> pauses;
   time_point now = t0;
-  for (int i = 0; i < 6; ++i) {
+  for (int i = 0; i < 4; ++i) {
     EXPECT_THAT(t.take(now).dial, ElementsAre(host(2)));
     t.failed(host(2), now);
     static_cast<void>(t.take(now));
     pauses.push_back(t.wake() - now);
     now = t.wake();
   }
-  EXPECT_THAT(pauses, ElementsAre(seconds(1), seconds(2), seconds(4), seconds(8), seconds(10),
-                                  seconds(10)));
+  EXPECT_THAT(pauses, ElementsAre(seconds(1), seconds(2), seconds(2), seconds(2)));
 }
 
 TEST(LinkTable, DialsAtOnceUnlessTheLinkBrokeAtOnce) {

@@ -25,10 +25,10 @@ constexpr int orders = 4'000;  // of each node
 class server final : public cluster::port::receiver {
  public:
   explicit server(const cluster_settings& settings)
-      : node_(settings), port_(std::make_shared<node_port>(node_.lanes(), "app", settings.label)) {
+      : node_(settings),
+        port_(std::make_shared<node_port>(node_.lanes(), "app", settings.label, node_.signals)) {
     node_.on_service([this] {
-      node_.node().set_receiver(
-          [this](const auto& of, auto&& what) { port_->deliver(of, std::move(what)); });
+      node_.receiver = [this](const auto& of, auto&& what) { port_->deliver(of, std::move(what)); };
       port_->open(node_.node());
     });
     port_->set_receiver(this);
@@ -126,6 +126,7 @@ class server final : public cluster::port::receiver {
       port->handled(of, lanes);
     });
   }
+  void missed(const gap&) override { report("there is a gap"); }
   std::size_t room_size(std::string_view, std::string_view) override { return 7; }
 
   void report(const std::string& what) {

@@ -17,7 +17,7 @@ TEST(StreamBacklog, LeavesMostOfTheLinkToOthers) {
   std::uint64_t sent = 0;
   const auto send = [&](const cluster::message& next) {
     EXPECT_EQ(std::get<cluster::forward_data>(next).stream, sent++);
-    return !link.push(part, 0, priority::control, {});
+    EXPECT_FALSE(link.push(part, 0, priority::control, {}));
   };
 
   backlog.drain(link, send);
@@ -27,6 +27,7 @@ TEST(StreamBacklog, LeavesMostOfTheLinkToOthers) {
 
   // It gets its share again although the queue of the others never empties.
   link.open(1, stream_backlog::share_bytes);
+  (void)link.granted(cluster::credit{1}, {});
   (void)link.flush({});
   ASSERT_EQ(link.queued_count(), 10U);
   backlog.drain(link, send);

@@ -8,6 +8,7 @@
 #include "runtime/node/cluster_node.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <functional>
 #include <future>
 #include <memory>
@@ -42,7 +43,13 @@ inline cluster_settings test_settings(const std::string& name) {
 class test_node {
  public:
   explicit test_node(cluster_settings settings)
-      : runtime_(lane_options{.lanes = 1}, [](auto& config) { configure(config); }) {
+      : signals(std::make_shared<node_signals>(settings.link)),
+        runtime_(lane_options{.lanes = 1}, [](auto& config) { configure(config); }) {
+    cluster_node::listeners tell;
+    tell.message = [this](const cluster::receipt& of, cluster::message&& what) {
+      receiver(of, std::move(what));
+    };
+    tell.gap = [this](const gap&) { ++gaps; };
     on_service([&] {
       auto opened = cluster_node::open(
           runtime_.lanes(), std::move(settings),
@@ -50,7 +57,7 @@ class test_node {
             return std::make_unique<node_hub>(runtime_.system(), runtime_.lanes().service(),
                                               guard_limits{1U << 20U, 32U << 20U}, to);
           },
-          [](const membership::notice&) {});
+          std::move(tell), signals);
       if (opened) {
         node_ = std::move(*opened);
       } else {
@@ -104,6 +111,12 @@ class test_node {
   [[nodiscard]] cluster_node& node() { return *node_; }  // only on the service lane
   [[nodiscard]] lane_group& lanes() { return runtime_.lanes(); }
   [[nodiscard]] const std::string& complaint() const { return complaint_; }
+
+  const std::shared_ptr<node_signals> signals;
+  /// Only on the service lane.
+  std::function<void(const cluster::receipt&, cluster::message&&)> receiver =
+      [this](const auto& of, auto&&) { node_->handled(of); };
+  std::atomic<int> gaps{0};
 
  private:
   actor_runtime runtime_;

@@ -110,6 +110,8 @@ std::vector<call> calls_of_server_alone() {
       {"server::cluster", [](view& v) { (void)v.io->cluster(); }},
       {"cluster_handle::members", [](view& v) { (void)v.io->cluster().members(); }},
       {"cluster_handle::self", [](view& v) { (void)v.io->cluster().self(); }},
+      {"cluster_handle::on_gap",
+       rarely([](view& v) { v.io->cluster().on_gap([](const gap&) {}); })},
       {"cluster_handle::on_member",
        rarely([](view& v) { v.io->cluster().on_member([](const member&) {}); })},
       {"cluster_handle::register_actor",

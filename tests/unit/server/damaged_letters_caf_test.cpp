@@ -20,10 +20,10 @@ namespace {
 /// A node with no network: its frames go where `tell` puts them.
 struct lone_node {
   lone_node(node_id self, std::function<void(std::string)> tell) : id(self) {
-    actors->open(id, [tell = std::move(tell)](const node_id&, const bytes& frame, auto) {
-      tell(std::string(frame.view()));
-      return error_code();
-    });
+    actors->open(id, {.send = [tell = std::move(tell)](const node_id&, const bytes& frame, auto) {
+                   tell(std::string(frame.view()));
+                   return error_code();
+                 }});
   }
   ~lone_node() {
     on_service([this] { actors->close(); });

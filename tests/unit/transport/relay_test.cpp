@@ -45,7 +45,7 @@ class RelayedLink : public ::testing::Test {
   gossamer::testing::started_group lanes{1};
   const std::shared_ptr<silent_front> front = std::make_shared<silent_front>();
   std::optional<relayed_link> link;
-  const shared_frame step = frame_of(relay_step);
+  const shared_frame step = frame_of(stream_step_bytes);
 };
 
 // A front reports in steps. Less than one is no queue: otherwise a client that is relayed could not

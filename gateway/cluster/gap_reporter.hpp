@@ -1,0 +1,58 @@
+// Makes a server's gaps known: in the log, in a metric, and to the application.
+//
+// A lane that is held loses one event after the other. So gaps are reported at most once a second,
+// equal ones together, and every loss is followed by a report.
+//
+// Runs on: any thread.
+#pragma once
+
+#include "gossamer/gap.hpp"
+#include "gossamer/log.hpp"
+#include "runtime/base/time.hpp"
+#include "runtime/cluster/incoming_link.hpp"
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <tuple>
+#include <utility>
+
+namespace gossamer::detail {
+
+class gap_reporter final : public std::enable_shared_from_this<gap_reporter> {
+ public:
+  static constexpr milliseconds interval{1000};
+
+  /// Calls a function on the first lane after a time, or never if the server stops.
+  using later = std::function<void(milliseconds, std::function<void()>)>;
+  /// Gets the lanes whose clients may be affected. Runs on: the first lane.
+  using listener = std::function<void(const gap&, cluster::lane_set)>;
+  using counts = std::array<std::uint64_t, gap_cause_count>;
+
+  gap_reporter(logger log, later call_later, listener tell)
+      : log_(std::move(log)), call_later_(std::move(call_later)), tell_(std::move(tell)) {}
+
+  void report(const gap& what, cluster::lane_set lanes);
+  /// By cause.
+  [[nodiscard]] counts counted() const;
+
+ private:
+  using key = std::tuple<gap_cause, std::string, bool>;
+
+  void tell_later(milliseconds delay);
+  void tell_all();
+
+  const logger log_;
+  const later call_later_;
+  const listener tell_;
+  mutable std::mutex mutex_;
+  std::map<key, cluster::lane_set> waiting_;
+  counts counts_{};
+  bool is_scheduled_ = false;
+};
+
+}  // namespace gossamer::detail

@@ -1,0 +1,25 @@
+// HKDF-SHA256 (RFC 5869), by OpenSSL.
+//
+// Errors: a failure of OpenSSL itself fails a check.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <utility>
+
+namespace gossamer::links {
+
+void hkdf(std::string key, std::string salt, std::string info, std::span<std::uint8_t> out);
+
+template <std::size_t Size>
+[[nodiscard]] std::array<std::uint8_t, Size> hkdf(std::string key, std::string salt,
+                                                  std::string info) {
+  std::array<std::uint8_t, Size> out{};
+  hkdf(std::move(key), std::move(salt), std::move(info), out);
+  return out;
+}
+
+}  // namespace gossamer::links

@@ -1,0 +1,34 @@
+#include "runtime/node/backpressure.hpp"
+
+#include "runtime/lanes/lane.hpp"
+
+#include <utility>
+
+namespace gossamer::links {
+
+bool backpressure::admit(std::size_t size_bytes, cluster::priority how) {
+  const std::size_t waiting = waiting_bytes();
+  if (waiting >= bytes_max_) {
+    // The service lane has no clients, so it cannot slow down by not reading from them.
+    const bool can_pause = how != cluster::priority::optional && lane::current_group() != nullptr;
+    const bool pauses = can_pause && feeders_.pause(*lane::current());
+    const bool is_refused = how != cluster::priority::control &&
+                            (!can_pause || waiting >= bytes_max_ + headroom_bytes_);
+    if (pauses || is_refused) ++slowed_;
+    if (is_refused) return false;
+  }
+  admitted_bytes_ += size_bytes;
+  return true;
+}
+
+void backpressure::withdraw(std::size_t size_bytes) {
+  admitted_bytes_ -= size_bytes;
+  feeders_.resume();
+}
+
+void backpressure::settle(std::size_t link_bytes) {
+  link_bytes_ = link_bytes;
+  withdraw(std::exchange(passed_bytes_, 0));
+}
+
+}  // namespace gossamer::links

@@ -1,0 +1,49 @@
+// Slows the sources of a node's data while too much of it waits: on its way to the service lane,
+// and in the longest queue of a peer that makes progress.
+//
+// At `queue_bytes_max` a lane that sends stops reading from its clients until half is free.
+// Volatile events, and data of other threads, are refused. A lane is refused too after
+// `headroom_bytes` more. Control messages are never refused.
+//
+// Runs on: any thread, except where marked.
+#pragma once
+
+#include "runtime/cluster/link_settings.hpp"
+#include "runtime/lanes/paused_lanes.hpp"
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+
+namespace gossamer::links {
+
+class backpressure {
+ public:
+  explicit backpressure(const cluster::link_settings& limits)
+      : bytes_max_(limits.queue_bytes_max), headroom_bytes_(limits.headroom_bytes) {}
+
+  /// False if the data must not be sent. Otherwise it counts until `passed_on` or `withdraw`.
+  [[nodiscard]] bool admit(std::size_t size_bytes, cluster::priority how);
+  /// The data will not be sent after all.
+  void withdraw(std::size_t size_bytes);
+  /// The data is with the links, and counts until the next `settle`. Runs on: the service lane.
+  void passed_on(std::size_t size_bytes) { passed_bytes_ += size_bytes; }
+  /// `link_bytes` is `cluster::exchange::pressure`. Runs on: the service lane.
+  void settle(std::size_t link_bytes);
+
+  /// How often a lane was paused, or data was refused.
+  [[nodiscard]] std::uint64_t slowed() const { return slowed_; }
+
+ private:
+  [[nodiscard]] std::size_t waiting_bytes() const { return admitted_bytes_ + link_bytes_; }
+
+  const std::size_t bytes_max_;
+  const std::size_t headroom_bytes_;
+  std::atomic<std::size_t> admitted_bytes_{0};
+  std::atomic<std::size_t> link_bytes_{0};
+  std::size_t passed_bytes_ = 0;
+  std::atomic<std::uint64_t> slowed_{0};
+  paused_lanes feeders_{[this] { return waiting_bytes() <= bytes_max_ / 2; }};
+};
+
+}  // namespace gossamer::links

@@ -1,0 +1,255 @@
+#include "runtime/node/node_core.hpp"
+
+#include "runtime/node/partial_partition.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace gossamer::links {
+
+using cluster::link_event;
+using directory::member_change;
+using membership::address;
+using membership::member_record;
+using membership::notice_kind;
+
+namespace {
+
+constexpr duration reconcile_interval = seconds(30);
+
+std::optional<member_change> change_of(notice_kind kind) {
+  switch (kind) {
+    case notice_kind::up: return member_change::up;
+    case notice_kind::suspected: return member_change::suspected;
+    case notice_kind::recovered: return member_change::recovered;
+    case notice_kind::down: return member_change::down;
+    case notice_kind::left: return member_change::left;
+    case notice_kind::replaced: return member_change::replaced;
+    case notice_kind::updated: return member_change::updated;
+    default: return {};
+  }
+}
+
+directory::member directory_member(const member_record& r) {
+  directory::member m{r.id, r.epoch, {r.tag}};
+  m.tags.insert(m.tags.end(), r.former_tags.begin(), r.former_tags.end());
+  return m;
+}
+
+}  // namespace
+
+node_core::node_core(driver& owner, const core_settings& settings, random_source& random,
+                     time_point now)
+    : driver_(owner),
+      version_(settings.membership.metadata),
+      doubt_lasts_(settings.messages.link.unreachable_after),
+      swim_(settings.membership, random, now),
+      directory_(settings.rooms, directory_member(swim_.self()), random, now),
+      exchange_(settings.messages) {}
+
+// -- membership -----------------------------------------------------------------------------------
+
+void node_core::start(time_point now) {
+  reconcile_at_ = now + reconcile_interval;
+  carry_out(now, swim_.start(now));
+}
+
+void node_core::set_seeds(time_point now, std::vector<address> seeds) {
+  carry_out(now, swim_.seeds_resolved(now, std::move(seeds)));
+}
+
+void node_core::set_unwell(time_point now, bool is_unwell) {
+  carry_out(now, swim_.unwell(now, is_unwell));
+}
+
+void node_core::drain(time_point now) {
+  carry_out(now, swim_.drain(now));
+}
+
+void node_core::leave(time_point now) {
+  carry_out(now, swim_.leave(now));
+}
+
+void node_core::receive_packet(time_point now, const address& from, std::string_view packet,
+                               membership::channel via) {
+  carry_out(now, swim_.receive(now, from, packet, via));
+}
+
+const membership::member* node_core::living_at(const address& at) const {
+  const auto* m = swim_.holder(at);
+  return m != nullptr && m->is_live() ? m : nullptr;
+}
+
+void node_core::carry_out(time_point now, const membership::actions& todo) {
+  swim_wake_ = todo.wake;
+  driver_.transmit(todo);
+  for (const membership::notice& n : todo.notices) on_member(now, n);
+}
+
+void node_core::on_member(time_point now, const membership::notice& n) {
+  const member_record& r = n.about;
+  if (n.kind == notice_kind::up) exchange_.member_up({r.id, r.name}, now);
+  if (const auto change = change_of(n.kind)) {
+    carry_out(now, directory_.member_changed(now, *change, directory_member(r)));
+  }
+  switch (n.kind) {
+    case notice_kind::down:
+    case notice_kind::left:
+    case notice_kind::replaced:
+      exchange_.member_gone(r.id, n.kind != notice_kind::down);
+      unlinked_changed_ |= unlinked_.erase(r.id) != 0;
+      doubted_.erase(r.id);
+      if (n.kind == notice_kind::down) doubt(now, r.id);
+      refusing_.erase(r.id);
+      break;
+    case notice_kind::renewed:
+      own_updates_ = 0;
+      exchange_.renewed(now);
+      carry_out(now, directory_.renew(now, r.id, r.epoch));
+      [[fallthrough]];
+    case notice_kind::tag_changed: directory_.add_tag(r.tag); break;
+    default: break;
+  }
+  driver_.on_member(n);
+}
+
+// -- links ----------------------------------------------------------------------------------------
+
+void node_core::receive_batch(time_point now, const node_id& from, const node_id& to,
+                              std::string_view batch) {
+  if (to != self().id) return;  // for an earlier boot
+  const error_code failed = exchange_.receive(from, batch, now);
+  if (failed == cluster::errc::unknown_peer) return;
+  doubted_.erase(from);
+  refusing_.erase(from);
+  const auto* const m = failed ? swim_.find(from) : nullptr;
+  if (m != nullptr) driver_.close_link(m->record, failed);
+}
+
+void node_core::link_opened(time_point now, const address& at) {
+  if (const auto* m = living_at(at)) exchange_.connection_opened(m->record.id, now);
+}
+
+void node_core::link_alive(time_point now, const address& at) {
+  if (const auto* m = living_at(at)) carry_out(now, swim_.link_heard(now, m->record.id));
+}
+
+void node_core::link_transferred(time_point now, const address& at, bool incoming, bool outgoing) {
+  if (const auto* m = living_at(at)) exchange_.transferred(m->record.id, incoming, outgoing, now);
+}
+
+void node_core::link_broken(time_point now, const address& at) {
+  const auto* m = living_at(at);
+  if (m == nullptr) return;
+  const node_id id = m->record.id;
+  carry_out(now, swim_.link_broken(now, id));
+  exchange_.connection_lost(id, now);
+  carry_out(now, directory_.link_lost(now, id));
+}
+
+void node_core::link_refused(const address& at) {
+  const auto* const m = swim_.holder(at);
+  if (m == nullptr) return;
+  doubted_.erase(m->record.id);
+  if (m->is_live()) refusing_.insert(m->record.id);
+}
+
+void node_core::doubt(time_point now, const node_id& who) {
+  std::erase_if(doubted_, [now](const auto& one) { return one.second <= now; });
+  if (!refusing_.contains(who)) doubted_[who] = now + doubt_lasts_;
+}
+
+bool node_core::may_miss_messages(time_point now) const {
+  return exchange_.has_open_gap() ||
+         std::ranges::any_of(doubted_, [now](const auto& one) { return now < one.second; });
+}
+
+void node_core::on_link(time_point now, const cluster::link_notice& n) {
+  const auto* const m = swim_.find(n.peer);
+  const bool lives = m != nullptr && m->is_live();
+  switch (n.what) {
+    case link_event::timed_out:
+      if (!lives) break;
+      doubt(now, n.peer);
+      driver_.close_link(m->record, {});
+      break;
+    case link_event::missing: unlinked_changed_ |= lives && unlinked_.insert(n.peer).second; break;
+    case link_event::restored: unlinked_changed_ |= unlinked_.erase(n.peer) != 0; break;
+    case link_event::discarded: carry_out(now, directory_.link_lost(now, n.peer)); break;
+    case link_event::missed: carry_out(now, directory_.frames_lost(now, n.peer)); break;
+    case link_event::dropped:
+    case link_event::gap: break;
+  }
+  driver_.on_link(n);
+}
+
+void node_core::publish_unlinked(time_point now) {
+  const std::uint64_t before = self().incarnation;
+  const auto todo = swim_.set_metadata(now, metadata_of(version_, unlinked_.size()));
+  own_updates_ += self().incarnation - before;
+  carry_out(now, todo);
+}
+
+const membership::member* node_core::yields() const {
+  for (const node_id& id : unlinked_) {
+    const auto* const m = swim_.find(id);
+    const bool is_unreachable = exchange_.state_of(id) == cluster::link_state::unreachable;
+    if (m != nullptr && is_unreachable && yields_to(self(), m->record)) return m;
+  }
+  return nullptr;
+}
+
+// -- turns ----------------------------------------------------------------------------------------
+
+void node_core::carry_out(time_point now, const directory::actions& todo) {
+  directory_wake_ = todo.wake;
+  exchange_.set_directory_head(directory_.head());
+  for (const directory::send& s : todo.sends) {
+    const cluster::carried frame{cluster::layer::directory, s.frame};
+    // It fails only for a node that is no member, or that can read nothing of this one.
+    (void)exchange_.send(s.to, frame, cluster::priority::control, now);
+  }
+  driver_.on_directory(todo);
+}
+
+void node_core::tick(time_point now, std::uint64_t wall_microseconds, bool datagrams_read) {
+  if (now >= swim_wake_ && datagrams_read) carry_out(now, swim_.tick(now, wall_microseconds));
+  if (now >= directory_wake_) carry_out(now, directory_.tick(now));
+  if (now >= reconcile_at_) {
+    reconcile_at_ = now + reconcile_interval;
+    std::vector<directory::member> living;
+    for (const auto* m : swim_.live()) living.push_back(directory_member(m->record));
+    carry_out(now, directory_.reconcile(now, living));
+  }
+}
+
+void node_core::settle(time_point now) {
+  while (exchange_.wake() <= now) {
+    auto todo = exchange_.take(now);
+    for (const cluster::link_notice& n : todo.notices) on_link(now, n);
+    for (auto& d : todo.deliveries) deliver(now, std::move(d));
+    for (auto& one : todo.requests) one.call_requester();
+    for (auto& one : todo.acks) one.call_requester();
+    for (const auto& b : todo.batches) {
+      if (const auto* m = swim_.find(b.to)) driver_.transmit(m->record, b.parts);
+    }
+  }
+  if (std::exchange(unlinked_changed_, false)) publish_unlinked(now);
+}
+
+void node_core::deliver(time_point now, cluster::exchange_effects::delivery d) {
+  const auto* const frame = std::get_if<cluster::carried>(&d.what);
+  if (frame != nullptr && frame->whose == cluster::layer::directory) {
+    carry_out(now, directory_.receive(now, d.from, frame->payload.view()));
+    return exchange_.consumed(d.from, d.place, now);
+  }
+  if (d.head != 0) carry_out(now, directory_.depends(now, d.from, d.head));
+  driver_.on_message(std::move(d));
+}
+
+time_point node_core::wake() const {
+  return std::min({swim_wake_, directory_wake_, exchange_.wake(), reconcile_at_});
+}
+
+}  // namespace gossamer::links

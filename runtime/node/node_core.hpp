@@ -1,0 +1,142 @@
+// One boot of a node, without its sockets: connects membership, the room directory and the messages
+// between nodes. `cluster_node` runs it in a server, and the simulator in virtual time.
+//
+//     packets --> swim -+-> room_directory --> exchange --> batches
+//     batches ----------+--------------------> exchange --> messages, gaps, outcomes
+//
+// Pure: the driver reports what happens and the time, and gets the results through `driver`. It
+// calls `settle` at the end of each turn, and `tick` at `wake`.
+//
+// The rules between the parts:
+// - the exchange learns of a new member before the directory, and of a lost one after it;
+// - the directory's frames are messages like any other, and each message names the change of the
+//   directory that it depends on;
+// - while a link is broken, the peer's interest may change unseen, so the directory distrusts it.
+#pragma once
+
+#include "runtime/cluster/exchange.hpp"
+#include "runtime/directory/room_directory.hpp"
+#include "runtime/membership/swim.hpp"
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace gossamer::links {
+
+struct core_settings {
+  membership::settings membership;
+  directory::settings rooms;
+  cluster::exchange_settings messages;
+};
+
+class node_core {
+ public:
+  /// Its functions may call the core, except `settle`, and except those that change membership.
+  class driver {
+   public:
+    /// Sends the datagrams, and the packets for links.
+    virtual void transmit(const membership::actions& todo) = 0;
+    /// The batch may be lost if there is no link.
+    virtual void transmit(const membership::member_record& to,
+                          const cluster::batch_parts& batch) = 0;
+    /// Closes the connection to this member, and reports that with `link_broken`. `why` is empty
+    /// if it was silent.
+    virtual void close_link(const membership::member_record& to, error_code why) = 0;
+
+    /// The directory and the exchange know it already.
+    virtual void on_member(const membership::notice& n) = 0;
+    /// The core has sent the frames.
+    virtual void on_directory(const directory::actions& done) = 0;
+    virtual void on_link(const cluster::link_notice& n) = 0;
+    /// Report it to the exchange when it is consumed.
+    virtual void on_message(cluster::exchange_effects::delivery d) = 0;
+
+   protected:
+    ~driver() = default;
+  };
+
+  /// `owner` and `random` must outlive the core.
+  node_core(driver& owner, const core_settings& settings, random_source& random, time_point now);
+
+  // Membership.
+  void start(time_point now);
+  void set_seeds(time_point now, std::vector<membership::address> seeds);
+  void set_unwell(time_point now, bool is_unwell);
+  void drain(time_point now);
+  void leave(time_point now);
+
+  // What arrives.
+  void receive_packet(time_point now, const membership::address& from, std::string_view packet,
+                      membership::channel via);
+  /// `from` and `to` are the boots that the link frame names.
+  void receive_batch(time_point now, const node_id& from, const node_id& to,
+                     std::string_view batch);
+
+  // The link to the node at this address.
+  void link_opened(time_point now, const membership::address& at);
+  /// Something has arrived, and all lanes of that node had turned lately.
+  void link_alive(time_point now, const membership::address& at);
+  /// See `cluster::exchange::transferred`.
+  void link_transferred(time_point now, const membership::address& at, bool incoming,
+                        bool outgoing);
+  void link_broken(time_point now, const membership::address& at);
+  /// Its machine refuses connections, so the process has ended.
+  void link_refused(const membership::address& at);
+
+  /// Membership only acts if `datagrams_read`: after a pause, the answers of others must count
+  /// before any member is suspected.
+  void tick(time_point now, std::uint64_t wall_microseconds, bool datagrams_read = true);
+  /// Delivers what has arrived, and sends what waits.
+  void settle(time_point now);
+  [[nodiscard]] time_point wake() const;
+
+  /// Carries out what a call of `directory()` has returned.
+  void carry_out(time_point now, const directory::actions& todo);
+  [[nodiscard]] directory::room_directory& directory() { return directory_; }
+  [[nodiscard]] const directory::room_directory& directory() const { return directory_; }
+  [[nodiscard]] cluster::exchange& exchange() { return exchange_; }
+  [[nodiscard]] const cluster::exchange& exchange() const { return exchange_; }
+  [[nodiscard]] const membership::swim& swim() const { return swim_; }
+  [[nodiscard]] const membership::member_record& self() const { return swim_.self(); }
+  /// Null if no member has this address.
+  [[nodiscard]] const membership::member* living_at(const membership::address& at) const;
+
+  /// The unreachable member because of which this node must be unready, or null. See
+  /// partial_partition.hpp.
+  [[nodiscard]] const membership::member* yields() const;
+  /// True while a gap is open, or a node is silent that may be alive behind a partition. Such a
+  /// node counts as dead after `link_settings::unreachable_after`.
+  [[nodiscard]] bool may_miss_messages(time_point now) const;
+  /// Grows when others may have taken this node for dead.
+  [[nodiscard]] std::uint64_t refutations() const { return self().incarnation - own_updates_; }
+
+ private:
+  void carry_out(time_point now, const membership::actions& todo);
+  void on_member(time_point now, const membership::notice& n);
+  void on_link(time_point now, const cluster::link_notice& n);
+  void deliver(time_point now, cluster::exchange_effects::delivery d);
+  void doubt(time_point now, const node_id& who);
+  void publish_unlinked(time_point now);
+
+  driver& driver_;
+  const std::string version_;
+  const duration doubt_lasts_;
+  membership::swim swim_;
+  directory::room_directory directory_;
+  cluster::exchange exchange_;
+
+  std::set<node_id> unlinked_;             // members whose link is missing
+  std::set<node_id> refusing_;             // members whose process has ended
+  std::map<node_id, time_point> doubted_;  // silent nodes, until when
+  bool unlinked_changed_ = false;
+  std::uint64_t own_updates_ = 0;  // incarnations that only brought new metadata
+  time_point swim_wake_ = time_point::max();
+  time_point directory_wake_ = time_point::max();
+  time_point reconcile_at_ = time_point::max();
+};
+
+}  // namespace gossamer::links

@@ -1,0 +1,27 @@
+// Two members are up, but have no link with each other. Clients must not be on both, so one of them
+// turns unready. Each node publishes by gossip how many links it lacks, and both apply one rule:
+// the node that lacks more yields, and with equal numbers the one with the greater name. So a node
+// that reaches nobody takes no other one out of service, and one node always stays.
+//
+// Pure.
+#pragma once
+
+#include "runtime/membership/record.hpp"
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+namespace gossamer::links {
+
+/// A member's metadata: `0.1.0`, or `0.1.0 unlinked=2`.
+[[nodiscard]] std::string metadata_of(std::string_view version, std::size_t unlinked);
+[[nodiscard]] std::string_view version_in(std::string_view metadata);
+[[nodiscard]] std::size_t unlinked_in(std::string_view metadata);
+
+/// True if `self` must turn unready because it cannot reach `other`. A node that publishes no
+/// number, or that leaves anyway, makes nobody unready.
+[[nodiscard]] bool yields_to(const membership::member_record& self,
+                             const membership::member_record& other);
+
+}  // namespace gossamer::links

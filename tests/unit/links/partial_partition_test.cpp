@@ -1,0 +1,36 @@
+#include "runtime/node/partial_partition.hpp"
+
+#include <gtest/gtest.h>
+
+namespace gossamer::links {
+namespace {
+
+membership::member_record node(const std::string& name, std::size_t unlinked) {
+  membership::member_record r;
+  r.name = name;
+  r.metadata = metadata_of("1.2.3", unlinked);
+  return r;
+}
+
+TEST(PartialPartition, KeepsTheVersionReadable) {
+  EXPECT_EQ(metadata_of("1.2.3", 0), "1.2.3");
+  EXPECT_EQ(version_in(metadata_of("1.2.3", 12)), "1.2.3");
+  EXPECT_EQ(unlinked_in(metadata_of("1.2.3", 12)), 12U);
+  EXPECT_EQ(unlinked_in("1.2.3 unlinked=x"), 0U);
+}
+
+TEST(PartialPartition, ExactlyOneOfTwoYields) {
+  for (std::size_t a = 1; a <= 3; ++a) {
+    for (std::size_t b = 1; b <= 3; ++b) {
+      EXPECT_EQ(yields_to(node("a", a), node("b", b)), a > b);
+      EXPECT_EQ(yields_to(node("b", b), node("a", a)), a <= b);
+    }
+  }
+}
+
+TEST(PartialPartition, NobodyYieldsToANodeThatPublishesNoNumber) {
+  EXPECT_FALSE(yields_to(node("b", 1), node("a", 0)));
+}
+
+}  // namespace
+}  // namespace gossamer::links

@@ -1,0 +1,60 @@
+#include "runtime/lanes/actor_runtime_caf.hpp"
+#include "runtime/node/backpressure.hpp"
+
+#include <gtest/gtest.h>
+
+#include <future>
+
+namespace gossamer::links {
+namespace {
+
+using cluster::priority;
+
+class Backpressure : public ::testing::Test {
+ protected:
+  ~Backpressure() override { (void)runtime_.stop(seconds(5)); }
+  bool on_lane(const std::function<bool(lane&)>& what) {
+    std::promise<bool> result;
+    lane& first = runtime_.lanes().at(std::size_t{0});
+    (void)first.post([&] { result.set_value(what(first)); });
+    return result.get_future().get();
+  }
+  bool admits_on_lane(std::size_t size, priority how = priority::data) {
+    return on_lane([&](lane&) { return pressure_.admit(size, how); });
+  }
+  bool is_paused() {
+    return on_lane([](lane& l) { return gossamer::is_paused(l); });
+  }
+
+  actor_runtime runtime_{lane_options{.lanes = 1}};
+  backpressure pressure_{{.queue_bytes_max = 100, .headroom_bytes = 50}};
+};
+
+TEST_F(Backpressure, RefusesDataOfOtherThreadsAtTheLimit) {
+  EXPECT_TRUE(pressure_.admit(100, priority::data));
+  EXPECT_FALSE(pressure_.admit(1, priority::data));
+  EXPECT_TRUE(pressure_.admit(1, priority::control));
+  pressure_.passed_on(101);
+  pressure_.settle(100);
+  EXPECT_FALSE(pressure_.admit(1, priority::data));
+  pressure_.settle(99);
+  EXPECT_TRUE(pressure_.admit(1, priority::data));
+  EXPECT_EQ(pressure_.slowed(), 2U);
+}
+
+TEST_F(Backpressure, PausesALaneUntilHalfIsFree) {
+  pressure_.settle(100);
+  EXPECT_FALSE(admits_on_lane(10, priority::optional));
+  EXPECT_FALSE(is_paused());
+  EXPECT_TRUE(admits_on_lane(50));
+  EXPECT_TRUE(is_paused());
+  EXPECT_FALSE(admits_on_lane(1));
+  pressure_.passed_on(50);
+  pressure_.settle(51);
+  EXPECT_TRUE(is_paused());
+  pressure_.settle(50);
+  EXPECT_FALSE(is_paused());
+}
+
+}  // namespace
+}  // namespace gossamer::links
