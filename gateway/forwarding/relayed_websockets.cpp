@@ -31,7 +31,12 @@ void way_to_other_node::received(std::string data) {
   early_ += data;
 }
 void way_to_other_node::sent(std::uint64_t total) {
-  if (begun_) port->send_to(peer, cluster::forward_credit{stream, engine, true, total});
+  if (!begun_) return;
+  // In the next turn, so that the credit of all relays of a lane shares one batch.
+  (void)home.post(
+      [port = port, to = peer, credit = cluster::forward_credit{stream, engine, true, total}] {
+        port->send_to(to, credit);
+      });
 }
 void way_to_other_node::closed() {
   closed_ = true;

@@ -229,8 +229,10 @@ void node_links::on_failed(link_attempt& which, error_code code, std::string_vie
   };
   const bool is_usual =
       code == errc::other_key || says(link_refusal::same_node) || says(link_refusal::duplicate);
-  home_.log().write(is_usual ? log_level::debug : log_level::info, "peer {} {}",
-                    which.address().text(), why);
+  auto level = is_usual ? log_level::debug : log_level::info;
+  // Such a node never becomes a member, so no other warning follows.
+  if (code == errc::legacy_off && brake_.lets("legacy", home_.now())) level = log_level::warn;
+  home_.log().write(level, "peer {} {}", which.address().text(), why);
   if (which.end() == link_end::dialler) {
     drop_packets(which.address());
     table_.failed(which.address(), home_.now());

@@ -16,6 +16,7 @@
 
 #include "gossamer/log.hpp"
 #include "runtime/lanes/lane.hpp"
+#include "runtime/lanes/log_brake.hpp"
 #include "runtime/links/link_attempt.hpp"
 #include "runtime/links/link_carrier.hpp"
 #include "runtime/links/link_frame.hpp"
@@ -174,6 +175,7 @@ class node_links final : private link_listener::owner,
   time_point armed_for_{};
   std::map<membership::address, outbox> waiting_;  // only those with something to send
   link_counters counters_;
+  log_brake brake_;
   bool lanes_turn_ = true;
   bool cut_ = false;
 };

@@ -269,19 +269,15 @@ const cases = {
     await sleep(2 * margin + seconds * 500);
   },
 
-  /** All links break once a second. What was on its way may be lost, nothing comes twice, and afterwards all is well. */
+  /** All links break once a second. Nothing is lost, and nothing comes twice. */
   async resets(crowd, seconds) {
     const ports = crowd.nodes.map((node) => node.nodePort);
-    const from = performance.now();
     if (!resetLinks(ports)) return { skip: 'this kernel does not close the connections of others (ss -K)' };
-    const outage = crowd.cut(undefined, from);
     for (let i = 0; i < seconds; i++) {
       await sleep(1000);
       resetLinks(ports);
     }
     await formed(crowd.nodes);
-    outage.to = performance.now();
-    await crowd.begin(crowd.gone());
     await sleep(2 * margin + seconds * 500);
   },
 };

@@ -11,6 +11,9 @@ export const secret = 'the secret that the nodes of this test share';
 
 const ports_per_node = 5; // three apps, operators, peers
 
+const folders = [];
+process.once('exit', () => folders.forEach((folder) => rmSync(folder, { recursive: true, force: true })));
+
 export class Cluster {
   /** The latest process of each node, in the order of names and addresses. */
   nodes = [];
@@ -21,7 +24,7 @@ export class Cluster {
   constructor({ ownHosts = false } = {}) {
     this.ownHosts = ownHosts;
     this.folder = mkdtempSync(path.join(tmpdir(), 'gossamer-cluster-'));
-    process.once('exit', () => rmSync(this.folder, { recursive: true, force: true }));
+    folders.push(this.folder);
   }
 
   /** Starts one node for each of `programs`, named a, b and so on. They may not have found each other yet. */
