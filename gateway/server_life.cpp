@@ -20,8 +20,8 @@ namespace {
 // If the server did not end in time, a handler that has held a lane this long is reported as the
 // cause.
 constexpr milliseconds reported_hold_min{100};
-// What a node needs to tell the others that it leaves.
-constexpr milliseconds goodbye_max{1500};
+// What a node needs at most to send its last messages, and to tell the others that it leaves.
+constexpr milliseconds goodbye_max{8'000};
 
 // Does not wait for a lane that is late: that lane closes its connections later, at the latest when
 // it ends.

@@ -5,7 +5,7 @@
 #include "runtime/links/verdict.hpp"
 #include "runtime/node/cluster_node.hpp"
 #include "runtime/node/membership_news.hpp"
-#include "runtime/node/partial_partition.hpp"
+#include "runtime/node/node_metadata.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>

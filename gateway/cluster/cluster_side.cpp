@@ -88,12 +88,11 @@ void cluster_side::drain() {
 }
 
 bool cluster_side::has_joined() const {
-  constexpr seconds search_max{5};
   if (host_ == nullptr) return true;
   const auto now = view();
   if (now == nullptr) return false;
   return now->members.size() > 1 || !host_->looks_for_others() ||
-         clock::now() - now->members.front().since >= search_max;
+         clock::now() - now->members.front().since >= links::node_core::search_max;
 }
 
 bool cluster_side::others_stay() const {

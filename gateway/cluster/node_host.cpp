@@ -25,7 +25,7 @@ namespace {
 
 // Reading the state of the last start may take some time on a busy disk.
 constexpr duration start_time_max = seconds(60);
-constexpr duration last_messages_take = seconds(1);
+constexpr duration last_messages_take = cluster::link_settings{}.reconnect_within;
 constexpr int unwell_exit_code = 70;  // EX_SOFTWARE
 
 struct all_hosts {
@@ -246,11 +246,11 @@ void node_host::leave(const std::string& scope) {
 void node_host::say_goodbye_when_idle() {
   const auto is_idle = [](const auto& port) { return port->is_idle(); };
   if (!actors_->is_idle() || !std::all_of(ports_.begin(), ports_.end(), is_idle) ||
-      !node_->is_idle()) {
+      !node_->has_flushed()) {
     if (lanes_.service().now() < goodbye_->at_last) {
       return lanes_.service().arm(*this, milliseconds(10));
     }
-    lanes_.options().log.info("cluster: this node leaves before all its messages are confirmed");
+    lanes_.options().log.warn("cluster: this node leaves before all its messages are confirmed");
   }
   node_->leave(std::exchange(goodbye_, std::nullopt)->done);
 }

@@ -108,7 +108,8 @@ std::optional<std::uint8_t> common_version(const known_versions& a, const known_
 
 bytes encode_hello(const hello& h) {
   return written(hello_bytes, std::uint8_t{0}, little_endian, h.versions.oldest, h.versions.newest,
-                 h.window_bytes, h.asks);
+                 h.window_bytes,
+                 static_cast<std::uint8_t>((h.asks ? 1U : 0U) | (h.was_apart ? 2U : 0U)));
 }
 
 bool is_hello(std::string_view input) {
@@ -123,6 +124,7 @@ result<hello> decode_hello(std::string_view input) {
   hello h;
   in(kind, order, h.versions.oldest, h.versions.newest, h.window_bytes, flags);
   h.asks = (flags & 1U) != 0;
+  h.was_apart = (flags & 2U) != 0;
   const bool has_versions = h.versions.oldest != 0 && h.versions.oldest <= h.versions.newest;
   if (!in.check(kind == 0 && order == little_endian && has_versions)) return errc::malformed;
   return h;

@@ -50,6 +50,8 @@ struct hello {
   std::uint64_t window_bytes = 0;
   /// The sender does not have the other node's hello, and sends nothing else before it has it.
   bool asks = false;
+  /// The sender had been running for a while when it first learnt of the other node.
+  bool was_apart = false;
   bool operator==(const hello&) const = default;
 };
 [[nodiscard]] bytes encode_hello(const hello& h);

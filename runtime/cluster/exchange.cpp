@@ -38,12 +38,13 @@ const exchange::peer* exchange::living(const node_id& id) const {
   return at == peers_.end() || !at->second.health ? nullptr : &at->second;
 }
 
-void exchange::member_up(const member& who, time_point now) {
+void exchange::member_up(const member& who, time_point now, bool was_apart) {
   if (living(who.id) != nullptr) return;
   auto at = peers_.find(who.id);
   if (at == peers_.end()) {
     outgoing_link out(settings_.link, settings_.versions.newest, ++last_session_);
     at = peers_.emplace(who.id, peer{who, std::move(out), incoming_link(settings_.link)}).first;
+    at->second.was_apart = was_apart;
   } else {
     open_gaps_[who.id] = gap_cause::partition;
   }
@@ -61,6 +62,7 @@ bool exchange::can_read(const peer& p) const {
 error_code exchange::meet(peer& p, std::string_view hello_bytes) {
   const auto its = decode_hello(hello_bytes);
   if (!its) return its.error();
+  if (!p.its_hello && p.was_apart && its->was_apart) open_gaps_[p.who.id] = gap_cause::partition;
   p.its_hello = *its;
   if (its->asks) p.greet_at = time_point::min();
   const auto version = common_version(settings_.versions, its->versions);

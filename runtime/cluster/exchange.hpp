@@ -99,7 +99,9 @@ class exchange {
       : settings_(settings), requests_(settings_.requests), acks_(settings_.acks) {}
 
   // Members.
-  void member_up(const member& who, time_point now);
+  /// `was_apart`: this node may have served clients without that member. If that is true for both
+  /// when they first meet, both get a gap.
+  void member_up(const member& who, time_point now, bool was_apart = false);
   /// The member is dead. `for_ever`: it has left, or a later boot has replaced it. Otherwise both
   /// nodes get a gap if it returns.
   void member_gone(const node_id& who, bool for_ever);
@@ -182,6 +184,7 @@ class exchange {
     std::optional<link_health> health{};  // only while the peer is a member
     std::optional<hello> its_hello{};
     time_point greet_at = time_point::min();  // when it gets our hello next
+    bool was_apart = false;
     bool touched = false;
     time_point due = time_point::max();
     std::size_t held_bytes = 0;  // what waits for it, or is not confirmed by it

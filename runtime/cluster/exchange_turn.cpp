@@ -86,7 +86,8 @@ void exchange::greet(peer& p, time_point now) {
   const bool asks = !p.its_hello.has_value();
   p.greet_at = asks ? now + settings_.link.heartbeat_interval : time_point::max();
   effects_.batches.push_back(
-      {p.who.id, {encode_hello({settings_.versions, settings_.link.window_bytes, asks})}});
+      {p.who.id,
+       {encode_hello({settings_.versions, settings_.link.window_bytes, asks, p.was_apart})}});
 }
 
 void exchange::serve(peer& p, time_point now) {

@@ -1,6 +1,6 @@
 // Whether the link to a member works, and for how long it has not.
 //
-// Pure. A link works from the peer's first answer on a connection until that connection ends.
+// Pure. A link works from `outgoing_link::is_working` until its connection ends.
 //
 //     working --lost--> connecting --5 s--> missing --30 s--> unreachable
 //        ^------------------'------------------'------------------'

@@ -113,6 +113,7 @@ std::uint64_t outgoing_link::granted(const credit& c, time_point now) {
 
 void outgoing_link::connection_lost() {
   resuming_ = true;
+  if (sent_ > confirmed_) works_from_ = confirmed_ + 1;
   next_ = confirmed_;
   next_bytes_ = confirmed_bytes_;
 }

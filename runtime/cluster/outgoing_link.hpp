@@ -68,8 +68,9 @@ class outgoing_link {
   /// Gives up all messages, and returns their number. The peer sees a gap even if there are none.
   std::uint64_t discard(gap_cause why);
 
-  /// True if the peer has answered on this connection.
-  [[nodiscard]] bool is_working() const { return !resuming_; }
+  /// True if the peer has answered on this connection, and has confirmed one of the messages that
+  /// the last connection lost. A path may carry heartbeats, but no large packets.
+  [[nodiscard]] bool is_working() const { return !resuming_ && confirmed_ >= works_from_; }
   [[nodiscard]] bool is_stalled(time_point now) const;
   /// The bytes that should slow the sources: what waits, unless the peer is stalled.
   [[nodiscard]] std::size_t pressure(time_point now) const;
@@ -87,7 +88,8 @@ class outgoing_link {
   }
   /// Messages that were sent and may not have arrived.
   [[nodiscard]] std::uint64_t unconfirmed() const { return next_ - confirmed_; }
-  /// The numbers of the next message to send, and of the next one to be pushed.
+  /// The numbers of the next message to be confirmed, sent, and pushed.
+  [[nodiscard]] std::uint64_t confirmed() const { return confirmed_; }
   [[nodiscard]] std::uint64_t next() const { return next_; }
   [[nodiscard]] std::uint64_t end() const { return confirmed_ + kept_.size(); }
   [[nodiscard]] std::uint64_t window_bytes() const { return window_bytes_.value_or(0); }
@@ -121,7 +123,8 @@ class outgoing_link {
   std::uint64_t confirmed_bytes_ = 0;
   std::uint64_t next_ = 0;
   std::uint64_t next_bytes_ = 0;
-  std::uint64_t sent_ = 0;  // the highest `next_` so far
+  std::uint64_t sent_ = 0;        // the highest `next_` so far
+  std::uint64_t works_from_ = 0;  // see `is_working`
   std::uint64_t end_bytes_ = 0;
   std::uint64_t free_bytes_ = 0;  // no longer use the window
 

@@ -100,6 +100,7 @@ bool lane_core::has_work() noexcept {
 
 void lane_core::look(bool waits) noexcept {
   if (waits) mark.set_idle();
+  take_resumes();  // first, so that the lane reads once before a delivery can pause it again
   listens = paused_on == 0;
   if (listens) ears.look_begins();
   if (waits) offer_to_wake();
@@ -112,7 +113,6 @@ void lane_core::look(bool waits) noexcept {
 void lane_core::turn() {
   const auto began = self.now();
   mark.set_busy_since(began);
-  take_resumes();
   // Deliveries first: what was posted before a client sent something is then done before that is
   // read. So a handler that was just added gets the client's next event.
   run_deliveries();

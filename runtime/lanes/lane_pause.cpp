@@ -33,7 +33,16 @@ bool paused_lanes::pause(lane& feeder) noexcept {
 void paused_lanes::resume() noexcept {
   if (!any_.load()) return;
   const std::lock_guard lock(mutex_);
-  if (!is_relieved_()) return;
+  if (is_relieved_()) wake_all();
+}
+
+void paused_lanes::release() noexcept {
+  if (!any_.load()) return;
+  const std::lock_guard lock(mutex_);
+  wake_all();
+}
+
+void paused_lanes::wake_all() noexcept {
   for (const auto& feeder : waiting_) {
     feeder->core().resumes.fetch_add(1);
     feeder->core().wake();

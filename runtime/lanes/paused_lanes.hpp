@@ -24,8 +24,12 @@ class paused_lanes {
   bool pause(lane& feeder) noexcept;
   /// Call it when the queue has become shorter. Any thread.
   void resume() noexcept;
+  /// The lanes read again, although the queue may be full. Any thread.
+  void release() noexcept;
 
  private:
+  void wake_all() noexcept;
+
   const std::function<bool()> is_relieved_;
   std::mutex mutex_;
   std::vector<std::shared_ptr<lane>> waiting_;  // their group may have ended

@@ -26,9 +26,12 @@ void backpressure::withdraw(std::size_t size_bytes) {
   feeders_.resume();
 }
 
-void backpressure::settle(std::size_t link_bytes) {
+void backpressure::settle(std::size_t link_bytes, time_point now) {
   link_bytes_ = link_bytes;
   withdraw(std::exchange(passed_bytes_, 0));
+  if (now - released_at_ < (waiting_bytes() < bytes_max_ ? pause_min : pause_max)) return;
+  released_at_ = now;
+  feeders_.release();
 }
 
 }  // namespace gossamer::links

@@ -5,6 +5,10 @@
 // Volatile events, and data of other threads, are refused. A lane is refused too after
 // `headroom_bytes` more. Control messages are never refused.
 //
+// Half of the queue can take minutes on a slow link, and the lane's other clients would time out.
+// So it also reads again, until its next event, after `pause_min` if the queue has space, and
+// after `pause_max` in any case.
+//
 // Runs on: any thread, except where marked.
 #pragma once
 
@@ -19,6 +23,9 @@ namespace gossamer::links {
 
 class backpressure {
  public:
+  static constexpr duration pause_min = milliseconds(100);
+  static constexpr duration pause_max = seconds(3);
+
   explicit backpressure(const cluster::link_settings& limits)
       : bytes_max_(limits.queue_bytes_max), headroom_bytes_(limits.headroom_bytes) {}
 
@@ -29,7 +36,7 @@ class backpressure {
   /// The data is with the links, and counts until the next `settle`. Runs on: the service lane.
   void passed_on(std::size_t size_bytes) { passed_bytes_ += size_bytes; }
   /// `link_bytes` is `cluster::exchange::pressure`. Runs on: the service lane.
-  void settle(std::size_t link_bytes);
+  void settle(std::size_t link_bytes, time_point now);
 
   /// How often a lane was paused, or data was refused.
   [[nodiscard]] std::uint64_t slowed() const { return slowed_; }
@@ -42,6 +49,7 @@ class backpressure {
   std::atomic<std::size_t> admitted_bytes_{0};
   std::atomic<std::size_t> link_bytes_{0};
   std::size_t passed_bytes_ = 0;
+  time_point released_at_{};
   std::atomic<std::uint64_t> slowed_{0};
   paused_lanes feeders_{[this] { return waiting_bytes() <= bytes_max_ / 2; }};
 };

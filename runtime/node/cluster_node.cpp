@@ -43,7 +43,7 @@ cluster_node::cluster_node(lane_group& lanes, cluster_settings settings, listene
       signals_(std::move(signals)) {}
 
 cluster_node::~cluster_node() {
-  signals_->pressure.settle(0);
+  signals_->pressure.settle(0, home_.now());
   signals_->may_miss_messages = false;
 }
 
@@ -211,7 +211,7 @@ void cluster_node::flush() {
     const std::unique_ptr<bool, decltype(end)> also_if_it_throws(&is_settling_, end);
     core_->settle(now);
   }
-  signals_->pressure.settle(core_->exchange().pressure());
+  signals_->pressure.settle(core_->exchange().pressure(), now);
   signals_->may_miss_messages = core_->may_miss_messages(now);
   finish_publications();
   const auto published = publications_.empty() ? time_point::max() : publications_.front().until;

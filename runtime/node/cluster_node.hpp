@@ -131,9 +131,8 @@ class cluster_node final : private link_events,
   [[nodiscard]] const cluster::outgoing_link* link_to(const node_id& id) const {
     return core_->exchange().outgoing(id);
   }
-  /// True if all members have confirmed all messages of this node, except those whose link is
-  /// missing.
-  [[nodiscard]] bool is_idle() const;
+  /// See `node_core::has_flushed`.
+  [[nodiscard]] bool has_flushed() { return core_->has_flushed(); }
   /// These members are told to let sockets join rooms.
   void expect(std::span<const node_id> who, std::span<const directory::room_key> rooms);
   /// The requester is called once, in a later turn; never if too many requests are pending.

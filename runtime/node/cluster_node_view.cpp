@@ -67,15 +67,6 @@ cluster_view cluster_node::view() const {
   return all;
 }
 
-bool cluster_node::is_idle() const {
-  return std::ranges::all_of(core_->swim().live(), [&](const membership::member* m) {
-    const auto* const out = link_to(m->record.id);
-    const bool is_hopeless =
-        core_->exchange().state_of(m->record.id) > cluster::link_state::connecting;
-    return out == nullptr || is_hopeless || out->queued_count() + out->unconfirmed() == 0;
-  });
-}
-
 void cluster_node::count_dropped(const cluster::link_notice& n) {
   constexpr std::size_t names_max = 1024;
   if (n.count == 0) return;

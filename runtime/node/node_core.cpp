@@ -1,5 +1,6 @@
 #include "runtime/node/node_core.hpp"
 
+#include "runtime/node/node_metadata.hpp"
 #include "runtime/node/partial_partition.hpp"
 
 #include <algorithm>
@@ -44,6 +45,8 @@ node_core::node_core(driver& owner, const core_settings& settings, random_source
     : driver_(owner),
       version_(settings.membership.metadata),
       doubt_lasts_(settings.messages.link.unreachable_after),
+      gossip_takes_(3 * settings.membership.timing.gossip_interval),
+      apart_from_(now + search_max),
       swim_(settings.membership, random, now),
       directory_(settings.rooms, directory_member(swim_.self()), random, now),
       exchange_(settings.messages) {}
@@ -67,8 +70,29 @@ void node_core::drain(time_point now) {
   carry_out(now, swim_.drain(now));
 }
 
+std::vector<node_id> node_core::unconfirming() {
+  if (!last_sent_) {
+    auto& ends = last_sent_.emplace();
+    for (const auto* m : swim_.live()) ends[m->record.id] = exchange_.outgoing(m->record.id)->end();
+  }
+  std::vector<node_id> ids;
+  for (const auto& [id, end] : *last_sent_) {
+    const auto* const out = exchange_.outgoing(id);
+    if (out != nullptr && out->confirmed() < end && !refusing_.contains(id)) ids.push_back(id);
+  }
+  return ids;
+}
+
+bool node_core::has_flushed() {
+  return std::ranges::all_of(unconfirming(),
+                             [this](const auto& id) { return unlinked_.contains(id); });
+}
+
 void node_core::leave(time_point now) {
-  carry_out(now, swim_.leave(now));
+  unsent_ = unconfirming();
+  if (unsent_.empty()) return carry_out(now, swim_.leave(now));
+  publish_metadata(now);
+  leave_at_ = std::min(leave_at_, now + gossip_takes_);
 }
 
 void node_core::receive_packet(time_point now, const address& from, std::string_view packet,
@@ -89,7 +113,7 @@ void node_core::carry_out(time_point now, const membership::actions& todo) {
 
 void node_core::on_member(time_point now, const membership::notice& n) {
   const member_record& r = n.about;
-  if (n.kind == notice_kind::up) exchange_.member_up({r.id, r.name}, now);
+  if (n.kind == notice_kind::up) exchange_.member_up({r.id, r.name}, now, now >= apart_from_);
   if (const auto change = change_of(n.kind)) {
     carry_out(now, directory_.member_changed(now, *change, directory_member(r)));
   }
@@ -102,6 +126,9 @@ void node_core::on_member(time_point now, const membership::notice& n) {
       doubted_.erase(r.id);
       if (n.kind == notice_kind::down) doubt(now, r.id);
       refusing_.erase(r.id);
+      if (n.kind == notice_kind::left && has_unsent_for(r.metadata, self().id)) {
+        driver_.on_link({r.id, link_event::gap, 0, gap_cause::unreachable});
+      }
       break;
     case notice_kind::renewed:
       own_updates_ = 0;
@@ -184,9 +211,9 @@ void node_core::on_link(time_point now, const cluster::link_notice& n) {
   driver_.on_link(n);
 }
 
-void node_core::publish_unlinked(time_point now) {
+void node_core::publish_metadata(time_point now) {
   const std::uint64_t before = self().incarnation;
-  const auto todo = swim_.set_metadata(now, metadata_of(version_, unlinked_.size()));
+  const auto todo = swim_.set_metadata(now, metadata_of(version_, unlinked_.size(), unsent_));
   own_updates_ += self().incarnation - before;
   carry_out(now, todo);
 }
@@ -215,6 +242,10 @@ void node_core::carry_out(time_point now, const directory::actions& todo) {
 
 void node_core::tick(time_point now, std::uint64_t wall_microseconds, bool datagrams_read) {
   if (now >= swim_wake_ && datagrams_read) carry_out(now, swim_.tick(now, wall_microseconds));
+  if (now >= leave_at_) {
+    leave_at_ = time_point::max();
+    carry_out(now, swim_.leave(now));
+  }
   if (now >= directory_wake_) carry_out(now, directory_.tick(now));
   if (now >= reconcile_at_) {
     reconcile_at_ = now + reconcile_interval;
@@ -235,7 +266,7 @@ void node_core::settle(time_point now) {
       if (const auto* m = swim_.find(b.to)) driver_.transmit(m->record, b.parts);
     }
   }
-  if (std::exchange(unlinked_changed_, false)) publish_unlinked(now);
+  if (std::exchange(unlinked_changed_, false)) publish_metadata(now);
 }
 
 void node_core::deliver(time_point now, cluster::exchange_effects::delivery d) {
@@ -249,7 +280,7 @@ void node_core::deliver(time_point now, cluster::exchange_effects::delivery d) {
 }
 
 time_point node_core::wake() const {
-  return std::min({swim_wake_, directory_wake_, exchange_.wake(), reconcile_at_});
+  return std::min({swim_wake_, directory_wake_, exchange_.wake(), leave_at_, reconcile_at_});
 }
 
 }  // namespace gossamer::links

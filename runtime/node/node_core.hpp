@@ -20,6 +20,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -35,6 +36,9 @@ struct core_settings {
 
 class node_core {
  public:
+  /// A node that has found no other for this time serves clients alone.
+  static constexpr duration search_max = seconds(5);
+
   /// Its functions may call the core, except `settle`, and except those that change membership.
   class driver {
    public:
@@ -67,6 +71,11 @@ class node_core {
   void set_seeds(time_point now, std::vector<membership::address> seeds);
   void set_unwell(time_point now, bool is_unwell);
   void drain(time_point now);
+  /// For a node that will leave: true if it is useless to wait any longer for the confirmation of
+  /// what was sent before the first call.
+  [[nodiscard]] bool has_flushed();
+  /// Members that have not confirmed these messages get a gap. To tell them delays the goodbye by
+  /// three rounds of gossip.
   void leave(time_point now);
 
   // What arrives.
@@ -120,22 +129,28 @@ class node_core {
   void on_link(time_point now, const cluster::link_notice& n);
   void deliver(time_point now, cluster::exchange_effects::delivery d);
   void doubt(time_point now, const node_id& who);
-  void publish_unlinked(time_point now);
+  void publish_metadata(time_point now);
+  [[nodiscard]] std::vector<node_id> unconfirming();
 
   driver& driver_;
   const std::string version_;
   const duration doubt_lasts_;
+  const duration gossip_takes_;
+  const time_point apart_from_;
   membership::swim swim_;
   directory::room_directory directory_;
   cluster::exchange exchange_;
 
-  std::set<node_id> unlinked_;             // members whose link is missing
-  std::set<node_id> refusing_;             // members whose process has ended
-  std::map<node_id, time_point> doubted_;  // silent nodes, until when
+  std::set<node_id> unlinked_;                                 // members whose link is missing
+  std::set<node_id> refusing_;                                 // members whose process has ended
+  std::map<node_id, time_point> doubted_;                      // silent nodes, until when
+  std::optional<std::map<node_id, std::uint64_t>> last_sent_;  // the ends of the links
+  std::vector<node_id> unsent_;
   bool unlinked_changed_ = false;
   std::uint64_t own_updates_ = 0;  // incarnations that only brought new metadata
   time_point swim_wake_ = time_point::max();
   time_point directory_wake_ = time_point::max();
+  time_point leave_at_ = time_point::max();
   time_point reconcile_at_ = time_point::max();
 };
 

@@ -8,16 +8,7 @@
 
 #include "runtime/membership/record.hpp"
 
-#include <cstddef>
-#include <string>
-#include <string_view>
-
 namespace gossamer::links {
-
-/// A member's metadata: `0.1.0`, or `0.1.0 unlinked=2`.
-[[nodiscard]] std::string metadata_of(std::string_view version, std::size_t unlinked);
-[[nodiscard]] std::string_view version_in(std::string_view metadata);
-[[nodiscard]] std::size_t unlinked_in(std::string_view metadata);
 
 /// True if `self` must turn unready because it cannot reach `other`. A node that publishes no
 /// number, or that leaves anyway, makes nobody unready.

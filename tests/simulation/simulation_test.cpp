@@ -100,6 +100,37 @@ TEST_F(FaultyLinks, OneOfTwoNodesWithoutALinkTurnsUnreadyAndBothHaveAGap) {
   EXPECT_TRUE(unready().empty());
 }
 
+TEST_F(FaultyLinks, ANodeThatStartsInAPartitionCausesAGapAndOneThatFindsTheOthersNone) {
+  world_.crash(3);
+  world_.run_for(seconds(20));
+  world_.boot(3);
+  world_.run_for(seconds(10));
+  EXPECT_TRUE(nodes_.gaps().empty());
+  world_.crash(3);
+  world_.net().set_groups({0, 0, 0, 1});
+  world_.boot(3);
+  world_.run_for(seconds(20));
+  world_.net().heal();
+  world_.run_for(seconds(30));
+  EXPECT_EQ(nodes_.gaps(), (std::map<std::size_t, std::size_t>{{0, 1}, {1, 1}, {2, 1}, {3, 3}}));
+}
+
+TEST_F(FaultyLinks, ANodeThatLeavesGivesAGapOnlyToThoseThatLackItsMessages) {
+  world_.net().block_links(0, 1, true);
+  world_.run_for(seconds(10));
+  const auto only_n1_is_owed = [this] {
+    const auto owes = [this](std::size_t to) {
+      const auto* out = nodes_.running(0)->exchange().outgoing(nodes_.running(to)->self());
+      return out->confirmed() != out->end();
+    };
+    return owes(1) && !owes(2) && !owes(3);
+  };
+  ASSERT_TRUE(world_.run_until_true(world_.now() + seconds(10), only_n1_is_owed));
+  world_.leave(0);
+  world_.run_for(seconds(5));
+  EXPECT_EQ(nodes_.gaps(), (std::map<std::size_t, std::size_t>{{1, 1}}));
+}
+
 TEST_F(FaultyLinks, OneBadNodeMakesNoOtherUnready) {
   for (const std::size_t other : {1, 2, 3}) world_.net().block_links(0, other, true);
   const std::vector<std::size_t> bad{0};

@@ -165,7 +165,7 @@ void wired_node::on_directory(const directory::actions& done) {
 time_point wired_node::oldest_unconfirmed(const node_id& peer) {
   auto& written = written_[peer];
   const auto* const out = exchange().outgoing(peer);
-  const std::uint64_t confirmed = out == nullptr ? 0 : out->next() - out->unconfirmed();
+  const std::uint64_t confirmed = out == nullptr ? 0 : out->confirmed();
   while (!written.empty() && written.front().first <= confirmed) written.pop_front();
   return written.empty() ? now_ : written.front().second;
 }

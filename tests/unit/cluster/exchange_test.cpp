@@ -28,7 +28,7 @@ class Exchange : public ::testing::Test {
         auto effects = one.take(now_);
         for (auto& b : effects.batches) {
           moved = true;
-          if (i == silent || b.to == id(silent)) continue;
+          if (i == silent || b.to == id(silent) || joined(b.parts).size() > mtu_) continue;
           ASSERT_FALSE(node(b.to.low).receive(id(i), joined(b.parts), now_));
         }
         for (auto& d : effects.deliveries) delivered_[i].push_back(std::move(d));
@@ -78,6 +78,7 @@ class Exchange : public ::testing::Test {
     SetUp();
   }
 
+  std::size_t mtu_ = bounds::batch_bytes_max;  // larger batches are lost
   exchange_settings settings_;
   std::map<std::uint64_t, exchange> nodes_;
   std::map<std::uint64_t, std::vector<exchange_effects::delivery>> delivered_;
@@ -371,6 +372,19 @@ TEST_F(Exchange, ReportsAGapAtBothEndsOnlyWhenADeadNodeReturns) {
   EXPECT_EQ(heard_by(2), "ab");
   EXPECT_EQ(gaps_at(1), std::vector{gap_cause::partition});
   EXPECT_EQ(gaps_at(2), std::vector{gap_cause::partition});
+}
+
+TEST_F(Exchange, CountsALinkThatCarriesOnlyHeartbeatsAsMissing) {
+  ASSERT_FALSE(say(1, 2, std::string(4000, 'x')));
+  mtu_ = 1500;
+  for (int i = 0; i < 12; ++i) {
+    pass(500ms);
+    pass(2500ms, 2);
+    reconnect(1, 2);
+  }
+  EXPECT_EQ(count_at(1, link_event::missing), 1);
+  EXPECT_EQ(gaps_at(1).at(0), gap_cause::unreachable);
+  EXPECT_EQ(gaps_at(2).at(0), gap_cause::unreachable);
 }
 
 TEST_F(Exchange, ReportsAGapIfThePeerHasForgottenThisNode) {

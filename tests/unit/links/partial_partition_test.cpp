@@ -1,5 +1,7 @@
 #include "runtime/node/partial_partition.hpp"
 
+#include "runtime/node/node_metadata.hpp"
+
 #include <gtest/gtest.h>
 
 namespace gossamer::links {
@@ -17,6 +19,15 @@ TEST(PartialPartition, KeepsTheVersionReadable) {
   EXPECT_EQ(version_in(metadata_of("1.2.3", 12)), "1.2.3");
   EXPECT_EQ(unlinked_in(metadata_of("1.2.3", 12)), 12U);
   EXPECT_EQ(unlinked_in("1.2.3 unlinked=x"), 0U);
+}
+
+TEST(NodeMetadata, NamesTheMembersWithUnsentMessages) {
+  const std::string two = metadata_of("1.2.3", 4, std::vector<node_id>{{1, 1}, {2, 2}});
+  EXPECT_EQ(two, "1.2.3 unlinked=4 unsent=00000001,00000002");
+  EXPECT_TRUE(has_unsent_for(two, {2, 2}));
+  EXPECT_FALSE(has_unsent_for(two, {3, 3}));
+  EXPECT_FALSE(has_unsent_for("1.2.3", {3, 3}));
+  EXPECT_TRUE(has_unsent_for(metadata_of("1.2.3", 0, std::vector<node_id>(100)), {3, 3}));
 }
 
 TEST(PartialPartition, ExactlyOneOfTwoYields) {

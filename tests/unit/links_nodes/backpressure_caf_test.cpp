@@ -23,6 +23,7 @@ class Backpressure : public ::testing::Test {
     return on_lane([&](lane&) { return pressure_.admit(size, how); });
   }
   bool is_paused() {
+    (void)on_lane([](lane&) { return true; });  // a lane notes a resume between two turns
     return on_lane([](lane& l) { return gossamer::is_paused(l); });
   }
 
@@ -35,25 +36,38 @@ TEST_F(Backpressure, RefusesDataOfOtherThreadsAtTheLimit) {
   EXPECT_FALSE(pressure_.admit(1, priority::data));
   EXPECT_TRUE(pressure_.admit(1, priority::control));
   pressure_.passed_on(101);
-  pressure_.settle(100);
+  pressure_.settle(100, {});
   EXPECT_FALSE(pressure_.admit(1, priority::data));
-  pressure_.settle(99);
+  pressure_.settle(99, {});
   EXPECT_TRUE(pressure_.admit(1, priority::data));
   EXPECT_EQ(pressure_.slowed(), 2U);
 }
 
 TEST_F(Backpressure, PausesALaneUntilHalfIsFree) {
-  pressure_.settle(100);
+  pressure_.settle(100, {});
   EXPECT_FALSE(admits_on_lane(10, priority::optional));
   EXPECT_FALSE(is_paused());
   EXPECT_TRUE(admits_on_lane(50));
   EXPECT_TRUE(is_paused());
   EXPECT_FALSE(admits_on_lane(1));
   pressure_.passed_on(50);
-  pressure_.settle(51);
+  pressure_.settle(51, {});
   EXPECT_TRUE(is_paused());
-  pressure_.settle(50);
+  pressure_.settle(50, {});
   EXPECT_FALSE(is_paused());
+}
+
+TEST_F(Backpressure, LetsAPausedLaneReadFromTimeToTime) {
+  time_point now{};
+  for (const auto& [queued, pause] :
+       {std::pair(100U, backpressure::pause_max), std::pair(80U, backpressure::pause_min)}) {
+    pressure_.settle(100, now);
+    EXPECT_TRUE(admits_on_lane(1));
+    pressure_.settle(queued, now + pause - milliseconds(1));
+    EXPECT_TRUE(is_paused());
+    pressure_.settle(queued, now += pause);
+    EXPECT_FALSE(is_paused());
+  }
 }
 
 }  // namespace

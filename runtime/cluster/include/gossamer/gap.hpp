@@ -12,7 +12,7 @@ namespace gossamer {
 /// The numbers are those between nodes.
 enum class gap_cause : std::uint8_t {
   partition,     // one of two nodes took the other for down, and it is back
-  unreachable,   // a member has had no working link for 30 s; reported again when it has one
+  unreachable,   // a member had no working link for 30 s, or left before its messages arrived
   overflow,      // this node took nothing while the sender's queue was full
   blocked_lane,  // a handler held a lane of this node while too much waited for it
   redis,         // the subscription to Redis was lost, and is back

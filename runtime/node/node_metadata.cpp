@@ -1,0 +1,55 @@
+#include "runtime/node/node_metadata.hpp"
+
+#include <charconv>
+#include <fmt/format.h>
+
+namespace gossamer::links {
+namespace {
+
+constexpr std::string_view unlinked_key = " unlinked=";
+constexpr std::string_view unsent_key = " unsent=";
+constexpr std::string_view all_members = "*";
+constexpr std::size_t unsent_named_max = 32;
+
+std::string short_id(const node_id& id) {
+  return fmt::format("{:08x}", id.low & 0xffffffffU);
+}
+
+std::string_view value_in(std::string_view metadata, std::string_view key) {
+  const std::size_t at = metadata.find(key);
+  if (at == std::string_view::npos) return {};
+  metadata.remove_prefix(at + key.size());
+  return metadata.substr(0, metadata.find(' '));
+}
+
+}  // namespace
+
+std::string metadata_of(std::string_view version, std::size_t unlinked,
+                        std::span<const node_id> unsent) {
+  std::string made(version);
+  if (unlinked != 0) made += fmt::format("{}{}", unlinked_key, unlinked);
+  if (unsent.empty()) return made;
+  made += unsent_key;
+  if (unsent.size() > unsent_named_max) return made.append(all_members);
+  for (const node_id& id : unsent) made += short_id(id) + ',';
+  made.pop_back();
+  return made;
+}
+
+std::string_view version_in(std::string_view metadata) {
+  return metadata.substr(0, metadata.find(' '));
+}
+
+std::size_t unlinked_in(std::string_view metadata) {
+  const std::string_view digits = value_in(metadata, unlinked_key);
+  std::size_t count = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), count);
+  return count;
+}
+
+bool has_unsent_for(std::string_view metadata, const node_id& who) {
+  const std::string_view named = value_in(metadata, unsent_key);
+  return named == all_members || named.find(short_id(who)) != std::string_view::npos;
+}
+
+}  // namespace gossamer::links

@@ -1,0 +1,24 @@
+// What a node publishes by gossip: its version, and what it cannot say over its links. For example
+// `0.1.0`, or `0.1.0 unlinked=2 unsent=3f2a91c0,77b0c4d2`.
+//
+// Pure.
+#pragma once
+
+#include "gossamer/ids.hpp"
+
+#include <cstddef>
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace gossamer::links {
+
+/// `unlinked`: the number of members without a link. `unsent`: the members that have not confirmed
+/// the last messages of a node that leaves; more than 32 are written as all members.
+[[nodiscard]] std::string metadata_of(std::string_view version, std::size_t unlinked,
+                                      std::span<const node_id> unsent = {});
+[[nodiscard]] std::string_view version_in(std::string_view metadata);
+[[nodiscard]] std::size_t unlinked_in(std::string_view metadata);
+[[nodiscard]] bool has_unsent_for(std::string_view metadata, const node_id& who);
+
+}  // namespace gossamer::links
