@@ -121,6 +121,9 @@ void cluster_scenario::heard_member(const cluster_node& who, const membership::n
   world_->trace(fmt::format("n{} says {} {}#{:04x}", machine, text_of(n.kind), n.about.name,
                             n.about.id.low & 0xffffU));
   if (n.kind == membership::notice_kind::renewed) world_->persist_epoch(machine, n.about.epoch);
+  if (n.kind == membership::notice_kind::down && gaps_are_wrong_) {
+    wrong(who, "takes a node for dead because of its link");
+  }
   if (n.kind != membership::notice_kind::up) return;
   for (const auto* m : who.swim().live()) {
     if (m->record.at == n.about.at && m->record.id != n.about.id) {
@@ -135,7 +138,9 @@ void cluster_scenario::heard_link(const cluster_node& who, const cluster::link_n
                             static_cast<int>(n.what), text(n.cause)));
   if (n.what != cluster::link_event::gap) return;
   ++gaps_[machine];
-  if (gaps_are_wrong_ || calm_) wrong(who, fmt::format("has a needless gap: {}", text(n.cause)));
+  // Gossip may take so long that two nodes have served apart when they first meet.
+  const bool is_needless = calm_ || (gaps_are_wrong_ && n.cause != gap_cause::partition);
+  if (is_needless) wrong(who, fmt::format("has a needless gap: {}", text(n.cause)));
 }
 
 void cluster_scenario::heard_peer(const cluster_node& who, const directory::notice& n) {

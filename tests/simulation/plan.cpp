@@ -57,20 +57,28 @@ fault draw_fault(random_source& random, const plan& p) {
   return f;
 }
 
-/// Up to eight broken links, from random numbers of their own.
-void add_link_faults(plan& p, duration first) {
-  seeded_random random(p.seed ^ 0x6c696e6bU);
-  p.links_only = random.below(6) == 0;
-  if (p.links_only) p.faults.clear();
+/// Up to eight faults of these two kinds.
+void add_link_faults(plan& p, random_source& random, fault_kind last_kind, duration first,
+                     duration lasts_max) {
   for (std::uint64_t n = random.below(9); n > 0; --n) {
     fault f;
-    f.kind = static_cast<fault_kind>(fault_kinds - 1 - random.below(link_fault_kinds));
+    f.kind = static_cast<fault_kind>(static_cast<std::uint64_t>(last_kind) - random.below(2));
     f.machine = static_cast<std::size_t>(random.below(p.machines));
     f.other = (f.machine + 1 + static_cast<std::size_t>(random.below(p.machines - 1))) % p.machines;
     f.begins = drawn(random, first, p.faults_end);
-    f.lasts = drawn(random, milliseconds(1), seconds(f.kind > fault_kind::crossed_links ? 18 : 8));
+    f.lasts = drawn(random, milliseconds(1), lasts_max);
     p.faults.push_back(f);
   }
+}
+
+/// Broken links, and in two of three plans stalled ones, from random numbers of their own.
+void add_link_faults(plan& p, duration first) {
+  seeded_random random(p.seed ^ 0x6c696e6bU);
+  const bool has_stalls = p.seed % 3 != 0;
+  p.links_only = has_stalls && p.seed % 4 == 0;
+  if (p.links_only) p.faults.clear();
+  add_link_faults(p, random, fault_kind::crossed_links, first, seconds(8));
+  if (has_stalls) add_link_faults(p, random, fault_kind::links_blocked, first, seconds(12));
 }
 
 std::vector<std::size_t> groups_of(const fault& f, std::size_t machines) {

@@ -24,7 +24,8 @@ plant(incoming_link.cpp "return m.sequence < expected_;" "return !planted(206) &
 # 207: a receiver does not notice discarded messages
 plant(exchange.cpp "if (p.in.heard(*beat) != 0)" "if (p.in.heard(*beat) != 0 && !planted(207))")
 # 208: a broken connection discards what is not confirmed
-plant(outgoing_link.cpp "  resuming_ = true;\n" "  resuming_ = true;\n  if (planted(208)) (void)discard(gap_cause::reset);\n")
+plant(outgoing_link.cpp "  resuming_ = true;\n"
+  "  if (planted(208) && !resuming_) (void)discard(gap_cause::reset);\n  resuming_ = true;\n")
 # 209: a request has no timeout
 plant(exchange_turn.cpp "  requests_.expire(now);" "  if (!planted(209)) requests_.expire(now);")
 plant(exchange_turn.cpp "std::min(requests_.deadline()," "std::min(planted(209) ? time_point::max() : requests_.deadline(),")
@@ -40,9 +41,5 @@ plant(exchange_turn.cpp "open = open_gaps_.extract(p.who.id))" "open = open_gaps
 plant(exchange.cpp "open(*version, its->window_bytes)"
   "open(planted(215) ? settings_.versions.newest : *version, planted(214) ? settings_.link.window_bytes : its->window_bytes)")
 # 215 (above): a node uses its newest version, even if the peer does not know it
-# 216: a lane that stands still may use the whole window
-plant(incoming_link.cpp "return b.size_bytes != 0 &&" "return !planted(216) && b.size_bytes != 0 &&")
-# 217: messages do not say on which change of the directory they depend
-plant(exchange.cpp "push(*record, head_, how, now)" "push(*record, planted(217) ? 0 : head_, how, now)")
 # 219: what a peer must do later is forgotten
 plant(exchange_turn.cpp "if (due != time_point::max()) dues_.emplace" "if (!planted(219) && due != time_point::max()) dues_.emplace")

@@ -18,7 +18,7 @@ plant(room_directory_members.cpp "    case member_change::replaced: purge(about.
   "    case member_change::replaced: if (!planted(103)) purge(about.id); else if (found != peers_.end() && found->second.up) lose(now, found->second); break;")
 # 104: a table is trusted before its sync has ended
 plant(room_directory_reader.cpp "  r.whole = false;\n  for (const section& s : m.sections) {"
-  "  r.whole = planted(104);\n  for (const section& s : m.sections) {")
+  "  r.whole = planted(104);\n  r.current |= r.whole;\n  for (const section& s : m.sections) {")
 # 106: dead nodes remain targets
 plant(room_directory_members.cpp "  if (p.reads.slot) remote_.set_counting(*p.reads.slot, false);\n  refresh(p);"
   "  if (p.reads.slot && !planted(111)) remote_.set_counting(*p.reads.slot, false);\n  if (!planted(106)) refresh(p);")

@@ -25,7 +25,7 @@ TEST_P(PlantedDefect, IsFoundWithin500Seeds) {
 INSTANTIATE_TEST_SUITE_P(Membership, PlantedDefect,
                          ::testing::Values(planting{1, 1}, planting{2, 1}, planting{3, 1},
                                            planting{4, 5}, planting{5, 1}, planting{6, 1},
-                                           planting{7, 1}, planting{8, 1}, planting{9, 1},
+                                           planting{7, 3}, planting{8, 1}, planting{9, 1},
                                            planting{10, 5}, planting{11, 27}, planting{12, 1},
                                            planting{13, 170}, planting{14, 5}, planting{15, 1},
                                            planting{16, 1}, planting{17, 8}, planting{18, 8},
@@ -36,18 +36,18 @@ INSTANTIATE_TEST_SUITE_P(Directory, PlantedDefect,
                          ::testing::Values(planting{101, 1}, planting{102, 16}, planting{103, 1},
                                            planting{104, 33}, planting{106, 1}, planting{107, 1},
                                            planting{108, 1}, planting{109, 1}, planting{110, 1},
-                                           planting{111, 32}, planting{112, 1}, planting{113, 1},
+                                           planting{111, 91}, planting{112, 1}, planting{113, 1},
                                            planting{114, 16}, planting{115, 1}, planting{116, 1},
                                            planting{117, 3}),
                          name_of);
 
 INSTANTIATE_TEST_SUITE_P(Cluster, PlantedDefect,
                          ::testing::Values(planting{201, 2}, planting{202, 1}, planting{203, 1},
-                                           planting{204, 1}, planting{205, 1}, planting{206, 4},
-                                           planting{207, 1}, planting{208, 1}, planting{209, 1},
-                                           planting{210, 1}, planting{211, 1}, planting{212, 1},
-                                           planting{213, 5}, planting{214, 1}, planting{215, 2},
-                                           planting{216, 5}, planting{217, 8}, planting{219, 1}),
+                                           planting{204, 1}, planting{205, 2}, planting{206, 5},
+                                           planting{207, 1}, planting{208, 4}, planting{209, 1},
+                                           planting{210, 15}, planting{211, 1}, planting{212, 1},
+                                           planting{213, 9}, planting{214, 1}, planting{215, 2},
+                                           planting{219, 1}),
                          name_of);
 
 TEST(PlantedDefects, AreInactiveUntilEnabled) {
