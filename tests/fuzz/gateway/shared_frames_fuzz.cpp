@@ -27,6 +27,7 @@ cluster::forward_frames message_of(FuzzedDataProvider& from) {
 
 }  // namespace
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer chooses the name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   FuzzedDataProvider from(data, size);
   received_frames known;
