@@ -53,7 +53,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view rest(reinterpret_cast<const char*>(data) + 1, size - 1);
   const bool accepts = (data[0] & 1U) != 0;
   peer_info own;
+  own.id = {1, 1};
   own.name = "fuzzed";
+  own.at = membership::address::v4(0x0a000001, 7946);
   tls_handshake tested(accepts ? link_end::acceptor : link_end::dialler, own, keys());
   if ((data[0] & 2U) != 0) {
     say_inside_tls(tested, accepts ? link_end::dialler : link_end::acceptor, rest);
