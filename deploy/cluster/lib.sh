@@ -45,21 +45,41 @@ add_host() {
   done
 }
 
+# text_of FILE: prints it without byte order marks and with LF between lines, however an editor has saved it.
+text_of() {
+  local bytes decode=(cat)
+  bytes=$(base64 < "$1") || return 1  # a pipe can be read only once, and a variable cannot hold the zeros of UTF-16
+  case $(base64 -d <<< "${bytes:0:4}" | od -An -tx1) in
+    ' ff fe'* | ' fe ff'*) decode=(iconv -f UTF-16 -t UTF-8) ;;
+  esac
+  base64 -d <<< "$bytes" | "${decode[@]}" | tr -d '\0' | LC_ALL=C sed $'s/^\xef\xbb\xbf//; s/\r*$//' | tr '\r' '\n'
+}
+
+# without_comment LINE: prints it up to the first # that begins a word outside of quotes.
+without_comment() {
+  local LC_ALL=C  # bytes, so that the encoding does not matter
+  local quoted="\\\\.|\"[^\"]*\"|'[^']*'" plain="^[:blank:]\"'\\\\"
+  local before="^([[:blank:]]*(([$plain#]|$quoted)([$plain]|$quoted)*[[:blank:]]+)*)#"
+  if [[ $1 =~ $before ]]; then printf '%s\n' "${BASH_REMATCH[1]}"; else printf '%s\n' "$1"; fi
+}
+
 read_inventory() {
-  local line number=0 words i
-  [[ -r $1 ]] || die "$1: cannot be read"
+  local text lines line number=0 words i
+  [[ -r $1 && ! -d $1 ]] || die "$1: cannot be read"
   inventory=$1
-  while IFS= read -r line || [[ -n $line ]]; do
+  text=$(text_of "$1") || die "$1: cannot be read as text: save it as UTF-8"
+  mapfile -t lines <<< "$text"
+  for line in "${lines[@]}"; do
     number=$((number + 1))
     [[ $line =~ ^[[:space:]]*(#|$) ]] && continue
     # Quotes as in a shell, but nothing is expanded.
-    words=$(xargs -n 1 printf '%s\n' <<< "$line" 2> /dev/null) || die "$1:$number: a quote is not closed"
+    words=$(without_comment "$line" | xargs -n 1 printf '%s\n' 2> /dev/null) || die "$1:$number: a quote is not closed"
     mapfile -t words <<< "$words"
     for ((i = 0; i < ${#words[@]}; ++i)); do
       [[ ${words[i]} == \#* ]] && words=("${words[@]:0:i}")
     done
     add_host "$1:$number" "${words[@]}"
-  done < "$1"
+  done
   [[ ${#host[@]} -gt 0 ]] || die "$1: no host is in it"
 }
 
@@ -81,14 +101,16 @@ options() {
   cluster_port[0]='' ops_port[0]=''  # any free ones: nobody else needs to know them
 }
 
-# Made once, and the same for all hosts.
+# Made once, and the same for all hosts. It is not read by text_of: a byte order mark may be part of the key of running nodes.
 read_secret() {
-  local file=${XDG_CONFIG_HOME:-$HOME/.config}/gossamer/secret
+  local mode file=${XDG_CONFIG_HOME:-$HOME/.config}/gossamer/secret
   if [[ ! -e $file ]]; then
     (umask 077 && mkdir -p "$(dirname "$file")" && openssl rand -base64 32 > "$file")
     say "made the secret $file"
   fi
-  [[ $(stat -c %a "$file") == ?00 ]] || die "$file: others may read it: chmod 600 $file"
+  mode=$(stat -L -c %a "$file")
+  ((!(8#$mode & 8#004))) || die "$file: others may read it: chmod 600 $file"
+  ((!(8#$mode & 8#023))) || die "$file: its group may change it, or others may use it: chmod 600 $file"
   secret=$(< "$file")
 }
 
