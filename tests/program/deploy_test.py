@@ -65,11 +65,100 @@ class Scripts(Case):
                 ('# two\nhost=a address=10.0.0.1\nhost=b address=10.0.0.1\n', ':3: a has the address 10.0.0.1 too'),
                 ('host=a\nhost=a address=10.0.0.2\n', ':2: a is there twice'),
                 ('host=a flags="--lanes 2\n', ':1: a quote is not closed'),
+                ('host=a flags="--lanes 2 # it is open\n', ':1: a quote is not closed'),
+                ('\ufeff# one\r\n\r\nhost=a nodes=many\r\n', ':3: nodes=many: must be a number'),
+                ('\ufeff\r\n', ': no host is in it'),
+                ('', ': no host is in it'),
                 ('# nothing\n', ': no host is in it')):
             said = self.call('up', '--inventory', self.file('hosts', text), code=1)
             self.assertIn(words, said)
         self.assertIn('cannot be read', self.call('up', '--inventory', '/none', code=1))
+        self.assertIn('cannot be read', self.call('up', '--inventory', self.folder, code=1))
+        (self.folder / 'hosts').write_bytes('host=a\n'.encode('utf-16')[:-1])
+        self.assertIn('save it as UTF-8', self.call('up', '--inventory', self.folder / 'hosts', code=1))
         self.assertIn('unknown option --fast', self.call('up', '--fast', code=1))
+
+    def hosts_in(self, content, locale='C.UTF-8'):
+        """The host, the address and the flags of each line of an inventory, which comes through a pipe."""
+        script = 'source "$1"; read_inventory /dev/stdin; for i in "${!host[@]}"; do echo "${host[i]}|${address[i]}|${flags[i]}"; done'
+        ended = subprocess.run(['bash', '-c', script, 'test', DEPLOY / 'cluster/lib.sh'], input=content, capture_output=True,
+                               timeout=PATIENCE_S, check=False, env=environment(LC_ALL=locale))
+        self.assertEqual((ended.returncode, ended.stderr), (0, b''))
+        return ended.stdout.decode().split('\n')[:-1]
+
+    def test_read_an_inventory_however_it_was_saved(self):
+        text = 'host=a flags="--web-dir page"\n\n \t\n# café\nhost=b address=10.0.0.2 # café\nhost=c address=10.0.0.3 flags=page\n'
+        windows = text.replace('\n', '\r\n')
+        for name, content in {
+                'plain': text.encode(),
+                'BOM': text.encode('utf-8-sig'),
+                'BOM before a comment': ('# hosts\n' + text).encode('utf-8-sig'),
+                'two files in one': text.replace('host=', '\ufeffhost=').encode(),
+                'CRLF': windows.encode(),
+                'CR': text.replace('\n', '\r').encode(),
+                'no final newline': text.rstrip().encode(),
+                'Latin-1': text.encode('latin-1'),
+                'UTF-16 LE': ('\ufeff' + windows).encode('utf-16-le'),
+                'UTF-16 BE': ('\ufeff' + windows).encode('utf-16-be'),
+                'UTF-16 without BOM': windows.encode('utf-16-le')}.items():
+            for locale in ('C', 'C.UTF-8'):
+                with self.subTest(name, locale=locale):
+                    self.assertEqual(self.hosts_in(content, locale), ['a|127.0.0.1|--web-dir page', 'b|10.0.0.2|', 'c|10.0.0.3|page'])
+
+    def test_tell_comments_from_values(self):
+        for written, flags in (
+                ("flags=x # Ann's host", 'x'),
+                ("flags=x\t#Ann's 19\" rack # \\", 'x'),
+                ('flags=x # nodes=0', 'x'),
+                ('flags=x#y', 'x#y'),
+                ('flags="x #y" # it\'s', 'x #y'),
+                ("flags='x \" #y' # \"", 'x " #y'),
+                ('flags="it\'s"#y', "it's#y"),
+                ('flags=x\\ #y', 'x #y'),
+                ("flags=x\\' # it's", "x'"),
+                ('flags="x\\" # it\'s', 'x\\'),
+                ('flags="$HOME *"', '$HOME *')):
+            with self.subTest(written):
+                self.assertEqual(self.hosts_in(f'host=a {written}\n'.encode()), [f'a|127.0.0.1|{flags}'])
+
+    def secret(self, content, mode):
+        made = self.folder / '.config/gossamer/secret'
+        made.parent.mkdir(parents=True, exist_ok=True)
+        made.write_bytes(content)
+        made.chmod(mode)
+        return made
+
+    def test_start_and_replace_nodes_with_files_from_windows_and_leave_the_secret_as_it_is(self):
+        content = b'\xef\xbb\xbf' + os.urandom(32).hex().encode() + b' # part of it\r\n'
+        secret = self.secret(content, 0o440)
+        copy = self.folder / '.local/state/gossamer/secret'
+        page = self.folder / 'page'
+        page.mkdir()
+        (page / 'index.html').write_text('the page')
+        port = free_ports(8)
+        hosts = self.file('hosts', f"\ufeff# Ann's\r\n\r\nhost=local port={port} cluster-port={port + 1} ops-port={port + 3} "
+                                   f'flags="--web-dir {page}"\r\n')
+        self.addCleanup(self.call, 'down')
+        self.call('up', '--inventory', hosts)
+        self.assertEqual(copy.read_bytes(), content)
+        secret.chmod(0o640)
+        self.assertIn('all nodes were replaced', self.call('roll', '--inventory', hosts))
+        self.assertEqual((copy.read_bytes(), copy.stat().st_mode & 0o777), (content, 0o600))
+        seen = subprocess.run(['curl', '-sS', f'http://127.0.0.1:{port}/'], capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+        self.assertEqual(seen.stdout, 'the page')
+
+    def test_refuse_a_secret_that_others_may_read_or_its_group_may_change(self):
+        secret = self.secret(os.urandom(32).hex().encode(), 0o600)
+        accepted = 'nothing to replace'  # the next thing that roll.sh finds
+        for mode, words in ((0o400, accepted), (0o440, accepted), (0o640, accepted), (0o604, 'others may read it'),
+                            (0o444, 'others may read it'), (0o660, 'its group may change it'), (0o620, 'its group may change it'),
+                            (0o602, 'others may use it')):
+            secret.chmod(mode)
+            self.assertIn(words, self.call('roll', code=1), oct(mode))
+        secret.symlink_to(secret.rename(self.folder / 'elsewhere'))
+        for mode, words in ((0o640, accepted), (0o644, 'others may read it')):
+            secret.chmod(mode)
+            self.assertIn(words, self.call('roll', code=1), f'a link to {mode:o}')
 
     def test_make_certificates_that_clients_trust_before_and_after_a_new_authority(self):
         folder = self.folder / 'certs'
@@ -108,6 +197,33 @@ class Units(Case):
         judged = subprocess.run(['systemd-analyze', 'security', '--offline=true', '--no-pager', service], capture_output=True, text=True,
                                 timeout=PATIENCE_S, check=False)
         self.assertLess(float(re.search(r'exposure level for \S+: ([\d.]+)', judged.stdout)[1]), 3)
+
+    def settings(self, name):
+        text = (DEPLOY / 'systemd' / name).read_text(encoding='utf-8')
+        return re.findall(r'(?m)^([^#\s=]+) *= *(.*)$', text)
+
+    def test_find_the_program_of_a_reload_in_what_the_package_depends_on(self):
+        self.assertEqual(dict(self.settings('gossamer@.service.in'))['ExecReload'].split()[0], '/bin/kill')
+        packages = (DEPLOY.parent / 'cmake/gossamer_packages.cmake').read_text(encoding='utf-8')
+        self.assertRegex(packages, r'(?m)^set\(CPACK_DEBIAN_PROGRAM_PACKAGE_DEPENDS [^)]*\bprocps\b')
+
+    def test_let_lanes_be_pinned(self):
+        filters = [value for key, value in self.settings('gossamer@.service.in') if key == 'SystemCallFilter']
+        self.assertIn('sched_setaffinity', filters[-1].split())  # a later line wins
+        self.assertFalse(filters[-1].startswith('~'))
+
+    def test_wait_longer_than_a_stop_with_the_documented_delay_takes(self):
+        leave_s = int(re.search(r'--leave-time.*?\((\d+)\)', run('cluster', '--help').stdout, re.S)[1]) / 1000
+        self.assertGreater(int(dict(self.settings('gossamer@.service.in'))['TimeoutStopSec']), 120 + leave_s)
+
+    def test_lower_no_default_of_the_kernel(self):
+        # The highest defaults of Debian 12 and 13. That of tcp_max_syn_backlog grows with the memory, up to this.
+        defaults = {'net.core.somaxconn': 4096, 'net.ipv4.tcp_max_syn_backlog': 4096, 'fs.file-max': 2**63 - 1}
+        settings = dict(self.settings('90-gossamer.conf'))
+        first, last = map(int, settings.pop('net.ipv4.ip_local_port_range').split())
+        self.assertTrue(first <= 32768 and last >= 60999)
+        for key, value in settings.items():
+            self.assertGreaterEqual(int(value), defaults[key], key)
 
 
 class Doctor(Case):
