@@ -55,7 +55,7 @@ if [[ $with_tests == yes ]]; then
   packages+=(
     libgtest-dev libgmock-dev googletest libbenchmark-dev libsqlitecpp-dev
     "clang-$clang" "clang-format-$clang" "clang-tidy-$clang" "libclang-rt-$clang-dev"
-    shellcheck python3 git dpkg-dev redis-server nginx jq openssl curl systemd iproute2 nftables procps
+    shellcheck python3 git dpkg-dev redis-server nginx haproxy jq openssl curl systemd iproute2 nftables procps
     python3-socketio python3-requests python3-websocket python3-pip
     ruby ruby-msgpack ruby-redis
   )
@@ -94,8 +94,8 @@ if [[ $(id -u) -ne 0 ]]; then
 fi
 say "$system: installing ${missing[*]} $msgpack_headers"
 
-# redis-server and nginx are installed as programs for the tests, not as services: a policy that
-# denies every start is there while apt runs.
+# redis-server, nginx and haproxy are installed as programs for the tests, not as services: a
+# policy that denies every start is there while apt runs.
 policy=/usr/sbin/policy-rc.d
 if [[ ! -e $policy ]]; then
   trap '"${as_root[@]}" rm -f "$policy"' EXIT

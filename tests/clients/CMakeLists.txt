@@ -8,7 +8,7 @@ endfunction()
 
 # `oracle` compares our app with the same app on Socket.IO's own server.
 foreach(name engine_io_v4 socket_io_v5 golden_table clients abuse msgpack compression old_protocol old_clients recovery
-    recovery_golden nodes balancers relays oracle)
+    recovery_golden nodes balancers proxies relays oracle)
   gossamer_client_test(${name} ${name} ${server})
 endforeach()
 set_tests_properties(clients_abuse PROPERTIES PROCESSORS 2)

@@ -15,6 +15,7 @@ gossamer_suite(cluster_traffic COMMAND ${traffic} {filter} --clients 60 --rooms 
 gossamer_suite(cluster_balanced_traffic COMMAND ${traffic} order kill --balanced --clients 40 --rooms 20
   ENVIRONMENT ${server} ${several_nodes})
 gossamer_suite(cluster_links COMMAND node links.mjs {filter} ENVIRONMENT ${server} ${program} LABEL cluster COST 200)
+gossamer_suite(cluster_vanished_host COMMAND node vanished_host.mjs {filter} ENVIRONMENT ${server} ${several_nodes})
 gossamer_suite(cluster_launch COMMAND node launch.mjs {filter} ENVIRONMENT ${program} ${examples} ${several_nodes})
 
 gossamer_long(cluster_traffic COMMAND node traffic.mjs {filter} --nodes 3,5 --seed 1 --repeat 5 ENVIRONMENT ${server})

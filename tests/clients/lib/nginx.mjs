@@ -1,7 +1,7 @@
 // nginx in front of several servers. It gives each request to the next one.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -36,13 +36,6 @@ const configuration = (port, servers, way) => `
     listen 127.0.0.1:${port};
     location / { proxy_pass http://nodes; proxy_set_header Host $http_host; proxy_buffering off; ${ways[way]} }
   }`;
-
-/** The configuration in docs/operations.md, with other addresses. */
-export function documented(port, servers) {
-  const page = readFileSync(new URL('../../../docs/operations.md', import.meta.url), 'utf8');
-  const [, text] = /```nginx\n(.*?)```/s.exec(page);
-  return text.replace('listen 80;', `listen 127.0.0.1:${port};`).replace(/10\.0\.0\.(\d):3000/g, (_, i) => `127.0.0.1:${servers[i - 1]}`);
-}
 
 /** Passes what comes to `port` on to `servers`, which are ports of 127.0.0.1. `way` is one of `ways`, or makes a configuration. */
 export async function startNginx(port, servers, way = 'HTTP/1.1') {

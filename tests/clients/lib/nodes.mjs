@@ -31,14 +31,17 @@ export async function formed(servers, others = 0) {
   }
 }
 
-/** `count` servers as startServer returns them, named a, b and so on. They know each other. `again()` starts the same node once more. */
+/**
+ * `count` servers as startServer returns them, named a, b and so on. They know each other. `again()` starts the same node once more.
+ * `env` may be a function of the node's index.
+ */
 export async function startNodes(count, profile = 'matrix', env = {}, others = 0) {
   const first = await freePorts(count);
   const ports = Array.from({ length: count }, (_, i) => first + i);
   const start = async (port, i, same = {}) => {
     const server = await startServer(profile, {
       INSTANCE: String.fromCharCode(97 + i),
-      ...env,
+      ...typeof env === 'function' ? env(i) : env,
       ...same,
       NODE_NAME: String.fromCharCode(97 + i),
       NODE_PORT: String(port),

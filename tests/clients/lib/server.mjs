@@ -81,7 +81,7 @@ async function launch([program, ...args], profile, port, env) {
     child.kill('SIGKILL');
     throw new Error(`${program} did not get ready: ${JSON.stringify(first)}\n${output}${errors}`);
   }
-  return { child, ended, errors: () => errors };
+  return { child, ended, errors: () => errors, forgetErrors: () => { errors = ''; } };
 }
 
 /** The ping interval of profile conformance, and the PING_TIMEOUT for tests of the heartbeat. */
@@ -95,7 +95,7 @@ export const pongs = { interval: 300, timeout: 1500 };
 export async function startServer(profile, env = {}, line = command()) {
   if (nodes > 1 && env.NODE_PORT === undefined && line[0] === process.env.SERVER_BIN) return (await import('./fleet.mjs')).startFleet(nodes, profile, env);
   const port = env.PORT ?? await freePorts(3);
-  const { child, ended, errors } = await launch(line, profile, port, env);
+  const { child, ended, errors, forgetErrors } = await launch(line, profile, port, env);
   return {
     port,
     ports: [port],
@@ -103,6 +103,8 @@ export async function startServer(profile, env = {}, line = command()) {
     http: `http://127.0.0.1:${port}`,
     ws: `ws://127.0.0.1:${port}`,
     errors,
+    forgetErrors,
+    ended,
     alive: () => child.exitCode === null && child.signalCode === null,
     async stop() {
       assert.ok(this.alive(), `the server ended during the tests (${child.exitCode} ${child.signalCode})\n${errors()}`);

@@ -42,6 +42,13 @@ export class Network {
     ]));
   }
 
+  /** Drops all packets from and to `node`, also those of clients and operators, as if its host had lost power. */
+  vanish(node) {
+    const ports = `{ ${node.port}, ${node.opsPort} }`;
+    const matches = [`ip saddr ${node.host}`, `ip daddr ${node.host}`, `tcp sport ${ports}`, `tcp dport ${ports}`];
+    this.#setRules('input', matches.map((match) => `${match} drop`));
+  }
+
   /** Drops the packets of one connection, as a firewall that has forgotten it. New connections work. */
   stall(connection) {
     this.#setRules('input', matchesOf(connection).map((match) => `${match} drop`));
