@@ -185,7 +185,8 @@ describe('proxy_protocol', () => {
 
   it('closes a connection of a trusted proxy that has no header', async () => {
     assert.equal(await exchange(nodes[0].port, sender, ''), '');
-    await until(() => nodes[0].errors().includes(`without a PROXY header closed peer=${sender}`), () => `a log line: ${nodes[0].errors()}`);
+    const line = `without a PROXY header closed peer=${sender}`;
+    await until(() => nodes[0].errors().includes(line), () => `a log line: ${nodes[0].errors()}`);
   });
 
   it('serves other peers directly, and refuses their headers', async () => {
