@@ -1,6 +1,7 @@
 #include "runtime/discovery/seed_source.hpp"
 
 #include "gossamer/ascii.hpp"
+#include "runtime/base/plain_text.hpp"
 #include "runtime/net/address_text.hpp"
 
 #include <algorithm>
@@ -180,7 +181,9 @@ boost::system::result<seed_source, bad_seed_source> parse_seed_source(std::strin
   return made;
 }
 
-seed_list read_seeds(std::string_view text) {
+seed_list read_seeds(std::string_view saved) {
+  const std::string plain = plain_text(saved);
+  std::string_view text = plain;
   seed_list all;
   for (std::size_t line_number = 1; !text.empty(); ++line_number) {
     const auto end = std::min(text.find('\n'), text.size());

@@ -64,7 +64,7 @@ struct seed_list {
   std::vector<dns_name> names{};
   std::string fault{};  // why an entry was ignored; empty if none was
 };
-[[nodiscard]] seed_list read_seeds(std::string_view text);
+[[nodiscard]] seed_list read_seeds(std::string_view saved);
 
 /// What one look at a source has found. It may have addresses and a fault.
 struct seed_answer {

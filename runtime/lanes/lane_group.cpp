@@ -1,6 +1,7 @@
 #include "runtime/lanes/lane_group.hpp"
 
 #include "runtime/base/check.hpp"
+#include "runtime/lanes/cgroup.hpp"
 #include "runtime/lanes/drain.hpp"
 #include "runtime/lanes/lane_core.hpp"
 #include "runtime/lanes/manual_clock.hpp"
@@ -11,6 +12,7 @@
 #include <mutex>
 #include <pthread.h>
 #include <sched.h>
+#include <system_error>
 #include <thread>
 
 namespace gossamer {
@@ -34,15 +36,16 @@ std::vector<int> usable_cpus() {
 std::size_t lane_count(const lane_options& options) {
   if (options.drive == lane_drive::polled) return 1;  // so that one descriptor covers everything
   const std::size_t wanted =
-      options.lanes != 0 ? options.lanes : std::max<std::size_t>(1, usable_cpus().size());
+      options.lanes != 0 ? options.lanes : read_cgroup_limits().lanes_for(usable_cpus().size());
   return std::min(wanted, lane_count_max);
 }
 
-void pin_to(int cpu) {
+/// Returns the error number, or 0.
+int pin_to(int cpu) {
   cpu_set_t set;
   CPU_ZERO(&set);
   CPU_SET(cpu, &set);
-  ::pthread_setaffinity_np(::pthread_self(), sizeof set, &set);
+  return ::pthread_setaffinity_np(::pthread_self(), sizeof set, &set);
 }
 
 }  // namespace
@@ -108,7 +111,10 @@ void lane_group::run_thread(std::size_t index, const run_around& around) {
   ::pthread_setname_np(::pthread_self(), name.c_str());
   if (options_.pin_cpus && !which.is_service()) {
     const auto cpus = usable_cpus();
-    if (!cpus.empty()) pin_to(cpus[index % cpus.size()]);
+    if (const int failed = cpus.empty() ? EPERM : pin_to(cpus[index % cpus.size()])) {
+      options_.log.warn("pin_cpus has no effect lane={} reason={}", index,
+                        std::system_category().message(failed));
+    }
   }
   const std::function<void()> run = [&which] { which.run(); };
   if (around) {

@@ -1,0 +1,23 @@
+// Text as people's editors and shells save it.
+//
+// Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace gossamer {
+
+/// The content of a file in UTF-8, without a byte order mark. UTF-16 is converted if it has one.
+/// Anything else stays as it is; so do line ends.
+[[nodiscard]] std::string plain_text(std::string_view content);
+
+/// Without white space, line ends included, at either end.
+[[nodiscard]] constexpr std::string_view stripped(std::string_view text) {
+  constexpr std::string_view blanks = " \t\r\n";
+  const auto first = text.find_first_not_of(blanks);
+  if (first == std::string_view::npos) return {};
+  return text.substr(first, text.find_last_not_of(blanks) - first + 1);
+}
+
+}  // namespace gossamer

@@ -1,0 +1,94 @@
+#include "runtime/lanes/cgroup.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <fstream>
+#include <iterator>
+#include <sstream>
+#include <vector>
+
+namespace gossamer {
+namespace {
+
+// Version 1 writes a number near 2^63 for no limit.
+constexpr double memory_unlimited = 1e18;
+
+bool lists(const std::string& list, const std::string& item) {
+  return ("," + list + ",").find("," + item + ",") != std::string::npos;
+}
+
+/// The positive numbers at the beginning of a file. `max` and -1 mean no limit.
+std::vector<double> numbers_in(const std::string& path) {
+  std::ifstream file(path);
+  std::vector<double> all;
+  for (double one = 0; file >> one && one > 0;) all.push_back(one);
+  return all;
+}
+
+template <class T>
+void lower(std::optional<T>& limit, T to) {
+  limit = std::min(limit.value_or(to), to);
+}
+
+void read_group(const std::string& folder, cgroup_limits& to) {
+  auto quota = numbers_in(folder + "/cpu.max");
+  if (quota.empty()) quota = numbers_in(folder + "/cpu.cfs_quota_us");
+  if (quota.size() == 1) {
+    for (const double period : numbers_in(folder + "/cpu.cfs_period_us")) quota.push_back(period);
+  }
+  if (quota.size() == 2) lower(to.cpus, quota[0] / quota[1]);
+  for (const char* name : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
+    for (const double bytes : numbers_in(folder + name)) {
+      if (bytes < memory_unlimited) lower(to.memory_bytes, static_cast<std::uint64_t>(bytes));
+    }
+  }
+}
+
+/// Reads the group at `path` of a hierarchy, and its ancestors as far as they are mounted.
+/// `controller` is empty for version 2.
+void read_hierarchy(const std::string& root, const std::string& controller, const std::string& path,
+                    cgroup_limits& to) {
+  std::ifstream mounts(root + "/proc/self/mountinfo");
+  for (std::string line; std::getline(mounts, line);) {
+    // ID PARENT DEVICE ROOT FOLDER ... - TYPE SOURCE OPTIONS
+    std::istringstream words(line);
+    const std::vector<std::string> all(std::istream_iterator<std::string>(words), {});
+    if (all.size() < 10) continue;
+    const auto& type = all[all.size() - 3];
+    if (controller.empty() ? type != "cgroup2"
+                           : type != "cgroup" || !lists(all.back(), controller)) {
+      continue;
+    }
+    const std::string mounted = all[3] == "/" ? "" : all[3];
+    if (!(path + "/").starts_with(mounted + "/")) continue;
+    const std::string folder = root + all[4];
+    for (auto below = path.substr(mounted.size());; below.resize(below.rfind('/'))) {
+      read_group(folder + below, to);
+      if (below.empty()) return;
+    }
+  }
+}
+
+}  // namespace
+
+std::size_t cgroup_limits::lanes_for(std::size_t cores) const {
+  if (cpus) cores = std::min(cores, static_cast<std::size_t>(std::ceil(*cpus)));
+  if (memory_bytes) cores = std::min<std::size_t>(cores, *memory_bytes / lane_memory_bytes);
+  return std::max<std::size_t>(cores, 1);
+}
+
+cgroup_limits read_cgroup_limits(const std::string& pid, const std::string& root) {
+  cgroup_limits found;
+  std::ifstream groups(root + "/proc/" + pid + "/cgroup");
+  for (std::string id, controllers, path; std::getline(groups, id, ':') &&
+                                          std::getline(groups, controllers, ':') &&
+                                          std::getline(groups, path);) {
+    if (controllers.empty()) read_hierarchy(root, "", path, found);
+    for (const char* wanted : {"cpu", "memory"}) {
+      if (lists(controllers, wanted)) read_hierarchy(root, wanted, path, found);
+    }
+  }
+  return found;
+}
+
+}  // namespace gossamer
