@@ -49,6 +49,16 @@ void connection::become(std::unique_ptr<protocol> next) {
   owner_->retire(std::exchange(protocol_, std::move(next)));
 }
 
+void connection::proxied(const peer_address& client, bool secure, std::unique_ptr<tls_filter> tls,
+                         std::span<char> rest) {
+  peer_ = client;
+  secure_at_proxy_ = secure;
+  tls_ = std::move(tls);
+  if (rest.empty()) return;
+  if (tls_ == nullptr) return deliver(rest);
+  read_tls(rest);
+}
+
 void connection::unread(std::span<const char> data) {
   if (state_ == state::open && !data.empty()) owner_->keep_unread(*this, data);
 }

@@ -53,7 +53,7 @@ class connection final : public pollable, private timer, public flushable {
   [[nodiscard]] lane& home() const;
   [[nodiscard]] connection_registry& registry() const { return *owner_; }
   [[nodiscard]] const peer_address& peer() const { return peer_; }
-  [[nodiscard]] bool secure() const { return tls_ != nullptr; }
+  [[nodiscard]] bool secure() const { return tls_ != nullptr || secure_at_proxy_; }
   /// True until close_after_flush, abort or the end of the stream. After that, send() does nothing
   /// and the protocol gets no more bytes.
   [[nodiscard]] bool open() const { return state_ == state::open; }
@@ -61,6 +61,9 @@ class connection final : public pollable, private timer, public flushable {
   /// From now on `next` consumes the bytes. The old protocol gets no more calls and is destroyed at
   /// the end of the turn.
   void become(std::unique_ptr<protocol> next);
+  /// The PROXY header has named the client. `rest` and all later bytes pass through `tls`, if any.
+  void proxied(const peer_address& client, bool secure, std::unique_ptr<tls_filter> tls,
+               std::span<char> rest);
   /// Takes back bytes that the protocol did not consume. At the end of the turn they go to the
   /// protocol that the connection has then, before any later bytes.
   void unread(std::span<const char> data);
@@ -140,6 +143,7 @@ class connection final : public pollable, private timer, public flushable {
   bool has_unread_ : 1 = false;    // the registry holds bytes that precede those in the kernel
   bool watches_in_ : 1 = false;    // the lane watches the fd for these
   bool watches_out_ : 1 = false;
+  bool secure_at_proxy_ : 1 = false;
   std::uint8_t rounds_ = 0;  // flushing: progress checks left; lingering: reads done
   std::uint32_t index_ = 0;  // in the registry
   connection_registry* owner_;

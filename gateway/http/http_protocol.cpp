@@ -60,6 +60,7 @@ request_reader::progress http_protocol::on_head(std::string_view& data) {
   request& head = incoming_->reader.parsed();
   head.peer = connection_.peer();
   head.secure = connection_.secure();
+  part_.options().proxies.identify_client(head);
   const auto [handler, body_bytes_max] = part_.routes().choose(head);
   const auto progress = begin_body(body_bytes_max, data);
   const auto place = first_place_ + static_cast<std::uint32_t>(slots_.size());

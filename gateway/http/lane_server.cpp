@@ -1,6 +1,7 @@
 #include "gateway/http/lane_server.hpp"
 
 #include "gateway/http/http_protocol.hpp"
+#include "gateway/http/proxy_protocol.hpp"
 #include "gateway/http/tls_filter.hpp"
 #include "gossamer/http/response.hpp"
 
@@ -21,11 +22,29 @@ lane_server::lane_server(const server_options& options, const route_table& route
 lane_server::~lane_server() = default;
 
 void lane_server::begin(detached_connection&& from, std::unique_ptr<tls_filter> tls) {
+  if (options_.proxy_protocol && options_.proxies.has(from.peer)) {
+    return begin_proxied(connections_.adopt(std::move(from)), std::move(tls));
+  }
   connection& made = connections_.adopt(std::move(from), std::move(tls));
   auto owned = std::make_unique<http_protocol>(made, *this);
   http_protocol& protocol = *owned;
   made.become(std::move(owned));
   if (stopping_) protocol.on_stopping();
+}
+
+void lane_server::begin_proxied(connection& made, std::unique_ptr<tls_filter> tls) {
+  proxy_protocol::handlers to;
+  to.make_next = [this, &made] { return std::make_unique<http_protocol>(made, *this); };
+  to.refused = [this, &made] {
+    count(refusal::malformed);
+    if (!brake_.lets("proxy header", home().now())) return;
+    options_.log.warn(
+        "connection without a PROXY header closed peer={}: with proxy_protocol, trusted proxies "
+        "must send one",
+        made.peer().ip());
+  };
+  made.become(std::make_unique<proxy_protocol>(made, options_.headers_timeout, std::move(tls),
+                                               std::move(to)));
 }
 
 void lane_server::turn_away(detached_connection&& from) {

@@ -66,6 +66,7 @@ class lane_server final : private timer {
   [[nodiscard]] std::string_view date();
 
  private:
+  void begin_proxied(connection& made, std::unique_ptr<tls_filter> tls);
   void on_timer(time_point now) override;
   void stopped_if_empty();
 

@@ -1,6 +1,7 @@
 // The options of an HTTP server, and where it listens.
 #pragma once
 
+#include "gateway/http/trusted_proxies.hpp"
 #include "gossamer/log.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/time.hpp"
@@ -28,6 +29,9 @@ struct server_options {
   /// Beyond it, a new connection gets a 503 and is closed; with TLS it is closed at once. 0: no
   /// limit.
   std::size_t connections_max = 0;
+  trusted_proxies proxies{};
+  /// Connections from `proxies` begin with a PROXY header.
+  bool proxy_protocol = false;
   bool send_date = true;
   /// True: connections live on the service lane, which no handler blocks. For operators: few
   /// connections, fast handlers, no WebSockets.

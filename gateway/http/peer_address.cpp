@@ -1,5 +1,6 @@
 #include "gossamer/http/peer_address.hpp"
 
+#include <algorithm>
 #include <arpa/inet.h>
 #include <cstring>
 #include <netinet/in.h>
@@ -8,26 +9,29 @@
 namespace gossamer::http {
 
 peer_address peer_address::from(const sockaddr* address, std::size_t size) {
-  peer_address made;
-  if (address == nullptr || size < sizeof(sa_family_t)) return made;
+  if (address == nullptr || size < sizeof(sa_family_t)) return {};
   if (address->sa_family == AF_INET && size >= sizeof(sockaddr_in)) {
     sockaddr_in v4;
     std::memcpy(&v4, address, sizeof v4);
-    std::memcpy(made.address_.data(), &v4.sin_addr, 4);
-    made.port_ = ntohs(v4.sin_port);
-    made.length_ = 4;
-  } else if (address->sa_family == AF_INET6 && size >= sizeof(sockaddr_in6)) {
-    sockaddr_in6 v6;
-    std::memcpy(&v6, address, sizeof v6);
-    std::memcpy(made.address_.data(), &v6.sin6_addr, 16);
-    made.port_ = ntohs(v6.sin6_port);
-    made.length_ = 16;
-    // A client of IPv4 on a socket for both is shown as what it is.
-    if (IN6_IS_ADDR_V4MAPPED(&v6.sin6_addr)) {
-      std::memcpy(made.address_.data(), v6.sin6_addr.s6_addr + 12, 4);
-      made.length_ = 4;
-    }
+    return from({reinterpret_cast<const std::uint8_t*>(&v4.sin_addr), 4}, ntohs(v4.sin_port));
   }
+  if (address->sa_family != AF_INET6 || size < sizeof(sockaddr_in6)) return {};
+  sockaddr_in6 v6;
+  std::memcpy(&v6, address, sizeof v6);
+  return from(v6.sin6_addr.s6_addr, ntohs(v6.sin6_port));
+}
+
+peer_address peer_address::from(std::span<const std::uint8_t> address, std::uint16_t port) {
+  constexpr std::array<std::uint8_t, 12> mapped{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
+  peer_address made;
+  if (address.size() != 4 && address.size() != 16) return made;
+  // A client of IPv4 on a socket for both is shown as what it is.
+  if (address.size() == 16 && std::equal(mapped.begin(), mapped.end(), address.begin())) {
+    address = address.last(4);
+  }
+  std::copy(address.begin(), address.end(), made.address_.begin());
+  made.port_ = port;
+  made.length_ = static_cast<std::uint8_t>(address.size());
   return made;
 }
 

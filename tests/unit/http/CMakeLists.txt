@@ -1,5 +1,5 @@
 gossamer_test(http_test
-    cors_test.cpp message_test.cpp model_test.cpp request_reader_test.cpp router_test.cpp send_queue_test.cpp
+    cors_test.cpp message_test.cpp model_test.cpp proxy_test.cpp request_reader_test.cpp router_test.cpp send_queue_test.cpp
     static_files_test.cpp
     LIBS gossamer_http ZLIB::ZLIB)
 gossamer_test(http_loopback_test

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
 
 struct sockaddr;
@@ -16,11 +17,14 @@ class peer_address {
   peer_address() = default;
   /// From the result of accept() or getpeername().
   [[nodiscard]] static peer_address from(const sockaddr* address, std::size_t size);
+  /// From 4 or 16 bytes in network order; empty for other sizes.
+  [[nodiscard]] static peer_address from(std::span<const std::uint8_t> address, std::uint16_t port);
 
-  /// For example `127.0.0.1` or `2001:db8::1`. An IPv4 address in IPv6 form keeps its `::ffff:`, as
-  /// in Node.
+  /// For example `127.0.0.1` or `2001:db8::1`. An IPv4 address never has the form `::ffff:...`.
   [[nodiscard]] std::string ip() const;
   [[nodiscard]] std::uint16_t port() const { return port_; }
+  /// 4 or 16 bytes in network order, or none.
+  [[nodiscard]] std::span<const std::uint8_t> bytes() const { return {address_.data(), length_}; }
   friend bool operator==(const peer_address&, const peer_address&) = default;
 
  private:

@@ -20,11 +20,11 @@ struct request {
   http::method method = method::get;
   bool http_1_0 = false;
   bool keep_alive = true;
-  bool secure = false;            // came over TLS
+  bool secure = false;            // came over TLS, here or at a trusted proxy
   bool expects_continue = false;  // `Expect: 100-continue`
   bool chunked = false;           // framing, used by the reader
   std::uint64_t content_length = 0;
-  peer_address peer;
+  peer_address peer;   // behind a trusted proxy: the client that it names
   std::string target;  // as sent: path and query
   header_fields headers;
   std::string body;

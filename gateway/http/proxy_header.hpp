@@ -1,0 +1,30 @@
+// The header of HAProxy's PROXY protocol, versions 1 (text) and 2 (binary).
+//
+// Pure.
+// Limits: 107 bytes in version 1; `proxy_header_bytes_max` in version 2. A checksum in version 2
+// is not verified.
+#pragma once
+
+#include "gossamer/http/peer_address.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace gossamer::http {
+
+inline constexpr std::size_t proxy_header_bytes_max = 8192;
+
+struct proxy_header {
+  enum class state : std::uint8_t { incomplete, invalid, complete } is = state::invalid;
+  std::size_t size = 0;
+  /// Empty for the proxy's own connections, and for clients without an IP address.
+  std::optional<peer_address> client{};
+  bool secure = false;  // the client has TLS with the proxy
+};
+
+/// `bytes` are the first ones of a connection. More may follow the header.
+[[nodiscard]] proxy_header read_proxy_header(std::string_view bytes);
+
+}  // namespace gossamer::http

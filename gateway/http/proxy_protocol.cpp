@@ -1,0 +1,39 @@
+#include "gateway/http/proxy_protocol.hpp"
+
+#include "gateway/http/connection.hpp"
+#include "gateway/http/proxy_header.hpp"
+#include "gateway/http/tls_filter.hpp"
+
+#include <utility>
+
+namespace gossamer::http {
+
+proxy_protocol::proxy_protocol(connection& on, duration timeout, std::unique_ptr<tls_filter> tls,
+                               handlers to)
+    : connection_(on), to_(std::move(to)), tls_(std::move(tls)) {
+  connection_.wake_at(on.home().now() + timeout);
+}
+
+proxy_protocol::~proxy_protocol() = default;
+
+void proxy_protocol::on_bytes(std::span<char> data) {
+  received_.append(data.data(), data.size());
+  const auto header = read_proxy_header(received_);
+  if (header.is == proxy_header::state::incomplete) return;
+  if (header.is == proxy_header::state::invalid) return refuse();
+  connection_.become(to_.make_next());
+  connection_.proxied(header.client.value_or(connection_.peer()), header.secure, std::move(tls_),
+                      std::span(received_).subspan(header.size));
+}
+
+void proxy_protocol::on_timer(time_point) {
+  if (!received_.empty()) return refuse();
+  connection_.abort(errc::timeout);
+}
+
+void proxy_protocol::refuse() {
+  to_.refused();
+  connection_.abort();
+}
+
+}  // namespace gossamer::http
