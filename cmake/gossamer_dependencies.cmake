@@ -40,7 +40,6 @@ gossamer_needs_module(brotli libbrotlienc libbrotlidec)
 gossamer_needs_module(cares libcares>=1.18)
 # Not by its own find_package, which wants the parts that we do without and what they need.
 gossamer_needs_module(hiredis hiredis>=0.14)
-pkg_check_modules(hiredis_ssl QUIET IMPORTED_TARGET hiredis_ssl>=1.0)  # for rediss://
 gossamer_needs_module(prometheus_cpp prometheus-cpp-core)
 
 # Header-only, and seen by gossamer's own sources alone: programs that use an installed gossamer need not have it.

@@ -65,10 +65,6 @@ install(FILES ${PROJECT_BINARY_DIR}/gossamer-config.cmake
   DESTINATION ${package} COMPONENT dev)
 
 # For builds without CMake.
-set(tls_of_hiredis "")
-if(TARGET PkgConfig::hiredis_ssl)
-  set(tls_of_hiredis hiredis_ssl)
-endif()
 file(RELATIVE_PATH to_prefix /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
 string(REGEX REPLACE "/$" "" to_prefix ${to_prefix})
 configure_file(${CMAKE_CURRENT_LIST_DIR}/gossamer.pc.in ${PROJECT_BINARY_DIR}/gossamer.pc @ONLY)

@@ -1,11 +1,34 @@
 #include "runtime/redis/url.hpp"
 
+#include "gossamer/ascii.hpp"
+#include "runtime/base/plain_text.hpp"
+
+#include <algorithm>
+#include <arpa/inet.h>
 #include <charconv>
+#include <initializer_list>
+#include <utility>
 
 namespace gossamer::redis {
 namespace {
 
 constexpr std::uint16_t sentinel_port = 26379;
+constexpr auto nowhere = std::string_view::npos;
+
+bool is_one_of(std::string_view text, std::initializer_list<std::string_view> words) {
+  return std::find(words.begin(), words.end(), text) != words.end();
+}
+
+bool is_number(std::string_view text) {
+  return !text.empty() && std::all_of(text.begin(), text.end(), is_digit);
+}
+
+/// Removes the text up to the first separator, and the separator. Returns that text.
+std::string_view take_until(std::string_view& text, char separator) {
+  const auto first = text.substr(0, text.find(separator));
+  text.remove_prefix(std::min(first.size() + 1, text.size()));
+  return first;
+}
 
 std::optional<std::string> decoded(std::string_view text) {
   std::string out;
@@ -28,62 +51,164 @@ std::optional<std::string> decoded(std::string_view text) {
 std::optional<endpoint> read_endpoint(std::string_view text, std::uint16_t default_port) {
   endpoint found{{}, default_port};
   const auto bracket = text.starts_with('[') ? text.find(']') : 0;
-  if (bracket == std::string_view::npos) return std::nullopt;
+  if (bracket == nowhere) return std::nullopt;
   const auto colon = text.find(':', bracket);
   auto host = text.substr(0, colon);
   if (bracket != 0) host = host.substr(1, host.size() - 2);
   found.host = std::string(host);
-  if (colon == std::string_view::npos)
-    return found.host.empty() ? std::nullopt : std::optional(found);
+  const auto is_blank = [](unsigned char c) { return c <= ' '; };
+  if (host.empty() || std::any_of(host.begin(), host.end(), is_blank)) return std::nullopt;
+  if (colon == nowhere) return found;
   const auto* const end = text.data() + text.size();
   const auto [stopped, failed] = std::from_chars(text.data() + colon + 1, end, found.port);
-  if (failed != std::errc() || stopped != end || found.host.empty() || found.port == 0) {
-    return std::nullopt;
-  }
+  if (failed != std::errc() || stopped != end || found.port == 0) return std::nullopt;
   return found;
 }
 
-}  // namespace
+struct scheme {
+  bool tls = false;
+  bool is_path = false;
+  bool asks_sentinels = false;
+};
 
-std::optional<url> read_url(std::string_view text) {
-  const auto colon = text.find("://");
-  if (colon == std::string_view::npos) return std::nullopt;
-  const auto scheme = text.substr(0, colon);
-  auto rest = text.substr(colon + 3);
-  url found;
-  if (const auto at = rest.rfind('@'); at != std::string_view::npos) {
-    const auto login = rest.substr(0, at);
-    const auto separator = login.find(':');
-    if (separator == std::string_view::npos) return std::nullopt;
-    const auto user = decoded(login.substr(0, separator));
-    const auto password = decoded(login.substr(separator + 1));
-    if (!user || !password) return std::nullopt;
-    found.user = *user;
-    found.password = *password;
+std::optional<scheme> read_scheme(std::string_view text) {
+  std::string name = lower_case(text);
+  std::replace(name.begin(), name.end(), '-', '+');
+  if (name == "unix") return scheme{.is_path = true};
+  std::string_view rest = name;
+  const auto product = take_until(rest, '+');
+  scheme found{is_one_of(product, {"rediss", "valkeys", "tls"}) || is_one_of(rest, {"tls", "ssl"}),
+               is_one_of(rest, {"unix", "socket"}), rest == "sentinel"};
+  const bool is_known =
+      is_one_of(product, {"redis", "rediss", "valkey", "valkeys", "tcp", "tls"}) &&
+      is_one_of(rest, {"", "tls", "ssl", "unix", "socket", "sentinel"});
+  return is_known && !(found.tls && found.is_path) ? std::optional(found) : std::nullopt;
+}
+
+/// One word is a password, as for redis-cli.
+bool read_login(std::string_view text, credentials& to) {
+  const auto user = decoded(text.find(':') == nowhere ? "" : take_until(text, ':'));
+  const auto password = decoded(text);
+  if (user && password) to = {*user, *password};
+  return user && password;
+}
+
+std::string* text_parameter(std::string_view name, url& of) {
+  if (is_one_of(name, {"username", "user"})) return &of.login.user;
+  if (is_one_of(name, {"password", "pass"})) return &of.login.password;
+  if (name == "sentinelusername") return &of.sentinel_login.user;
+  if (name == "sentinelpassword") return &of.sentinel_login.password;
+  if (name == "sslcacerts") return &of.files.authorities;
+  if (name == "sslcertfile") return &of.files.certificate;
+  if (name == "sslkeyfile") return &of.files.key;
+  if (name == "servername") return &of.server_name;
+  return nullptr;
+}
+
+/// Names are compared without case and underscores. False if it has no effect.
+bool apply_parameter(std::string_view as_written, const std::string& value, url& to) {
+  auto name = lower_case(as_written);
+  std::erase(name, '_');
+  const auto word = lower_case(value);
+  if (auto* const text = text_parameter(name, to)) return *text = value, true;
+  if (name == "family" && is_one_of(word, {"0", "4", "6"})) return to.family = word[0] - '0', true;
+  if (is_one_of(name, {"tls", "ssl"})) {
+    if (is_one_of(word, {"false", "0"})) return !to.tls;
+    return is_one_of(word, {"true", "1", ""}) && (to.tls = true);
+  }
+  if (name == "sslcertreqs") return is_one_of(word, {"required", "cert_required"});
+  return is_one_of(name, {"db", "database"}) || (name == "protocol" && word == "2");
+}
+
+void read_query(std::string_view query, url& to) {
+  const auto before = to.login;
+  while (!query.empty()) {
+    auto written = take_until(query, '&');
+    const auto name = take_until(written, '=');
+    const auto value = decoded(written);
+    if (!name.empty() && !(value && apply_parameter(name, *value, to))) {
+      to.ignored.emplace_back(name);
+    }
+  }
+  // In `redis://me@host?password=x`, the one word was the user.
+  if (to.login.user.empty() && to.login.password != before.password)
+    to.login.user = before.password;
+}
+
+/// `name`, `name/0`, or `0#name` as Lettuce writes it.
+std::optional<std::string> master_in(std::string_view path) {
+  if (const auto mark = path.find('#'); mark != nowhere) {
+    if (mark == 0 || is_number(path.substr(0, mark))) path.remove_prefix(mark + 1);
+  } else if (const auto slash = path.rfind('/');
+             slash != nowhere && is_number(path.substr(slash + 1))) {
+    path = path.substr(0, slash);
+  }
+  return path.empty() ? std::nullopt : std::optional(std::string(path));
+}
+
+/// Everything between the scheme and the query.
+std::optional<url> read_place(const scheme& form, std::string_view rest) {
+  url found{.tls = form.tls};
+  const auto at = !form.is_path ? rest.rfind('@') : rest[0] == '/' ? nowhere : rest.find("@/");
+  if (at != nowhere) {
+    if (!read_login(rest.substr(0, at), found.login)) return std::nullopt;
     rest.remove_prefix(at + 1);
   }
-  if (scheme == "redis+unix") {
+  if (form.is_path) {
     if (!rest.starts_with('/') || rest.size() < 2) return std::nullopt;
     found.at = {{std::string(rest), 0, true}};
     return found;
   }
-  const bool asks_sentinels = scheme == "redis+sentinel";
-  found.tls = scheme == "rediss";
-  if (!asks_sentinels && !found.tls && scheme != "redis") return std::nullopt;
-  const auto slash = std::min(rest.find('/'), rest.size());
-  if (asks_sentinels) {
-    if (slash + 1 >= rest.size()) return std::nullopt;
-    found.master = std::string(rest.substr(slash + 1));
-  }
-  for (auto hosts = rest.substr(0, slash); !hosts.empty();) {
-    const auto comma = std::min(hosts.find(','), hosts.size());
-    const auto one = read_endpoint(hosts.substr(0, comma), asks_sentinels ? sentinel_port : 6379);
+  auto hosts = rest.substr(0, rest.find_first_of("/#"));
+  rest.remove_prefix(hosts.size());
+  while (!hosts.empty()) {
+    const auto one =
+        read_endpoint(take_until(hosts, ','), form.asks_sentinels ? sentinel_port : 6379);
     if (!one) return std::nullopt;
     found.at.push_back(*one);
-    hosts.remove_prefix(std::min(comma + 1, hosts.size()));
   }
-  const bool one_is_enough = asks_sentinels ? !found.at.empty() : found.at.size() == 1;
-  return one_is_enough ? std::optional(found) : std::nullopt;
+  if (!form.asks_sentinels) return found.at.size() == 1 ? std::optional(found) : std::nullopt;
+  const auto master = master_in(rest.substr(rest.starts_with('/') ? 1 : 0));
+  if (!master || found.at.empty()) return std::nullopt;
+  found.master = *master;
+  return found;
+}
+
+/// A password that is not percent-encoded may contain `?`, and a parameter may contain `@`.
+std::size_t query_begin(const scheme& form, std::string_view rest) {
+  const auto first = rest.find('?');
+  const auto at = rest.rfind('@');
+  if (first == nowhere || at == nowhere || at < first) return first;
+  const bool is_query =
+      first != 0 && rest.find('=', first) < at && read_place(form, rest.substr(0, first));
+  return is_query ? first : rest.find('?', at);
+}
+
+}  // namespace
+
+std::string endpoint::text() const {
+  if (is_path) return host;
+  return (host.find(':') == nowhere ? host : "[" + host + "]") + ":" + std::to_string(port);
+}
+
+bool endpoint::is_name() const {
+  in6_addr ignored{};
+  return !is_path && ::inet_pton(AF_INET, host.c_str(), &ignored) != 1 &&
+         ::inet_pton(AF_INET6, host.c_str(), &ignored) != 1;
+}
+
+std::optional<url> read_url(std::string_view text) {
+  text = stripped(text);
+  const auto colon = text.find("://");
+  const auto form = colon == nowhere ? std::nullopt : read_scheme(text.substr(0, colon));
+  if (!form) return std::nullopt;
+  const auto rest = text.substr(colon + 3);
+  const auto query = query_begin(*form, rest);
+  if (rest.empty() || query == 0) return std::nullopt;
+  auto found = read_place(*form, rest.substr(0, query));
+  if (found && query != nowhere) read_query(rest.substr(query + 1), *found);
+  if (found && found->tls && form->is_path) return std::nullopt;
+  return found;
 }
 
 }  // namespace gossamer::redis

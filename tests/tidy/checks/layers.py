@@ -18,7 +18,7 @@ TABLE = {
     "runtime/links": (("runtime/base", "runtime/membership", "runtime/directory", "runtime/cluster", "runtime/lanes",
                        "runtime/net"), ("caf", "thread", "openssl")),
     "runtime/node": ("...", ("thread",)),
-    "runtime/redis": (("runtime/base", "runtime/lanes", "runtime/net", "runtime/discovery"), ("hiredis", "thread")),
+    "runtime/redis": (("runtime/base", "runtime/lanes", "runtime/net", "runtime/discovery"), ("hiredis", "openssl", "thread")),
     "actors/ports": (("runtime/base",), ()),
     "actors/socketio": (("runtime/base", "runtime/cluster"), ("json", "msgpack")),
     "actors/rooms": (("runtime/base", "runtime/lanes", "actors/ports"), ("caf", "thread")),

@@ -1,1 +1,1 @@
-gossamer_test(redis_test dialect_test.cpp url_test.cpp LIBS gossamer_redis_wire gossamer_redis_url)
+gossamer_test(redis_test dialect_test.cpp dialer_test.cpp url_test.cpp LIBS gossamer_redis_wire gossamer_redis_client)

@@ -161,7 +161,7 @@ TEST(RedisDialect, LimitsTimesOfOthers) {
 TEST(RedisDialect, RefusesWhatIsNoEvent) {
   for (const auto* const wrong :
        {"", "c0", "90", "9180", "93a17880", "93a1788080",
-        "9283a47479706502a46461746190a36e7370a12f80", "9281a464617461917b80", "dfffffffff",
+        "9283a47479706502a46461746190a36e7370a12f80", "9281a46461746191c080", "dfffffffff",
         "ddffffffff", "c6ffffffff", "93a178c180"}) {
     EXPECT_FALSE(read_event(from_hex(wrong))) << wrong;
     EXPECT_FALSE(read_request(from_hex(wrong)).what) << wrong;

@@ -9,8 +9,10 @@
 // it call `on_up`, but `publish` works as soon as it subscribes. If one of the connections is
 // silent for 15 s, it connects again.
 //
+// Each second it asks the server for its role, and connects again if that has changed. With
+// sentinels, or on a replica, it also checks each second whether the URL leads to another primary.
+//
 // Runs on: one lane, that of the service.
-// Owns: hiredis's contexts and their sockets.
 // Limits: `unsent_max` bytes wait for Redis. What is published beyond them is refused.
 // Errors: one log line for each change, by the caller.
 #pragma once
@@ -18,31 +20,20 @@
 #include "runtime/base/time.hpp"
 #include "runtime/lanes/lane.hpp"
 #include "runtime/lanes/timer_wheel.hpp"
-#include "runtime/redis/url.hpp"
+#include "runtime/redis/lane_dialer.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-namespace gossamer::links {
-class resolver_cares;
-}
-
 namespace gossamer::redis {
-
-/// The answer to a command: its texts and numbers in order, or an error.
-struct answer {
-  std::vector<std::string> values;
-  std::string error;  // empty if it is none
-};
 
 class connection final : private timer {
  public:
@@ -56,7 +47,8 @@ class connection final : private timer {
     /// `subscribed` is the channel or the pattern of the subscription.
     virtual void on_message(std::string_view subscribed, std::string_view channel,
                             std::string_view payload) = 0;
-    /// With false, Redis is away, is too slow, has refused the message or has not confirmed it.
+    /// With false, Redis is away, is too slow, is a replica, has refused the message or has not
+    /// confirmed it.
     virtual void on_published(bool is_confirmed) noexcept = 0;
 
    protected:
@@ -64,13 +56,15 @@ class connection final : private timer {
   };
 
   /// `beat` is a channel that only this connection uses.
-  connection(lane& home, url where, std::string beat, owner& to);
+  connection(lane& home, url where, tls_context tls, std::string beat, owner& to);
   connection(const connection&) = delete;
   connection& operator=(const connection&) = delete;
   ~connection() override;
 
   void start();
   [[nodiscard]] bool is_up() const { return phase_ == phase::up; }
+  /// Of the last connection.
+  [[nodiscard]] const found_server& server() const { return server_; }
 
   /// They last until they are taken back, also over new connections.
   void subscribe(const std::string& channel);
@@ -83,35 +77,43 @@ class connection final : private timer {
   void publish(std::string_view channel, std::string_view payload);
   /// It is sent when Redis has confirmed all earlier subscriptions. `done` is called once, also if
   /// the connection breaks. It may take longer than the caller can wait.
-  using answered = std::function<void(answer)>;
+  using answered = std::function<void(const reply&)>;
   void command(std::vector<std::string> words, answered done);
 
  private:
-  struct wire;  // one context of hiredis
-  struct callbacks;
+  /// A command without a reply.
+  struct pending {
+    enum class kind : std::uint8_t {
+      publication,
+      callers,
+      own,  // `done` is called only for a reply that came
+    } of;
+    answered done{};
+    std::size_t size = 0;
+  };
+
   void on_timer(time_point now) override;
-  void connect();
-  void resolve(const endpoint& server, std::function<void(const endpoint&)> then);
-  void connect_to(const endpoint& server);
-  void ask_sentinel();
-  void log_in(wire& on, std::function<void()> then);
-  void become_up();
-  void send_subscriptions();
+  lane_dialer& dial(decltype(lane_dialer::handlers::found) found);
+  void on_server(const found_server& found, lane_stream::owned commands);
+  void become_up(lane_stream::owned subscriptions);
+  void on_reply(const reply& with);
+  void on_message(const reply& what);
+  void on_subscriber_closed(const failure& why);
   void change_subscription(std::string_view command, const std::string& name);
   /// Subscriptions and commands travel on two connections, so either may overtake the other.
   /// `then` is also called if the connection ends first.
   void after_subscriptions(std::function<void()> then);
   void confirmed(std::uint64_t count);
   void publish_early();
-  void give_up_waiting();
+  void close();
   void failed(const std::string& reason);
-  void abandon(std::unique_ptr<wire>& which);
-  void beat(time_point now);
-  void send_command(const std::vector<std::string>& words, answered done, bool is_own);
-  [[nodiscard]] std::unique_ptr<wire> open(const endpoint& server);
+  void beat();
+  void check_primary();
+  void send(const std::vector<std::string_view>& words, pending then);
 
   lane& home_;
   const url where_;
+  const tls_context tls_;
   const std::string beat_;
   owner& owner_;
   std::set<std::string> channels_;
@@ -123,16 +125,17 @@ class connection final : private timer {
   bool is_first_attempt_ = true;
   std::vector<std::pair<std::string, std::string>> early_;  // published during it
   std::size_t early_bytes_ = 0;
-  std::unique_ptr<wire> subscriptions_;
-  std::unique_ptr<wire> commands_;
-  std::vector<std::unique_ptr<wire>> ended_;  // until the next timer: hiredis may be calling
-  std::unique_ptr<links::resolver_cares> resolver_;
+  std::unique_ptr<lane_dialer> dialer_;  // while `up`, it looks for another primary
+  found_server server_;
+  lane_stream::owned subscriptions_;  // null while `up` if Redis has closed it
+  lane_stream::owned commands_;
+  std::deque<pending> pending_;
+  std::size_t pending_bytes_ = 0;
   enum class phase : std::uint8_t { waiting, connecting, up };
   phase phase_ = phase::waiting;
-  std::size_t logged_in_ = 0;  // connections of this attempt
   duration pause_{};
-  std::size_t next_sentinel_ = 0;
-  bool is_proven_ = false;    // a beat has come back
+  bool is_proven_ = false;  // a beat has come back
+  time_point beat_at_{};
   time_point heard_at_{};     // by the connection for subscriptions
   time_point answered_at_{};  // on the other one
 };

@@ -1,0 +1,121 @@
+// Finds the primary of a URL and logs in, one step at a time.
+//
+//     each sentinel, each of its addresses: [AUTH] -> get-master-addr-by-name
+//     each address of the server:           AUTH or PING -> role and mode
+//
+// HELLO tells role and mode, and no ACL can forbid it. Where it is missing, INFO, ROLE and CLUSTER
+// INFO are tried. A server that tells no role counts as a primary. Redis Cluster is refused.
+//
+// If a URL without sentinels leads only to replicas, the first one is taken: its subscribers still
+// hear what is published on its primary.
+//
+// Pure: the caller carries out each step, and reports its outcome.
+#pragma once
+
+#include "runtime/base/time.hpp"
+#include "runtime/redis/failure.hpp"
+#include "runtime/redis/resp_hiredis.hpp"
+#include "runtime/redis/url.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace gossamer::redis {
+
+struct target {
+  endpoint address;  // no name
+  std::string name;  // that its certificate must have
+};
+
+/// What a reply to one of the commands above tells. Empty: nothing.
+struct server_facts {
+  std::optional<bool> is_replica;
+  std::optional<bool> is_cluster;
+  bool is_sentinel = false;
+  void learn(std::string_view command, const reply& from);
+};
+
+struct found_server {
+  target at;
+  bool is_replica = false;
+  std::vector<std::string_view> role_command{};  // that it answers; empty if there is none
+};
+
+class dialer {
+ public:
+  static constexpr std::size_t addresses_max = 16;  // of one name
+  /// For one reply: while other addresses wait, and at the last one.
+  static constexpr duration short_timeout = seconds(2);
+  static constexpr duration long_timeout = seconds(5);
+
+  struct resolve {
+    std::string name;
+  };
+  /// The words live as long as the dialer.
+  struct send {
+    std::optional<target> connect_to;  // first replace the connection by one to this server
+    std::vector<std::string_view> words;
+    duration timeout;
+  };
+  /// After `found_server` the last connection is logged in to it. That and `failure` are the end.
+  using step = std::variant<resolve, send, found_server, failure>;
+
+  /// `where` outlives it.
+  explicit dialer(const url& where) : where_(where) {}
+
+  // Call one of these three first.
+  [[nodiscard]] step find() { return next_address(); }
+  /// Fails unless the URL now leads to a primary at another address.
+  [[nodiscard]] step find_other_than(const endpoint& current);
+  /// Only logs in.
+  [[nodiscard]] step log_in(const target& server);
+
+  [[nodiscard]] step resolved(const std::vector<std::string>& addresses);
+  [[nodiscard]] step replied(const reply& with);
+  /// The connection has failed, or the reply is late.
+  [[nodiscard]] step broke(const failure& why);
+
+ private:
+  enum class stage : std::uint8_t { login, master_address, facts };
+
+  [[nodiscard]] step look_up(endpoint server, bool is_sentinel);
+  [[nodiscard]] step next_address();
+  [[nodiscard]] step connect(std::deque<target>& from);
+  [[nodiscard]] send command(stage of, std::vector<std::string_view> words);
+  [[nodiscard]] send auth(const credentials& with);
+  [[nodiscard]] send ask_for_master();
+  [[nodiscard]] step on_login(const reply& with);
+  [[nodiscard]] step on_master_address(const reply& with);
+  [[nodiscard]] step ask_for_facts();
+  [[nodiscard]] step judge();
+  [[nodiscard]] bool has_more() const;
+  void note(const std::string& who, const failure& why);
+
+  const url& where_;
+  std::optional<endpoint> avoided_;
+  bool only_logs_in_ = false;
+  std::size_t next_host_ = 0;  // of the URL
+  endpoint resolving_;
+  bool resolves_sentinel_ = false;
+  std::deque<target> sentinels_;
+  std::deque<target> servers_;
+  std::optional<target> replica_;  // the first one
+  bool takes_replica_ = false;
+  std::optional<failure> failed_;  // all so far
+
+  // Of the present connection.
+  found_server current_;
+  bool at_sentinel_ = false;
+  bool has_sent_auth_ = false;
+  stage stage_ = stage::login;
+  std::size_t probe_ = 0;
+  server_facts facts_;
+};
+
+}  // namespace gossamer::redis

@@ -1,0 +1,50 @@
+// Carries out the steps of a `dialer` on a lane.
+//
+// Runs on: its lane.
+#pragma once
+
+#include "runtime/lanes/lane.hpp"
+#include "runtime/redis/dialer.hpp"
+#include "runtime/redis/lane_stream.hpp"
+
+#include <functional>
+#include <memory>
+
+namespace gossamer::links {
+class resolver_cares;
+}
+
+namespace gossamer::redis {
+
+class lane_dialer final : private timer {
+ public:
+  /// One of them is called, once. It may destroy the dialer. `found` must set the stream's
+  /// handlers.
+  struct handlers {
+    std::function<void(const found_server&, lane_stream::owned)> found;
+    std::function<void(const failure&)> failed;
+  };
+
+  /// `where` and `tls` outlive it.
+  lane_dialer(lane& home, const url& where, const tls_context& tls, handlers to);
+  ~lane_dialer() override;
+
+  // As those of `dialer`.
+  void find() { carry_out(core_.find()); }
+  void find_other_than(const endpoint& current) { carry_out(core_.find_other_than(current)); }
+  void log_in(const target& server) { carry_out(core_.log_in(server)); }
+
+ private:
+  void carry_out(const dialer::step& next);
+  void resolve(const std::string& name);
+  void on_timer(time_point now) override;
+
+  lane& home_;
+  const tls_context& tls_;
+  handlers to_;
+  dialer core_;
+  lane_stream::owned stream_;
+  std::unique_ptr<links::resolver_cares> resolver_;
+};
+
+}  // namespace gossamer::redis

@@ -1,0 +1,57 @@
+// A `stream` on a lane. Commands of one turn are written together.
+//
+// Runs on: its lane. A handler may close or drop the stream.
+#pragma once
+
+#include "runtime/lanes/lane.hpp"
+#include "runtime/redis/stream.hpp"
+
+#include <functional>
+#include <memory>
+
+namespace gossamer::redis {
+
+class lane_stream final : public pollable,
+                          private flushable,
+                          public std::enable_shared_from_this<lane_stream> {
+ public:
+  struct closer {
+    std::shared_ptr<lane_stream> shared;
+    void operator()(lane_stream* which) {
+      which->close();
+      shared.reset();
+    }
+  };
+  /// No handler is called after its end.
+  using owned = std::unique_ptr<lane_stream, closer>;
+
+  struct handlers {
+    std::function<void(const reply&)> replied;
+    std::function<void(const failure&)> broke;  // the last call
+  };
+
+  /// Calls no handler before a later turn.
+  [[nodiscard]] static owned open(lane& home, const target& server, const tls_context& tls,
+                                  handlers to);
+  explicit lane_stream(lane& home) : home_(home) {}
+  ~lane_stream() override = default;
+
+  void set_handlers(handlers to) { to_ = std::make_shared<const handlers>(std::move(to)); }
+  void send(const std::vector<std::string_view>& words);
+  [[nodiscard]] failure timeout() const { return stream_.timeout(); }
+
+  void on_ready(std::uint32_t events) override;
+
+ private:
+  void flush() override;
+  void read();
+  void close();
+
+  lane& home_;
+  stream stream_;
+  std::shared_ptr<const handlers> to_;  // null once closed
+  std::optional<failure> failed_;       // `flush` reports it
+  std::uint32_t watched_ = 0;           // events
+};
+
+}  // namespace gossamer::redis

@@ -1,0 +1,103 @@
+#include "runtime/redis/resp_hiredis.hpp"
+
+#include "runtime/base/check.hpp"
+
+#include <hiredis/hiredis.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace gossamer::redis {
+namespace {
+
+void add_values(const redisReply& from, reply& to, std::deque<std::string>& numbers) {
+  switch (from.type) {
+    case REDIS_REPLY_ERROR:
+      to.error = from.len == 0 ? "ERR" : std::string_view(from.str, from.len);
+      return;
+    case REDIS_REPLY_INTEGER:
+      to.values.emplace_back(numbers.emplace_back(std::to_string(from.integer)));
+      return;
+    case REDIS_REPLY_ARRAY:
+      for (std::size_t i = 0; i < from.elements; ++i) add_values(*from.element[i], to, numbers);
+      return;
+    default: to.values.emplace_back(from.str, from.str == nullptr ? 0 : from.len);
+  }
+}
+
+/// hiredis allocates and later walks an array by the length that it is told.
+redisReplyObjectFunctions* with_bounded_arrays(const redisReplyObjectFunctions& of_hiredis) {
+  static const redisReplyObjectFunctions usual = of_hiredis;
+  static redisReplyObjectFunctions bounded = [] {
+    auto made = usual;
+    made.createArray = [](const redisReadTask* task, auto size) -> void* {
+      return std::cmp_greater(size, reply_reader::array_size_max) ? nullptr
+                                                                  : usual.createArray(task, size);
+    };
+    return made;
+  }();
+  return &bounded;
+}
+
+}  // namespace
+
+std::string reply::error_text() const {
+  constexpr std::size_t size_max = 200;
+  std::string text(error.substr(0, std::min(error.find(", with args"), size_max)));
+  std::replace_if(
+      text.begin(), text.end(), [](unsigned char c) { return c < ' ' || c > '~'; }, '?');
+  if (text.ends_with('.')) text.pop_back();
+  return text;
+}
+
+void append_command(std::string& to, std::span<const std::string_view> words) {
+  std::vector<const char*> texts;
+  std::vector<std::size_t> sizes;
+  for (const auto word : words) {
+    texts.push_back(word.empty() ? "" : word.data());
+    sizes.push_back(word.size());
+  }
+  char* made = nullptr;
+  const auto size =
+      redisFormatCommandArgv(&made, static_cast<int>(words.size()), texts.data(), sizes.data());
+  GOSSAMER_CHECK(size > 0);
+  const std::unique_ptr<char, decltype(&redisFreeCommand)> owned(made, redisFreeCommand);
+  to.append(made, static_cast<std::size_t>(size));
+}
+
+void reply_reader::release::operator()(redisReader* reader) const {
+  redisReaderFree(reader);
+}
+
+void reply_reader::release::operator()(void* parsed) const {
+  freeReplyObject(parsed);
+}
+
+reply_reader::reply_reader() : reader_(redisReaderCreate()) {
+  GOSSAMER_CHECK(reader_ != nullptr);
+  reader_->fn = with_bounded_arrays(*reader_->fn);
+}
+
+void reply_reader::feed(std::string_view bytes) {
+  (void)redisReaderFeed(reader_.get(), bytes.data(), bytes.size());  // see has_failed
+}
+
+const reply* reply_reader::next() {
+  void* parsed = nullptr;
+  (void)redisReaderGetReply(reader_.get(), &parsed);  // see has_failed
+  parsed_.reset(parsed);
+  if (parsed == nullptr) return nullptr;
+  const auto& top = *static_cast<const redisReply*>(parsed);
+  numbers_.clear();
+  current_.values.clear();
+  current_.error = {};
+  current_.is_number = top.type == REDIS_REPLY_INTEGER;
+  add_values(top, current_, numbers_);
+  return &current_;
+}
+
+bool reply_reader::has_failed() const {
+  return reader_->err != 0;
+}
+
+}  // namespace gossamer::redis
