@@ -4,7 +4,7 @@
 #include "actors/socketio/image.hpp"
 #include "actors/socketio/packet.hpp"
 #include "gateway/redis/dialect.hpp"
-#include "runtime/redis/publisher_hiredis.hpp"
+#include "runtime/redis/publisher.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -15,14 +15,18 @@
 namespace gossamer {
 
 struct redis_emitter::connection {
-  connection(redis::url where, std::string its_key)
-      : to(std::move(where)), key(std::move(its_key)) {}
+  connection(redis::url where, std::string its_key, redis::format its_format)
+      : to(std::move(where)), key(redis::key_or_default(std::move(its_key))), format(its_format) {}
+  result<std::size_t> publish(const std::string& channel, std::string message) {
+    return to.publish(channel, redis::in_format(format, std::move(message)));
+  }
   result<std::size_t> ask(const std::string& nsp, const redis::request& what) {
-    return to.publish(fmt::format("{}-request#{}#", key, nsp), redis::request_text(what));
+    return publish(fmt::format("{}-request#{}#", key, nsp), redis::request_text(what));
   }
 
   redis::publisher to;
   const std::string key;
+  const redis::format format;
 };
 
 struct redis_emitter::choice {
@@ -52,13 +56,20 @@ void add_once(std::vector<std::string>& to, const room_names& rooms) {
 
 }  // namespace
 
-redis_emitter::redis_emitter(std::string_view url, std::string key)
+redis_emitter::redis_emitter(std::string_view url, std::string key,
+                             const redis_emitter_options& how)
     : which_(std::make_shared<const choice>()) {
   auto where = redis::read_url(url);
-  if (!where || !where->master.empty()) {
+  if (!where)
     throw std::invalid_argument("redis_emitter: must be " + std::string(redis::url_forms));
-  }
-  connection_ = std::make_shared<connection>(std::move(*where), std::move(key));
+  const auto format = redis::format_named(how.parser);
+  if (!format) throw std::invalid_argument("redis_emitter: the parser must be msgpack or json");
+  if (!how.ca_file.empty()) where->files.authorities = how.ca_file;
+  connection_ = std::make_shared<connection>(std::move(*where), std::move(key), *format);
+}
+
+std::string redis_emitter::last_failure() const {
+  return connection_->to.last_failure();
 }
 
 redis_emitter redis_emitter::of(std::string_view nsp) const {
@@ -92,7 +103,7 @@ result<std::size_t> redis_emitter::emit_args(std::string_view name, const args& 
   const auto image = socketio::image_of(which_->nsp, name, values.view());
   auto channel = fmt::format("{}#{}#", connection_->key, which_->nsp);
   if (which_->which.rooms.size() == 1) channel += which_->which.rooms.front() + "#";
-  return connection_->to.publish(channel, redis::emitter_text(image, which_->which, which_->flags));
+  return connection_->publish(channel, redis::emitter_text(image, which_->which, which_->flags));
 }
 
 result<std::size_t> redis_emitter::sockets_join(const room_names& rooms) const {

@@ -26,6 +26,28 @@ found_sockets::found_sockets(detail::fetched_sockets all)
   for (auto& one : all.sockets) emplace_back(std::move(one));
 }
 
+std::string remote_socket::id() const {
+  return snapshot_.foreign_id ? *snapshot_.foreign_id : detail::id_of(snapshot_.ref);
+}
+
+error_code remote_socket::join(room_names rooms) const {
+  const auto& who = snapshot_.ref;
+  if (!who.is_elsewhere()) return detail::join(who, std::move(rooms.names));
+  return detail::sockets_join(who.in(), detail::only(who, flags()), std::move(rooms.names));
+}
+
+error_code remote_socket::leave(room_names rooms) const {
+  const auto& who = snapshot_.ref;
+  if (!who.is_elsewhere()) return detail::leave(who, std::move(rooms.names));
+  return detail::sockets_leave(who.in(), detail::only(who, flags()), std::move(rooms.names));
+}
+
+error_code remote_socket::disconnect(bool close) const {
+  const auto& who = snapshot_.ref;
+  if (!who.is_elsewhere()) return detail::disconnect(who, close);
+  return detail::disconnect_sockets(who.in(), detail::only(who, flags()), close);
+}
+
 socket_operator socket_operator::volatile_() const {
   auto copy = *this;
   copy.flags_.is_volatile = true;

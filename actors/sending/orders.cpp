@@ -1,6 +1,5 @@
 // Operations on one socket other than sending.
 #include "actors/handlers/room_events.hpp"
-#include "actors/sending/other_nodes.hpp"
 #include "actors/table/server_core.hpp"
 #include "gossamer/detail/operations.hpp"
 #include "gossamer/waiting.hpp"
@@ -23,7 +22,6 @@ bool names_own_room(const socket_ref& who, std::string_view room) {
 // By value like `leave`, which moves the names into its delivery.
 // NOLINTNEXTLINE(performance-unnecessary-value-param)
 error_code join(const socket_ref& who, std::vector<std::string> names) {
-  if (who.is_elsewhere()) return sockets_join(who.in(), only(who), std::move(names));
   const nsp_use in(who);
   if (!in) return errc::disconnected;
   // Announces the member now, so that the sender's next emit to these rooms follows to the lane.
@@ -93,7 +91,6 @@ task<std::vector<std::string>> join_synced(const socket_ref& who, std::vector<st
 }
 
 error_code leave(const socket_ref& who, std::vector<std::string> names) {
-  if (who.is_elsewhere()) return sockets_leave(who.in(), only(who), std::move(names));
   const nsp_use in(who);
   if (!in) return errc::disconnected;
   const auto cost = cost_of(names);
@@ -113,7 +110,6 @@ error_code leave(const socket_ref& who, std::vector<std::string> names) {
 }
 
 error_code disconnect(const socket_ref& who, bool close) {
-  if (who.is_elsewhere()) return disconnect_sockets(who.in(), only(who), close);
   const nsp_use in(who);
   if (!in) return errc::disconnected;
   return who.nsp->server().on_socket(who, delivery_cost, post_kind::control,

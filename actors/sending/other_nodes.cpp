@@ -2,6 +2,14 @@
 
 namespace gossamer::detail {
 
+namespace {
+
+std::string own_room_of(const socket_ref& who, const emit_flags& flags) {
+  return flags.foreign_id ? *flags.foreign_id : id_of(who);
+}
+
+}  // namespace
+
 cluster::port* nodes_for(const nsp_core& nsp, const audience& which) {
   auto* const nodes = nsp.server().nodes.get();
   return nodes == nullptr || which.local || nodes->is_alone() ? nullptr : nodes;
@@ -9,13 +17,13 @@ cluster::port* nodes_for(const nsp_core& nsp, const audience& which) {
 
 cluster::selection by_names(const audience& which) {
   auto names = which.sockets;
-  if (which.sender) names.except.push_back(id_of(*which.sender));
+  if (which.sender) names.except.push_back(own_room_of(*which.sender, which.flags));
   return names;
 }
 
 audience only(const socket_ref& who, const emit_flags& flags) {
   audience which;
-  which.sockets.rooms.push_back(id_of(who));
+  which.sockets.rooms.push_back(own_room_of(who, flags));
   which.flags = flags;
   return which;
 }

@@ -21,8 +21,6 @@ inline constexpr seconds node_answer_timeout{5};
 [[nodiscard]] cluster::port* nodes_for(const nsp_core& nsp, const audience& which);
 /// The same sockets by names. The sender is excluded by its id.
 [[nodiscard]] cluster::selection by_names(const audience& which);
-/// Selects one socket by its id, wherever it is.
-[[nodiscard]] audience only(const socket_ref& who, const emit_flags& flags = {});
 /// The event with the flags of the operation.
 [[nodiscard]] std::optional<cluster::event_image> image_for_nodes(
     const nsp_core& nsp, const audience& to, const socketio::frame_set& frames);

@@ -147,6 +147,9 @@ socket_snapshot snapshot_of(const nsp_ref& in, cluster::found_socket found) {
   made.ref.id = found.id;
   // Its first room is its own.
   made.ref.has_old_name = !found.rooms.empty() && found.rooms.front() != found.id.text();
+  if (!found.foreign_id.empty()) {
+    made.foreign_id = std::make_shared<const std::string>(std::move(found.foreign_id));
+  }
   made.rooms = std::move(found.rooms);
   made.data_json = found.data_json.view();
   const bool is_json =

@@ -162,6 +162,8 @@ void collect_redis(scrape& to, const sources& from) {
   const auto* const now = from.bridge();
   if (now == nullptr) return;
   to.gauge("gossamer_redis_up", "1 if this node is connected to Redis.", now->up ? 1 : 0);
+  to.gauge("gossamer_redis_on_replica", "1 if this node has found only a replica of Redis.",
+           now->up && now->on_replica ? 1 : 0);
   const auto read = now->received.load();
   const auto left_out = now->unwanted + now->malformed + now->refused;
   to.counter("gossamer_redis_received_total", "Messages from Redis, by what became of them.")

@@ -1,5 +1,5 @@
 # What travels through Redis, for servers and for programs that are none.
-add_library(gossamer_redis_wire STATIC dialect.cpp packed.cpp)
+add_library(gossamer_redis_wire STATIC dialect.cpp msgpack_js.cpp packed.cpp)
 gossamer_library(gossamer_redis_wire)
 target_link_libraries(gossamer_redis_wire PUBLIC gossamer_socketio gossamer_cluster)
 

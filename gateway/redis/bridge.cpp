@@ -1,5 +1,6 @@
 #include "gateway/redis/bridge.hpp"
 
+#include "gateway/redis/packed.hpp"
 #include "runtime/discovery/seed_source.hpp"
 
 #include <algorithm>
@@ -10,6 +11,7 @@ namespace gossamer::redis {
 namespace {
 
 constexpr milliseconds answers_take{5'000};  // requestsTimeout of the adapters
+constexpr seconds others_reconnect_in{10};
 
 /// For PSUBSCRIBE, whose patterns are globs.
 std::string literal(std::string_view text) {
@@ -45,7 +47,7 @@ bridge::bridge(lane_group& lanes, const bridge_settings& how, std::shared_ptr<wr
       deliver_(std::move(deliver)),
       missed_(std::move(missed)),
       log_(lanes.options().log),
-      connection_(home_, how.where,
+      connection_(home_, how.where, how.tls,
                   fmt::format("{}-beat#{}", writer_->key(), writer_->uids().own()), *this) {
   // `of(id)` of old emitters meant a socket. Its id has 20 characters.
   const std::string any_id(short_id::length, '?');
@@ -70,15 +72,28 @@ bridge::~bridge() {
 
 void bridge::on_up() {
   if (counters_.has_tried) missed_(gap_cause::redis);  // before sessions may recover again
+  if (counters_.has_tried) others_back_by_ = home_.now() + others_reconnect_in;
+  counters_.on_replica = connection_.server().is_replica;
   counters_.up = true;
   counters_.has_tried = true;
-  log_.info("redis: connected");
+  log_.info("redis: connected to {}", connection_.server().at.address.text());
+  warn_of_replica();
+  count_known_servers();
+}
+
+void bridge::warn_of_replica() {
+  if (!counters_.up || !counters_.on_replica || !brake_.lets("replica", home_.now())) return;
+  log_.warn(
+      "redis: {} is a replica, and the URL leads to no primary: this server hears events, but its "
+      "own reach only that replica's subscribers",
+      connection_.server().at.address.text());
 }
 
 void bridge::on_down(const std::string& reason) {
   counters_.has_tried = true;
-  // The attempts that follow say the same.
-  const bool is_news = brake_.lets("down", home_.now());
+  present_servers_ = 0;
+  // The attempts that follow mostly say the same.
+  const bool is_news = brake_.lets("down " + reason, home_.now());
   if (counters_.up.exchange(false) || is_news) {
     log_.warn("redis: away: {}. This server goes on without it, and connects again by itself",
               reason.ends_with('.') ? reason.substr(0, reason.size() - 1) : reason);
@@ -122,7 +137,9 @@ void bridge::remove_namespace(const std::string& name) {
   }
 }
 
-void bridge::follow_keys() {
+void bridge::tick() {
+  warn_of_replica();
+  count_known_servers();
   if (!writer_->follow_keys()) return;
   std::vector<std::string> names;
   for (const auto& [name, channels] : channels_of_) names.push_back(name);
@@ -165,6 +182,17 @@ void bridge::malformed(std::string_view channel, std::string_view payload) {
             links::excerpt(channel), sample);
 }
 
+/// An emitter's format matters only if there are adapters that read it.
+void bridge::check_format(std::string_view uid, std::string_view payload) {
+  const bool is_json = is_json_message(payload);
+  if (is_json == (writer_->writes() == format::json)) return;
+  if ((uid == "emitter" && known_servers_ == 0) || !brake_.lets("format", home_.now())) return;
+  log_.warn(
+      "redis: {} writes {}, and this server does not. Node servers crash on what their adapter's "
+      "parser cannot read: redis_parser and all emitters must match it",
+      uid == "emitter" ? "an emitter" : "another server", is_json ? "JSON" : "msgpack");
+}
+
 void bridge::hear_old_event(std::string_view channel, std::string_view payload) {
   auto event = read_event(payload);
   if (!event) return malformed(channel, payload);
@@ -183,7 +211,8 @@ void bridge::hear_event(const subscription& on, std::string_view channel,
   auto id = channel.substr(name_begin, name_end - name_begin);
   if (id.starts_with('/')) id.remove_prefix(1);
   if (on.nsp.empty() && !short_id::looks_like(id)) return;  // the pattern also matches other names
-  const bool may_be_id = short_id::looks_like(room);
+  // That of a 2.x client is `<namespace>#<id>`.
+  const bool may_be_id = short_id::looks_like(room.substr(room.rfind('#') + 1));
   if (!on.nsp.empty() && !room.empty() && !may_be_id && moves_.empty() &&
       !interest_.has(on.nsp, room) && !names_several_rooms(payload)) {
     ++counters_.unwanted;
@@ -192,6 +221,7 @@ void bridge::hear_event(const subscription& on, std::string_view channel,
   auto event = read_event(payload);
   if (!event) return malformed(channel, payload);
   if (writer_->uids().has(event->uid)) return;  // the cluster has its own way
+  check_format(event->uid, payload);
   if (on.nsp.empty()) {
     if (!namespace_as_socket_id_) {
       if (brake_.lets("of", home_.now())) {
@@ -336,7 +366,8 @@ void bridge::answer(cluster::message what) {
 }
 
 void bridge::respond(const asked_here& to, const response& what) {
-  publish({writer_->response_channel(to.nsp), response_text(what, to.what.type)});
+  publish({writer_->response_channel(to.nsp),
+           in_format(writer_->writes(), response_text(what, to.what.type))});
 }
 
 void bridge::publish(const written& what) {

@@ -10,7 +10,8 @@
 // their uid: its second half is a MAC of the first one, with the name of the cluster's key.
 //
 // Other servers answer without names. So the bridge counts them: those that listen for requests,
-// less those that listen on a channel of this cluster.
+// less those that listen on a channel of this cluster. It does so each second, so that it knows
+// whether a request leaves some out while Redis is away.
 //
 // Runs on: the service lane, except where marked.
 // Limits: `held_max` bytes that lanes have not handled. Events beyond it are dropped and counted,
@@ -29,7 +30,7 @@
 #include "runtime/cluster/port.hpp"
 #include "runtime/lanes/lane_group.hpp"
 #include "runtime/lanes/log_brake.hpp"
-#include "runtime/redis/connection_hiredis.hpp"
+#include "runtime/redis/connection.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -44,6 +45,7 @@ namespace gossamer::redis {
 
 struct bridge_settings {
   url where;
+  tls_context tls;
   bool namespace_as_socket_id = false;
   bool old_emitters = false;
 };
@@ -70,7 +72,7 @@ class bridge final : private connection::owner, private timer {
   void add_namespace(const std::string& name);
   void remove_namespace(const std::string& name);
   /// Call it once a second.
-  void follow_keys();
+  void tick();
 
   void publish(const written& what);
 
@@ -121,6 +123,8 @@ class bridge final : private connection::owner, private timer {
   void respond(const asked_here& to, const response& what);
   void malformed(std::string_view channel, std::string_view payload);
   void forget_old_questions();
+  void warn_of_replica();
+  void check_format(std::string_view uid, std::string_view payload);
 
   // Questions to other servers: bridge_asking.cpp.
   using count_handler = std::function<void(std::optional<std::size_t>)>;
@@ -133,6 +137,11 @@ class bridge final : private connection::owner, private timer {
   /// time. `size` bytes wait for it.
   void count_others(const std::string& nsp, time_point until, std::size_t size, count_handler then);
   void counted(std::uint64_t which, std::optional<std::size_t> count);
+  [[nodiscard]] std::vector<std::string> count_command(const std::string& nsp) const;
+  void count_known_servers();
+  /// Makes the outcome incomplete if known servers cannot be asked.
+  template <class Outcome>
+  [[nodiscard]] std::function<void(Outcome)> minding_known(std::function<void(Outcome)> done) const;
   void arm();
   void send_question(const std::string& nsp, request what, const asked_there& about);
   void finish();
@@ -158,6 +167,9 @@ class bridge final : private connection::owner, private timer {
   time_point forget_at_{};
   std::map<std::uint64_t, counting> counting_;
   std::size_t counting_bytes_ = 0;
+  std::size_t known_servers_ = 0;    // when Redis was last whole
+  std::size_t present_servers_ = 0;  // at the last count; 0 while Redis is away
+  time_point others_back_by_{};      // after an outage they reconnect too
   std::map<std::string, asked_there, std::less<>> asked_there_;  // by the id in Redis
   cluster::pending_requests requests_;
   cluster::ack_gatherer acks_;

@@ -1,6 +1,7 @@
 // The questions of this node to the other servers on Redis, and their answers.
 #include "gateway/redis/bridge.hpp"
 #include "runtime/base/random.hpp"
+#include "runtime/net/address_text.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -16,10 +17,8 @@ std::string random_id(random_source& random) {
 const cluster::member all_others{{bridge::others.high, 0}, "the servers on Redis"};
 
 template <class Outcome>
-Outcome incomplete() {
-  Outcome found;
+Outcome without_others(Outcome found) {
   found.complete = false;
-  found.timed_out = true;
   auto& missing = found.missing.emplace_back();
   if constexpr (requires { missing.node; }) {
     missing.node = all_others;
@@ -27,6 +26,24 @@ Outcome incomplete() {
     missing = all_others;
   }
   return found;
+}
+
+template <class Outcome>
+Outcome incomplete() {
+  auto found = without_others(Outcome());
+  found.timed_out = true;
+  return found;
+}
+
+/// The reply to PUBSUB NUMSUB has pairs of names and numbers: all servers, then this cluster's.
+std::optional<std::size_t> others_in(const reply& found) {
+  if (found.values.size() < 4) return std::nullopt;
+  const auto at = [&](std::size_t i) {
+    return links::number_in<std::size_t>(found.values[i]).value_or(0);
+  };
+  std::size_t ours = 0;  // while a secret changes, some nodes have only one of two keys
+  for (std::size_t i = 3; i < found.values.size(); i += 2) ours = std::max(ours, at(i));
+  return at(1) - std::min(at(1), ours);
 }
 
 /// The servers whose answers a question waits for. They have no names.
@@ -48,19 +65,42 @@ void bridge::count_others(const std::string& nsp, time_point until, std::size_t 
   counting_.emplace(number, counting{until, size, std::move(then)});
   counting_bytes_ += size;
   arm();
+  connection_.command(count_command(nsp), [this, number](const reply& found) {
+    if (!found.error.empty() && connection_.is_up() && brake_.lets("count", home_.now())) {
+      log_.warn("redis: questions stay incomplete, because PUBSUB NUMSUB fails: {}",
+                found.error_text());
+    }
+    const auto count = others_in(found);
+    present_servers_ = std::max(present_servers_, count.value_or(0));
+    known_servers_ = std::max(known_servers_, present_servers_);
+    counted(number, count);
+  });
+}
+
+std::vector<std::string> bridge::count_command(const std::string& nsp) const {
   std::vector<std::string> words{"PUBSUB", "NUMSUB", writer_->request_channel(nsp)};
   for (auto& one : writer_->fleet_channels(nsp)) words.push_back(std::move(one));
-  connection_.command(std::move(words), [this, number](const redis::answer& found) {
-    if (!found.error.empty() && connection_.is_up() && brake_.lets("count", home_.now())) {
-      log_.warn("redis: questions stay incomplete, because PUBSUB NUMSUB fails: {}", found.error);
-    }
-    // Pairs of names and numbers.
-    if (found.values.size() < 4) return counted(number, {});
-    const auto at = [&](std::size_t i) { return std::atoll(found.values[i].c_str()); };
-    long long ours = 0;  // while a secret changes, some nodes have only one of two keys
-    for (std::size_t i = 3; i < found.values.size(); i += 2) ours = std::max(ours, at(i));
-    counted(number, static_cast<std::size_t>(std::max(0LL, at(1) - ours)));
+  return words;
+}
+
+/// Every server has the main namespace.
+void bridge::count_known_servers() {
+  if (!counters_.up) return;
+  connection_.command(count_command("/"), [this](const reply& found) {
+    const auto count = others_in(found);
+    if (!count) return;
+    present_servers_ = *count;
+    const bool may_lack_some = connection_.server().is_replica || home_.now() < others_back_by_;
+    known_servers_ = may_lack_some ? std::max(known_servers_, *count) : *count;
   });
+}
+
+template <class Outcome>
+std::function<void(Outcome)> bridge::minding_known(std::function<void(Outcome)> done) const {
+  if (present_servers_ >= known_servers_) return done;
+  return [done = std::move(done)](Outcome found) {
+    done(found.complete ? without_others(std::move(found)) : std::move(found));
+  };
 }
 
 void bridge::counted(std::uint64_t which, std::optional<std::size_t> count) {
@@ -74,7 +114,7 @@ void bridge::send_question(const std::string& nsp, request what, const asked_the
   what.uid = writer_->uids().own();
   what.id = random_id(home_.random());
   asked_there_[what.id] = about;
-  publish({writer_->request_channel(nsp), request_text(what)});
+  publish({writer_->request_channel(nsp), in_format(writer_->writes(), request_text(what))});
 }
 
 void bridge::ask(const cluster::message& question, duration timeout, outcome_handler done) {
@@ -101,7 +141,7 @@ void bridge::ask(const cluster::message& question, duration timeout, outcome_han
   const auto size = what.event.size_bytes();
   count_others(nsp, until, size,
                [=, this, what = std::move(what),
-                done = std::move(done)](std::optional<std::size_t> count) mutable {
+                done = minding_known(std::move(done))](std::optional<std::size_t> count) mutable {
                  if (count == 0U) return done({});
                  const cluster::request_id id{++last_};
                  const auto left = std::max(until - home_.now(), duration::zero());
@@ -121,7 +161,7 @@ void bridge::ask(cluster::broadcast_ack question, acks_handler done) {
   const auto size = question.image.size_bytes();
   count_others(nsp, until, size,
                [=, this, question = std::move(question),
-                done = std::move(done)](std::optional<std::size_t> count) mutable {
+                done = minding_known(std::move(done))](std::optional<std::size_t> count) mutable {
                  if (count == 0U) return done({});
                  const cluster::request_id id{++last_};
                  const auto left = std::max(until - home_.now(), duration::zero());

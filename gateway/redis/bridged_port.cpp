@@ -30,16 +30,17 @@ void add(Outcome& to, Outcome&& more) {
 
 }  // namespace
 
-bridged_port::bridged_port(lane_group& lanes, std::shared_ptr<cluster::port> inner)
+bridged_port::bridged_port(lane_group& lanes, std::shared_ptr<cluster::port> inner,
+                           bridge_settings how)
     : service_(lanes.service().shared_from_this()),
       first_(lanes.at(std::size_t{0}).shared_from_this()),
       lanes_(lanes),
+      settings_(std::move(how)),
       inner_(std::move(inner)) {}
 
 // -- life -----------------------------------------------------------------------------------------
 
-void bridged_port::open(const bridge_settings& how,
-                        const std::function<std::shared_ptr<writer>()>& make_writer) {
+void bridged_port::open(const std::function<std::shared_ptr<writer>()>& make_writer) {
   bool is_first = false;
   opened_([&] {
     writer_ = make_writer();
@@ -47,9 +48,9 @@ void bridged_port::open(const bridge_settings& how,
   });
   if (!is_first) return;
   is_open_ = true;
-  (void)service_->post([self = shared_from_this(), how] {
+  (void)service_->post([self = shared_from_this()] {
     self->bridge_ = std::make_unique<bridge>(
-        self->lanes_, how, self->writer_, self->interest_, self->counters_,
+        self->lanes_, self->settings_, self->writer_, self->interest_, self->counters_,
         [port = self.get()](const auto& of, auto what) { port->deliver(of, std::move(what)); },
         [port = self.get()](gap_cause why) { port->report(why); });
     self->run();
@@ -105,7 +106,7 @@ void bridged_port::run() {
 void bridged_port::on_timer(time_point now) {
   service_->arm(*this, now + seconds(1));
   if (bridge_ == nullptr) return;
-  bridge_->follow_keys();
+  bridge_->tick();
   if (now < sweep_at_) return;
   sweep_at_ = now + sweep_interval;
   std::erase_if(namespaces_, [&](const auto& one) {

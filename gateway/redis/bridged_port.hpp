@@ -33,10 +33,9 @@ class bridged_port final : public cluster::port,
   static constexpr std::size_t queue_bytes_max = std::size_t{64} << 20U;
 
   /// `inner` may be null.
-  bridged_port(lane_group& lanes, std::shared_ptr<cluster::port> inner);
+  bridged_port(lane_group& lanes, std::shared_ptr<cluster::port> inner, bridge_settings how);
   /// Connects to Redis, with the writer that `make_writer` makes now. Later calls do nothing.
-  void open(const bridge_settings& how,
-            const std::function<std::shared_ptr<writer>()>& make_writer);
+  void open(const std::function<std::shared_ptr<writer>()>& make_writer);
   /// Waits until Redis has confirmed all messages, or until this time, and ends the connection. Not
   /// on a lane.
   void close(time_point until);
@@ -80,6 +79,7 @@ class bridged_port final : public cluster::port,
   const std::shared_ptr<lane> service_;
   const std::shared_ptr<lane> first_;
   lane_group& lanes_;
+  const bridge_settings settings_;
   once opened_;
   std::shared_ptr<writer> writer_;  // set before `is_open_`
   /// From `open` to `close`, also while Redis is away: the bridge counts what is lost then.

@@ -2,6 +2,7 @@
 
 #include "actors/socketio/msgpack.hpp"
 #include "gateway/redis/packed.hpp"
+#include "gossamer/ascii.hpp"
 #include "gossamer/json.hpp"
 #include "gossamer/json_string.hpp"
 #include "gossamer/placeholders.hpp"
@@ -27,7 +28,9 @@ void read_flags(const packed_map& flags, cluster::event_image& image, millisecon
 /// The event in `{type, data, nsp}`. Empty if it is none.
 std::optional<cluster::event_image> image_in(const packed_map& packet) {
   const auto found = values_in(packet, "data");
-  if (!found || !found->json.starts_with("[\"")) return std::nullopt;
+  if (!found || !found->json.starts_with('[')) return std::nullopt;
+  const char name = found->json[1];  // begins a text or a number
+  if (name != '"' && name != '-' && !is_digit(name)) return std::nullopt;
   cluster::event_image image;
   image.nsp = with_slash(packet.text("nsp").value_or("/"));
   image.json = bytes(found->json);
@@ -39,11 +42,13 @@ cluster::selection selection_in(const packed_map& opts) {
   return {opts.texts("rooms"), opts.texts("except")};
 }
 
-std::string list_of(const std::vector<std::string>& texts) {
+/// With `as_numbers_too`, as `packed_writer::rooms`.
+std::string list_of(const std::vector<std::string>& texts, bool as_numbers_too = false) {
   std::string out;
   for (const auto& one : texts) {
     out += out.empty() ? "[" : ",";
     append_json_string(out, one);
+    if (as_numbers_too && number_named(one)) out.append(",").append(one);
   }
   return out.empty() ? "[]" : out + "]";
 }
@@ -55,20 +60,40 @@ std::string json_text(std::string_view text) {
 }
 
 std::string selection_text(const cluster::selection& which) {
-  return fmt::format(R"({{"rooms":{},"except":{}}})", list_of(which.rooms), list_of(which.except));
+  return fmt::format(R"({{"rooms":{},"except":{}}})", list_of(which.rooms, true),
+                     list_of(which.except, true));
 }
 
 cluster::found_socket socket_in(const packed_map& from) {
   cluster::found_socket found;
-  const auto id = socket_id::parse(from.text("id").value_or(""));
-  if (id) found.id = *id;
+  found.foreign_id = from.text("id").value_or(std::string(packed_map::no_text));
   found.rooms = from.texts("rooms");
   found.data_json = bytes(json_in(from, "data").value_or("{}"));
   found.handshake_json = bytes(json_in(from, "handshake").value_or("{}"));
   return found;
 }
 
+/// A 2.x client's id, which is its first room, begins with its namespace.
+std::string_view id_text(const cluster::found_socket& of) {
+  const bool is_prefixed = !of.rooms.empty() && of.rooms.front().ends_with("#" + of.id.string());
+  return is_prefixed ? std::string_view(of.rooms.front()) : of.id.text();
+}
+
 }  // namespace
+
+std::optional<format> format_named(std::string_view name) {
+  if (name == "json") return format::json;
+  return name == "msgpack" ? std::optional(format::msgpack) : std::nullopt;
+}
+
+std::string in_format(format wanted, std::string message) {
+  if (wanted == format::msgpack || is_json_message(message)) return message;
+  return json_of_packed(message);
+}
+
+std::string key_or_default(std::string key) {
+  return key.empty() ? "socket.io" : std::move(key);
+}
 
 // -- events ---------------------------------------------------------------------------------------
 
@@ -123,9 +148,9 @@ std::string event_text(std::string_view uid, const cluster::event_image& image,
   out.raw(packet_text(image));
   out.map(3);
   out.text("rooms");
-  out.texts(to.rooms);
+  out.rooms(to.rooms);
   out.text("except");
-  out.texts(to.except);
+  out.rooms(to.except);
   write_flags(out, image);
   return out.take();
 }
@@ -138,7 +163,7 @@ std::string emitter_text(const cluster::event_image& image, const cluster::selec
   out.raw(packet_text(image));
   out.map(3);
   out.text("rooms");
-  out.texts(to.rooms);
+  out.rooms(to.rooms);
   out.text("flags");
   out.map(flags.size());
   for (const auto& [name, value] : flags) {
@@ -146,7 +171,7 @@ std::string emitter_text(const cluster::event_image& image, const cluster::selec
     out.flag(value);
   }
   out.text("except");
-  out.texts(to.except);
+  out.rooms(to.except);
   return out.take();
 }
 
@@ -189,11 +214,13 @@ heard_request read_request(std::string_view payload) {
 
 std::string request_text(const request& what) {
   const auto begin = [&](packed_writer& out, std::size_t more) {
-    out.map(3 + more);
+    out.map((what.id.empty() ? 2 : 3) + more);
     out.text("uid");
     out.text(what.uid);
-    out.text("requestId");
-    out.text(what.id);
+    if (!what.id.empty()) {  // with any id, Node adds a callback to the arguments
+      out.text("requestId");
+      out.text(what.id);
+    }
     out.text("type");
     out.number(static_cast<std::int64_t>(what.type));
   };
@@ -205,9 +232,9 @@ std::string request_text(const request& what) {
     out.text("opts");
     out.map(3);
     out.text("rooms");
-    out.texts(what.which.rooms);
+    out.rooms(what.which.rooms);
     out.text("except");
-    out.texts(what.which.except);
+    out.rooms(what.which.except);
     out.text("flags");
     out.map(1);
     out.text("timeout");
@@ -228,8 +255,8 @@ std::string request_text(const request& what) {
   switch (what.type) {
     case request_type::join:
     case request_type::leave:
-      out +=
-          fmt::format(R"(,"opts":{},"rooms":{})", selection_text(what.which), list_of(what.rooms));
+      out += fmt::format(R"(,"opts":{},"rooms":{})", selection_text(what.which),
+                         list_of(what.rooms, what.type == request_type::leave));
       break;
     case request_type::disconnect:
       out += fmt::format(R"(,"opts":{},"close":{})", selection_text(what.which), what.close);
@@ -257,14 +284,8 @@ std::optional<response> read_response(std::string_view payload) {
   if (const auto type = from.number("type")) found.type = static_cast<request_type>(*type);
   found.rooms = from.texts("rooms");
   for (const auto& one : from.items("sockets")) {
-    const auto plain = one.text();
-    if (plain) {
-      cluster::found_socket socket;
-      if (const auto parsed = socket_id::parse(*plain)) socket.id = *parsed;
-      found.sockets.push_back(std::move(socket));
-    } else {
-      found.sockets.push_back(socket_in(packed_map(one)));
-    }
+    found.sockets.push_back(socket_in(packed_map(one)));
+    if (auto plain = one.text()) found.sockets.back().foreign_id = std::move(*plain);
   }
   found.count = static_cast<std::uint32_t>(from.number("clientCount").value_or(0));
   const bool is_ack = found.type == request_type::ack;
@@ -296,7 +317,8 @@ std::string response_text(const response& what, request_type to) {
   if (what.type == request_type::server_emit) {
     // One value in an array.
     const auto items = what.json.view().substr(1, what.json.size() - 2);
-    const auto value = items.empty() ? std::string_view("null") : args_view(items, 1).raw(0);
+    if (items.empty()) return fmt::format(R"({{"type":6,"requestId":{}}})", id);
+    const auto value = args_view(items, 1).raw(0);
     return fmt::format(R"({{"type":6,"requestId":{},"data":{}}})", id, value);
   }
   if (to == request_type::all_rooms) {
@@ -306,11 +328,11 @@ std::string response_text(const response& what, request_type to) {
   for (const auto& one : what.sockets) {
     if (!sockets.empty()) sockets += ',';
     if (to == request_type::sockets) {
-      append_json_string(sockets, one.id.text());
+      append_json_string(sockets, id_text(one));
       continue;
     }
     sockets +=
-        fmt::format(R"({{"id":{},"handshake":{},"rooms":{},"data":{}}})", json_text(one.id.text()),
+        fmt::format(R"({{"id":{},"handshake":{},"rooms":{},"data":{}}})", json_text(id_text(one)),
                     one.handshake_json.view(), list_of(one.rooms), one.data_json.view());
   }
   return fmt::format(R"({{"requestId":{},"sockets":[{}]}})", id, sockets);

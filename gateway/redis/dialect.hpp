@@ -1,8 +1,10 @@
 // What Socket.IO servers and emitters write into Redis, in all the forms that exist.
 //
-//     events      [uid, {type, data, nsp}, {rooms, except, flags}]    msgpack; without uid: very
-//     old requests    {type, uid, requestId, opts, rooms, ...}            JSON, or msgpack with
-//     binaries responses   {requestId, ...}                                    the same
+//     events      [uid, {type, data, nsp}, {rooms, except, flags}]    without uid: very old
+//     requests    {type, uid, requestId, opts, rooms, ...}
+//     responses   {requestId, ...}
+//
+// Events, broadcasts with acks and what has binaries are in the `format`; the rest is JSON.
 //
 // It reads the emitters of Node 0.1 to 5 and of Ruby, PHP, Python and Go, and the adapters from 6.0
 // on. What it writes is what @socket.io/redis-adapter 8 writes. Adapters up to 5 use the same
@@ -25,6 +27,14 @@
 
 namespace gossamer::redis {
 
+/// What the option `parser` of adapters and emitters writes.
+enum class format : std::uint8_t { msgpack, json };
+[[nodiscard]] std::optional<format> format_named(std::string_view name);
+/// A message of the functions below in that format.
+[[nodiscard]] std::string in_format(format wanted, std::string message);
+/// Adapters and emitters take an empty `key` for none.
+[[nodiscard]] std::string key_or_default(std::string key);
+
 struct heard_event {
   std::string uid = "emitter";
   cluster::event_image image;
@@ -34,7 +44,8 @@ struct heard_event {
 [[nodiscard]] std::string event_text(std::string_view uid, const cluster::event_image& image,
                                      const cluster::selection& to);
 
-/// As @socket.io/redis-emitter 5 writes it, byte for byte. `flags` in the order of their calls.
+/// As @socket.io/redis-emitter 5 writes it, byte for byte, but see `packed_writer::rooms`. `flags`
+/// in the order of their calls.
 [[nodiscard]] std::string emitter_text(const cluster::event_image& image,
                                        const cluster::selection& to,
                                        const std::vector<std::pair<std::string, bool>>& flags);

@@ -1,11 +1,16 @@
 #include "gateway/redis/packed.hpp"
 
+#include "actors/socketio/json_text.hpp"
 #include "actors/socketio/msgpack.hpp"
+#include "gateway/redis/msgpack_js.hpp"
 #include "gossamer/json.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/base/wire.hpp"
 
+#include <algorithm>
 #include <array>
 #include <bit>
+#include <charconv>
 #include <cmath>
 #include <cstring>
 #include <msgpack.hpp>
@@ -27,13 +32,18 @@ std::vector<packed_value> items_of(const object& of) {
   return all;
 }
 
+/// Only there the form of an extension is known, see `is_array_buffer`.
+bool stays_in_message(msgpack::type::object_type type, std::size_t, void*) {
+  return type == msgpack::type::EXT;
+}
+
 std::optional<msgpack::object_handle> unpack(std::string_view message) {
   // A container cannot have more items than the message has bytes.
   const auto most = message.size();
   try {
     std::size_t end = 0;
     auto read = msgpack::unpack(
-        message.data(), message.size(), end, nullptr, nullptr,
+        message.data(), message.size(), end, stays_in_message, nullptr,
         msgpack::unpack_limit(most, most, most, most, most, limits::json_depth_max));
     if (end != message.size()) return std::nullopt;
     return read;
@@ -41,86 +51,6 @@ std::optional<msgpack::object_handle> unpack(std::string_view message) {
     return std::nullopt;
   }
 }
-
-// -- msgpack-js -----------------------------------------------------------------------------------
-
-/// Rewrites what differs. False if the message ends early.
-class old_reader {
- public:
-  explicit old_reader(std::string_view from) : from_(from) {}
-  [[nodiscard]] std::optional<std::string> all() {
-    return value(0) && from_.empty() ? std::optional(std::move(out_)) : std::nullopt;
-  }
-
- private:
-  bool copy(std::size_t size) {
-    if (from_.size() < size) return false;
-    out_ += from_.substr(0, size);
-    from_.remove_prefix(size);
-    return true;
-  }
-  /// A head with a size of so many bytes.
-  std::optional<std::size_t> size_after_head(std::size_t digits, unsigned char head) {
-    if (from_.size() < 1 + digits) return std::nullopt;
-    std::size_t size = 0;
-    for (std::size_t i = 1; i <= digits; ++i)
-      size = size << 8U | static_cast<unsigned char>(from_[i]);
-    out_ += static_cast<char>(head);
-    out_ += from_.substr(1, digits);
-    from_.remove_prefix(1 + digits);
-    return size;
-  }
-  bool data(std::size_t digits, unsigned char head) {
-    const auto size = size_after_head(digits, head);
-    return size && copy(*size);
-  }
-  bool values(std::optional<std::size_t> count, int depth) {
-    for (std::size_t i = 0; count && i < *count; ++i) {
-      if (!value(depth)) return false;
-    }
-    return count.has_value();
-  }
-  bool value(int depth) {
-    if (from_.empty() || depth > static_cast<int>(limits::json_depth_max)) return false;
-    const auto head = static_cast<unsigned char>(from_.front());
-    if (head <= 0x7f || head >= 0xe0) return copy(1);
-    const std::size_t small = head & 0x0fU;
-    if (head <= 0x8f) return copy(1) && values(2 * small, depth + 1);
-    if (head <= 0x9f) return copy(1) && values(small, depth + 1);
-    if (head <= 0xbf) return copy(1 + (head & 0x1fU));
-    switch (head) {
-      case 0xc4: from_.remove_prefix(1), out_ += '\xc0'; return true;  // undefined
-      case 0xd8: return data(2, 0xc5);
-      case 0xd9: return data(4, 0xc6);
-      case 0xda: return data(2, head);
-      case 0xdb: return data(4, head);
-      case 0xdc: return values(size_after_head(2, head), depth + 1);
-      case 0xdd: return values(size_after_head(4, head), depth + 1);
-      case 0xde: return pairs(size_after_head(2, head), depth + 1);
-      case 0xdf: return pairs(size_after_head(4, head), depth + 1);
-      case 0xc0:
-      case 0xc2:
-      case 0xc3: return copy(1);
-      case 0xcc:
-      case 0xd0: return copy(2);
-      case 0xcd:
-      case 0xd1: return copy(3);
-      case 0xca:
-      case 0xce:
-      case 0xd2: return copy(5);
-      case 0xcb:
-      case 0xcf:
-      case 0xd3: return copy(9);
-      default: return false;
-    }
-  }
-  bool pairs(std::optional<std::size_t> count, int depth) {
-    return count && values(*count, depth) && values(*count, depth);
-  }
-
-  std::string_view from_;
-  std::string out_;
-};
 
 // -- dates ----------------------------------------------------------------------------------------
 
@@ -131,13 +61,18 @@ std::uint64_t big_endian(const char* at, std::size_t size) {
 }
 
 /// The milliseconds of a date in one of the other forms: the timestamp of msgpack (type -1), and
-/// that of msgpack-lite (type 13, a packed double).
+/// that of msgpack-lite (type 13, a packed number).
 std::optional<std::int64_t> date_in(const msgpack::object_ext& ext) {
   constexpr std::int8_t timestamp = -1;
   constexpr std::int8_t lite = 13;
   const char* const at = ext.data();
-  if (ext.type() == lite && ext.size == 9 && at[0] == '\xcb') {
-    return static_cast<std::int64_t>(std::bit_cast<double>(big_endian(at + 1, 8)));
+  if (ext.type() == lite) {
+    constexpr double most = 8.64e15;  // of JavaScript's dates
+    const auto inner = unpack({at, ext.size});
+    const auto ms =
+        inner ? number_named(packed_value(&inner->get()).text().value_or("")) : std::nullopt;
+    return ms && std::abs(*ms) <= most ? std::optional(static_cast<std::int64_t>(*ms))
+                                       : std::nullopt;
   }
   if (ext.type() != timestamp) return std::nullopt;
   constexpr std::int64_t per_second = 1000;
@@ -155,32 +90,54 @@ std::optional<std::int64_t> date_in(const msgpack::object_ext& ext) {
 
 using packer = msgpack::packer<msgpack::sbuffer>;
 
-/// Packs again what `decode_msgpack` reads, with dates in the form that it knows.
-void pack(packer& to, const object& from) {
+/// notepack uses type 0 for three things. `undefined` and dates have the forms of a fixed size (d4,
+/// d7), and an ArrayBuffer has a form with a length, whose last byte precedes the type.
+bool is_array_buffer(const msgpack::object_ext& ext) {
+  constexpr std::uint32_t fixed_size_max = 16;
+  return ext.type() == 0 &&
+         (ext.size > fixed_size_max || static_cast<unsigned char>(ext.ptr[-1]) == ext.size);
+}
+
+/// The types of msgpack-lite for typed arrays, ArrayBuffer, Buffer and DataView.
+bool is_lite_binary(const msgpack::object_ext& ext) {
+  return ext.type() >= 0x11 && ext.type() <= 0x1d;
+}
+
+void pack_extension(msgpack::sbuffer& out, const msgpack::object_ext& ext) {
+  packer to(out);
+  if (const auto date = date_in(ext)) {
+    std::string bytes;
+    wire::put_fixed(bytes, static_cast<std::uint64_t>(*date), 8);
+    to.pack_ext(bytes.size(), 0);
+    return out.write(bytes.data(), bytes.size());
+  }
+  if (is_lite_binary(ext)) {
+    to.pack_bin(ext.size);
+  } else if (is_array_buffer(ext) && ext.size <= UINT8_MAX) {  // pack_ext prefers the fixed forms
+    const std::array<char, 3> head{'\xc7', static_cast<char>(ext.size), 0};
+    out.write(head.data(), head.size());
+  } else {
+    to.pack_ext(ext.size, ext.type());
+  }
+  out.write(ext.data(), ext.size);
+}
+
+/// Packs again what `decode_msgpack` reads, with extensions in the forms that it knows.
+void pack(msgpack::sbuffer& out, const object& from) {
+  packer to(out);
   switch (from.type) {
     case msgpack::type::ARRAY:
       to.pack_array(from.via.array.size);
-      for (std::uint32_t i = 0; i < from.via.array.size; ++i) pack(to, from.via.array.ptr[i]);
+      for (std::uint32_t i = 0; i < from.via.array.size; ++i) pack(out, from.via.array.ptr[i]);
       return;
     case msgpack::type::MAP:
       to.pack_map(from.via.map.size);
       for (std::uint32_t i = 0; i < from.via.map.size; ++i) {
-        pack(to, from.via.map.ptr[i].key);
-        pack(to, from.via.map.ptr[i].val);
+        pack(out, from.via.map.ptr[i].key);
+        pack(out, from.via.map.ptr[i].val);
       }
       return;
-    case msgpack::type::EXT:
-      if (const auto date = date_in(from.via.ext)) {
-        std::array<char, 8> bytes{};
-        for (int i = 0; i < 8; ++i) {
-          bytes.at(static_cast<std::size_t>(i)) =
-              static_cast<char>(static_cast<std::uint64_t>(*date) >> (56 - 8 * i));
-        }
-        to.pack_ext(bytes.size(), 0);
-        to.pack_ext_body(bytes.data(), bytes.size());
-        return;
-      }
-      [[fallthrough]];
+    case msgpack::type::EXT: return pack_extension(out, from.via.ext);
     default: to.pack(from);
   }
 }
@@ -194,7 +151,7 @@ std::string packet_with(const object& data) {
   to.pack(2);
   to.pack("data");
   to.pack_array(1);
-  pack(to, data);
+  pack(out, data);
   to.pack("nsp");
   to.pack("/");
   return {out.data(), out.size()};
@@ -208,35 +165,38 @@ std::optional<std::string> packed_value::text() const {
     case msgpack::type::STR: return std::string(of.via.str.ptr, of.via.str.size);
     case msgpack::type::POSITIVE_INTEGER: return std::to_string(of.via.u64);
     case msgpack::type::NEGATIVE_INTEGER: return std::to_string(of.via.i64);
+    case msgpack::type::FLOAT32:
+    case msgpack::type::FLOAT64: {
+      std::string printed;
+      socketio::append_js_number(printed, of.via.f64);
+      return printed;
+    }
     default: return std::nullopt;
   }
 }
 
 struct packed::storage {
-  std::string rewritten;  // the message, if it was in the old format
+  std::string rewritten;  // the message, if it was in JSON or the old format
   msgpack::object_handle read;
 };
 
-packed::packed(std::string_view message) {
-  std::string rewritten;
-  // In msgpack, nothing that has items begins like this.
-  const bool may_be_json = message.starts_with('{');
+packed::packed(std::string_view message) : storage_(std::make_unique<storage>()) {
+  auto& rewritten = storage_->rewritten;
+  const bool may_be_json = is_json_message(message);
   if (may_be_json && !is_json(message)) return;
   if (may_be_json) rewritten = packed_values(message, {});
   auto read = unpack(may_be_json ? rewritten : message);
   if (!read) {
-    auto modern = old_reader(message).all();
-    if (!modern) return;
-    rewritten = std::move(*modern);
+    rewritten = from_msgpack_js(message).value_or("");
     read = unpack(rewritten);
   }
-  if (read) storage_ = std::make_unique<storage>(storage{std::move(rewritten), std::move(*read)});
+  if (read) storage_->read = std::move(*read);
 }
 
 packed::~packed() = default;
 
 packed_value packed::top() const {
-  return storage_ == nullptr ? packed_value() : packed_value(&storage_->read.get());
+  return storage_->read.get().is_nil() ? packed_value() : packed_value(&storage_->read.get());
 }
 
 std::vector<packed_value> packed::items() const {
@@ -296,6 +256,7 @@ std::vector<std::string> packed_map::texts(std::string_view key) const {
   } else if (of.type == msgpack::type::STR && of.via.str.size != 0) {
     add(of);
   }
+  all.erase(std::unique(all.begin(), all.end()), all.end());
   return all;
 }
 
@@ -321,15 +282,44 @@ std::string packed_values(std::string_view json, const std::vector<bytes>& attac
   socketio::encode_msgpack(packet, message);
   const packed all(message);
   msgpack::sbuffer out;
-  msgpack::pack(out, object_of(packed_map(all.top()).find("data")));
+  pack(out, object_of(packed_map(all.top()).find("data")));
   return {out.data(), out.size()};
+}
+
+std::string json_of_packed(std::string_view message) {
+  const packed all(message);
+  const auto read = socketio::decode_msgpack(packet_with(object_of(all.top())));
+  if (!read) return "null";
+  // Strings and marks keep all else from looking like this.
+  constexpr std::string_view placeholder = R"({"_placeholder":true,"num":)";
+  std::string_view rest = std::string_view(read->json).substr(1, read->json.size() - 2);
+  std::string out;
+  for (const bytes& binary : read->attachments) {
+    const auto at = rest.find(placeholder);
+    out.append(rest.substr(0, at)).append(R"({"type":"Buffer","data":[)");
+    for (const unsigned char one : binary.view()) out.append(std::to_string(one)) += ',';
+    if (out.back() == ',') out.pop_back();
+    out += ']';
+    rest.remove_prefix(rest.find('}', at));
+  }
+  out += rest;
+  std::erase(out, '\t');  // the marks
+  return out;
+}
+
+std::optional<double> number_named(std::string_view text) {
+  double value = 0;
+  if (std::from_chars(text.data(), text.data() + text.size(), value).ec != std::errc()) return {};
+  std::string printed;
+  socketio::append_js_number(printed, value);
+  return std::isfinite(value) && printed == text ? std::optional(value) : std::nullopt;
 }
 
 std::string first_of(std::string_view packed_array) {
   const packed all(packed_array);
   const auto items = all.items();
   msgpack::sbuffer out;
-  msgpack::pack(out, object_of(items.empty() ? packed_value() : items.front()));
+  pack(out, object_of(items.empty() ? packed_value() : items.front()));
   return {out.data(), out.size()};
 }
 
@@ -351,9 +341,16 @@ void packed_writer::text(std::string_view value) {
   out_.append(out.data(), out.size());
 }
 
-void packed_writer::texts(const std::vector<std::string>& values) {
-  array(values.size());
-  for (const auto& one : values) text(one);
+void packed_writer::rooms(const std::vector<std::string>& names) {
+  const auto is_number = [](const auto& one) { return number_named(one).has_value(); };
+  array(names.size() + static_cast<std::size_t>(std::ranges::count_if(names, is_number)));
+  for (const auto& one : names) {
+    text(one);
+    const auto value = number_named(one);
+    if (!value) continue;
+    out_ += '\xcb';
+    wire::put_fixed(out_, std::bit_cast<std::uint64_t>(*value), 8);
+  }
 }
 
 void packed_writer::number(std::int64_t value) {

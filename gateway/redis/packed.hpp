@@ -1,5 +1,4 @@
-// Values in msgpack, as emitters of all ages write them: the current format, and that of
-// msgpack-js, which socket.io-emitter 1 used (strings never d9, binaries d8 and d9, undefined c4).
+// Values in msgpack or JSON, as emitters of all ages write them.
 //
 // Pure. Only packed.cpp sees msgpack-cxx.
 #pragma once
@@ -29,7 +28,12 @@ class packed_value {
   const void* object_ = nullptr;  // a msgpack::object
 };
 
-/// A message.
+/// In msgpack, nothing that has items begins like this.
+[[nodiscard]] inline bool is_json_message(std::string_view message) {
+  return message.starts_with('{') || message.starts_with('[');
+}
+
+/// A message in msgpack or JSON. It must outlive this.
 class packed {
  public:
   explicit packed(std::string_view message);
@@ -59,9 +63,9 @@ class packed_map {
   [[nodiscard]] std::optional<std::int64_t> number(std::string_view key) const;
   [[nodiscard]] std::optional<bool> flag(std::string_view key) const;
   [[nodiscard]] std::vector<packed_value> items(std::string_view key) const;
-  /// The texts in a list or a map; one text is a list of itself. Anything else, as "" or null, is
-  /// an empty one. An item that is no text becomes `no_text`: without it, nobody could mean
-  /// everybody.
+  /// The texts in a list or a map, without repetitions in a row; one text is a list of itself.
+  /// Anything else, as "" or null, is an empty one. An item that is no text becomes `no_text`:
+  /// without it, nobody could mean everybody.
   [[nodiscard]] std::vector<std::string> texts(std::string_view key) const;
   static constexpr std::string_view no_text = "\xff";  // no client can name a room so
 
@@ -81,6 +85,10 @@ struct json_values {
 /// The other way.
 [[nodiscard]] std::string packed_values(std::string_view json,
                                         const std::vector<bytes>& attachments);
+/// A packed array or map as JSON.stringify writes it: a binary is `{"type":"Buffer","data":[...]}`.
+[[nodiscard]] std::string json_of_packed(std::string_view message);
+/// JavaScript's number whose text this is; empty if it would print differently.
+[[nodiscard]] std::optional<double> number_named(std::string_view text);
 /// The first item of an array, or null.
 [[nodiscard]] std::string first_of(std::string_view packed_array);
 
@@ -89,7 +97,9 @@ class packed_writer {
   void array(std::size_t size) { head(size, 0x90, 0xdc); }
   void map(std::size_t size) { head(size, 0x80, 0xde); }
   void text(std::string_view value);
-  void texts(const std::vector<std::string>& values);
+  /// Names that are numbers are written twice, as text and as number: in Node, `join(42)` and
+  /// `join("42")` are two rooms.
+  void rooms(const std::vector<std::string>& names);
   void number(std::int64_t value);
   void flag(bool value) { out_ += static_cast<char>(value ? 0xc3 : 0xc2); }
   /// A value that is packed already.

@@ -4,6 +4,7 @@
 // Pure. Any thread.
 #pragma once
 
+#include "gateway/redis/dialect.hpp"
 #include "runtime/cluster/message.hpp"
 
 #include <functional>
@@ -51,9 +52,10 @@ class writer {
  public:
   /// `keys` gives the names of the cluster's keys, on any thread.
   using key_names = std::function<std::vector<std::string>()>;
-  writer(std::string key, key_names keys, random_source& random)
-      : key_(std::move(key)), keys_(std::move(keys)), uids_(keys_(), random) {}
+  writer(std::string key, format writes, key_names keys, random_source& random)
+      : key_(std::move(key)), format_(writes), keys_(std::move(keys)), uids_(keys_(), random) {}
   [[nodiscard]] const std::string& key() const { return key_; }
+  [[nodiscard]] format writes() const { return format_; }
   [[nodiscard]] const fleet_uids& uids() const { return uids_; }
   /// True if the cluster has other keys since the last call, and with them other channels.
   bool follow_keys() { return uids_.follow(keys_()); }
@@ -66,6 +68,7 @@ class writer {
 
  private:
   const std::string key_;
+  const format format_;
   const key_names keys_;
   fleet_uids uids_;
 };

@@ -99,6 +99,7 @@ struct found_socket {
   std::vector<std::string> rooms;
   bytes data_json;
   bytes handshake_json;
+  std::string foreign_id{};  // of a server on Redis, instead of `id`; links do not carry it
   bool operator==(const found_socket&) const = default;
 };
 

@@ -1,17 +1,14 @@
 // The Redis bridge with a real Redis, the official emitters of all ages, and Node servers beside gossamer's.
 import { Emitter } from '@socket.io/redis-emitter';
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { after, before, beforeEach, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { releases } from '../clients/lib/deps.mjs';
 import { ask, startNodes } from '../clients/lib/nodes.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { event, startProgram, startServer } from '../clients/lib/server.mjs';
+import { run } from './lib.mjs';
 import { Redis, until, Way } from './redis.mjs';
 
 const require = createRequire(import.meta.url);
@@ -149,15 +146,6 @@ describe('emitters', () => {
   });
 });
 
-/** Runs a program, and expects that it ends well. */
-async function run(program, args, env = {}) {
-  const child = spawn(program, args, { env: { ...process.env, ...env }, stdio: ['ignore', 'ignore', 'pipe'] });
-  let errors = '';
-  child.stderr.on('data', (chunk) => { errors += chunk; });
-  const code = await new Promise((resolve) => { child.once('close', resolve); });
-  return { code, errors };
-}
-
 describe('gossamer::redis_emitter', () => {
   /** What a program writes: channels and payloads. */
   const written = (key, write) => redis.listening(`${key}*`, async (all) => {
@@ -292,30 +280,6 @@ for (const [release, adapter, skip] of adapters) describe(`Node servers with ada
     const { responses } = await ask(here, 'sse', 'sse-ping', ['ho'], true);
     assert.deepEqual(responses, ['node says ho']);
   });
-});
-
-it('over TLS, if hiredis has it', async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'gossamer-redis-'));
-  const [key, certificate] = [join(folder, 'key.pem'), join(folder, 'certificate.pem')];
-  execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '2', '-subj', '/CN=localhost',
-    '-keyout', key, '-out', certificate], { stdio: 'ignore' });
-  const [plain, sealed] = [await freePorts(1), await freePorts(1)];
-  const tls = await new Redis(plain).start(['--tls-port', String(sealed), '--tls-cert-file', certificate, '--tls-key-file', key,
-    '--tls-ca-cert-file', certificate, '--tls-auth-clients', 'no']);
-  const url = `rediss://127.0.0.1:${sealed}`;
-  const server = await startServer('matrix', { REDIS_URL: url, SSL_CERT_FILE: certificate });
-  try {
-    const without = () => server.errors().includes('hiredis has no TLS');
-    await until(async () => without() || await tls.listeners() === 1, () => server.errors());
-    if (without()) return t.skip('this hiredis has none, and the log says so');
-    const client = await connect(server.port);
-    assert.deepEqual(await run(process.env.EMITTER_BIN, [], { REDIS_URL: url, SSL_CERT_FILE: certificate }), { code: 0, errors: '' });
-    new Emitter(tls.client).emit('sealed');
-    await until(() => client.heard.some(([name]) => name === 'sealed'), 'the event');
-  } finally {
-    await server.stop().finally(() => tls.stop());
-    rmSync(folder, { recursive: true });
-  }
 });
 
 describe('a cluster', () => {

@@ -22,4 +22,4 @@ while [[ $# -gt 0 ]]; do
   esac
   shift
 done
-for ((i = 0; i < repeat; ++i)); do node --test redis.test.mjs slow_redis.test.mjs; done
+for ((i = 0; i < repeat; ++i)); do node --test redis.test.mjs slow_redis.test.mjs connections.test.mjs messages.test.mjs; done

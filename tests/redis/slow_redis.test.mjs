@@ -69,7 +69,7 @@ describe('a server with a slow Redis', () => {
     const server = await serverBehind(async (text) => {
       if (text.includes('SUBSCRIBE')) seen.push(await sleep(300, text.includes('/dyn-1') ? 'namespace' : 'subscribed'));
       if (text.includes('PUBLISH')) seen.push('beat');
-      if (text.includes('NUMSUB')) seen.push('question');
+      if (/NUMSUB.*dyn-1/s.test(text)) seen.push('question');
     });
     await until(() => seen.includes('beat'), 'a beat');
     assert.equal(seen[0], 'subscribed');

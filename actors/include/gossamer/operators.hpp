@@ -177,7 +177,8 @@ class broadcast_operator;
 /// return it.
 class socket_operator : public detail::broadcaster<socket_operator> {
  public:
-  explicit socket_operator(const detail::socket_ref& to) : to_(to) {}
+  explicit socket_operator(const detail::socket_ref& to, detail::emit_flags flags = {})
+      : to_(to), flags_(std::move(flags)) {}
 
   // -- flags --------------------------------------------------------------------------------------
 
@@ -291,7 +292,8 @@ class remote_socket : public detail::emitter<remote_socket> {
  public:
   explicit remote_socket(detail::socket_snapshot snapshot) : snapshot_(std::move(snapshot)) {}
 
-  [[nodiscard]] std::string id() const { return detail::id_of(snapshot_.ref); }
+  /// Any text for a socket of a Node server.
+  [[nodiscard]] std::string id() const;
   [[nodiscard]] const gossamer::handshake& handshake() const { return snapshot_.handshake; }
   /// Its rooms; its own id is one of them.
   [[nodiscard]] const std::vector<std::string>& rooms() const { return snapshot_.rooms; }
@@ -300,21 +302,16 @@ class remote_socket : public detail::emitter<remote_socket> {
   /// As `socket::ask`.
   template <class... Answer, class... Ts>
   [[nodiscard]] auto ask(Ts&&... event_and_values) const {
-    return socket_operator(snapshot_.ref).ask<Answer...>(std::forward<Ts>(event_and_values)...);
+    return sender().ask<Answer...>(std::forward<Ts>(event_and_values)...);
   }
-  error_code join(room_names rooms) const {
-    return detail::join(snapshot_.ref, std::move(rooms.names));
-  }
-  error_code leave(room_names rooms) const {
-    return detail::leave(snapshot_.ref, std::move(rooms.names));
-  }
-  error_code disconnect(bool close = false) const {
-    return detail::disconnect(snapshot_.ref, close);
-  }
+  error_code join(room_names rooms) const;
+  error_code leave(room_names rooms) const;
+  error_code disconnect(bool close = false) const;
 
  private:
   friend class detail::emitter<remote_socket>;
-  [[nodiscard]] socket_operator sender() const { return socket_operator(snapshot_.ref); }
+  [[nodiscard]] socket_operator sender() const { return socket_operator(snapshot_.ref, flags()); }
+  [[nodiscard]] detail::emit_flags flags() const { return {false, true, {}, snapshot_.foreign_id}; }
   detail::socket_snapshot snapshot_;
 };
 

@@ -55,6 +55,10 @@ TEST(ApiRedis, Options) {
   how.redis_old_emitters = true;            // also hear those from before 2015, and Go's
   how.redis_namespace_as_socket_id = true;  // they say of(id) for the socket with this id
   // end
+  // example: options::redis_ca_file, options::redis_parser
+  how.redis_ca_file = "";     // for rediss://: a PEM file; empty: the system's authorities
+  how.redis_parser = "json";  // if Node's adapter has a JSON parser; both formats are read
+  // end
   gossamer::server io(how);
   const brief_end soon(io);
   std::atomic<int> pings{0};
@@ -120,6 +124,16 @@ TEST(ApiRedis, Emitter) {
   // end
   EXPECT_TRUE(ada.is_told_to_leave());
   EXPECT_TRUE(eventually([&] { return pings >= 3; }));
+}
+
+TEST(ApiRedis, Failure) {
+  const auto url = "redis+unix://" + testing::TempDir() + "redis";
+  // example: redis_emitter::last_failure, redis_emitter_options::ca_file
+  // example: redis_emitter_options::parser
+  const gossamer::redis_emitter other(url + ".no", "socket.io", {.ca_file = "", .parser = "json"});
+  const std::string cause = other.emit("news") ? "" : other.last_failure();
+  // end
+  EXPECT_TRUE(cause.ends_with("No such file or directory")) << cause;
 }
 
 }  // namespace

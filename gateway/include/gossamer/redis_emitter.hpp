@@ -15,7 +15,8 @@
 //
 // Runs on: any thread. A call may wait for Redis, at most 5 s. Do not call it in a handler.
 // Errors: those of the connection; permission_denied if Redis refuses the password, and
-// operation_not_permitted if it refuses the command.
+// operation_not_permitted if it refuses the command; read_only_file_system if only a replica was
+// found and nobody listens there.
 #pragma once
 
 #include "gossamer/args.hpp"
@@ -31,11 +32,18 @@
 
 namespace gossamer {
 
+/// As the options `redis_ca_file` and `redis_parser` of a server.
+struct redis_emitter_options {
+  std::string ca_file{};
+  std::string parser = "msgpack";
+};
+
 class redis_emitter {
  public:
   /// `key` is that of the servers. Errors: throws std::invalid_argument for a URL of another form
-  /// than docs/redis.md has.
-  explicit redis_emitter(std::string_view url, std::string key = "socket.io");
+  /// than docs/redis.md has, an unknown parser, or an unusable CA file.
+  explicit redis_emitter(std::string_view url, std::string key = "socket.io",
+                         const redis_emitter_options& how = {});
 
   /// The namespace; `/` without it.
   [[nodiscard]] redis_emitter of(std::string_view nsp) const;
@@ -71,6 +79,9 @@ class redis_emitter {
     return server_side_emit_args(name, make_args(values...));
   }
   result<std::size_t> server_side_emit_args(std::string_view name, const args& values) const;
+
+  /// The cause of the last call's error on this connection, as a sentence; empty if it had none.
+  [[nodiscard]] std::string last_failure() const;
 
  private:
   struct connection;

@@ -1,6 +1,7 @@
 // Fuzzes what others publish to Redis: no message may fail a check, and an event that was read,
 // written and read again is the same.
 #include "gateway/redis/dialect.hpp"
+#include "gossamer/json.hpp"
 #include "runtime/base/check.hpp"
 
 #include <cstddef>
@@ -18,6 +19,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto event = redis::read_event(message);
   if (!event) return 0;
   const auto again = redis::read_event(redis::event_text(event->uid, event->image, event->to));
+  const auto written = redis::event_text(event->uid, event->image, event->to);
+  GOSSAMER_CHECK(is_json(redis::in_format(redis::format::json, written)));
   GOSSAMER_CHECK(again && again->image.nsp == event->image.nsp);
   GOSSAMER_CHECK(again->image.attachments == event->image.attachments);
   GOSSAMER_CHECK(again->to.rooms == event->to.rooms && again->to.except == event->to.except);

@@ -72,6 +72,8 @@ struct emit_flags {
   bool is_volatile = false;
   bool compress = true;
   std::optional<std::chrono::milliseconds> timeout;
+  /// For a socket of a server on Redis. Its id may be any text, so it is not in the `socket_ref`.
+  std::shared_ptr<const std::string> foreign_id{};
 };
 
 /// The sockets that an operation is for, and its flags.
@@ -98,6 +100,7 @@ struct socket_snapshot {
   std::vector<std::string> rooms;
   std::string data_json;  // JSON text of `socket.data()`
   gossamer::handshake handshake;
+  std::shared_ptr<const std::string> foreign_id{};  // as in emit_flags
 };
 
 /// What `fetch_sockets` has found.
@@ -277,6 +280,8 @@ error_code emit_to_servers(const nsp_ref& nsp, std::string_view event, const arg
                            broadcast_ack_handler done);
 [[nodiscard]] task<broadcast_answers> emit_to_servers(const nsp_ref& nsp, std::string_view event,
                                                       const args_view& items);
+/// Selects one socket by its id, on any server.
+[[nodiscard]] audience only(const socket_ref& who, const emit_flags& flags = {});
 error_code sockets_join(const nsp_ref& nsp, const audience& which, std::vector<std::string> rooms);
 error_code sockets_leave(const nsp_ref& nsp, const audience& which, std::vector<std::string> rooms);
 error_code disconnect_sockets(const nsp_ref& nsp, const audience& which, bool close);
