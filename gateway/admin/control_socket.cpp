@@ -3,7 +3,9 @@
 #include "gateway/admin/members_text.hpp"
 
 #include <algorithm>
+#include <cerrno>
 #include <csignal>
+#include <cstring>
 #include <fmt/format.h>
 #include <future>
 #include <iterator>
@@ -53,19 +55,28 @@ void change_keys(links::cluster_node& node, change what, const http::routed_requ
     return response.status(bad_request)
         .send(fmt::format("a secret must have at least {} bytes\n", links::secret_bytes_min));
   }
-  const auto changed = (node.keys().*what)(links::cluster_key(secret));
+  const auto key = links::cluster_key(secret);
+  const auto changed =
+      what == &membership::key_ring::remove ? node.remove_key(key) : (node.keys().*what)(key);
   if (!changed) return response.status(conflict).send(changed.error().message() + "\n");
-  if (what == &membership::key_ring::remove) node.close_revoked_links();
   response.send(node.key_names() + "\n");
 }
 
 }  // namespace
 
-bool make_private_folder(const std::string& folder) {
-  (void)::mkdir(folder.c_str(), S_IRWXU);
+std::optional<std::string> make_private_folder(const std::string& folder) {
+  const auto because = [&](int error) {
+    return fmt::format("{}: {}", folder, std::strerror(error));
+  };
+  const int not_made = ::mkdir(folder.c_str(), S_IRWXU) == 0 ? 0 : errno;
   struct stat found {};
-  return ::lstat(folder.c_str(), &found) == 0 && S_ISDIR(found.st_mode) &&
-         found.st_uid == ::geteuid() && (found.st_mode & (S_IWGRP | S_IWOTH)) == 0;
+  if (::lstat(folder.c_str(), &found) != 0) return because(not_made != 0 ? not_made : errno);
+  if (!S_ISDIR(found.st_mode) || found.st_uid != ::geteuid() ||
+      (found.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
+    return folder + " must be a folder that only this user can change";
+  }
+  if (::access(folder.c_str(), W_OK) != 0) return because(errno);
+  return std::nullopt;
 }
 
 control_socket::control_socket(lane_group& lanes, links::cluster_node& node,
@@ -97,10 +108,11 @@ void control_socket::add_routes(links::cluster_node& node, const view_source& la
   add_change("/keys/use", &membership::key_ring::use);
   add_change("/keys/remove", &membership::key_ring::remove);
   routes_.post("/leave", [latest](const auto&, auto& response) {
-    const auto& self = latest()->members.front().record;
+    const auto view = latest();
+    const auto& self = view->members.front().record;
     response.send(self.name + " leaves the cluster and ends\n");
     // A second signal would end the process at once.
-    if (!self.leaving) ::kill(::getpid(), SIGTERM);
+    if (!self.leaving || !view->name_holder.empty()) ::kill(::getpid(), SIGTERM);
   });
 }
 
@@ -154,9 +166,8 @@ void control_socket::add_explanations(const view_source& latest, const server_so
 
 void control_socket::listen(const std::string& folder, const std::string& name) {
   const auto& log = lanes_.options().log;
-  if (!make_private_folder(folder)) {
-    return log.warn(
-        "cluster: no control socket: {} must be a folder that only this user can change", folder);
+  if (const auto why = make_private_folder(folder)) {
+    return log.warn("cluster: no control socket: {}; set cluster_control_dir", *why);
   }
   http::listen_options where;
   where.address = fmt::format("unix:{}/{}.sock", folder, name);

@@ -22,13 +22,14 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace gossamer::detail {
 
-/// Makes the folder if there is none. False if others could change what is in it: they could put
-/// their own files in the place of ours.
-[[nodiscard]] bool make_private_folder(const std::string& folder);
+/// Makes the folder if there is none. Returns why it is unusable: it cannot be written, or others
+/// could put their own files in the place of ours.
+[[nodiscard]] std::optional<std::string> make_private_folder(const std::string& folder);
 
 class control_socket {
  public:

@@ -287,7 +287,7 @@ void node_host::flush() {
   if (node_ == nullptr) return;
   if (tags_changed_) publish_tags();
   auto view = node_->view();
-  view.is_member = is_member_;
+  view.is_member = is_member_ && view.name_holder.empty();
   view.number = actors_->view();
   const auto letters = actors_->counted();
   view.letters = {letters.sent, letters.received, letters.refused};
@@ -366,7 +366,6 @@ void node_host::tell_actors(const membership::notice& n) {
 void node_host::on_notice(const membership::notice& n) {
   if (node_ == nullptr) return;  // it says nothing about others before it has started
   tell_actors(n);
-  if (n.kind == notice_kind::name_taken || n.kind == notice_kind::left_cluster) is_member_ = false;
   lanes_.set_tag(node_->self().tag);
   tags_changed_ = true;
   if (n.kind == notice_kind::up) met_at_ = lanes_.service().now();

@@ -1,6 +1,6 @@
 #include "gateway/cluster/terms.hpp"
 
-#include "runtime/discovery/small_file.hpp"
+#include "gateway/cluster/secret.hpp"
 #include "runtime/links/crypto/link_keys.hpp"
 
 #include <fmt/format.h>
@@ -22,35 +22,29 @@ bool is_local(const std::string& listen) {
   return at && at->at && links::kind_of(*at->at) == links::address_kind::loopback;
 }
 
-links::checked<membership::key_ring> keys_of(const cluster_options& of) {
-  membership::key_ring ring;
-  const auto add = [&ring](const std::string& secret) {
-    return ring.add(links::cluster_key(secret));
-  };
-  if (!of.secret.empty()) (void)add(of.secret);
+std::optional<complaint> add_keys(const cluster_options& of, links::cluster_settings& to) {
+  std::vector<secret_text> all;
+  if (!of.secret.empty()) all.push_back(secret_in_option(of.secret));
   auto files = of.key_files;
   if (!of.secret_file.empty()) files.insert(files.begin(), of.secret_file);
   for (const std::string& file : files) {
     const auto secret = read_secret(file);
     if (!secret) return secret.error();
-    if (const auto added = add(*secret); !added) return complaint{added.error().message()};
+    all.push_back(*secret);
   }
-  return ring;
+  for (const auto& one : all) {
+    const auto added = to.keys.add(links::cluster_key(one.value));
+    if (!added) return complaint{added.error().message()};
+  }
+  for (const auto& one : all) {
+    if (!of.legacy_links || one.as_in_old_releases == one.value) continue;
+    const auto key = links::cluster_key(one.as_in_old_releases);
+    if (to.keys.add(key)) to.legacy_keys[links::cluster_key(one.value)] = key;
+  }
+  return std::nullopt;
 }
 
 }  // namespace
-
-links::checked<std::string> read_secret(const std::string& path) {
-  constexpr std::size_t file_bytes_max = 4096;
-  const auto text = links::read_small_file(path, file_bytes_max);
-  if (!text) return complaint{fmt::format("{}: {}", path, text.error().message()), text.error()};
-  const auto end = text->find_last_not_of(" \t\r\n");
-  const std::string secret = text->substr(0, end == std::string::npos ? 0 : end + 1);
-  // A complaint could be made of a string too.
-  if (secret.size() >= links::secret_bytes_min) return {boost::system::in_place_value, secret};
-  return complaint{fmt::format("{}: must have a secret of at least {} bytes, but has {}", path,
-                               links::secret_bytes_min, secret.size())};
-}
 
 std::optional<std::string> contradiction_in(const cluster_options& of) {
   const bool has_secret = !of.secret.empty() || !of.secret_file.empty();
@@ -81,13 +75,11 @@ links::checked<links::cluster_settings> settings_of(const cluster_options& of) {
   links::cluster_settings made;
   const auto listen = links::parse_host_and_port(of.listen);
   if (!listen) return listen.error();
-  auto keys = keys_of(of);
-  if (!keys) return keys.error();
+  if (auto wrong = add_keys(of, made)) return std::move(*wrong);
   made.name = of.name;
   made.listen = *listen->at;
   made.advertise = of.advertise;
   made.label = of.label;
-  made.keys = std::move(*keys);
   made.encryption =
       made.keys.empty() ? membership::encryption::off : membership::encryption::required;
   for (const std::string& one : of.join) made.join.push_back(*links::parse_seed_source(one));

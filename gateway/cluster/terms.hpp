@@ -19,9 +19,6 @@ namespace gossamer::detail {
 /// Reads the files with secrets. The options have no contradictions.
 [[nodiscard]] links::checked<links::cluster_settings> settings_of(const cluster_options& of);
 
-/// Reads a secret from a file, without blanks and line feeds at its end.
-[[nodiscard]] links::checked<std::string> read_secret(const std::string& path);
-
 [[nodiscard]] cluster::link_settings link_settings_of(const cluster_options& of);
 
 }  // namespace gossamer::detail

@@ -348,8 +348,8 @@ void node_links::on_closed(link_number which) {
 std::vector<link_view> node_links::view() const {
   std::vector<link_view> all;
   for (const auto& [number, one] : links_) {
-    all.push_back(
-        {one.at, one.name, one.open, carrier_->unsent_bytes(number), one.legacy != nullptr});
+    all.push_back({one.at, one.name, one.open, carrier_->unsent_bytes(number),
+                   one.legacy != nullptr, one.key});
   }
   return all;
 }

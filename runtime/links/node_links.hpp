@@ -74,6 +74,7 @@ struct link_view {
   bool open = false;
   std::size_t unsent_bytes = 0;
   bool is_legacy = false;
+  link_key_id key{};
 };
 
 class node_links final : private link_listener::owner,

@@ -30,7 +30,7 @@ enum class notice_kind : std::uint8_t {
   left_cluster,   // its leave has been announced; it may stop
   // These need an operator.
   name_conflict,    // a later boot elsewhere has this node's name
-  name_taken,       // an earlier boot elsewhere has this node's name: exit
+  name_taken,       // an earlier boot elsewhere has this node's name: see swim::name_holder
   address_contest,  // another process keeps claiming this address
   udp_blocked,      // links work, but datagrams do not arrive
   refused,          // this node does not accept that node as a member; see `why`

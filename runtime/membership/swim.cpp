@@ -57,7 +57,7 @@ actions swim::start(time_point now) {
 
 actions swim::tick(time_point now, std::uint64_t wall_microseconds) {
   read_clock(now, wall_microseconds);
-  if (!running_) return finish(now);
+  if (!running_) return name_wait_ ? await_name(now) : finish(now);
   judge_pause(now);
   wake_ = never;
   run_leave(now);
@@ -72,7 +72,7 @@ actions swim::tick(time_point now, std::uint64_t wall_microseconds) {
 }
 
 actions swim::receive(time_point now, const address& from, std::string_view payload, channel via) {
-  if (!running_) return finish(now);
+  if (!running_ && !name_wait_) return finish(now);
   const std::size_t max = via == channel::datagram ? datagram_payload_max : link_payload_max;
   const auto decoded = decode(payload, self_.versions, max);
   if (!decoded) {
@@ -86,6 +86,7 @@ actions swim::receive(time_point now, const address& from, std::string_view payl
 }
 
 void swim::handle(const message& m, const arrival& in, time_point now) {
+  if (!running_) return hear_name_holder(m);
   const bool whole_view =
       std::holds_alternative<sync_offer>(m) || std::holds_alternative<sync_state>(m) ||
       std::holds_alternative<sync_same>(m) || std::holds_alternative<sync_refused>(m);
@@ -107,7 +108,7 @@ actions swim::finish(time_point now) {
 }
 
 time_point swim::next_wake() const {
-  if (!running_) return never;
+  if (!running_) return name_wait_ ? name_wait_->ping_at : never;
   time_point wake = std::min({probe_at_, sync_at_, heal_at_, join_at_, leave_at_});
   if (!rumours_.empty()) wake = std::min(wake, gossip_at_);
   if (probe_ && !probe_->acked && !probe_->indirect_sent) {

@@ -101,6 +101,10 @@ class swim {
   /// Joins again after a leave, as a new boot with a new id and epoch.
   [[nodiscard]] actions rejoin(time_point now);
 
+  /// After `name_taken`: where the node with this name is. This node has left and has no members.
+  /// It pings that node, and joins again as a new boot when that has stopped answering.
+  [[nodiscard]] std::optional<address> name_holder() const;
+
   [[nodiscard]] const member_record& self() const { return self_; }
   /// `live` returns the other living members, in any order. `find` returns a member in any state.
   [[nodiscard]] std::span<member* const> live() const { return table_.live(); }
@@ -186,6 +190,10 @@ class swim {
   void run_relays(time_point now);
   void send_ping(const member& m, std::uint32_t sequence);
   void check_twin();
+  void yield_name(time_point now);
+  void forget_members(time_point now);
+  [[nodiscard]] actions await_name(time_point now);
+  void hear_name_holder(const message& m);
   void on(const ping& m, const arrival& in, time_point now);
   void on(const ping_request& m, const arrival& in, time_point now);
   void on(const ack& m, const arrival& in, time_point now);
@@ -263,6 +271,13 @@ class swim {
   bool quiet_ = false;  // news are not passed on at the moment
   std::optional<node_id> twin_;
   std::uint32_t twin_sequence_ = 0;
+  struct name_wait {
+    member_record holder;
+    std::vector<address> members{};  // some of before
+    std::size_t unanswered = 0;      // pings in a row
+    time_point ping_at = never;
+  };
+  std::optional<name_wait> name_wait_;
   std::size_t heal_round_ = 0;
   std::uint8_t guesses_ = 0;
   std::size_t offers_answered_ = 0;

@@ -166,12 +166,7 @@ void swim::on(const ping_request& m, const arrival& in, time_point now) {
 
 void swim::on(const ack& m, const arrival& in, time_point now) {
   if (twin_ && m.sequence == twin_sequence_ && m.source == *twin_) {
-    const member* twin = table_.find(*twin_);
-    tell(notice_kind::name_taken, twin == nullptr ? self_ : twin->record);
-    twin_.reset();
-    // The earlier boot with this name is alive, so this node must go.
-    begin_leave(now);
-    return;
+    return yield_name(now);
   }
   if (probe_ && m.sequence == probe_->sequence && m.source == probe_->target) {
     if (probe_->acked) return;
@@ -198,18 +193,6 @@ void swim::on(const nack& m, const arrival&, time_point) {
   if (probe_ && m.sequence == probe_->sequence && probe_->nacks_missing > 0) {
     --probe_->nacks_missing;
   }
-}
-
-/// Pings an earlier boot with the same name directly. The name is taken only if that boot answers.
-void swim::check_twin() {
-  if (!twin_) return;
-  const member* m = table_.find(*twin_);
-  if (m == nullptr || !m->is_live()) {
-    twin_.reset();
-    return;
-  }
-  twin_sequence_ = ++sequence_;
-  send_ping(*m, twin_sequence_);
 }
 
 }  // namespace gossamer::membership

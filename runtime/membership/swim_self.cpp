@@ -112,6 +112,7 @@ actions swim::drain(time_point now) {
 }
 
 actions swim::leave(time_point now) {
+  if (std::exchange(name_wait_, std::nullopt) && !running_) tell(notice_kind::left_cluster, self_);
   begin_leave(now);
   return finish(now);
 }
@@ -130,6 +131,7 @@ void swim::run_leave(time_point now) {
   if (now < leave_at_) return;
   leave_at_ = never;
   running_ = false;
+  if (name_wait_) forget_members(now);
   tell(notice_kind::left_cluster, self_);
 }
 

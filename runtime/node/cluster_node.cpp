@@ -162,6 +162,7 @@ void cluster_node::on_alive(const address& from) {
 }
 
 void cluster_node::on_opened(const address& at) {
+  choose_key(at);
   touch().link_opened(home_.now(), at);
 }
 
@@ -240,20 +241,30 @@ void cluster_node::close_link(const member_record& to, error_code why) {
 }
 
 void cluster_node::on_member(const membership::notice& n) {
-  const news line = news_of(n);
-  home_.log().write(line.level, "cluster: {}", line.text);
+  news line = news_of(n);
+  has_lacked_name_ |= n.kind == notice_kind::name_taken;
+  if (n.kind == notice_kind::renewed && std::exchange(has_lacked_name_, false)) {
+    line = {log_level::info, "the node with this name has gone, so this node joins again"};
+  }
+  // A node without its name forgets the others, which have not left.
+  const bool lacks_name = core_->swim().name_holder().has_value();
+  if (!lacks_name || n.kind != notice_kind::left)
+    home_.log().write(line.level, "cluster: {}", line.text);
   const member_record& r = n.about;
   switch (n.kind) {
     case notice_kind::down:
     case notice_kind::left:
-    case notice_kind::replaced: tell_.streams_lost(r.id); [[fallthrough]];
+    case notice_kind::replaced:
+      tell_.streams_lost(r.id);
+      if (core_->living_at(r.at) == nullptr) choose_key(r.at);
+      [[fallthrough]];
     case notice_kind::up:
       links_->set_member(r.at, core_->living_at(r.at) != nullptr);
       discovery_->set_alone(core_->swim().live().empty());
-      remember_members();
+      if (!lacks_name) remember_members();
       break;
     case notice_kind::left_cluster:
-      has_left_ = true;
+      has_left_ = !lacks_name;
       if (left_) std::exchange(left_, nullptr)();
       break;
     case notice_kind::name_taken:
@@ -262,6 +273,39 @@ void cluster_node::on_member(const membership::notice& n) {
     default: break;
   }
   tell_.member(n);
+}
+
+void cluster_node::choose_key(const address& changed) {
+  if (settings_.legacy_keys.empty()) return;
+  const auto legacy = settings_.legacy_keys.find(settings_.keys.primary());
+  if (legacy == settings_.legacy_keys.end()) return;
+  const membership::key_ring only(legacy->second);
+  const auto id = link_keys(settings_.label, membership::encryption::required, only).ids().front();
+  legacy_key_users_.erase(changed);
+  for (const link_view& each : links_->view()) {
+    const bool is_user = each.open && each.at == changed && each.is_legacy && each.key == id;
+    if (is_user) legacy_key_users_.insert(changed);
+  }
+  const bool is_wanted = !legacy_key_users_.empty();
+  const auto& usual = settings_.keys.primary();
+  // An operator may have chosen another key, or removed one of the two.
+  if (keys().primary() != (is_wanted ? usual : only.primary())) return;
+  if (!keys().use(is_wanted ? only.primary() : usual) || !is_wanted) return;
+  home_.log().info(
+      "cluster: older nodes count the byte order mark or the blanks around the secret, so this "
+      "node does too until they have left");
+}
+
+result<void> cluster_node::remove_key(const membership::aead_key& key) {
+  auto changed = keys();
+  if (const auto removed = changed.remove(key); !removed) return removed;
+  if (const auto legacy = settings_.legacy_keys.find(key); legacy != settings_.legacy_keys.end()) {
+    const auto removed = changed.remove(legacy->second);
+    if (!removed && removed.error() == membership::errc::key_in_use) return removed;
+  }
+  keys() = changed;
+  links_->close_revoked();
+  return {};
 }
 
 void cluster_node::remember_members() {

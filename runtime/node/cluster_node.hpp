@@ -30,6 +30,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -64,8 +65,9 @@ struct cluster_view {
   std::string yields_to;          // the unreachable member because of which this node is unready
   std::uint64_t refutations = 0;  // see node_core
   std::uint64_t slowed = 0;       // see backpressure
+  std::string name_holder{};      // the address of the node that has this node's name
   // The node's owner adds these.
-  bool is_member = true;     // false once this node has said goodbye, or lost its name
+  bool is_member = true;     // false once this node has said goodbye, and while it lacks its name
   std::uint64_t number = 0;  // see directory::view_number
   struct {
     std::uint64_t sent = 0;
@@ -176,8 +178,9 @@ class cluster_node final : private link_events,
   [[nodiscard]] cluster_view view() const;
   /// Of the cluster. Without a key, the node speaks without encryption until it ends.
   [[nodiscard]] membership::key_ring& keys() { return envelope_->keys(); }
-  /// Call it when a key was removed: closes the links that were opened with it.
-  void close_revoked_links() { links_->close_revoked(); }
+  /// Also removes the secret's legacy key, and closes the links that were opened with either.
+  /// Errors: those of `key_ring::remove`.
+  [[nodiscard]] result<void> remove_key(const membership::aead_key& key);
   /// The names of the keys, the primary key first.
   [[nodiscard]] std::string key_names() const;
   [[nodiscard]] const membership::swim& membership() const { return core_->swim(); }
@@ -218,6 +221,8 @@ class cluster_node final : private link_events,
   void count_dropped(const cluster::link_notice& n);
   void finish_publications();
   void remember_members();
+  /// See `cluster_settings::legacy_keys`. Call it when the node at this address has changed.
+  void choose_key(const membership::address& changed);
   [[nodiscard]] link_attempt::identity identity() const;
   /// For calls that change the core: the turn then ends with `flush`.
   [[nodiscard]] node_core& touch();
@@ -239,6 +244,7 @@ class cluster_node final : private link_events,
   std::optional<lane_pulse> pulse_;
   std::function<void()> left_;
   std::map<std::string, std::uint64_t> dropped_;  // by name, over all its boots
+  std::set<membership::address> legacy_key_users_;
   log_brake brake_;
   struct publication {
     std::uint64_t head = 0;  // of the directory
@@ -252,6 +258,7 @@ class cluster_node final : private link_events,
   time_point started_at_;
   bool is_settling_ = false;
   bool has_left_ = false;
+  bool has_lacked_name_ = false;  // until it joins again
 };
 
 }  // namespace gossamer::links

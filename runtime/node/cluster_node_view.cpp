@@ -24,6 +24,7 @@ cluster_view cluster_node::view() const {
                    yields == nullptr ? "" : yields->record.name,
                    core_->refutations(),
                    signals_->pressure.slowed()};
+  if (const auto holder = core_->swim().name_holder()) all.name_holder = holder->text();
   const auto add = [&](const membership::member& m) {
     member_view seen{m.record, m.state, m.since, m.round_trip};
     seen.linked = core_->exchange().state_of(m.record.id) == cluster::link_state::working;

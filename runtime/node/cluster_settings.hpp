@@ -11,6 +11,7 @@
 #include "runtime/membership/record.hpp"
 
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,9 @@ struct cluster_settings {
   std::string label;
   membership::encryption encryption = membership::encryption::off;
   membership::key_ring keys;
+  /// For some of `keys`, another of them: what older releases derive from the same secret. That of
+  /// the primary key takes its place while a node that links with it is a member.
+  std::map<membership::aead_key, membership::aead_key> legacy_keys;
   std::vector<seed_source> join;
   /// A folder for `peer_store`. Empty: nothing is remembered.
   std::string state_dir;

@@ -95,9 +95,10 @@ news news_of(const notice& n) {
                           at, name)};
     case notice_kind::name_taken:
       return {log_level::error,
-              fmt::format("the name {} belongs to the node at {}, so this node leaves the cluster: "
-                          "give it another cluster_name",
-                          name, at)};
+              fmt::format(
+                  "the name {} belongs to the node at {}, so this node is unready and stays out "
+                  "until that one has gone: give it another cluster_name",
+                  name, at)};
     case notice_kind::address_contest:
       return {log_level::error,
               fmt::format("another process says that it is at {} too: do two nodes have the same "

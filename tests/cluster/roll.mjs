@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { Cluster } from './lib/cluster.mjs';
+import { Cluster, secret } from './lib/cluster.mjs';
 import { runCase } from './lib/run_case.mjs';
 import { select } from './lib/select.mjs';
 import { waitFor } from './lib/wait.mjs';
@@ -39,9 +39,9 @@ async function linksFit(node, peers, oldProgram) {
 }
 
 /** Replaces the nodes in this order of their addresses. */
-const roll = (order) => async ({ cluster, traffic }, oldProgram) => {
+const roll = (order, more = {}) => async ({ cluster, traffic }, oldProgram) => {
   const peersOf = (node) => cluster.nodes.filter((other) => other !== node);
-  const [a, b, c] = await cluster.launch([oldProgram, oldProgram, oldProgram], env);
+  const [a, b, c] = await cluster.launch([oldProgram, oldProgram, oldProgram], { ...env, ...more });
   await traffic.talkers([a, b, c]);
   await traffic.flowing();
   for (const pair of [[a, b], [a, c], [b, c]]) await talkAcross(traffic, ...pair);
@@ -90,6 +90,8 @@ const refusal = (oldIndex) => async ({ cluster, traffic }, oldProgram) => {
 const cases = {
   roll_ascending: roll([0, 1, 2]),
   roll_descending: roll([2, 1, 0]),
+  // The release counts a byte order mark and a line end as part of the secret.
+  roll_with_saved_secret: roll([1, 0, 2], { CLUSTER_SECRET: `\ufeff${secret}\n` }),
   refuses_lower_address: refusal(0),
   refuses_higher_address: refusal(1),
 };

@@ -37,7 +37,7 @@ const std::vector<row>& rows() {
       {notice_kind::paused, "look for a suspended machine, or for memory that is swapped"},
       {notice_kind::udp_blocked, "open UDP as well as TCP; or the nodes have different keys"},
       {notice_kind::name_conflict, "as it says"},
-      {notice_kind::name_taken, "as it says, then start the node again"},
+      {notice_kind::name_taken, "as it says, or stop the other node"},
       {notice_kind::address_contest, "as it says"},
       {notice_kind::refused, "start NTP; the node joins by itself", refusal::clock},
       {notice_kind::refused, "as it says, then start the node again", refusal::epoch},

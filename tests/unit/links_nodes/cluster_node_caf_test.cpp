@@ -152,10 +152,7 @@ TEST(ClusterNode, ReplacesTheLinksOfARemovedKeyWithoutAGap) {
   }
   const auto opened = [&] { return a.on_service([&] { return a.node().view().links.opened; }); };
   const auto opened_before = opened();
-  a.on_service([&] {
-    EXPECT_TRUE(a.node().keys().remove(before).has_value());
-    a.node().close_revoked_links();
-  });
+  a.on_service([&] { EXPECT_TRUE(a.node().remove_key(before).has_value()); });
   EXPECT_TRUE(eventually([&] { return opened() > opened_before && a.linked().size() == 2; }));
   EXPECT_EQ(a.gaps + b.gaps, 0);
 }

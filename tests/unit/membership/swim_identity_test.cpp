@@ -24,6 +24,20 @@ TEST_F(SwimRules, RowSameNameOtherAddressMakesTheLaterBootExit) {
   EXPECT_TRUE(asked);
   EXPECT_TRUE(exits);
   EXPECT_TRUE(told(run_for(2s), notice_kind::left_cluster));
+  EXPECT_EQ(node->name_holder(), host(3));
+  EXPECT_TRUE(node->live().empty());
+
+  // It waits while the other answers, and then joins through its former members.
+  for (int i = 0; i < 20; ++i) {
+    const auto pings = sent<ping>(run_until(wake));
+    ASSERT_EQ(pings.size(), 1U);
+    const std::string answer = begin_packet(1) + encode(ack{pings[0].second.sequence, twin.id});
+    (void)collect(node->receive(now, host(3), answer, channel::datagram));
+  }
+  const actions later = run_for(10s);
+  EXPECT_TRUE(told(later, notice_kind::renewed));
+  EXPECT_GE(later.reliables.size(), 3U);
+  EXPECT_FALSE(node->name_holder() || node->self().leaving);
 }
 
 TEST_F(SwimRules, RowSameNameOtherAddressOnlyCountsIfTheEarlierOneAnswers) {

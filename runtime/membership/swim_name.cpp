@@ -1,0 +1,76 @@
+// Two living nodes with one name: the later boot leaves, and waits until the name is free.
+#include "runtime/membership/codec.hpp"
+#include "runtime/membership/swim.hpp"
+
+#include <utility>
+
+namespace gossamer::membership {
+namespace {
+
+constexpr std::size_t unanswered_pings_max = 5;
+constexpr std::size_t former_members_max = 8;
+
+}  // namespace
+
+/// Pings an earlier boot with the same name directly. The name is taken only if that boot answers.
+void swim::check_twin() {
+  if (!twin_) return;
+  const member* m = table_.find(*twin_);
+  if (m == nullptr || !m->is_live()) {
+    twin_.reset();
+    return;
+  }
+  twin_sequence_ = ++sequence_;
+  send_ping(*m, twin_sequence_);
+}
+
+void swim::yield_name(time_point now) {
+  const member* twin = table_.find(*std::exchange(twin_, std::nullopt));
+  if (twin == nullptr || leaving_) return;
+  tell(notice_kind::name_taken, twin->record);
+  if (!self_.leaving) name_wait_ = {twin->record};
+  begin_leave(now);
+}
+
+std::optional<address> swim::name_holder() const {
+  return name_wait_ ? std::optional(name_wait_->holder.at) : std::nullopt;
+}
+
+/// Nothing may wait for nodes that take this one for gone, and no claim about them may remain.
+void swim::forget_members(time_point now) {
+  while (!table_.live().empty()) {
+    member& m = *table_.live().back();
+    auto& former = name_wait_->members;
+    if (former.size() < former_members_max) former.push_back(m.record.at);
+    change_state(m, status::left, now);
+    tell(notice_kind::left, m.record);
+    rumours_.forget(m.record.id);
+  }
+  for (const node_id& id : table_.gone()) rumours_.forget(id);
+  table_.forget(now, duration::zero(), 0);
+  name_wait_->ping_at = now;
+}
+
+actions swim::await_name(time_point now) {
+  if (now < name_wait_->ping_at) return finish(now);
+  const auto& holder = name_wait_->holder;
+  wake_ = never;
+  if (name_wait_->unanswered++ < unanswered_pings_max) {
+    name_wait_->ping_at = now + settings_.timing.probe_interval;
+    post(holder.at, begin_packet(self_.versions.version_for(holder.versions)) +
+                        encode(ping{++sequence_, holder.id, self_.id}));
+    return finish(now);
+  }
+  const auto former = std::exchange(name_wait_, std::nullopt)->members;
+  actions todo = rejoin(now);
+  for (const address& one : former) offer_to(one, next_guess(), now);
+  for (auto& one : std::exchange(out_, {}).reliables) todo.reliables.push_back(std::move(one));
+  return todo;
+}
+
+void swim::hear_name_holder(const message& m) {
+  const auto* const answer = std::get_if<ack>(&m);
+  if (answer != nullptr && answer->source == name_wait_->holder.id) name_wait_->unanswered = 0;
+}
+
+}  // namespace gossamer::membership
