@@ -1,10 +1,11 @@
 #include "gateway/launched.hpp"
 
+#include "gateway/environment.hpp"
 #include "gateway/listen_address.hpp"
 #include "gateway/option_table.hpp"
+#include "runtime/base/plain_text.hpp"
 
 #include <charconv>
-#include <cstdlib>
 #include <fmt/format.h>
 #include <stdexcept>
 #include <unistd.h>
@@ -14,14 +15,8 @@ namespace {
 
 constexpr int first_passed_fd = 3;  // sd_listen_fds(3)
 
-std::optional<std::string> variable(const std::string& name) {
-  const char* value = std::getenv(name.c_str());
-  if (value == nullptr) return std::nullopt;
-  return value;
-}
-
 std::optional<std::int64_t> number_of(const std::string& name) {
-  const auto text = variable(name);
+  const auto text = detail::environment_value(name);
   if (!text) return std::nullopt;
   std::int64_t value = 0;
   const auto* end = text->data() + text->size();
@@ -38,18 +33,18 @@ bool is_for_other(const std::string& pid_variable) {
 
 void read_option(const option& to) {
   const auto name = variable_of(to.name);
-  const auto text = variable(name);
+  const auto text = detail::environment_value(name);
   if (!text) return;
-  const auto texts = texts_in(*text, to.value);
+  const auto texts = texts_in(*text, to);
   if (!set_value(to, texts)) throw std::invalid_argument(wrong_value(name, to, texts));
 }
 
 void read_ops(std::optional<ops_options>& to) {
   const std::string name = "GOSSAMER_OPS_LISTEN";
-  const auto text = variable(name);
+  const auto text = detail::environment_value(name);
   if (!text) return;
-  if (text->empty()) return to.reset();
-  const auto at = detail::read_address(*text);
+  if (stripped(*text).empty()) return to.reset();
+  const auto at = detail::read_address(stripped(*text));
   if (!at) {
     throw std::invalid_argument(fmt::format(
         "{} = '{}': must be an address as 127.0.0.1:9464 or unix:/path, or empty", name, *text));
@@ -60,7 +55,7 @@ void read_ops(std::optional<ops_options>& to) {
 }  // namespace
 
 void detail::take_over(notify_options& notify, std::optional<int>& listening) {
-  if (const auto socket = variable("NOTIFY_SOCKET")) notify.socket = *socket;
+  if (const auto socket = detail::environment_value("NOTIFY_SOCKET")) notify.socket = *socket;
   const auto watchdog = number_of("WATCHDOG_USEC");
   if (watchdog && !is_for_other("WATCHDOG_PID")) {
     notify.watchdog =
@@ -80,7 +75,8 @@ void detail::take_over(notify_options& notify, std::optional<int>& listening) {
 void launched(options& how, listen_options& where) {
   for (const option& one : all_options(how)) {
     const bool is_meant = one.name.starts_with("cluster.") || one.name.starts_with("redis") ||
-                          one.name == "drain_time";
+                          one.name.starts_with("drain_") || one.name == "trusted_proxies" ||
+                          one.name == "proxy_protocol";
     if (is_meant) read_option(one);
   }
   read_ops(how.ops);

@@ -68,7 +68,8 @@ constexpr allowed_values secret{.words = "at least 16 bytes, or empty",
                                     [](std::string_view text) {
                                       return text.empty() || text.size() >= links::secret_bytes_min;
                                     },
-                                .is_secret = true};
+                                .is_secret = true,
+                                .keeps_blanks = true};
 constexpr allowed_values redis_url{
     .words = redis::url_forms,
     .accepts =
@@ -78,6 +79,12 @@ constexpr allowed_values redis_key{.words = "a text without line breaks",
                                    .accepts = [](std::string_view text) {
                                      return text.find_first_of("\r\n") == std::string_view::npos;
                                    }};
+constexpr allowed_values redis_parser{
+    .words = "msgpack or json",
+    .accepts = [](std::string_view text) { return text == "msgpack" || text == "json"; }};
+constexpr allowed_values proxy_ranges{
+    .words = "addresses and ranges as 10.0.0.1, 10.0.0.0/8 or fd00::/8, or unix",
+    .accepts = http::trusted_proxies::is_entry};
 constexpr allowed_values file{.words = "a file"};
 constexpr allowed_values files{.words = "files"};
 constexpr allowed_values profile{.words = "default, fast or wan",
@@ -132,7 +139,7 @@ constexpr std::tuple table{
     GOSSAMER_SHARED(max_http_buffer_size, bytes, "longest message from a client"),
     GOSSAMER_OWN(serve_client, yes_or_no, "serve the browser client"),
     GOSSAMER_OWN(client_dir, folder, "where the browser client's files are"),
-    GOSSAMER_SHARED(lanes, lane_counts, "threads for clients; 0: one per core"),
+    GOSSAMER_SHARED(lanes, lane_counts, "threads for clients; 0: one per core that it may use"),
     GOSSAMER_SHARED(pin_cpus, yes_or_no, "keep each lane on one CPU"),
     GOSSAMER_OWN(blocking_threads, thread_counts, "threads for functions that block"),
     GOSSAMER_SHARED(lane_inbox_bytes_max, bytes, "bound of a thread's delivery queue"),
@@ -142,6 +149,12 @@ constexpr std::tuple table{
     GOSSAMER_OWN(redis_key, redis_key, "the option `key` of your emitters and Node servers"),
     GOSSAMER_OWN(redis_namespace_as_socket_id, yes_or_no, "take of(ID) of old emitters for to(ID)"),
     GOSSAMER_OWN(redis_old_emitters, yes_or_no, "hear emitters of 2014 and Go's as well"),
+    GOSSAMER_OWN(redis_ca_file, file, "authorities that rediss:// trusts; empty: the system's"),
+    GOSSAMER_OWN(redis_parser, redis_parser, "what is written for the adapters of Node servers"),
+    GOSSAMER_OWN(trusted_proxies, proxy_ranges, "peers whose X-Forwarded-For and -Proto count"),
+    GOSSAMER_SHARED(proxy_protocol, yes_or_no, "trusted_proxies send a PROXY header first"),
+    GOSSAMER_OWN(drain_delay, times_or_none,
+                 "a server that stops is first unready for this time, and still accepts"),
     GOSSAMER_OWN(drain_time, times_or_none,
                  "a server that stops closes its clients one after the other over this time"),
     GOSSAMER_SHARED(send_soft_bytes, bytes, "unsent to a client: over it volatile is dropped"),
@@ -231,7 +244,8 @@ rows cookie_rows(http::cookie_options& of) {
 rows cluster_rows(cluster_options& of) {
   const std::string group = "cluster.";
   return {
-      {group + "name", &of.name, node_name, "name of this node; empty: host:port"},
+      {group + "name", &of.name, node_name,
+       "name of this node; empty: the machine's name and the port"},
       {group + "listen", &of.listen, node_address, "where other nodes reach this one; turns it on"},
       {group + "advertise", &of.advertise, advertised_address, "the address that others are told"},
       {group + "join", &of.join, seeds, "where to find other nodes"},
@@ -286,7 +300,7 @@ std::optional<std::int64_t> number_in(const option_value& value) {
 }
 
 std::string allowed_text(const option& which) {
-  const auto& [min, max, words, accepts, is_secret] = which.allowed;
+  const auto& [min, max, words, accepts, is_secret, keeps_blanks] = which.allowed;
   if (std::holds_alternative<bool*>(which.value)) return "true or false";
   if (!number_in(which.value)) return std::string(words);
   return fmt::format("{} to {}{}{}{}{}", min, max, words.empty() ? "" : " ", words,
@@ -317,6 +331,16 @@ std::optional<std::string> complaint_about(std::span<const option> all) {
                          *number_in(one.value), *number_in(other->value));
     }
   }
+  return std::nullopt;
+}
+
+std::optional<std::string> contradiction_in(const options& of) {
+  if (of.proxy_protocol && of.trusted_proxies.empty()) {
+    return "proxy_protocol: needs trusted_proxies, the addresses that send the header";
+  }
+  if (of.redis.empty() || of.redis_ca_file.empty()) return std::nullopt;
+  const auto where = redis::read_url(of.redis);
+  if (where && !where->tls) return "redis_ca_file: needs a URL with rediss://";
   return std::nullopt;
 }
 

@@ -31,6 +31,7 @@ struct allowed_values {
   std::string_view words{};  // completes "must be ...": the unit of a number, or the whole phrase
   bool (*accepts)(std::string_view text) = nullptr;  // checks a text, or each one of a list
   bool is_secret = false;                            // never print the value
+  bool keeps_blanks = false;                         // see `texts_in`
 };
 
 struct option {
@@ -48,9 +49,10 @@ struct option {
 /// Sets the value from texts: one, or any number for a list. False if they are not allowed; the
 /// value is then unspecified.
 [[nodiscard]] bool set_value(const option& which, const std::vector<std::string>& texts);
-/// The texts in an environment variable. Commas separate the items of a list; empty items are left
-/// out, so an empty text is an empty list.
-[[nodiscard]] std::vector<std::string> texts_in(std::string_view variable, const option_value& of);
+/// The texts in an environment variable, without white space around them unless the option
+/// `keeps_blanks`. Commas separate the items of a list; empty items are left out, so an empty text
+/// is an empty list.
+[[nodiscard]] std::vector<std::string> texts_in(std::string_view variable, const option& of);
 /// The value is not allowed: `ping_interval = 'x': must be ...`, for an option that is called
 /// `name` there. Secrets are not repeated.
 [[nodiscard]] std::string wrong_value(std::string_view name, const option& which,
@@ -66,6 +68,8 @@ struct option {
 /// Describes the first value that is not allowed: `lanes: must be 0 to 64`. Empty if all are
 /// allowed.
 [[nodiscard]] std::optional<std::string> complaint_about(std::span<const option> all);
+/// Describes values that are allowed one by one, but not together. Without the group `cluster`.
+[[nodiscard]] std::optional<std::string> contradiction_in(const options& of);
 
 /// Copies each option to the parts of a server that have an option of the same name.
 void hand_on(const options& from, part_options& to);

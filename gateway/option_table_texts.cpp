@@ -1,5 +1,6 @@
 // Option values as texts: in files, flags and environment variables.
 #include "gateway/option_table.hpp"
+#include "runtime/base/plain_text.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -52,12 +53,14 @@ std::string wrong_value(std::string_view name, const option& which,
   return fmt::format("{} = '{}': must be {}", name, fmt::join(texts, ","), allowed_text(which));
 }
 
-std::vector<std::string> texts_in(std::string_view variable, const option_value& of) {
-  if (!std::holds_alternative<std::vector<std::string>*>(of)) return {std::string(variable)};
+std::vector<std::string> texts_in(std::string_view variable, const option& of) {
+  if (!std::holds_alternative<std::vector<std::string>*>(of.value)) {
+    return {std::string(of.allowed.keeps_blanks ? variable : stripped(variable))};
+  }
   std::vector<std::string> items;
   while (!variable.empty()) {
     const auto comma = std::min(variable.find(','), variable.size());
-    if (comma != 0) items.emplace_back(variable.substr(0, comma));
+    if (const auto one = stripped(variable.substr(0, comma)); !one.empty()) items.emplace_back(one);
     variable.remove_prefix(std::min(comma + 1, variable.size()));
   }
   return items;

@@ -10,7 +10,6 @@
 #include "gateway/server_inside.hpp"
 #include "gateway/server_parts.hpp"
 #include "gossamer/waiting.hpp"
-#include "runtime/base/random.hpp"
 
 #include <algorithm>
 #include <mutex>
@@ -42,10 +41,6 @@ std::shared_ptr<transport::middleware_list> middlewares(const options& from) {
   return all;
 }
 
-[[noreturn]] void refuse_option(const std::string& why) {
-  throw std::invalid_argument("option " + why);
-}
-
 // The lanes of the program's own actor system exist already, so these options cannot change them.
 void check_lanes(const options& from, const lane_group& lanes) {
   const std::string as_configured = ", as gossamer::configure was told for this actor system";
@@ -67,9 +62,14 @@ std::shared_ptr<http::static_files> client_files(const options& settings, std::s
 
 }  // namespace
 
+void refuse_option(const std::string& why) {
+  throw std::invalid_argument("option " + why);
+}
+
 // `hand_on` copies the options that a part has under the same name. The others are converted here.
 part_options::part_options(const options& from) {
   hand_on(from, *this);
+  http.proxies = gossamer::http::trusted_proxies(from.trusted_proxies);
   if (from.polled) lanes.drive = lane_drive::polled;
   // A socket of revision 3 has the id of its session, which `generate_id` may have made.
   sockets.ids_name_lanes = !(from.allow_eio3 && from.generate_id);
@@ -87,6 +87,7 @@ part_options::part_options(const options& from) {
 server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given,
                      std::shared_ptr<cluster::port> nodes)
     : settings(std::move(given)),
+      redis_settings(redis_settings_of(settings)),
       runtime(std::move(side)),
       cluster(std::make_shared<detail::cluster_side>(
           [calls = delayed, &lanes = runtime->lanes()](std::function<void()> what) {
@@ -159,35 +160,6 @@ void server::parts::enter_cluster() {
       });
 }
 
-std::shared_ptr<cluster::port> server::parts::with_redis(std::shared_ptr<cluster::port> nodes) {
-  if (settings.redis.empty()) return nodes;
-  const auto& how = settings.cluster;
-  if (nodes != nullptr && how.secret.empty() && how.secret_file.empty()) {
-    refuse_option(
-        "redis: the nodes of a cluster need cluster.secret or cluster.secret_file for it");
-  }
-  bridge = std::make_shared<redis::bridged_port>(runtime->lanes(), std::move(nodes));
-  return bridge;
-}
-
-// The node of the cluster has started, so it knows its keys.
-void server::parts::connect_redis() {
-  if (bridge == nullptr) return;
-  const auto keys = [nodes = cluster] {
-    const auto now = nodes->view();
-    std::vector<std::string> names;
-    std::istringstream all(now == nullptr ? "" : now->key_names);
-    for (std::string one; all >> one;) names.push_back(one);
-    return names;
-  };
-  bridge->open({*redis::read_url(settings.redis), settings.redis_namespace_as_socket_id,
-                settings.redis_old_emitters},
-               [&] {
-                 kernel_random random;
-                 return std::make_shared<redis::writer>(settings.redis_key, keys, random);
-               });
-}
-
 server::parts::~parts() {
   if (forwarder != nullptr) forwarder->close();
   ::close(wake_fd);
@@ -233,6 +205,7 @@ server::server(caf::actor_system& system, options settings)
 server::server(std::unique_ptr<detail::runtime_side> side, options settings,
                std::shared_ptr<cluster::port> nodes) {
   if (const auto wrong = complaint_about(all_options(settings))) refuse_option(*wrong);
+  if (const auto wrong = contradiction_in(settings)) refuse_option(*wrong);
   if (settings.polled && settings.lanes > 1) {
     refuse_option("lanes: must be 0 or 1 where polled is true");
   }

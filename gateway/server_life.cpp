@@ -22,6 +22,7 @@ namespace {
 constexpr milliseconds reported_hold_min{100};
 // What a node needs at most to send its last messages, and to tell the others that it leaves.
 constexpr milliseconds goodbye_max{8'000};
+constexpr milliseconds redis_flush_max{1'500};
 
 // Does not wait for a lane that is late: that lane closes its connections later, at the latest when
 // it ends.
@@ -49,6 +50,16 @@ std::shared_lock<std::shared_mutex> server::parts::enter() const {
   std::shared_lock lock(gate_);
   if (ended_) return {};
   return lock;
+}
+
+void server::parts::wait_for_balancers() {
+  if (settings.drain_delay.count() == 0 || !serves) return;
+  will_drain = true;
+  notify();
+  cluster->drain();
+  settings.log.info("unready, and accepting clients for drain_delay={}ms",
+                    settings.drain_delay.count());
+  runtime->lanes().wait_until(clock::now() + settings.drain_delay);
 }
 
 void server::parts::stop_listening() {
@@ -155,6 +166,7 @@ bool server::parts::end() {
 
 stop_report server::parts::stop(const std::shared_ptr<parts>& self, milliseconds at_most) {
   auto& all = *self;
+  all.wait_for_balancers();
   all.stop_listening();
   all.notify();
   all.drain();
@@ -168,7 +180,7 @@ stop_report server::parts::stop(const std::shared_ptr<parts>& self, milliseconds
   // Other servers may keep the node in the cluster. Clients at the wrong node then hear that their
   // sessions have ended.
   if (all.forwarder != nullptr) all.forwarder->close();
-  if (all.bridge != nullptr) all.bridge->close(clock::now() + goodbye_max);
+  if (all.bridge != nullptr) all.bridge->close(clock::now() + redis_flush_max);
   const bool calls_ended = all.delayed->close(clock::now() + at_most);
   const bool blocking_ended = all.blocking.close(clock::now() + at_most);
   const bool lanes_stay = all.runtime->lanes_stay();

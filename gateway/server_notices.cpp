@@ -21,11 +21,12 @@ std::size_t living(const links::cluster_view& now) {
 }  // namespace
 
 std::string server::parts::not_ready() const {
-  if (draining) return "the server stops";
+  if (will_drain || draining) return "the server stops";
   if (!serves) return "the server does not listen yet";
   if (!cluster->has_joined()) return "the node looks for others";
-  if (const auto view = cluster->view(); view != nullptr && !view->yields_to.empty()) {
-    return "the node has no link to " + view->yields_to;
+  if (const auto view = cluster->view()) {
+    if (!view->name_holder.empty()) return "its name belongs to the node at " + view->name_holder;
+    if (!view->yields_to.empty()) return "the node has no link to " + view->yields_to;
   }
   if (bridge != nullptr && !bridge->counters().has_tried) return "the server connects to Redis";
   return {};
@@ -59,7 +60,7 @@ detail::client_counts server::parts::client_counts() const {
 }
 
 ops::service_state server::parts::service_state() const {
-  ops::service_state now{not_ready(), draining};
+  ops::service_state now{not_ready(), will_drain || draining};
   const auto patience = settings.notify.watchdog / 2;
   now.hangs = patience.count() != 0 && !hanging_lanes(runtime->lanes(), patience).empty();
   now.clients = session_count();

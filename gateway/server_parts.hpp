@@ -69,6 +69,7 @@ struct server::parts {
 
   const options settings;
   const part_options settings_of_parts{settings};
+  const redis::bridge_settings redis_settings;
   const std::shared_ptr<detail::delayed_calls> delayed = std::make_shared<detail::delayed_calls>();
   std::unique_ptr<detail::runtime_side> runtime;
   detail::blocking_pool blocking{settings.blocking_threads};
@@ -86,6 +87,7 @@ struct server::parts {
   std::vector<std::shared_ptr<transport::engine>> engines;
 
   const std::shared_ptr<ops::metrics> metrics;
+  std::atomic<bool> will_drain{false};  // from the beginning of `drain_delay` on
   std::atomic<bool> draining{false};
   std::atomic<bool> serves{false};  // clients can connect
   std::mutex listening;             // held while ports are opened or closed
@@ -96,11 +98,13 @@ struct server::parts {
   std::optional<stop_report> stopped;
 
  private:
+  [[nodiscard]] static redis::bridge_settings redis_settings_of(const options& from);
   void enter_cluster();
   [[nodiscard]] std::shared_ptr<detail::gap_reporter> make_gap_reporter();
   [[nodiscard]] std::shared_ptr<cluster::port> with_redis(std::shared_ptr<cluster::port> nodes);
   void notify();
   void notify_again();
+  void wait_for_balancers();
   void stop_listening();
   void drain();
   void close_sessions(milliseconds at_most);
@@ -123,6 +127,9 @@ struct server::parts {
   mutable std::shared_mutex gate_;  // exclusive in `shut_gate`, shared in `enter`
   std::atomic<bool> ended_{false};
 };
+
+/// Throws std::invalid_argument. `why` begins with the name of the option.
+[[noreturn]] void refuse_option(const std::string& why);
 
 /// Throws std::logic_error on a lane, that is in a handler or an actor: `call` would wait for that
 /// lane. `instead` tells the programmer what to do.

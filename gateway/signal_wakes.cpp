@@ -17,6 +17,8 @@ namespace {
 constexpr int none = 0;
 constexpr int taken = -1;  // a signal_wake is being constructed in it
 std::array<std::atomic<int>, 64> waiting{};
+std::atomic<int> remembering{0};
+std::atomic<bool> has_come{false};
 
 struct handlers_before {
   std::mutex mutex;
@@ -31,7 +33,18 @@ handlers_before& before() {
   return made;
 }
 
-void on_signal(int) {
+[[noreturn]] void end_by(int which) {
+  sigset_t only;
+  sigemptyset(&only);
+  sigaddset(&only, which);
+  (void)std::signal(which, SIG_DFL);
+  pthread_sigmask(SIG_UNBLOCK, &only, nullptr);
+  (void)std::raise(which);
+  ::_exit(128 + which);  // process 1 of a container outlives the line above
+}
+
+void on_signal(int which) {
+  if (remembering != 0 && has_come.exchange(true)) end_by(which);
   const int error = errno;
   for (const auto& one : waiting) {
     if (const int entry = one.load(); entry > 0) wake(entry - 1);
@@ -42,6 +55,7 @@ void on_signal(int) {
 void install(handlers_before& old) {
   struct sigaction action {};
   action.sa_handler = on_signal;
+  action.sa_flags = SA_RESTART;
   sigemptyset(&action.sa_mask);
   sigaction(SIGTERM, &action, &old.term);
   sigaction(SIGINT, &action, &old.interrupt);
@@ -54,7 +68,7 @@ void wake(int fd) noexcept {
   [[maybe_unused]] const auto written = ::write(fd, &one, sizeof one);
 }
 
-signal_wake::signal_wake(int fd) {
+signal_wake::signal_wake(int fd, kind of) : kind_(of) {
   int expected = none;
   while (slot_ < waiting.size() && !waiting[slot_].compare_exchange_strong(expected, taken)) {
     expected = none;
@@ -66,7 +80,9 @@ signal_wake::signal_wake(int fd) {
   waiting[slot_].store(fd + 1);
   auto& old = before();
   const std::lock_guard lock(old.mutex);
+  if (kind_ == remembers) ++remembering;
   if (old.users++ == 0) install(old);
+  if (has_come) wake(fd);
 }
 
 signal_wake::~signal_wake() {
@@ -76,6 +92,7 @@ signal_wake::~signal_wake() {
     sigaction(SIGTERM, &old.term, nullptr);
     sigaction(SIGINT, &old.interrupt, nullptr);
   }
+  if (kind_ == remembers && --remembering == 0) has_come = false;
   waiting[slot_].store(none);
 }
 

@@ -1,4 +1,4 @@
-// Wakes servers that wait in `server::run` when SIGTERM or SIGINT arrives.
+// Wakes `server::run` and `stop_signals` when SIGTERM or SIGINT arrives.
 #pragma once
 
 #include <cstddef>
@@ -12,12 +12,16 @@ namespace gossamer::detail {
 /// Errors: one more throws std::runtime_error.
 class signal_wake {
  public:
-  explicit signal_wake(int fd);
+  /// While one `remembers`, later ones are woken by an earlier signal, and a second signal ends the
+  /// process.
+  enum kind : bool { forgets, remembers };
+  explicit signal_wake(int fd, kind of = forgets);
   signal_wake(const signal_wake&) = delete;
   signal_wake& operator=(const signal_wake&) = delete;
   ~signal_wake();
 
  private:
+  const kind kind_;
   std::size_t slot_ = 0;
 };
 

@@ -17,6 +17,7 @@ inline gossamer::listen_options address() {
 
 /// Gives the exit code: 1 if it cannot listen, or has not ended in time.
 inline int serve(gossamer::server& io, const gossamer::listen_options& where = address()) {
+  const gossamer::stop_signals signals;
   const auto bound = io.listen(where);
   if (!bound) {
     std::fprintf(stderr, "port %u: %s\n", where.port, bound.error().message().c_str());

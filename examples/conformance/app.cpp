@@ -127,6 +127,23 @@ struct question_round {
 
 constexpr std::uint32_t big_max = 64'000'000;
 
+/// Asks each socket that it finds, moves it into a room and out again, and disconnects it.
+task<json::value> use_each(socket s, json::value o) {
+  const auto visitors = gossamer::nsp_of(s).in("each");
+  json::array all;
+  for (const auto& one : co_await target(s, o).fetch_sockets()) {
+    const auto answer = co_await one.ask<std::string>("found?");
+    (void)one.join("each");
+    const auto joined = co_await visitors.fetch_sockets();
+    (void)one.leave("each");
+    const auto left = co_await visitors.fetch_sockets();
+    (void)one.disconnect();
+    all.push_back(
+        {{"answer", answer ? *answer : ""}, {"joined", joined.size()}, {"left", left.size()}});
+  }
+  co_return all;
+}
+
 }  // namespace
 
 bool is_node() {
@@ -331,6 +348,7 @@ void app::add_broadcast_events(nsp& nsp) {
     }
     co_return list;
   });
+  nsp.on("op-each", use_each);
   nsp.on("op-join", [](const socket& s, const json::value& o, const json::value& rooms) {
     (void)target(s, o).sockets_join(names_of(rooms));
     return true;

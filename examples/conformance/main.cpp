@@ -40,6 +40,13 @@ std::string env(const char* name, const char* otherwise) {
   return value == nullptr || *value == '\0' ? otherwise : value;
 }
 
+std::vector<std::string> list_in(const char* name) {
+  std::istringstream text(env(name, ""));
+  std::vector<std::string> all;
+  for (std::string one; std::getline(text, one, ',');) all.push_back(one);
+  return all;
+}
+
 // A bare Engine.IO server: each message is sent back as it came.
 class echo_client final : public gossamer::client {
  public:
@@ -112,8 +119,7 @@ gossamer::cluster_options cluster_of(unsigned offset) {
   if (!conformance::is_node()) return how;
   how.name = env("NODE_NAME", "a");
   how.listen = env("NODE_HOST", "127.0.0.1") + ":" + env("NODE_PORT", "");
-  std::istringstream seeds(env("JOIN", ""));
-  for (std::string one; std::getline(seeds, one, ',');) how.join.push_back(one);
+  how.join = list_in("JOIN");
   how.secret = env("CLUSTER_SECRET", "");
   how.profile = env("CLUSTER_PROFILE", "fast");
   how.control_dir = env("CONTROL_DIR", "");
@@ -141,7 +147,8 @@ struct shared_system {
 std::unique_ptr<shared_system> system_of_node;
 
 gossamer::server make_server(gossamer::options how, unsigned offset) {
-  if (offset != 0) how.redis.clear();  // the others on Redis know one server
+  if (offset != 0) how.redis.clear();     // the others on Redis know one server
+  if (offset != 0) how.drain_delay = {};  // they stop after the first
   if (!conformance::is_node()) return gossamer::server(std::move(how));
   how.cluster = cluster_of(offset);
   return gossamer::server(*system_of_node->system, std::move(how));
@@ -169,6 +176,11 @@ gossamer::options options_of(const std::string& profile) {
   how.lanes = static_cast<std::size_t>(std::stoul(env("LANES", "0")));
   how.redis = env("REDIS_URL", "");
   how.redis_key = env("REDIS_KEY", "socket.io");
+  how.redis_ca_file = env("REDIS_CA_FILE", "");
+  how.redis_parser = env("REDIS_PARSER", "msgpack");
+  how.trusted_proxies = list_in("TRUSTED_PROXIES");
+  how.proxy_protocol = env("PROXY_PROTOCOL", "0") == "1";
+  how.drain_delay = milliseconds(std::stoul(env("DRAIN_DELAY", "0")));
   return how;
 }
 
@@ -249,30 +261,13 @@ bool listen_ops(gossamer::server& io) {
   return bound.has_value();
 }
 
-// SIGTERM may follow READY at once, before `server::run` could install its handler. A blocked
-// signal waits. Call this before any thread starts.
-sigset_t block_end_signals() {
-  sigset_t ends;
-  sigemptyset(&ends);
-  sigaddset(&ends, SIGTERM);
-  sigaddset(&ends, SIGINT);
-  pthread_sigmask(SIG_BLOCK, &ends, nullptr);
-  return ends;
-}
-
-void wait_for(const sigset_t& ends) {
-  int which = 0;
-  sigwait(&ends, &which);
-  pthread_sigmask(SIG_UNBLOCK, &ends, nullptr);  // a second signal ends the process at once
-}
-
 int serve() {
   const auto profile = env("PROFILE", "matrix");
   if (profile != "conformance" && profile != "matrix" && profile != "load") {
     std::fprintf(stderr, "PROFILE must be conformance, matrix or load, not %s\n", profile.c_str());
     return 2;
   }
-  const sigset_t ends = block_end_signals();
+  const gossamer::stop_signals signals;
   trim_on_signal();
   if (conformance::is_node()) system_of_node = std::make_unique<shared_system>();
 
@@ -293,7 +288,7 @@ int serve() {
   if (!all || !listen_ops(io)) return 1;
   std::puts("READY");
   std::fflush(stdout);
-  wait_for(ends);
+  signals.wait();
   io.stop({.at_most = milliseconds(2000)});
   for (const auto& other : others) other->io.stop({.at_most = milliseconds(1000)});
   return 0;

@@ -3,28 +3,15 @@
 #include "game.hpp"
 #include <algorithm>
 #include <chrono>
-#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
 #include <exception>
 #include <poll.h>
-#include <sys/signalfd.h>
-#include <unistd.h>
 
 namespace {
 
 using time_point = std::chrono::steady_clock::time_point;
-
-// SIGTERM and SIGINT as a descriptor. Before any thread starts.
-int open_signals() {
-  sigset_t wanted;
-  sigemptyset(&wanted);
-  sigaddset(&wanted, SIGTERM);
-  sigaddset(&wanted, SIGINT);
-  ::pthread_sigmask(SIG_BLOCK, &wanted, nullptr);
-  return ::signalfd(-1, &wanted, SFD_CLOEXEC);
-}
 
 // Sleeps until clients want something, a signal has come (true), or it is time.
 bool sleep_until(time_point until, int clients, int signals) {
@@ -50,7 +37,7 @@ void loop(gossamer::server& io, game_loop::game& game, int signals) {
 }
 
 int serve() {
-  const int signals = open_signals();
+  const gossamer::stop_signals signals;
   gossamer::server io({.polled = true});
   game_loop::game game(io);
   const char* port = std::getenv("PORT");
@@ -62,10 +49,8 @@ int serve() {
   }
   std::printf("listening http://127.0.0.1:%u\n", bound->port);
   std::fflush(stdout);
-  loop(io, game, signals);
-  const bool clean = io.stop().clean;
-  ::close(signals);
-  return clean ? 0 : 1;
+  loop(io, game, signals.fd());
+  return io.stop().clean ? 0 : 1;
 }
 
 }  // namespace

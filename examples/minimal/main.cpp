@@ -5,6 +5,7 @@
 #include <string>
 
 int main() {
+  const gossamer::stop_signals signals;  // from here on, SIGTERM stops the server cleanly
   const char* port = std::getenv("PORT");
   gossamer::options how;
   gossamer::listen_options where;

@@ -270,6 +270,21 @@ TEST(ApiOptions, Launched) {
   EXPECT_EQ(test_client(bound.value().port).get(polling).status, 200U);
 }
 
+TEST(ApiOptions, Proxies) {
+  // example: options::trusted_proxies, options::proxy_protocol, options::drain_delay
+  gossamer::options how;
+  how.trusted_proxies = {"10.0.0.0/8"};  // their X-Forwarded-For and -Proto count
+  how.proxy_protocol = true;             // they send a PROXY header first
+  how.drain_delay = 10ms;                // unready, but accepting, before it stops
+  gossamer::server io(how);
+  // end
+  const auto bound = io.listen({.host = "127.0.0.1", .port = 0});
+  EXPECT_EQ(test_client(bound.value().port).get("/").status, 404U) << "other peers send no header";
+  const auto began = std::chrono::steady_clock::now();
+  EXPECT_TRUE(io.stop().clean);
+  EXPECT_GE(std::chrono::steady_clock::now() - began, how.drain_delay);
+}
+
 TEST(ApiOptions, Stop) {
   // example: options::drain_time, options::notify, notify_options::socket, notify_options::watchdog
   gossamer::options how;

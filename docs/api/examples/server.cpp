@@ -1,7 +1,9 @@
 // The examples of docs/api/server.md.
 #include "tests/unit/api/site.hpp"
 
+#include <csignal>
 #include <future>
+#include <poll.h>
 
 namespace gossamer::api {
 namespace {
@@ -42,6 +44,22 @@ TEST_F(ApiServer, Run) {
   // end
   elsewhere.join();
   EXPECT_TRUE(ended.clean);
+  EXPECT_EQ(io.emit("late"), errc::server_stopped);
+}
+
+TEST_F(ApiServer, StopSignals) {
+  const auto load_data = [] { std::raise(SIGTERM); };
+  // example: stop_signals::stop_signals, stop_signals::requested
+  const gossamer::stop_signals signals;  // the first line of main
+  load_data();                           // a long start may check signals.requested()
+  io.run();                              // stops at once if a signal came earlier
+  // end
+  // example: stop_signals::wait, stop_signals::fd
+  pollfd own{signals.fd(), POLLIN, 0};  // for a loop of your own
+  signals.wait();                       // or wait here; then call io.stop()
+  // end
+  EXPECT_TRUE(signals.requested());
+  EXPECT_EQ(::poll(&own, 1, 0), 1);
   EXPECT_EQ(io.emit("late"), errc::server_stopped);
 }
 

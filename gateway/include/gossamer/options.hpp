@@ -191,16 +191,28 @@ struct options {
   /// A Redis server through which emitters and Node servers reach the clients, and are reached:
   /// `redis://user:password@host:6379`. Empty: none. See docs/redis.md.
   std::string redis{};
-  /// The option `key` of @socket.io/redis-adapter.
+  /// The option `key` of @socket.io/redis-adapter. Empty means `socket.io`, as it does there.
   std::string redis_key = "socket.io";
   /// Old emitters say `of(id)` for a socket, which Node's server does not understand either.
   bool redis_namespace_as_socket_id = false;
   /// Also hears `<redis_key>#emitter`, where emitters of 2014 and one for Go write. One for Python
   /// writes there and in the usual place: its events would come twice.
   bool redis_old_emitters = false;
+  /// A PEM file with the authorities that `rediss://` trusts. Empty: those of the system.
+  std::string redis_ca_file{};
+  /// The format that this server writes: `msgpack`, or `json` for adapters whose option `parser` is
+  /// JSON. It reads both.
+  std::string redis_parser = "msgpack";
+
+  // -- proxies ------------------------------------------------------------------------------------
+  /// Addresses and CIDR ranges, or `unix`. For these peers, X-Forwarded-For and X-Forwarded-Proto
+  /// give the client's address and `secure`. See docs/balancers.md.
+  std::vector<std::string> trusted_proxies{};
+  /// If true, connections from `trusted_proxies` must begin with a PROXY header, version 1 or 2.
+  bool proxy_protocol = false;
 
   // -- the process --------------------------------------------------------------------------------
-  /// Threads for clients, at most 64. 0: one for each core.
+  /// Threads for clients, at most 64. 0: one for each core, within the limits of the cgroup.
   std::size_t lanes = 0;
   /// For programs with a loop of their own: only the thread that calls `server::poll` runs
   /// handlers. There is one lane.
@@ -235,6 +247,9 @@ struct options {
   /// do not all connect to other nodes at once. In a cluster without another node that stays, it
   /// does not wait. 0: all at once.
   std::chrono::milliseconds drain_time{0};
+  /// When the server stops, it is first unready for this time but still accepts clients, because
+  /// load balancers notice late. `drain_time` follows.
+  std::chrono::milliseconds drain_delay{0};
   notify_options notify{};
   /// By default warnings and errors go to stderr. `logger::none()` logs nothing.
   logger log = default_logger();
@@ -254,10 +269,11 @@ struct listen_options {
 };
 
 /// Takes what `gossamer cluster` or systemd has put into the environment: the variables
-/// GOSSAMER_CLUSTER_*, GOSSAMER_REDIS*, GOSSAMER_DRAIN_TIME and GOSSAMER_OPS_LISTEN, a listening
-/// socket (LISTEN_FDS), and whom to notify (NOTIFY_SOCKET). What is not there leaves the options as
-/// they are, so that the program also runs by itself. Call it before the server is made. Errors:
-/// throws std::invalid_argument, which names the variable and what is allowed.
+/// GOSSAMER_CLUSTER_*, GOSSAMER_REDIS*, GOSSAMER_DRAIN_*, GOSSAMER_TRUSTED_PROXIES,
+/// GOSSAMER_PROXY_PROTOCOL and GOSSAMER_OPS_LISTEN, a listening socket (LISTEN_FDS), and whom to
+/// notify (NOTIFY_SOCKET). What is not there leaves the options as they are, so that the program
+/// also runs by itself. Call it before the server is made. Errors: throws std::invalid_argument,
+/// which names the variable and what is allowed.
 void launched(options& how, listen_options& where);
 
 /// The address that was bound; the first one if there are several.

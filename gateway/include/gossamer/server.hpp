@@ -20,6 +20,7 @@
 #include "gossamer/guarded.hpp"
 #include "gossamer/nsp.hpp"
 #include "gossamer/options.hpp"
+#include "gossamer/stop_signals.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -271,7 +272,7 @@ class server : public detail::nsp_wide<server> {
   [[nodiscard]] result<bound_address> listen(listen_options where = {});
   /// Waits for SIGTERM, SIGINT, or `stop` on another thread, and stops the server. Several servers
   /// of a process may run at the same time: a signal stops all of them. After `stop`, returns its
-  /// report.
+  /// report. For signals that come before this call, see `stop_signals`.
   stop_report run(stop_options how = {});
   /// Refuses new clients and ends all sessions, then the actors, then the lanes. Later calls return
   /// the first report. Sockets, namespaces, operators, acks, `next`s and rooms may outlive the
