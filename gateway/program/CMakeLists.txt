@@ -14,13 +14,12 @@ file(READ ${docs}/reference/parity.md options_page)
 configure_file(compat_pages.cpp.in compat_pages.cpp @ONLY)
 
 # What of it can be tested alone.
-add_library(gossamer_config STATIC ${CMAKE_CURRENT_BINARY_DIR}/compat_pages.cpp arguments.cpp compat_check.cpp config.cpp config_names.cpp config_options.cpp fleet.cpp launch_plan.cpp
-  program_log.cpp screen.cpp)
+add_library(gossamer_config STATIC ${CMAKE_CURRENT_BINARY_DIR}/compat_pages.cpp arguments.cpp compat_check.cpp config.cpp config_names.cpp config_options.cpp doctor.cpp
+  fleet.cpp launch_plan.cpp launch_settings.cpp node_commands.cpp program_log.cpp screen.cpp)
 target_link_libraries(gossamer_config PUBLIC gossamer_gateway PRIVATE CLI11::CLI11 spdlog::spdlog tomlplusplus::tomlplusplus)
 
 set(chat ${PROJECT_SOURCE_DIR}/examples/chat)
-add_executable(gossamer main.cpp cluster_command.cpp command_line.cpp doctor.cpp emit_command.cpp
-  node_commands.cpp supervisor.cpp
+add_executable(gossamer main.cpp cluster_command.cpp command_line.cpp emit_command.cpp supervisor.cpp
   ${chat}/chat_app.cpp ${chat}/hall.cpp ${chat}/words.cpp)
 target_link_libraries(gossamer PRIVATE gossamer_config gossamer_redis_emitter CLI11::CLI11)
 target_compile_definitions(gossamer PRIVATE GOSSAMER_VERSION="${gossamer_VERSION}")

@@ -1,12 +1,16 @@
 #include "gateway/program/cluster_command.hpp"
 
 #include "gateway/admin/control_socket.hpp"
+#include "gateway/environment.hpp"
 #include "gateway/http/socket_address.hpp"
 #include "gateway/launched.hpp"
 #include "gateway/program/arguments.hpp"
+#include "gateway/program/command_line.hpp"
 #include "gateway/program/launch_plan.hpp"
+#include "gateway/program/launch_settings.hpp"
 #include "gateway/program/node_commands.hpp"
 #include "gateway/program/supervisor.hpp"
+#include "runtime/net/ip_socket.hpp"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -14,6 +18,7 @@
 #include <climits>
 #include <cstdlib>
 #include <fcntl.h>
+#include <filesystem>
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <string_view>
@@ -80,11 +85,19 @@ void open_standard_streams() {
   if (fd > STDERR_FILENO) ::close(fd);
 }
 
-/// As far as this program can know.
-bool has_tls(const std::vector<std::string>& program) {
-  return std::getenv("GOSSAMER_TLS_CERT") != nullptr ||
-         std::any_of(program.begin(), program.end(),
-                     [](const std::string& one) { return one.starts_with("--tls-cert"); });
+bool is_gossamer(const std::string& program) {
+  std::error_code ignored;
+  return program == "gossamer" || std::filesystem::equivalent(program, own_path(), ignored);
+}
+
+/// Another program reads only variables, by gossamer::launched.
+command_line configuration_of(const std::vector<std::string>& program) {
+  if (is_gossamer(program.front())) return read_command_line(std::span(program).subspan(1), true);
+  auto values = read_environment(detail::environment_value);
+  std::erase_if(values, [](const given& one) { return !fleet::concerns_launcher(one.key); });
+  command_line read;
+  if (const auto wrong = read.config.apply(values)) throw std::runtime_error(wrong->text);
+  return read;
 }
 
 template <class T>
@@ -93,11 +106,40 @@ T value_of(checked<T> result) {
   return std::get<T>(std::move(result));
 }
 
-int launch(launch_options how) {
-  const auto folder = control_folder();
-  if (!detail::make_private_folder(folder)) {
-    throw std::runtime_error(folder + " must be a folder that only this user can change");
+void make_folders(const launch_options& how, const std::string& control) {
+  if (const auto why = detail::make_private_folder(control)) {
+    throw std::runtime_error(
+        fmt::format("{}. The nodes need a folder for their control sockets: set --control-dir or "
+                    "GOSSAMER_CLUSTER_CONTROL_DIR, for example to a tmpfs",
+                    *why));
   }
+  for (std::size_t i = 1; i < how.nodes && !how.state_dir.empty(); ++i) {
+    std::error_code ignored;  // the node says so when it cannot write there
+    std::filesystem::create_directory(fleet::state_dir_of(how, i), ignored);
+  }
+}
+
+fleet::node_ports choose_ports(const launch_options& how, const fleet::reservations& ours) {
+  const auto from = [&](const std::string& host, std::uint16_t given, std::uint16_t usual) {
+    return value_of(
+        fleet::free_ports(host, given != 0 ? given : usual, how.nodes, given != 0, &ours));
+  };
+  fleet::node_ports ports{from(how.cluster_host, how.cluster_port, first_cluster_port), {}};
+  if (how.serves_ops) ports.ops = from(how.ops_host, how.ops_port, first_ops_port);
+  return ports;
+}
+
+/// The address that nodes on all addresses tell others; it makes their names unique.
+std::string advertised_host(const launch_options& how) {
+  const auto listen = links::parse_host_and_port(how.cluster_host);
+  const auto own = links::advertised(*listen->at, "auto", links::route_addresses());
+  if (!own) throw std::runtime_error(own.error().text);
+  return read_address(own->text())->host;
+}
+
+int launch(launch_options how, bool has_tls) {
+  const auto folder = how.control_dir.empty() ? control_folder() : how.control_dir;
+  make_folders(how, folder);
   open_standard_streams();
   const fleet::reservations ours(folder);
   if (how.name.empty()) {
@@ -111,27 +153,30 @@ int launch(launch_options how) {
   unique_fd listening = passed ? unique_fd(*passed) : open_port(how.host, how.port);
   const auto at = http::bound_endpoint(listening.get());
   const bool any = at.address == "::" || at.address == "0.0.0.0";
-  const auto url = fmt::format("{}://{}:{}", has_tls(how.program) ? "https" : "http",
+  const auto url = fmt::format("{}://{}:{}", has_tls ? "https" : "http",
                                any ? "localhost" : at.address, at.port);
 
-  fleet::node_ports ports;
-  const bool has_ports = how.cluster_port != 0;
-  ports.cluster = value_of(fleet::free_ports(how.cluster_host,
-                                             has_ports ? how.cluster_port : first_cluster_port,
-                                             how.nodes, has_ports, &ours));
-  // Nobody else can know these ports. If another cluster gets one later, it stays another cluster.
-  if (!has_ports && how.join.empty() && std::getenv("GOSSAMER_CLUSTER_LABEL") == nullptr) {
+  const auto ports = choose_ports(how, ours);
+  if (how.is_on_all_addresses() && how.advertise.empty()) how.advertise = advertised_host(how);
+  // Nobody else is told of these ports. If another cluster gets one later, it stays another
+  // cluster.
+  // Running clusters whose seeds came after -- have this label too.
+  const bool is_unknown = how.has_only_seeds_of_nodes || (how.is_local() && how.join.empty());
+  if (is_unknown && how.cluster_port == 0 && !how.has_label) {
     how.label = fmt::format("port-{}", at.port);
   }
-  ports.ops =
-      value_of(fleet::free_ports(how.ops_host, how.ops_port != 0 ? how.ops_port : first_ops_port,
-                                 how.nodes, how.ops_port != 0, &ours));
+  if (!how.label.empty() && !how.join.empty()) {
+    how.warnings.push_back(
+        fmt::format("with --cluster-join after --, the nodes join only nodes with the label {}: "
+                    "put it before --",
+                    how.label));
+  }
+  for (const auto& one : how.warnings) fmt::print(stderr, "gossamer: warning: {}\n", one);
   if (!how.secret_file.empty()) {
     if (const auto wrong = fleet::check_secret_file(how.secret_file)) {
       throw std::runtime_error(wrong->text);
     }
-  } else if (std::getenv("GOSSAMER_CLUSTER_SECRET") == nullptr &&
-             std::getenv("GOSSAMER_CLUSTER_SECRET_FILE") == nullptr) {
+  } else if (!how.has_secret) {
     how.secret_file = value_of(fleet::own_secret_file(folder));
   }
   return fleet::supervisor(how, ports, std::move(listening), url, folder).run();
@@ -147,9 +192,9 @@ void add_flags(CLI::App& app, launch_options& to) {
   app.add_option("--node-ports", to.node_ports,
                  "also a port for each node: this one for the first, the next for the second. Only "
                  "for the gossamer program");
-  app.add_option(
-      "--name", to.name,
-      "the nodes are NAME1, NAME2, ... (node; with the port if another cluster here has that)");
+  app.add_option("--name", to.name,
+                 "the nodes are NAME1, NAME2, ... (node; with the port if another cluster here has "
+                 "that, and with @ADDRESS if other hosts may join)");
   app.add_option("--cluster-host", to.cluster_host,
                  "the address for nodes on other hosts (127.0.0.1: there are none)");
   app.add_option("--cluster-port", to.cluster_port,
@@ -162,6 +207,9 @@ void add_flags(CLI::App& app, launch_options& to) {
   app.add_option("--ops-port", to.ops_port,
                  "the first of the ports for /readyz and /metrics (free ones from 9464 on)");
   app.add_option("--secret-file", to.secret_file, "the secret of the cluster (made once)");
+  app.add_option(
+      "--control-dir", to.control_dir,
+      "a folder that this user can write, for control sockets (in /tmp or XDG_RUNTIME_DIR)");
   app.add_option("--drain-time", to.drain_time,
                  "milliseconds in which a node that is replaced closes its clients (5000)")
       ->check(times);
@@ -169,7 +217,8 @@ void add_flags(CLI::App& app, launch_options& to) {
                  "milliseconds in which a node must be ready (60000)")
       ->check(CLI::Range(1, INT_MAX));
   app.add_option("--leave-time", to.leave_time,
-                 "milliseconds after which a node that was told to end is killed (30000)")
+                 "milliseconds after which a node that was told to end is killed (30000, or its "
+                 "drain and 15000)")
       ->check(times);
   app.add_option("--watchdog", to.watchdog,
                  "milliseconds after which a silent node is killed; 0: never (30000)")
@@ -189,18 +238,28 @@ std::optional<int> run_cluster_command(int argc, char** argv) {
       "SIGHUP replaces the nodes one by one; SIGTERM and Ctrl-C end them.");
   launch_options how;
   add_flags(app, how);
+  std::string file;
+  app.add_option("--config", file,
+                 "a TOML file with options for the nodes of the gossamer program");
   try {
     app.parse(static_cast<int>(dashes - argv) - 1, argv + 1);
   } catch (const CLI::ParseError& wrong) {
     return refuse(app, wrong);
   }
   how.program = program_in(std::vector<std::string>(dashes == end ? end : dashes + 1, end));
-  try {
-    return launch(std::move(how));
-  } catch (const std::exception& failed) {
-    fmt::print(stderr, "gossamer: {}\n", failed.what());
-    return 1;
+  if (!file.empty()) {
+    if (!is_gossamer(how.program.front())) {
+      throw std::invalid_argument("--config: only the gossamer program reads it; use variables");
+    }
+    how.program.push_back("--config=" + file);
   }
+  const auto nodes = configuration_of(how.program);
+  if (nodes.exit_code) return *nodes.exit_code == 0 ? 0 : 1;  // as if a node had refused it
+  const auto has_flag = [&app](const std::string& flag) { return app.count(flag) != 0; };
+  if (const auto wrong = fleet::adopt_settings(how, nodes.config, has_flag)) {
+    throw std::runtime_error(wrong->text);
+  }
+  return launch(std::move(how), !nodes.config.values().tls_cert.empty());
 }
 
 }  // namespace gossamer::config

@@ -1,11 +1,15 @@
 #include "gateway/program/command_line.hpp"
 
+#include "gateway/environment.hpp"
 #include "gateway/program/arguments.hpp"
+#include "runtime/base/plain_text.hpp"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <filesystem>
 #include <fmt/format.h>
 #include <fstream>
@@ -30,13 +34,13 @@ constexpr const char* introduction =
 
 // In the order that CLI11 wants: the last one first. It would take the argument after `--name=` as
 // the value, so an empty value becomes an argument of its own.
-std::vector<std::string> arguments_of(int argc, char** argv) {
+std::vector<std::string> arguments_of(std::span<const std::string> given) {
   std::vector<std::string> all;
-  for (int i = 1; i < argc; ++i) {
-    std::string one = argv[i];
+  for (std::size_t i = 0; i < given.size(); ++i) {
+    std::string one = given[i];
     // A flag that may also be followed by the cookie's name.
-    if (one == "--cookie" && i + 1 < argc && argv[i + 1][0] != '-')
-      one.append("=").append(argv[++i]);
+    if (one == "--cookie" && i + 1 < given.size() && !given[i + 1].starts_with('-'))
+      one.append("=").append(given[++i]);
     if (one == "--cookie=") one += "false";
     const bool is_empty = one.starts_with("--") && one.find('=') == one.size() - 1;
     if (is_empty) one.pop_back();
@@ -92,17 +96,13 @@ std::string hint_for(const std::vector<std::string>& arguments) {
   return {};
 }
 
-std::optional<std::string> variable(const std::string& name) {
-  const char* value = std::getenv(name.c_str());
-  if (value == nullptr) return std::nullopt;
-  return value;
-}
-
 std::vector<std::string> variables() {
   std::vector<std::string> names;
   for (char** one = environ; one != nullptr && *one != nullptr; ++one) {
     const std::string_view text(*one);
-    names.emplace_back(text.substr(0, text.find('=')));
+    const auto name = text.substr(0, text.find('='));
+    const auto value = text.substr(std::min(name.size() + 1, text.size()));
+    if (!detail::is_service_variable(name, value)) names.emplace_back(name);
   }
   return names;
 }
@@ -119,39 +119,41 @@ std::optional<problem> check_variables() {
 
 checked<std::vector<given>> load(const std::string& file) {
   std::ifstream in(file, std::ios::binary);
+  if (!in) return problem{fmt::format("{}: cannot be read: {}", file, std::strerror(errno))};
   std::error_code ignored;
-  const bool folder = std::filesystem::is_directory(file, ignored);  // can be opened, but not read
-  if (!in || folder) return problem{fmt::format("{}: cannot be read", file)};
+  if (std::filesystem::is_directory(file, ignored)) {  // can be opened, but not read
+    return problem{fmt::format("{}: cannot be read: it is a folder", file)};
+  }
   const std::string text{std::istreambuf_iterator<char>(in), {}};
   return read_file(text, file);
 }
 
 std::optional<problem> collect(effective& config, const std::string& file,
-                               const std::vector<CLI::Option*>& flags) {
+                               const std::vector<CLI::Option*>& flags, bool for_nodes) {
   if (!file.empty()) {
     const auto loaded = load(file);
     if (const auto* wrong = std::get_if<problem>(&loaded)) return *wrong;
     if (auto wrong = config.apply(*std::get_if<std::vector<given>>(&loaded))) return wrong;
   }
-  if (auto wrong = check_variables()) return wrong;
-  if (auto wrong = config.apply(read_environment(variable))) return wrong;
+  if (auto wrong = for_nodes ? std::nullopt : check_variables()) return wrong;
+  if (auto wrong = config.apply(read_environment(detail::environment_value))) return wrong;
   if (auto wrong = config.apply(values_of(flags))) return wrong;
-  return config.check();
+  return for_nodes ? std::nullopt : config.check();
 }
 
 }  // namespace
 
-command_line read_command_line(int argc, char** argv) {
+command_line read_command_line(std::span<const std::string> arguments, bool for_nodes) {
   command_line line;
   CLI::App app(introduction, "gossamer");
-  auto file = variable("GOSSAMER_CONFIG").value_or("");
+  std::string file(stripped(detail::environment_value("GOSSAMER_CONFIG").value_or("")));
   app.add_option("--config", file, "a TOML file with options");
   app.add_flag("--print-config", line.print_config,
                "print the values in effect and their sources, then exit");
   app.set_version_flag("--version", "gossamer " GOSSAMER_VERSION, "print the version, then exit");
   const auto flags = add_flags(app);
   try {
-    app.parse(arguments_of(argc, argv));
+    app.parse(arguments_of(arguments));
   } catch (const CLI::Success& help_or_version) {
     line.exit_code = app.exit(help_or_version);
     return line;
@@ -161,7 +163,7 @@ command_line read_command_line(int argc, char** argv) {
     line.exit_code = 2;
     return line;
   }
-  if (const auto wrong = collect(line.config, file, flags)) {
+  if (const auto wrong = collect(line.config, file, flags, for_nodes)) {
     fmt::print(stderr, "gossamer: {}\n", wrong->text);
     line.exit_code = 2;
   }

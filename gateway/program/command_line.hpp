@@ -4,6 +4,8 @@
 #include "gateway/program/config.hpp"
 
 #include <optional>
+#include <span>
+#include <string>
 
 namespace gossamer::config {
 
@@ -15,7 +17,9 @@ struct command_line {
   std::optional<int> exit_code;
 };
 
-/// Reads argv, GOSSAMER_* and the file of --config or GOSSAMER_CONFIG.
-[[nodiscard]] command_line read_command_line(int argc, char** argv);
+/// Reads the arguments after the program's name, GOSSAMER_* and the file of --config or
+/// GOSSAMER_CONFIG. If they are `for_nodes`, these will add to them and check the whole.
+[[nodiscard]] command_line read_command_line(std::span<const std::string> arguments,
+                                             bool for_nodes = false);
 
 }  // namespace gossamer::config

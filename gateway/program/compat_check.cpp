@@ -1,7 +1,10 @@
 #include "gateway/program/compat_check.hpp"
 
+#include "gateway/environment.hpp"
 #include "gateway/program/arguments.hpp"
 #include "gateway/program/compat_pages.hpp"
+#include "gossamer/ascii.hpp"
+#include "runtime/base/plain_text.hpp"
 
 #include <boost/json/parse.hpp>
 
@@ -90,7 +93,9 @@ boost::json::object read_object(const std::string& path) {
   if (!file) throw std::invalid_argument(path + ": cannot be read");
   const std::string text(std::istreambuf_iterator<char>(file), {});
   boost::json::error_code failed;
-  const auto read = boost::json::parse(text, failed);
+  boost::json::parse_options as_in_javascript;
+  as_in_javascript.allow_comments = as_in_javascript.allow_trailing_commas = true;
+  const auto read = boost::json::parse(plain_text(text), failed, {}, as_in_javascript);
   if (failed || !read.is_object()) throw std::invalid_argument(path + ": is no JSON object");
   return read.get_object();
 }
@@ -133,6 +138,28 @@ std::vector<compared> compare_options(const boost::json::object& options) {
   return all;
 }
 
+std::optional<compared> compare_redis_parser(const boost::json::object& options,
+                                             std::string_view redis_parser) {
+  const auto* const adapter = options.if_contains("adapter");
+  if (adapter == nullptr || !adapter->is_object()) return std::nullopt;
+  const auto* const parser = adapter->get_object().if_contains("parser");
+  const auto name = parser == nullptr     ? "msgpack"
+                    : parser->is_string() ? lower_case(parser->get_string())
+                                          : "";
+  const bool is_msgpack = name.find("pack") != std::string::npos;  // msgpack, notepack.io
+  if (!is_msgpack && name != "json") {
+    return compared{"adapter.parser", "unknown", "gossamer reads and writes only msgpack and JSON"};
+  }
+  const auto* const needed = is_msgpack ? "msgpack" : "json";
+  if (redis_parser == needed)
+    return compared{"adapter.parser", "same", fmt::format("`redis_parser` is {}", needed)};
+  return compared{
+      "adapter.parser", "mismatch",
+      fmt::format(
+          "set `redis_parser` to {}, or gossamer's first broadcast crashes the Node servers",
+          needed)};
+}
+
 std::optional<int> run_compat_check(int argc, char** argv) {
   if (argc < 2 || std::string_view(argv[1]) != "compat-check") return std::nullopt;
   CLI::App app("Says what of a Node project is the same here, differs, or is missing.",
@@ -141,6 +168,11 @@ std::optional<int> run_compat_check(int argc, char** argv) {
   app.add_option("files", files, "package.json, and the options of `new Server(...)` as JSON")
       ->required()
       ->expected(1, 2);
+  std::string parser(
+      stripped(detail::environment_value("GOSSAMER_REDIS_PARSER").value_or("msgpack")));
+  app.add_option("--redis-parser", parser,
+                 "of your gossamer servers, to compare with `adapter.parser` in the options")
+      ->check(CLI::IsMember({"msgpack", "json"}));
   try {
     app.parse(argc - 1, argv + 1);
   } catch (const CLI::ParseError& wrong) {
@@ -154,12 +186,14 @@ std::optional<int> run_compat_check(int argc, char** argv) {
     for (auto& one : is_package ? compare_packages(content) : compare_options(content)) {
       all.push_back(std::move(one));
     }
+    if (auto one = compare_redis_parser(content, parser)) all.push_back(std::move(*one));
   }
   std::size_t widest = 0;
   for (const auto& one : all) widest = std::max(widest, one.name.size());
   bool is_complete = true;
   for (const auto& one : all) {
-    is_complete = is_complete && one.state != "missing" && one.state != "unknown";
+    is_complete =
+        is_complete && one.state != "missing" && one.state != "unknown" && one.state != "mismatch";
     fmt::print("{:8} {:{}} {}\n", one.state, one.name, widest, one.here);
   }
   if (all.empty()) fmt::print("nothing of Socket.IO was found\n");

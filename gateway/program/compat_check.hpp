@@ -8,6 +8,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace gossamer::config {
@@ -22,9 +23,13 @@ struct compared {
 /// The packages that have to do with Socket.IO, also those for development.
 [[nodiscard]] std::vector<compared> compare_packages(const boost::json::object& package);
 [[nodiscard]] std::vector<compared> compare_options(const boost::json::object& options);
+/// For options with `"adapter": {"parser": "JSON"}`; the state may also be `mismatch`. Empty if
+/// `adapter` is no object.
+[[nodiscard]] std::optional<compared> compare_redis_parser(const boost::json::object& options,
+                                                           std::string_view redis_parser);
 
-/// Runs the command: 0, 1 if something is missing or unknown, or 2 for a file that cannot be read.
-/// Empty if the arguments are for something else.
+/// Runs the command: 0, 1 if something is missing, unknown or a mismatch, or 2 for a file that
+/// cannot be read. Empty if the arguments are for something else.
 [[nodiscard]] std::optional<int> run_compat_check(int argc, char** argv);
 
 }  // namespace gossamer::config

@@ -1,7 +1,9 @@
 #include "gateway/program/config.hpp"
 
 #include "gateway/cluster/terms.hpp"
+#include "gateway/environment.hpp"
 #include "gossamer/ascii.hpp"
+#include "runtime/base/plain_text.hpp"
 
 #include <algorithm>
 #include <array>
@@ -112,7 +114,7 @@ std::string shown(const option_value& value) {
 checked<std::vector<given>> read_file(std::string_view text, std::string_view file_name) {
   toml::table table;
   try {
-    table = toml::parse(text, file_name);
+    table = toml::parse(plain_text(text), file_name);
   } catch (const toml::parse_error& error) {
     return problem{
         fmt::format("{}:{}: {}", file_name, error.source().begin.line, error.description())};
@@ -145,9 +147,8 @@ std::vector<given> read_environment(lookup find) {
     auto variable = variable_of(one.name);
     if (!alias_of(one.name).empty() && !find(variable)) variable = variable_of(alias_of(one.name));
     const auto text = find(variable);
-    // Kubernetes sets GOSSAMER_PORT=tcp://10.0.0.7:3000 in all pods beside a service `gossamer`.
-    if (!text || text->starts_with("tcp://")) continue;
-    values.push_back({one.name, texts_in(*text, one.value), variable});
+    if (!text || detail::is_service_variable(variable, *text)) continue;
+    values.push_back({one.name, texts_in(*text, one), variable});
   }
   return values;
 }
@@ -184,9 +185,15 @@ std::optional<problem> effective::check() const {
     // The server calls the group's options `cluster.listen`, the program `cluster_listen`.
     return problem{std::regex_replace(*wrong, std::regex(R"(\bcluster\.)"), "cluster_")};
   }
+  if (auto wrong = gossamer::contradiction_in(values_.server)) return problem{std::move(*wrong)};
   auto copy = values_;
   if (auto wrong = complaint_about(all_options(copy))) return problem{std::move(*wrong)};
   return std::nullopt;
+}
+
+std::string_view effective::place_of(std::string_view name) const {
+  const auto found = places_.find(name);
+  return found == places_.end() ? std::string_view() : found->second;
 }
 
 std::string effective::print() const {

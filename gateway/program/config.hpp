@@ -77,7 +77,8 @@ struct problem {
 template <class T>
 using checked = std::variant<T, problem>;
 
-/// The values of a TOML file. Errors: it is not TOML, a key is unknown, a value has the wrong type.
+/// The values of a TOML file in UTF-8 or UTF-16. Errors: it is not TOML, a key is unknown, a value
+/// has the wrong type.
 [[nodiscard]] checked<std::vector<given>> read_file(std::string_view text,
                                                     std::string_view file_name);
 /// The values of an environment. Commas separate the items of a list.
@@ -107,6 +108,8 @@ class effective {
   [[nodiscard]] const settings& values() const { return values_; }
   /// False if the option has its default.
   [[nodiscard]] bool is_given(std::string_view name) const { return places_.contains(name); }
+  /// Where its value is from, as in `given`; empty for the default.
+  [[nodiscard]] std::string_view place_of(std::string_view name) const;
   /// A TOML file with all options, and the source of each value in a comment.
   [[nodiscard]] std::string print() const;
 

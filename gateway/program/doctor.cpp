@@ -1,7 +1,9 @@
 #include "gateway/program/doctor.hpp"
 
+#include "gateway/cluster/secret.hpp"
 #include "gateway/program/arguments.hpp"
 #include "gateway/program/node_commands.hpp"
+#include "runtime/discovery/small_file.hpp"
 
 #include <boost/json/parse.hpp>
 
@@ -13,6 +15,7 @@
 #include <fstream>
 #include <sstream>
 #include <sys/timex.h>
+#include <thread>
 
 namespace gossamer::config {
 namespace {
@@ -42,6 +45,25 @@ std::string mebibytes(std::uint64_t bytes) {
 
 finding check(bool good, std::string text, std::string cure) {
   return {good, std::move(text), good ? std::string() : std::move(cure)};
+}
+
+void examine_resources(const host_facts& of, std::vector<finding>& to) {
+  const auto& [cpus, limit] = of.group;
+  if (of.memory_bytes || limit) {
+    const bool is_limited = limit && *limit < of.memory_bytes.value_or(UINT64_MAX);
+    const auto bytes = is_limited ? *limit : *of.memory_bytes;
+    const auto needed = of.connections * connection_bytes;
+    to.push_back(check(bytes >= needed,
+                       fmt::format("{} of memory are {}", mebibytes(bytes),
+                                   is_limited ? "the limit of the cgroup" : "available"),
+                       fmt::format("{} clients need about {}, without what your program stores",
+                                   of.connections, mebibytes(needed))));
+  }
+  if (!cpus) return;
+  to.push_back(check(*cpus >= 1,
+                     fmt::format("{:.3g} CPUs are the limit of the cgroup; by default lanes = {}",
+                                 *cpus, of.group.lanes_for(of.cores)),
+                     "below 1 the kernel pauses a busy lane, and all its clients wait: raise it"));
 }
 
 void examine_peers(const host_facts& of, std::vector<finding>& to) {
@@ -101,6 +123,8 @@ void read_limits(const std::string& pid, host_facts& to) {
   }
   const auto memory = numbers_after(text_in("/proc/meminfo").value_or(""), "MemAvailable:");
   if (!memory.empty()) to.memory_bytes = memory[0] << 10U;
+  to.group = read_cgroup_limits(pid);
+  to.cores = std::thread::hardware_concurrency();
   timex clock{};
   if (::adjtimex(&clock) >= 0) to.clock_is_set = (clock.status & STA_UNSYNC) == 0;
 }
@@ -147,13 +171,7 @@ std::vector<finding> examine(const host_facts& of) {
                         "a proxy on this machine needs one for each client: sysctl -w "
                         "net.ipv4.ip_local_port_range='15000 65000'"));
   }
-  if (of.memory_bytes) {
-    const auto needed = of.connections * connection_bytes;
-    all.push_back(check(*of.memory_bytes >= needed,
-                        fmt::format("{} of memory are available", mebibytes(*of.memory_bytes)),
-                        fmt::format("{} clients need about {}, without what your program stores",
-                                    of.connections, mebibytes(needed))));
-  }
+  examine_resources(of, all);
   if (of.clock_is_set) {
     all.push_back(
         check(*of.clock_is_set,
@@ -189,7 +207,20 @@ std::optional<int> run_doctor(int argc, char** argv) {
   } catch (const CLI::ParseError& wrong) {
     return refuse(app, wrong);
   }
+  if (app.count("--secret-file") != 0) {
+    const auto saved = links::read_small_file(secret_file, detail::secret_file_bytes_max);
+    if (!saved) {
+      throw std::invalid_argument(
+          fmt::format("--secret-file {}: {}", secret_file, saved.error().message()));
+    }
+    facts.secret = detail::secret_in_file(*saved).value;
+  }
   const auto found = pid == 0 ? ask_node(node, folder, "/members?json=1") : std::nullopt;
+  if (pid == 0 && !found && app.count("--node") + app.count("--dir") != 0) {
+    fmt::print(stderr, "gossamer: no node{} answers in {}\n", node.empty() ? "" : " " + node,
+               folder);
+    return 1;
+  }
   if (found) read_peers(found->body, facts);
   if (pid == 0) pid = found ? found->pid : 0;
   read_limits(pid == 0 ? "self" : std::to_string(pid), facts);
@@ -197,7 +228,6 @@ std::optional<int> run_doctor(int argc, char** argv) {
     fmt::print(stderr, "gossamer: there is no process {}\n", pid);
     return 1;
   }
-  if (!secret_file.empty()) facts.secret = text_in(secret_file);
   fmt::print("{}\n", pid == 0 ? "no node runs here: these are the limits of this shell"
                               : fmt::format("process {}", pid));
   bool good = true;

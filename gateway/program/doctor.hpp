@@ -8,6 +8,8 @@
 // /proc.
 #pragma once
 
+#include "runtime/lanes/cgroup.hpp"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -35,7 +37,9 @@ struct host_facts {
   std::optional<std::uint64_t> first_port;  // of outgoing connections
   std::optional<std::uint64_t> last_port;
   std::optional<std::uint64_t> memory_bytes;  // available
-  std::optional<bool> clock_is_set;           // by NTP or another source
+  cgroup_limits group;
+  std::size_t cores = 1;
+  std::optional<bool> clock_is_set;  // by NTP or another source
   std::optional<std::string> secret;
   std::uint64_t connections = 100'000;  // that are wanted
   std::vector<peer_facts> peers;

@@ -20,7 +20,8 @@ std::string rough(duration time) {
 
 // The most frequent reason for a node that does not become ready.
 constexpr std::string_view question =
-    "Does its program call gossamer::launched(how, where), then make server(how), then "
+    "If it is your own program: does it call gossamer::launched(how, where), then make "
+    "server(how), then "
     "listen(where)?";
 
 /// Reads numbers with blanks between them. What is missing stays as it is.
@@ -70,7 +71,6 @@ orders supervision::begin(time_point now) {
 
 orders supervision::heard(std::size_t node, std::string_view notice, time_point now) {
   watched& from = nodes_[node];
-  from.heard_at = now;
   while (!notice.empty()) {
     const auto end = std::min(notice.find('\n'), notice.size());
     const auto one = notice.substr(0, end);
@@ -78,6 +78,8 @@ orders supervision::heard(std::size_t node, std::string_view notice, time_point 
     constexpr std::string_view numbers = "X_GOSSAMER=";
     if (one.starts_with(numbers)) {
       read_numbers(one.substr(numbers.size()), {&from.clients, &from.rooms, &from.members});
+    } else if (one == "WATCHDOG=1") {  // a node with a hanging lane still sends the rest
+      from.heard_at = now;
     } else if (one == "READY=1" && from.state == phase::starting) {
       ready(from, now);
     } else if (one == "STOPPING=1" && from.state == phase::up) {
@@ -183,6 +185,7 @@ void supervision::kill(watched& which) {
 
 void supervision::ready(watched& which, time_point now) {
   change(which, phase::up, now);
+  which.heard_at = now;
   which.pause = first_pause;
   say(log_level::info, which.name + " is up");
   const auto is_up = [](const watched& each) { return each.state == phase::up; };
@@ -228,7 +231,7 @@ void supervision::check(watched& which, time_point now) {
         fmt::format("{} has not said yet that it is ready. {}", which.name, question));
   } else if (which.state == phase::up && settings_.watchdog != duration::zero() &&
              now - which.heard_at >= settings_.watchdog) {
-    say(log_level::error, fmt::format("{} hangs: nothing was heard of it for {}. It is killed",
+    say(log_level::error, fmt::format("{} hangs: it has sent no heartbeat for {}. It is killed",
                                       which.name, rough(now - which.heard_at)));
     which.heard_at = now;  // said once
     kill(which);

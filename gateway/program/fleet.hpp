@@ -57,7 +57,7 @@ struct settings {
   duration start_time = seconds(60);
   /// A node that was told to end is killed after this time.
   duration leave_time = seconds(30);
-  /// A node that is up and silent for so long hangs, and is killed. 0: never.
+  /// A node that is up and sends no WATCHDOG=1 for so long hangs, and is killed. 0: never.
   duration watchdog = seconds(30);
 };
 

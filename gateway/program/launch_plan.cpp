@@ -3,6 +3,7 @@
 #include "gateway/http/socket_address.hpp"
 #include "runtime/base/random.hpp"
 #include "runtime/lanes/unique_fd.hpp"
+#include "runtime/membership/record.hpp"
 
 #include <cerrno>
 #include <cstring>
@@ -48,20 +49,40 @@ std::vector<std::string> names_of(const launch_options& how) {
   return names;
 }
 
+std::string cluster_name_of(const launch_options& how, const node_ports& ports, std::size_t node) {
+  auto name = names_of(how)[node];
+  if (how.keeps_name || (how.is_local() && how.join.empty())) return name;
+  auto host = how.advertise.empty() ? how.cluster_host : how.advertise;
+  std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
+  const bool has_port = config::read_address(how.advertise).has_value();
+  auto unique = name + "@" + (has_port ? how.advertise : at(host, ports.cluster[node]));
+  // Only a configured name is that long.
+  return unique.size() <= membership::name_bytes_max ? unique : name;
+}
+
+std::string state_dir_of(const launch_options& how, std::size_t node) {
+  if (how.state_dir.empty() || node == 0) return how.state_dir;
+  return fmt::format("{}/{}", how.state_dir, node + 1);
+}
+
 std::vector<variable> environment_of(const launch_options& how, const node_ports& ports,
                                      std::size_t node, const std::string& control_folder) {
   // Every node knows all others, so that any of them may be the first.
   auto seeds = how.join;
+  const auto own_host = how.is_on_all_addresses() ? "127.0.0.1" : how.cluster_host;
   for (std::size_t i = 0; i < ports.cluster.size(); ++i) {
-    if (i != node) seeds.push_back(at(how.cluster_host, ports.cluster[i]));
+    if (i != node) seeds.push_back(at(own_host, ports.cluster[i]));
   }
-  std::vector<variable> all{{"GOSSAMER_CLUSTER_NAME", names_of(how)[node]},
-                            {"GOSSAMER_CLUSTER_LISTEN", at(how.cluster_host, ports.cluster[node])},
-                            {"GOSSAMER_CLUSTER_JOIN", fmt::format("{}", fmt::join(seeds, ","))},
-                            {"GOSSAMER_CLUSTER_CONTROL_DIR", control_folder},
-                            {"GOSSAMER_OPS_LISTEN", at(how.ops_host, ports.ops[node])},
-                            {"GOSSAMER_DRAIN_TIME", std::to_string(how.drain_time)}};
+  std::vector<variable> all{
+      {"GOSSAMER_CLUSTER_NAME", cluster_name_of(how, ports, node)},
+      {"GOSSAMER_CLUSTER_LISTEN", at(how.cluster_host, ports.cluster[node])},
+      {"GOSSAMER_CLUSTER_JOIN", fmt::format("{}", fmt::join(seeds, ","))},
+      {"GOSSAMER_CLUSTER_CONTROL_DIR", control_folder},
+      {"GOSSAMER_OPS_LISTEN", how.serves_ops ? at(how.ops_host, ports.ops[node]) : ""},
+      {"GOSSAMER_DRAIN_TIME", std::to_string(how.drain_time)}};
   if (!how.secret_file.empty()) all.push_back({"GOSSAMER_CLUSTER_SECRET_FILE", how.secret_file});
+  if (!how.state_dir.empty())
+    all.push_back({"GOSSAMER_CLUSTER_STATE_DIR", state_dir_of(how, node)});
   if (!how.label.empty()) all.push_back({"GOSSAMER_CLUSTER_LABEL", how.label});
   if (how.node_ports != 0) {
     const auto port = static_cast<std::uint16_t>(how.node_ports + node);
@@ -74,11 +95,12 @@ reservations::reservations(const std::string& folder)
     : file_(::open((folder + "/reserved").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, only_owner)) {}
 
 // A lock on a byte that need not exist. The kernel drops it when the process ends.
-bool reservations::take(std::uint16_t number) const {
+bool reservations::take(std::uint16_t number, const std::string& host) const {
+  const std::size_t range = host == "127.0.0.1" ? 0 : std::hash<std::string>()(host) % INT32_MAX;
   struct flock lock {};
   lock.l_type = F_WRLCK;
   lock.l_whence = SEEK_SET;
-  lock.l_start = number;
+  lock.l_start = static_cast<off_t>(range << 16U | number);
   lock.l_len = 1;
   return !file_ || ::fcntl(file_.get(), F_OFD_SETLK, &lock) == 0;
 }
@@ -91,7 +113,7 @@ config::checked<std::vector<std::uint16_t>> free_ports(const std::string& host, 
     const auto one = static_cast<std::uint16_t>(port);
     int error = bind_error(host, one, SOCK_STREAM);
     if (error == 0) error = bind_error(host, one, SOCK_DGRAM);
-    if (error == 0 && ours != nullptr && !ours->take(one)) error = EADDRINUSE;
+    if (error == 0 && ours != nullptr && !ours->take(one, host)) error = EADDRINUSE;
     if (error == 0) {
       found.push_back(one);
     } else if (exactly || error != EADDRINUSE) {
@@ -107,7 +129,7 @@ std::optional<problem> check_secret_file(const std::string& path) {
   if (::stat(path.c_str(), &found) != 0) {
     return problem{fmt::format("secret file {}: {}", path, std::strerror(errno))};
   }
-  if ((found.st_mode & (S_IRWXG | S_IRWXO)) == 0) return std::nullopt;
+  if ((found.st_mode & (S_IWGRP | S_IRWXO)) == 0) return std::nullopt;
   return problem{fmt::format("secret file {}: others may use it: chmod 600 {}", path, path)};
 }
 

@@ -30,7 +30,23 @@ struct launch_options {
   int start_time = 60'000;
   int leave_time = 30'000;
   int watchdog = 30'000;
+  std::string control_dir;           // empty: the usual one
   std::vector<std::string> program;  // with its arguments
+
+  // From the nodes' configuration, see launch_settings.hpp.
+  bool keeps_name = false;               // it gets no address, see `cluster_name_of`
+  bool serves_ops = true;                // false: no node has an operators' port
+  bool has_secret = false;               // without `secret_file`
+  bool has_label = false;                // without `label`
+  bool has_only_seeds_of_nodes = false;  // all of `join` came after --
+  std::vector<std::string> warnings;
+  std::string advertise;  // the host's address for others; empty: `cluster_host`
+  std::string state_dir;  // of the first node; the others have folders in it
+
+  [[nodiscard]] bool is_on_all_addresses() const {
+    return cluster_host == "0.0.0.0" || cluster_host == "::";
+  }
+  [[nodiscard]] bool is_local() const { return cluster_host == "127.0.0.1"; }
 };
 
 /// A variable of the environment.
@@ -47,6 +63,12 @@ struct node_ports {
 
 /// Names of the nodes, in order.
 [[nodiscard]] std::vector<std::string> names_of(const launch_options& how);
+/// A node's name in the cluster. If other launchers may add nodes, `node1` is
+/// `node1@10.0.0.1:7946`, which no other node can be.
+[[nodiscard]] std::string cluster_name_of(const launch_options& how, const node_ports& ports,
+                                          std::size_t node);
+/// The folder in which a node remembers its peers; empty if it has none.
+[[nodiscard]] std::string state_dir_of(const launch_options& how, std::size_t node);
 /// What a node gets in its environment, without what the supervisor adds for each start of a
 /// process. Pure.
 [[nodiscard]] std::vector<variable> environment_of(const launch_options& how,
@@ -60,8 +82,8 @@ class reservations {
  public:
   /// `folder` is private to this user.
   explicit reservations(const std::string& folder);
-  /// False if another process has it.
-  [[nodiscard]] bool take(std::uint16_t number) const;
+  /// False if another process has it. Each address has its own numbers.
+  [[nodiscard]] bool take(std::uint16_t number, const std::string& host = "127.0.0.1") const;
 
  private:
   unique_fd file_;
@@ -77,7 +99,7 @@ class reservations {
 /// The secret in this private folder. Makes it, readable by this user only, if there is none.
 /// Errors: the file cannot be written, or others may read it.
 [[nodiscard]] config::checked<std::string> own_secret_file(const std::string& folder);
-/// A complaint if the file is missing or others may read it.
+/// A complaint if the file is missing, its group may write it, or all others may use it.
 [[nodiscard]] std::optional<config::problem> check_secret_file(const std::string& path);
 
 }  // namespace gossamer::fleet

@@ -9,6 +9,7 @@
 //
 // Exit codes: 0 after SIGTERM or SIGINT, 1 if it cannot start, 2 if its configuration is wrong, 70
 // as the option cluster_exit_when_unwell says.
+#include "gateway/http/socket_address.hpp"
 #include "gateway/launched.hpp"
 #include "gateway/program/cluster_command.hpp"
 #include "gateway/program/command_line.hpp"
@@ -33,6 +34,7 @@
 #include <stdexcept>
 #include <string>
 #include <sys/resource.h>
+#include <vector>
 
 namespace {
 
@@ -96,26 +98,6 @@ int complain(int code, const std::string& what) {
   return code;
 }
 
-// Blocks SIGTERM and SIGINT before the first thread starts. A signal that comes during the start
-// then stops the program as soon as it runs. After wait() they end the process at once.
-class end_signals {
- public:
-  end_signals() {
-    sigemptyset(&set_);
-    sigaddset(&set_, SIGTERM);
-    sigaddset(&set_, SIGINT);
-    pthread_sigmask(SIG_BLOCK, &set_, nullptr);
-  }
-  void wait() const {
-    int which = 0;
-    sigwait(&set_, &which);
-    pthread_sigmask(SIG_UNBLOCK, &set_, nullptr);
-  }
-
- private:
-  sigset_t set_{};
-};
-
 // Another program may already use the default address. Only a configured address must be free.
 std::optional<std::string> listen_ops(const config::effective& effective, gossamer::server& io,
                                       const gossamer::logger& log) {
@@ -131,6 +113,18 @@ std::optional<std::string> listen_ops(const config::effective& effective, gossam
   return std::nullopt;
 }
 
+void warn_of_ignored_address(const config::effective& effective, int passed,
+                             const gossamer::logger& log) {
+  const auto& from = effective.values();
+  const auto bound = gossamer::http::bound_endpoint(passed);
+  const bool other_port = effective.is_given("port") && from.port != 0 && from.port != bound.port;
+  const bool other_host = effective.is_given("host") && from.host != bound.address;
+  if (!other_port && !other_host) return;
+  log.warn(
+      "port and host are ignored: systemd or `gossamer cluster` has passed a socket at {} port {}",
+      bound.address, bound.port);
+}
+
 // A handler that still runs may use what the end of `main` would destroy.
 [[noreturn]] void leave_at_once() {
   config::flush_log();
@@ -139,7 +133,7 @@ std::optional<std::string> listen_ops(const config::effective& effective, gossam
 }
 
 int serve(const config::effective& effective, const gossamer::logger& log,
-          const end_signals& ends) {
+          const gossamer::stop_signals& signals) {
   const auto& from = effective.values();
   raise_fd_limit(log);
   auto how = server_options(from, log);
@@ -162,9 +156,7 @@ int serve(const config::effective& effective, const gossamer::logger& log,
   std::string listening;
   auto addresses = config::addresses(from);
   // It takes the place of host and port. What `listen` names is served as well.
-  if (passed && (effective.is_given("port") || effective.is_given("host"))) {
-    log.warn("port and host are ignored: the clients' port was passed to this process");
-  }
+  if (passed) warn_of_ignored_address(effective, *passed, log);
   if (passed) addresses.resize(from.listen.size());
   if (passed) addresses.insert(addresses.begin(), {"the socket that was passed", 0});
   for (const auto& at : addresses) {
@@ -179,7 +171,7 @@ int serve(const config::effective& effective, const gossamer::logger& log,
   }
   fmt::print("{}", listening);
   std::fflush(stdout);
-  ends.wait();
+  signals.wait();
   const auto stopped = io.stop();
   log.info("stopped clean={}", stopped.clean);
   if (!stopped.clean) leave_at_once();
@@ -192,20 +184,21 @@ int run(int argc, char** argv) {
   if (const auto done = config::run_compat_check(argc, argv)) return *done;
   if (const auto done = config::run_emit_command(argc, argv)) return *done;
   if (const auto done = config::run_node_command(argc, argv)) return *done;
-  const auto line = config::read_command_line(argc, argv);
+  const auto line = config::read_command_line(std::vector<std::string>(argv + 1, argv + argc));
   if (line.exit_code) return *line.exit_code;
   if (line.print_config) {
     fmt::print("{}", line.config.print());
     return 0;
   }
   const auto& from = line.config.values();
-  const end_signals ends;
+  const gossamer::stop_signals signals;
+  (void)std::signal(SIGHUP, SIG_IGN);  // a terminal has closed, or `gossamer cluster` is meant
   const gossamer::logger log(
       *config::read_level(from.log_level),
       config::stderr_log(from.log_format == "json" ? config::log_format::json
                                                    : config::log_format::text));
   std::at_quick_exit(config::flush_log);  // so that the log says why a node exits when unwell
-  const int code = serve(line.config, log, ends);
+  const int code = serve(line.config, log, signals);
   config::flush_log();
   return code;
 }

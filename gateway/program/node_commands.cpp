@@ -1,8 +1,10 @@
 #include "gateway/program/node_commands.hpp"
 
+#include "gateway/cluster/secret.hpp"
 #include "gateway/program/arguments.hpp"
 #include "gossamer/ids.hpp"
 #include "gossamer/json_string.hpp"
+#include "runtime/base/plain_text.hpp"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -85,13 +87,14 @@ struct question {
 };
 
 std::optional<node_answer> ask(const question& what) {
-  if (!what.node.empty()) {
-    return ask(fs::path(what.folder) / (what.node + ".sock"), what.method, what.target, what.body);
-  }
   std::error_code ignored;
   std::vector<fs::path> sockets;
   for (const auto& each : fs::directory_iterator(what.folder, ignored)) {
-    if (each.path().extension() == ".sock") sockets.push_back(each.path());
+    // `node1` also means `node1@10.0.0.1:7946`, see `cluster_name_of`.
+    const std::string name = each.path().stem();
+    const bool is_meant =
+        what.node.empty() || name == what.node || name.starts_with(what.node + "@");
+    if (is_meant && each.path().extension() == ".sock") sockets.push_back(each.path());
   }
   std::sort(sockets.begin(), sockets.end());
   for (const auto& each : sockets) {
@@ -103,10 +106,11 @@ std::optional<node_answer> ask(const question& what) {
 int print(const question& what) {
   const auto answer = ask(what);
   if (!answer) {
-    fmt::print(stderr,
-               "gossamer: no node{} answers in {} (a server has this folder if it has the option "
-               "cluster_listen)\n",
-               what.node.empty() ? "" : " " + what.node, what.folder);
+    fmt::print(
+        stderr,
+        "gossamer: no node{} answers in {} (only nodes of this host do, if they have the option "
+        "cluster_listen)\n",
+        what.node.empty() ? "" : " " + what.node, what.folder);
     return 1;
   }
   const bool good = answer->status < 300;
@@ -135,8 +139,7 @@ std::optional<std::string> secret_from(const std::string& file) {
     if (!in) return std::nullopt;
     text.assign(std::istreambuf_iterator<char>(in), {});
   }
-  text.erase(text.find_last_not_of(" \t\r\n") + 1);
-  return text;
+  return detail::secret_in_file(text).value;
 }
 
 int change_keys(question what, const std::string& action, const std::string& file) {
@@ -169,6 +172,8 @@ std::string control_folder() {
     const char* value = std::getenv(name);
     return std::string(value == nullptr ? "" : value);
   };
+  const auto chosen = variable("GOSSAMER_CLUSTER_CONTROL_DIR");
+  if (!stripped(chosen).empty()) return std::string(stripped(chosen));
   // systemd separates several folders by colons.
   const auto own = variable("RUNTIME_DIRECTORY");
   if (!own.empty()) return own.substr(0, own.find(':'));

@@ -31,6 +31,7 @@ constexpr int cannot_run = 127;
 constexpr duration redraw_interval = seconds(1);
 // The last node first says itself where it listens.
 constexpr duration pause_before_whole = milliseconds(100);
+constexpr duration seeds_answer_in = seconds(10);
 constexpr std::size_t line_max = std::size_t{16} << 10U;  // a longer one is printed in parts
 
 unique_fd checked(int fd, const std::string& what) {
@@ -66,7 +67,7 @@ std::vector<std::string> environment_with(const std::vector<variable>& changes) 
   const auto is_replaced = [&](std::string_view line) {
     const auto name = line.substr(0, line.find('='));
     for (const char* own : {"LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES", "NOTIFY_SOCKET",
-                            "WATCHDOG_PID", "WATCHDOG_USEC"}) {
+                            "WATCHDOG_PID", "WATCHDOG_USEC", "GOSSAMER_FLAGS"}) {
       if (name == own) return true;
     }
     return std::any_of(changes.begin(), changes.end(),
@@ -105,6 +106,7 @@ supervisor::supervisor(const launch_options& how, const node_ports& ports, uniqu
       program_(how.program),
       listening_(std::move(listening)),
       url_(std::move(url)),
+      has_seeds_(!how.join.empty()),
       folder_(fmt::format("{}/supervisor-{}", folder, ::getpid())),
       processes_(how.nodes) {
   if (::mkdir(folder_.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
@@ -157,7 +159,9 @@ int supervisor::run() {
     if (clock::now() >= say_whole_at_) {
       say_whole_at_ = time_point::max();
       screen_.print(fmt::format("all {} nodes are up: {}", processes_.size(), url_));
+      if (has_seeds_) check_seeds_at_ = clock::now() + seeds_answer_in;
     }
+    if (clock::now() >= check_seeds_at_) warn_if_alone();
     tell_manager();
   }
   for (std::size_t i = 0; i < processes_.size(); ++i) read_output(i);
@@ -333,6 +337,15 @@ void supervisor::tell_manager() {
   }
   ops::send_notice(manager_, fmt::format("WATCHDOG=1\nSTATUS={} of {} nodes are up, {} clients\n",
                                          up, all.size(), clients));
+}
+
+void supervisor::warn_if_alone() {
+  check_seeds_at_ = time_point::max();
+  const auto all = core_.nodes();
+  const auto sees_others = [&](const node& each) { return each.members > all.size(); };
+  if (std::none_of(all.begin(), all.end(), sees_others)) {
+    screen_.print("warning: no seed has answered yet: these nodes are alone, and keep trying");
+  }
 }
 
 void supervisor::show() {

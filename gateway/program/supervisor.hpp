@@ -53,12 +53,14 @@ class supervisor {
   void read_signals();
   void reap();
   void tell_manager();
+  void warn_if_alone();
   void show();
 
   supervision core_;
   std::vector<std::string> program_;
   unique_fd listening_;
   const std::string url_;
+  const bool has_seeds_;
   std::string folder_;
   std::vector<process> processes_;
   unique_fd signals_;
@@ -68,6 +70,7 @@ class supervisor {
   std::string manager_;  // NOTIFY_SOCKET of this process
   bool was_whole_ = false;
   time_point say_whole_at_ = time_point::max();
+  time_point check_seeds_at_ = time_point::max();
   bool was_rolling_ = false;
 };
 

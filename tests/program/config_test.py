@@ -81,9 +81,10 @@ class Mistakes(Case):
 
     def test_a_missing_file(self):
         file = str(self.folder / 'none.toml')
-        self.assertEqual(self.refused('--config', file), f'gossamer: {file}: cannot be read\n')
-        self.assertEqual(self.refused(GOSSAMER_CONFIG=file), f'gossamer: {file}: cannot be read\n')
-        self.assertEqual(self.refused('--config', str(self.folder)), f'gossamer: {self.folder}: cannot be read\n')
+        self.assertEqual(self.refused('--config', file), f'gossamer: {file}: cannot be read: No such file or directory\n')
+        self.assertEqual(self.refused(GOSSAMER_CONFIG=file), f'gossamer: {file}: cannot be read: No such file or directory\n')
+        self.assertEqual(self.refused('--config', str(self.folder)),
+                         f'gossamer: {self.folder}: cannot be read: it is a folder\n')
 
     def test_a_bad_value_in_the_environment(self):
         self.assertEqual(self.refused(GOSSAMER_LOG_LEVEL='loud'),
@@ -95,9 +96,9 @@ class Mistakes(Case):
                          'gossamer: GOSSAMER_PING_INTERVALL: unknown variable; did you mean GOSSAMER_PING_INTERVAL?\n')
 
     def test_an_unrelated_variable_causes_only_a_warning(self):
-        ended = run('--print-config', GOSSAMER_SERVICE_HOST='10.0.0.1')
+        ended = run('--print-config', GOSSAMER_DASHBOARD_URL='10.0.0.1')
         self.assertEqual(ended.returncode, 0)
-        self.assertIn('GOSSAMER_SERVICE_HOST is no option', ended.stderr)
+        self.assertIn('GOSSAMER_DASHBOARD_URL is no option', ended.stderr)
 
     def test_a_cluster_needs_a_secret_or_loopback(self):
         said = self.refused('--cluster-listen', '0.0.0.0:7946')

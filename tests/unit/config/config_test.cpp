@@ -126,7 +126,7 @@ TEST(Config, NamesTheAllowedValues) {
 TEST(Config, NamesTheLineOfABadFile) {
   EXPECT_THAT(complaint_about("port = 1\nhost = \n"), StartsWith("a.toml:2: "));
   EXPECT_THAT(complaint_about("port = 1\nport = 2\n"), StartsWith("a.toml:2: "));
-  EXPECT_THAT(complaint_about("\xff\xfe"), StartsWith("a.toml:1: "));
+  EXPECT_THAT(complaint_about("\xff\xfe\xff"), StartsWith("a.toml:1: "));
 }
 
 TEST(Config, RefusesBadNumbersFromEverySource) {

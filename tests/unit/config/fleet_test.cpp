@@ -101,8 +101,11 @@ TEST_F(Fleet, EndsAllIfOneCannotStart) {
 TEST_F(Fleet, AsksForLaunchedIfAProgramEndsWithoutAnError) {
   take(core.begin(now));
   end(1);
-  EXPECT_THAT(said, HasSubstr("b ended before all nodes were ready (exit code 0). Does its program "
-                              "call gossamer::launched(how, where)"));
+  EXPECT_THAT(
+      said,
+      HasSubstr(
+          "b ended before all nodes were ready (exit code 0). If it is your own program: does it "
+          "call gossamer::launched(how, where)"));
 }
 
 TEST_F(Fleet, EndsAllIfOneIsNeverReady) {
@@ -112,11 +115,13 @@ TEST_F(Fleet, EndsAllIfOneIsNeverReady) {
   pass(seconds(4));
   EXPECT_THAT(said, testing::Not(HasSubstr("launched")));
   pass(seconds(2));
-  EXPECT_THAT(said, HasSubstr("c has not said yet that it is ready. Does its program call"));
+  EXPECT_THAT(
+      said,
+      HasSubstr("c has not said yet that it is ready. If it is your own program: does it call"));
   pass(seconds(53));
   EXPECT_THAT(said, testing::Not(HasSubstr("c is not ready")));
   pass(seconds(2));
-  EXPECT_THAT(said, HasSubstr("c is not ready after 60 s. Does its program call "
+  EXPECT_THAT(said, HasSubstr("c is not ready after 60 s. If it is your own program: does it call "
                               "gossamer::launched(how, where)"));
 }
 
@@ -296,7 +301,17 @@ TEST_F(Fleet, KillsANodeThatIsSilent) {
   silent = 1;
   pass(seconds(31));
   EXPECT_THAT(orders_so_far(), ElementsAre("kill b"));
-  EXPECT_THAT(said, HasSubstr("b hangs: nothing was heard of it for 30 s"));
+  EXPECT_THAT(said, HasSubstr("b hangs: it has sent no heartbeat for 30 s"));
+}
+
+TEST_F(Fleet, KillsANodeThatSendsOnlyItsNumbers) {
+  begin();
+  silent = 1;
+  for (int second = 0; second < 32; ++second) {
+    see(1, 3);
+    pass(seconds(1));
+  }
+  EXPECT_THAT(orders_so_far(), ElementsAre("kill b"));
 }
 
 TEST_F(Fleet, KillsNobodyAfterItWasPausedItself) {
@@ -344,7 +359,7 @@ TEST(LaunchPlan, GivesEachNodeItsNameItsPortsAndTheOthers) {
   how.secret_file = "/etc/secret";
   how.node_ports = 3001;
   const auto all = environment_of(how, {{7001, 7002, 7003}, {9001, 9002, 9003}}, 1, "/run/x");
-  EXPECT_EQ(value_in(all, "GOSSAMER_CLUSTER_NAME"), "node2");
+  EXPECT_EQ(value_in(all, "GOSSAMER_CLUSTER_NAME"), "node2@10.0.0.5:7002");
   EXPECT_EQ(value_in(all, "GOSSAMER_CLUSTER_LISTEN"), "10.0.0.5:7002");
   EXPECT_EQ(value_in(all, "GOSSAMER_CLUSTER_JOIN"), "10.0.0.6,10.0.0.5:7001,10.0.0.5:7003");
   EXPECT_EQ(value_in(all, "GOSSAMER_CLUSTER_SECRET_FILE"), "/etc/secret");
@@ -373,7 +388,9 @@ TEST(LaunchPlan, MakesASecretOnceThatOthersCannotRead) {
   EXPECT_EQ(secret.size(), 64U);
   EXPECT_EQ(std::get<std::string>(own_secret_file(folder)), path);
   EXPECT_EQ(text_of(path), secret);
-  ASSERT_EQ(::chmod(path.c_str(), 0640), 0);
+  ASSERT_EQ(::chmod(path.c_str(), 0440), 0);
+  EXPECT_FALSE(check_secret_file(path));
+  ASSERT_EQ(::chmod(path.c_str(), 0644), 0);
   EXPECT_THAT(std::get<config::problem>(own_secret_file(folder)).text,
               HasSubstr("others may use it: chmod 600"));
   ::unlink(path.c_str());

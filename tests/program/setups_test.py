@@ -1,0 +1,138 @@
+"""The program in real setups: several hosts, Kubernetes' variables, read-only folders, files as people save them, signals."""
+import contextlib
+import http.client
+import json
+import os
+import re
+import signal
+import subprocess
+import unittest
+
+from program import PATIENCE_S, POLLING, Case, Running, environment, path, run, use_own_network, wait_until
+
+SECRET = 'a secret that the hosts of this test share'
+
+
+def status(host, port, target):
+    with contextlib.closing(http.client.HTTPConnection(host, port, timeout=PATIENCE_S)) as connection:
+        connection.request('GET', target)
+        return connection.getresponse().status
+
+
+def members(folder, *more):
+    said = run('members', '--json', '--dir', str(folder), *more)
+    listed = json.loads(said.stdout)['members'] if said.returncode == 0 else []
+    return sorted(one['name'] for one in listed if one['state'] == 'up')
+
+
+class Hosts(Case):
+    def host(self, number, *arguments, **variables):
+        """Starts `gossamer cluster` as a host would, with its own address and folder. Returns that folder and the log."""
+        folder, log = self.folder / f'run{number}', self.folder / f'log{number}'
+        address = f'127.0.0.{number}'
+        with log.open('w') as output:
+            process = subprocess.Popen(
+                [path(), 'cluster', '--nodes=2', f'--cluster-host={address}', f'--ops-host={address}',
+                 *arguments],
+                env=environment(RUNTIME_DIRECTORY=str(folder), GOSSAMER_LANES='1', GOSSAMER_HOST=address, **variables),
+                stdout=output, stderr=output)
+        self.addCleanup(process.wait, PATIENCE_S)
+        self.addCleanup(process.terminate)
+        wait_until(lambda: 'nodes are up' in log.read_text() or process.poll() is not None)
+        self.assertIsNone(process.poll(), log.read_text())
+        return folder, log
+
+    def test_form_one_cluster_however_they_are_configured(self):
+        mounted = self.file('mounted', SECRET + '\n')
+        os.chmod(mounted, 0o440)
+        saved = self.file('saved', '\ufeff' + SECRET + '\r\n\r\n')
+        config = self.folder / 'gossamer.toml'
+        config.write_text(f'# hosts\r\n\r\ncluster_join = ["127.0.0.2"]\r\ncluster_secret_file = "{saved}"\r\n',
+                          encoding='utf-16')
+        hosts = [self.host(2, '--secret-file', mounted, GOSSAMER_FLAGS='--nodes=2'),
+                 self.host(3, GOSSAMER_CLUSTER_JOIN='127.0.0.2, 127.0.0.4\n', GOSSAMER_CLUSTER_SECRET=SECRET + '\n'),
+                 self.host(4, '--', '--config', str(config))]
+        names = sorted(f'node{i + 1}@127.0.0.{number}:{7946 + i}' for number in (2, 3, 4) for i in (0, 1))
+        for folder, log in hosts:
+            wait_until(lambda folder=folder: members(folder, '--node', 'node1') == names)
+            self.assertNotRegex(log.read_text(), 'is no option|secret differs|ignored')
+
+    def test_say_that_no_seed_has_answered(self):
+        folder, log = self.host(5, '--drain-time=1', '--', '--cluster-join', '127.0.0.9', '--drain-time=2')
+        wait_until(lambda: len(members(folder)) == 2 and 'no seed has answered' in log.read_text())
+        self.assertRegex(log.read_text(), '(?s)--drain-time has no effect.*the label port-3000')
+
+    def test_name_a_read_only_folder_and_the_option(self):
+        script = 'mount -t tmpfs -o ro tmpfs "$XDG_RUNTIME_DIR" && exec "$0" cluster'
+        ended = subprocess.run(['unshare', '--mount', 'sh', '-c', script, path()],
+                               env=environment(XDG_RUNTIME_DIR=str(self.folder)),
+                               capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+        self.assertEqual(ended.returncode, 1, ended.stderr)
+        self.assertRegex(ended.stderr, 'Read-only file system.*--control-dir')
+
+
+class Settings(Case):
+    def test_of_kubernetes_services_are_no_options(self):
+        injected = {'GOSSAMER_PORT': 'tcp://10.96.0.1:3000', 'GOSSAMER_CLUSTER_PORT': 'udp://10.96.0.2:7946',
+                    'GOSSAMER_REDIS_PORT': 'tcp://10.96.0.3:6379', 'GOSSAMER_CLUSTER_SERVICE_HOST': '10.96.0.2',
+                    'GOSSAMER_CLUSTER_PORT_7946_UDP_PROTO': 'udp', 'GOSSAMER_SERVICE_PORT_HTTP': '3000'}
+        ended = run('--print-config', **injected)
+        self.assertEqual((ended.returncode, ended.stderr), (0, ''))
+        self.assertNotIn('GOSSAMER_', ended.stdout)
+
+    def test_that_cannot_work_are_refused_with_their_cause(self):
+        missing = str(self.folder / 'missing')
+        self.assertIn('No such file', self.refused('doctor', '--secret-file', missing))
+        self.assertIn('no node ghost answers', self.refused('doctor', '--node', 'ghost', '--dir', str(self.folder), code=1))
+        self.assertIn('No such file', self.refused('cluster', '--config', missing, code=1))
+        self.assertIn('cannot open one address', self.refused('cluster', code=1, GOSSAMER_LISTEN='127.0.0.1:8080'))
+        self.assertIn('needs trusted_proxies', self.refused('--proxy-protocol'))
+        self.assertIn('10.0.0.0/33', self.refused('--trusted-proxies=10.0.0.0/33'))
+        self.assertIn('rediss://', self.refused('--redis=redis://127.0.0.1', f'--redis-ca-file={missing}'))
+        self.assertIn('No such file', self.refused('--redis=rediss://127.0.0.1', f'--redis-ca-file={missing}'))
+
+
+class Nodes(Case):
+    def node(self, number, name, join):
+        folder = self.folder / f'run{number}'
+        node = Running('--port=0', '--lanes=1', f'--ops-listen=127.0.0.{number}:9464', f'--cluster-listen=127.0.0.{number}',
+                       f'--cluster-name={name}', f'--cluster-join={join}', '--cluster-profile=fast',
+                       f'--cluster-control-dir={folder}')
+        self.addCleanup(node.__exit__)
+        return node, folder
+
+    def test_one_without_its_name_is_unready_and_joins_when_the_name_is_free(self):
+        _, seen_by_a = self.node(11, 'a', '')
+        first, _ = self.node(12, 'b', 'file:' + self.file('seeds', '\ufeff127.0.0.11 # a\r\n\r\n'))
+        wait_until(lambda: members(seen_by_a) == ['a', 'b'])
+        twin, seen_by_twin = self.node(13, 'b', '127.0.0.11')
+        twin.line('left the cluster')
+        wait_until(lambda: members(seen_by_twin) == ['b'])
+        self.assertEqual(status('127.0.0.13', 9464, '/readyz'), 503)
+        self.assertEqual(first.stop(), 0)
+        wait_until(lambda: members(seen_by_twin) == ['a', 'b'] and status('127.0.0.13', 9464, '/readyz') == 200)
+        wait_until(lambda: re.search(r'13:7946.* up ', run('members', '--dir', str(seen_by_a)).stdout))
+        self.assertEqual(twin.stop(), 0)
+
+    def test_one_forgets_a_removed_secret_in_all_its_spellings(self):
+        old, new = self.file('old', '\ufeff' + SECRET), self.file('new', SECRET.upper())
+        with Running('--port=0', '--ops-listen=', '--cluster-listen=127.0.0.15', f'--cluster-secret-file={old}',
+                     f'--cluster-control-dir={self.folder}'):
+            steps = (('install', new), ('use', new), ('remove', old))
+            rings = [run('keyring', action, '--file', file, '--dir', str(self.folder)).stdout.split() for action, file in steps]
+        self.assertEqual([len(ring) for ring in rings], [3, 3, 1])
+
+    def test_one_outlives_sighup_and_accepts_during_its_drain_delay(self):
+        with Running('--port=0', '--ops-listen=127.0.0.20:9464', '--drain-delay=600000') as server:
+            server.process.send_signal(signal.SIGHUP)
+            self.assertEqual(status('127.0.0.20', 9464, '/readyz'), 200)
+            server.process.terminate()
+            server.line('drain_delay')
+            self.assertEqual([status('127.0.0.20', 9464, target) for target in ('/readyz', '/healthz')], [503, 200])
+            self.assertEqual(server.ask(POLLING)[0].status, 200)
+            self.assertEqual(server.stop(), -signal.SIGTERM)
+
+
+if __name__ == '__main__':
+    use_own_network()
+    unittest.main(verbosity=2)

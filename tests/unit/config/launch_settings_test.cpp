@@ -1,0 +1,109 @@
+#include "gateway/program/launch_settings.hpp"
+
+#include "gateway/cluster/secret.hpp"
+#include "gateway/environment.hpp"
+#include "gateway/program/doctor.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <map>
+#include <set>
+
+namespace gossamer::fleet {
+namespace {
+
+using testing::HasSubstr;
+
+/// The variables of the second node, or `problem`.
+std::map<std::string, std::string> second_node(std::string_view toml, launch_options how = {},
+                                               const std::set<std::string>& flags = {}) {
+  config::effective nodes;
+  EXPECT_FALSE(nodes.apply(std::get<0>(config::read_file(toml, "g.toml"))));
+  const auto has_flag = [&](const std::string& flag) { return flags.contains(flag); };
+  if (const auto wrong = adopt_settings(how, nodes, has_flag)) return {{"problem", wrong->text}};
+  if (how.name.empty()) how.name = "node";
+  const auto two = [](int first) {
+    return std::vector<std::uint16_t>{static_cast<std::uint16_t>(first),
+                                      static_cast<std::uint16_t>(first + 1)};
+  };
+  std::map<std::string, std::string> all{{"leave", std::to_string(how.leave_time)}};
+  const node_ports ports{two(how.cluster_port == 0 ? 7946 : how.cluster_port),
+                         two(how.ops_port == 0 ? 9464 : how.ops_port)};
+  for (const auto& [name, value] : environment_of(how, ports, 1, "/run")) {
+    all[name.substr(std::string_view("GOSSAMER_").size())] = value;
+  }
+  return all;
+}
+
+TEST(LaunchSettings, HonourTheNodesConfiguration) {
+  auto got = second_node(
+      "cluster_join = ['10.0.0.9']\ncluster_listen = '10.0.0.5:8000'\ncluster_name = 'web'\n"
+      "ops_listen = '0.0.0.0:9000'\ndrain_time = 60000\ndrain_delay = 10000\n"
+      "cluster_state_dir = '/state'\n");
+  EXPECT_EQ(got["CLUSTER_JOIN"], "10.0.0.9,10.0.0.5:8000");
+  EXPECT_EQ(got["CLUSTER_LISTEN"], "10.0.0.5:8001");
+  EXPECT_EQ(got["CLUSTER_NAME"], "web2@10.0.0.5:8001");
+  EXPECT_EQ(got["CLUSTER_STATE_DIR"], "/state/2");
+  EXPECT_EQ(got["OPS_LISTEN"], "0.0.0.0:9001");
+  EXPECT_EQ(got["DRAIN_TIME"], "60000");
+  EXPECT_EQ(got["leave"], "85000");
+  EXPECT_EQ(second_node("ops_listen = ''").at("OPS_LISTEN"), "");
+}
+
+TEST(LaunchSettings, LetFlagsWinAndAddSeeds) {
+  launch_options how;
+  how.name = "a";
+  how.join = {"10.0.0.8"};
+  auto got = second_node("cluster_join = ['10.0.0.9']\ncluster_name = 'b'\ndrain_time = 1", how,
+                         {"--name", "--drain-time"});
+  EXPECT_EQ(got["CLUSTER_JOIN"], "10.0.0.8,10.0.0.9,127.0.0.1:7946");
+  EXPECT_EQ(got["CLUSTER_NAME"], "a2");
+  EXPECT_EQ(got["DRAIN_TIME"], "5000");
+  EXPECT_EQ(second_node("")["CLUSTER_NAME"], "node2");
+}
+
+TEST(LaunchSettings, RefuseWhatSeveralNodesCannotShare) {
+  EXPECT_THAT(second_node("\nops_listen = 'unix:/x'")["problem"],
+              HasSubstr("ops_listen (g.toml:2)"));
+  EXPECT_THAT(second_node("cluster_advertise = '10.0.0.1:1'")["problem"], HasSubstr("one port"));
+  EXPECT_FALSE(second_node("cluster_advertise = '10.0.0.1'").contains("problem"));
+}
+
+TEST(Environment, KnowsTheVariablesOfServices) {
+  for (const auto* name : {"GOSSAMER_SERVICE_HOST", "GOSSAMER_CLUSTER_SERVICE_PORT_HTTP",
+                           "GOSSAMER_PORT_3000_TCP", "GOSSAMER_OPS_PORT_7946_UDP_ADDR"}) {
+    EXPECT_TRUE(detail::is_service_variable(name, "1")) << name;
+  }
+  EXPECT_TRUE(detail::is_service_variable("GOSSAMER_CLUSTER_PORT", "udp://10.0.0.7:7946"));
+  EXPECT_FALSE(detail::is_service_variable("GOSSAMER_CLUSTER_PORT", "7946"));
+  EXPECT_FALSE(detail::is_service_variable("GOSSAMER_REDIS", "tcp://10.0.0.7:6379"));
+}
+
+TEST(Secret, IsTheSameHoweverItWasSaved) {
+  const std::string secret = "0123456789abcdef";
+  std::string utf16 = "\xff\xfe";
+  for (const char c : secret + "\r\n") (utf16 += c) += '\0';
+  for (const auto& saved : {secret + "\r\n\r\n", "\xef\xbb\xbf" + secret, "\n " + secret, utf16}) {
+    EXPECT_EQ(detail::secret_in_file(saved).value, secret);
+  }
+  EXPECT_EQ(detail::secret_in_option(secret + "\n").value, secret);
+  EXPECT_EQ(detail::secret_in_option(secret + "\n").as_in_old_releases, secret + "\n");
+  EXPECT_EQ(detail::secret_in_file(" " + secret + "\n").as_in_old_releases, " " + secret);
+  EXPECT_EQ(detail::secret_in_option("0123456789abcde\n").value, "0123456789abcde\n");
+}
+
+TEST(Doctor, JudgesByTheLimitsOfTheCgroup) {
+  config::host_facts facts;
+  facts.memory_bytes = std::uint64_t{64} << 30U;
+  facts.group = {0.5, 256U << 20U};
+  facts.cores = 32;
+  const auto all = config::examine(facts);
+  ASSERT_EQ(all.size(), 2U);
+  EXPECT_EQ(all[0].text, "256 MiB of memory are the limit of the cgroup");
+  EXPECT_EQ(all[1].text, "0.5 CPUs are the limit of the cgroup; by default lanes = 1");
+  EXPECT_FALSE(all[0].good || all[1].good);
+}
+
+}  // namespace
+}  // namespace gossamer::fleet
