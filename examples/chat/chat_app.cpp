@@ -230,12 +230,12 @@ void chat_app::listen_to_nodes() {
     if (said) hall_.with([&](hall& all) { all.hear(*said); });
   });
   nsp.on_server_event("who is there", [this](const args&) {
-    return hall_.with([](const hall& all) { return all.remember(); });
+    return hall_.with([&](const hall& all) { return all.remember(io_.cluster().self().id); });
   });
   io_.cluster().on_member([this](const gossamer::member& other) {
     if (other.state == gossamer::member_state::up) return ask_nodes();
     if (other.state == gossamer::member_state::suspect) return;
-    const auto gone = hall_.with([&](hall& all) { return all.forget_node(other.name); });
+    const auto gone = hall_.with([&](hall& all) { return all.forget_node(other.name, other.id); });
     for (const auto& one : gone) {  // their node cannot say it any more
       for (const auto& room : one.rooms) {
         io_.local().to(members_of(room)).emit("person-left", room, one.who);
@@ -248,8 +248,9 @@ void chat_app::listen_to_nodes() {
 /// Tells all of it, so that a lost message does no harm for long.
 void chat_app::tell_nodes(const visitor& now) {
   const std::vector<std::string> rooms(now.rooms.begin(), now.rooms.end());
+  const auto self = io_.cluster().self();
   const auto told = hall_.with([&](hall& all) {
-    return all.record({io_.cluster().self().name, now.me, rooms});
+    return all.record({.node = self.name, .who = now.me, .rooms = rooms, .node_id = self.id});
   });
   io_.server_side_emit("person", told);
 }

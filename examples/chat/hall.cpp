@@ -72,6 +72,7 @@ void hall::remove(const presence& one) {
 
 void hall::place(const presence& now) {
   auto& known = elsewhere_[now.who.id];
+  if (known.version == now.version) known.node_id = now.node_id;  // it may have joined anew
   if (known.version >= now.version) return;
   remove(known);
   known = now;
@@ -85,10 +86,11 @@ void hall::place(const presence& now) {
   for (const auto& room : now.rooms) (void)join(now.who, room);
 }
 
-std::vector<presence> hall::forget_node(const std::string& node) {
+std::vector<presence> hall::forget_node(const std::string& name, const std::string& id) {
   std::vector<presence> gone;
-  for (const auto& [id, one] : elsewhere_) {
-    if (one.node == node && !one.who.name.empty()) gone.push_back(one);
+  for (const auto& [person_id, one] : elsewhere_) {
+    const bool was_there = one.node_id ? *one.node_id == id : one.node == name;
+    if (was_there && !one.who.name.empty()) gone.push_back(one);
   }
   for (const auto& one : gone) {  // a node that returns tells them again
     remove(one);
@@ -111,9 +113,9 @@ void hall::hear(const message& said) {
   last_id = std::max(last_id, said.id);
 }
 
-memories hall::remember() const {
+memories hall::remember(const std::string& node_id) const {
   memories all;
-  for (const auto& [id, one] : here_) all.people.push_back(one);
+  for (const auto& [id, one] : here_) all.people.emplace_back(one).node_id = node_id;
   for (const auto& [name, room] : rooms_) {
     all.messages.insert(all.messages.end(), room.history.begin(), room.history.end());
   }

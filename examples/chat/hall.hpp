@@ -39,11 +39,11 @@ class hall {
   /// what is known.
   void place(const presence& now);
   /// The node has gone, and its people with it, which this returns.
-  std::vector<presence> forget_node(const std::string& node);
+  std::vector<presence> forget_node(const std::string& name, const std::string& id);
   /// Remembers a message of another node, unless it is known or nobody is in the room.
   void hear(const message& said);
   /// What others need to know: this node's people, and all messages.
-  [[nodiscard]] memories remember() const;
+  [[nodiscard]] memories remember(const std::string& node_id) const;
 
   /// A room that exists.
   [[nodiscard]] join_answer about(const std::string& room) const;

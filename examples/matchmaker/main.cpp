@@ -40,7 +40,7 @@ int main() {
       const auto matchmaker = io.cluster().find("matchmaker");
       const auto room = co_await gossamer::request(s, matchmaker, 5s, name).as<std::string>();
       if (room) {
-        s.join(*room);
+        co_await s.join_synced(*room);  // the other player may move at once, on another node
         co_return *room;
       }
       if (room.error() == gossamer::errc::disconnected) co_return "";

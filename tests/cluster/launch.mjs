@@ -297,14 +297,16 @@ const cases = {
     try {
       await crowd.arrive(4 * nodes, { transports: ['websocket'] });
       const names = crowd.clients.map((client, i) => `player ${i}`);
-      const rooms = await Promise.all(crowd.clients.map((client, i) => client.emitWithAck('play', names[i])));
+      const rooms = await Promise.all(
+        crowd.clients.map((client, i) => client.timeout(patience_ms).emitWithAck('play', names[i])));
       const pairs = new Map();
       for (const [i, room] of rooms.entries()) pairs.set(room, [...(pairs.get(room) ?? []), i]);
       assert.equal(pairs.size, rooms.length / 2, `pairs: ${rooms}`);
       for (const [room, [one, other]] of pairs) {
-        const heard = new Promise((resolve) => { crowd.clients[other].once('move', resolve); });
+        let heard;
+        crowd.clients[other].once('move', (move) => { heard = move; });
         crowd.clients[one].emit('move', room, 'e2 e4');
-        assert.equal(await heard, 'e2 e4');
+        await until(() => heard === 'e2 e4', 'the move');
       }
       // Whichever node has the matchmaker, one of these deaths is its own.
       for (const pid of fleet.pids()) {
@@ -346,7 +348,7 @@ const cases = {
       [2, /--nodes/, ['--nodes=0']],
       [2, /--node-s/, ['--node-s=1']],
       [1, /cannot start \/none: No such file or directory[^]*ended before all nodes were ready \(exit code 127\)/, [], ['/none']],
-      [1, /must be [^]*ended before all nodes were ready \(exit code 2\)/, [], ['--ping-interval=x']],
+      [1, /ping_interval = 'x': must be /, [], ['--ping-interval=x']],
       [1, /ended before all nodes were ready \(exit code 0\)/, [], ['true']],
       [1, /LISTEN_FDS = '7'/, [], [], { LISTEN_FDS: '7' }],
     ];

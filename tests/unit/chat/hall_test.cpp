@@ -111,14 +111,14 @@ TEST(ChatHall, KnowsThePeopleAndMessagesOfOtherNodes) {
   a.say(said);
   const auto first = a.record({"a", ada, {}});
   const auto second = a.record({"a", ada, {"tea"}});
-  ASSERT_EQ(a.remember().people.size(), 1U);
-  b.place(a.remember().people[0]);
+  ASSERT_EQ(a.remember("1").people.size(), 1U);
+  b.place(a.remember("1").people[0]);
   b.place(first);  // late
   for (int twice = 0; twice < 2; ++twice) b.hear(said);
   EXPECT_THAT(names(b.rooms()), testing::ElementsAre("tea:1", "lobby:0"));
   EXPECT_EQ(b.about("tea").history.size(), 1U);
   EXPECT_FALSE(b.rename({"7", "ada"}, "", {}));
-  EXPECT_TRUE(b.remember().people.empty()) << "they are told by their own node";
+  EXPECT_TRUE(b.remember("1").people.empty()) << "they are told by their own node";
 
   ASSERT_TRUE(b.join(grace, "tea"));
   message answer{0, "tea", grace, "y", 0};
@@ -126,7 +126,7 @@ TEST(ChatHall, KnowsThePeopleAndMessagesOfOtherNodes) {
   EXPECT_EQ(answer.id, 2);
   b.hear({2, "tea", ada, "z", 0});  // of the same moment
   EXPECT_EQ(b.about("tea").history[1].text, "z");
-  b.forget_node("a");
+  b.forget_node("a", "1");
   EXPECT_EQ(b.about("tea").people.size(), 1U);
   EXPECT_TRUE(b.rename({"7", "ada"}, "", {}));
   b.forget_name({"7", "ada"});
@@ -136,6 +136,18 @@ TEST(ChatHall, KnowsThePeopleAndMessagesOfOtherNodes) {
   b.place(a.record({"a", {ada.id, ""}, {}}));
   b.place(second);
   EXPECT_EQ(b.about("tea").people.size(), 1U) << "who has gone does not come back";
+}
+
+TEST(ChatHall, ForgetsOnlyThePeopleOfTheStartThatHasEnded) {
+  hall a;
+  hall b;
+  b.place(a.record({.node = "a", .who = ada, .rooms = {"tea"}, .node_id = "2"}));
+  EXPECT_TRUE(b.forget_node("a", "1").empty());
+  b.place(a.remember("3").people[0]);  // it has joined anew
+  EXPECT_TRUE(b.forget_node("a", "2").empty());
+  EXPECT_EQ(b.forget_node("a", "3").size(), 1U);
+  b.place(a.record({"a", ada, {"tea"}}));  // as an older node tells it
+  EXPECT_EQ(b.forget_node("a", "4").size(), 1U);
 }
 
 }  // namespace
