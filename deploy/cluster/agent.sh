@@ -14,7 +14,7 @@ state=${XDG_STATE_HOME:-$HOME/.local/state}/gossamer
 log=$state/log
 start_time=90
 roll_time=600
-end_time=60
+end_time=165  # covers a drain_delay of 120 s
 
 pid_of() {
   local pid
