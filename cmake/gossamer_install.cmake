@@ -82,6 +82,13 @@ if(TARGET gossamer)
   install(FILES ${PROJECT_BINARY_DIR}/gossamer@.service ${units}/gossamer@.socket DESTINATION lib/systemd/system COMPONENT program)
   install(FILES ${units}/90-gossamer.conf DESTINATION ${CMAKE_INSTALL_DATADIR}/gossamer COMPONENT program)
   install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/gossamer COMPONENT program)
+  install(DIRECTORY ${PROJECT_SOURCE_DIR}/examples/chat/web DESTINATION ${CMAKE_INSTALL_DATADIR}/gossamer COMPONENT program)
+  option(GOSSAMER_BROWSER_CLIENT "Fetch the browser client from npm, and install it" OFF)
+  if(GOSSAMER_BROWSER_CLIENT)
+    add_custom_target(browser_client ALL COMMAND ${PROJECT_SOURCE_DIR}/deploy/client/fetch.sh ${PROJECT_BINARY_DIR}/client)
+    install(DIRECTORY ${PROJECT_BINARY_DIR}/client DESTINATION ${CMAKE_INSTALL_DATADIR}/gossamer COMPONENT program
+      PATTERN .lock EXCLUDE)
+  endif()
 endif()
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/gossamer-dev COMPONENT dev)
 

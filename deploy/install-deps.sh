@@ -3,13 +3,14 @@
 #
 #   deploy/install-deps.sh           what building the library and the program needs
 #   deploy/install-deps.sh --tests   also what tests/run.sh needs
+#   deploy/install-deps.sh --package also what deploy/package.sh needs
 #   deploy/install-deps.sh --check   installs nothing; exit code 1 if something is missing
 #
 # Says what it installs, and does nothing when all is there. Removes no package and starts no
 # service. Runs as root or with sudo.
 set -euo pipefail
 
-usage() { sed -n '2,9s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
+usage() { sed -n '2,10s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
 say() { echo "install-deps: $*"; }
 die() {
   echo "install-deps: $*" >&2
@@ -17,10 +18,12 @@ die() {
 }
 
 with_tests=no
+with_package=no
 check_only=no
 for argument in "$@"; do
   case $argument in
     --tests) with_tests=yes ;;
+    --package) with_package=yes ;;
     --check) check_only=yes ;;
     -h | --help) usage; exit 0 ;;
     *) usage >&2; die "unknown option $argument" ;;
@@ -51,11 +54,14 @@ if [[ $system == "debian 12" ]]; then
 else
   packages+=(libmsgpack-cxx-dev)
 fi
+if [[ $with_package == yes || $with_tests == yes ]]; then
+  packages+=(dpkg-dev file)
+fi
 if [[ $with_tests == yes ]]; then
   packages+=(
     libgtest-dev libgmock-dev googletest libbenchmark-dev libsqlitecpp-dev
     "clang-$clang" "clang-format-$clang" "clang-tidy-$clang" "libclang-rt-$clang-dev"
-    shellcheck python3 git dpkg-dev redis-server nginx haproxy jq openssl curl systemd iproute2 nftables procps
+    shellcheck python3 git redis-server nginx haproxy jq openssl curl systemd iproute2 nftables procps
     python3-socketio python3-requests python3-websocket python3-pip
     ruby ruby-msgpack ruby-redis
   )

@@ -11,7 +11,8 @@ if [[ ${1:-} == --installed ]]; then
   export DEBIAN_FRONTEND=noninteractive
   apt-get -qq update
   apt-get -qq install -y --no-install-recommends /srv/packages/gossamer_*.deb curl > /dev/null
-  gossamer --host 127.0.0.1 --port 0 --ops-listen "" > /tmp/said 2>&1 &
+  gossamer --host 127.0.0.1 --port 0 --ops-listen "" --web-dir /usr/share/gossamer/web \
+    --client-dir /usr/share/gossamer/client > /tmp/said 2>&1 &
   server=$!
   for _ in $(seq 100); do
     url=$(sed -n 's/^.*\(http:\/\/127\.0\.0\.1:[0-9]*\).*$/\1/p' /tmp/said | head -1)
@@ -19,6 +20,7 @@ if [[ ${1:-} == --installed ]]; then
     sleep 0.1
   done
   curl -sSf "$url/socket.io/?EIO=4&transport=polling" | grep -q '"sid"'
+  curl -sSf -o /dev/null "$url/" -o /dev/null "$url/socket.io/socket.io.js" --fail-early
   kill "$server"
   wait "$server"
   ls -l /usr/bin/gossamer
@@ -33,9 +35,7 @@ fi
 
 # shellcheck source=/dev/null
 release=$(. /etc/os-release && echo "$VERSION_CODENAME")
-cmake --preset package > /dev/null
-cmake --build --preset package
-(cd build/package && rm -f ./*.deb && cpack)
+deploy/package.sh
 
 cmake --preset package -B build/shared -DBUILD_SHARED_LIBS=ON > /dev/null
 cmake --build build/shared
