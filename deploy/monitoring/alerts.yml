@@ -1,0 +1,71 @@
+# Prometheus alert rules. They expect the scrape job `gossamer`.
+groups:
+  - name: gossamer
+    rules:
+      - alert: GossamerNodeDown
+        expr: up{job="gossamer"} == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus cannot scrape {{ $labels.instance }}"
+          description: "Look at the node's log, and at the firewall of its operators' port."
+      - alert: GossamerNodeRestarts
+        expr: changes(process_start_time_seconds{job="gossamer"}[15m]) > 2
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} restarts again and again"
+          description: "Its log has the reason for each exit."
+      - alert: GossamerMessagesLost
+        expr: increase(gossamer_gaps_total[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has lost messages ({{ $labels.cause }})"
+          description: "docs/delivery.md explains each cause."
+      - alert: GossamerLinkMissing
+        expr: gossamer_link_open == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has no working link to {{ $labels.peer }}"
+          description: "Open the cluster port for TCP between the two, in both directions."
+      - alert: GossamerBackpressure
+        expr: rate(gossamer_link_backpressure_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} slows its clients because a peer is slow"
+          description: "gossamer_link_queued_bytes names the peer."
+      - alert: GossamerLaneSaturated
+        expr: rate(gossamer_lane_busy_seconds_total[5m]) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Lane {{ $labels.lane }} of {{ $labels.instance }} is nearly always busy"
+          description: "Add nodes. The lane `service` carries the cluster traffic, so more lanes do not relieve it."
+      - alert: GossamerEventsDropped
+        expr: rate(gossamer_drops_total{reason="lane_full"}[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} drops events because its handlers are too slow"
+          description: "gossamer_slow_handlers_total names them."
+      - alert: GossamerNearFileLimit
+        expr: process_open_fds{job="gossamer"} / process_max_fds{job="gossamer"} > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has used most of its file descriptors"
+          description: "Add nodes or raise the limit; see gossamer doctor."
+      - alert: GossamerRedisAway
+        expr: gossamer_redis_up == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has no connection to Redis"
+          description: "It misses the events of emitters and Node servers. Its log has the reason."
+      - alert: GossamerRedisOnReplica
+        expr: gossamer_redis_on_replica == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} finds only a replica of Redis"
+          description: "Its events miss the Node servers. Point the URL at the primary."

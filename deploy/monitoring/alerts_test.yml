@@ -1,0 +1,126 @@
+# For `promtool test rules`: each alert fires for the node `bad`, and not for `good`.
+rule_files: [alerts.yml]
+evaluation_interval: 1m
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="gossamer", instance="bad"}', values: 0x20}
+      - {series: 'up{job="gossamer", instance="good"}', values: 1x20}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerNodeDown
+        exp_alerts:
+          - exp_labels: {severity: critical, job: gossamer, instance: bad}
+            exp_annotations:
+              summary: "Prometheus cannot scrape bad"
+              description: "Look at the node's log, and at the firewall of its operators' port."
+  - interval: 1m
+    input_series:
+      - {series: 'process_start_time_seconds{job="gossamer", instance="bad"}', values: 1+1x20}
+      - {series: 'process_start_time_seconds{job="gossamer", instance="good"}', values: 1x8 2x12}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerNodeRestarts
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossamer, instance: bad}
+            exp_annotations:
+              summary: "bad restarts again and again"
+              description: "Its log has the reason for each exit."
+  - interval: 1m
+    input_series:
+      - {series: 'gossamer_gaps_total{job="gossamer", instance="bad", cause="partition"}', values: 0x12 1x8}
+      - {series: 'gossamer_gaps_total{job="gossamer", instance="good", cause="partition"}', values: 3x20}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerMessagesLost
+        exp_alerts:
+          - exp_labels: {severity: critical, job: gossamer, instance: bad, cause: partition}
+            exp_annotations:
+              summary: "bad has lost messages (partition)"
+              description: "docs/delivery.md explains each cause."
+  - interval: 1m
+    input_series:
+      - {series: 'gossamer_link_open{job="gossamer", instance="bad", peer="b"}', values: 1x5 0x15}
+      - {series: 'gossamer_link_open{job="gossamer", instance="good", peer="b"}', values: 1x14 0 1x5}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerLinkMissing
+        exp_alerts:
+          - exp_labels: {severity: critical, job: gossamer, instance: bad, peer: b}
+            exp_annotations:
+              summary: "bad has no working link to b"
+              description: "Open the cluster port for TCP between the two, in both directions."
+  - interval: 1m
+    input_series:
+      - {series: 'gossamer_link_backpressure_total{job="gossamer", instance="bad"}', values: 0+5x20}
+      - {series: 'gossamer_link_backpressure_total{job="gossamer", instance="good"}', values: 0x12 5x8}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerBackpressure
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossamer, instance: bad}
+            exp_annotations:
+              summary: "bad slows its clients because a peer is slow"
+              description: "gossamer_link_queued_bytes names the peer."
+  - interval: 1m
+    input_series:
+      - {series: 'gossamer_lane_busy_seconds_total{job="gossamer", instance="bad", lane="service"}', values: 0+57x20}
+      - {series: 'gossamer_lane_busy_seconds_total{job="gossamer", instance="good", lane="service"}', values: 0+30x20}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerLaneSaturated
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossamer, instance: bad, lane: service}
+            exp_annotations:
+              summary: "Lane service of bad is nearly always busy"
+              description: "Add nodes. The lane `service` carries the cluster traffic, so more lanes do not relieve it."
+  - interval: 1m
+    input_series:
+      - {series: 'gossamer_drops_total{job="gossamer", instance="bad", reason="lane_full"}', values: 0+1x20}
+      - {series: 'gossamer_drops_total{job="gossamer", instance="good", reason="lane_full"}', values: 7x20}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerEventsDropped
+        exp_alerts:
+          - exp_labels: {severity: critical, job: gossamer, instance: bad, reason: lane_full}
+            exp_annotations:
+              summary: "bad drops events because its handlers are too slow"
+              description: "gossamer_slow_handlers_total names them."
+  - interval: 1m
+    input_series:
+      - {series: 'process_open_fds{job="gossamer", instance="bad"}', values: 900x20}
+      - {series: 'process_max_fds{job="gossamer", instance="bad"}', values: 1000x20}
+      - {series: 'process_open_fds{job="gossamer", instance="good"}', values: 500x20}
+      - {series: 'process_max_fds{job="gossamer", instance="good"}', values: 1000x20}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerNearFileLimit
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossamer, instance: bad}
+            exp_annotations:
+              summary: "bad has used most of its file descriptors"
+              description: "Add nodes or raise the limit; see gossamer doctor."
+  - interval: 1m
+    input_series:
+      - {series: 'gossamer_redis_up{job="gossamer", instance="bad"}', values: 1x5 0x15}
+      - {series: 'gossamer_redis_up{job="gossamer", instance="good"}', values: 1x14 0 1x5}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerRedisAway
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossamer, instance: bad}
+            exp_annotations:
+              summary: "bad has no connection to Redis"
+              description: "It misses the events of emitters and Node servers. Its log has the reason."
+  - interval: 1m
+    input_series:
+      - {series: 'gossamer_redis_on_replica{job="gossamer", instance="bad"}', values: 1x20}
+      - {series: 'gossamer_redis_on_replica{job="gossamer", instance="good"}', values: 0x20}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerRedisOnReplica
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossamer, instance: bad}
+            exp_annotations:
+              summary: "bad finds only a replica of Redis"
+              description: "Its events miss the Node servers. Point the URL at the primary."
