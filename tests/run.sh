@@ -9,13 +9,14 @@
 #                                 builds, and each fuzz target for 5 s
 #   tests/run.sh --fuzz SECONDS   only the fuzz targets, each for that long
 #   tests/run.sh --tsan           only ThreadSanitizer, against a CAF built with it (once, by tests/tsan/build-caf.sh)
+#   tests/run.sh --deploy         Terraform, the image, the chart and the alerts, against local fakes. Needs root
 #   tests/run.sh --long           ThreadSanitizer and the suites that take hours. Needs root
 #
 # PRESET=asan runs the first four with sanitizers. Exit code 0 if nothing failed. Build logs are in build/<preset>/log.txt.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-usage() { sed -n '2,14s/^# \{0,1\}//p' tests/run.sh; }
+usage() { sed -n '2,15s/^# \{0,1\}//p' tests/run.sh; }
 say() { printf 'run.sh [%4ds] %s\n' "$SECONDS" "$*" >&2; }
 refuse() {
   echo "run.sh: $*" >&2
@@ -30,7 +31,7 @@ fail() {
 mode=${1:---default}
 arguments_max=1
 case $mode in
-  --default | --list | --quick | --full | --tsan | --long) ;;
+  --default | --list | --quick | --full | --tsan | --deploy | --long) ;;
   --fuzz)
     [[ ${2:-} =~ ^[1-9][0-9]*$ ]] || refuse "--fuzz needs a number of seconds, got '${2:-}'"
     export GOSSAMER_FUZZ_SECONDS=$2
@@ -153,6 +154,14 @@ case $mode in
     ;;
   --fuzz) fuzz ;;
   --tsan) tsan ;;
+  --deploy)
+    [[ $(id -u) -eq 0 ]] || refuse "--deploy needs root, for its containers and network namespaces"
+    configure "$preset"
+    build tests_deploy
+    GOSSAMER_PACKAGE=${GOSSAMER_PACKAGE:-$(deploy/package.sh)} || fail "cannot build the package"
+    export GOSSAMER_PACKAGE
+    run -L deploy -j "$cores"
+    ;;
   --long)
     tsan
     configure asan

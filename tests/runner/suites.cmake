@@ -1,11 +1,11 @@
 # How a command becomes a suite of tests/run.sh.
 
-foreach(tier default full long)
+foreach(tier default full deploy long)
   add_custom_target(tests_${tier})
 endforeach()
 add_dependencies(tests_full tests_default)
 
-# gossamer_suite(NAME COMMAND program arguments... [TIER default|full|long] [LABEL label] [ENVIRONMENT A=1...]
+# gossamer_suite(NAME COMMAND program arguments... [TIER default|full|deploy|long] [LABEL label] [ENVIRONMENT A=1...]
 #                [NEEDS targets...] [TIMEOUT seconds] [PROCESSORS slots] [COST seconds])
 #
 # The command runs in the current source folder; exit code 77 means skipped. An argument with {filter} in it takes the

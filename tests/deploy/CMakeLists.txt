@@ -1,0 +1,16 @@
+# Deployments, against local fakes. The suites install their own tools; see README.md.
+set(program GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)
+
+foreach(name terraform boot image helm)
+  gossamer_suite(deploy_${name} COMMAND ./with-package.sh ${python} ${name}_test.py -k{filter}
+    TIER deploy TIMEOUT 3600 COST 300)
+endforeach()
+gossamer_suite(deploy_alerts COMMAND ${python} alerts_test.py -k{filter} TIER deploy)
+gossamer_suite(deploy_balancers COMMAND ${node_test} balancers.test.mjs ENVIRONMENT SERVER_BIN=$<TARGET_FILE:conformance> TIER deploy)
+
+# These need no tools, so both tiers run them.
+foreach(name terraform containers monitoring)
+  gossamer_suite(deploy_static_${name} COMMAND ${python} static_${name}_test.py -k{filter} ENVIRONMENT ${program}
+    TIER full LABEL deploy)
+  add_dependencies(tests_deploy suite_deploy_static_${name})
+endforeach()
