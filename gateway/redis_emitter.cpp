@@ -18,7 +18,9 @@ struct redis_emitter::connection {
   connection(redis::url where, std::string its_key, redis::format its_format)
       : to(std::move(where)), key(redis::key_or_default(std::move(its_key))), format(its_format) {}
   result<std::size_t> publish(const std::string& channel, std::string message) {
-    return to.publish(channel, redis::in_format(format, std::move(message)));
+    const auto text = redis::in_format(format, std::move(message));
+    if (text.empty()) return make_error_code(boost::system::errc::value_too_large);
+    return to.publish(channel, text);
   }
   result<std::size_t> ask(const std::string& nsp, const redis::request& what) {
     return publish(fmt::format("{}-request#{}#", key, nsp), redis::request_text(what));

@@ -371,6 +371,14 @@ void bridge::respond(const asked_here& to, const response& what) {
 }
 
 void bridge::publish(const written& what) {
+  if (what.payload.empty()) {
+    ++counters_.lost;
+    if (brake_.lets("json", home_.now())) {
+      log_.warn(
+          "redis: a message is not sent: too deep, or too many binaries, for redis_parser json");
+    }
+    return;
+  }
   ++counters_.unconfirmed;
   connection_.publish(what.channel, what.payload);
 }

@@ -30,7 +30,8 @@ namespace gossamer::redis {
 /// What the option `parser` of adapters and emitters writes.
 enum class format : std::uint8_t { msgpack, json };
 [[nodiscard]] std::optional<format> format_named(std::string_view name);
-/// A message of the functions below in that format.
+/// A message of the functions below in that format. Empty if it is beyond the limits of depth or
+/// binaries for JSON; do not send that.
 [[nodiscard]] std::string in_format(format wanted, std::string message);
 /// Adapters and emitters take an empty `key` for none.
 [[nodiscard]] std::string key_or_default(std::string key);

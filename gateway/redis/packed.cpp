@@ -289,7 +289,7 @@ std::string packed_values(std::string_view json, const std::vector<bytes>& attac
 std::string json_of_packed(std::string_view message) {
   const packed all(message);
   const auto read = socketio::decode_msgpack(packet_with(object_of(all.top())));
-  if (!read) return "null";
+  if (!read) return {};
   // Strings and marks keep all else from looking like this.
   constexpr std::string_view placeholder = R"({"_placeholder":true,"num":)";
   std::string_view rest = std::string_view(read->json).substr(1, read->json.size() - 2);

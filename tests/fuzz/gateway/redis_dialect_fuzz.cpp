@@ -20,7 +20,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (!event) return 0;
   const auto again = redis::read_event(redis::event_text(event->uid, event->image, event->to));
   const auto written = redis::event_text(event->uid, event->image, event->to);
-  GOSSAMER_CHECK(is_json(redis::in_format(redis::format::json, written)));
+  const auto as_json = redis::in_format(redis::format::json, written);
+  GOSSAMER_CHECK(as_json.empty() || is_json(as_json));
   GOSSAMER_CHECK(again && again->image.nsp == event->image.nsp);
   GOSSAMER_CHECK(again->image.attachments == event->image.attachments);
   GOSSAMER_CHECK(again->to.rooms == event->to.rooms && again->to.except == event->to.except);
