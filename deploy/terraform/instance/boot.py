@@ -1,0 +1,165 @@
+#!/usr/bin/python3 -B
+"""The first boot: installs the package, starts the node and completes the launch hook. Reads the module's JSON from stdin."""
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+from typing import Callable, TypeVar
+
+from aws import SETTINGS, Aws, Failure, fetch, metadata
+
+HERE = Path(__file__).resolve().parent
+UNITS = Path('/etc/systemd/system')
+NODE, SOCKET, AGENT = 'gossamer-node.service', 'gossamer-node.socket', 'gossamer-agent.service'
+RETRY_S = 90
+READY_S = 120
+T = TypeVar('T')
+
+
+def say(text: str) -> None:
+    print(f'gossamer boot: {text}', file=sys.stderr, flush=True)
+
+
+def retried(attempt: Callable[[], T]) -> T:
+    end, pause = time.monotonic() + RETRY_S, 1
+    while True:
+        try:
+            return attempt()
+        except Failure as failure:
+            if not failure.may_pass or time.monotonic() + pause > end:
+                raise
+            say(f'{failure}; trying again in {pause} s')
+        time.sleep(pause)
+        pause = min(2 * pause, 15)
+
+
+def run(*command: str) -> str:
+    ended = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False,
+                           env={**os.environ, 'DEBIAN_FRONTEND': 'noninteractive'}, errors='replace', timeout=300)
+    if ended.returncode != 0:
+        raise Failure(f'`{" ".join(command)}` exited with {ended.returncode}:\n{ended.stdout[-2000:]}')
+    return ended.stdout.strip()
+
+
+def write(file: Path, text: str, mode: int = 0o644) -> None:
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.unlink(missing_ok=True)
+    with open(os.open(file, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode), 'wb') as output:
+        output.write(text.encode())
+
+
+def install(package: str) -> None:
+    def attempt() -> None:
+        run('apt-get', '-q', 'update')
+        run('apt-get', '-qy', '-o', 'DPkg::Lock::Timeout=120', '--no-install-recommends', 'install', package)
+
+    retried(attempt)  # the image's own updates may hold apt's locks
+
+
+def install_units(settings: dict[str, str]) -> None:
+    for unit in (NODE, SOCKET, AGENT):
+        shutil.copyfile(HERE / unit, UNITS / unit)
+    write(UNITS / f'{NODE}.d/module.conf', f'[Service]\nTimeoutStopSec={settings["STOP_TIMEOUT_S"]}\n')
+    write(UNITS / f'{SOCKET}.d/module.conf', f'[Socket]\nListenStream={settings["CLIENT_PORT"]}\n')
+    run('systemctl', 'daemon-reload')
+
+
+def tune_kernel(settings: dict[str, str]) -> None:
+    file = Path('/etc/sysctl.d/90-gossamer-instance.conf')
+    ports = ','.join(settings[name] for name in ('CLIENT_PORT', 'CLUSTER_PORT', 'OPS_PORT'))
+    write(file, f'{(HERE / "sysctl.conf").read_text()}net.ipv4.ip_local_reserved_ports = {ports}\n')
+    run('/lib/systemd/systemd-sysctl', str(file))
+
+
+def install_package(aws: Aws) -> None:
+    bucket, key, wanted = (aws.settings[f'PACKAGE_{name}'] for name in ('BUCKET', 'KEY', 'SHA256'))
+    with tempfile.TemporaryDirectory() as folder:
+        package = Path(folder) / 'package.deb'
+        retried(lambda: aws.download(bucket, key, package))
+        found = hashlib.sha256(package.read_bytes()).hexdigest()
+        if found != wanted.lower():
+            raise Failure(f's3://{bucket}/{key} has the SHA-256 {found}, not {wanted}')
+        install(str(package))
+    say(f'installed s3://{bucket}/{key}')
+
+
+def configure_node(aws: Aws, command: list[str], config: str, given: dict[str, str]) -> None:
+    settings = aws.settings
+    defaults = {'GOSSAMER_CLUSTER_LEGACY_LINKS': 'false'}
+    if settings['SERVE_CHAT'] == 'true':
+        defaults |= {'GOSSAMER_WEB_DIR': '/usr/share/gossamer/web', 'GOSSAMER_CLIENT_DIR': '/usr/share/gossamer/client'}
+    fixed = {
+        'GOSSAMER_PORT': settings['CLIENT_PORT'],
+        'GOSSAMER_OPS_LISTEN': f'0.0.0.0:{settings["OPS_PORT"]}',
+        'GOSSAMER_CLUSTER_LISTEN': f'0.0.0.0:{settings["CLUSTER_PORT"]}',
+        'GOSSAMER_CLUSTER_ADVERTISE': retried(lambda: metadata('local-ipv4')),
+        'GOSSAMER_CLUSTER_NAME': retried(lambda: metadata('instance-id')),
+        'GOSSAMER_CLUSTER_LABEL': settings['CLUSTER'],
+        'GOSSAMER_CLUSTER_JOIN': f'exec:{HERE}/seeds.py',
+        'GOSSAMER_CLUSTER_CONTROL_DIR': '/run/gossamer',
+        'GOSSAMER_CLUSTER_STATE_DIR': '/var/lib/gossamer',
+    }
+    if settings['REDIS_URL_PARAMETER']:
+        fixed['GOSSAMER_REDIS'] = retried(lambda: aws.parameter(settings['REDIS_URL_PARAMETER']))
+    for name in sorted(fixed.keys() & given.keys()):
+        say(f'{name} is ignored: the instance sets it')
+    write(SETTINGS.with_name('secret'), retried(lambda: aws.parameter(settings['SECRET_PARAMETER'])), 0o600)
+    write(SETTINGS.with_name('config.toml'), config, 0o600)
+    write(SETTINGS.with_name('node.json'), json.dumps({'command': command, 'environment': defaults | given | fixed}), 0o600)
+
+
+def start_node(settings: dict[str, str]) -> None:
+    run('systemctl', 'enable', '--now', '--no-block', NODE)
+    end, reason = time.monotonic() + READY_S, 'it has no /readyz'
+    while time.monotonic() < end:
+        try:
+            if fetch(f'http://127.0.0.1:{settings["OPS_PORT"]}/readyz') is not None:
+                return
+        except Failure as failure:
+            reason = f'it is not ready after {READY_S} s: {failure}'
+        state = run('systemctl', 'show', '--property=Result,NRestarts', NODE).split()
+        if set(state) != {'Result=success', 'NRestarts=0'}:
+            reason = 'it has exited'
+            break
+        time.sleep(0.5)
+    run('systemctl', 'disable', '--now', SOCKET, NODE)
+    run('journalctl', '--sync')
+    raise Failure(f'the node does not start: {reason}\n' + run('journalctl', '--unit', NODE, '--lines=20', '--output=cat'))
+
+
+def main() -> int:
+    given = json.load(sys.stdin.buffer)
+    write(SETTINGS, json.dumps(given['settings']))
+    aws = Aws(timeout_s=10)
+    result = 'CONTINUE'
+    try:
+        if not shutil.which('curl'):
+            install('curl')
+        install_units(aws.settings)
+        run('systemctl', 'enable', '--now', AGENT)  # early, to complete the termination hook of a failed boot too
+        tune_kernel(aws.settings)
+        install_package(aws)
+        configure_node(aws, given['command'], given['config'], given['environment'])
+        start_node(aws.settings)
+        say('the node is ready')
+    except Exception as error:  # whatever it is, the group must hear of it
+        say(f'FAILED: {error if isinstance(error, Failure) else repr(error)}')
+        result = 'ABANDON'
+    try:
+        retried(lambda: aws.complete('LAUNCH_HOOK', result))
+    except (Failure, OSError) as error:
+        say(f'FAILED: cannot complete the launch hook with {result}: {error}')
+        return 1
+    say(f'completed the launch hook with {result}')
+    return 0 if result == 'CONTINUE' else 1
+
+
+if __name__ == '__main__':
+    sys.exit(main())
