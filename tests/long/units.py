@@ -342,24 +342,26 @@ def remove_cgroups(name):
     until(lambda: all(removed(one / name) for one in own_cgroups()), lambda: f'the cgroup {name} is in use')
 
 
-def main():
+def main(prepare=make_hosts):
+    """Calls `prepare` with a new folder and the package, then runs the tests of the main module in new namespaces."""
+    name = pathlib.Path(sys.argv[0]).name
     if 'TEST_HOSTS' in os.environ:
         sh('mount', '-t', 'tmpfs', 'tmpfs', '/run')  # for the locks and mounts of systemd-nspawn
         return unittest.main(verbosity=2)
     if os.geteuid() != 0:
-        sys.exit('units.py: needs root, for containers')
+        sys.exit(f'{name}: needs root, for containers')
     if not all(map(shutil.which, ('systemd-nspawn', 'ip', 'curl', 'pgrep'))):
         sh('apt-get', '-qq', 'install', '-y', '--no-install-recommends', 'systemd-container', 'iproute2', 'curl', 'procps',
            timeout=1200)
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit('units.py: terminated'))
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(f'{name}: terminated'))
     # Not in /tmp, which may be in memory, or allow no devices.
-    with tempfile.TemporaryDirectory(prefix='gossamer-units-', dir='/var/tmp') as name:
-        folder = pathlib.Path(name)
-        make_hosts(folder, package())
+    with tempfile.TemporaryDirectory(prefix='gossamer-units-', dir='/var/tmp') as made:
+        folder = pathlib.Path(made)
+        prepare(folder, package())
         try:
             unshare = ['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc']
-            return subprocess.run([*unshare, sys.executable, '-B', __file__, *sys.argv[1:]],
-                                  env=os.environ | {'TEST_HOSTS': name}, check=False).returncode
+            return subprocess.run([*unshare, sys.executable, '-B', *sys.argv],
+                                  env=os.environ | {'TEST_HOSTS': made}, check=False).returncode
         finally:
             remove_cgroups(folder.name)
 

@@ -88,9 +88,9 @@ def complete_hook(aws: Aws) -> bool:
 
 def main() -> None:
     aws = Aws(timeout_s=3)
-    if not RETIRED.exists():
-        RETIRED.write_text(wait_for_the_end(aws))
-    say(f'stopping the node: {RETIRED.read_text()}')
+    reason = 'it was stopped before' if RETIRED.exists() else wait_for_the_end(aws)
+    say(f'stopping the node: {reason}')
+    tried(RETIRED.touch)  # a full disk must not prevent the drain
     # The socket first: while systemd holds the port, clients would wait in its backlog instead of being refused.
     for unit in ('gossamer-node.socket', 'gossamer-node.service'):
         subprocess.run(['systemctl', 'stop', unit], check=True)

@@ -64,7 +64,7 @@ class Aws:
         self.settings: dict[str, str] = json.loads(SETTINGS.read_text())
         self.timeout_s = timeout_s
 
-    def request(self, what: str, service: str, path: str, options: list[tuple[str, str]], timeout_s: int = 0) -> str:
+    def request(self, what: str, service: str, path: str, options: list[tuple[str, str]], timeout_s: int = 0) -> bytes:
         region = self.settings['REGION']
         domain = 'amazonaws.com.cn' if region.startswith('cn-') else 'amazonaws.com'
         endpoint = os.environ.get('AWS_ENDPOINT_URL', f'https://{service}.{region}.{domain}').rstrip('/')
@@ -83,31 +83,32 @@ class Aws:
             capture_output=True, check=False)
         if ended.returncode != 0:
             raise Failure(f'{what}: {ended.stderr.decode(errors="replace").strip()}')
-        text, status = ended.stdout[:-3].decode(errors='replace'), int(ended.stdout[-3:])
+        body, status = ended.stdout[:-3], int(ended.stdout[-3:])
         if status != 200:
+            text = body.decode(errors='replace')
             reason = ' '.join(re.sub('<[^>]*>', ' ', text).split())[:200]
             may_pass = status >= 500 or status in (401, 403, 429) or bool(PASSING.search(text))
             raise Failure(f'{what}: status {status} {reason}'.strip(), may_pass)
-        return text
+        return body
 
     def query(self, service: str, action: str, parameters: dict[str, str]) -> ElementTree.Element:
         form = urlencode({'Action': action, 'Version': VERSIONS[service], **parameters}, quote_via=quote)
-        text = self.request(action, service, '/', [('header', 'Content-Type: application/x-www-form-urlencoded'), ('data', form)])
+        body = self.request(action, service, '/', [('header', 'Content-Type: application/x-www-form-urlencoded'), ('data', form)])
         try:
-            return ElementTree.fromstring(text)
+            return ElementTree.fromstring(body)
         except ElementTree.ParseError as error:
             raise Failure(f'{action}: the answer is not XML: {error}') from None
 
     def parameter(self, name: str) -> str:
-        text = self.request(f'GetParameter {name}', 'ssm', '/', [
+        body = self.request(f'GetParameter {name}', 'ssm', '/', [
             ('header', 'Content-Type: application/x-amz-json-1.1'), ('header', 'X-Amz-Target: AmazonSSM.GetParameter'),
             ('data', json.dumps({'Name': name, 'WithDecryption': True}))])
-        return str(json.loads(text)['Parameter']['Value'])
+        return str(json.loads(body)['Parameter']['Value'])
 
-    def download(self, bucket: str, key: str, to: Path) -> None:
+    def download(self, bucket: str, key: str) -> bytes:
         # S3 demands the hash of the request's body, which the curl of Debian 12 does not add.
-        options = [('header', f'X-Amz-Content-Sha256: {hashlib.sha256().hexdigest()}'), ('output', str(to))]
-        self.request(f'cannot download s3://{bucket}/{key}', 's3', quote(f'/{bucket}/{key}'), options, timeout_s=120)
+        options = [('header', f'X-Amz-Content-Sha256: {hashlib.sha256().hexdigest()}')]
+        return self.request(f'cannot download s3://{bucket}/{key}', 's3', quote(f'/{bucket}/{key}'), options, timeout_s=120)
 
     def complete(self, hook: str, result: str) -> None:
         self.query('autoscaling', 'CompleteLifecycleAction', {

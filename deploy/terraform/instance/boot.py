@@ -80,12 +80,13 @@ def tune_kernel(settings: dict[str, str]) -> None:
 
 def install_package(aws: Aws) -> None:
     bucket, key, wanted = (aws.settings[f'PACKAGE_{name}'] for name in ('BUCKET', 'KEY', 'SHA256'))
+    content = retried(lambda: aws.download(bucket, key))
+    found = hashlib.sha256(content).hexdigest()
+    if found != wanted.lower():
+        raise Failure(f's3://{bucket}/{key} has the SHA-256 {found}, not {wanted}')
     with tempfile.TemporaryDirectory() as folder:
         package = Path(folder) / 'package.deb'
-        retried(lambda: aws.download(bucket, key, package))
-        found = hashlib.sha256(package.read_bytes()).hexdigest()
-        if found != wanted.lower():
-            raise Failure(f's3://{bucket}/{key} has the SHA-256 {found}, not {wanted}')
+        package.write_bytes(content)
         install(str(package))
     say(f'installed s3://{bucket}/{key}')
 
