@@ -1,0 +1,106 @@
+# Three nodes behind nginx, with the chat at http://localhost:3000; see docs/containers.md.
+#
+#   docker compose -f deploy/compose.yaml up --build
+#
+# The addresses are fixed, because nginx looks names up only when it starts, and the nodes trust only nginx's address.
+name: gossamer
+
+x-confined: &confined
+  image: gossamer:compose
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+
+x-node: &node
+  <<: *confined
+  pull_policy: never  # the service `secret` builds it
+  restart: unless-stopped
+  depends_on:
+    secret: {condition: service_completed_successfully}
+  volumes: ["secret:/run/secret:ro"]
+  tmpfs: [/tmp]  # for the control socket of `gossamer members`
+  ulimits: {nofile: 65536}
+  stop_grace_period: 20s  # the drain, and 15 s to leave the cluster
+
+x-options: &options
+  GOSSAMER_CLUSTER_JOIN: node1,node2,node3
+  GOSSAMER_CLUSTER_SECRET_FILE: /run/secret/cluster
+  GOSSAMER_CLUSTER_LEGACY_LINKS: "false"
+  GOSSAMER_CLUSTER_EXIT_WHEN_UNWELL: "true"  # Docker restarts a container that exits, but not one that is unhealthy
+  GOSSAMER_TRUSTED_PROXIES: ${NETWORK:-172.29.87}.10
+  GOSSAMER_DRAIN_TIME: "5000"
+
+services:
+  # Generates the cluster's secret once. It lasts as long as the volume.
+  secret:
+    <<: *confined
+    build:
+      context: ..
+      dockerfile: deploy/Dockerfile
+      args: {PACKAGE: "${PACKAGE:-compiled}"}
+    pull_policy: build
+    user: "0:65532"
+    network_mode: none
+    healthcheck: {disable: true}
+    volumes: ["secret:/run/secret"]
+    entrypoint: [sh, -c, "umask 027; test -s /run/secret/cluster || head -c 32 /dev/urandom | base64 > /run/secret/cluster"]
+
+  node1:
+    <<: *node
+    networks: {default: {ipv4_address: "${NETWORK:-172.29.87}.11"}}
+    environment:
+      <<: *options
+      GOSSAMER_CLUSTER_NAME: node1
+      GOSSAMER_HOST: ${NETWORK:-172.29.87}.11
+      GOSSAMER_CLUSTER_LISTEN: ${NETWORK:-172.29.87}.11:7946
+      GOSSAMER_OPS_LISTEN: ${NETWORK:-172.29.87}.11:9464
+
+  node2:
+    <<: *node
+    networks: {default: {ipv4_address: "${NETWORK:-172.29.87}.12"}}
+    environment:
+      <<: *options
+      GOSSAMER_CLUSTER_NAME: node2
+      GOSSAMER_HOST: ${NETWORK:-172.29.87}.12
+      GOSSAMER_CLUSTER_LISTEN: ${NETWORK:-172.29.87}.12:7946
+      GOSSAMER_OPS_LISTEN: ${NETWORK:-172.29.87}.12:9464
+
+  node3:
+    <<: *node
+    networks: {default: {ipv4_address: "${NETWORK:-172.29.87}.13"}}
+    environment:
+      <<: *options
+      GOSSAMER_CLUSTER_NAME: node3
+      GOSSAMER_HOST: ${NETWORK:-172.29.87}.13
+      GOSSAMER_CLUSTER_LISTEN: ${NETWORK:-172.29.87}.13:7946
+      GOSSAMER_OPS_LISTEN: ${NETWORK:-172.29.87}.13:9464
+
+  nginx:
+    image: nginx:1.28
+    restart: unless-stopped
+    depends_on:
+      node1: {condition: service_healthy}
+      node2: {condition: service_healthy}
+      node3: {condition: service_healthy}
+    networks: {default: {ipv4_address: "${NETWORK:-172.29.87}.10"}}
+    ports: ["${PUBLISH:-127.0.0.1:3000}:80"]
+    volumes: ["./nginx/round-robin.conf:/etc/nginx/shipped.conf:ro"]
+    ulimits: {nofile: 65536}
+    stop_signal: SIGTERM  # the image's SIGQUIT would wait for every WebSocket
+    # The shipped file, with the addresses of these nodes.
+    entrypoint:
+      - sh
+      - -c
+      - >-
+        sed 's/server 10\.0\.0\./server ${NETWORK:-172.29.87}.1/' /etc/nginx/shipped.conf > /run/nginx.conf &&
+        exec nginx -c /run/nginx.conf -g 'daemon off;'
+
+networks:
+  default:
+    ipam:
+      config:
+        - subnet: ${NETWORK:-172.29.87}.0/24
+          ip_range: ${NETWORK:-172.29.87}.128/25  # other containers must not take the address of a stopped node
+
+volumes:
+  secret:
