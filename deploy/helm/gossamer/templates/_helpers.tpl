@@ -1,0 +1,42 @@
+{{/* Leaves room for "-peers" in the 63 characters of a service's name, which may have no dots. */}}
+{{- define "gossamer.name" -}}
+{{- $name := contains "gossamer" .Release.Name | ternary .Release.Name (printf "%s-gossamer" .Release.Name) -}}
+{{- $name | replace "." "-" | trunc 57 | trimSuffix "-" -}}
+{{- end }}
+
+{{- define "gossamer.selector" -}}
+app.kubernetes.io/name: gossamer
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "gossamer.labels" -}}
+{{ include "gossamer.selector" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+{{- end }}
+
+{{- define "gossamer.metadata" -}}
+name: {{ include "gossamer.name" . }}
+namespace: {{ .Release.Namespace | quote }}
+labels:
+  {{- include "gossamer.labels" . | nindent 2 }}
+{{- end }}
+
+{{- define "gossamer.image" -}}
+{{- with .Values.image -}}
+{{ .repository }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ .tag | default $.Chart.AppVersion }}{{ end }}
+{{- end -}}
+{{- end }}
+
+{{/* After its drain, a node needs up to 11 s to close connections and to leave the cluster. */}}
+{{- define "gossamer.graceSeconds" -}}
+{{ add .Values.drain.delaySeconds .Values.drain.timeSeconds 15 }}
+{{- end }}
+
+{{/* JSON values are valid TOML. toToml would write whole numbers as 1000.0, which the program refuses. */}}
+{{- define "gossamer.config" -}}
+{{- range $option, $value := .Values.config }}
+{{ $option }} = {{ toJson $value }}
+{{- end }}
+{{- end }}

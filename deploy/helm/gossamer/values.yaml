@@ -1,0 +1,95 @@
+# docs/containers.md describes the chart. values.schema.json refuses unknown keys.
+
+# No image is published: build deploy/Dockerfile and push it to your registry.
+image:
+  repository: gossamer
+  tag: ""  # empty: the chart's appVersion
+  digest: ""  # sha256:...; wins over the tag
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# One node per pod. The autoscaler decides instead, if it is enabled.
+replicaCount: 3
+
+# Options of the program, by their names in docs/reference/options.md. A change replaces the pods.
+# Addresses, the secret and the drain belong to the chart and are refused here.
+config:
+  web_dir: /usr/share/gossamer/web
+  client_dir: /usr/share/gossamer/client
+  cluster_legacy_links: false
+  cluster_exit_when_unwell: true
+
+# For options that are secret, such as GOSSAMER_REDIS. Variables win over `config`.
+env: []
+envFrom: []
+
+# The secret that the nodes share. Without existingSecret, the chart generates one and keeps it across upgrades.
+# That needs Helm to reach the cluster: with `helm template` or Argo CD, set existingSecret.
+clusterSecret:
+  existingSecret: ""
+  key: secret
+
+# The grace period of a pod is the sum of these, plus 15 s.
+drain:
+  delaySeconds: 10  # a stopping node is unready but accepts clients, until the balancers have noticed
+  timeSeconds: 20  # then it closes its clients one after the other
+
+clusterDomain: cluster.local
+
+service:
+  type: ClusterIP
+  port: 80
+  annotations: {}
+
+# A node has a lane per core of its CPU limit, or of the machine. Without a CPU limit, consider config.lanes.
+resources:
+  requests:
+    cpu: 500m
+    memory: 256Mi
+  limits:
+    memory: 1Gi
+
+podDisruptionBudget:
+  enabled: true
+  maxUnavailable: 1
+
+topologySpread:
+  keys: [topology.kubernetes.io/zone, kubernetes.io/hostname]
+  whenUnsatisfiable: ScheduleAnyway
+
+autoscaling:
+  enabled: false
+  minReplicas: 3
+  maxReplicas: 10
+  targetCPUUtilizationPercentage: 60  # of resources.requests.cpu
+  extraMetrics: []  # as in a HorizontalPodAutoscaler
+
+ingress:
+  enabled: false
+  className: ""
+  annotations: {}
+  hosts: []  # empty: any host
+  path: /
+  tlsSecret: ""
+
+# Restricts incoming connections. The cluster port is open only to the pods of this release.
+networkPolicy:
+  enabled: false
+  clientsFrom: []  # peers as in a NetworkPolicy; empty: anybody
+  operatorsFrom: []  # who may read /metrics; empty: nobody
+
+# For the Prometheus operator. The targets get the label job="gossamer".
+serviceMonitor:
+  enabled: false
+  interval: 15s
+  labels: {}
+
+serviceAccountName: ""
+priorityClassName: ""
+podAnnotations: {}
+podLabels: {}
+nodeSelector: {}
+tolerations: []
+affinity: {}
+extraVolumes: []
+extraVolumeMounts: []

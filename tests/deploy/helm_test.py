@@ -1,0 +1,315 @@
+"""deploy/helm/gossamer on a real API server. It has no kubelet, so containers.py runs what the pods describe."""
+
+import base64
+import json
+import os
+import re
+import secrets
+import tempfile
+import unittest
+from pathlib import Path
+
+from containers import (DEPLOY, Case, Container, Image, Process, add_address, attempt, chat, get, kubernetes_tools,
+                        leave_the_network, output_of, run, wait_for)
+
+CHART = DEPLOY / "helm/gossamer"
+PROMETHEUS = [{"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "monitoring"}}}]
+EVERYTHING = {
+    "autoscaling": {"enabled": True, "extraMetrics": [{"type": "Pods", "pods": {
+        "metric": {"name": "gossamer_sessions"}, "target": {"type": "AverageValue", "averageValue": "20k"}}}]},
+    "ingress": {"enabled": True, "className": "nginx", "hosts": ["chat.example", "*.chat.example"], "tlsSecret": "tls",
+                "annotations": {"a": "80"}},
+    "networkPolicy": {"enabled": True, "clientsFrom": [{"ipBlock": {"cidr": "10.0.0.0/8"}}], "operatorsFrom": PROMETHEUS},
+    "serviceMonitor": {"enabled": True, "labels": {"release": "prometheus"}},
+    "podDisruptionBudget": {"maxUnavailable": "25%"},
+    "image": {"digest": "sha256:" + "0" * 64}, "imagePullSecrets": [{"name": "pull"}], "serviceAccountName": "default",
+    "env": [{"name": "GOSSAMER_LANES", "value": "2"}], "envFrom": [{"secretRef": {"name": "redis"}}],
+    "podLabels": {"team": "chat", "app.kubernetes.io/name": "other"}, "podAnnotations": {"a": "1"}, "nodeSelector": {"a": "b"},
+    "tolerations": [{"operator": "Exists"}], "service": {"type": "LoadBalancer", "annotations": {"a": "b"}},
+    "extraVolumes": [{"name": "page", "configMap": {"name": "page"}}],
+    "extraVolumeMounts": [{"name": "page", "mountPath": "/srv"}],
+}
+# Stands in for the definition of the Prometheus operator. It validates nothing.
+SERVICE_MONITORS = {
+    "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
+    "metadata": {"name": "servicemonitors.monitoring.coreos.com"},
+    "spec": {"group": "monitoring.coreos.com", "scope": "Namespaced",
+             "names": {"kind": "ServiceMonitor", "plural": "servicemonitors"},
+             "versions": [{"name": "v1", "served": True, "storage": True, "schema": {
+                 "openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}}]},
+}
+image: Image
+environment: dict
+
+
+def try_tool(*command, given=None):
+    return attempt(*command, input=given if given is None or isinstance(given, str) else json.dumps(given), env=environment)
+
+
+def tool(*command, given=None):
+    return output_of(try_tool(*command, given=given))
+
+
+def start_daemon(folder, *command):
+    (folder / command[0]).mkdir()
+    daemon = Process(folder / command[0], [], command, environment)
+    unittest.addModuleCleanup(daemon.close)
+    return daemon
+
+
+def setUpModule():
+    global image, environment
+    temporary = tempfile.TemporaryDirectory(prefix="gossamer-helm-")
+    unittest.addModuleCleanup(temporary.cleanup)
+    folder = Path(temporary.name)
+    environment = {"PATH": f"{kubernetes_tools()}:{os.environ['PATH']}", "HOME": str(folder), "KUBECONFIG": f"{folder}/config"}
+    image = Image()
+    leave_the_network()
+
+    token, key = secrets.token_hex(), folder / "accounts.key"
+    run("openssl", "genrsa", "-out", key, "2048")
+    (folder / "tokens.csv").write_text(f"{token},admin,1,system:masters\n")
+    (folder / "config").write_text(json.dumps({
+        "apiVersion": "v1", "kind": "Config", "current-context": "test",
+        "clusters": [{"name": "test", "cluster": {"server": "https://127.0.0.1:6443",
+                                                  "certificate-authority": f"{folder}/certs/apiserver.crt"}}],
+        "users": [{"name": "test", "user": {"token": token}}],
+        "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}]}))
+    (folder / "config").chmod(0o600)
+    start_daemon(folder, "etcd", f"--data-dir={folder}/data", "--unsafe-no-fsync", "--listen-peer-urls=http://127.0.0.1:2380",
+                 "--listen-client-urls=http://127.0.0.1:2379", "--advertise-client-urls=http://127.0.0.1:2379")
+    server = start_daemon(
+        folder, "kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", f"--cert-dir={folder}/certs",
+        "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none",
+        "--service-cluster-ip-range=10.96.0.0/24", f"--token-auth-file={folder}/tokens.csv", "--authorization-mode=RBAC",
+        "--service-account-issuer=test", f"--service-account-key-file={key}", f"--service-account-signing-key-file={key}")
+    server.wait_for("it is ready", lambda: get("127.0.0.1", 6443, "/")[0] and
+                    try_tool("kubectl", "get", "--raw", "/readyz").returncode == 0, 300)
+    start_daemon(folder, "kube-controller-manager", f"--kubeconfig={folder}/config", "--leader-elect=false", "--secure-port=0",
+                 "--controllers=deployment,replicaset,serviceaccount,endpointslice")
+    tool("kubectl", "create", "-f", "-", given=SERVICE_MONITORS)
+    tool("kubectl", "wait", "--for=condition=Established", "--timeout=100s", "crd", SERVICE_MONITORS["metadata"]["name"])
+
+
+def selects(selector, thing):
+    return selector.items() <= thing["metadata"]["labels"].items()
+
+
+class Values(Case):
+    def test_lint(self):
+        for values in ({}, EVERYTHING):
+            self.assertIn("0 chart(s) failed", tool("helm", "lint", "--strict", CHART, "-f", "-", given=values))
+
+    def test_a_refusal_names_the_value(self):
+        for setting, name in (
+                ("replicaCount=-1", "replicaCount"), ("replicas=3", "replicas"), ("drain.timeSeconds=20s", "drain/timeSeconds"),
+                ("drain.time=5", "'time'"), ("drain.delaySeconds=null", "delaySeconds"), ("service.port=70000", "service/port"),
+                ("image.digest=latest", "image/digest"), ("config.drain_time=90000", "config/drain_time"),
+                ("config.cluster_secret=0123456789abcdef", "config/cluster_secret"), ("config.pingInterval=1", "pingInterval"),
+                ("config.cookie.name=io", "config/cookie"), ("podDisruptionBudget.maxUnavailable=half", "maxUnavailable"),
+                ("autoscaling.enabled=true,autoscaling.minReplicas=11", "autoscaling.minReplicas"),
+                ("autoscaling.enabled=true,resources.requests=null", "resources.requests.cpu"),
+                ("networkPolicy.enabled=true,serviceMonitor.enabled=true", "networkPolicy.operatorsFrom")):
+            with self.subTest(setting):
+                done = try_tool("helm", "template", CHART, "--set", setting)
+                self.assertEqual(done.returncode, 1)
+                self.assertIn(name, done.stderr)
+
+    def test_the_grace_period_and_liveness_outwait_the_drain(self):
+        for delay, time in ((0, 0), (10, 20), (7, 7200)):
+            text = tool("helm", "template", CHART, "-f", "-", given={"drain": {"delaySeconds": delay, "timeSeconds": time}})
+            self.assertIn(f"- --drain-delay={delay * 1000}\n", text)
+            self.assertIn(f"- --drain-time={time * 1000}\n", text)
+            self.assertIn(f"terminationGracePeriodSeconds: {delay + time + 15}\n", text)
+            period, failures = re.search(r"livenessProbe:.*?periodSeconds: (\d+).*?failureThreshold: (\d+)", text, re.S).groups()
+            self.assertGreaterEqual(int(period) * (int(failures) - 1), delay + time + 15)
+
+
+class Releases(Case):
+    def setUp(self):
+        self.namespace = f"test-{secrets.token_hex(4)}"
+        labels = {f"pod-security.kubernetes.io/{mode}": "restricted" for mode in ("enforce", "warn")}
+        tool("kubectl", "create", "-f", "-",
+             given={"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": self.namespace, "labels": labels}})
+
+    def helm(self, *arguments):
+        return tool("helm", "-n", self.namespace, *arguments)
+
+    def deploy(self, verb, values, release="chat"):
+        return tool("helm", "-n", self.namespace, verb, release, CHART, "-f", "-", given=values)
+
+    def kubectl(self, *arguments, given=None):
+        return tool("kubectl", "-n", self.namespace, *arguments, given=given)
+
+    def read(self, kind, name="chat-gossamer"):
+        return json.loads(self.kubectl("get", kind, name, "-o", "json"))
+
+    def all(self, kinds):
+        return json.loads(self.kubectl("get", kinds, "-l", "app.kubernetes.io/managed-by=Helm", "-o", "json"))["items"]
+
+    def pods(self, count):
+        return wait_for(f"{count} pods", lambda: len(found := self.all("pods")) == count and found, 120)
+
+    def dry_run(self, manifests):
+        return try_tool("kubectl", "-n", self.namespace, "create", "--dry-run=server", "--warnings-as-errors", "-f", "-",
+                        given=manifests)
+
+    def test_the_secret_survives_upgrades_and_a_rollback(self):
+        self.deploy("install", {})
+        secret, template = self.read("secret")["data"]["secret"], self.read("deployment")["spec"]["template"]
+        self.assertGreaterEqual(len(base64.b64decode(secret)), 32)
+
+        self.deploy("upgrade", {"config": {"ping_interval": 10000}})
+        self.assertEqual(self.read("secret")["data"], {"secret": secret})
+        self.assertIn("ping_interval = 10000\n", self.read("configmap")["data"]["gossamer.toml"])
+        self.assertNotEqual(self.read("deployment")["spec"]["template"], template, "a new configuration replaces the pods")
+        self.deploy("upgrade", {"clusterSecret": {"key": "renamed"}})
+        self.assertEqual(self.read("secret")["data"], {"renamed": secret})
+
+        self.helm("rollback", "chat", "1")
+        self.assertEqual(self.read("secret")["data"], {"secret": secret})
+        self.assertEqual(self.read("deployment")["spec"]["template"], template)
+        self.assertNotIn("ping_interval", self.read("configmap")["data"]["gossamer.toml"])
+
+        self.helm("uninstall", "chat")
+        self.assertEqual(self.all("deployments,services,secrets,configmaps,poddisruptionbudgets"), [])
+        self.deploy("install", {})
+        self.assertNotEqual(self.read("secret")["data"]["secret"], secret)
+
+    def test_an_existing_secret_is_mounted_and_none_is_made(self):
+        self.deploy("install", {"clusterSecret": {"existingSecret": "mine", "key": "word"}})
+        self.assertEqual(self.all("secrets"), [])
+        volumes = self.read("deployment")["spec"]["template"]["spec"]["volumes"]
+        self.assertEqual([(one["secret"]["secretName"], one["secret"]["items"][0]["key"]) for one in volumes if "secret" in one],
+                         [("mine", "word")])
+
+    def test_restricted_admits_every_object(self):
+        for release, values in (("chat", EVERYTHING), ("a." + "b" * 51, {"ingress": {"enabled": True}})):
+            manifests = self.deploy("template", values, release)
+            self.assertIn("deployment.apps/", output_of(self.dry_run(manifests)))
+        # Helm itself only warns of a violation. This shows that the dry run does refuse one.
+        refused = self.dry_run(manifests.replace("allowPrivilegeEscalation: false", "allowPrivilegeEscalation: true"))
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn("restricted", refused.stderr)
+
+    def test_the_optional_objects_select_the_pods(self):
+        self.deploy("install", EVERYTHING)
+        (pod,) = self.pods(1)  # no autoscaler runs here, and the chart must leave the number to it
+        ports = {port["name"]: (port["containerPort"], port["protocol"]) for port in pod["spec"]["containers"][0]["ports"]}
+        services = self.all("services")
+        for service in services:
+            self.assertTrue(selects(service["spec"]["selector"], pod))
+        self.assertEqual([port["targetPort"] for port in self.read("service")["spec"]["ports"]], ["http"])
+        self.assertTrue(selects(self.read("pdb")["spec"]["selector"]["matchLabels"], pod))
+        self.assertEqual([selects(one["labelSelector"]["matchLabels"], pod) for one in pod["spec"]["topologySpreadConstraints"]],
+                         [True, True])
+        self.assertEqual(self.read("hpa")["spec"]["scaleTargetRef"]["name"], self.read("deployment")["metadata"]["name"])
+        self.assertEqual([rule["http"]["paths"][0]["backend"]["service"] for rule in self.read("ingress")["spec"]["rules"]],
+                         [{"name": "chat-gossamer", "port": {"name": "http"}}] * 2)
+
+        policy = self.read("networkpolicy")["spec"]
+        self.assertTrue(selects(policy["podSelector"]["matchLabels"], pod))
+        allowed = {(port["port"], port["protocol"]): rule["from"] for rule in policy["ingress"] for port in rule["ports"]}
+        self.assertEqual(allowed, {
+            ports["http"]: EVERYTHING["networkPolicy"]["clientsFrom"], ports["ops"]: PROMETHEUS,
+            ports["cluster-tcp"]: [{"podSelector": policy["podSelector"]}],
+            ports["cluster-udp"]: [{"podSelector": policy["podSelector"]}]})
+
+        monitor = self.read("servicemonitor")["spec"]
+        (scraped,) = [service for service in services if selects(monitor["selector"]["matchLabels"], service)]
+        self.assertEqual(scraped["metadata"]["labels"][monitor["jobLabel"]], "gossamer")
+        self.assertIn(monitor["endpoints"][0]["port"], [port["name"] for port in scraped["spec"]["ports"]])
+
+    def volume(self, volume, group):
+        """The folder that a kubelet would make."""
+        folder = self.folder()
+        os.chown(folder, 0, group)
+        folder.chmod(0o2777)
+        if "configMap" in volume:
+            mode, files = volume["configMap"]["defaultMode"], self.read("configmap", volume["configMap"]["name"])["data"]
+        elif "secret" in volume:
+            mode, data = volume["secret"]["defaultMode"], self.read("secret", volume["secret"]["secretName"])["data"]
+            files = {item["path"]: base64.b64decode(data[item["key"]]).decode() for item in volume["secret"]["items"]}
+        else:
+            self.assertIn("emptyDir", volume)
+            return folder
+        (folder / "..data").mkdir()
+        for name, text in files.items():
+            (folder / "..data" / name).write_text(text)
+            (folder / "..data" / name).chmod(mode)
+            (folder / name).symlink_to(f"..data/{name}")
+        return folder
+
+    def start_pod(self, pod, address, hosts="", alone=True):
+        """Pods that are not alone share the test's network, so they listen on their own address instead of on all."""
+        add_address(address)
+        spec, (container,) = pod["spec"], pod["spec"]["containers"]
+        fields = {"status.podIP": address, "metadata.name": pod["metadata"]["name"]}
+        variables = {one["name"]: fields[one["valueFrom"]["fieldRef"]["fieldPath"]] for one in container["env"]}
+        arguments = [re.sub(r"\$\((\w+)\)", lambda found: variables[found[1]], word) for word in container["args"]]
+        if not alone:
+            arguments = [word.replace("[::]", address) for word in arguments]
+        security = spec["securityContext"]
+        volumes = {one["name"]: self.volume(one, security["fsGroup"]) for one in spec["volumes"]}
+        mounts = {one["mountPath"]: (volumes[one["name"]], not one.get("readOnly")) for one in container["volumeMounts"]}
+        return self.start(Container, image, arguments, variables, {"/etc/hosts": hosts}, mounts,
+                          f"{security['runAsUser']}:{security['runAsGroup']}", container.get("command"))
+
+    @staticmethod
+    def probe(pod, address, kind):
+        (container,) = pod["spec"]["containers"]
+        request = container[f"{kind}Probe"]["httpGet"]
+        (port,) = [one["containerPort"] for one in container["ports"] if one["name"] == request["port"]]
+        return get(address, port, request["path"])[0]
+
+    def test_a_pod_serves_with_its_options_on_ipv4_and_ipv6(self):
+        options = {"max_http_buffer_size": 2000000, "send_cap_bytes": 10**12, "cookie": True, "redis_key": 'a "b" <c> \\ é',
+                   "trusted_proxies": ["10.0.0.0/8", "fd00::/8"]}
+        self.deploy("install", {"replicaCount": 1, "config": options, "drain": {"delaySeconds": 0}})
+        (pod,) = self.pods(1)
+        for address in ("10.244.0.1", "fd00::1"):
+            with self.subTest(address):
+                node = self.start_pod(pod, address)
+                node.wait_for("it is ready", lambda address=address: self.probe(pod, address, "readiness") == 200)
+                self.assertEqual([self.probe(pod, address, kind) for kind in ("startup", "liveness")], [200, 200])
+                self.assertIn("<html", get("127.0.0.1", 3000, "/")[1], "kubectl port-forward connects to loopback")
+                printed = node.execute("gossamer", "--print-config").stdout
+                for option, value in options.items():
+                    self.assertIn(f"\n{option} = {json.dumps(value, ensure_ascii=False)}", printed)
+                node.terminate()
+                self.assertEqual(node.exit_code(), 0, node.log())
+
+    def test_pods_find_each_other_by_the_headless_service(self):
+        self.deploy("install", {"config": {"lanes": 1}, "drain": {"delaySeconds": 5, "timeSeconds": 1}})
+        pods = {f"10.244.1.{number}": pod for number, pod in enumerate(self.pods(3), 1)}
+        for address, pod in pods.items():
+            self.kubectl("patch", "pod", pod["metadata"]["name"], "--subresource=status", "--type=merge", "-p",
+                         json.dumps({"status": {"podIP": address, "podIPs": [{"ip": address}]}}))
+
+        # The cluster's DNS answers with the ready endpoints of a headless service. None of these pods is ready.
+        (service,) = [one["metadata"]["name"] for one in self.all("services") if one["spec"]["clusterIP"] == "None"]
+
+        def published():
+            slices = [one for one in self.all("endpointslices") if selects({"kubernetes.io/service-name": service}, one)]
+            found = [end["addresses"][0] for one in slices for end in one["endpoints"] or [] if end["conditions"]["ready"]]
+            return len(found) == 3 and found
+
+        name = f"{service}.{self.namespace}.svc.cluster.local"
+        hosts = "".join(f"{address} {name}\n" for address in wait_for("endpoints", published))
+        nodes = {address: self.start_pod(pod, address, hosts, alone=False) for address, pod in pods.items()}
+        names = sorted(pod["metadata"]["name"] for pod in pods.values())
+        for address, node in nodes.items():
+            node.wait_for("it is ready", lambda address=address: self.probe(pods[address], address, "readiness") == 200)
+            node.wait_for("it has links to all", lambda node=node: node.linked_members() == names)
+        self.assertEqual(chat(*(f"http://{address}:3000" for address in pods)), 9)
+
+        address, node = nodes.popitem()
+        node.terminate()
+        node.wait_for("it is unready", lambda: self.probe(pods[address], address, "readiness") == 503)
+        self.assertEqual(get(address, 3000, "/")[0], 200)
+        self.assertEqual(node.exit_code(pods[address]["spec"]["terminationGracePeriodSeconds"]), 0, node.log())
+        self.assertEqual(chat(*(f"http://{address}:3000" for address in nodes)), 6)
+
+
+if __name__ == "__main__":
+    unittest.main()
