@@ -1,0 +1,88 @@
+"""The Dockerfile, compose.yaml and the chart agree with the program and with each other. Needs no tools."""
+
+import json
+import re
+import unittest
+from pathlib import Path
+
+REPOSITORY = Path(__file__).resolve().parents[2]
+CHART = "deploy/helm/gossamer"
+
+
+def read(name):
+    return (REPOSITORY / name).read_text()
+
+
+def find(pattern, text):
+    found = re.findall(pattern, text, re.M)
+    assert found, f"nothing matches {pattern}"
+    return found
+
+
+def default_values():
+    """The keys of values.yaml, each with the keys below it."""
+    return {key: re.findall(r"^  (\w+):", below, re.M)
+            for key, below in find(r"^(\w+):.*\n((?:  .*\n)*)", read(f"{CHART}/values.yaml"))}
+
+
+OPTIONS = dict(find(r"^\| `(\w+)` \| `(.*?)` \|", read("docs/reference/options.md")))
+DOCKERFILE = read("deploy/Dockerfile")
+COMPOSE = read("deploy/compose.yaml")
+DEPLOYMENT = read(f"{CHART}/templates/deployment.yaml")
+SCHEMA = json.loads(read(f"{CHART}/values.schema.json"))["properties"]
+FLAGS = {name.replace("-", "_"): value for name, value in find(r"^ +- --([\w-]+)=(.*)", DEPLOYMENT)}
+
+
+class Containers(unittest.TestCase):
+    def test_every_option_exists(self):
+        variables = find(r"\bGOSSAMER_([A-Z_]+)", DOCKERFILE + COMPOSE + read(f"{CHART}/values.yaml"))
+        used = {*map(str.lower, variables), *FLAGS, *default_values()["config"], *SCHEMA["config"]["properties"]}
+        self.assertEqual(used - OPTIONS.keys(), {"config"})
+
+    def test_the_image_knows_the_default_addresses(self):
+        self.assertEqual(find(r"^EXPOSE (\d+)", DOCKERFILE), [OPTIONS["port"]])
+        self.assertEqual(find(r"GOSSAMER_OPS_LISTEN:-(.*?)\}", DOCKERFILE), [json.loads(OPTIONS["ops_listen"])])
+
+    def test_the_chart_and_the_image_have_the_same_user_and_folders(self):
+        ((user, group),) = find(r"^USER ([1-9]\d*):([1-9]\d*)$", DOCKERFILE)
+        self.assertEqual(find(r"(?:runAsUser|runAsGroup|fsGroup): (\d+)", DEPLOYMENT), [user, group, group])
+        self.assertEqual(find(r'user: "0:(\d+)"', COMPOSE), [group])
+        self.assertEqual(find(r'(\w+_dir) = "(.*?)"', DOCKERFILE), find(r"^  (\w+_dir): (.*)", read(f"{CHART}/values.yaml")))
+
+    def test_the_context_has_every_folder_of_the_build(self):
+        (folders,) = find(r"^foreach\(folder([^)]*)\)", read("CMakeLists.txt"))
+        needed = {folder.split("/")[0] for folder in folders.split()} | {"cmake", "deploy", "examples"}
+        self.assertEqual(needed - set(find(r"^!(.*)", read("deploy/Dockerfile.dockerignore"))), set())
+
+    def test_compose_turns_the_shipped_servers_into_its_nodes(self):
+        (source,) = find(r'"\./(nginx/[\w.-]+):', COMPOSE)
+        ((old, new),) = find(r"sed 's/(.*?)/(.*?)/'", COMPOSE)
+        servers = find(r"^ +server (\S+) max_fails", re.sub(old, new, read(f"deploy/{source}")))
+        self.assertEqual(servers, [f"{host}:{OPTIONS['port']}" for host in find(r"GOSSAMER_HOST: (.*)", COMPOSE)])
+
+    def test_compose_outwaits_the_drain(self):
+        (drain,), (grace,) = find(r'GOSSAMER_DRAIN_TIME: "(\d+)"', COMPOSE), find(r"stop_grace_period: (\d+)s", COMPOSE)
+        self.assertGreaterEqual(int(grace), int(drain) / 1000 + 15)
+
+    def test_the_chart_has_the_version_of_the_program(self):
+        self.assertEqual(find(r'^appVersion: "(.*)"', read(f"{CHART}/Chart.yaml")),
+                         find(r"^project\(gossamer VERSION (\S+)", read("CMakeLists.txt")))
+
+    def test_the_schema_has_the_keys_of_the_values(self):
+        values = default_values()
+        self.assertEqual(SCHEMA.keys() - {"global"}, values.keys())
+        for key, rule in SCHEMA.items():
+            if rule.get("additionalProperties") is False:
+                self.assertEqual(sorted(rule["properties"]), sorted(values[key]), key)
+
+    def test_the_schema_refuses_options_that_a_flag_would_override(self):
+        refused = {option for option, rule in SCHEMA["config"]["properties"].items() if rule is False}
+        self.assertEqual(FLAGS.keys() - refused, {"config"})
+
+    def test_the_manual_names_every_object_of_the_values(self):
+        manual = read("docs/containers.md")
+        self.assertEqual([key for key, below in default_values().items() if below and f"`{key}" not in manual], [])
+
+
+if __name__ == "__main__":
+    unittest.main()
