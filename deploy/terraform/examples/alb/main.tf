@@ -1,0 +1,45 @@
+# The chat behind an Application Load Balancer with HTTPS. Nodes take the clients' addresses from X-Forwarded-For.
+
+provider "aws" {
+  region = var.region
+}
+
+module "vpc" {
+  source = "../vpc"
+
+  name = var.name
+}
+
+module "gossamer" {
+  source = "../.."
+
+  name                = var.name
+  package             = var.package
+  serve_chat          = true
+  redis_url_parameter = one(aws_ssm_parameter.redis_url[*].name)
+
+  vpc_id              = module.vpc.id
+  node_subnet_ids     = module.vpc.node_subnet_ids
+  balancer_subnet_ids = module.vpc.balancer_subnet_ids
+  public_ips          = true
+
+  balancer        = "application"
+  certificate_arn = var.certificate_arn
+  client_cidrs    = var.client_cidrs
+
+  connections_per_node = 20000
+}
+
+resource "aws_route53_record" "chat" {
+  count = var.zone_id == null ? 0 : 1
+
+  zone_id = var.zone_id
+  name    = var.domain_name
+  type    = "A"
+
+  alias {
+    name                   = module.gossamer.dns_name
+    zone_id                = module.gossamer.zone_id
+    evaluate_target_health = false
+  }
+}

@@ -1,0 +1,110 @@
+# The package, the secret, and what an instance is told at boot.
+
+data "aws_partition" "current" {}
+data "aws_region" "current" {}
+data "aws_caller_identity" "current" {}
+
+locals {
+  alb          = var.balancer == "application"
+  region       = data.aws_region.current.region
+  architecture = endswith(var.package, "_arm64.deb") ? "arm64" : "amd64"
+  tags         = merge({ Name = var.name }, var.tags)
+
+  client_port  = 3000
+  cluster_port = 7946
+  ops_port     = 9464
+
+  launch_hook    = "launch"
+  terminate_hook = "drain"
+  package_sha256 = filesha256(var.package)
+
+  # The balancer, the security groups and the instance depend on these options, or they hold secrets.
+  managed_options = [
+    "host", "port", "listen", "ops_listen", "proxy_protocol", "trusted_proxies", "redis",
+    "drain_delay", "drain_time", "ping_interval", "ping_timeout", "keep_alive_timeout",
+    "cluster_listen", "cluster_join", "cluster_label", "cluster_name", "cluster_advertise",
+    "cluster_secret", "cluster_secret_file", "cluster_control_dir", "cluster_state_dir",
+  ]
+
+  settings = {
+    REGION              = local.region
+    CLUSTER             = var.name
+    GROUP_NAME          = var.name
+    LAUNCH_HOOK         = local.launch_hook
+    TERMINATE_HOOK      = local.terminate_hook
+    TARGET_GROUP_ARNS   = aws_lb_target_group.nodes.arn
+    PACKAGE_BUCKET      = aws_s3_object.package.bucket
+    PACKAGE_KEY         = aws_s3_object.package.key
+    PACKAGE_SHA256      = local.package_sha256
+    SECRET_PARAMETER    = aws_ssm_parameter.secret.name
+    REDIS_URL_PARAMETER = var.redis_url_parameter == null ? "" : var.redis_url_parameter
+    CLIENT_PORT         = tostring(local.client_port)
+    CLUSTER_PORT        = tostring(local.cluster_port)
+    OPS_PORT            = tostring(local.ops_port)
+    LATE_ARRIVALS_S     = tostring(local.late_arrivals)
+    STOP_TIMEOUT_S      = tostring(local.stop_timeout)
+    PUBLISH_CONNECTIONS = tostring(var.connections_per_node != null)
+    SERVE_CHAT          = tostring(var.serve_chat)
+  }
+
+  environment = merge(
+    var.environment,
+    {
+      GOSSAMER_DRAIN_DELAY        = tostring(local.drain_delay * 1000)
+      GOSSAMER_DRAIN_TIME         = tostring(var.drain_seconds * 1000)
+      GOSSAMER_PING_INTERVAL      = tostring(var.ping_interval_seconds * 1000)
+      GOSSAMER_PING_TIMEOUT       = tostring(var.ping_timeout_seconds * 1000)
+      GOSSAMER_KEEP_ALIVE_TIMEOUT = tostring(local.keep_alive * 1000)
+    },
+    # An NLB keeps the client's address and adds no header, so nobody is trusted behind it.
+    local.alb ? { GOSSAMER_TRUSTED_PROXIES = join(",", data.aws_subnet.balancer[*].cidr_block) } : {},
+  )
+
+  user_data = base64gzip(templatefile("${path.module}/user_data.sh.tftpl", {
+    settings    = local.settings
+    command     = var.command
+    config      = var.config
+    environment = local.environment
+    files = {
+      for name in fileset("${path.module}/instance", "*") : name => file("${path.module}/instance/${name}") if name != "README.md"
+    }
+  }))
+}
+
+# uuid() takes 128 bits from the system's secure generator, and only during the apply. value_wo is write-only, so the secret is in
+# no plan or state. An ephemeral password would do the same, but `terraform test` cannot mock a module that has one.
+resource "aws_ssm_parameter" "secret" {
+  name        = "/gossamer/${var.name}/cluster-secret"
+  description = "The secret that the nodes of a gossamer cluster share"
+  type        = "SecureString"
+  tags        = local.tags
+
+  value_wo         = replace("${uuid()}${uuid()}", "-", "")
+  value_wo_version = 1 # written once: nodes with another secret would form a second cluster
+}
+
+resource "aws_s3_bucket" "packages" {
+  bucket_prefix = "${var.name}-"
+  force_destroy = true
+  tags          = local.tags
+}
+
+resource "aws_s3_bucket_public_access_block" "packages" {
+  bucket                  = aws_s3_bucket.packages.id
+  block_public_acls       = true
+  block_public_policy     = true
+  ignore_public_acls      = true
+  restrict_public_buckets = true
+}
+
+# The hash is in the key, and so in the user data: another package makes another launch template, which starts a refresh.
+resource "aws_s3_object" "package" {
+  bucket                 = aws_s3_bucket_public_access_block.packages.bucket
+  key                    = "packages/${local.package_sha256}.deb"
+  source                 = var.package
+  server_side_encryption = "AES256"
+
+  lifecycle {
+    create_before_destroy = true
+  }
+}

@@ -1,0 +1,140 @@
+# Plans with a mocked provider: they need no account and contact nothing.
+
+mock_provider "aws" {
+  source          = "./tests/mocks"
+  override_during = plan
+}
+
+variables {
+  package             = "tests/stub_amd64.deb"
+  vpc_id              = "vpc-1"
+  node_subnet_ids     = ["subnet-1", "subnet-2"]
+  balancer_subnet_ids = ["subnet-3", "subnet-4"]
+}
+
+run "defaults" {
+  command = plan
+
+  assert {
+    condition     = output.timeouts.deregistration_delay == 220 && output.timeouts.hook_timeout == 280
+    error_message = "The times differ from those in docs/aws.md."
+  }
+
+  assert {
+    condition     = !contains(keys(local.environment), "GOSSAMER_TRUSTED_PROXIES")
+    error_message = "Behind an NLB, a client could claim any address."
+  }
+
+  assert {
+    condition     = !strcontains(aws_iam_role_policy.node.policy, "cloudwatch") && length(aws_autoscaling_policy.connections) == 0
+    error_message = "Scaling on connections is not off by default."
+  }
+
+  assert {
+    condition     = aws_autoscaling_group.nodes.launch_template[0].version == "7"
+    error_message = "The group must name the template's version, or a new package starts no refresh."
+  }
+
+  assert {
+    condition = alltrue([
+      aws_autoscaling_group.nodes.instance_refresh[0].preferences[0].min_healthy_percentage == 100,
+      aws_autoscaling_group.nodes.instance_maintenance_policy[0].min_healthy_percentage == 100,
+      aws_autoscaling_group.nodes.default_instance_warmup > 0,
+    ])
+    error_message = "A new node must be in service before an old one stops."
+  }
+}
+
+run "own_program_with_a_long_drain_behind_an_alb" {
+  command = plan
+
+  variables {
+    balancer              = "application"
+    certificate_arn       = "arn:aws:acm:eu-west-1:123456789012:certificate/1"
+    command               = ["/usr/bin/game", "--level", "2"]
+    environment           = { GAME_MODE = "duel" }
+    redis_url_parameter   = "/game/redis"
+    ops_cidrs             = ["10.0.8.0/24"]
+    ami_id                = "ami-0123456789abcdef0"
+    drain_seconds         = 3000
+    late_arrival_seconds  = 300
+    ping_interval_seconds = 1800
+    ping_timeout_seconds  = 1800
+  }
+
+  assert {
+    condition     = aws_lb_target_group.nodes.deregistration_delay == "3340" && aws_autoscaling_lifecycle_hook.drain.heartbeat_timeout == 3400
+    error_message = "The deregistration and the hook do not follow the drain."
+  }
+
+  assert {
+    condition     = aws_lb.this.idle_timeout == 3615 && local.environment.GOSSAMER_KEEP_ALIVE_TIMEOUT == "3630000"
+    error_message = "The idle timeout is not between the heartbeat and the nodes' keep-alive."
+  }
+
+  assert {
+    condition     = local.environment.GAME_MODE == "duel" && local.environment.GOSSAMER_DRAIN_TIME == "3000000"
+    error_message = "The node lacks a variable."
+  }
+
+  assert {
+    condition     = strcontains(aws_iam_role_policy.node.policy, "arn:aws:ssm:eu-west-1:123456789012:parameter/game/redis")
+    error_message = "Nodes may not read the URL of Redis."
+  }
+
+  assert {
+    condition     = aws_vpc_security_group_ingress_rule.operators["10.0.8.0/24"].to_port == 9464
+    error_message = "Operators do not reach their port."
+  }
+}
+
+run "spot_on_arm" {
+  command = plan
+
+  variables {
+    package       = "tests/stub_arm64.deb"
+    spot          = { other_types = ["m7g.large"] }
+    drain_seconds = 80
+  }
+
+  assert {
+    condition     = local.agent_poll + output.timeouts.stop_timeout < 120
+    error_message = "The longest drain does not fit into a spot notice."
+  }
+
+  assert {
+    condition     = aws_autoscaling_group.nodes.mixed_instances_policy[0].launch_template[0].override[*].instance_type == tolist(["c7g.large", "m7g.large"])
+    error_message = "The group has the wrong instance types."
+  }
+
+  assert {
+    condition     = one(data.aws_ami.debian.filter).values == toset(["debian-12-arm64-*"])
+    error_message = "The image does not match the package."
+  }
+
+  assert {
+    condition     = output.package_sha256 != run.defaults.package_sha256 && strcontains(aws_s3_object.package.key, output.package_sha256)
+    error_message = "Another package must get another key."
+  }
+}
+
+run "drain_too_long_for_spot" {
+  command = plan
+
+  variables {
+    spot          = {}
+    drain_seconds = 81
+  }
+
+  expect_failures = [var.drain_seconds]
+}
+
+run "user_data_too_large" {
+  command = plan
+
+  variables {
+    config = join("\n", [for line in range(400) : "# ${sha512(line)}"])
+  }
+
+  expect_failures = [aws_launch_template.node]
+}

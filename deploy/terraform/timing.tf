@@ -1,0 +1,30 @@
+# Every timeout that depends on the drain or the heartbeat, in seconds.
+
+locals {
+  check_interval = 5
+  check_timeout  = 3
+  check_failures = 2
+  agent_poll     = 5  # how often an instance asks whether it must stop
+  leave_time     = 15 # after the drain, a node hands over its last messages and exits
+  boot_timeout   = 600
+
+  # An NLB may open connections to a target for two minutes after its deregistration has begun.
+  late_arrivals = coalesce(var.late_arrival_seconds, local.alb ? 10 : 120)
+
+  # An unready node accepts clients until the health check has taken it out.
+  drain_delay    = local.check_interval * (local.check_failures + 1)
+  stop_timeout   = local.drain_delay + var.drain_seconds + local.leave_time
+  spot_drain_max = 120 - 2 * local.agent_poll - local.drain_delay - local.leave_time
+
+  # The balancer cuts connections when deregistration ends, so the whole drain must fit into it.
+  deregistration_delay = 2 * local.agent_poll + local.late_arrivals + local.stop_timeout
+
+  # Long enough even if the hook's clock starts with the deregistration, not after it.
+  hook_timeout = local.deregistration_delay + 60
+
+  # The heartbeat finds a dead client before the balancer does. An ALB must close an idle connection to a node before the node
+  # does, or it answers 502. An NLB forgets an idle flow silently, so there the node must be first.
+  silence      = var.ping_interval_seconds + var.ping_timeout_seconds + 15
+  keep_alive   = local.silence + 15
+  idle_timeout = local.alb ? local.silence : max(350, local.keep_alive + 15)
+}

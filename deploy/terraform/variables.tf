@@ -1,0 +1,346 @@
+# What runs
+
+variable "name" {
+  description = "Name of the cluster and its resources; unique in the account and region."
+  type        = string
+  default     = "gossamer"
+  nullable    = false
+
+  validation {
+    condition     = can(regex("^[a-z]([a-z0-9-]{0,30}[a-z0-9])?$", var.name)) && !startswith(var.name, "internal-")
+    error_message = "name must be up to 32 of a-z, 0-9 and -, begin with a letter, and neither end in - nor begin with internal-."
+  }
+}
+
+variable "package" {
+  description = "Path of the .deb for Debian 12. A name that ends in _arm64.deb selects Arm instances."
+  type        = string
+  nullable    = false
+
+  validation {
+    condition     = endswith(var.package, ".deb") && try(fileexists(var.package), false)
+    error_message = "package must be the path of a .deb file that exists; deploy/package.sh builds one."
+  }
+}
+
+variable "command" {
+  description = "The program in the package and its arguments. Your own program must call gossamer::launched."
+  type        = list(string)
+  default     = ["/usr/bin/gossamer"]
+  nullable    = false
+
+  validation {
+    condition     = try(startswith(var.command[0], "/") && !can(regex("[\r\n]", join(" ", var.command))), false)
+    error_message = "command must begin with an absolute path, and have no line breaks."
+  }
+}
+
+variable "config" {
+  description = "Options of the gossamer program, as TOML text. It is part of the user data, so it must hold no secret."
+  type        = string
+  default     = ""
+  nullable    = false
+
+  validation {
+    condition     = !can(regex("(?m)^\\s*(${join("|", local.managed_options)})\\s*=", var.config))
+    error_message = "config must leave these options to the module: ${join(", ", local.managed_options)}."
+  }
+}
+
+variable "environment" {
+  description = "Further environment variables of the node. They are part of the user data, so they must hold no secret."
+  type        = map(string)
+  default     = {}
+  nullable    = false
+
+  validation {
+    condition = alltrue([
+      for name, value in var.environment : can(regex("^[A-Za-z_][A-Za-z0-9_]*$", name)) && can(regex("^[^\r\n]*$", value))
+    ])
+    error_message = "environment must have names of letters, digits and _, and values without line breaks."
+  }
+
+  validation {
+    condition     = !anytrue([for option in local.managed_options : contains(keys(var.environment), "GOSSAMER_${upper(option)}")])
+    error_message = "environment must leave these options to the module: ${join(", ", local.managed_options)}."
+  }
+}
+
+variable "serve_chat" {
+  description = "Whether the gossamer program serves the packaged chat page and browser client."
+  type        = bool
+  default     = false
+  nullable    = false
+}
+
+variable "redis_url_parameter" {
+  description = "Name of an SSM parameter with the URL of a Redis for emitters. Nodes read it at boot."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.redis_url_parameter == null || can(regex("^/?[A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*$", var.redis_url_parameter))
+    error_message = "redis_url_parameter must be the name of an SSM parameter, as /chat/redis-url, not a URL or an ARN."
+  }
+}
+
+# Network
+
+variable "vpc_id" {
+  description = "The VPC of the nodes and the balancer."
+  type        = string
+  nullable    = false
+
+  validation {
+    condition     = startswith(var.vpc_id, "vpc-")
+    error_message = "vpc_id must begin with vpc-."
+  }
+}
+
+variable "node_subnet_ids" {
+  description = "Subnets of the nodes, one per zone. They must reach AWS's APIs and Debian's packages."
+  type        = list(string)
+  nullable    = false
+
+  validation {
+    condition     = length(var.node_subnet_ids) >= 2
+    error_message = "node_subnet_ids must have at least two subnets, in different zones."
+  }
+}
+
+variable "balancer_subnet_ids" {
+  description = "Subnets of the balancer, in the nodes' zones. Behind an ALB, nodes trust these ranges as proxies."
+  type        = list(string)
+  nullable    = false
+
+  validation {
+    condition     = length(var.balancer_subnet_ids) >= 2
+    error_message = "balancer_subnet_ids must have at least two subnets, in different zones."
+  }
+}
+
+variable "public_ips" {
+  description = "Whether nodes get public addresses, for subnets without a NAT gateway. It opens no port."
+  type        = bool
+  default     = false
+  nullable    = false
+}
+
+variable "balancer" {
+  description = "network: an NLB that passes TCP on port 80. application: an ALB with HTTPS on port 443."
+  type        = string
+  default     = "network"
+  nullable    = false
+
+  validation {
+    condition     = contains(["network", "application"], var.balancer)
+    error_message = "balancer must be network or application."
+  }
+}
+
+variable "certificate_arn" {
+  description = "The ALB's certificate, in ACM or IAM."
+  type        = string
+  default     = null
+
+  validation {
+    condition = (
+      var.balancer == "application" ? can(regex("^arn:[a-z-]+:(acm|iam):", var.certificate_arn)) : var.certificate_arn == null
+    )
+    error_message = "certificate_arn must be a certificate's ARN if balancer is application, and unset otherwise."
+  }
+}
+
+variable "internal" {
+  description = "Whether the balancer has private addresses only."
+  type        = bool
+  default     = false
+  nullable    = false
+}
+
+variable "client_cidrs" {
+  description = "IPv4 ranges that may reach the balancer."
+  type        = list(string)
+  default     = ["0.0.0.0/0"]
+  nullable    = false
+
+  validation {
+    condition     = length(var.client_cidrs) > 0 && alltrue([for range in var.client_cidrs : can(cidrnetmask(range))])
+    error_message = "client_cidrs must be one or more IPv4 ranges, as 203.0.113.0/24."
+  }
+}
+
+variable "ops_cidrs" {
+  description = "IPv4 ranges that may reach the operators' port, such as that of Prometheus. The port has no authentication."
+  type        = list(string)
+  default     = []
+  nullable    = false
+
+  validation {
+    condition     = alltrue([for range in var.ops_cidrs : try(cidrnetmask(range) != "0.0.0.0", false)])
+    error_message = "ops_cidrs must be IPv4 ranges, as 10.0.8.0/24, and not the whole internet."
+  }
+}
+
+# Instances and scaling
+
+variable "instance_type" {
+  description = "Type of the instances. The default is c6i.large, or c7g.large for an arm64 package."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.instance_type == null || can(regex("^[a-z0-9-]+\\.[a-z0-9-]+$", var.instance_type))
+    error_message = "instance_type must be an EC2 instance type, as c6i.large."
+  }
+}
+
+variable "ami_id" {
+  description = "An image of Debian 12 with cloud-init. The default is Debian's newest, so a new one replaces the nodes."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.ami_id == null || can(regex("^ami-[0-9a-f]+$", var.ami_id))
+    error_message = "ami_id must be the id of an image, as ami-0123456789abcdef0."
+  }
+}
+
+variable "volume_gb" {
+  description = "Size of the encrypted root volume, in GiB."
+  type        = number
+  default     = 16
+  nullable    = false
+
+  validation {
+    condition     = var.volume_gb >= 8 && var.volume_gb % 1 == 0
+    error_message = "volume_gb must be a whole number of at least 8."
+  }
+}
+
+variable "min_nodes" {
+  description = "The fewest nodes, and the number at the start."
+  type        = number
+  default     = 3
+  nullable    = false
+
+  validation {
+    condition     = var.min_nodes >= 1 && var.min_nodes % 1 == 0
+    error_message = "min_nodes must be a whole number of at least 1."
+  }
+}
+
+variable "max_nodes" {
+  description = "The most nodes that scaling asks for."
+  type        = number
+  default     = 9
+  nullable    = false
+
+  validation {
+    condition     = var.max_nodes >= var.min_nodes && var.max_nodes % 1 == 0
+    error_message = "max_nodes must be a whole number of at least min_nodes."
+  }
+}
+
+variable "cpu_percent" {
+  description = "The average CPU load that scaling keeps."
+  type        = number
+  default     = 50
+  nullable    = false
+
+  validation {
+    condition     = var.cpu_percent >= 10 && var.cpu_percent <= 90
+    error_message = "cpu_percent must be from 10 to 90."
+  }
+}
+
+variable "connections_per_node" {
+  description = "If set, scaling also keeps the average connections of a node at or below this."
+  type        = number
+  default     = null
+
+  validation {
+    condition     = coalesce(var.connections_per_node, 1) >= 1
+    error_message = "connections_per_node must be at least 1, or unset."
+  }
+}
+
+variable "spot" {
+  description = "If set, nodes beyond on_demand_nodes are spot instances, of instance_type or one of other_types."
+  type = object({
+    on_demand_nodes = optional(number, 1)
+    other_types     = optional(list(string), [])
+  })
+  default = null
+
+  validation {
+    condition     = try(var.spot.on_demand_nodes >= 0 && var.spot.on_demand_nodes % 1 == 0, true)
+    error_message = "spot.on_demand_nodes must be a whole number of at least 0."
+  }
+}
+
+# Times, from which timing.tf derives the others
+
+variable "drain_seconds" {
+  description = "A stopping node closes its clients one after the other over this time. At most 80 with spot."
+  type        = number
+  default     = 60
+  nullable    = false
+
+  validation {
+    condition     = var.drain_seconds >= 1 && var.drain_seconds <= 3000 && var.drain_seconds % 1 == 0
+    error_message = "drain_seconds must be a whole number from 1 to 3000."
+  }
+
+  validation {
+    condition     = var.spot == null || var.drain_seconds <= local.spot_drain_max
+    error_message = "drain_seconds must be at most ${local.spot_drain_max} with spot, whose notice is two minutes."
+  }
+}
+
+variable "late_arrival_seconds" {
+  description = "How long a deregistered node goes on serving before it stops. The default is 120 for an NLB and 10 for an ALB."
+  type        = number
+  default     = null
+
+  validation {
+    condition     = contains(range(301), coalesce(var.late_arrival_seconds, 0))
+    error_message = "late_arrival_seconds must be a whole number from 0 to 300, or unset."
+  }
+}
+
+variable "ping_interval_seconds" {
+  description = "Time between pings."
+  type        = number
+  default     = 25
+  nullable    = false
+
+  validation {
+    condition     = var.ping_interval_seconds >= 1 && var.ping_interval_seconds <= 1800 && var.ping_interval_seconds % 1 == 0
+    error_message = "ping_interval_seconds must be a whole number from 1 to 1800."
+  }
+}
+
+variable "ping_timeout_seconds" {
+  description = "A client that does not answer a ping in this time is closed."
+  type        = number
+  default     = 20
+  nullable    = false
+
+  validation {
+    condition     = var.ping_timeout_seconds >= 1 && var.ping_timeout_seconds <= 1800 && var.ping_timeout_seconds % 1 == 0
+    error_message = "ping_timeout_seconds must be a whole number from 1 to 1800."
+  }
+}
+
+variable "tags" {
+  description = "Tags for all resources, including instances and volumes."
+  type        = map(string)
+  default     = {}
+  nullable    = false
+
+  validation {
+    condition     = !contains(keys(var.tags), "gossamer:cluster")
+    error_message = "tags must not set gossamer:cluster, by which the nodes find each other."
+  }
+}
