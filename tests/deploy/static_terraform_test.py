@@ -1,0 +1,83 @@
+"""Checks of the Terraform files that need no tool. They rely on the layout that `terraform fmt` gives."""
+
+import re
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+MODULE = ROOT / "deploy" / "terraform"
+FOLDERS = [MODULE, *(MODULE / "examples" / name for name in ("vpc", "nlb", "alb"))]
+
+
+def text(folder, pattern="*.tf"):
+    return "\n".join(file.read_text() for file in sorted(folder.glob(pattern)) if file.is_file())
+
+
+def blocks(folder, kind):
+    return dict(re.findall(rf'(?ms)^{kind} "(\w+)" {{\n(.*?)^}}', text(folder)))
+
+
+class StaticTerraform(unittest.TestCase):
+    def each(self, kind, folders=FOLDERS):
+        for folder in folders:
+            found = blocks(folder, kind)
+            self.assertTrue(found, f"{folder.name} has no {kind}")
+            for name, body in found.items():
+                yield folder, name, body
+
+    def test_variables_are_typed_described_and_used(self):
+        for folder, name, body in self.each("variable"):
+            with self.subTest(folder=folder.name, variable=name):
+                self.assertRegex(body, r"(?m)^  type += ")
+                self.assertRegex(body, r'(?m)^  description += ".+\."$')
+                self.assertTrue(re.search(rf"\bvar\.{name}\b", text(folder).replace(body, "")), "unused")
+
+    def test_the_modules_variables_are_validated_by_name(self):
+        for _, name, body in self.each("variable", [MODULE]):
+            with self.subTest(name):
+                messages = re.findall(r'error_message = "(\w+)', body)
+                self.assertEqual(set(messages), set() if re.search(r"(?m)^  type += bool$", body) else {name})
+
+    def test_outputs_are_described(self):
+        for folder, name, body in self.each("output"):
+            with self.subTest(folder=folder.name, output=name):
+                self.assertRegex(body, r'(?m)^  description += ".+\."$')
+
+    def test_versions_are_constrained_alike(self):
+        constraints = {tuple(re.findall(r'version += "(.+?)"', (folder / "versions.tf").read_text())) for folder in FOLDERS}
+        self.assertEqual([len(pair) for pair in constraints], [2], constraints)
+
+    def test_only_examples_configure_a_provider(self):
+        self.assertEqual([folder.name for folder in FOLDERS if blocks(folder, "provider")], ["nlb", "alb"])
+
+    def test_the_instance_gets_the_settings_that_it_reads(self):
+        given = set(re.findall(r"(?m)^    ([A-Z0-9_]+) += ", text(MODULE, "main.tf")))
+        scripts = text(MODULE / "instance", "*.py")
+        read = set(re.findall(r"""settings\[['"](\w+)['"]\]""", scripts))
+        self.assertGreater(len(read), 5)
+        self.assertEqual(read - given, set())
+
+    def test_the_role_allows_the_calls_of_the_instance_and_no_others(self):
+        allowed = set(re.findall(r'"(\w+:[A-Z]\w+)"', " ".join(re.findall(r"Action += \[.*\]", text(MODULE, "iam.tf")))))
+        queries = re.findall(r"""query\(\s*['"](\w+)['"],\s*['"](\w+)['"]""", text(MODULE / "instance", "*.py"))
+        called = {f"{service.replace('monitoring', 'cloudwatch')}:{action}" for service, action in queries}
+        self.assertEqual(allowed, called | {"s3:GetObject", "ssm:GetParameter"})
+
+    def test_the_options_that_the_module_sets_exist_and_are_refused_to_users(self):
+        options = set(re.findall(r"(?m)^\| `(\w+)`", (ROOT / "docs/reference/options.md").read_text()))
+        main = text(MODULE, "main.tf")
+        managed = set(re.findall(r'"(\w+)"', re.search(r"(?s)managed_options = \[(.*?)\]", main)[1]))
+        computed = {name.lower() for name in re.findall(r"GOSSAMER_(\w+) += ", main)}
+        self.assertTrue(computed)
+        self.assertEqual(computed - managed, set())
+        self.assertEqual(managed - options, set())
+
+    def test_the_manual_lists_variables_that_exist(self):
+        section = (ROOT / "docs/aws.md").read_text().split("## Settings")[1].split("\n## ")[0]
+        listed = set(re.findall(r"`(\w+)`", " ".join(re.findall(r"(?m)^\| (.*?) \|", section))))
+        self.assertTrue(listed)
+        self.assertEqual(listed - set(blocks(MODULE, "variable")), set())
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,410 @@
+"""Real Terraform and the real AWS provider against moto: the module's own tests, and the life of both examples.
+
+GOSSAMER_PACKAGE names the .deb. The script starts itself anew in a network namespace that has only loopback, with a clean
+environment and with moto's Python, which has boto3.
+"""
+
+import base64
+import gzip
+import hashlib
+import json
+import os
+import re
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+SOURCE = HERE.parents[1] / "deploy" / "terraform"
+PORT = 5000  # the namespace is ours alone
+ENDPOINT = f"http://127.0.0.1:{PORT}"
+DOMAIN = "chat.example.org"
+
+DEBIAN = {"ami_id": "ami-0123456789abcdef0", "name": "debian-12-amd64-20250101-1", "owner_id": "136693071363", "public": True,
+          "description": "Debian 12", "architecture": "x86_64", "virtualization_type": "hvm", "root_device_name": "/dev/xvda",
+          "creation_date": "2025-01-01T00:00:00.000Z"}
+IMPOSTOR = {**DEBIAN, "ami_id": "ami-0fedcba9876543210", "owner_id": "111111111111", "creation_date": "2025-06-01T00:00:00.000Z"}
+
+PROVIDER_OVERRIDE = """provider "aws" {
+  skip_metadata_api_check = true
+  s3_use_path_style       = true
+  max_retries             = 2
+}
+"""
+
+# What moto invents or forgets, so that a second plan could never be empty. Only the test's copy of the module ignores it.
+MOTO_GAPS = {
+    "aws_autoscaling_group.nodes": "default_instance_warmup, instance_maintenance_policy",
+    "aws_autoscaling_lifecycle_hook.drain": "role_arn, notification_target_arn",
+    "aws_autoscaling_policy.connections": "enabled, predictive_scaling_configuration",
+    "aws_autoscaling_policy.cpu": "enabled, predictive_scaling_configuration",
+    "aws_launch_template.node": "tag_specifications",
+    "aws_s3_bucket.packages": "tags, tags_all",
+    "aws_vpc_security_group_egress_rule.to_nodes": "description",
+    "aws_vpc_security_group_ingress_rule.cluster": "description",
+    "aws_vpc_security_group_ingress_rule.from_balancer": "description",
+}
+
+GOOD = {"package": "tests/stub_amd64.deb", "vpc_id": "vpc-1", "node_subnet_ids": ["a", "b"], "balancer_subnet_ids": ["c", "d"]}
+# Two sets, because a rule that reads another variable is not checked while that one is wrong.
+BAD = [
+    {"name": "My Chat", "package": "missing.deb", "command": [], "config": 'cluster_secret = "0123456789abcdef"',
+     "environment": {"GOSSAMER_DRAIN_TIME": "1"}, "redis_url_parameter": "rediss://host", "vpc_id": "main",
+     "node_subnet_ids": ["a"], "balancer_subnet_ids": [], "balancer": "classic", "client_cidrs": ["10.0.0.1"],
+     "ops_cidrs": ["0.0.0.0/0"], "instance_type": "large", "ami_id": "debian", "volume_gb": 1, "min_nodes": 0, "cpu_percent": 100,
+     "connections_per_node": 0, "spot": {"on_demand_nodes": -1}, "late_arrival_seconds": 301, "ping_interval_seconds": 25000,
+     "ping_timeout_seconds": 0.5, "tags": {"gossamer:cluster": "other"}},
+    {"max_nodes": 2, "certificate_arn": "arn:aws:acm:us-east-1:123456789012:certificate/1", "drain_seconds": 60000,
+     "environment": {"A": "two\nlines"}, "command": ["gossamer"]},
+]
+
+jobs = {}
+tree = None
+
+
+def isolate():
+    package = os.environ.get("GOSSAMER_PACKAGE", "")
+    if not os.path.isfile(package):
+        sys.exit("GOSSAMER_PACKAGE must name the .deb that deploy/package.sh builds")
+    tools, moto = (subprocess.check_output([HERE / "tools.sh", name], text=True).strip() for name in ("terraform", "moto"))
+    environment = {
+        "PATH": f"{tools}/bin:{moto}/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG": "C.UTF-8",
+        "GOSSAMER_PACKAGE": os.path.abspath(package), "GOSSAMER_TERRAFORM_PLUGINS": f"{tools}/plugins",
+        "AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test", "AWS_REGION": "us-east-1", "AWS_ENDPOINT_URL": ENDPOINT,
+        "AWS_EC2_METADATA_DISABLED": "true", "AWS_EC2_METADATA_SERVICE_ENDPOINT": ENDPOINT,
+        "CHECKPOINT_DISABLE": "1", "TF_IN_AUTOMATION": "1", "TF_INPUT": "0", "TF_CLI_ARGS": "-no-color",
+        "GOGC": "400",  # the provider's large schema otherwise keeps the collector busy
+    }
+    user = [] if os.geteuid() == 0 else ["--map-root-user"]
+    os.execvpe("unshare", ["unshare", "--net", *user, f"{moto}/bin/python", "-B", __file__, *sys.argv[1:]], environment)
+
+
+def aws(service, region):
+    import boto3
+
+    return boto3.Session(region_name=region).client(service, endpoint_url=ENDPOINT)
+
+
+def terraform(folder, *arguments, codes=(0,)):
+    began = time.monotonic()
+    # The provider puts the account's number before the endpoint of S3 Control; as a proxy, moto gets that too.
+    done = subprocess.run(["terraform", *arguments], cwd=folder, env={**os.environ, "HTTP_PROXY": ENDPOINT},
+                          stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=1200)
+    print(f"{folder.name}: terraform {arguments[0]}: exit {done.returncode}, {time.monotonic() - began:.0f} s", flush=True)
+    if done.returncode not in codes:
+        raise AssertionError(f"terraform {' '.join(arguments)} in {folder.name}:\n{done.stdout[-3000:]}\n{done.stderr}")
+    return done.stdout + (done.stderr if arguments[0] == "test" else "")
+
+
+def events(output, kind):
+    return [event for event in map(json.loads, output.splitlines()) if event["type"] == kind]
+
+
+def start_moto(home):
+    (home / "amis.json").write_text(json.dumps([DEBIAN, IMPOSTOR]))
+    with open(home / "moto.log", "w") as log:
+        moto = subprocess.Popen(["moto_server", "-H", "127.0.0.1", "-p", str(PORT)], stdout=log, stderr=log,
+                                env={**os.environ, "MOTO_AMIS_PATH": str(home / "amis.json")})
+    unittest.addModuleCleanup(moto.wait)
+    unittest.addModuleCleanup(moto.kill)
+    deadline = time.monotonic() + 120
+    while moto.poll() is None and time.monotonic() < deadline:
+        with socket.socket() as probe:
+            if probe.connect_ex(("127.0.0.1", PORT)) == 0:
+                return
+        time.sleep(0.1)
+    raise AssertionError("moto does not listen:\n" + (home / "moto.log").read_text())
+
+
+def setUpModule():
+    global tree
+    if [name for _, name in socket.if_nameindex()] != ["lo"]:
+        raise AssertionError("not in a network namespace of its own; run this file as a script")
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    home = Path(tempfile.mkdtemp(prefix="gossamer-terraform-"))
+    unittest.addModuleCleanup(shutil.rmtree, home)
+    plugins = os.environ["GOSSAMER_TERRAFORM_PLUGINS"]
+    (home / ".terraformrc").write_text(f'provider_installation {{\n  filesystem_mirror {{\n    path = "{plugins}"\n  }}\n}}\n')
+    os.environ["HOME"] = str(home)
+    tree = home / "module"
+    shutil.copytree(SOURCE, tree, ignore=shutil.ignore_patterns(".terraform*", "*.tfstate*", "*.tfvars*"))
+    override = 'resource "{}" "{}" {{\n  lifecycle {{\n    ignore_changes = [{}]\n  }}\n}}\n'
+    (tree / "moto_override.tf").write_text("".join(override.format(*name.split("."), gap) for name, gap in MOTO_GAPS.items()))
+    start_moto(home)
+    # The examples mostly wait for their balancers, so everything runs at once.
+    pool = ThreadPoolExecutor()
+    unittest.addModuleCleanup(pool.shutdown)
+    for case in (Nlb, Alb, Module):
+        if all(word.startswith("-") for word in sys.argv[1:]) or case.__name__ in " ".join(sys.argv[1:]):
+            jobs[case] = pool.submit(case.work)
+
+
+class Module(unittest.TestCase):
+    @classmethod
+    def work(cls):
+        terraform(tree, "init")
+        cls.tests = terraform(tree, "test", codes=(0, 1))
+        cls.refusals = []
+        for bad in BAD:
+            (tree / "bad.json").write_text(json.dumps({**GOOD, **bad}))
+            output = terraform(tree, "plan", "-json", "-var-file=bad.json", codes=(1,))
+            cls.refusals.append([event["diagnostic"]["detail"] for event in events(output, "diagnostic")])
+
+    @classmethod
+    def setUpClass(cls):
+        jobs[cls].result()
+
+    def test_format(self):
+        self.assertEqual(terraform(SOURCE, "fmt", "-check", "-recursive", "-diff", codes=(0, 3)), "")
+
+    def test_mocked_plans(self):
+        self.assertTrue(re.search(r"Success! [1-9]\d* passed, 0 failed\.", self.tests), self.tests)
+
+    def test_a_bad_variable_is_named(self):
+        for bad, messages in zip(BAD, self.refusals):
+            for name in bad:
+                with self.subTest(name):
+                    self.assertRegex("\n".join(messages), rf"(?m)^{name}(\.\w+)? must ")
+
+
+class Example:
+    """Applies an example, records what moto then holds, and destroys it. Each example has a region of its own."""
+
+    @classmethod
+    def work(cls):
+        cls.folder = tree / "examples" / cls.__name__.lower()
+        cls.name = f"gossamer-{cls.folder.name}"
+        (cls.folder / "moto_override.tf").write_text(PROVIDER_OVERRIDE)
+        variables = {"package": os.environ["GOSSAMER_PACKAGE"], "region": cls.region, **cls.prepare()}
+        (cls.folder / "terraform.tfvars.json").write_text(json.dumps(variables))
+        terraform(cls.folder, "init")
+        cls.validation = json.loads(terraform(cls.folder, "validate", "-json", codes=(0, 1)))
+        terraform(cls.folder, "apply", "-auto-approve", "-parallelism=30")
+        cls.state = (cls.folder / "terraform.tfstate").read_text()
+        cls.outputs = {name: output["value"] for name, output in json.loads(cls.state)["outputs"].items()}
+        cls.second_plan = terraform(cls.folder, "plan", "-parallelism=30")
+        cls.record()
+        cls.before_destroy()
+        terraform(cls.folder, "destroy", "-auto-approve", "-parallelism=30")
+
+    @classmethod
+    def record(cls):
+        scaling, ec2, elb, iam, s3, ssm = (aws(name, cls.region) for name in ("autoscaling", "ec2", "elbv2", "iam", "s3", "ssm"))
+
+        def attributes(answer):
+            return {pair["Key"]: pair["Value"] for pair in answer["Attributes"]}
+
+        [cls.group] = scaling.describe_auto_scaling_groups()["AutoScalingGroups"]
+        hooks = scaling.describe_lifecycle_hooks(AutoScalingGroupName=cls.name)["LifecycleHooks"]
+        cls.hooks = {hook["LifecycleTransition"].rsplit("_")[-1]: hook for hook in hooks}
+        policies = scaling.describe_policies(AutoScalingGroupName=cls.name)["ScalingPolicies"]
+        cls.policies = {policy["PolicyName"]: policy["TargetTrackingConfiguration"] for policy in policies}
+        found = ec2.describe_instances(Filters=[{"Name": "tag:gossamer:cluster", "Values": [cls.name]},
+                                                {"Name": "instance-state-name", "Values": ["running"]}])
+        cls.instances = [instance for reservation in found["Reservations"] for instance in reservation["Instances"]]
+        [version] = ec2.describe_launch_template_versions(
+            LaunchTemplateId=cls.group["LaunchTemplate"]["LaunchTemplateId"])["LaunchTemplateVersions"]
+        cls.template = version["LaunchTemplateData"]
+        cls.user_data = gzip.decompress(base64.b64decode(cls.template["UserData"])).decode()
+
+        [cls.balancer] = elb.describe_load_balancers()["LoadBalancers"]
+        arn = cls.balancer["LoadBalancerArn"]
+        cls.balancer_attributes = attributes(elb.describe_load_balancer_attributes(LoadBalancerArn=arn))
+        cls.listeners = {listener["Port"]: listener for listener in elb.describe_listeners(LoadBalancerArn=arn)["Listeners"]}
+        [cls.targets] = elb.describe_target_groups()["TargetGroups"]
+        cls.target_attributes = attributes(elb.describe_target_group_attributes(TargetGroupArn=cls.targets["TargetGroupArn"]))
+
+        [nodes], [balancer] = cls.template["NetworkInterfaces"][0]["Groups"], cls.balancer["SecurityGroups"]
+        names = {nodes: "nodes", balancer: "balancer"}
+        cls.open_ports = {
+            (names[group["GroupId"]], rule["IpProtocol"], rule["FromPort"], rule["ToPort"], source)
+            for group in ec2.describe_security_groups(GroupIds=list(names))["SecurityGroups"] for rule in group["IpPermissions"]
+            for source in [r["CidrIp"] for r in rule["IpRanges"]] + [names[p["GroupId"]] for p in rule["UserIdGroupPairs"]]}
+
+        profile = iam.get_instance_profile(InstanceProfileName=cls.template["IamInstanceProfile"]["Name"])["InstanceProfile"]
+        cls.policy = iam.get_role_policy(RoleName=profile["Roles"][0]["RoleName"], PolicyName="node")["PolicyDocument"]
+        cls.secret = ssm.get_parameter(Name=f"/gossamer/{cls.name}/cluster-secret", WithDecryption=True)["Parameter"]
+        [cls.bucket] = cls.buckets()
+        cls.public_access = s3.get_public_access_block(Bucket=cls.bucket)["PublicAccessBlockConfiguration"]
+        [cls.key] = [entry["Key"] for entry in s3.list_objects_v2(Bucket=cls.bucket)["Contents"]]
+        cls.stored = s3.get_object(Bucket=cls.bucket, Key=cls.key)["Body"].read()
+
+    @classmethod
+    def buckets(cls):
+        return [entry["Name"] for entry in aws("s3", cls.region).list_buckets()["Buckets"] if entry["Name"].startswith(cls.name)]
+
+    @classmethod
+    def setUpClass(cls):
+        jobs[cls].result()
+
+    def assert_told(self, name, value):
+        [told] = [json.loads(line) for line in self.user_data.splitlines() if line.startswith('{"command":')]
+        self.assertEqual({**told["settings"], **told["environment"]}.get(name), str(value), name)
+
+    def test_valid_without_warnings(self):
+        self.assertEqual((self.validation["valid"], self.validation["diagnostics"]), (True, []))
+
+    def test_second_plan_is_empty(self):
+        self.assertTrue("No changes." in self.second_plan, self.second_plan[self.second_plan.find("Terraform will perform"):])
+
+    def test_three_tagged_nodes_in_a_group_across_zones(self):
+        self.assertEqual(len(self.instances), 3)
+        self.assertEqual(len(set(self.group["AvailabilityZones"])), 3)
+        self.assertEqual(self.group["TargetGroupARNs"], [self.targets["TargetGroupArn"]])
+        self.assert_told("CLUSTER", self.name)
+
+    def test_instances_are_hardened(self):
+        self.assertEqual(self.template["ImageId"], DEBIAN["ami_id"])
+        self.assertEqual(self.template["MetadataOptions"]["HttpTokens"], "required")
+        self.assertEqual([(disk["DeviceName"], disk["Ebs"]["Encrypted"]) for disk in self.template["BlockDeviceMappings"]],
+                         [("/dev/xvda", True)])
+        self.assertFalse(self.template.get("KeyName"))
+
+    def test_open_ports(self):
+        self.assertEqual(self.open_ports, {
+            ("nodes", "tcp", 3000, 3000, "balancer"), ("nodes", "tcp", 9464, 9464, "balancer"),
+            ("nodes", "tcp", 7946, 7946, "nodes"), ("nodes", "udp", 7946, 7946, "nodes"),
+            *(("balancer", "tcp", port, port, "0.0.0.0/0") for port in self.listeners)})
+
+    def test_role_has_least_privilege(self):
+        allowed = {action: statement for statement in self.policy["Statement"] for action in statement["Action"]}
+        self.assertEqual(set(allowed), {"s3:GetObject", "ssm:GetParameter", "autoscaling:CompleteLifecycleAction",
+                                        "ec2:DescribeInstances", "elasticloadbalancing:DescribeTargetHealth", *self.more_actions})
+        self.assertEqual(allowed["ssm:GetParameter"]["Resource"], [self.secret["ARN"]])
+        self.assertEqual(allowed["s3:GetObject"]["Resource"], [f"arn:aws:s3:::{self.bucket}/packages/*"])
+        for action, statement in allowed.items():
+            self.assertTrue("*" not in statement["Resource"] or "Condition" in statement, action)
+
+    def test_package_is_private_and_named_by_its_hash(self):
+        digest = hashlib.sha256(Path(os.environ["GOSSAMER_PACKAGE"]).read_bytes()).hexdigest()
+        self.assertEqual(hashlib.sha256(self.stored).hexdigest(), digest)
+        self.assertEqual(list(self.public_access.values()), [True] * 4)
+        self.assert_told("PACKAGE_SHA256", digest)
+        self.assert_told("PACKAGE_BUCKET", self.bucket)
+        self.assert_told("PACKAGE_KEY", self.key)
+
+    def test_secret_is_only_in_ssm(self):
+        self.assertEqual(self.secret["Type"], "SecureString")
+        self.assertRegex(self.secret["Value"], "^[0-9a-f]{64}$")
+        self.assertFalse(self.secret["Value"] in self.state, "the secret is in the state")
+        self.assertFalse(self.secret["Value"] in self.user_data, "the secret is in the user data")
+        self.assert_told("SECRET_PARAMETER", self.secret["Name"])
+
+    def test_user_data_is_a_script_that_fits(self):
+        self.assertLessEqual(len(base64.b64decode(self.template["UserData"])), 16384)
+        self.assertTrue(self.user_data.startswith("#!"))
+        self.assertEqual(subprocess.run(["bash", "-n"], input=self.user_data, text=True).returncode, 0)
+        self.assert_told("SERVE_CHAT", "true")
+
+    def test_drain_fits_into_deregistration_and_hook(self):
+        self.assert_told("LATE_ARRIVALS_S", self.late_arrivals)
+        self.assert_told("GOSSAMER_DRAIN_DELAY", 15000)
+        self.assert_told("GOSSAMER_DRAIN_TIME", 60000)
+        self.assertEqual((self.targets["HealthCheckPath"], self.targets["HealthCheckPort"]), ("/readyz", "9464"))
+        self.assertLess(self.targets["HealthCheckIntervalSeconds"] * self.targets["UnhealthyThresholdCount"], 15)
+        deregistration = int(self.target_attributes["deregistration_delay.timeout_seconds"])
+        self.assertGreater(deregistration, 5 + self.late_arrivals + 15 + 60)
+        self.assertGreater(self.hooks["TERMINATING"]["HeartbeatTimeout"], deregistration)
+        self.assert_told("TERMINATE_HOOK", self.hooks["TERMINATING"]["LifecycleHookName"])
+        self.assert_told("TARGET_GROUP_ARNS", self.targets["TargetGroupArn"])
+
+    def test_a_silent_boot_is_abandoned(self):
+        self.assertEqual(self.hooks["LAUNCHING"]["DefaultResult"], "ABANDON")
+        self.assert_told("LAUNCH_HOOK", self.hooks["LAUNCHING"]["LifecycleHookName"])
+
+    def test_not_sticky_and_scaled_on_cpu(self):
+        self.assertEqual(self.target_attributes["stickiness.enabled"], "false")
+        metric = self.policies["cpu"]["PredefinedMetricSpecification"]
+        self.assertEqual(metric["PredefinedMetricType"], "ASGAverageCPUUtilization")
+
+    def test_destroy_leaves_nothing(self):
+        self.assertEqual(json.loads((self.folder / "terraform.tfstate").read_text())["resources"], [])
+        self.assertEqual(self.buckets(), [])
+        self.assertEqual(aws("autoscaling", self.region).describe_auto_scaling_groups()["AutoScalingGroups"], [])
+        self.assertEqual(aws("elbv2", self.region).describe_load_balancers()["LoadBalancers"], [])
+        self.assertEqual(aws("ssm", self.region).get_parameters(Names=[self.secret["Name"]])["Parameters"], [])
+
+
+class Nlb(Example, unittest.TestCase):
+    region = "us-east-1"
+    late_arrivals = 120
+    more_actions = ()
+
+    @classmethod
+    def prepare(cls):
+        return {}
+
+    @classmethod
+    def before_destroy(cls):
+        # Only a plan, because moto cannot start an instance refresh.
+        output = terraform(cls.folder, "plan", "-json", "-refresh=false", "-var=package=../../tests/stub_amd64.deb")
+        changes = [event["change"] for event in events(output, "planned_change")]
+        cls.upgrade = {change["resource"]["resource"]: change["action"] for change in changes}
+
+    def test_url(self):
+        self.assertEqual(self.outputs["url"], "http://" + self.balancer["DNSName"])
+        self.assertEqual({port: listener["Protocol"] for port, listener in self.listeners.items()}, {80: "TCP"})
+
+    def test_an_unready_node_keeps_its_clients(self):
+        self.assertEqual(self.target_attributes["target_health_state.unhealthy.connection_termination.enabled"], "false")
+        self.assertGreater(int(self.target_attributes["target_health_state.unhealthy.draining_interval_seconds"]), 15 + 60)
+
+    def test_a_new_package_updates_the_group_and_keeps_the_secret(self):
+        self.assertEqual(self.upgrade, {"aws_s3_object.package": "replace", "aws_launch_template.node": "update",
+                                        "aws_autoscaling_group.nodes": "update"})
+        [group] = [entry for entry in json.loads(self.state)["resources"] if entry["type"] == "aws_autoscaling_group"]
+        self.assertEqual(group["instances"][0]["attributes"]["instance_refresh"][0]["strategy"], "Rolling")
+
+
+class Alb(Example, unittest.TestCase):
+    region = "eu-west-1"
+    late_arrivals = 10
+    more_actions = ("cloudwatch:PutMetricData",)
+
+    @classmethod
+    def prepare(cls):
+        cls.certificate = aws("acm", cls.region).request_certificate(DomainName=DOMAIN)["CertificateArn"]
+        zone = aws("route53", cls.region).create_hosted_zone(Name="example.org", CallerReference="test")["HostedZone"]
+        cls.zone = zone["Id"].split("/")[-1]
+        return {"certificate_arn": cls.certificate, "domain_name": DOMAIN, "zone_id": cls.zone}
+
+    @classmethod
+    def before_destroy(cls):
+        cls.records = aws("route53", cls.region).list_resource_record_sets(HostedZoneId=cls.zone)["ResourceRecordSets"]
+        cls.tests = terraform(cls.folder, "test", codes=(0, 1))  # moto cannot create ElastiCache
+
+    def test_url(self):
+        self.assertEqual(self.outputs["url"], "https://" + DOMAIN)
+        [record] = [record for record in self.records if record["Name"] == DOMAIN + "."]
+        self.assertEqual(record["AliasTarget"]["DNSName"].rstrip("."), self.balancer["DNSName"])
+        self.assertEqual(self.listeners[443]["Certificates"][0]["CertificateArn"], self.certificate)
+        self.assertEqual(self.listeners[80]["DefaultActions"][0]["RedirectConfig"]["Protocol"], "HTTPS")
+
+    def test_only_the_balancers_subnets_are_trusted(self):
+        self.assert_told("GOSSAMER_TRUSTED_PROXIES", "10.0.0.0/24,10.0.1.0/24,10.0.2.0/24")
+
+    def test_idle_timeout_is_between_heartbeat_and_keep_alive(self):
+        self.assertEqual(self.balancer_attributes["idle_timeout.timeout_seconds"], "60")
+        self.assert_told("GOSSAMER_PING_INTERVAL", 25000)
+        self.assert_told("GOSSAMER_KEEP_ALIVE_TIMEOUT", 75000)
+
+    def test_scaled_on_connections(self):
+        metric = self.policies["connections"]["CustomizedMetricSpecification"]
+        self.assertEqual((metric["Namespace"], metric["MetricName"], metric["Dimensions"]),
+                         ("Gossamer", "Connections", [{"Name": "AutoScalingGroupName", "Value": self.name}]))
+        self.assert_told("PUBLISH_CONNECTIONS", "true")
+
+    def test_mocked_plan_with_redis(self):
+        self.assertTrue(re.search(r"Success! [1-9]\d* passed, 0 failed\.", self.tests), self.tests)
+
+
+if __name__ == "__main__":
+    if "GOSSAMER_TERRAFORM_PLUGINS" not in os.environ:
+        isolate()
+    unittest.main()
