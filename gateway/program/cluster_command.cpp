@@ -259,7 +259,11 @@ std::optional<int> run_cluster_command(int argc, char** argv) {
   if (const auto wrong = fleet::adopt_settings(how, nodes.config, has_flag)) {
     throw std::runtime_error(wrong->text);
   }
-  return launch(std::move(how), !nodes.config.values().tls_cert.empty());
+  try {
+    return launch(std::move(how), !nodes.config.values().tls_cert.empty());
+  } catch (const std::invalid_argument& wrong) {  // exit code 1, as for all that cannot start
+    throw std::runtime_error(wrong.what());
+  }
 }
 
 }  // namespace gossamer::config

@@ -272,7 +272,9 @@ class swim {
   std::optional<node_id> twin_;
   std::uint32_t twin_sequence_ = 0;
   struct name_wait {
-    member_record holder;
+    node_id holder;
+    address at;
+    std::uint8_t version = 0;
     std::vector<address> members{};  // some of before
     std::size_t unanswered = 0;      // pings in a row
     time_point ping_at = never;

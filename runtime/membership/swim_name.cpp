@@ -28,12 +28,12 @@ void swim::yield_name(time_point now) {
   const member* twin = table_.find(*std::exchange(twin_, std::nullopt));
   if (twin == nullptr || leaving_) return;
   tell(notice_kind::name_taken, twin->record);
-  if (!self_.leaving) name_wait_ = {twin->record};
+  if (!self_.leaving) name_wait_ = {twin->record.id, twin->record.at, version_for(*twin)};
   begin_leave(now);
 }
 
 std::optional<address> swim::name_holder() const {
-  return name_wait_ ? std::optional(name_wait_->holder.at) : std::nullopt;
+  return name_wait_ ? std::optional(name_wait_->at) : std::nullopt;
 }
 
 /// Nothing may wait for nodes that take this one for gone, and no claim about them may remain.
@@ -53,12 +53,11 @@ void swim::forget_members(time_point now) {
 
 actions swim::await_name(time_point now) {
   if (now < name_wait_->ping_at) return finish(now);
-  const auto& holder = name_wait_->holder;
   wake_ = never;
   if (name_wait_->unanswered++ < unanswered_pings_max) {
     name_wait_->ping_at = now + settings_.timing.probe_interval;
-    post(holder.at, begin_packet(self_.versions.version_for(holder.versions)) +
-                        encode(ping{++sequence_, holder.id, self_.id}));
+    post(name_wait_->at, begin_packet(name_wait_->version) +
+                             encode(ping{++sequence_, name_wait_->holder, self_.id}));
     return finish(now);
   }
   const auto former = std::exchange(name_wait_, std::nullopt)->members;
@@ -70,7 +69,7 @@ actions swim::await_name(time_point now) {
 
 void swim::hear_name_holder(const message& m) {
   const auto* const answer = std::get_if<ack>(&m);
-  if (answer != nullptr && answer->source == name_wait_->holder.id) name_wait_->unanswered = 0;
+  if (answer != nullptr && answer->source == name_wait_->holder) name_wait_->unanswered = 0;
 }
 
 }  // namespace gossamer::membership

@@ -36,7 +36,7 @@ const transports = (clients) => [...new Set(clients.map((client) => client.io.en
 const plainTcp = [' send-proxy-v2\n', '\n'];
 const noUpgrade = ['\nbackend gossamer\n', '\nbackend gossamer\n  http-request del-header Upgrade\n'];
 
-it('clients stay on polling if the balancer strips Upgrade', () => behind(files.haproxy, [noUpgrade], async (clients, { http }) => {
+it('clients stay on polling without Upgrade', () => behind(files.haproxy, [noUpgrade], async (clients, { http }) => {
   const direct = releases[0].io(http, { transports: ['websocket'], forceNew: true, reconnection: false });
   await event(direct, 'connect_error').finally(() => direct.disconnect());
   assert.deepEqual(transports(clients), ['polling']);
@@ -48,7 +48,7 @@ it('clients upgrade behind a TCP balancer without stickiness', () => behind(file
 
 // The nodes ping each 1.5 s.
 const idle = [['timeout client 80s', 'timeout client 6s'], ['timeout server 80s', 'timeout server 6s']];
-it('pings keep clients through an idle timeout', () => behind(files.haproxyTcp, [plainTcp, ...idle], async (clients, { port }) => {
+it('pings prevent an idle timeout', () => behind(files.haproxyTcp, [plainTcp, ...idle], async (clients, { port }) => {
   const polling = releases[0].io(`http://127.0.0.1:${port}`, { transports: ['polling'], forceNew: true, reconnection: false });
   clients.push(polling);
   await event(polling, 'connect');

@@ -33,7 +33,7 @@ script sentinel_of(std::string_view host) {
   return {{"SENTINEL get-master-addr-by-name main", resp_array({host, "6379"})}};
 }
 
-class RedisDialer : public testing::Test {
+class scripted_servers : public testing::Test {
  protected:
   /// The address that was found, or the failure.
   std::string dial(std::string_view text, const std::string& other_than = "") {
@@ -70,6 +70,7 @@ class RedisDialer : public testing::Test {
   std::vector<std::string> sent;
   found_server found;
 };
+using RedisDialer = scripted_servers;
 
 TEST_F(RedisDialer, TriesEveryAddressAndKeepsTheNameForTls) {
   servers["10.0.0.2"] = redis_as("master");
