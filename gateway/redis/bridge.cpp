@@ -375,7 +375,7 @@ void bridge::publish(const written& what) {
     ++counters_.lost;
     if (brake_.lets("json", home_.now())) {
       log_.warn(
-          "redis: a message is not sent: too deep, or too many binaries, for redis_parser json");
+          "redis: a message is not sent: too deep, or too many binaries for redis_parser json");
     }
     return;
   }

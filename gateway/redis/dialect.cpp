@@ -212,21 +212,27 @@ heard_request read_request(std::string_view payload) {
   return {std::move(found), false};
 }
 
+namespace {
+
+/// Begins the map of a packed request, which gets `more` further keys.
+void begin_request(packed_writer& out, const request& what, std::size_t more) {
+  out.map((what.id.empty() ? 2 : 3) + more);
+  out.text("uid");
+  out.text(what.uid);
+  if (!what.id.empty()) {  // with any id, Node adds a callback to the arguments
+    out.text("requestId");
+    out.text(what.id);
+  }
+  out.text("type");
+  out.number(static_cast<std::int64_t>(what.type));
+}
+
+}  // namespace
+
 std::string request_text(const request& what) {
-  const auto begin = [&](packed_writer& out, std::size_t more) {
-    out.map((what.id.empty() ? 2 : 3) + more);
-    out.text("uid");
-    out.text(what.uid);
-    if (!what.id.empty()) {  // with any id, Node adds a callback to the arguments
-      out.text("requestId");
-      out.text(what.id);
-    }
-    out.text("type");
-    out.number(static_cast<std::int64_t>(what.type));
-  };
   if (what.type == request_type::broadcast) {
     packed_writer out;
-    begin(out, 2);
+    begin_request(out, what, 2);
     out.text("packet");
     out.raw(packet_text(what.event));
     out.text("opts");
@@ -242,10 +248,12 @@ std::string request_text(const request& what) {
     return out.take();
   }
   if (what.type == request_type::server_emit && !what.event.attachments.empty()) {
+    const auto values = packed_values(what.event.json.view(), what.event.attachments);
+    if (values.empty()) return {};
     packed_writer out;
-    begin(out, 1);
+    begin_request(out, what, 1);
     out.text("data");
-    out.raw(packed_values(what.event.json.view(), what.event.attachments));
+    out.raw(values);
     return out.take();
   }
   std::string out = "{";
@@ -300,6 +308,8 @@ std::optional<response> read_response(std::string_view payload) {
 
 std::string response_text(const response& what, request_type to) {
   if (what.type == request_type::ack || !what.attachments.empty()) {
+    const auto values = packed_values(what.json.view(), what.attachments);
+    if (values.empty()) return {};
     packed_writer out;
     out.map(3);
     out.text("type");
@@ -307,7 +317,7 @@ std::string response_text(const response& what, request_type to) {
     out.text("requestId");
     out.text(what.id);
     out.text(what.type == request_type::ack ? "packet" : "data");
-    out.raw(first_of(packed_values(what.json.view(), what.attachments)));
+    out.raw(first_of(values));
     return out.take();
   }
   const auto id = json_text(what.id);

@@ -80,7 +80,7 @@ struct heard_request {
   bool is_of_old_adapter = false;  // up to 5.x, with other numbers
 };
 [[nodiscard]] heard_request read_request(std::string_view payload);
-/// Without a uid it is that of an emitter.
+/// Without a uid it is that of an emitter. Empty if its values are too deep; do not send that.
 [[nodiscard]] std::string request_text(const request& what);
 
 struct response {
@@ -93,7 +93,7 @@ struct response {
   std::vector<bytes> attachments{};
 };
 [[nodiscard]] std::optional<response> read_response(std::string_view payload);
-/// `to` is the type of the request.
+/// `to` is the type of the request. Empty as `request_text` is.
 [[nodiscard]] std::string response_text(const response& what, request_type to);
 
 }  // namespace gossamer::redis

@@ -281,6 +281,7 @@ std::string packed_values(std::string_view json, const std::vector<bytes>& attac
   std::string message;
   socketio::encode_msgpack(packet, message);
   const packed all(message);
+  if (all.top().object() == nullptr) return {};
   msgpack::sbuffer out;
   pack(out, object_of(packed_map(all.top()).find("data")));
   return {out.data(), out.size()};
@@ -288,6 +289,7 @@ std::string packed_values(std::string_view json, const std::vector<bytes>& attac
 
 std::string json_of_packed(std::string_view message) {
   const packed all(message);
+  if (all.top().object() == nullptr) return {};
   const auto read = socketio::decode_msgpack(packet_with(object_of(all.top())));
   if (!read) return {};
   // Strings and marks keep all else from looking like this.

@@ -82,10 +82,11 @@ struct json_values {
 /// The same without binaries.
 [[nodiscard]] std::optional<std::string> json_in(const packed_map& map, std::string_view key);
 
-/// The other way.
+/// The other way. Empty if the values are too deep.
 [[nodiscard]] std::string packed_values(std::string_view json,
                                         const std::vector<bytes>& attachments);
 /// A packed array or map as JSON.stringify writes it: a binary is `{"type":"Buffer","data":[...]}`.
+/// Empty if it is too deep, or has too many binaries.
 [[nodiscard]] std::string json_of_packed(std::string_view message);
 /// JavaScript's number whose text this is; empty if it would print differently.
 [[nodiscard]] std::optional<double> number_named(std::string_view text);

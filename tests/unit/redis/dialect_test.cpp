@@ -2,9 +2,12 @@
 // what nobody should write.
 #include "gateway/redis/dialect.hpp"
 
+#include "runtime/base/limits.hpp"
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <charconv>
 #include <string>
 #include <string_view>
@@ -156,6 +159,35 @@ TEST(RedisDialect, LimitsTimesOfOthers) {
                             "81a774696d656f7574cf7fffffffffffffff"));
   ASSERT_TRUE(request.what);
   EXPECT_EQ(request.what->timeout, std::chrono::hours(1));
+}
+
+TEST(RedisDialect, WritesADeepEventWholeOrNotAtAll) {
+  for (std::size_t depth = limits::json_depth_max - 8; depth < limits::json_depth_max; ++depth) {
+    cluster::event_image image;
+    image.nsp = "/";
+    image.json = bytes("[\"deep\"," + std::string(depth, '[') + std::string(depth, ']') + "]");
+    for (const format wanted : {format::msgpack, format::json}) {
+      const auto written = in_format(wanted, event_text("uid", image, {}));
+      const auto inner = static_cast<std::size_t>(
+          std::ranges::count(written, wanted == format::json ? '[' : '\x91'));
+      EXPECT_TRUE(written.empty() || inner >= depth - 1) << depth << ": " << written;
+    }
+  }
+}
+
+TEST(RedisDialect, WritesNoRequestOrResponseWithoutItsValues) {
+  const auto depth = limits::json_depth_max;
+  const bytes json("[" + std::string(depth, '[') + std::string(depth, ']') +
+                   R"(,{"_placeholder":true,"num":0}])");
+  request emit{.type = request_type::server_emit};
+  emit.event.json = json;
+  emit.event.attachments = {bytes(std::string("x"))};
+  EXPECT_EQ(request_text(emit), "");
+  response ack;
+  ack.type = request_type::ack;
+  ack.json = json;
+  ack.attachments = emit.event.attachments;
+  EXPECT_EQ(response_text(ack, request_type::broadcast), "");
 }
 
 TEST(RedisDialect, RefusesWhatIsNoEvent) {
