@@ -41,7 +41,7 @@ std::string owner_text(std::string_view sid, const links::cluster_view& now) {
       id->tag().value);
 }
 
-using change = result<void> (membership::key_ring::*)(const membership::aead_key&);
+using change = result<void> (*)(links::cluster_node&, const membership::aead_key&);
 
 void change_keys(links::cluster_node& node, change what, const http::routed_request& request,
                  http::responder& response) {
@@ -55,9 +55,7 @@ void change_keys(links::cluster_node& node, change what, const http::routed_requ
     return response.status(bad_request)
         .send(fmt::format("a secret must have at least {} bytes\n", links::secret_bytes_min));
   }
-  const auto key = links::cluster_key(secret);
-  const auto changed =
-      what == &membership::key_ring::remove ? node.remove_key(key) : (node.keys().*what)(key);
+  const auto changed = what(node, links::cluster_key(secret));
   if (!changed) return response.status(conflict).send(changed.error().message() + "\n");
   response.send(node.key_names() + "\n");
 }
@@ -104,9 +102,9 @@ void control_socket::add_routes(links::cluster_node& node, const view_source& la
       change_keys(node, what, request, response);
     });
   };
-  add_change("/keys/install", &membership::key_ring::add);
-  add_change("/keys/use", &membership::key_ring::use);
-  add_change("/keys/remove", &membership::key_ring::remove);
+  add_change("/keys/install", [](auto& of, const auto& key) { return of.keys().add(key); });
+  add_change("/keys/use", [](auto& of, const auto& key) { return of.keys().use(key); });
+  add_change("/keys/remove", [](auto& of, const auto& key) { return of.remove_key(key); });
   routes_.post("/leave", [latest](const auto&, auto& response) {
     const auto view = latest();
     const auto& self = view->members.front().record;

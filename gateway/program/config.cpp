@@ -1,7 +1,6 @@
 #include "gateway/program/config.hpp"
 
 #include "gateway/cluster/terms.hpp"
-#include "gateway/environment.hpp"
 #include "gossamer/ascii.hpp"
 #include "runtime/base/plain_text.hpp"
 
@@ -147,7 +146,7 @@ std::vector<given> read_environment(lookup find) {
     auto variable = variable_of(one.name);
     if (!alias_of(one.name).empty() && !find(variable)) variable = variable_of(alias_of(one.name));
     const auto text = find(variable);
-    if (!text || detail::is_service_variable(variable, *text)) continue;
+    if (!text) continue;
     values.push_back({one.name, texts_in(*text, one), variable});
   }
   return values;

@@ -1,6 +1,7 @@
 #include "gateway/program/node_commands.hpp"
 
 #include "gateway/cluster/secret.hpp"
+#include "gateway/environment.hpp"
 #include "gateway/program/arguments.hpp"
 #include "gossamer/ids.hpp"
 #include "gossamer/json_string.hpp"
@@ -169,8 +170,7 @@ std::optional<node_answer> ask_node(const std::string& name, const std::string& 
 
 std::string control_folder() {
   const auto variable = [](const char* name) {
-    const char* value = std::getenv(name);
-    return std::string(value == nullptr ? "" : value);
+    return detail::environment_value(name).value_or("");
   };
   const auto chosen = variable("GOSSAMER_CLUSTER_CONTROL_DIR");
   if (!stripped(chosen).empty()) return std::string(stripped(chosen));

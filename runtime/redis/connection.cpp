@@ -140,9 +140,7 @@ void connection::beat() {
 
 void connection::check_primary() {
   const auto check_role = [this](const reply& with) {
-    server_facts facts;
-    facts.learn(server_.role_command.front(), with);
-    if (facts.is_replica.value_or(server_.is_replica) == server_.is_replica) return;
+    if (!server_.has_changed_role(with)) return;
     failed(server_.at.address.text() +
            (server_.is_replica ? " has become the primary" : " has become a replica"));
   };

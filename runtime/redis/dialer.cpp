@@ -54,6 +54,12 @@ void server_facts::learn(std::string_view command, const reply& from) {
   }
 }
 
+bool found_server::has_changed_role(const reply& to_role_command) const {
+  server_facts facts;
+  facts.learn(role_command.front(), to_role_command);
+  return facts.is_replica.value_or(is_replica) != is_replica;
+}
+
 // -- which address is next ------------------------------------------------------------------------
 
 dialer::step dialer::find_other_than(const endpoint& current) {

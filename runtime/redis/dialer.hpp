@@ -45,6 +45,8 @@ struct found_server {
   target at;
   bool is_replica = false;
   std::vector<std::string_view> role_command{};  // that it answers; empty if there is none
+  /// True if this reply to `role_command` tells that it has become the primary, or a replica.
+  [[nodiscard]] bool has_changed_role(const reply& to_role_command) const;
 };
 
 class dialer {

@@ -97,9 +97,7 @@ bool publisher::is_current(time_point until) {
   const auto answer =
       ask(*stream_, server_.role_command, std::min(until, checked_at_ + check_interval));
   if (std::holds_alternative<failure>(answer)) return false;
-  server_facts facts;
-  facts.learn(server_.role_command.front(), *std::get<const reply*>(answer));
-  return facts.is_replica.value_or(server_.is_replica) == server_.is_replica;
+  return !server_.has_changed_role(*std::get<const reply*>(answer));
 }
 
 std::optional<failure> publisher::dial(dialer& plan, dialer::step next, time_point until,
