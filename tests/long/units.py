@@ -307,14 +307,7 @@ class Units(unittest.TestCase):
 def package():
     if given := os.environ.get('GOSSAMER_PACKAGE'):
         return pathlib.Path(given)
-    folder = TREE / 'build/package'
-    for command in (['cmake', '--preset', 'package'], ['cmake', '--build', '--preset', 'package']):
-        subprocess.run(command, cwd=TREE, check=True)
-    for old in folder.glob('*.deb'):
-        old.unlink()
-    subprocess.run(['cpack'], cwd=folder, check=True)
-    [made] = folder.glob('gossamer_*.deb')
-    return made
+    return pathlib.Path(subprocess.check_output([TREE / 'deploy/package.sh'], text=True).strip())
 
 
 def make_hosts(folder, deb):

@@ -17,8 +17,9 @@ export const ways = {
   'no upgrades': 'proxy_http_version 1.1; proxy_set_header Connection "";',
 };
 
-async function listens(port) {
-  const socket = net.connect(port, '127.0.0.1');
+/** Whether something accepts connections. `where` is as for net.connect. */
+export async function accepts(where) {
+  const socket = net.connect(where);
   try {
     await once(socket, 'connect');
     return true;
@@ -64,7 +65,7 @@ export async function startNginx(port, servers, way = 'HTTP/1.1') {
   program.unref();
   program.stderr.unref();
   const end = Date.now() + 20_000;
-  while (!await listens(port)) {
+  while (!await accepts({ port, host: '127.0.0.1' })) {
     if (program.exitCode !== null || Date.now() > end) throw new Error(`nginx does not listen: ${errors}`);
     await new Promise((resolve) => { setTimeout(resolve, 20); });
   }

@@ -7,6 +7,7 @@ import net from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
+import { accepts } from './nginx.mjs';
 import { startNodes } from './nodes.mjs';
 import { freePorts } from './ports.mjs';
 import { patience_ms, until, within } from './server.mjs';
@@ -73,19 +74,6 @@ process.once('exit', () => {
   for (const program of programs) program.kill('SIGTERM'); // after SIGKILL the workers of nginx would stay
   for (const folder of folders) rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
 });
-
-/** Whether something accepts connections. `where` is as for net.connect. */
-async function accepts(where) {
-  const socket = net.connect(where);
-  try {
-    await once(socket, 'connect');
-    return true;
-  } catch {
-    return false;
-  } finally {
-    socket.destroy();
-  }
-}
 
 /** The rows of HAProxy's `show stat` for the nodes, each by column name. */
 async function serversOf(folder) {

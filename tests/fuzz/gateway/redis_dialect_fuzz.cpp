@@ -18,8 +18,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   const auto event = redis::read_event(message);
   if (!event) return 0;
-  const auto again = redis::read_event(redis::event_text(event->uid, event->image, event->to));
   const auto written = redis::event_text(event->uid, event->image, event->to);
+  const auto again = redis::read_event(written);
   const auto as_json = redis::in_format(redis::format::json, written);
   GOSSAMER_CHECK(as_json.empty() || is_json(as_json));
   GOSSAMER_CHECK(again && again->image.nsp == event->image.nsp);
