@@ -1,6 +1,6 @@
 """The user data of deploy/terraform, rendered by Terraform, on Debian hosts with a real systemd.
 
-    boot_test.py [TEST...]     needs root; GOSSAMER_PACKAGE names the package
+    boot_test.py [TEST...]     needs root; GOSSAMER_PACKAGE names the package, OWN_PROGRAM the built examples/minimal
 
 Three hosts form a cluster for all tests, and a test that ends an instance launches its own. They run in namespaces without an
 outside route. systemd gives every process of a host the addresses of fake_aws.py, from the moment it boots.
@@ -45,6 +45,18 @@ def prepare(folder, deb):
     link('image', HERE / 'cloud-root.sh', folder / 'package.deb')
     for tool in ('terraform', 'moto'):
         link(tool, HERE / 'tools.sh', tool)
+
+
+def own_package():
+    """A user's program, packed as docs/aws.md says."""
+    root = folder / 'game'
+    (root / 'usr/bin').mkdir(parents=True)
+    sh('strip', '-o', root / 'usr/bin/game', os.environ['OWN_PROGRAM'])
+    (root / 'DEBIAN').mkdir()
+    (root / 'DEBIAN/control').write_text('Package: game\nVersion: 1\nArchitecture: all\nMaintainer: test\nDescription: game\n'
+                                         f'Depends: {sh("dpkg-deb", "--field", folder / "package.deb", "Depends")}\n')
+    sh('dpkg-deb', '-Zgzip', '-z1', '--build', root, folder / 'game.deb')
+    return (folder / 'game.deb').read_bytes()
 
 
 def render(command=('/usr/bin/gossamer',), config=CONFIG, **changes):
@@ -132,7 +144,7 @@ def wait_for_cluster(machines):
 
 
 def chat(machines):
-    sh('node', HERE / 'boot_clients.mjs', 'chat', *(one.url for one in machines))
+    sh('node', HERE / 'chat.mjs', *(one.url for one in machines))
 
 
 def setUpModule():
@@ -174,7 +186,7 @@ class Case(unittest.TestCase):
         return machine
 
     def hold(self, machine, count):
-        clients = self.enterContext(subprocess.Popen(['node', HERE / 'boot_clients.mjs', 'hold', machine.url, str(count)],
+        clients = self.enterContext(subprocess.Popen(['node', HERE / 'hold.mjs', machine.url, str(count)],
                                                      stdout=subprocess.PIPE, text=True))
         self.addCleanup(clients.kill)
         self.assertEqual(clients.stdout.readline(), 'connected\n')
@@ -286,6 +298,19 @@ class Ends(Case):
         machine.reboot()
         machine.run('systemctl', 'start', NODE)
         self.assert_closed(machine)
+
+    def test_run_and_drain_a_program_of_the_user(self):
+        cloud.objects['/bucket/game.deb'] = package = own_package()
+        machine = self.machine()
+        text = render(['/usr/bin/game'], '', PACKAGE_KEY='game.deb', PACKAGE_SHA256=hashlib.sha256(package).hexdigest(),
+                      SERVE_CHAT='false')
+        self.assertEqual(machine.run_user_data(text), 0, machine.log())
+        self.assertFalse((machine.root / 'usr/bin/gossamer').exists())
+        until(lambda: machine.instance.id in cluster[0].linked(), machine.log)
+        clients = self.hold(machine, 20)
+        machine.instance.lifecycle = 'Terminated'
+        self.assert_drains(machine, clients)
+        self.assert_completes(machine)
 
     def test_serve_late_arrivals_while_the_target_drains(self):
         late_s = 15

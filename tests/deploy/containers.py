@@ -13,40 +13,19 @@ import shlex
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
-import time
 import unittest
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 REPOSITORY = HERE.parents[1]
 DEPLOY = REPOSITORY / "deploy"
+sys.path.append(str(REPOSITORY / "tests/runner"))
+from commands import attempt, sh, until  # noqa: E402
+
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "gossamer" / "image"
 CLONE_NEWNET = 0x40000000
-
-
-def attempt(*command, timeout=120, **more):
-    return subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=timeout, **more)
-
-
-def output_of(done):
-    if done.returncode != 0:
-        raise AssertionError(f"{shlex.join(done.args)} exits with {done.returncode}:\n{done.stdout[-4000:]}{done.stderr[-4000:]}")
-    return done.stdout.strip()
-
-
-def run(*command, **more):
-    return output_of(attempt(*command, **more))
-
-
-def wait_for(what, probe, seconds=60):
-    """Returns the first true result of `probe`."""
-    deadline = time.monotonic() + seconds
-    while time.monotonic() < deadline:
-        if found := probe():
-            return found
-        time.sleep(0.1)
-    raise AssertionError(f"waited {seconds} s for {what}")
 
 
 def get(host, port, path):
@@ -63,33 +42,33 @@ def get(host, port, path):
 
 
 def kubernetes_tools():
-    return Path(run(HERE / "tools.sh", "kubernetes", timeout=1800)) / "bin"
+    return Path(sh(HERE / "tools.sh", "kubernetes", timeout=1800)) / "bin"
 
 
 def install(program, package):
     if not shutil.which(program):
         apt = ["apt-get", "-qq", "-o", "DPkg::Lock::Timeout=300"]
-        run(*apt, "update", timeout=600)
-        run(*apt, "install", "-y", "--no-install-recommends", package, timeout=900,
+        sh(*apt, "update", timeout=600)
+        sh(*apt, "install", "-y", "--no-install-recommends", package, timeout=900,
             env={**os.environ, "DEBIAN_FRONTEND": "noninteractive"})
 
 
 def leave_the_network():
     """From here on, this process and its children have only a loopback interface of their own."""
     if not (REPOSITORY / "tests/clients/node_modules/socket.io-client").is_dir():
-        run("npm", "ci", "--prefix", REPOSITORY / "tests/clients", timeout=900)
+        sh("npm", "ci", "--prefix", REPOSITORY / "tests/clients", timeout=900)
     if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET) != 0:
         raise OSError(ctypes.get_errno(), "cannot make a network namespace")
-    run("ip", "link", "set", "lo", "up")
+    sh("ip", "link", "set", "lo", "up")
 
 
 def add_address(address):
-    run("ip", "address", "replace", address, "dev", "lo", *(["nodad"] if ":" in address else []))
+    sh("ip", "address", "replace", address, "dev", "lo", *(["nodad"] if ":" in address else []))
 
 
 def chat(*urls):
     """Lets official clients of each transport at each URL talk, and returns how many of them heard all the others."""
-    return int(run("node", HERE / "containers_chat.mjs", *urls))
+    return int(sh("node", HERE / "chat.mjs", *urls))
 
 
 def package():
@@ -109,7 +88,7 @@ class Buildah:
                         "--storage-opt", "overlay.skip_mount_home=true"]
 
     def __call__(self, *arguments, timeout=900, within=()):
-        return run(*within, *self.command, *arguments, timeout=timeout, env={**os.environ, "BUILDAH_ISOLATION": "chroot"})
+        return sh(*within, *self.command, *arguments, timeout=timeout, env={**os.environ, "BUILDAH_ISOLATION": "chroot"})
 
     def make_base(self, root):
         empty = self("from", "scratch")
@@ -125,7 +104,7 @@ class Image:
     """The image's files and settings. The result is cached for the same package and Dockerfile."""
 
     def __init__(self, from_source=False):
-        base = Path(run(REPOSITORY / "tests/long/debian-root.sh", timeout=1800))
+        base = Path(sh(REPOSITORY / "tests/long/debian-root.sh", timeout=1800))
         inputs = [DEPLOY / "Dockerfile", DEPLOY / "Dockerfile.dockerignore", base / "var/lib/dpkg/status"]
         digest = hashlib.sha256(b"".join(path.read_bytes() for path in inputs + ([] if from_source else [package()])))
         kind = CACHE / ("compiled" if from_source else "prebuilt")
@@ -158,7 +137,7 @@ class Image:
                 buildah.make_base(base)
                 buildah.build(context, "-f", context / "deploy/Dockerfile", "--build-arg", "BASE=localhost/base", *choice,
                               "-t", "localhost/gossamer", timeout=7200 if from_source else 900)
-                run("cp", "-a", buildah("mount", buildah("from", "--pull-never", "localhost/gossamer")), folder / "root")
+                sh("cp", "-a", buildah("mount", buildah("from", "--pull-never", "localhost/gossamer")), folder / "root")
                 (folder / "image.json").write_text(buildah("inspect", "--type", "image", "localhost/gossamer"))
             finally:
                 buildah("rm", "--all")
@@ -183,15 +162,12 @@ class Process:
         return self.outer.poll() is None
 
     def pid(self):
-        children = wait_for("its start", lambda: not self.is_running() or attempt("pgrep", "-P", self.outer.pid).stdout)
+        children = until(lambda: not self.is_running() or attempt("pgrep", "-P", self.outer.pid).stdout, self.log)
         assert self.is_running(), self.log()
         return int(children)
 
-    def wait_for(self, what, probe, seconds=60):
-        try:
-            wait_for(what, lambda: not self.is_running() or probe(), seconds)
-        except AssertionError as error:
-            raise AssertionError(f"{error}:\n{self.log()[-4000:]}") from None
+    def wait_for(self, what, probe):
+        until(lambda: not self.is_running() or probe(), lambda: f"{what}:\n{self.log()[-4000:]}")
         assert self.is_running(), f"it exited before {what}:\n{self.log()[-4000:]}"
 
     def terminate(self):

@@ -9,8 +9,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from containers import (DEPLOY, Case, Container, Image, Process, add_address, attempt, chat, get, kubernetes_tools,
-                        leave_the_network, output_of, run, wait_for)
+from containers import DEPLOY, Case, Container, Image, Process, add_address, chat, get, kubernetes_tools, leave_the_network
+
+from commands import attempt, output_of, sh, until  # isort: skip; containers.py makes it known
 
 CHART = DEPLOY / "helm/gossamer"
 PROMETHEUS = [{"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "monitoring"}}}]
@@ -67,7 +68,7 @@ def setUpModule():
     leave_the_network()
 
     token, key = secrets.token_hex(), folder / "accounts.key"
-    run("openssl", "genrsa", "-out", key, "2048")
+    sh("openssl", "genrsa", "-out", key, "2048")
     (folder / "tokens.csv").write_text(f"{token},admin,1,system:masters\n")
     (folder / "config").write_text(json.dumps({
         "apiVersion": "v1", "kind": "Config", "current-context": "test",
@@ -84,7 +85,7 @@ def setUpModule():
         "--service-cluster-ip-range=10.96.0.0/24", f"--token-auth-file={folder}/tokens.csv", "--authorization-mode=RBAC",
         "--service-account-issuer=test", f"--service-account-key-file={key}", f"--service-account-signing-key-file={key}")
     server.wait_for("it is ready", lambda: get("127.0.0.1", 6443, "/")[0] and
-                    try_tool("kubectl", "get", "--raw", "/readyz").returncode == 0, 300)
+                    try_tool("kubectl", "get", "--raw", "/readyz").returncode == 0)
     start_daemon(folder, "kube-controller-manager", f"--kubeconfig={folder}/config", "--leader-elect=false", "--secure-port=0",
                  "--controllers=deployment,replicaset,serviceaccount,endpointslice")
     tool("kubectl", "create", "-f", "-", given=SERVICE_MONITORS)
@@ -148,7 +149,7 @@ class Releases(Case):
         return json.loads(self.kubectl("get", kinds, "-l", "app.kubernetes.io/managed-by=Helm", "-o", "json"))["items"]
 
     def pods(self, count):
-        return wait_for(f"{count} pods", lambda: len(found := self.all("pods")) == count and found, 120)
+        return until(lambda: len(found := self.all("pods")) == count and found, lambda: f"{count} pods")
 
     def dry_run(self, manifests):
         return try_tool("kubectl", "-n", self.namespace, "create", "--dry-run=server", "--warnings-as-errors", "-f", "-",
@@ -295,7 +296,7 @@ class Releases(Case):
             return len(found) == 3 and found
 
         name = f"{service}.{self.namespace}.svc.cluster.local"
-        hosts = "".join(f"{address} {name}\n" for address in wait_for("endpoints", published))
+        hosts = "".join(f"{address} {name}\n" for address in until(published, lambda: "endpoints"))
         nodes = {address: self.start_pod(pod, address, hosts, alone=False) for address, pod in pods.items()}
         names = sorted(pod["metadata"]["name"] for pod in pods.values())
         for address, node in nodes.items():

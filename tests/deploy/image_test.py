@@ -14,7 +14,7 @@ import unittest
 from pathlib import Path
 
 from containers import (DEPLOY, REPOSITORY, Buildah, Case, Container, Image, Process, add_address, attempt, chat, get, install,
-                        kubernetes_tools, leave_the_network, run)
+                        kubernetes_tools, leave_the_network, sh)
 
 ADDED_BYTES_MAX = 40_000_000
 image: Image
@@ -81,7 +81,7 @@ class Contents(Case):
         # A stand-in for the script, on a base of three programs, so that nothing is compiled.
         base, context, result = self.folder(), self.folder(), self.folder()
         programs = ["/bin/sh", "/bin/mkdir", "/bin/cp"]
-        run("cp", "--parents", "--dereference", *{*programs, *re.findall(r"(/\S+) \(0x", run("ldd", *programs))}, base)
+        sh("cp", "--parents", "--dereference", *{*programs, *re.findall(r"(/\S+) \(0x", sh("ldd", *programs))}, base)
         (context / "deploy").mkdir()
         (context / "deploy/package.sh").write_text("#!/bin/sh\necho made > gossamer_1.deb\necho $PWD/gossamer_1.deb\n")
         (context / "deploy/package.sh").chmod(0o755)

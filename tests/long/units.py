@@ -19,26 +19,14 @@ import time
 import unittest
 
 TREE = pathlib.Path(__file__).resolve().parents[2]
-PATIENCE_S = 90
+sys.path.append(str(TREE / 'tests/runner'))
+from commands import PATIENCE_S, sh, until  # noqa: E402
+
 SERVICE, SOCKET = 'gossamer@3000.service', 'gossamer@3000.socket'
 SETTINGS = '/etc/gossamer/3000.env'
 DROP_IN = f'/etc/systemd/system/{SERVICE}.d/override.conf'  # what `systemctl edit` writes
 CLEAN = {'PATH': '/usr/sbin:/usr/bin:/sbin:/bin', 'LANG': 'C.UTF-8'}
 hosts = []
-
-
-def sh(*command, check=True, timeout=PATIENCE_S, **more):
-    ended = subprocess.run(command, capture_output=True, text=True, timeout=timeout, check=False, **more)
-    assert not check or ended.returncode == 0, f'{command} gave {ended.returncode}:\n{ended.stdout}{ended.stderr}'
-    return ended.stdout.strip()
-
-
-def until(holds, saying):
-    end = time.monotonic() + PATIENCE_S
-    while not (found := holds()):
-        assert time.monotonic() < end, f'not within {PATIENCE_S} s: {saying()}'
-        time.sleep(0.1)
-    return found
 
 
 def documented(words):
