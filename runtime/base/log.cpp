@@ -1,12 +1,21 @@
 #include "gossamer/log.hpp"
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cstdio>
 #include <fmt/format.h>
 #include <iterator>
+#include <string>
 
 namespace gossamer {
+namespace {
+
+bool is_control(char c) {
+  return static_cast<unsigned char>(c) < 0x20 || c == 0x7f;
+}
+
+}  // namespace
 
 logger::logger(log_level level, log_sink sink)
     : level_(level), sink_(sink ? std::make_shared<const log_sink>(std::move(sink)) : nullptr) {}
@@ -15,7 +24,13 @@ void logger::put(log_level level, fmt::string_view format, fmt::format_args args
   try {
     fmt::memory_buffer line;
     fmt::vformat_to(std::back_inserter(line), format, args);
-    (*sink_)(level, {line.data(), line.size()});
+    const std::string_view text(line.data(), line.size());
+    if (std::none_of(text.begin(), text.end(), is_control)) return (*sink_)(level, text);
+    std::string escaped;
+    for (const char c : text) {
+      escaped += is_control(c) ? fmt::format("\\x{:02x}", c) : std::string(1, c);
+    }
+    (*sink_)(level, escaped);
   } catch (...) {
     static std::atomic_flag told;
     if (!told.test_and_set()) std::fputs("gossamer: a log sink threw, its line is lost\n", stderr);

@@ -2,7 +2,8 @@
 // chooses.
 //
 // gossamer has no global logger; each server gets its own. Log the type and size of a payload,
-// never its content.
+// never its content. A control character in a line is written as `\x0a`, so that a client's text
+// cannot add a line.
 #pragma once
 
 #include <cstdint>
