@@ -62,8 +62,8 @@ foreach(folder
     runtime/base runtime/membership runtime/directory runtime/cluster runtime/lanes runtime/net runtime/discovery
     runtime/links runtime/node runtime/redis
     actors/ports actors/socketio actors/rooms actors
-    gateway/engineio gateway/websocket gateway/http gateway/transport gateway/redis gateway/ops gateway gateway/testing
-    gateway/program)
+    gateway/engineio gateway/websocket gateway/http gateway/transport gateway/routing gateway/redis gateway/ops gateway
+    gateway/testing gateway/program)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

@@ -76,7 +76,7 @@ void launched(options& how, listen_options& where) {
   for (const option& one : all_options(how)) {
     const bool is_meant = one.name.starts_with("cluster.") || one.name.starts_with("redis") ||
                           one.name.starts_with("drain_") || one.name == "trusted_proxies" ||
-                          one.name == "proxy_protocol";
+                          one.name == "proxy_protocol" || one.name == "public_url";
     if (is_meant) read_option(one);
   }
   read_ops(how.ops);

@@ -1,5 +1,6 @@
 #include "gateway/option_table.hpp"
 
+#include "gateway/http/percent.hpp"
 #include "gateway/server_parts.hpp"
 #include "runtime/discovery/seed_source.hpp"
 #include "runtime/links/crypto/link_keys.hpp"
@@ -19,8 +20,8 @@ namespace {
 // A longer time would leave what clocks can say.
 constexpr allowed_values times{1, std::numeric_limits<std::int32_t>::max(), "milliseconds"};
 constexpr allowed_values times_or_none{0, times.max, times.words};
-constexpr allowed_values bytes{1, std::int64_t{1} << 40, "bytes"};
-constexpr allowed_values bytes_or_none{0, bytes.max, "bytes"};
+constexpr allowed_values byte_counts{1, std::int64_t{1} << 40, "bytes"};
+constexpr allowed_values bytes_or_none{0, byte_counts.max, "bytes"};
 constexpr allowed_values count{1, 100'000'000};
 constexpr allowed_values count_or_none{0, count.max};
 constexpr allowed_values level{1, 9};
@@ -95,6 +96,19 @@ constexpr allowed_values profile{.words = "default, fast or wan",
 constexpr allowed_values mount_path{
     .words = "a path as /socket.io, not / alone",
     .accepts = [](std::string_view text) { return text.size() > 1 && text[0] == '/'; }};
+constexpr allowed_values route_path{
+    .words = "a path as /assign, or empty", .accepts = [](std::string_view text) {
+      return text.empty() || (text.starts_with('/') && http::is_canonical_path(text));
+    }};
+constexpr allowed_values web_url{
+    .words = "a URL as https://node1.example.org, or empty", .accepts = [](std::string_view text) {
+      const auto end = text.find("://");
+      const auto scheme = text.substr(0, end);
+      const bool is_web =
+          scheme == "http" || scheme == "https" || scheme == "ws" || scheme == "wss";
+      return text.empty() || (is_web && end != std::string_view::npos && end + 3 < text.size() &&
+                              is_label(text, 2000));
+    }};
 constexpr allowed_values transport_names{
     .min = 1, .words = "of polling and websocket, at least one", .accepts = [](std::string_view t) {
       return t == "polling" || t == "websocket";
@@ -136,13 +150,13 @@ constexpr std::tuple table{
     GOSSAMER_SHARED(cleanup_empty_child_namespaces, yes_or_no,
                     "end a client's namespace with its last socket"),
     GOSSAMER_SHARED(child_namespaces_max, count, "namespaces that clients may bring into being"),
-    GOSSAMER_SHARED(max_http_buffer_size, bytes, "longest message from a client"),
+    GOSSAMER_SHARED(max_http_buffer_size, byte_counts, "longest message from a client"),
     GOSSAMER_OWN(serve_client, yes_or_no, "serve the browser client"),
     GOSSAMER_OWN(client_dir, folder, "where the browser client's files are"),
     GOSSAMER_SHARED(lanes, lane_counts, "threads for clients; 0: one per core that it may use"),
     GOSSAMER_SHARED(pin_cpus, yes_or_no, "keep each lane on one CPU"),
     GOSSAMER_OWN(blocking_threads, thread_counts, "threads for functions that block"),
-    GOSSAMER_SHARED(lane_inbox_bytes_max, bytes, "bound of a thread's delivery queue"),
+    GOSSAMER_SHARED(lane_inbox_bytes_max, byte_counts, "bound of a thread's delivery queue"),
     GOSSAMER_SHARED(slow_handler, times, "a handler that runs longer is logged"),
     GOSSAMER_OWN(lane_hangs_after, times, "/healthz says 503 when a handler runs longer"),
     GOSSAMER_OWN(redis, redis_url, "a Redis server with emitters and Node servers; empty: none"),
@@ -157,13 +171,22 @@ constexpr std::tuple table{
                  "a server that stops is first unready for this time, and still accepts"),
     GOSSAMER_OWN(drain_time, times_or_none,
                  "a server that stops closes its clients one after the other over this time"),
-    GOSSAMER_SHARED(send_soft_bytes, bytes, "unsent to a client: over it volatile is dropped"),
-    GOSSAMER_SHARED(send_hard_bytes, bytes,
+    GOSSAMER_SHARED(send_soft_bytes, byte_counts,
+                    "unsent to a client: over it volatile is dropped"),
+    GOSSAMER_SHARED(send_hard_bytes, byte_counts,
                     "unsent to a client: over it a client that takes nothing is closed",
                     "send_soft_bytes"),
-    GOSSAMER_SHARED(send_cap_bytes, bytes, "unsent to a client: over it the client is closed",
+    GOSSAMER_SHARED(send_cap_bytes, byte_counts, "unsent to a client: over it the client is closed",
                     "send_hard_bytes"),
     GOSSAMER_SHARED(connections_max, count_or_none, "connections at once; 0: no limit"),
+    GOSSAMER_OWN(connections_per_address_max, count_or_none,
+                 "clients of one address at once; 0: no limit"),
+    GOSSAMER_OWN(handshakes_per_second_max, count_or_none,
+                 "new clients of one address; 0: no limit"),
+    GOSSAMER_SHARED(events_per_second_max, count_or_none,
+                    "a client that sends more is read more slowly; 0: no limit"),
+    GOSSAMER_OWN(public_url, web_url, "where clients reach this node; turns on assign_path"),
+    GOSSAMER_OWN(assign_path, route_path, "tells clients which node to connect to"),
     GOSSAMER_SHARED(keep_alive_timeout, times,
                     "an HTTP connection without a request is closed then"),
     GOSSAMER_SHARED(headers_timeout, times, "time for the head of a request to arrive"),
@@ -203,7 +226,7 @@ rows recovery_rows(connection_state_recovery_options& of) {
        "how long a client may be away"},
       {group + "skip_middlewares", &of.skip_middlewares, yes_or_no,
        "clients that come back are not asked by middleware again"},
-      {group + "bytes_max", &of.bytes_max, bytes, "bound of stored events"},
+      {group + "bytes_max", &of.bytes_max, byte_counts, "bound of stored events"},
       {group + "sessions_max", &of.sessions_max, count, "clients that are away at once"},
       {group + "session_events_max", &of.session_events_max, count, "stored events of one client"},
   };
@@ -262,11 +285,11 @@ rows cluster_rows(cluster_options& of) {
        "exit with code 70 if a handler exceeds cluster_lane_dead, or if another node has this "
        "name"},
       {group + "scope", &of.scope, scope, "servers with the same scope are one; empty: the path"},
-      {group + "forward_bytes_max", &of.forward_bytes_max, bytes,
+      {group + "forward_bytes_max", &of.forward_bytes_max, byte_counts,
        "bodies that wait for sessions on other nodes"},
       {group + "forward_requests_max", &of.forward_requests_max, count,
        "POSTs that wait for sessions on other nodes"},
-      {group + "link_queue_bytes_max", &of.link_queue_bytes_max, bytes,
+      {group + "link_queue_bytes_max", &of.link_queue_bytes_max, byte_counts,
        "what waits for another node before its sources are slowed"},
       {group + "on_gap", &of.on_gap, gap_policy,
        "reconnect: clients that may have missed events are closed"},

@@ -23,7 +23,7 @@ namespace gossamer {
 namespace {
 
 engine_middleware cors_middleware(const http::cors_options& from) {
-  const auto rules = std::make_shared<const http::cors>(from);
+  const auto rules = std::make_shared<const http::cors_rules>(from);
   return [rules](const http::request& request,
                  http::header_fields& more) -> std::optional<http::response> {
     const auto decided = rules->decide(request.method, request.headers);
@@ -70,6 +70,13 @@ void refuse_option(const std::string& why) {
 part_options::part_options(const options& from) {
   hand_on(from, *this);
   http.proxies = gossamer::http::trusted_proxies(from.trusted_proxies);
+  if (from.connections_per_address_max != 0 || from.handshakes_per_second_max != 0) {
+    std::random_device random;
+    engine.addresses = http.addresses =
+        std::make_shared<gossamer::http::address_limits>(gossamer::http::address_limits::settings{
+            from.connections_per_address_max, from.handshakes_per_second_max,
+            std::uint64_t{random()} << 32U | random()});
+  }
   if (from.polled) lanes.drive = lane_drive::polled;
   // A socket of revision 3 has the id of its session, which `generate_id` may have made.
   sockets.ids_name_lanes = !(from.allow_eio3 && from.generate_id);
@@ -104,6 +111,7 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given,
       metrics(std::make_shared<ops::metrics>(ops_sources())),
       wake_fd(::eventfd(0, EFD_CLOEXEC)) {
   core.table().on_gap = [to = gaps](const gap& what, auto lanes) { to->report(what, lanes); };
+  serve_assignments();
   if (nodes != nullptr) core.enter_cluster(std::move(nodes));
   if (!settings.cluster.listen.empty()) {
     enter_cluster();
@@ -286,7 +294,7 @@ void server::use_engine(engine_middleware one) {
   }
 }
 
-http::router& server::http() {
+http::application& server::http() {
   return parts_->routes;
 }
 
@@ -393,6 +401,7 @@ result<bound_address> server::listen(listen_options where) {
   }
   parts_->serves = true;
   parts_->begin_to_notify();
+  parts_->begin_to_report();
   return bound_address{bound->address, bound->port};
 }
 

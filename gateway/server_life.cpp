@@ -166,6 +166,7 @@ bool server::parts::end() {
 
 stop_report server::parts::stop(const std::shared_ptr<parts>& self, milliseconds at_most) {
   auto& all = *self;
+  all.report_load(true);
   all.wait_for_balancers();
   all.stop_listening();
   all.notify();

@@ -13,6 +13,7 @@
 #include "gateway/blocking_pool.hpp"
 #include "gateway/cluster/cluster_side.hpp"
 #include "gateway/cluster/gap_reporter.hpp"
+#include "gateway/cluster/node_loads.hpp"
 #include "gateway/delayed_calls.hpp"
 #include "gateway/fair_share.hpp"
 #include "gateway/forwarding/session_forwarder.hpp"
@@ -28,6 +29,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <random>
 #include <shared_mutex>
 #include <vector>
 
@@ -58,6 +60,9 @@ struct server::parts {
   void connect_redis();
   /// Begins to tell `options::notify` about this server. Later calls do nothing.
   void begin_to_notify();
+  /// Begins to tell the other nodes about this one's load. Hold `listening`.
+  void begin_to_report();
+  [[nodiscard]] std::optional<std::string> assign_url();
 
   /// While the result exists, nothing that the lanes use is destroyed. Empty if the server has
   /// ended. Calls may nest. Release it soon, because the end of the server waits for it. Any
@@ -78,7 +83,7 @@ struct server::parts {
   std::shared_ptr<detail::session_forwarder> forwarder;  // null without a cluster
   const std::shared_ptr<detail::gap_reporter> gaps = make_gap_reporter();
   detail::socketio_server core;
-  http::router routes;
+  http::application routes;
   detail::front_door door;
   // These exist until `end`.
   std::optional<http::server> http_server;
@@ -102,6 +107,8 @@ struct server::parts {
   void enter_cluster();
   [[nodiscard]] std::shared_ptr<detail::gap_reporter> make_gap_reporter();
   [[nodiscard]] std::shared_ptr<cluster::port> with_redis(std::shared_ptr<cluster::port> nodes);
+  void serve_assignments();
+  void report_load(bool withdraws = false);
   void notify();
   void notify_again();
   void wait_for_balancers();
@@ -121,6 +128,11 @@ struct server::parts {
   [[nodiscard]] std::size_t session_count() const;
 
   detail::fair_share share_{[this] { return client_counts(); }};
+  std::mutex assigning_;
+  detail::node_loads loads_;
+  std::mt19937_64 assign_random_{std::random_device()()};
+  bool reports_ = false;
+  bool has_withdrawn_ = false;
   std::mutex notifying_;
   ops::service_notices notices_;
   bool notifies_ = false;

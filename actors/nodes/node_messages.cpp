@@ -265,6 +265,11 @@ std::size_t node_messages::room_size(std::string_view nsp, std::string_view room
 // -- the program ----------------------------------------------------------------------------------
 
 void node_messages::carry_out(const request& r, cluster::server_emit& m) {
+  if (m.image.nsp == server_core::report_nsp) {
+    const auto event = socketio::event_in(m.image);
+    if (event && server_.on_report) server_.on_report(port_->name_of(r.of.from), event->args);
+    return;
+  }
   call_handlers(r, std::move(m.image), std::nullopt);
 }
 

@@ -174,6 +174,11 @@ class server_core {
   std::shared_ptr<cluster::port> nodes;
   /// Gets each gap, with the lanes whose clients may be affected. Runs on: the service lane.
   std::function<void(const gap&, cluster::lane_set)> on_gap;
+  /// Servers report their load in server-side events of this name, which no namespace can have. So
+  /// older releases ignore them.
+  static constexpr std::string_view report_nsp = "#report";
+  /// Runs on: the service lane.
+  std::function<void(const std::string& node, const args_view& values)> on_report;
 
  private:
   struct slot {

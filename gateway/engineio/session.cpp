@@ -146,6 +146,11 @@ void session::heard(time_point now) {
   if (awaits_client()) heartbeat_at_ = std::max(heartbeat_at_, now + settings_->ping_timeout);
 }
 
+void session::not_reading(time_point now) {
+  heard(now);
+  if (awaiting_pong_) static_cast<void>(pong_received(now));
+}
+
 void session::tick_heartbeat(effects& out, time_point now) {
   if (!open() || now < heartbeat_at_) return;
   if (awaits_client()) {

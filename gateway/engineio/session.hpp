@@ -83,6 +83,9 @@ class session {
 
   /// Bytes have arrived, but no whole packet.
   void heard(time_point now);
+  /// The caller holds back the client's packets, so a pong may be among them. The pings go on: they
+  /// keep the client's own timer from expiring, and find a connection that has gone.
+  void not_reading(time_point now);
 
   /// The outbox has frames. Answers the waiting poll, if there is one. Not needed on WebSocket,
   /// where frames are sent at once.

@@ -54,9 +54,17 @@ void connection::proxied(const peer_address& client, bool secure, std::unique_pt
   peer_ = client;
   secure_at_proxy_ = secure;
   tls_ = std::move(tls);
-  if (rest.empty()) return;
+  count_address(true);
+  if (rest.empty() || !open()) return;
   if (tls_ == nullptr) return deliver(rest);
   read_tls(rest);
+}
+
+void connection::count_address(bool is_new) {
+  const auto& options = owner_->options_;
+  if (options.addresses == nullptr || options.proxies.has(peer_)) return;
+  counted_ = true;
+  if (!options.addresses->open_connection(peer_, is_new)) abort();
 }
 
 void connection::unread(std::span<const char> data) {
@@ -118,6 +126,7 @@ detached_connection connection::detach() {
   if (state_ != state::open || tls_ != nullptr || !queue_.empty()) return out;
   home().forget(fd_, *this);
   out.peer = peer_;
+  out.has_moved = true;
   if (has_unread_) out.unread = owner_->take_unread(*this);
   out.fd = unique_fd(std::exchange(fd_, -1));
   finish(errc::closed_by_us, false);
@@ -349,6 +358,8 @@ void connection::finish(error_code why, bool notify) {
   if (has_unread_) static_cast<void>(owner_->take_unread(*this));
   queue_.clear(owner_->chunks_);
   tls_.reset();
+  if (counted_) owner_->options_.addresses->close_connection(peer_);
+  counted_ = false;
   if (fd_ >= 0) {
     if (watches_out_) static_cast<void>(watch_writable(home(), fd_, *this, false));
     home().forget(fd_, *this);

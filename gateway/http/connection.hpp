@@ -39,6 +39,7 @@ struct detached_connection {
   unique_fd fd;
   peer_address peer;
   std::string unread;
+  bool has_moved = false;  // from another lane
 };
 
 class connection final : public pollable, private timer, public flushable {
@@ -113,6 +114,7 @@ class connection final : public pollable, private timer, public flushable {
   enum class state : std::uint8_t { open, flushing, lingering, closed };
 
   void on_timer(time_point now) override;
+  void count_address(bool is_new);
   void read_some();
   void read_tls(std::span<char> sealed);
   void drain_some();
@@ -134,8 +136,8 @@ class connection final : public pollable, private timer, public flushable {
 
   int fd_;
   peer_address peer_;
-  state state_ = state::open;
   errc end_reason_ = errc::closed_by_us;
+  state state_ : 2 = state::open;
   bool reading_ : 1 = true;
   bool blocked_ : 1 = false;       // waits for EPOLLOUT
   bool drain_wanted_ : 1 = false;  // on_drained is due when the queue empties
@@ -144,8 +146,9 @@ class connection final : public pollable, private timer, public flushable {
   bool watches_in_ : 1 = false;    // the lane watches the fd for these
   bool watches_out_ : 1 = false;
   bool secure_at_proxy_ : 1 = false;
-  std::uint8_t rounds_ = 0;  // flushing: progress checks left; lingering: reads done
-  std::uint32_t index_ = 0;  // in the registry
+  bool counted_ : 1 = false;  // in the server's address_limits
+  std::uint8_t rounds_ = 0;   // flushing: progress checks left; lingering: reads done
+  std::uint32_t index_ = 0;   // in the registry
   connection_registry* owner_;
   std::unique_ptr<protocol> protocol_;
   std::unique_ptr<tls_filter> tls_;

@@ -8,7 +8,8 @@
 
 namespace gossamer::http {
 
-connection_registry::connection_registry(lane& home) : home_(home) {}
+connection_registry::connection_registry(lane& home, const server_options& options)
+    : home_(home), options_(options) {}
 
 connection_registry::~connection_registry() {
   hang_up();
@@ -36,6 +37,7 @@ connection& connection_registry::adopt(detached_connection&& from,
     return made;
   }
   made.watches_in_ = true;
+  made.count_address(!from.has_moved);
   if (!from.unread.empty()) made.unread(from.unread);
   return made;
 }

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "gateway/http/connection.hpp"
+#include "gateway/http/options.hpp"
 #include "gateway/http/send_queue.hpp"
 #include "gateway/http/tls_filter.hpp"
 #include "runtime/lanes/lane.hpp"
@@ -32,7 +33,8 @@ struct connection_counters {
 
 class connection_registry final : private flushable {
  public:
-  explicit connection_registry(lane& home);
+  /// `options` outlive it.
+  connection_registry(lane& home, const server_options& options);
   connection_registry(const connection_registry&) = delete;
   connection_registry& operator=(const connection_registry&) = delete;
   ~connection_registry();  // on the lane, or after it has ended; calls no protocol
@@ -45,6 +47,7 @@ class connection_registry final : private flushable {
 
   /// Takes over a non-blocking fd and watches it. Call become() on the result in the same turn.
   /// `tls` is ready for a server's handshake; null: no TLS.
+  /// The result is closed already if its address has too many.
   connection& adopt(detached_connection&& from, std::unique_ptr<tls_filter> tls = nullptr);
 
   /// Closes all fds and destroys the connections without a call to their protocols. For a lane that
@@ -80,6 +83,7 @@ class connection_registry final : private flushable {
   };
 
   lane& home_;
+  const server_options& options_;
   chunk_pool chunks_;
   std::vector<std::unique_ptr<connection>> all_;
   std::vector<std::unique_ptr<protocol>> retired_;

@@ -80,7 +80,7 @@ bool origin_policy::allows(std::string_view origin) const {
   return true;
 }
 
-cors_decision cors::decide(method verb, const header_fields& request) const {
+cors_decision cors_rules::decide(method verb, const header_fields& request) const {
   cors_decision made;
   const auto origin = request.find("Origin").value_or(std::string_view{});
   origin_policy policy = options_.origin;
@@ -107,8 +107,8 @@ cors_decision cors::decide(method verb, const header_fields& request) const {
   return made;
 }
 
-void cors::allow_origin(const origin_policy& policy, std::string_view origin,
-                        header_fields& out) const {
+void cors_rules::allow_origin(const origin_policy& policy, std::string_view origin,
+                              header_fields& out) const {
   if (policy.rule_ == nullptr) return out.add("Access-Control-Allow-Origin", "*");
   if (const auto* exact = std::get_if<std::string>(&policy.rule_->is)) {
     out.add("Access-Control-Allow-Origin", *exact);
@@ -118,7 +118,7 @@ void cors::allow_origin(const origin_policy& policy, std::string_view origin,
   out.vary("Origin");
 }
 
-void cors::allow_headers(const header_fields& request, header_fields& out) const {
+void cors_rules::allow_headers(const header_fields& request, header_fields& out) const {
   if (options_.allowed_headers) {
     if (!options_.allowed_headers->empty()) {
       out.add("Access-Control-Allow-Headers", *options_.allowed_headers);
@@ -130,7 +130,7 @@ void cors::allow_headers(const header_fields& request, header_fields& out) const
   if (asked && !asked->empty()) out.add("Access-Control-Allow-Headers", *asked);
 }
 
-response cors::preflight_response(const cors_decision& decided) const {
+response cors_rules::preflight_response(const cors_decision& decided) const {
   response answer;
   answer.status = options_.preflight_status;
   answer.headers = decided.headers;

@@ -25,9 +25,9 @@ struct cors_decision {
   bool preflight = false;  // answer preflight_response() now
 };
 
-class cors {
+class cors_rules {
  public:
-  explicit cors(cors_options options) : options_(std::move(options)) {}
+  explicit cors_rules(cors_options options) : options_(std::move(options)) {}
 
   /// Any thread. A predicate that throws lets the exception through.
   [[nodiscard]] cors_decision decide(method verb, const header_fields& request) const;

@@ -17,7 +17,7 @@ constexpr milliseconds stop_check{50};
 
 lane_server::lane_server(const server_options& options, const route_table& routes, log_brake& brake,
                          lane& home)
-    : options_(options), routes_(routes), brake_(brake), connections_(home) {}
+    : options_(options), routes_(routes), brake_(brake), connections_(home, options) {}
 
 lane_server::~lane_server() = default;
 

@@ -1,6 +1,7 @@
 // The options of an HTTP server, and where it listens.
 #pragma once
 
+#include "gateway/http/address_limits.hpp"
 #include "gateway/http/trusted_proxies.hpp"
 #include "gossamer/log.hpp"
 #include "runtime/base/limits.hpp"
@@ -37,6 +38,8 @@ struct server_options {
   /// connections, fast handlers, no WebSockets.
   bool on_service_lane = false;
   logger log;
+  /// Null: none. Connections of `proxies` do not count.
+  std::shared_ptr<address_limits> addresses{};
 };
 
 /// Where to listen.

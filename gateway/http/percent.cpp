@@ -20,6 +20,40 @@ std::string parameter_decoded(std::string_view text) {
   return percent_decoded(spaced).value_or(spaced);
 }
 
+bool is_path_char(char c) {
+  return is_unreserved(c) || std::string_view("/$&+,;=:@").find(c) != std::string_view::npos;
+}
+
+std::string encoded_unless(std::string_view text, bool (*stays)(char)) {
+  constexpr std::string_view digits = "0123456789ABCDEF";
+  std::string out;
+  out.reserve(text.size());
+  for (const char c : text) {
+    if (stays(c)) {
+      out += c;
+      continue;
+    }
+    const auto byte = static_cast<unsigned char>(c);
+    out += '%';
+    out += digits[byte >> 4U];
+    out += digits[byte & 15U];
+  }
+  return out;
+}
+
+std::optional<std::string> take_parameter(std::string_view& query, std::string_view name) {
+  while (!query.empty()) {
+    const auto end = query.find('&');
+    const auto pair = query.substr(0, end);
+    query = end == std::string_view::npos ? std::string_view{} : query.substr(end + 1);
+    const auto equals = pair.find('=');
+    if (parameter_decoded(pair.substr(0, equals)) != name) continue;
+    return equals == std::string_view::npos ? std::string()
+                                            : parameter_decoded(pair.substr(equals + 1));
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::optional<std::string> percent_decoded(std::string_view text) {
@@ -41,33 +75,29 @@ std::optional<std::string> percent_decoded(std::string_view text) {
 }
 
 std::string percent_encoded(std::string_view text) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  std::string out;
-  out.reserve(text.size());
-  for (const char c : text) {
-    if (is_unreserved(c)) {
-      out += c;
-      continue;
-    }
-    const auto byte = static_cast<unsigned char>(c);
-    out += '%';
-    out += digits[byte >> 4U];
-    out += digits[byte & 15U];
-  }
-  return out;
+  return encoded_unless(text, is_unreserved);
+}
+
+std::string url_encoded(std::string_view url) {
+  return encoded_unless(url, [](char c) {
+    return is_path_char(c) || std::string_view("%?#[]").find(c) != std::string_view::npos;
+  });
+}
+
+std::optional<std::string> canonical_path(std::string_view path) {
+  const auto decoded = percent_decoded(path);
+  if (!decoded || decoded->find("//") != std::string::npos) return std::nullopt;
+  return encoded_unless(*decoded, is_path_char);
 }
 
 std::optional<std::string> query_parameter(std::string_view query, std::string_view name) {
-  while (!query.empty()) {
-    const auto end = query.find('&');
-    const auto pair = query.substr(0, end);
-    query = end == std::string_view::npos ? std::string_view{} : query.substr(end + 1);
-    const auto equals = pair.find('=');
-    if (parameter_decoded(pair.substr(0, equals)) != name) continue;
-    return equals == std::string_view::npos ? std::string()
-                                            : parameter_decoded(pair.substr(equals + 1));
-  }
-  return std::nullopt;
+  return take_parameter(query, name);
+}
+
+std::vector<std::string> query_parameters(std::string_view query, std::string_view name) {
+  std::vector<std::string> all;
+  while (auto next = take_parameter(query, name)) all.push_back(std::move(*next));
+  return all;
 }
 
 }  // namespace gossamer::http

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace gossamer::http {
 
@@ -15,5 +16,18 @@ namespace gossamer::http {
 /// `%`, no `%` in it is decoded.
 [[nodiscard]] std::optional<std::string> query_parameter(std::string_view query,
                                                          std::string_view name);
+/// All of them, in order.
+[[nodiscard]] std::vector<std::string> query_parameters(std::string_view query,
+                                                        std::string_view name);
+/// Encodes the bytes that a URL cannot have, and leaves its escapes as they are.
+[[nodiscard]] std::string url_encoded(std::string_view url);
+
+/// The one spelling of a path: upper-case escapes, for exactly the bytes that need one. Middleware
+/// matches paths as they are sent, while files are found by their decoded path, so another spelling
+/// would reach a file without its middleware. Empty for an invalid escape, and for `//`.
+[[nodiscard]] std::optional<std::string> canonical_path(std::string_view path);
+[[nodiscard]] inline bool is_canonical_path(std::string_view path) {
+  return canonical_path(path) == path;
+}
 
 }  // namespace gossamer::http

@@ -124,6 +124,7 @@ server_stats server::stats() const {
   for (const auto& part : per_lane_) {
     if (part != nullptr) part->add_to(sum);
   }
+  if (options_.addresses != nullptr) sum.addresses = options_.addresses->now();
   return sum;
 }
 

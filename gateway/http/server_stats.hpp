@@ -1,6 +1,7 @@
 // The counters of an HTTP server.
 #pragma once
 
+#include "gateway/http/address_limits.hpp"
 #include "gateway/http/errc.hpp"
 
 #include <array>
@@ -18,6 +19,7 @@ struct server_stats {
   std::uint64_t idle_closed = 0;    // connections closed because no request came
   std::uint64_t accept_pauses = 0;  // `accept` lacked an fd or memory
   std::uint64_t tls_failures = 0;
+  address_limits::stats addresses{};
   [[nodiscard]] std::uint64_t connections() const {
     return connections_opened - connections_closed;
   }

@@ -158,15 +158,15 @@ result<std::size_t> static_files::add_directory(const std::string& directory,
   return added;
 }
 
-const static_files::stored* static_files::find(const request& wanted) const {
-  const auto path = percent_decoded(wanted.path());
+const static_files::stored* static_files::find(std::string_view sent) const {
+  const auto path = percent_decoded(sent);
   if (!path) return nullptr;
   const auto found = files_.find(*path);
   return found == files_.end() ? nullptr : found->second.get();
 }
 
-response static_files::answer(const request& wanted) const {
-  const stored* file = find(wanted);
+response static_files::answer(const request& wanted, std::string_view path) const {
+  const stored* file = find(path);
   if (file == nullptr) return plain_response(404);
   if (wanted.method != method::get && wanted.method != method::head) {
     response refused = plain_response(405);

@@ -49,9 +49,14 @@ class static_files final : public request_handler {
   [[nodiscard]] result<std::size_t> add_directory(const std::string& directory,
                                                   std::string_view prefix);
 
-  [[nodiscard]] bool has(const request& wanted) const { return find(wanted) != nullptr; }
+  /// A `path` is as sent, not decoded.
+  [[nodiscard]] bool has(std::string_view path) const { return find(path) != nullptr; }
+  [[nodiscard]] bool has(const request& wanted) const { return has(wanted.path()); }
   /// 200, 304 for a matching If-None-Match, 404, or 405 for methods other than GET and HEAD.
-  [[nodiscard]] response answer(const request& wanted) const;
+  [[nodiscard]] response answer(const request& wanted, std::string_view path) const;
+  [[nodiscard]] response answer(const request& wanted) const {
+    return answer(wanted, wanted.path());
+  }
   void on_body(std::shared_ptr<exchange> incoming) override;
 
   [[nodiscard]] std::size_t count() const { return files_.size(); }
@@ -64,7 +69,7 @@ class static_files final : public request_handler {
     codings available = set_of(coding::identity);
     [[nodiscard]] std::size_t bytes() const;
   };
-  [[nodiscard]] const stored* find(const request& wanted) const;
+  [[nodiscard]] const stored* find(std::string_view sent) const;
 
   std::map<std::string, std::shared_ptr<const stored>, std::less<>> files_;
   std::size_t total_bytes_ = 0;

@@ -4,5 +4,5 @@ add_library(gossamer_ops STATIC
 gossamer_library(gossamer_ops)
 target_compile_definitions(gossamer_ops PRIVATE GOSSAMER_VERSION="${gossamer_VERSION}")
 target_link_libraries(gossamer_ops
-  PUBLIC gossamer_actors gossamer_transport gossamer_http gossamer_engineio
+  PUBLIC gossamer_actors gossamer_transport gossamer_routing gossamer_engineio
   PRIVATE PkgConfig::prometheus_cpp)

@@ -47,6 +47,13 @@ void collect_http(scrape& to, const http::server_stats& now) {
     const auto why = text(static_cast<http::refusal>(i));
     refused.add(number(now.refusals[i]), {{"reason", with_underscores(why)}});
   }
+  to.counter("gossamer_address_refusals_total",
+             "Handshakes and TCP connections that were over a limit of their address.")
+      .add(number(now.addresses.sessions_refused), {{"limit", "connections"}})
+      .add(number(now.addresses.handshakes_refused), {{"limit", "handshakes"}})
+      .add(number(now.addresses.connections_refused), {{"limit", "tcp"}});
+  to.gauge("gossamer_addresses", "Client addresses that connections_per_address_max counts.",
+           number(now.addresses.addresses));
   to.counter("gossamer_accept_pauses_total",
              "Times that accepting had to wait for free descriptors.", number(now.accept_pauses));
   to.counter("gossamer_tls_failures_total", "TLS handshakes and records that failed.",
@@ -64,6 +71,9 @@ void collect_sessions(scrape& to, const transport::engine_stats& now) {
   for (std::size_t i = 0; i < refusals.size(); ++i) {
     handshakes.add(number(now.refused[i]), {{"result", std::string(refusals[i])}});
   }
+  to.counter("gossamer_throttles_total",
+             "Times that a client had to wait because of events_per_second_max.",
+             number(now.throttled));
   auto& closed =
       to.counter("gossamer_sessions_closed_total", "Engine.IO sessions that ended, by reason.");
   for (std::size_t i = 1; i < engineio::close_cause_count; ++i) {

@@ -185,6 +185,7 @@ void front::refuse(waiting& asks, engineio::errc why, std::string_view text) {
 
 void front::handshake(waiting& asks) {
   if (engine_.closing()) return answer(asks, empty_answer(503));
+  if (!admits_address(asks)) return;
   asks.handshake =
       make_handshake(asks.exchange->req(), static_cast<std::int64_t>(wall_microseconds() / 1000));
   const auto& allow = engine_.options().allow_request;
@@ -201,6 +202,24 @@ void front::handshake(waiting& asks) {
     static_cast<void>(home->post(deliver));
   };
   if (!call_user(home_, "allow_request", [&] { allow(info, decide); })) decide(false, {});
+}
+
+// False: the request is answered.
+bool front::admits_address(waiting& asks) {
+  const auto& limits = engine_.options().addresses;
+  if (limits == nullptr) return true;
+  const auto peer = asks.exchange->req().peer;
+  const auto wait = limits->open_session(peer, home_.now());
+  if (!wait) {
+    asks.slot.hold(limits, peer);
+    return true;
+  }
+  engine_.options().log.debug("handshake refused peer={} reason=address_limit", peer.ip());
+  auto refused = http::plain_response(429);
+  refused.headers.add("Retry-After", std::to_string(wait->count()));
+  refused.close = asks.asked.upgrade();
+  answer(asks, std::move(refused));
+  return false;
 }
 
 void front::decided(std::uint64_t number, bool allowed, const std::string& refusal_text) {
@@ -229,6 +248,7 @@ void front::finish_handshake(waiting& asks) {
   add_headers(asks.exchange->req(), asks);
   asks.exchange->drop_request();
   const request_key key{asks.exchange->number(), home_.index()};
+  asks.slot.pass_to_session();
   sessions_.open_polling(*id, asks.asked, std::move(asks.handshake), key);
 }
 
@@ -305,6 +325,7 @@ void front::open_websocket(waiting& asks) {
   if (below == nullptr || !to_websocket) engine_.forget_id(*id);
   if (below == nullptr) return refuse(asks, engineio::errc::transport_handshake_error);
   const auto info = std::move(asks.handshake);
+  if (to_websocket) asks.slot.pass_to_session();
   waiting_.erase(asks.exchange->number());
   plain_link& link =
       plain_link::put_on(*below, engine_.options().max_http_buffer_size, request->deflate());

@@ -69,6 +69,7 @@ class front final : public std::enable_shared_from_this<front> {
   [[nodiscard]] result<void> accept_extensions(const http::request& head,
                                                std::string& answer) const;
   void handshake(waiting& asks);
+  [[nodiscard]] bool admits_address(waiting& asks);
   void finish_handshake(waiting& asks);
   void open_websocket(waiting& asks);
   [[nodiscard]] std::optional<session_id> new_id(waiting& asks, transport_kind transport);

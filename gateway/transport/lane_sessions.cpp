@@ -1,6 +1,7 @@
 #include "gateway/transport/lane_sessions.hpp"
 
 #include "gateway/engineio/session.hpp"
+#include "gateway/http/trusted_proxies.hpp"
 #include "gateway/transport/answers.hpp"
 #include "gateway/transport/engine_base.hpp"
 #include "gateway/transport/relay.hpp"
@@ -246,6 +247,10 @@ void lane_sessions::session_upgraded(session_driver& session) {
 void lane_sessions::session_ended(session_driver& session, engineio::close_cause cause) {
   sessions_.erase(session);
   engine_.forget_id(session.id());
+  if (const auto& limits = options().addresses) {
+    limits->close_session(
+        http::read_peer(session.handshake()->address()).value_or(http::peer_address()));
+  }
   release_polls(session.id());
   counters_.closed[static_cast<std::size_t>(cause)].add();
   open_count(counters_, session.transport()).subtract();

@@ -13,6 +13,7 @@
 #include "gateway/transport/unconfirmed_polls.hpp"
 #include "gateway/websocket/deflater.hpp"
 #include "gossamer/engine_session.hpp"
+#include "runtime/base/rate_limit.hpp"
 #include "runtime/lanes/lane.hpp"
 #include "runtime/lanes/pollable.hpp"
 #include "runtime/lanes/timer_wheel.hpp"
@@ -38,6 +39,7 @@ class lane_sessions final : private flushable, private timer {
   [[nodiscard]] lane& home() const { return home_; }
   [[nodiscard]] const engine_options& options() const;
   [[nodiscard]] lane_counters& counters() { return counters_; }
+  [[nodiscard]] const rate_limit& packet_rate() const { return packet_rate_; }
   [[nodiscard]] outbox_pool& outboxes() { return outboxes_; }
   [[nodiscard]] const shared_frame& ping_frame() const { return ping_; }
   [[nodiscard]] const shared_frame& pong_frame() const { return pong_; }
@@ -105,6 +107,7 @@ class lane_sessions final : private flushable, private timer {
   engine_base& engine_;
   lane& home_;
   lane_counters& counters_;
+  const rate_limit packet_rate_{options().events_per_second_max};
   session_table sessions_;
   unconfirmed_polls unconfirmed_;
   std::vector<std::unique_ptr<session_driver>> ended_;

@@ -3,6 +3,7 @@
 
 #include "gateway/engineio/errc.hpp"
 #include "gateway/engineio/options.hpp"
+#include "gateway/http/address_limits.hpp"
 #include "gateway/http/compression.hpp"
 #include "gateway/http/cookie.hpp"
 #include "gateway/transport/middleware.hpp"
@@ -82,6 +83,11 @@ struct engine_options : engineio::options {
   std::size_t send_hard_bytes = limits::send_hard_bytes;
   std::size_t send_cap_bytes = limits::send_cap_bytes;
   milliseconds send_stall{limits::send_stall_ms};
+
+  /// Null: any address may open any number of sessions.
+  std::shared_ptr<http::address_limits> addresses;
+  /// Packets of a client on its transport. 0: no limit.
+  std::size_t events_per_second_max = 0;
 
   logger log;
 };

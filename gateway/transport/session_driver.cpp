@@ -174,6 +174,7 @@ void session_driver::give_outbox_back() {
 
 void session_driver::receive(channel from, const packet& in, const request_key& request) {
   owner_.counters().packets_received.add();
+  if (from == channel::transport) count_packet();
   const effects todo = session_.receive(from, in, home().now());
   if (todo.contains(effect::deliver)) {
     if (!deliver(in)) carry_out(session_.receive_garbage(from), request);
@@ -214,6 +215,7 @@ void session_driver::websocket_packet(const packet& in) {
     return owner_.call_later(id_, &session_driver::upgrade_now);
   }
   receive(websocket_channel(), in, {});
+  if (is_over_rate() && on_websocket() && link_ != nullptr) throttle();
   rearm();
 }
 

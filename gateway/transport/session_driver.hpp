@@ -126,6 +126,12 @@ class session_driver final : public linked_session, private timer, private flush
   [[nodiscard]] bool may_expire(time_point now);
   void recheck_later(duration wait);
   void rearm();
+  void count_packet();
+  [[nodiscard]] bool is_over_rate() const;
+  [[nodiscard]] time_point unthrottled_at() const;
+  void throttle();
+  void unthrottle_if_due(time_point now);
+  [[nodiscard]] static bool is_about_poll(const session_request& request);
   void give_outbox_back();
   [[nodiscard]] engineio::channel websocket_channel() const;
   [[nodiscard]] disconnect_reason reason() const;
@@ -147,6 +153,7 @@ class session_driver final : public linked_session, private timer, private flush
   request_key post_;                     // the POST being read
   std::unique_ptr<unread_post> unread_;  // its body between two turns
   time_point armed_for_{};
+  time_point rate_state_{};  // see rate_limit
   disconnect_reason close_as_ = disconnect_reason::forced_close;
   bool drained_ = false;          // on_drain is due
   bool started_ = false;          // on_session has returned
@@ -155,6 +162,7 @@ class session_driver final : public linked_session, private timer, private flush
   bool link_base64_ : 1 = false;  // revision 3: the WebSocket takes no binary data
   bool expiring_ : 1 = false;     // overdue, but the server itself may have caused it
   bool extended_ : 1 = false;     // has got extra time for that
+  bool throttled_ : 1 = false;    // its packets wait for the rate
 };
 
 static_assert(sizeof(session_driver) <= 320, "every idle client costs this much");

@@ -57,18 +57,22 @@ void session_driver::post_body(const request_key& from, std::string body, bool o
 // paused lane delivers none: a POST may have come through another lane or node.
 void session_driver::receive_post(unread_post&& post) {
   engineio::payload_reader reader(std::string_view(post.body).substr(post.read_bytes), post.form);
-  for (std::size_t n = 0; n < limits::payload_packets_per_turn && !is_paused(home()); ++n) {
+  for (std::size_t n = 0;
+       n < limits::payload_packets_per_turn && !is_paused(home()) && !is_over_rate(); ++n) {
     if (reader.done() || !session_.open()) return end_post(post);
     receive_packet(reader, post.from);
   }
   if (reader.done() || !session_.open()) return end_post(post);
   post.read_bytes = post.body.size() - reader.rest().size();
-  if (is_paused(home())) {
+  const auto size_bytes = post.size_bytes();
+  unread_ = std::make_unique<unread_post>(std::move(post));
+  if (is_over_rate()) {
+    throttle();
+  } else if (is_paused(home())) {
     owner_.call_when_reading(id_, &session_driver::continue_post);
   } else {
-    owner_.call_later(id_, &session_driver::continue_post, post.size_bytes());
+    owner_.call_later(id_, &session_driver::continue_post, size_bytes);
   }
-  unread_ = std::make_unique<unread_post>(std::move(post));
   rearm();
 }
 
@@ -84,6 +88,7 @@ void session_driver::continue_post() {
 
 bool session_driver::defers(session_request& request) {
   if (unread_ == nullptr || unread_->later.size() == unread_post::later_max) return false;
+  if (throttled_ && is_about_poll(request)) return false;
   // An abort of this POST is ignored: its body is complete and is still delivered.
   const bool aborted = request.what == session_request::kind::aborted;
   if (!aborted || request.from != unread_->from) unread_->later.push_back(std::move(request));

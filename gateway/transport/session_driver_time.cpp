@@ -24,6 +24,7 @@ time_point session_driver::due_at() const {
 }
 
 void session_driver::on_timer(time_point now) {
+  unthrottle_if_due(now);
   const bool stalled = now >= stalled_at();
   if ((stalled || session_.overdue(now)) && !may_expire(now)) return;
   carry_out(session_.tick(now), {});
@@ -59,7 +60,7 @@ void session_driver::recheck_later(duration wait) {
 bool session_driver::has_expired() {
   const auto now = home().now();
   // If the check itself is late, the timer decides: the client may have been sending.
-  const bool certain = !expiring_ && now - due_at() < late_from;
+  const bool certain = !expiring_ && !throttled_ && now - due_at() < late_from;
   if (certain && session_.overdue(now)) {
     carry_out(session_.tick(now), {});
     rearm();
@@ -68,7 +69,7 @@ bool session_driver::has_expired() {
 }
 
 void session_driver::rearm() {
-  const time_point at = due_at();
+  const time_point at = std::min(due_at(), unthrottled_at());
   if (at == time_point::max()) return timer::cancel();
   if (expiring_ && timer::armed() && at <= home().now()) return;  // the recheck is armed already
   expiring_ = extended_ = false;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "gateway/engineio/request.hpp"
+#include "gateway/http/address_limits.hpp"
 #include "gateway/http/compression.hpp"
 #include "gateway/http/exchange.hpp"
 #include "gateway/transport/middleware.hpp"
@@ -11,6 +12,27 @@
 #include <memory>
 
 namespace gossamer::transport {
+
+/// A session that counts for its address before it exists. It stops counting with this object,
+/// unless the session has taken over.
+class address_slot {
+ public:
+  address_slot() = default;
+  address_slot(const address_slot&) = delete;
+  address_slot& operator=(const address_slot&) = delete;
+  ~address_slot() {
+    if (in_ != nullptr) in_->close_session(of_);
+  }
+  void hold(std::shared_ptr<http::address_limits> in, const http::peer_address& of) {
+    in_ = std::move(in);
+    of_ = of;
+  }
+  void pass_to_session() { in_ = nullptr; }
+
+ private:
+  std::shared_ptr<http::address_limits> in_;
+  http::peer_address of_;
+};
 
 struct waiting {
   std::shared_ptr<http::exchange> exchange;
@@ -22,6 +44,7 @@ struct waiting {
   http::coding coding = http::coding::identity;  // of an answer that may be compressed
   bool undecided = false;                        // the last middleware asked decides later
   bool at_owner = false;
+  address_slot slot;
 };
 
 }  // namespace gossamer::transport

@@ -27,8 +27,11 @@ MORE = {
         "parser", "message_list", "outgoing_packet", "incoming_packet", "msgpack_parser"},
     "gateway/http/include/gossamer/http_options.hpp": {
         "compression_options", "cookie_options", "cors_options", "origin_policy", "tls_options", "tls_certificate"},
-    "gateway/http/include/gossamer/http/responder.hpp": {"routed_request", "responder"},
-    "gateway/http/include/gossamer/http/router.hpp": {"router"},
+    "gateway/routing/include/gossamer/http/error.hpp": {"error", "html_escaped"},
+    "gateway/routing/include/gossamer/http/ready_middleware.hpp": {"cors", "access_log", "serve_static"},
+    "gateway/routing/include/gossamer/http/responder.hpp": {"routed_request", "responder"},
+    "gateway/routing/include/gossamer/http/router.hpp": {"router", "application"},
+    "gateway/routing/include/gossamer/http/application_settings.hpp": {"application_settings"},
     "gateway/websocket/include/gossamer/deflate_options.hpp": {"deflate_options"},
     "runtime/base/include/gossamer/bytes.hpp": {"bytes"},
     "runtime/base/include/gossamer/log.hpp": {"default_logger", "logger", "stderr_sink"},
@@ -53,6 +56,7 @@ WITHOUT = {
     "task::await_resume": "co_await calls it",
     "throw_exception_from_error": "outcome<T>::value() calls it",
     "typed_event::name": "what it is made with",
+    "error::what": "as every exception",
     "router::choose": "the server calls it",
     "router::mount": "inner: the server mounts its engine by it",
     "router::unmount": "inner: the server mounts its engine by it",
@@ -69,7 +73,8 @@ WITHOUT = {
 # Classes with the same methods as another class, which has the examples.
 ALIKE = {"args_view": "args"}
 # Examples that are not about a single name.
-TOPICS = {"returning", "awaiting", "parameters", "types", "json_codec", "outcome", "event", "bytes", "responder", "task::task", "room_names", "ending"}
+TOPICS = {"returning", "awaiting", "parameters", "types", "json_codec", "outcome", "event", "bytes", "responder", "task::task", "room_names", "ending",
+          "typed_handlers", "route_next", "shared_guard"}
 
 
 class example:

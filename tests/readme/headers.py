@@ -138,6 +138,8 @@ def without_templates(head):
         elif token == "->" or depth == 0:
             words.append(token)
         position += 1
+    if words[:2] == ["requires", "("]:
+        del words[: words.index(")") + 1]  # a constraint without inner parentheses
     if "decltype" in words:
         del words[: words.index("decltype") + 4]  # decltype(auto)
     while words and words[0] in ("explicit", "static", "inline", "constexpr", "virtual", "mutable"):

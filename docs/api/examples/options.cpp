@@ -205,6 +205,36 @@ TEST(ApiOptions, Bounds) {
   EXPECT_EQ(test_client(listen(io)).get(polling).status, 503U);
 }
 
+TEST(ApiOptions, Admission) {
+  // example: options::connections_per_address_max, options::handshakes_per_second_max
+  // example: options::events_per_second_max
+  gossamer::options how;
+  how.connections_per_address_max = 1;  // further handshakes are answered 429
+  how.handshakes_per_second_max = 10;   // of one address, likewise
+  how.events_per_second_max = 100;      // a client that sends more is read more slowly
+  gossamer::server io(how);
+  // end
+  const brief_end soon(io);
+  const client ada(io);
+  EXPECT_EQ(test_client(listen(io)).get(polling).status, 429U);
+}
+
+TEST(ApiOptions, Assignment) {
+  // example: options::public_url, options::assign_path, server::assign_url
+  gossamer::options how;
+  how.public_url = "https://node1.example.org";
+  how.assign_path = "/where";
+  gossamer::server io(how);
+  const auto pick = [&] { return io.assign_url().value_or("none is ready"); };  // as the route
+  // end
+  const brief_end soon(io);
+  EXPECT_EQ(pick(), "none is ready");
+  test_client http(listen(io));
+  EXPECT_EQ(http.get("/where").body, R"({"url":"https://node1.example.org"})");
+  EXPECT_EQ(http.get("/assign").status, 404U);
+  EXPECT_EQ(pick(), how.public_url);
+}
+
 TEST(ApiOptions, Timeouts) {
   // example: options::keep_alive_timeout, options::headers_timeout
   // example: options::http_request_body_timeout

@@ -253,6 +253,22 @@ struct options {
   notify_options notify{};
   /// By default warnings and errors go to stderr. `logger::none()` logs nothing.
   logger log = default_logger();
+
+  // -- admission; see docs/operations.md. 0: no limit ---------------------------------------------
+  /// Engine.IO connections of one client address at once; further handshakes get 429. An IPv6
+  /// address counts as its /64.
+  std::size_t connections_per_address_max = 0;
+  /// Of one client address, which may also send so many at once; further ones get 429.
+  std::size_t handshakes_per_second_max = 0;
+  /// Packets of one client, which may also send so many at once; it is then read more slowly.
+  std::size_t events_per_second_max = 0;
+
+  // -- fleets without a balancer ------------------------------------------------------------------
+  /// Where clients reach this node: `https://node1.example.org`. Empty: no node names it.
+  std::string public_url{};
+  /// With `public_url`, a GET here returns `{"url":…}` of a ready node with few clients. Empty: no
+  /// such route.
+  std::string assign_path = "/assign";
 };
 
 struct listen_options {
@@ -270,10 +286,10 @@ struct listen_options {
 
 /// Takes what `gossamer cluster` or systemd has put into the environment: the variables
 /// GOSSAMER_CLUSTER_*, GOSSAMER_REDIS*, GOSSAMER_DRAIN_*, GOSSAMER_TRUSTED_PROXIES,
-/// GOSSAMER_PROXY_PROTOCOL and GOSSAMER_OPS_LISTEN, a listening socket (LISTEN_FDS), and whom to
-/// notify (NOTIFY_SOCKET). What is not there leaves the options as they are, so that the program
-/// also runs by itself. Call it before the server is made. Errors: throws std::invalid_argument,
-/// which names the variable and what is allowed.
+/// GOSSAMER_PROXY_PROTOCOL, GOSSAMER_PUBLIC_URL and GOSSAMER_OPS_LISTEN, a listening socket
+/// (LISTEN_FDS), and whom to notify (NOTIFY_SOCKET). What is not there leaves the options as they
+/// are, so that the program also runs by itself. Call it before the server is made. Errors: throws
+/// std::invalid_argument, which names the variable and what is allowed.
 void launched(options& how, listen_options& where);
 
 /// The address that was bound; the first one if there are several.

@@ -222,8 +222,8 @@ class server : public detail::nsp_wide<server> {
 
   // -- HTTP and Engine.IO -------------------------------------------------------------------------
 
-  /// The program's own routes.
-  [[nodiscard]] http::router& http();
+  /// The program's own routes and middleware. They see no requests of Socket.IO.
+  [[nodiscard]] http::application& http();
   /// Adds an engine middleware after those of the options, for requests that arrive from now on.
   void use_engine(engine_middleware one);
   /// Serves plain Engine.IO at another path, with this server's Engine.IO options but without CORS.
@@ -240,6 +240,9 @@ class server : public detail::nsp_wide<server> {
   /// The members of the cluster. Without the option `cluster` there are none. Include
   /// <gossamer/cluster.hpp>.
   [[nodiscard]] cluster_handle cluster() const;
+  /// The `public_url` of a ready node with few clients, as `GET /assign` gives it. Empty if there
+  /// is none. Also for a node without that option.
+  [[nodiscard]] std::optional<std::string> assign_url() const;
 
   // -- operations ---------------------------------------------------------------------------------
 

@@ -15,19 +15,19 @@ namespace {
 
 using namespace gossamer::http;
 
-cors make_rules(origin_policy policy) {
+cors_rules make_rules(origin_policy policy) {
   cors_options options;
   options.origin = std::move(policy);
   options.credentials = true;
-  return cors(options);
+  return cors_rules(options);
 }
 
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  static const cors listed = make_rules(origin_policy::list(
+  static const cors_rules listed = make_rules(origin_policy::list(
       {origin_policy::fixed("http://a"), origin_policy::pattern("^https?://[a-z.]+(:[0-9]+)?$")}));
-  static const cors reflecting = make_rules(origin_policy::reflect());
+  static const cors_rules reflecting = make_rules(origin_policy::reflect());
   const std::string_view input(reinterpret_cast<const char*>(data), size);
   const auto half = input.size() / 2;
   header_fields request;

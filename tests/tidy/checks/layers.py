@@ -38,6 +38,7 @@ TABLE = {
     "gateway/transport": (("runtime/base", "runtime/lanes", "actors/ports", "gateway/http",
                            "gateway/engineio", "gateway/websocket"),
                           ("asio", "beast", "openssl", "json", "thread")),
+    "gateway/routing": ("...", ("json", "thread")),
     "gateway/redis": ("...", ("json", "msgpack", "openssl", "thread")),
     # The public face, as that of the actors.
     "gateway/include/gossamer": ("...", ("thread",)),

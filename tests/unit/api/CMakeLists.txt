@@ -5,7 +5,8 @@ gossamer_test(api_examples_test
   ${examples}/cluster.cpp
   ${examples}/engine_options.cpp ${examples}/events.cpp ${examples}/http.cpp ${examples}/listeners.cpp
   ${examples}/middleware.cpp ${examples}/namespace.cpp ${examples}/options.cpp
-  ${examples}/parsers.cpp ${examples}/polling.cpp ${examples}/redis.cpp ${examples}/server.cpp ${examples}/socket.cpp
+  ${examples}/parsers.cpp ${examples}/polling.cpp ${examples}/redis.cpp ${examples}/routers.cpp
+  ${examples}/server.cpp ${examples}/socket.cpp
   ${examples}/waiting.cpp
   ${examples}/testing.cpp ${examples}/volatile.cpp
   LIBS gossamer_testing gossamer_redis_emitter OpenSSL::SSL LABEL gateway)

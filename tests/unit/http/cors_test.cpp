@@ -14,7 +14,7 @@ header_fields from(std::string_view origin, std::string_view asked_headers = {})
 }
 
 std::string decided(const cors_options& options, method verb, const header_fields& request) {
-  return std::string(cors(options).decide(verb, request).headers.text());
+  return std::string(cors_rules(options).decide(verb, request).headers.text());
 }
 
 cors_options with(origin_policy policy) {
@@ -66,7 +66,7 @@ TEST(Cors, AsksAPredicateForThePolicy) {
       }));
   EXPECT_EQ(decided(options, method::get, from("http://a")),
             "Access-Control-Allow-Origin: http://a\r\nVary: Origin\r\n");
-  const auto refused = cors(options).decide(method::options, from("http://b"));
+  const auto refused = cors_rules(options).decide(method::options, from("http://b"));
   EXPECT_TRUE(refused.headers.empty());
   EXPECT_FALSE(refused.preflight);
 }
@@ -86,7 +86,7 @@ TEST(Cors, SendsAllConfiguredFieldsInAPreflight) {
   options.allowed_headers = "x-custom,content-type";
   options.exposed_headers = "x-id";
   options.max_age = 600;
-  const cors rules(options);
+  const cors_rules rules(options);
   const auto made = rules.decide(method::options, from("http://allowed.example", "x-other"));
   EXPECT_TRUE(made.preflight);
   const auto answer = rules.preflight_response(made);
@@ -117,7 +117,8 @@ TEST(Cors, DoesNotMatchAVeryLongOriginWithAPattern) {
 TEST(Cors, IsMergedIntoAnAnswer) {
   header_fields answer;
   answer.add("Vary", "Accept-Encoding");
-  apply(cors(with(origin_policy::reflect())).decide(method::get, from("http://a")).headers, answer);
+  apply(cors_rules(with(origin_policy::reflect())).decide(method::get, from("http://a")).headers,
+        answer);
   EXPECT_EQ(answer.find("Vary"), "Accept-Encoding, Origin");
   EXPECT_EQ(answer.find("Access-Control-Allow-Origin"), "http://a");
 }

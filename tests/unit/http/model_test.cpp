@@ -129,7 +129,7 @@ TEST(Model, CorsAgreesWithThePackage) {
     if (!row.asked_headers.empty()) {
       request.add("Access-Control-Request-Headers", row.asked_headers);
     }
-    const cors rules(found->second);
+    const cors_rules rules(found->second);
     const auto made = rules.decide(row.verb == "OPTIONS" ? method::options : method::get, request);
     const auto answer = made.preflight ? rules.preflight_response(made) : response{};
     EXPECT_EQ(made.preflight ? answer.status : 0, row.status) << row.options;

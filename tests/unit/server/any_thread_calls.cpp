@@ -107,6 +107,7 @@ std::vector<call> calls_of_server_alone() {
        rarely([](view& v) { (void)v.io->serve_directory("/files", "/nowhere"); })},
       {"server::counts", [](view& v) { (void)v.io->counts(); }},
       {"server::ops_address", [](view& v) { (void)v.io->ops_address(); }},
+      {"server::assign_url", [](view& v) { (void)v.io->assign_url(); }},
       {"server::cluster", [](view& v) { (void)v.io->cluster(); }},
       {"cluster_handle::members", [](view& v) { (void)v.io->cluster().members(); }},
       {"cluster_handle::self", [](view& v) { (void)v.io->cluster().self(); }},
@@ -338,6 +339,9 @@ std::vector<call> calls_of_others() {
       {"responder::status", with_responder([](auto& r) { r.status(201); })},  // then dropped
       {"responder::header", with_responder([](auto& r) { r.header("X-A", "b").end(); })},
       {"responder::type", with_responder([](auto& r) { r.type("text/html").end(); })},
+      {"responder::cookie", with_responder([](auto& r) { r.cookie("a", "b").end(); })},
+      {"responder::clear_cookie", with_responder([](auto& r) { r.clear_cookie("a").end(); })},
+      {"responder::current", with_responder([](auto& r) { r.current().status = 201; })},
       {"responder::send", with_responder([](auto& r) { r.send("yes"); })},
       {"responder::json", with_responder([](auto& r) { r.json("{}"); })},
       {"responder::end", with_responder([](auto& r) { r.end(); })},

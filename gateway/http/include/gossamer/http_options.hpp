@@ -60,7 +60,7 @@ class origin_policy {
   [[nodiscard]] static origin_policy decided_by(predicate decide);
 
  private:
-  friend class cors;
+  friend class cors_rules;
   struct rule;
   explicit origin_policy(rule&& made);
   [[nodiscard]] bool allows(std::string_view origin) const;

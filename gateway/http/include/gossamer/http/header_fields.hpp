@@ -41,6 +41,7 @@ class header_fields {
   /// Appends a field. Control characters become spaces, so that a value cannot add a line. An empty
   /// name is ignored.
   void add(std::string_view name, std::string_view value);
+  void append(const header_fields& more) { text_ += more.text_; }
   /// Replaces all fields of that name.
   void set(std::string_view name, std::string_view value);
   void remove(std::string_view name);

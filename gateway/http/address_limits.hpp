@@ -1,0 +1,72 @@
+// What each client address may have at once, and how often it may begin a session.
+//
+// An IPv6 address counts as its /64, because a host can use all of it. Peers without an address, on
+// Unix sockets, have no limit.
+//
+// Runs on: any thread. Time is an argument.
+// Limits: an address is counted only while it has a connection or a session. Rates are remembered
+// for `rates_max` addresses; a new one replaces one that is furthest from its limit.
+#pragma once
+
+#include "gossamer/http/peer_address.hpp"
+#include "runtime/base/rate_limit.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <mutex>
+#include <optional>
+#include <unordered_map>
+#include <vector>
+
+namespace gossamer::http {
+
+class address_limits {
+ public:
+  static constexpr std::size_t rates_max = 65'536;
+  struct settings {
+    std::size_t sessions_max = 0;  // 0: no limit, and none on connections
+    std::size_t handshakes_per_second_max = 0;
+    std::uint64_t seed = 0;  // unpredictable, so that clients cannot choose colliding addresses
+  };
+  struct stats {
+    std::uint64_t connections_refused = 0, sessions_refused = 0, handshakes_refused = 0;
+    std::size_t addresses = 0;  // with a connection or a session
+    std::size_t rates = 0;      // places for rates, used or not
+  };
+  explicit address_limits(const settings& how);
+
+  /// A client that upgrades has three TCP connections, and a browser opens six for a page.
+  [[nodiscard]] std::size_t connections_max() const { return 3 * sessions_max_ + 6; }
+  /// Counts a TCP connection in any case. False if it is a new one over the limit.
+  [[nodiscard]] bool open_connection(const peer_address& from, bool is_new);
+  void close_connection(const peer_address& from);
+
+  /// Counts a session, or returns how long its client should wait.
+  [[nodiscard]] std::optional<seconds> open_session(const peer_address& from, time_point now);
+  void close_session(const peer_address& from);
+
+  [[nodiscard]] stats now() const;
+
+ private:
+  struct counts {
+    std::uint32_t connections = 0, sessions = 0;
+  };
+  struct rate {
+    std::uint64_t key = 0;
+    time_point state{};
+  };
+  [[nodiscard]] std::uint64_t key_of(const peer_address& address) const;
+  [[nodiscard]] bool spends_handshake(std::uint64_t key, time_point now);
+  void subtract(const peer_address& from, std::uint32_t counts::*what);
+
+  const std::size_t sessions_max_;
+  const rate_limit handshakes_;
+  const std::uint64_t seed_;
+  mutable std::mutex mutex_;
+  std::unordered_map<std::uint64_t, counts> open_;
+  std::vector<std::array<rate, 4>> rates_;  // a key may be at any place of its row
+  stats refused_;
+};
+
+}  // namespace gossamer::http

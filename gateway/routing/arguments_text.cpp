@@ -1,0 +1,84 @@
+#include "gateway/routing/arguments_text.hpp"
+
+#include "gossamer/ascii.hpp"
+#include "gossamer/json_string.hpp"
+#include "runtime/base/utf8.hpp"
+
+#include <algorithm>
+
+namespace gossamer::http::routing {
+namespace {
+
+// In lower case. Empty if the body is not plain UTF-8.
+std::string media_type(const request& of) {
+  const auto coding = of.header("Content-Encoding");
+  if (coding && !equal_ignoring_case(*coding, "identity")) return {};
+  auto field = lower_case(of.header("Content-Type").value_or(""));
+  std::erase_if(field, [](char c) { return c == ' ' || c == '\t' || c == '"'; });
+  constexpr std::string_view charset = ";charset=";
+  if (const auto at = field.find(charset); at != std::string::npos) {
+    const auto rest = std::string_view(field).substr(at + charset.size());
+    const auto name = rest.substr(0, rest.find(';'));
+    if (name != "utf-8" && name != "utf8") return {};
+  }
+  return field.substr(0, field.find(';'));
+}
+
+std::string as_json_string(std::string_view text) {
+  std::string out;
+  append_json_string(out, text);
+  return out;
+}
+
+// The number or boolean that the text spells, or else the string.
+std::string as_json_scalar(std::string_view text) {
+  if (text.empty()) return "null";
+  if (text == "on" || text == "true") return "true";
+  const bool may_be_number =
+      is_digit(text.back()) && (is_digit(text.front()) || text.front() == '-');
+  if (text == "false" || (may_be_number && is_json(text))) return std::string(text);
+  return as_json_string(text);
+}
+
+std::string as_json_array(std::span<const std::string> texts,
+                          std::string (*item)(std::string_view)) {
+  std::string out = "[";
+  for (const auto& one : texts) out.append(out.size() == 1 ? "" : ",").append(item(one));
+  return out + "]";
+}
+
+}  // namespace
+
+bool has_json_type(const request& of) {
+  const auto type = media_type(of);
+  return type == "application/json" ||
+         (type.starts_with("application/") && type.ends_with("+json"));
+}
+
+bool has_form_type(const request& of) {
+  return media_type(of) == "application/x-www-form-urlencoded";
+}
+
+std::optional<conversion_error> read_texts(std::span<const std::string> texts, void* out,
+                                           const socketio::value_reader& type) {
+  const auto read = [&](const std::string& json) -> std::optional<conversion_error> {
+    json_reader in(json);
+    if (type.read(in, out)) return std::nullopt;
+    return in.take_error();
+  };
+  if (texts.empty() && type.may_be_missing) return std::nullopt;
+  if (!std::all_of(texts.begin(), texts.end(), [](const auto& one) { return is_utf8(one); })) {
+    return conversion_error({}, "expected UTF-8, got other bytes");
+  }
+  if (!read("[]")) {
+    if (!read(as_json_array(texts, as_json_string))) return std::nullopt;
+    return read(as_json_array(texts, as_json_scalar));
+  }
+  if (texts.empty()) return conversion_error({}, "expected " + type.expects() + ", got nothing");
+  const auto scalar = as_json_scalar(texts.front());
+  if (scalar.starts_with('"')) return read(scalar);
+  if (!read(as_json_string(texts.front()))) return std::nullopt;
+  return read(scalar);
+}
+
+}  // namespace gossamer::http::routing

@@ -1,0 +1,27 @@
+// Typed values from the texts of a request: parameters, form fields and the content type.
+//
+// Pure.
+#pragma once
+
+#include "gossamer/http/request.hpp"
+#include "gossamer/json_codec.hpp"
+
+#include <optional>
+#include <span>
+#include <string>
+
+namespace gossamer::http::routing {
+
+/// `application/json` or a type that ends in `+json`, without a charset other than UTF-8 and
+/// without a content coding.
+[[nodiscard]] bool has_json_type(const request& of);
+/// The same for `application/x-www-form-urlencoded`.
+[[nodiscard]] bool has_form_type(const request& of);
+
+/// Reads the decoded values that a request has for one name; see arguments.hpp for the rules.
+/// Returns why they do not fit.
+[[nodiscard]] std::optional<conversion_error> read_texts(std::span<const std::string> texts,
+                                                         void* out,
+                                                         const socketio::value_reader& type);
+
+}  // namespace gossamer::http::routing

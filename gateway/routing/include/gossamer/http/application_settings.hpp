@@ -1,0 +1,17 @@
+// The settings of an HTTP application. They apply to the routers in it, but not to the applications
+// in it.
+#pragma once
+
+#include <cstddef>
+
+namespace gossamer::http {
+
+struct application_settings {
+  bool case_sensitive = true;
+  /// If true, `/a` and `/a/` are different routes.
+  bool strict_slashes = false;
+  /// A larger body is answered with 413 before it is read, so no function sees the request.
+  std::size_t body_bytes_max = 1'000'000;
+};
+
+}  // namespace gossamer::http

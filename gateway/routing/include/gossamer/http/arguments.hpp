@@ -1,0 +1,156 @@
+// The types that an HTTP handler can take, and how each is read from the request.
+//
+//     users.put("/:id", [](http::param<"id", int> id, http::query<"dry", std::optional<bool>> dry,
+//                          const profile& body, http::attached<user> who) { ... });
+//
+// A path parameter, query parameter or form field converts as the JSON string, number or boolean
+// that it spells; `on` is true. An empty or missing one fits a std::optional, and repeated ones a
+// std::vector.
+//
+// Errors: each read throws an http::error: 400 with the path of the wrong field, or 415.
+#pragma once
+
+#include "gossamer/http/responder.hpp"
+#include "gossamer/json_codec.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <type_traits>
+
+namespace gossamer::http {
+namespace routing {
+
+/// A string literal as a template argument.
+template <std::size_t N>
+struct literal {
+  constexpr literal(const char (&given)[N]) { std::copy_n(given, N, letters); }  // NOLINT
+  [[nodiscard]] constexpr std::string_view text() const { return {letters, N - 1}; }
+  char letters[N]{};
+};
+
+template <class T>
+struct holder {
+  T value{};
+  operator const T&() const { return value; }  // NOLINT(google-explicit-constructor)
+  const T& operator*() const { return value; }
+  const T* operator->() const { return &value; }
+};
+
+}  // namespace routing
+
+/// The path parameter of that name. `*id` is its value.
+template <routing::literal Name, class T = std::string>
+struct param : routing::holder<T> {};
+/// The query parameter of that name.
+template <routing::literal Name, class T = std::string>
+struct query : routing::holder<T> {};
+/// An `application/x-www-form-urlencoded` body as a described struct.
+template <class T>
+struct form : routing::holder<T> {};
+
+/// The T that middleware has attached to the request, or else that an application has set. Without
+/// one the request fails with 500.
+template <class T>
+class attached {
+ public:
+  explicit attached(const T& value) : value_(&value) {}
+  operator const T&() const { return *value_; }  // NOLINT(google-explicit-constructor)
+  const T& operator*() const { return *value_; }
+  const T* operator->() const { return value_; }
+
+ private:
+  const T* value_;
+};
+
+namespace routing {
+
+enum class field_source : std::uint8_t { path, query, form };
+void read_field(const routed_request& from, field_source where, std::string_view name, void* out,
+                const socketio::value_reader& type);
+void read_json_body(const routed_request& from, void* out, const socketio::value_reader& type);
+/// A bearer token of `Authorization` is the member `token` of its auth payload.
+[[nodiscard]] handshake handshake_of(const routed_request& from);
+[[nodiscard]] error error_of(const routed_request& from);
+[[noreturn]] void throw_unattached();
+
+/// Any other type is the JSON body.
+template <class T>
+struct source {
+  static_assert(!std::is_arithmetic_v<T> && !std::is_convertible_v<T, std::string_view>,
+                "gossamer: say where this value comes from: http::param<\"name\", T>, "
+                "http::query<\"name\", T>, or a described struct for the JSON body");
+  static constexpr bool is_body = true;
+  static T take(const routed_request& from, const responder&) {
+    T out{};
+    read_json_body(from, &out, socketio::reader_of<T>);
+    return out;
+  }
+};
+template <>
+struct source<routed_request> {
+  static routed_request take(const routed_request& from, const responder&) { return from; }
+};
+template <>
+struct source<responder> {
+  static responder take(const routed_request&, const responder& answer) { return answer; }
+};
+template <>
+struct source<route_next> {
+  static route_next take(const routed_request& from, const responder&) { return route_next(from); }
+};
+template <>
+struct source<handshake> {
+  static handshake take(const routed_request& from, const responder&) { return handshake_of(from); }
+};
+template <>
+struct source<error> {
+  static error take(const routed_request& from, const responder&) { return error_of(from); }
+};
+template <literal Name, class T>
+struct source<param<Name, T>> {
+  static param<Name, T> take(const routed_request& from, const responder&) {
+    param<Name, T> out;
+    read_field(from, field_source::path, Name.text(), &out.value, socketio::reader_of<T>);
+    return out;
+  }
+};
+template <literal Name, class T>
+struct source<query<Name, T>> {
+  static query<Name, T> take(const routed_request& from, const responder&) {
+    query<Name, T> out;
+    read_field(from, field_source::query, Name.text(), &out.value, socketio::reader_of<T>);
+    return out;
+  }
+};
+template <class T>
+struct source<form<T>> {
+  static_assert(socketio::described_struct<T>,
+                "gossamer: http::form takes a struct with BOOST_DESCRIBE_STRUCT");
+  static constexpr bool is_body = true;
+  static form<T> take(const routed_request& from, const responder&) {
+    form<T> out;
+    boost::mp11::mp_for_each<socketio::members_of<T>>([&](auto member) {
+      auto& place = out.value.*member.pointer;
+      read_field(from, field_source::form, member.name, &place,
+                 socketio::reader_of<std::remove_reference_t<decltype(place)>>);
+    });
+    return out;
+  }
+};
+template <class T>
+struct source<attached<T>> {
+  static attached<T> take(const routed_request& from, const responder&) {
+    const T* found = from.find<T>();
+    if (found == nullptr) found = from.setting<T>();
+    if (found == nullptr) throw_unattached();
+    return attached<T>(*found);
+  }
+};
+
+template <class T>
+concept body_type = source<T>::is_body;
+
+}  // namespace routing
+}  // namespace gossamer::http

@@ -1,0 +1,24 @@
+// Middleware that comes with gossamer, for `router::use`.
+#pragma once
+
+#include "gossamer/http/route_function.hpp"
+#include "gossamer/http_options.hpp"
+#include "gossamer/log.hpp"
+
+#include <string>
+
+namespace gossamer::http {
+
+/// As the `cors` package for Node: adds its fields to every answer, and answers preflights.
+[[nodiscard]] route_function cors(cors_options how = {});
+
+/// Logs each answer at level `info`: method, path, status, bytes of the body, milliseconds and the
+/// client's address. The query is left out, because it may hold tokens.
+[[nodiscard]] route_function access_log(logger to = {log_level::info, stderr_sink()});
+
+/// Reads the files of a directory now, and answers GET and HEAD for them as
+/// `server::serve_directory` does. Other requests pass on. Errors: throws
+/// boost::system::system_error, which names the directory.
+[[nodiscard]] route_function serve_static(const std::string& directory);
+
+}  // namespace gossamer::http

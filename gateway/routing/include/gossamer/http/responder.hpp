@@ -1,0 +1,147 @@
+// What a route's function gets: the request, the means to answer it, and the means to pass it on.
+//
+// All are small handles that may be copied and stored. The exchange stays open until it is
+// answered. If the last copy is destroyed without an answer, the client gets 500.
+#pragma once
+
+#include "gossamer/handshake.hpp"
+#include "gossamer/http/error.hpp"
+#include "gossamer/http/request.hpp"
+#include "gossamer/http/response.hpp"
+#include "gossamer/http/route_pattern.hpp"
+#include "gossamer/http_options.hpp"
+#include "gossamer/task.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace gossamer::http {
+
+class exchange;
+struct routed_state;
+struct routed_access;
+
+/// The request as one function sees it. Any thread; only `attach` changes it.
+class routed_request {
+ public:
+  explicit routed_request(std::shared_ptr<routed_state> state, std::uint32_t step = 0)
+      : state_(std::move(state)), step_(step) {}
+
+  [[nodiscard]] http::method method() const;
+  /// The path below `base_url()`, not decoded: `/7` for `/users/7` in a router at `/users`.
+  [[nodiscard]] std::string_view path() const;
+  /// The part of the path that the `use` calls above this function have matched: `/users`.
+  [[nodiscard]] std::string_view base_url() const;
+  /// The whole path and query, as sent.
+  [[nodiscard]] std::string_view original_url() const;
+  /// A parameter of the route, or else of the nearest mount path. Empty if there is none.
+  [[nodiscard]] std::string param(std::string_view name) const;
+  /// The first query parameter of that name, decoded.
+  [[nodiscard]] std::optional<std::string> query(std::string_view name) const;
+  /// The first field of that name in an `application/x-www-form-urlencoded` body, decoded.
+  [[nodiscard]] std::optional<std::string> form(std::string_view name) const;
+  /// A header field. Repeated fields are combined, see header_fields::combined.
+  [[nodiscard]] std::optional<std::string> header(std::string_view name) const;
+  /// A cookie from any Cookie field, because HTTP/2 proxies send one field for each cookie.
+  [[nodiscard]] std::optional<std::string> cookie(std::string_view name) const;
+  [[nodiscard]] const std::string& body() const;
+  [[nodiscard]] std::string ip() const;
+  [[nodiscard]] bool secure() const;
+  [[nodiscard]] const request& raw() const;
+
+  /// Keeps a value for later functions, until the request ends. It hides an earlier T. No other
+  /// thread may use the request meanwhile.
+  template <class T>
+  T& attach(T value) const {
+    auto kept = std::make_shared<T>(std::move(value));
+    keep(detail::type_key<T>(), kept);
+    return *kept;
+  }
+  /// The T that was attached. Null if there is none.
+  template <class T>
+  [[nodiscard]] T* find() const {
+    return static_cast<T*>(kept(detail::type_key<T>()));
+  }
+  /// The T that the nearest application has set. Null if none has.
+  template <class T>
+  [[nodiscard]] const T* setting() const {
+    return static_cast<const T*>(set_above(detail::type_key<T>()));
+  }
+
+ private:
+  friend struct routed_access;
+  void keep(const void* type, std::shared_ptr<void> value) const;
+  [[nodiscard]] void* kept(const void* type) const;
+  [[nodiscard]] const void* set_above(const void* type) const;
+
+  std::shared_ptr<routed_state> state_;
+  std::uint32_t step_;
+};
+
+/// The first call of `send`, `json`, `end`, `redirect` or `respond` answers. Later ones do nothing.
+/// Any thread, but one at a time.
+class responder {
+ public:
+  explicit responder(std::shared_ptr<routed_state> state) : state_(std::move(state)) {}
+
+  responder& status(unsigned code);
+  /// Replaces fields of that name. Control characters in the value become spaces. Ignores a name
+  /// that is no token, and the fields that frame an answer (Content-Length, Transfer-Encoding,
+  /// Connection and Keep-Alive): the server writes them.
+  responder& header(std::string_view name, std::string_view value);
+  responder& type(std::string_view content_type) { return header("Content-Type", content_type); }
+  /// Adds a cookie; `how.name` is not used. The value is percent-encoded. By default it has
+  /// `Path=/; HttpOnly; SameSite=Lax`. Errors: throws std::invalid_argument if the name is no
+  /// token.
+  responder& cookie(std::string_view name, std::string_view value, cookie_options how = {});
+  /// Tells the client to delete a cookie. Path and domain must be those it was set with.
+  responder& clear_cookie(std::string_view name, cookie_options how = {});
+  /// Sends text. The default type is `text/plain; charset=utf-8`.
+  void send(std::string_view body);
+  /// Sends JSON text.
+  void json(std::string_view text);
+  /// Sends no body.
+  void end();
+  /// Redirects to `location` with 302, or with the status that was set if it is 3xx. Bytes that a
+  /// URL cannot have are percent-encoded.
+  void redirect(std::string_view location);
+  /// Sends a complete answer instead of what this function has set.
+  void respond(response&& answer);
+  /// What was set so far. After `co_await next`, the answer of the later functions.
+  [[nodiscard]] response& current();
+
+ private:
+  void finish();
+
+  std::shared_ptr<routed_state> state_;
+};
+
+/// Passes a request on. Only a function's first use of it counts, and none after an answer. Header
+/// fields that the function has set stay, in every answer that does not set them itself. Any
+/// thread; the next function runs on the request's lane.
+class route_next {
+ public:
+  explicit route_next(routed_request from) : from_(std::move(from)) {}
+
+  /// To the next function that matches.
+  void operator()() const;
+  /// To the nearest error handler.
+  void operator()(error why) const;
+  /// `co_await next` runs the later functions, error handlers included, and continues with their
+  /// answer in the responder. That is sent when the middleware ends.
+  [[nodiscard]] task<> operator co_await() const;
+
+ private:
+  routed_request from_;
+};
+
+/// Makes the state of these handles for an exchange. Runs on: its lane.
+[[nodiscard]] std::shared_ptr<routed_state> make_routed(std::shared_ptr<exchange> incoming,
+                                                        route_params params);
+
+}  // namespace gossamer::http

@@ -1,0 +1,172 @@
+// A function of a router: a handler, a middleware or an error handler.
+//
+// It has one of these forms, and may be a coroutine that returns a gossamer::task:
+//
+//     (request, response)          answers with `response`; what it returns is ignored
+//     (request, response, next)    answers, or passes the request on
+//     (typed parameters...)        any of routed_request, responder, route_next, handshake, error,
+//                                  and the types of arguments.hpp, in any order
+//
+// What a function with typed parameters returns is the answer:
+//
+//     text                         text/plain
+//     http::response               as it is
+//     std::optional<T>             the T, or 404
+//     reply<T>, outcome<T>         the T, or the error; an outcome's failure is a 400
+//     admission                    passes on and attaches the value, or fails with 401
+//     any other T                  JSON
+//     nothing                      if it takes neither `response` nor `next`: 204 for a route's
+//     last
+//                                  function, and any other passes the request on
+//
+// The arguments and captures of a coroutine live until it has ended.
+#pragma once
+
+#include "gossamer/event.hpp"
+#include "gossamer/http/arguments.hpp"
+#include "gossamer/http/responder.hpp"
+#include "gossamer/plain_function.hpp"
+
+#include <exception>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <tuple>
+#include <type_traits>
+#include <utility>
+
+namespace gossamer::http {
+
+/// A function that logs the exceptions of a coroutine on the calling lane.
+/// Runs on: a lane.
+[[nodiscard]] std::function<void(const std::exception_ptr&)> route_failure();
+
+namespace routing {
+
+// What follows the function that got `asked`. Any thread.
+void threw(const routed_request& asked, const std::exception_ptr& thrown) noexcept;
+void returned_nothing(const routed_request& asked);
+void returned(const routed_request& asked, const admission& decided);
+/// Sends the answer that `co_await next` has brought, if there is one.
+void coroutine_ended(const routed_request& asked);
+
+template <class T>
+inline constexpr bool is_result = false;
+template <class T, class E>
+inline constexpr bool is_result<boost::system::result<T, E>> = true;
+
+template <class T>
+void answer_with(const routed_request& asked, responder& answer, T value) {
+  if constexpr (std::is_convertible_v<T, admission>) {
+    returned(asked, std::move(value));
+  } else if constexpr (std::is_same_v<T, response>) {
+    answer.respond(std::move(value));
+  } else if constexpr (std::is_same_v<T, error>) {
+    route_next{asked}(std::move(value));
+  } else if constexpr (is_result<T>) {
+    if (!value) return route_next{asked}(error(value.error()));
+    if constexpr (std::is_void_v<typename T::value_type>) {
+      returned_nothing(asked);
+    } else {
+      answer_with(asked, answer, std::move(*value));
+    }
+  } else if constexpr (socketio::is_optional<T>::value) {
+    if (!value) return route_next{asked}(error(404));
+    answer_with(asked, answer, std::move(*value));
+  } else if constexpr (std::is_convertible_v<T, std::string_view> && !std::is_null_pointer_v<T>) {
+    answer.send(value);
+  } else {
+    answer.json(to_json(value));
+  }
+}
+
+/// Handles are passed as lvalues, so that `auto&` takes them.
+template <class P>
+using passed = std::conditional_t<
+    std::is_same_v<P, responder> || std::is_same_v<P, route_next>, P&,
+    std::conditional_t<std::is_same_v<P, routed_request> || std::is_same_v<P, error>, const P&,
+                       P&&>>;
+
+template <class F, class... Ps>
+void call_typed(const std::shared_ptr<F>& handle, const routed_request& asked, responder& answer,
+                detail::types<Ps...>) {
+  static_assert((std::size_t{body_type<Ps>} + ... + 0) <= 1,
+                "gossamer: a request has one body, but this handler takes several");
+  static_assert(std::is_invocable_v<F&, passed<Ps>...>,
+                "gossamer: a handler takes its parameters by value or as const references");
+  using result = std::invoke_result_t<F&, passed<Ps>...>;
+  const auto call = [&](Ps&... values) { return (*handle)(static_cast<passed<Ps>>(values)...); };
+  constexpr bool acts = ((std::is_same_v<Ps, responder> || std::is_same_v<Ps, route_next>) || ...);
+  std::tuple<Ps...> values{source<Ps>::take(asked, answer)...};
+  if constexpr (detail::is_task<result>::value) {
+    const auto ground = std::make_shared<std::pair<std::shared_ptr<F>, std::tuple<Ps...>>>(
+        handle, std::move(values));
+    auto done = [asked, answer](auto&&... value) mutable {
+      (answer_with(asked, answer, std::forward<decltype(value)>(value)), ...);
+      if constexpr (sizeof...(value) == 0 && !acts) returned_nothing(asked);
+      coroutine_ended(asked);
+    };
+    detail::start(ground, std::apply(call, ground->second), std::move(done),
+                  [asked](const std::exception_ptr& thrown) { threw(asked, thrown); });
+  } else if constexpr (std::is_void_v<result>) {
+    std::apply(call, values);
+    if constexpr (!acts) returned_nothing(asked);
+  } else {
+    static_assert(!coroutine_result<result, Ps...>,
+                  "gossamer: a coroutine that gossamer calls returns a gossamer::task");
+    answer_with(asked, answer, std::apply(call, values));
+  }
+}
+
+template <class F>
+concept answers_itself = std::is_invocable_v<F&, const routed_request&, responder&>;
+template <class F>
+concept has_typed_parameters =
+    detail::one_function<F> || std::is_function_v<std::remove_pointer_t<F>>;
+
+template <class F>
+void call_plain(const std::shared_ptr<F>& handle, const routed_request& asked, responder& answer) {
+  using result = std::invoke_result_t<F&, const routed_request&, responder&>;
+  if constexpr (coroutine_result<result, const routed_request&, responder&>) {
+    const auto ground = std::make_shared<std::tuple<std::shared_ptr<F>, routed_request, responder>>(
+        handle, asked, answer);
+    const std::function<void(const std::exception_ptr&)> failed =
+        [asked](const std::exception_ptr& thrown) { threw(asked, thrown); };
+    run_detached((*handle)(std::get<1>(*ground), std::get<2>(*ground)), ground, failed);
+  } else {
+    (*handle)(asked, answer);
+  }
+}
+
+/// What three `auto` parameters stand for.
+using middleware_parameters = detail::types<routed_request, responder, route_next>;
+using error_handler_parameters = detail::types<error, routed_request, responder>;
+
+}  // namespace routing
+
+class route_function {
+ public:
+  template <class F, class Untyped = routing::middleware_parameters>
+  requires(!std::is_same_v<F, route_function> &&
+           (routing::answers_itself<F> || routing::has_typed_parameters<F> ||
+            std::is_same_v<Untyped, routing::error_handler_parameters> ||
+            std::is_invocable_v<F&, const routed_request&, responder&, route_next&>))
+      route_function(F handle, Untyped = {})  // NOLINT(google-explicit-constructor): from a lambda
+      : call_([kept = std::make_shared<F>(std::move(handle))](const routed_request& asked,
+                                                              responder& answer) {
+          if constexpr (routing::answers_itself<F>) {
+            routing::call_plain(kept, asked, answer);
+          } else if constexpr (routing::has_typed_parameters<F>) {
+            routing::call_typed(kept, asked, answer, typename detail::signature<F>::parameters());
+          } else {
+            routing::call_typed(kept, asked, answer, Untyped());
+          }
+        }) {}
+
+  void operator()(const routed_request& asked, responder& answer) const { call_(asked, answer); }
+
+ private:
+  std::function<void(const routed_request&, responder&)> call_;
+};
+
+}  // namespace gossamer::http

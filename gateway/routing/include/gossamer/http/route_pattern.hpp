@@ -1,0 +1,59 @@
+// A path pattern such as `/files/:id/*`: `:name` matches one segment, and `*` at the end the rest.
+//
+// Pure. Segments are compared as they are sent, without decoding.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace gossamer::http {
+
+using route_params = std::vector<std::pair<std::string, std::string>>;
+
+class route_pattern {
+ public:
+  explicit route_pattern(std::string_view pattern);
+  /// The parameters in order, percent-decoded where possible, and the rest as `*`. Empty if the
+  /// path does not match.
+  [[nodiscard]] std::optional<route_params> match(std::string_view path) const;
+
+  // For the router.
+  struct segment {
+    std::string text;
+    bool parameter;
+  };
+  struct rules {
+    bool prefix = false;  // further segments may follow
+    bool case_sensitive = true;
+    bool slash_may_follow = true;       // `/a` matches `/a/`
+    bool slash_may_be_missing = false;  // `/a/` matches `/a`
+  };
+  /// Views of the pattern and of the path, not decoded.
+  using captures = std::vector<std::pair<std::string_view, std::string_view>>;
+  /// The bytes of the path that it matches. Appends to `found` only then.
+  [[nodiscard]] std::optional<std::size_t> match(std::string_view path, const rules& how,
+                                                 captures& found) const;
+  [[nodiscard]] const std::vector<segment>& segments() const { return segments_; }
+
+ private:
+  [[nodiscard]] bool take(std::string_view& path, const rules& how, captures& found) const;
+
+  std::vector<segment> segments_;
+  bool rest_ = false;
+};
+
+namespace routing {
+/// Takes a segment off the front of a path that begins with a slash.
+[[nodiscard]] inline std::string_view take_segment(std::string_view& path) {
+  path.remove_prefix(1);
+  const auto segment = path.substr(0, path.find('/'));
+  path.remove_prefix(segment.size());
+  return segment;
+}
+}  // namespace routing
+
+}  // namespace gossamer::http

@@ -1,0 +1,246 @@
+#include "gossamer/http/responder.hpp"
+
+#include "gateway/http/cookie.hpp"
+#include "gateway/http/percent.hpp"
+#include "gateway/routing/arguments_text.hpp"
+#include "gateway/routing/dispatch.hpp"
+#include "gossamer/ascii.hpp"
+#include "gossamer/waiting.hpp"
+
+#include <algorithm>
+#include <stdexcept>
+
+namespace gossamer::http {
+
+// ---- the request ----
+
+const request& routed_request::raw() const {
+  return state_->of->head();
+}
+http::method routed_request::method() const {
+  return raw().method;
+}
+const std::string& routed_request::body() const {
+  return raw().body;
+}
+std::string routed_request::ip() const {
+  return raw().peer.ip();
+}
+bool routed_request::secure() const {
+  return raw().secure;
+}
+std::string_view routed_request::original_url() const {
+  return raw().target;
+}
+
+std::string_view routed_request::base_url() const {
+  std::size_t size = 0;
+  state_->of->each_scope(step_, [&](const routing::scope& own) {
+    size = own.base_bytes;
+    return true;
+  });
+  return state_->of->plan().path.substr(0, size);
+}
+
+std::string_view routed_request::path() const {
+  const auto rest = state_->of->plan().path.substr(base_url().size());
+  return rest.empty() ? "/" : rest;
+}
+
+std::optional<std::string> routed_access::param(const routed_request& of, std::string_view name) {
+  const routing::dispatch& all = *of.state_->of;
+  for (const auto& [key, value] : all.given_params) {
+    if (key == name) return value;
+  }
+  std::optional<std::string> found;
+  all.each_scope(of.step_, [&](const routing::scope& one) {
+    for (auto i = one.first_capture; i != one.end_capture && !found; ++i) {
+      const auto& [key, raw] = all.plan().captures[i];
+      if (key == name) found = percent_decoded(raw).value_or(std::string(raw));
+    }
+    return found.has_value();
+  });
+  return found;
+}
+
+std::string routed_request::param(std::string_view name) const {
+  return routed_access::param(*this, name).value_or("");
+}
+
+std::optional<std::string> routed_request::query(std::string_view name) const {
+  return query_parameter(raw().query(), name);
+}
+
+std::optional<std::string> routed_request::form(std::string_view name) const {
+  return routing::has_form_type(raw()) ? query_parameter(body(), name) : std::nullopt;
+}
+
+std::optional<std::string> routed_request::header(std::string_view name) const {
+  return raw().headers.combined(name);
+}
+
+std::optional<std::string> routed_request::cookie(std::string_view name) const {
+  const auto field = raw().headers.combined("Cookie");
+  return field ? find_cookie(*field, name) : std::nullopt;
+}
+
+void routed_request::keep(const void* type, std::shared_ptr<void> value) const {
+  state_->of->attached.emplace_back(type, std::move(value));
+}
+
+void* routed_request::kept(const void* type) const {
+  const auto& all = state_->of->attached;
+  const auto found =
+      std::find_if(all.rbegin(), all.rend(), [type](const auto& one) { return one.first == type; });
+  return found == all.rend() ? nullptr : found->second.get();
+}
+
+const void* routed_request::set_above(const void* type) const {
+  const void* value = nullptr;
+  state_->of->each_scope(step_, [&](const routing::scope& one) {
+    if (one.inner == nullptr) return false;
+    const auto found = one.inner->values.find(type);
+    if (found != one.inner->values.end()) value = found->second.get();
+    return value != nullptr;
+  });
+  return value;
+}
+
+// ---- the answer ----
+
+responder& responder::status(unsigned code) {
+  state_->answer.status = code >= 200 && code <= 599 ? code : 500;
+  return *this;
+}
+
+responder& responder::header(std::string_view name, std::string_view value) {
+  if (!std::all_of(name.begin(), name.end(), is_token_char)) return *this;
+  for (const std::string_view own :
+       {"Content-Length", "Transfer-Encoding", "Connection", "Keep-Alive"}) {
+    if (equal_ignoring_case(name, own)) return *this;
+  }
+  state_->answer.headers.set(name, value);
+  return *this;
+}
+
+responder& responder::cookie(std::string_view name, std::string_view value, cookie_options how) {
+  if (!is_cookie_name(name)) {
+    throw std::invalid_argument("gossamer: a cookie's name has no spaces and no separators");
+  }
+  how.name = name;
+  state_->answer.headers.add("Set-Cookie", set_cookie(how, value));
+  return *this;
+}
+
+responder& responder::clear_cookie(std::string_view name, cookie_options how) {
+  how.max_age.reset();
+  how.expires = 0;
+  return cookie(name, "", std::move(how));
+}
+
+namespace {
+
+// After `co_await next` there may be an earlier body, with fields that describe it.
+void set_body(routed_state& of, std::string_view body, std::string_view default_type) {
+  auto& answer = of.answer;
+  answer.body = body;
+  if (of.awaiting != routed_state::no_step) {
+    answer.shared = {};
+    for (const auto* name : {"Content-Encoding", "Content-Length", "ETag"})
+      answer.headers.remove(name);
+  }
+  if (!answer.headers.has("Content-Type") && !of.keeps_type) {
+    answer.headers.add("Content-Type", default_type);
+  }
+}
+
+}  // namespace
+
+void responder::send(std::string_view body) {
+  if (state_->answered) return;
+  set_body(*state_, body, "text/plain; charset=utf-8");
+  finish();
+}
+
+void responder::json(std::string_view text) {
+  if (state_->answered) return;
+  set_body(*state_, text, "application/json; charset=utf-8");
+  finish();
+}
+
+void responder::end() {
+  finish();
+}
+
+void responder::redirect(std::string_view location) {
+  if (state_->answer.status / 100 != 3) status(302);
+  header("Location", url_encoded(location));
+  finish();
+}
+
+void responder::respond(response&& answer) {
+  state_->deliver(std::move(answer));
+}
+
+response& responder::current() {
+  return state_->answer;
+}
+
+void responder::finish() {
+  state_->deliver(std::exchange(state_->answer, {}));
+}
+
+// ---- passing on ----
+
+void route_next::operator()() const {
+  const auto& state = routed_access::state(from_);
+  const auto step = routed_access::step(from_);
+  if (!state->take_from(step)) return;
+  state->keep_fields();
+  if (std::exchange(state->awaiting, routed_state::no_step) == step) return responder(state).end();
+  const auto& steps = state->of->plan().steps;
+  // Later routes may be behind the middleware that has failed.
+  if (steps[step].what == routing::step::kind::error_handler) {
+    return routing::dispatch::fail(state, step, state->of->failure.value_or(error()));
+  }
+  routing::dispatch::proceed(state, step + 1);
+}
+
+void route_next::operator()(error why) const {
+  const auto& state = routed_access::state(from_);
+  const auto step = routed_access::step(from_);
+  if (!state->take_from(step)) {
+    if (why.cause()) state->of->report(why.cause());
+    return;
+  }
+  if (std::exchange(state->awaiting, routed_state::no_step) != step) state->keep_fields();
+  routing::dispatch::fail(state, step, std::move(why));
+}
+
+namespace {
+
+// NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine keeps its arguments
+task<> await_answer(routed_request from) {
+  const auto& state = routed_access::state(from);
+  const auto step = routed_access::step(from);
+  if (state->awaiting == step || !state->take_from(step)) co_return;
+  state->keep_fields();
+  auto answer = co_await completion<response>([&](auto done) {
+    auto later = std::make_shared<routed_state>(state->of, std::move(done));
+    later->answer.status = state->answer.status;
+    later->keeps_type = state->keeps_type;
+    later->running = step;
+    route_next(routed_request(std::move(later), step))();
+  });
+  state->answer = std::move(answer);
+  state->awaiting = step;
+  state->running = step;
+}
+
+}  // namespace
+
+task<> route_next::operator co_await() const {
+  return await_answer(from_);
+}
+
+}  // namespace gossamer::http

@@ -1,0 +1,218 @@
+#include "gossamer/http/router.hpp"
+
+#include "gateway/routing/dispatch.hpp"
+#include "gateway/routing/table.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <map>
+#include <mutex>
+#include <shared_mutex>
+#include <stdexcept>
+#include <utility>
+
+namespace gossamer::http {
+namespace routing {
+namespace {
+
+// One for all routers, because a change concerns all that contain the changed one. Requests take it
+// only after a change.
+std::mutex& changes() {
+  static std::mutex all;
+  return all;
+}
+
+}  // namespace
+
+/// What the copies of a router share.
+struct definition : std::enable_shared_from_this<definition> {
+  template <class Change>
+  auto change(Change&& how) {
+    std::vector<std::shared_ptr<const void>>
+        replaced;  // their functions may use routers as they end
+    const std::lock_guard lock(changes());
+    invalidate(replaced);
+    return how(content);
+  }
+
+  [[nodiscard]] std::shared_ptr<const table> current() {
+    {
+      const std::shared_lock lock(reading);
+      if (built != nullptr) return built;
+    }
+    const std::lock_guard lock(changes());
+    return build();
+  }
+
+  // The others need `changes()`.
+
+  [[nodiscard]] bool contains(const definition& wanted) const {
+    return this == &wanted || std::any_of(inners.begin(), inners.end(), [&](const auto& one) {
+             return one.second->contains(wanted);
+           });
+  }
+
+  // A router is built only after those in it, so those around an unbuilt one are unbuilt too.
+  void invalidate(std::vector<std::shared_ptr<const void>>& replaced) {
+    if (built == nullptr) return;
+    {
+      const std::unique_lock lock(reading);
+      replaced.push_back(std::exchange(built, nullptr));
+    }
+    for (const auto& each : outers) {
+      if (auto outer = each.lock()) {
+        outer->invalidate(replaced);
+        replaced.push_back(std::move(outer));
+      }
+    }
+  }
+
+  std::shared_ptr<const table> build() {
+    if (built != nullptr) return built;
+    auto made = std::make_shared<table>(content);
+    for (const auto& [at, inner] : inners) made->layers[at].inner = inner->build();
+    for (std::uint32_t i = 0; i < made->layers.size(); ++i)
+      made->index.add(made->layers[i].pattern, i);
+    const std::unique_lock lock(reading);
+    return built = std::move(made);
+  }
+
+  table content;                                              // without the index and inner tables
+  std::map<std::size_t, std::shared_ptr<definition>> inners;  // by layer
+  std::vector<std::weak_ptr<definition>> outers;
+  std::shared_mutex reading;
+  std::shared_ptr<const table> built;
+};
+
+namespace {
+
+layer route_layer(std::string_view pattern) {
+  return {route_pattern(pattern), "route " + std::string(pattern), true};
+}
+
+// A path that could never match would leave the routes behind its middleware unguarded.
+layer use_layer(std::string_view path) {
+  const auto is_foreign = [](unsigned char c) {
+    return c <= ' ' || c >= 0x7f ||
+           std::string_view("?#{}").find(static_cast<char>(c)) != std::string_view::npos;
+  };
+  const auto star = path.find('*');
+  const bool star_fits =
+      star == std::string_view::npos || (star + 1 == path.size() && path.ends_with("/*"));
+  if (path.starts_with('/') && star_fits && std::none_of(path.begin(), path.end(), is_foreign)) {
+    return {route_pattern(path), {}};
+  }
+  throw std::invalid_argument(fmt::format(
+      "gossamer: router::use: '{}' must be a path as /users or /users/:id, percent-encoded", path));
+}
+
+}  // namespace
+}  // namespace routing
+
+using routing::table;
+
+route_chain& route_chain::add_all(std::optional<method> verb,
+                                  std::vector<route_function> functions) {
+  in_->change([&](table& next) {
+    for (auto& one : functions) next.layers[layer_].entries.push_back({verb, std::move(one)});
+  });
+  return *this;
+}
+
+router::router() : definition_(std::make_shared<routing::definition>()) {}
+router::~router() = default;
+
+route_chain router::route(std::string_view pattern) {
+  return {definition_, definition_->change([&](table& next) {
+            next.layers.push_back(routing::route_layer(pattern));
+            return next.layers.size() - 1;
+          })};
+}
+
+void router::add_all(std::string_view pattern, std::optional<method> verb,
+                     std::vector<function> functions) {
+  route(pattern).add_all(verb, std::move(functions));
+}
+
+void router::add(std::optional<method> verb, std::string_view pattern, function handle,
+                 std::optional<std::size_t> body_bytes_max) {
+  auto made = routing::route_layer(pattern);
+  made.entries.push_back({verb, std::move(handle)});
+  made.body_bytes_max = body_bytes_max;
+  definition_->change([&](table& next) { next.layers.push_back(std::move(made)); });
+}
+
+void router::use_one(std::string_view path, function middleware) {
+  auto made = routing::use_layer(path);
+  made.entries.push_back({std::nullopt, std::move(middleware)});
+  definition_->change([&](table& next) {
+    next.layers.push_back(std::move(made));
+    next.has_use = true;
+  });
+}
+
+void router::use_one(std::string_view path, const router& inner) {
+  auto made = routing::use_layer(path);
+  definition_->change([&](table& next) {
+    if (inner.definition_->contains(*definition_)) {
+      throw std::invalid_argument(
+          fmt::format("gossamer: router::use: the router at '{}' would contain itself", path));
+    }
+    auto& outers = inner.definition_->outers;
+    std::erase_if(outers, [](const auto& each) { return each.expired(); });
+    outers.push_back(definition_);
+    definition_->inners.emplace(next.layers.size(), inner.definition_);
+    next.layers.push_back(std::move(made));
+    next.has_use = true;
+  });
+}
+
+void router::param(std::string name, function hook) {
+  if (name.starts_with(':')) name.erase(0, 1);
+  definition_->change([&](table& next) { next.hooks.emplace(std::move(name), std::move(hook)); });
+}
+
+void router::set_error_handler(function handler) {
+  definition_->change(
+      [&](table& next) { return std::exchange(next.on_error, std::move(handler)); });
+}
+
+void router::mount(std::string_view prefix, std::size_t body_bytes_max,
+                   std::shared_ptr<request_handler> handler) {
+  definition_->change([&](table& next) {
+    auto before = next.mounts;
+    std::erase_if(next.mounts, [&](const auto& each) { return each.prefix == prefix; });
+    next.mounts.push_back({std::string(prefix), body_bytes_max, std::move(handler)});
+    std::stable_sort(next.mounts.begin(), next.mounts.end(), [](const auto& a, const auto& b) {
+      return a.prefix.size() > b.prefix.size();
+    });
+    return before;
+  });
+}
+
+void router::unmount(std::string_view prefix) {
+  definition_->change([&](table& next) {
+    auto before = next.mounts;
+    std::erase_if(next.mounts, [&](const auto& each) { return each.prefix == prefix; });
+    return before;
+  });
+}
+
+route_choice router::choose(const request& head) const {
+  return routing::dispatch::choose(definition_->current(), head);
+}
+
+void application::configure(const application_settings& how) {
+  definition_->change([&](table& next) { next.settings = how; });
+}
+
+void application::set(const void* type, std::shared_ptr<const void> value) {
+  definition_->change([&](table& next) { next.values[type].swap(value); });
+}
+
+void application::on_not_found(function handler) {
+  definition_->change(
+      [&](table& next) { return std::exchange(next.on_not_found, std::move(handler)); });
+}
+
+}  // namespace gossamer::http

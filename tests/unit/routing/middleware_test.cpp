@@ -1,0 +1,282 @@
+#include "gateway/http/exchange.hpp"
+#include "gossamer/waiting.hpp"
+#include "tests/unit/routing/web.hpp"
+
+#include <atomic>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <future>
+#include <stdexcept>
+#include <thread>
+
+namespace gossamer::http {
+namespace {
+
+using HttpMiddleware = web;
+
+route_function appending(std::string letter) {
+  return [letter](responder& response, const route_next& next) -> task<> {
+    co_await next;
+    response.current().body += letter;
+  };
+}
+
+TEST_F(HttpMiddleware, RunsCodeAfterNextFromTheInsideOut) {
+  app.use(
+      appending("a"), [](const auto&, auto&, auto next) { return next(); }, appending("b"));
+  app.get("/now", [] { return "0"; });
+  app.get("/later", [this](const auto&, auto& response) -> task<> {
+    co_await io.blocking([] {});
+    response.send("1");
+  });
+  app.get("/throws", []() -> int { throw std::runtime_error("secret"); });
+  app.get("/forgets", [](const auto&, auto&) {});
+  EXPECT_EQ(said("GET /now"), "200 0ba");
+  EXPECT_EQ(said("GET /later"), "200 1ba");
+  EXPECT_EQ(said("GET /missing"), "404 Not Foundba");
+  EXPECT_EQ(said("GET /throws"), "500 Internal Server Errorba");
+  EXPECT_EQ(said("GET /forgets"), "500 Internal Server Errorba");
+  EXPECT_THAT(logged(), HasSubstr("'route /throws' on lane"));
+  EXPECT_THAT(logged(), HasSubstr("route /forgets ended without an answer"));
+}
+
+TEST_F(HttpMiddleware, AnExceptionAfterNextGoesToTheErrorHandler) {
+  app.use([](const route_next& next) -> task<> {
+    co_await next;
+    throw error(502, "after");
+  });
+  app.get("/", [] { return "fine"; });
+  app.on_error([](const auto& why, const auto&, auto& response) { response.send(why.message()); });
+  EXPECT_EQ(said("GET /"), "502 after");
+}
+
+TEST_F(HttpMiddleware, GoesOnOnceOnItsLaneFromAnyThread) {
+  std::promise<route_next> passed;
+  std::thread::id before, after;
+  std::atomic<int> calls = 0;
+  app.use([&](const route_next& next) {
+    before = std::this_thread::get_id();
+    passed.set_value(next);
+  });
+  app.get("/", [&] {
+    after = std::this_thread::get_id();
+    return ++calls;
+  });
+  const std::jthread other([&] {
+    const auto next = passed.get_future().get();
+    next();
+    next();
+    next(error(400));
+  });
+  EXPECT_EQ(said("GET /"), "200 1");
+  EXPECT_EQ(before, after);
+}
+
+TEST_F(HttpMiddleware, NothingRunsAfterAnEarlyAnswer) {
+  std::atomic<int> calls = 0;
+  app.use("/a", [](const auto&, auto& response, auto next) {
+    response.status(403).end();
+    next();
+  });
+  app.use("/b", [](responder& response, const route_next& next) -> task<> {
+    response.status(403).end();
+    co_await next;
+  });
+  app.get("/*", [&] { ++calls; });
+  EXPECT_EQ(ask("GET /a").status, 403U);
+  EXPECT_EQ(ask("GET /b").status, 403U);
+  EXPECT_EQ(calls, 0);
+}
+
+TEST_F(HttpMiddleware, AnErrorHandlerCannotSkipAGuard) {
+  router guarded;
+  guarded.use([] { throw error(401); });
+  guarded.on_error([](const route_next& next) { next(); });
+  app.use(guarded);
+  app.get("/", [] { return "private"; });
+  EXPECT_EQ(ask("GET /").status, 401U);
+}
+
+TEST_F(HttpMiddleware, KeepsItsFieldsInEveryAnswer) {
+  app.use([](responder& response) -> admission {
+    response.header("X-Kept", "1")
+        .header("X-Set", "early")
+        .header("Vary", "Origin")
+        .cookie("a", "1");
+    return admit();
+  });
+  app.get("/own", [](const auto&, auto& response) {
+    response.header("X-Set", "late").header("Vary", "Accept").cookie("b", "2").end();
+  });
+  app.get("/whole", [] { return plain_response(200); });
+  app.get("/throws", [](const auto&, auto& response) {
+    response.cookie("session", "1");
+    throw std::runtime_error("no");
+  });
+  for (const auto* path : {"/own", "/whole", "/throws", "/missing"}) {
+    EXPECT_EQ(ask(std::string("GET ") + path).header("X-Kept"), "1") << path;
+  }
+  const auto own = ask("GET /own");
+  EXPECT_EQ(own.header("X-Set"), "late");
+  EXPECT_EQ(own.header("Vary"), "Accept, Origin");
+  EXPECT_THAT(own.head,
+              ::testing::AllOf(HasSubstr("Set-Cookie: a=1;"), HasSubstr("Set-Cookie: b=2;")));
+  EXPECT_THAT(ask("GET /throws").head, Not(HasSubstr("session")));
+}
+
+TEST_F(HttpMiddleware, FreesAWaitingChainWhenTheServerStops) {
+  const auto held = std::make_shared<int>();
+  std::atomic<bool> waits = false;
+  app.use([weak = std::weak_ptr(held)](const routed_request& request,
+                                       const route_next& next) -> task<> {
+    request.attach(weak.lock());
+    co_await next;
+  });
+  app.get("/", [&]() -> task<> {
+    waits = true;
+    co_await io.sleep(std::chrono::hours(1));
+  });
+  const gossamer::test::test_client client(port);
+  client.request("GET", "/");
+  ASSERT_TRUE(api::eventually([&] { return waits.load(); }));
+  EXPECT_EQ(held.use_count(), 2);
+  (void)io.stop({.at_most = std::chrono::milliseconds(100)});
+  EXPECT_TRUE(api::eventually([&] { return held.use_count() == 1; }));
+}
+
+TEST_F(HttpMiddleware, UsersTextStaysText) {
+  app.use(access_log(keeping(log_level::info)));
+  app.get("/echo/*", [](query<"t"> text, responder& response) {
+    response.header("X-Text", *text).header(*text, "1").header("Content-Length ", "9");
+    response.cookie("c", *text).redirect("/\\" + *text);
+  });
+  app.get("/fail", [](query<"t"> text) { throw error(400, *text); });
+  app.get("/throw", [](query<"t"> text) { throw std::runtime_error(*text); });
+  const std::string text = "?t=a%0D%0ASet-Cookie:%20x=%3Cb%3E%22;";
+  const auto got = ask("GET /echo/\"\xC3\xA9" + text);
+  EXPECT_EQ(got.header("X-Text"), "a  Set-Cookie: x=<b>\";");
+  EXPECT_EQ(got.header("Set-Cookie"),
+            "c=a%0D%0ASet-Cookie%3A%20x%3D%3Cb%3E%22%3B; Path=/; HttpOnly; SameSite=Lax");
+  EXPECT_EQ(got.header("Location"), "/%5Ca%0D%0ASet-Cookie:%20x=%3Cb%3E%22;");
+  EXPECT_THAT(got.head, ::testing::AllOf(Not(HasSubstr(": 1\r\n")), Not(HasSubstr(": 9\r\n"))));
+  const auto failed = ask("GET /fail" + text);
+  EXPECT_EQ(failed.body,
+            R"({"error":{"code":"bad_request","message":"a\r\nSet-Cookie: x=<b>\";"}})");
+  EXPECT_EQ(failed.header("X-Content-Type-Options"), "nosniff");
+  EXPECT_EQ(said("GET /throw" + text), "500 Internal Server Error");
+  EXPECT_THAT(logged(),
+              HasSubstr("request method=GET path=/echo/%22%C3%A9 status=302 bytes=0 ms="));
+  EXPECT_THAT(logged(), HasSubstr("threw: a\\x0d\\x0aSet-Cookie"));
+}
+
+TEST_F(HttpMiddleware, RefusesAPathThatCouldNeverMatch) {
+  for (const auto* path : {"admin", "", "/a b", "/é", "/a*", "/*/a", "/:id?", "/a{/:b}"}) {
+    EXPECT_THROW(app.use(path, [] {}), std::invalid_argument) << path;
+  }
+  router a, b;
+  a.use(b);
+  EXPECT_THROW(b.use("/again", a), std::invalid_argument);
+  EXPECT_THROW(a.use(a), std::invalid_argument);
+}
+
+TEST_F(HttpMiddleware, ChangesReachEveryMountOfARouter) {
+  router outer, inner;
+  outer.use("/a", inner);
+  app.use("/one", outer);
+  app.use("/:two", inner);
+  EXPECT_EQ(ask("GET /one/a/x").status, 404U);
+  inner.get("/x", [](const routed_request& request) { return std::string(request.base_url()); });
+  EXPECT_EQ(said("GET /one/a/x"), "200 /one/a");
+  EXPECT_EQ(said("GET /2/x"), "200 /2");
+}
+
+TEST_F(HttpMiddleware, KeepsTheRulesOfReleasedRoutes) {
+  app.get("/docs/", [](const auto&, auto& response) { response.send("page"); });
+  app.get("/docs", [](const auto&, auto& response) { response.redirect("/docs/"); });
+  app.get("/raw/:a", [](const auto& request, auto& response) {
+    response.send(request.param("a"));
+    return 1;
+  });
+  EXPECT_EQ(said("GET /docs/"), "200 page");
+  EXPECT_EQ(ask("GET /docs").status, 302U);
+  EXPECT_EQ(ask("GET /DOCS").status, 404U);
+  EXPECT_EQ(said("GET /raw/100%"), "200 100%");
+  EXPECT_EQ(ask("PUT /docs").header("Allow"), "GET, HEAD, OPTIONS");
+}
+
+TEST_F(HttpMiddleware, GuardsAMountedHandler) {
+  struct own final : request_handler {
+    void on_body(std::shared_ptr<exchange> incoming) override {
+      const auto state = make_routed(std::move(incoming), {{"a", "1"}});
+      const routed_request request(state);
+      responder(state).send(std::string(request.path()) + request.param("a"));
+    }
+  };
+  app.mount("/own/", 0, std::make_shared<own>());
+  EXPECT_EQ(said("GET /own/x"), "200 /own/x1");
+  app.use(appending("!"));
+  app.use("/own/secret", [] { return error(403); });
+  EXPECT_EQ(said("GET /own/x"), "200 /own/x1");
+  EXPECT_EQ(ask("GET /own/secret").status, 403U);
+}
+
+class HttpFiles : public web {
+ protected:
+  HttpFiles() {
+    std::filesystem::create_directories(folder + "/private");
+    std::ofstream(folder + "/private/index.html") << "secret";
+    std::ofstream(folder + "/a b@é.txt") << "open";
+  }
+  ~HttpFiles() override { std::filesystem::remove_all(folder); }
+  /// The status after all redirects.
+  unsigned follow(std::string target) {
+    auto got = ask("GET " + target);
+    for (int hops = 0; got.status / 100 == 3 && hops < 3; ++hops)
+      got = ask("GET " + got.header("Location"));
+    return got.status;
+  }
+  void expect_guarded() {
+    for (const auto* path :
+         {"/private/", "/%70rivate/", "/private%2Findex.html", "/private%2findex.html"}) {
+      EXPECT_EQ(follow(std::string("/files") + path), 403U) << path;
+    }
+    for (const auto* path :
+         {"//private/", "/./private/", "/x/../private/", "/%2Fprivate/", "/%", "/PRIVATE/"}) {
+      EXPECT_EQ(follow(std::string("/files") + path), 404U) << path;
+    }
+    EXPECT_EQ(said("GET /files/a%20b@%C3%A9.txt"), "200 open");
+    EXPECT_EQ(follow("/files/a%20b%40%c3%a9.txt?v=1"), 200U);
+  }
+
+  std::string folder = [] {
+    auto name = ::testing::TempDir() + "gossamer-files-XXXXXX";
+    return std::string(::mkdtemp(name.data()));
+  }();
+};
+
+TEST_F(HttpFiles, NoSpellingPassesTheGuardOfMiddleware) {
+  app.use("/files/private", [] { return error(403); });
+  app.use("/files", serve_static(folder));
+  expect_guarded();
+}
+
+TEST_F(HttpFiles, NoSpellingPassesTheGuardOfADirectory) {
+  app.use("/files/private", [] { return error(403); });
+  ASSERT_TRUE(io.serve_directory("/files", folder));
+  expect_guarded();
+}
+
+TEST_F(HttpFiles, RedirectsAFolderAndPassesOtherRequestsOn) {
+  app.use("/files", serve_static(folder));
+  app.on_not_found(
+      [](const routed_request& request) { return "no " + std::string(request.path()); });
+  EXPECT_EQ(ask("GET /files/private?a=1").header("Location"), "/files/private/?a=1");
+  EXPECT_EQ(said("GET /files/private/"), "200 secret");
+  EXPECT_EQ(said("POST /files/private/"), "404 no /files/private/");
+  EXPECT_EQ(said("GET /files/none"), "404 no /files/none");
+  EXPECT_THROW((void)serve_static(folder + "/none"), boost::system::system_error);
+}
+
+}  // namespace
+}  // namespace gossamer::http
