@@ -1,3 +1,3 @@
-foreach(example conformance chat minimal custom_actor matchmaker private_messaging trading game_loop emitter)
+foreach(example conformance chat minimal custom_actor matchmaker private_messaging trading game_loop emitter http_app)
   add_subdirectory(${example})
 endforeach()

@@ -34,7 +34,7 @@ gossamer_suite(clients_python COMMAND ${python_client} ENVIRONMENT ${server} LAB
 gossamer_long(python_of_nodes COMMAND ${python_client}
   ENVIRONMENT ${server} "SERVER_CMD=node ${CMAKE_CURRENT_SOURCE_DIR}/lib/fleet_program.mjs")
 
-foreach(name minimal private_messaging trading game_loop custom_actor)
+foreach(name minimal private_messaging trading game_loop custom_actor http_app)
   string(TOUPPER ${name}_BIN variable)
   if(TARGET ${name})
     gossamer_client_test(${name} ${name} ${variable}=$<TARGET_FILE:${name}>)
@@ -47,3 +47,9 @@ foreach(name chat client_files)
   gossamer_client_test(${name} ${name} GOSSAMER_BIN=$<TARGET_FILE:gossamer>)
 endforeach()
 gossamer_client_test(http_model http_model REWRITE=0)
+
+add_executable(route_tables express/tables.cpp)
+target_link_libraries(route_tables PRIVATE gossamer_gateway)
+gossamer_test_options(route_tables)
+gossamer_client_test(express express TABLES_BIN=$<TARGET_FILE:route_tables>)
+gossamer_client_test(admission admission GOSSAMER_BIN=$<TARGET_FILE:gossamer>)

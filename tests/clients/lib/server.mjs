@@ -130,8 +130,8 @@ export async function startGossamer(options = []) {
  * Starts a program that prints `listening http://127.0.0.1:PORT`.
  * Returns its address and stop(), which expects exit code 0.
  */
-export async function startProgram([program, ...args], env = {}, cwd = undefined) {
-  const child = start(program, args, { cwd, env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'inherit'] });
+export async function startProgram([program, ...args], env = {}, cwd = undefined, log = 'inherit') {
+  const child = start(program, args, { cwd, env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', log] });
   const ended = new Promise((resolve) => {
     child.once('error', (error) => resolve({ error: error.message }));
     child.once('exit', (code, signal) => resolve({ code, signal }));

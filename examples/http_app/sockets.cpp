@@ -1,0 +1,7 @@
+// The sockets: each is in the room of its user.
+#include "app.hpp"
+
+void serve_sockets(gossamer::nsp sockets) {
+  sockets.use(authenticate);
+  sockets.on_connection([](gossamer::socket s) { s.join(room_of(s.data<user>().id)); });
+}
