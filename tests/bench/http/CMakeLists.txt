@@ -1,0 +1,6 @@
+foreach(name route_server beast_server)
+  add_executable(${name} ${name}.cpp)
+  gossamer_use_jemalloc(${name})
+endforeach()
+target_link_libraries(route_server PRIVATE gossamer_gateway)
+target_link_libraries(beast_server PRIVATE Boost::json Threads::Threads)

@@ -1,0 +1,40 @@
+// CPU for a JSON route behind two routers and three middlewares, under wrk.
+//
+//   taskset -c 1 node routes.mjs FOLDER     FOLDER has route_server and beast_server
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { freePorts } from '../../clients/lib/ports.mjs';
+import { Figures, cpuOf, launch, repetitions, seconds } from '../compare/measure.mjs';
+
+const [folder] = process.argv.slice(2);
+const express = [process.execPath, fileURLToPath(new URL('express_server.mjs', import.meta.url))];
+const sides = [
+  ['gossamer', [`${folder}/route_server`], 10],
+  ['gossamer, 1,000 routes', [`${folder}/route_server`], 1000],
+  ['Beast', [`${folder}/beast_server`], 0],
+  ['Express', express, 10],
+  ['Express, 1,000 routes', express, 1000],
+];
+
+function wrk(url, time) {
+  const printed = String(execFileSync('wrk', ['-t1', '-c64', `-d${time}s`, '-H', 'Authorization: Bearer secret', url]));
+  assert.doesNotMatch(printed, /Non-2xx|Socket errors/);
+  return Number(/(\d+) requests in/.exec(printed)[1]);
+}
+
+const figures = new Figures();
+for (let round = 0; round < repetitions; round++) {
+  for (const [name, command, routes] of sides) {
+    const server = await launch(command, { PORT: String(await freePorts(1)), ROUTES: String(routes) });
+    const url = `http://127.0.0.1:${server.port}/api/users/by-id/42`;
+    const answer = await fetch(url, { headers: { authorization: 'Bearer secret' } });
+    assert.deepEqual([answer.headers.get('x-service'), await answer.text()], ['bench', '{"id":42,"name":"ada","tenant":"acme"}']);
+    wrk(url, 2); // warms Node up
+    const before = cpuOf(server.pid);
+    const count = wrk(url, seconds);
+    figures.add(name, { 'CPU for a request, us': (cpuOf(server.pid) - before) * 1e6 / count });
+    await server.stop();
+  }
+}
+figures.print();
