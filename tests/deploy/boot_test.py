@@ -342,8 +342,9 @@ class Ends(Case):
 
 
 class Failures(Case):
-    def assert_abandoned(self, words, **changes):
+    def assert_abandoned(self, words, faults=None, **changes):
         machine = self.machine()
+        machine.instance.faults = faults or {}
         self.assertEqual(machine.run_user_data(render(**changes)), 1, machine.log())
         self.assertRegex(machine.log(), f'(?s)gossamer boot: FAILED: {words}')
         self.assertEqual(machine.instance.hooks, [('launch', 'ABANDON', None)])
@@ -361,6 +362,28 @@ class Failures(Case):
 
     def test_abandon_a_node_that_does_not_start(self):
         self.assert_abandoned('the node does not start: it has exited.*ping_intervall', config='ping_intervall = 1\n')
+
+    def test_abandon_an_instance_that_cannot_list_its_peers(self):
+        self.assert_abandoned('DescribeInstances: status 400 Blocked', {'DescribeInstances': [fake.error(400, 'Blocked')]})
+
+    def test_abandon_a_node_that_stays_apart_from_the_healthy_ones(self):
+        def set_targets(machines, state):
+            for one in machines:
+                one.instance.targets = (state, state)
+
+        cloud.parameters['/chat/changed'] = secrets.token_urlsafe(32)
+        self.addCleanup(set_targets, cluster, 'healthy')
+        set_targets(cluster, 'unhealthy')
+        first = self.machine()
+        self.assertEqual(first.run_user_data(render(SECRET_PARAMETER='/chat/changed')), 0, first.log())
+        self.assertEqual(first.instance.hooks, [LAUNCHED], 'with no healthy node left, a new one begins anew')
+
+        # A refresh may launch several at once, which find each other.
+        set_targets([first], 'initial')
+        set_targets(cluster, 'healthy')
+        second = self.assert_abandoned(f'the node does not join the cluster: it has no link to any of {cluster[0].instance.id}',
+                                       SECRET_PARAMETER='/chat/changed')
+        self.assertIn(f'member {second.instance.id} at {second.address}:7000 is up', first.log())
 
 
 if __name__ == '__main__':

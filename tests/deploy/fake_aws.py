@@ -61,6 +61,10 @@ class Instance:
         except OSError:
             return None
 
+    def is_registered(self):
+        """A group registers an instance with the balancer after its launch hook."""
+        return self.running and any(hook[:2] == ('launch', 'CONTINUE') for hook in self.hooks)
+
     def fault(self, call):
         self.calls.append(call)
         return self.faults[call].pop(0) if self.faults.get(call) else None
@@ -164,11 +168,13 @@ class Cloud:
         return f'<reservationSet>{items}</reservationSet>'
 
     def describe_target_health(self, instance, form):
-        assert form['Targets.member.1.Id'] == instance.id
-        state = dict(zip(TARGET_GROUPS, instance.targets))[form['TargetGroupArn']]
-        return ('<DescribeTargetHealthResult><TargetHealthDescriptions><member>'
-                f'<TargetHealth><State>{state}</State></TargetHealth>'
-                '</member></TargetHealthDescriptions></DescribeTargetHealthResult>')
+        group = TARGET_GROUPS.index(form.pop('TargetGroupArn'))
+        assert form in ({}, {'Targets.member.1.Id': instance.id})
+        targets = [instance] if form else [one for one in list(self.instances.values()) if one.is_registered()]
+        members = ''.join(f'<member><Target><Id>{one.id}</Id></Target>'
+                          f'<TargetHealth><State>{one.targets[group]}</State></TargetHealth></member>' for one in targets)
+        return ('<DescribeTargetHealthResult>'
+                f'<TargetHealthDescriptions>{members}</TargetHealthDescriptions></DescribeTargetHealthResult>')
 
     def complete_lifecycle_action(self, instance, form):
         assert (form['AutoScalingGroupName'], form['InstanceId']) == (GROUP, instance.id)

@@ -5,15 +5,17 @@ from __future__ import annotations
 import hashlib
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
 import tempfile
 import time
 from pathlib import Path
-from typing import Callable, TypeVar
+from typing import Callable, NoReturn, TypeVar
 
 from aws import SETTINGS, Aws, Failure, fetch, metadata
+from seeds import seeds
 
 HERE = Path(__file__).resolve().parent
 UNITS = Path('/etc/systemd/system')
@@ -116,6 +118,12 @@ def configure_node(aws: Aws, command: list[str], config: str, given: dict[str, s
     write(SETTINGS.with_name('node.json'), json.dumps({'command': command, 'environment': defaults | given | fixed}), 0o600)
 
 
+def give_up(reason: str) -> NoReturn:
+    run('systemctl', 'disable', '--now', SOCKET, NODE)
+    run('journalctl', '--sync')
+    raise Failure(f'{reason}\n' + run('journalctl', '--unit', NODE, '--lines=20', '--output=cat'))
+
+
 def start_node(settings: dict[str, str]) -> None:
     run('systemctl', 'enable', '--now', '--no-block', NODE)
     end, reason = time.monotonic() + READY_S, 'it has no /readyz'
@@ -130,9 +138,27 @@ def start_node(settings: dict[str, str]) -> None:
             reason = 'it has exited'
             break
         time.sleep(0.5)
-    run('systemctl', 'disable', '--now', SOCKET, NODE)
-    run('journalctl', '--sync')
-    raise Failure(f'the node does not start: {reason}\n' + run('journalctl', '--unit', NODE, '--lines=20', '--output=cat'))
+    give_up(f'the node does not start: {reason}')
+
+
+def check_joined(aws: Aws) -> None:
+    """A node is ready even alone. Only healthy targets count: others are dead, or still booting and perhaps as cut off."""
+    serving = set()
+    for group in aws.settings['TARGET_GROUP_ARNS'].split():
+        answer = aws.query('elasticloadbalancing', 'DescribeTargetHealth', {'TargetGroupArn': group})
+        serving |= {target.findtext('{*}Target/{*}Id', '') for target in answer.iterfind('.//{*}member')
+                    if target.findtext('{*}TargetHealth/{*}State') == 'healthy'}
+    serving.discard(metadata('instance-id'))
+    metrics = fetch(f'http://127.0.0.1:{aws.settings["OPS_PORT"]}/metrics') or ''
+    if serving and serving.isdisjoint(re.findall(r'(?m)^gossamer_link_open\{peer="(.*)"\} 1$', metrics)):
+        raise Failure(f'it has no link to any of {", ".join(sorted(serving))}')
+
+
+def await_cluster(aws: Aws) -> None:
+    try:
+        retried(lambda: check_joined(aws))
+    except Failure as failure:
+        give_up(f'the node does not join the cluster: {failure}')
 
 
 def main() -> int:
@@ -148,7 +174,9 @@ def main() -> int:
         tune_kernel(aws.settings)
         install_package(aws)
         configure_node(aws, given['command'], given['config'], given['environment'])
+        retried(lambda: seeds(aws))  # the node would only log a failure, and serve alone
         start_node(aws.settings)
+        await_cluster(aws)
         say('the node is ready')
     except Exception as error:  # whatever it is, the group must hear of it
         say(f'FAILED: {error if isinstance(error, Failure) else repr(error)}')
