@@ -9,12 +9,27 @@ data "aws_ami" "debian" {
     values = [coalesce(var.ami_id, "debian-12-${local.architecture}-*")]
   }
 
-  # With an id, the filter names one image, whoever owns it.
+  # With an id, the filter names one image, whoever owns it and however old it is.
   allow_unsafe_filter = var.ami_id != null
+  include_deprecated  = var.ami_id != null
 }
 
 locals {
   instance_type = coalesce(var.instance_type, local.architecture == "arm64" ? "c7g.large" : "c6i.large")
+  other_types   = var.spot == null ? [] : var.spot.other_types
+
+  ec2_architecture  = local.architecture == "arm64" ? "arm64" : "x86_64"
+  architecture_hint = "${local.ec2_architecture}, as the package is. Only a name that ends in _arm64.deb selects Arm."
+}
+
+data "aws_ec2_instance_type" "main" {
+  instance_type = local.instance_type
+}
+
+data "aws_ec2_instance_type" "other" {
+  count = length(local.other_types)
+
+  instance_type = local.other_types[count.index]
 }
 
 resource "aws_launch_template" "node" {
@@ -66,6 +81,23 @@ resource "aws_launch_template" "node" {
     precondition {
       condition     = length(local.user_data) <= floor(16384 / 3) * 4
       error_message = "config, environment and command make the user data larger than EC2's 16 KB. Move data into the package."
+    }
+
+    precondition {
+      condition     = data.aws_ami.debian.architecture == local.ec2_architecture
+      error_message = "ami_id must be for ${local.architecture_hint}"
+    }
+
+    precondition {
+      condition     = contains(data.aws_ec2_instance_type.main.supported_architectures, local.ec2_architecture)
+      error_message = "instance_type must be for ${local.architecture_hint}"
+    }
+
+    precondition {
+      condition = alltrue([
+        for type in data.aws_ec2_instance_type.other : contains(type.supported_architectures, local.ec2_architecture)
+      ])
+      error_message = "spot.other_types must be for ${local.architecture_hint}"
     }
   }
 }

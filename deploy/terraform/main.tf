@@ -16,7 +16,12 @@ locals {
 
   launch_hook    = "launch"
   terminate_hook = "drain"
-  package_sha256 = filesha256(var.package)
+
+  # A destroy needs no package. Any other plan stops at the precondition of aws_s3_object.package.
+  package_sha256 = try(filesha256(var.package), "missing")
+
+  # Finds one of the keys %s in TOML: bare or quoted, also after a byte order mark.
+  sets_key = "(?m)^[\\s\\x{FEFF}]*[\"']?(%s)[\"']?\\s*="
 
   # The balancer, the security groups and the instance depend on these options, or they hold secrets.
   managed_options = [
@@ -106,5 +111,10 @@ resource "aws_s3_object" "package" {
 
   lifecycle {
     create_before_destroy = true
+
+    precondition {
+      condition     = local.package_sha256 != "missing"
+      error_message = "package must be a file that exists and can be read; deploy/package.sh builds one."
+    }
   }
 }

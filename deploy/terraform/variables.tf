@@ -7,8 +7,8 @@ variable "name" {
   nullable    = false
 
   validation {
-    condition     = can(regex("^[a-z]([a-z0-9-]{0,30}[a-z0-9])?$", var.name)) && !startswith(var.name, "internal-")
-    error_message = "name must be up to 32 of a-z, 0-9 and -, begin with a letter, and neither end in - nor begin with internal-."
+    condition     = can(regex("^[a-z][a-z0-9-]{0,30}[a-z0-9]$", var.name)) && !can(regex("^(internal-|sg-|sg$)", var.name))
+    error_message = "name must be 2 to 32 of a-z, 0-9 and -, begin with a letter, not end in -, and not be internal-*, sg or sg-*."
   }
 }
 
@@ -18,8 +18,8 @@ variable "package" {
   nullable    = false
 
   validation {
-    condition     = endswith(var.package, ".deb") && try(fileexists(var.package), false)
-    error_message = "package must be the path of a .deb file that exists; deploy/package.sh builds one."
+    condition     = endswith(var.package, ".deb")
+    error_message = "package must be the path of a .deb file; deploy/package.sh builds one."
   }
 }
 
@@ -33,6 +33,14 @@ variable "command" {
     condition     = try(startswith(var.command[0], "/") && !can(regex("[\r\n]", join(" ", var.command))), false)
     error_message = "command must begin with an absolute path, and have no line breaks."
   }
+
+  # The flags of another program may mean anything.
+  validation {
+    condition = !can(regex(
+      "(?ms)(^|/)gossamer$.*^--(${replace(join("|", local.managed_options), "_", "-")})(=|$)", join("\n", var.command)
+    ))
+    error_message = "command must leave these options to the module: ${join(", ", local.managed_options)}."
+  }
 }
 
 variable "config" {
@@ -42,8 +50,19 @@ variable "config" {
   nullable    = false
 
   validation {
-    condition     = !can(regex("(?m)^\\s*(${join("|", local.managed_options)})\\s*=", var.config))
+    condition     = !can(regex(format(local.sets_key, join("|", local.managed_options)), var.config))
     error_message = "config must leave these options to the module: ${join(", ", local.managed_options)}."
+  }
+
+  # The instance sets these as variables, which win over the file.
+  validation {
+    condition     = !can(regex(format(local.sets_key, "cluster_legacy_links"), var.config))
+    error_message = "config must not set cluster_legacy_links. It is off, unless environment has GOSSAMER_CLUSTER_LEGACY_LINKS."
+  }
+
+  validation {
+    condition     = !var.serve_chat || !can(regex(format(local.sets_key, "web_dir|client_dir"), var.config))
+    error_message = "config must not set web_dir or client_dir while serve_chat is true."
   }
 }
 
@@ -79,8 +98,8 @@ variable "redis_url_parameter" {
   default     = null
 
   validation {
-    condition     = var.redis_url_parameter == null || can(regex("^/?[A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*$", var.redis_url_parameter))
-    error_message = "redis_url_parameter must be the name of an SSM parameter, as /chat/redis-url, not a URL or an ARN."
+    condition     = var.redis_url_parameter == null || can(regex("^([\\w.-]+|(/[\\w.-]+)+)$", var.redis_url_parameter))
+    error_message = "redis_url_parameter must name an SSM parameter, as /chat/redis-url with its first /, not a URL or an ARN."
   }
 }
 
@@ -103,8 +122,8 @@ variable "node_subnet_ids" {
   nullable    = false
 
   validation {
-    condition     = length(var.node_subnet_ids) >= 2
-    error_message = "node_subnet_ids must have at least two subnets, in different zones."
+    condition     = length(distinct(var.node_subnet_ids)) >= max(2, length(var.node_subnet_ids))
+    error_message = "node_subnet_ids must have at least two subnets, in different zones, and none twice."
   }
 }
 
@@ -114,8 +133,8 @@ variable "balancer_subnet_ids" {
   nullable    = false
 
   validation {
-    condition     = length(var.balancer_subnet_ids) >= 2
-    error_message = "balancer_subnet_ids must have at least two subnets, in different zones."
+    condition     = length(distinct(var.balancer_subnet_ids)) >= max(2, length(var.balancer_subnet_ids))
+    error_message = "balancer_subnet_ids must have at least two subnets, in different zones, and none twice."
   }
 }
 
@@ -213,8 +232,8 @@ variable "volume_gb" {
   nullable    = false
 
   validation {
-    condition     = var.volume_gb >= 8 && var.volume_gb % 1 == 0
-    error_message = "volume_gb must be a whole number of at least 8."
+    condition     = var.volume_gb >= 8 && var.volume_gb <= 16384 && var.volume_gb % 1 == 0
+    error_message = "volume_gb must be a whole number from 8 to 16384."
   }
 }
 
@@ -342,5 +361,10 @@ variable "tags" {
   validation {
     condition     = !contains(keys(var.tags), "gossamer:cluster")
     error_message = "tags must not set gossamer:cluster, by which the nodes find each other."
+  }
+
+  validation {
+    condition     = !anytrue([for key in keys(var.tags) : startswith(lower(key), "aws:")])
+    error_message = "tags must not begin with aws:, which AWS reserves."
   }
 }

@@ -51,10 +51,11 @@ MOTO_GAPS = {
     "aws_vpc_security_group_ingress_rule.from_balancer": "description",
 }
 
-GOOD = {"package": "tests/stub_amd64.deb", "vpc_id": "vpc-1", "node_subnet_ids": ["a", "b"], "balancer_subnet_ids": ["c", "d"]}
-# Two sets, because a rule that reads another variable is not checked while that one is wrong.
+GOOD = {"package": "tests/stub_amd64.deb", "vpc_id": "vpc-1", "node_subnet_ids": ["a", "b"], "balancer_subnet_ids": ["c", "d"],
+        "serve_chat": True}
+# Several sets, also because a rule that reads another variable is not checked while that one is wrong.
 BAD = [
-    {"name": "My Chat", "package": "missing.deb", "command": [], "config": 'cluster_secret = "0123456789abcdef"',
+    {"name": "My Chat", "package": "chat.rpm", "command": [], "config": 'cluster_secret = "0123456789abcdef"',
      "environment": {"GOSSAMER_DRAIN_TIME": "1"}, "redis_url_parameter": "rediss://host", "vpc_id": "main",
      "node_subnet_ids": ["a"], "balancer_subnet_ids": [], "balancer": "classic", "client_cidrs": ["10.0.0.1"],
      "ops_cidrs": ["0.0.0.0/0"], "instance_type": "large", "ami_id": "debian", "volume_gb": 1, "min_nodes": 0, "cpu_percent": 100,
@@ -62,6 +63,12 @@ BAD = [
      "ping_timeout_seconds": 0.5, "tags": {"gossamer:cluster": "other"}},
     {"max_nodes": 2, "certificate_arn": "arn:aws:acm:us-east-1:123456789012:certificate/1", "drain_seconds": 60000,
      "environment": {"A": "two\nlines"}, "command": ["gossamer"]},
+    {"name": "sg-chat", "config": '"drain_time" = 1', "command": ["/usr/bin/gossamer", "--drain-time=1"], "volume_gb": 999999,
+     "node_subnet_ids": ["a", "b", "a"], "balancer_subnet_ids": ["c", "c"], "tags": {"AWS:team": "chat"},
+     "redis_url_parameter": "chat/redis"},
+    {"name": "a", "config": "\ufeff'port' = 1", "command": ["/usr/bin/env", "gossamer", "--lanes", "2", "--port", "1"]},
+    {"name": "sg", "config": "lanes = 2\r\ncluster_legacy_links = true"},
+    {"config": 'web_dir = "/srv"'},
 ]
 
 jobs = {}
@@ -155,6 +162,11 @@ class Module(unittest.TestCase):
             (tree / "bad.json").write_text(json.dumps({**GOOD, **bad}))
             output = terraform(tree, "plan", "-json", "-var-file=bad.json", codes=(1,))
             cls.refusals.append([event["diagnostic"]["detail"] for event in events(output, "diagnostic")])
+        pasted = tree.with_name("pasted")
+        shutil.copytree(SOURCE, pasted / "gossamer/deploy/terraform", ignore=shutil.ignore_patterns(".terraform*"))
+        (pasted / "main.tf").write_text(re.search(r"(?s)```hcl\n(.*?)```", (SOURCE / "README.md").read_text())[1])
+        terraform(pasted, "init")
+        cls.readme = json.loads(terraform(pasted, "validate", "-json", codes=(0, 1)))
 
     @classmethod
     def setUpClass(cls):
@@ -166,10 +178,13 @@ class Module(unittest.TestCase):
     def test_mocked_plans(self):
         self.assertTrue(re.search(r"Success! [1-9]\d* passed, 0 failed\.", self.tests), self.tests)
 
+    def test_the_block_of_the_readme_is_valid(self):
+        self.assertEqual(self.readme["diagnostics"], [])
+
     def test_a_bad_variable_is_named(self):
         for bad, messages in zip(BAD, self.refusals):
             for name in bad:
-                with self.subTest(name):
+                with self.subTest(name, value=bad[name]):
                     self.assertRegex("\n".join(messages), rf"(?m)^{name}(\.\w+)? must ")
 
 
@@ -181,7 +196,8 @@ class Example:
         cls.folder = tree / "examples" / cls.__name__.lower()
         cls.name = f"gossamer-{cls.folder.name}"
         (cls.folder / "moto_override.tf").write_text(PROVIDER_OVERRIDE)
-        variables = {"package": os.environ["GOSSAMER_PACKAGE"], "region": cls.region, **cls.prepare()}
+        package = shutil.copy(os.environ["GOSSAMER_PACKAGE"], cls.folder)
+        variables = {"package": package, "region": cls.region, **cls.prepare()}
         (cls.folder / "terraform.tfvars.json").write_text(json.dumps(variables))
         terraform(cls.folder, "init")
         cls.validation = json.loads(terraform(cls.folder, "validate", "-json", codes=(0, 1)))
@@ -191,6 +207,7 @@ class Example:
         cls.second_plan = terraform(cls.folder, "plan", "-parallelism=30")
         cls.record()
         cls.before_destroy()
+        os.remove(package)  # as the next run of deploy/package.sh does
         terraform(cls.folder, "destroy", "-auto-approve", "-parallelism=30")
 
     @classmethod

@@ -51,7 +51,7 @@ run "own_program_with_a_long_drain_behind_an_alb" {
   variables {
     balancer              = "application"
     certificate_arn       = "arn:aws:acm:eu-west-1:123456789012:certificate/1"
-    command               = ["/usr/bin/game", "--level", "2"]
+    command               = ["/usr/bin/game", "--port", "2"]
     environment           = { GAME_MODE = "duel" }
     redis_url_parameter   = "/game/redis"
     ops_cidrs             = ["10.0.8.0/24"]
@@ -86,6 +86,11 @@ run "own_program_with_a_long_drain_behind_an_alb" {
     condition     = aws_vpc_security_group_ingress_rule.operators["10.0.8.0/24"].to_port == 9464
     error_message = "Operators do not reach their port."
   }
+
+  assert {
+    condition     = data.aws_ami.debian.include_deprecated
+    error_message = "A pinned image is no longer found once it is deprecated."
+  }
 }
 
 run "spot_on_arm" {
@@ -95,6 +100,21 @@ run "spot_on_arm" {
     package       = "tests/stub_arm64.deb"
     spot          = { other_types = ["m7g.large"] }
     drain_seconds = 80
+  }
+
+  override_data {
+    target = data.aws_ami.debian
+    values = { architecture = "arm64" }
+  }
+
+  override_data {
+    target = data.aws_ec2_instance_type.main
+    values = { supported_architectures = ["arm64"] }
+  }
+
+  override_data {
+    target = data.aws_ec2_instance_type.other
+    values = { supported_architectures = ["arm64"] }
   }
 
   assert {
@@ -137,4 +157,59 @@ run "user_data_too_large" {
   }
 
   expect_failures = [aws_launch_template.node]
+}
+
+run "image_of_another_architecture" {
+  command = plan
+
+  variables {
+    ami_id = "ami-0123456789abcdef0"
+  }
+
+  override_data {
+    target = data.aws_ami.debian
+    values = { architecture = "arm64" }
+  }
+
+  expect_failures = [aws_launch_template.node]
+}
+
+run "type_of_another_architecture" {
+  command = plan
+
+  variables {
+    instance_type = "c7g.large"
+  }
+
+  override_data {
+    target = data.aws_ec2_instance_type.main
+    values = { supported_architectures = ["arm64"] }
+  }
+
+  expect_failures = [aws_launch_template.node]
+}
+
+run "spot_type_of_another_architecture" {
+  command = plan
+
+  variables {
+    spot = { other_types = ["m7g.large"] }
+  }
+
+  override_data {
+    target = data.aws_ec2_instance_type.other
+    values = { supported_architectures = ["arm64"] }
+  }
+
+  expect_failures = [aws_launch_template.node]
+}
+
+run "missing_package" {
+  command = plan
+
+  variables {
+    package = "missing.deb"
+  }
+
+  expect_failures = [aws_s3_object.package]
 }

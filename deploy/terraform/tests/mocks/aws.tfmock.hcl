@@ -16,6 +16,14 @@ mock_data "aws_availability_zones" {
   defaults = { names = ["eu-west-1a", "eu-west-1b"] }
 }
 
+mock_data "aws_ami" {
+  defaults = { architecture = "x86_64" }
+}
+
+mock_data "aws_ec2_instance_type" {
+  defaults = { supported_architectures = ["x86_64"] }
+}
+
 mock_data "aws_subnet" {
   defaults = { cidr_block = "10.0.0.0/24" }
 }
