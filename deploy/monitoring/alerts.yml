@@ -1,4 +1,5 @@
 # Prometheus alert rules. They expect the scrape job `gossamer`.
+# Targets count as one cluster if they agree in the labels cluster, namespace and service, or have none of them.
 groups:
   - name: gossamer
     rules:
@@ -9,6 +10,25 @@ groups:
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.instance }}"
           description: "Look at the node's log, and at the firewall of its operators' port."
+      - alert: GossamerNoTargets
+        expr: >-
+          (count by (job, cluster, namespace, service) (last_over_time(up{job="gossamer"}[1h]))
+          unless count by (job, cluster, namespace, service) (up{job="gossamer"}))
+          or on (job) absent(up{job="gossamer"})
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus finds no node of a cluster"
+          description: "All its nodes are gone, or service discovery is broken."
+      - alert: GossamerClusterSplit
+        expr: >-
+          min by (job, cluster, namespace, service) (gossamer_cluster_members{state="up"})
+          < count by (job, cluster, namespace, service) (gossamer_cluster_members{state="up"})
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "A node sees only {{ $value }} of the running nodes, with itself"
+          description: "Compare gossamer members on the nodes; check their secret, seeds and firewall."
       - alert: GossamerNodeRestarts
         expr: changes(process_start_time_seconds{job="gossamer"}[15m]) > 2
         labels: {severity: warning}

@@ -1,4 +1,4 @@
-# For `promtool test rules`: each alert fires for the node `bad`, and not for `good`.
+# For `promtool test rules`: each alert fires for the node or cluster `bad`, and not for `good`.
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
@@ -14,6 +14,49 @@ tests:
             exp_annotations:
               summary: "Prometheus cannot scrape bad"
               description: "Look at the node's log, and at the firewall of its operators' port."
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="gossamer", cluster="bad", instance="a"}', values: 1x5 stale}
+      - {series: 'up{job="gossamer", cluster="good", instance="b"}', values: 1x5 stale}
+      - {series: 'up{job="gossamer", cluster="good", instance="c"}', values: _x7 1x13 stale}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerNoTargets
+        exp_alerts:
+          - exp_labels: {severity: critical, job: gossamer, cluster: bad}
+            exp_annotations:
+              summary: "Prometheus finds no node of a cluster"
+              description: "All its nodes are gone, or service discovery is broken."
+      - eval_time: 3h
+        alertname: GossamerNoTargets
+        exp_alerts:
+          - exp_labels: {severity: critical, job: gossamer}
+            exp_annotations:
+              summary: "Prometheus finds no node of a cluster"
+              description: "All its nodes are gone, or service discovery is broken."
+  - interval: 1m
+    input_series:
+      - {series: 'gossamer_cluster_members{job="gossamer", cluster="bad", instance="a", state="up"}', values: 3x5 2x15}
+      - {series: 'gossamer_cluster_members{job="gossamer", cluster="bad", instance="b", state="up"}', values: 3x5 2x15}
+      - {series: 'gossamer_cluster_members{job="gossamer", cluster="bad", instance="c", state="up"}', values: 3x5 1x15}
+      - {series: 'gossamer_cluster_members{job="gossamer", cluster="good", instance="d", state="up"}', values: 2x20}
+      - {series: 'gossamer_cluster_members{job="gossamer", cluster="good", instance="e", state="up"}', values: 2x13 1 1 2x5}
+      - {series: 'gossamer_cluster_members{job="gossamer", service="good", instance="f", state="up"}', values: 1x20}
+      - {series: 'gossamer_cluster_members{job="gossamer", namespace="good", instance="g", state="up"}', values: 1x20}
+      - {series: 'gossamer_cluster_members{job="gossamer", instance="h", state="up"}', values: 1x20}
+      - {series: 'gossamer_cluster_members{job="gossamer", instance="i", state="up"}', values: 1x20}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerClusterSplit
+        exp_alerts:
+          - exp_labels: {severity: critical, job: gossamer, cluster: bad}
+            exp_annotations:
+              summary: "A node sees only 1 of the running nodes, with itself"
+              description: "Compare gossamer members on the nodes; check their secret, seeds and firewall."
+          - exp_labels: {severity: critical, job: gossamer}
+            exp_annotations:
+              summary: "A node sees only 1 of the running nodes, with itself"
+              description: "Compare gossamer members on the nodes; check their secret, seeds and firewall."
   - interval: 1m
     input_series:
       - {series: 'process_start_time_seconds{job="gossamer", instance="bad"}', values: 1+1x20}

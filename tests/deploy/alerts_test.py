@@ -20,9 +20,15 @@ class Promtool(unittest.TestCase):
         self.assertEqual(ended.returncode, 0, ended.stdout + ended.stderr)
 
     def test_each_alert_fires_for_a_bad_node_only(self):
-        self.assertEqual(re.findall(r'alertname: (\w+)', (FOLDER / 'alerts_test.yml').read_text()), list(alerts()))
+        self.assertEqual(set(re.findall(r'alertname: (\w+)', (FOLDER / 'alerts_test.yml').read_text())), set(alerts()))
         self.passes('check', 'rules', 'alerts.yml')
         self.passes('test', 'rules', 'alerts_test.yml')
+
+    def test_the_scrape_job_of_the_readme_is_valid(self):
+        with tempfile.NamedTemporaryFile('w') as file:
+            file.write(re.search(r'(?s)```yaml\n(.*?)```', (FOLDER / 'README.md').read_text())[1])
+            file.flush()
+            self.passes('check', 'config', '--syntax-only', file.name)
 
     def test_the_queries_of_the_dashboard_parse(self):
         rules = [{'record': f'query{i}', 'expr': target['expr'].replace('$__rate_interval', '1m')}

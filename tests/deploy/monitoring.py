@@ -8,7 +8,7 @@ FOLDER = pathlib.Path(__file__).resolve().parents[2] / 'deploy/monitoring'
 
 def alerts():
     """The expression of each alert, by its name."""
-    return dict(re.findall(r'- alert: (\w+)\n +expr: (.*)', (FOLDER / 'alerts.yml').read_text()))
+    return dict(re.findall(r'- alert: (\w+)\n +expr: (.*(?:\n {10}.*)*)', (FOLDER / 'alerts.yml').read_text()))
 
 
 def dashboard_targets():

@@ -11,6 +11,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'program'))
 from program import PATIENCE_S, Case, Running, use_own_network, wait_until
 
 ADDED_BY_PROMETHEUS = {'job', 'instance'}
+NAMES_A_CLUSTER = 'by (job, cluster, namespace, service)'  # labels of the target, not of the node
 
 
 def scrape():
@@ -28,7 +29,8 @@ class Queries(Case):
     def check(self, query, legend, exported):
         selectors = re.findall(r'\b(up|(?:gossamer|process)_\w+)(\{[^}]*\})?', query)
         self.assertTrue(selectors)
-        grouped = {label for group in re.findall(r'by \(([^)]*)\)', query) for label in group.split(', ')}
+        groups = re.findall(r'by \(([^)]*)\)', query.replace(NAMES_A_CLUSTER, ''))
+        grouped = {label for group in groups for label in group.split(', ')}
         for name, matchers in selectors:
             self.assertIn(name, exported)
             wanted = {key: value for key, value in re.findall(r'(\w+)="([^"]*)"', matchers) if key != 'job'}
