@@ -23,7 +23,8 @@ EVERYTHING = {
     "networkPolicy": {"enabled": True, "clientsFrom": [{"ipBlock": {"cidr": "10.0.0.0/8"}}], "operatorsFrom": PROMETHEUS},
     "serviceMonitor": {"enabled": True, "labels": {"release": "prometheus"}},
     "podDisruptionBudget": {"maxUnavailable": "25%"},
-    "image": {"digest": "sha256:" + "0" * 64}, "imagePullSecrets": [{"name": "pull"}], "serviceAccountName": "default",
+    "image": {"repository": "registry.example:5000/chat/gossamer", "digest": "sha256:" + "0" * 64},
+    "imagePullSecrets": [{"name": "pull"}], "serviceAccountName": "default",
     "env": [{"name": "GOSSAMER_LANES", "value": "2"}], "envFrom": [{"secretRef": {"name": "redis"}}],
     "podLabels": {"team": "chat", "app.kubernetes.io/name": "other"}, "podAnnotations": {"a": "1"}, "nodeSelector": {"a": "b"},
     "tolerations": [{"operator": "Exists"}], "service": {"type": "LoadBalancer", "annotations": {"a": "b"}},
@@ -108,6 +109,8 @@ class Values(Case):
                 ("image.digest=latest", "image/digest"), ("config.drain_time=90000", "config/drain_time"),
                 ("config.cluster_secret=0123456789abcdef", "config/cluster_secret"), ("config.pingInterval=1", "pingInterval"),
                 ("config.cookie.name=io", "config/cookie"), ("podDisruptionBudget.maxUnavailable=half", "maxUnavailable"),
+                ("image.repository=registry.example/gossamer:1", "image/repository"),
+                ("image.repository=a:1", "image/repository"), ("env[0].name=GOSSAMER_DRAIN_TIME", "env/0/name"),
                 ("autoscaling.enabled=true,autoscaling.minReplicas=11", "autoscaling.minReplicas"),
                 ("autoscaling.enabled=true,resources.requests=null", "resources.requests.cpu"),
                 ("networkPolicy.enabled=true,serviceMonitor.enabled=true", "networkPolicy.operatorsFrom")):
@@ -116,11 +119,18 @@ class Values(Case):
                 self.assertEqual(done.returncode, 1)
                 self.assertIn(name, done.stderr)
 
+    def test_a_release_must_begin_with_a_letter(self):
+        self.assertIn("must begin with a letter", try_tool("helm", "template", "1chat", CHART).stderr)
+
+    def test_the_manuals_values_make_an_ingress(self):
+        (values,) = re.findall(r"(?s)```yaml\n(.*?)```", (DEPLOY.parent / "docs/containers.md").read_text())
+        self.assertIn("kind: Ingress", tool("helm", "template", CHART, "-f", "-", given=values))
+
     def test_the_grace_period_and_liveness_outwait_the_drain(self):
         for delay, time in ((0, 0), (10, 20), (7, 7200)):
             text = tool("helm", "template", CHART, "-f", "-", given={"drain": {"delaySeconds": delay, "timeSeconds": time}})
-            self.assertIn(f"- --drain-delay={delay * 1000}\n", text)
-            self.assertIn(f"- --drain-time={time * 1000}\n", text)
+            self.assertIn(f'GOSSAMER_DRAIN_DELAY, value: "{delay * 1000}"', text)
+            self.assertIn(f'GOSSAMER_DRAIN_TIME, value: "{time * 1000}"', text)
             self.assertIn(f"terminationGracePeriodSeconds: {delay + time + 15}\n", text)
             period, failures = re.search(r"livenessProbe:.*?periodSeconds: (\d+).*?failureThreshold: (\d+)", text, re.S).groups()
             self.assertGreaterEqual(int(period) * (int(failures) - 1), delay + time + 15)
@@ -184,6 +194,46 @@ class Releases(Case):
         self.assertEqual([(one["secret"]["secretName"], one["secret"]["items"][0]["key"]) for one in volumes if "secret" in one],
                          [("mine", "word")])
 
+    def test_naming_the_generated_secret_keeps_it(self):
+        self.deploy("install", {})
+        data = self.read("secret")["data"]
+        for _ in range(2):
+            self.deploy("upgrade", {"clusterSecret": {"existingSecret": "chat-gossamer"}})
+            self.assertEqual(self.read("secret")["data"], data)
+
+    def test_a_secret_of_the_user_may_have_the_name_of_the_release(self):
+        self.kubectl("create", "secret", "generic", "chat-gossamer", "--from-literal=secret=mine")
+        self.deploy("install", {"clusterSecret": {"existingSecret": "chat-gossamer"}})
+        self.helm("uninstall", "chat")
+        self.assertEqual(base64.b64decode(self.read("secret")["data"]["secret"]), b"mine")
+
+    def replicas(self, release="chat"):
+        return self.read("deployment", f"{release}-gossamer")["spec"]["replicas"]
+
+    def test_turning_on_autoscaling_keeps_the_pods(self):
+        for release, server_side in (("client", "false"), ("chat", "true")):
+            with self.subTest(release):
+                self.helm("install", release, CHART, "--set=replicaCount=5", f"--server-side={server_side}")
+                upgrade = ("upgrade", release, CHART, "--set=autoscaling.enabled=true")
+                for _ in range(2):
+                    self.helm(*upgrade)
+                    self.assertEqual(self.replicas(release), 5)
+                self.kubectl("scale", f"deployment/{release}-gossamer", "--replicas=7")  # as the autoscaler does
+                for _ in range(2):
+                    self.helm(*upgrade)
+                    self.assertEqual(self.replicas(release), 7)
+        self.kubectl("scale", "deployment/chat-gossamer", "--replicas=4")
+        self.helm("rollback", "chat")
+        self.assertEqual(self.replicas(), 4)
+
+    def test_an_upgrade_takes_the_number_back_only_by_force(self):
+        self.deploy("install", {})
+        self.kubectl("scale", "deployment/chat-gossamer", "--replicas=5")
+        self.assertIn("conflict", try_tool("helm", "-n", self.namespace, "upgrade", "chat", CHART).stderr)
+        self.deploy("upgrade", {"replicaCount": 5})
+        self.helm("upgrade", "chat", CHART, "--set=replicaCount=2", "--force-conflicts")
+        self.assertEqual(self.replicas(), 2)
+
     def test_restricted_admits_every_object(self):
         for release, values in (("chat", EVERYTHING), ("a." + "b" * 51, {"ingress": {"enabled": True}})):
             manifests = self.deploy("template", values, release)
@@ -241,20 +291,22 @@ class Releases(Case):
             (folder / name).symlink_to(f"..data/{name}")
         return folder
 
-    def start_pod(self, pod, address, hosts="", alone=True):
+    def start_pod(self, pod, address, hosts="", alone=True, program=None):
         """Pods that are not alone share the test's network, so they listen on their own address instead of on all."""
         add_address(address)
         spec, (container,) = pod["spec"], pod["spec"]["containers"]
         fields = {"status.podIP": address, "metadata.name": pod["metadata"]["name"]}
-        variables = {one["name"]: fields[one["valueFrom"]["fieldRef"]["fieldPath"]] for one in container["env"]}
-        arguments = [re.sub(r"\$\((\w+)\)", lambda found: variables[found[1]], word) for word in container["args"]]
+        variables = {one["name"]: one.get("value") or fields[one["valueFrom"]["fieldRef"]["fieldPath"]]
+                     for one in container["env"]}
         if not alone:
-            arguments = [word.replace("[::]", address) for word in arguments]
+            variables = {name: value.replace("[::]", address) for name, value in variables.items()}
         security = spec["securityContext"]
         volumes = {one["name"]: self.volume(one, security["fsGroup"]) for one in spec["volumes"]}
         mounts = {one["mountPath"]: (volumes[one["name"]], not one.get("readOnly")) for one in container["volumeMounts"]}
-        return self.start(Container, image, arguments, variables, {"/etc/hosts": hosts}, mounts,
-                          f"{security['runAsUser']}:{security['runAsGroup']}", container.get("command"))
+        if program:
+            mounts["/opt"] = (program.parent, False)
+        return self.start(Container, image, container.get("args", ()), variables, {"/etc/hosts": hosts}, mounts,
+                          f"{security['runAsUser']}:{security['runAsGroup']}", program and [f"/opt/{program.name}"])
 
     @staticmethod
     def probe(pod, address, kind):
@@ -279,6 +331,18 @@ class Releases(Case):
                     self.assertIn(f"\n{option} = {json.dumps(value, ensure_ascii=False)}", printed)
                 node.terminate()
                 self.assertEqual(node.exit_code(), 0, node.log())
+
+    def test_a_program_of_the_user_joins_and_answers_the_probes(self):
+        self.deploy("install", {"replicaCount": 2, "env": [{"name": "PORT", "value": "3001"}]})  # the pods share a network here
+        ours, theirs = self.pods(2)
+        program = self.folder() / "game"
+        sh("strip", "-o", program, os.environ["OWN_PROGRAM"])
+        program.parent.chmod(0o755)
+        hosts = f"10.244.2.1 chat-gossamer-peers.{self.namespace}.svc.cluster.local\n"
+        node = self.start_pod(ours, "10.244.2.1", hosts, alone=False)
+        game = self.start_pod(theirs, "10.244.2.2", hosts, alone=False, program=program)
+        game.wait_for("it is ready", lambda: self.probe(theirs, "10.244.2.2", "readiness") == 200)
+        game.wait_for("it has joined", lambda: theirs["metadata"]["name"] in node.linked_members())
 
     def test_pods_find_each_other_by_the_headless_service(self):
         self.deploy("install", {"config": {"lanes": 1}, "drain": {"delaySeconds": 5, "timeSeconds": 1}})

@@ -30,13 +30,14 @@ DOCKERFILE = read("deploy/Dockerfile")
 COMPOSE = read("deploy/compose.yaml")
 DEPLOYMENT = read(f"{CHART}/templates/deployment.yaml")
 SCHEMA = json.loads(read(f"{CHART}/values.schema.json"))["properties"]
-FLAGS = {name.replace("-", "_"): value for name, value in find(r"^ +- --([\w-]+)=(.*)", DEPLOYMENT)}
+VARIABLES = find(r"name: (GOSSAMER_\w+)", DEPLOYMENT)
+SET_BY_CHART = {name.removeprefix("GOSSAMER_").lower() for name in VARIABLES}
 
 
 class Containers(unittest.TestCase):
     def test_every_option_exists(self):
         variables = find(r"\bGOSSAMER_([A-Z_]+)", DOCKERFILE + COMPOSE + read(f"{CHART}/values.yaml"))
-        used = {*map(str.lower, variables), *FLAGS, *default_values()["config"], *SCHEMA["config"]["properties"]}
+        used = {*map(str.lower, variables), *SET_BY_CHART, *default_values()["config"], *SCHEMA["config"]["properties"]}
         self.assertEqual(used - OPTIONS.keys(), {"config"})
 
     def test_the_image_knows_the_default_addresses(self):
@@ -75,9 +76,10 @@ class Containers(unittest.TestCase):
             if rule.get("additionalProperties") is False:
                 self.assertEqual(sorted(rule["properties"]), sorted(values[key]), key)
 
-    def test_the_schema_refuses_options_that_a_flag_would_override(self):
+    def test_the_schema_refuses_options_that_the_chart_sets(self):
         refused = {option for option, rule in SCHEMA["config"]["properties"].items() if rule is False}
-        self.assertEqual(FLAGS.keys() - refused, {"config"})
+        self.assertEqual(SET_BY_CHART - refused, {"config"})
+        self.assertEqual(SCHEMA["env"]["items"]["properties"]["name"]["not"]["enum"], VARIABLES)
 
     def test_the_manual_names_every_object_of_the_values(self):
         manual = read("docs/containers.md")

@@ -2,7 +2,7 @@
 
 # No image is published: build deploy/Dockerfile and push it to your registry.
 image:
-  repository: gossamer
+  repository: gossamer  # without a tag
   tag: ""  # empty: the chart's appVersion
   digest: ""  # sha256:...; wins over the tag
   pullPolicy: IfNotPresent
@@ -19,7 +19,7 @@ config:
   cluster_legacy_links: false
   cluster_exit_when_unwell: true
 
-# For options that are secret, such as GOSSAMER_REDIS. Variables win over `config`.
+# For options that are secret, such as GOSSAMER_REDIS. Variables win over `config`; those that the chart sets are refused.
 env: []
 envFrom: []
 

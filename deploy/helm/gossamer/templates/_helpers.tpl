@@ -1,6 +1,9 @@
 {{/* Leaves room for "-peers" in the 63 characters of a service's name, which may have no dots. */}}
 {{- define "gossamer.name" -}}
 {{- $name := contains "gossamer" .Release.Name | ternary .Release.Name (printf "%s-gossamer" .Release.Name) -}}
+{{- if not (regexMatch "^[a-z]" $name) -}}
+{{- fail "the release's name must begin with a letter, because the names of its services do" -}}
+{{- end -}}
 {{- $name | replace "." "-" | trunc 57 | trimSuffix "-" -}}
 {{- end }}
 
@@ -26,6 +29,26 @@ labels:
 {{- define "gossamer.image" -}}
 {{- with .Values.image -}}
 {{ .repository }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ .tag | default $.Chart.AppVersion }}{{ end }}
+{{- end -}}
+{{- end }}
+
+{{/*
+The number of pods under an autoscaler. Dropping a field that Helm has set resets it to 1, so the live number stays in the
+manifest. Once the autoscaler owns the field, a server-side apply must leave it out, or a rollback would conflict.
+*/}}
+{{- define "gossamer.keptReplicas" -}}
+{{- if .Values.autoscaling.enabled -}}
+{{- with lookup "apps/v1" "Deployment" .Release.Namespace (include "gossamer.name" .) -}}
+{{- $released := false -}}
+{{- range .metadata.managedFields -}}
+{{- if and (eq .manager "helm") (eq .operation "Apply") -}}
+{{- $released = not (hasKey (dig "f:spec" dict .fieldsV1) "f:replicas") -}}
+{{- end -}}
+{{- end -}}
+{{- if not $released -}}
+{{- .spec.replicas | default $.Values.autoscaling.minReplicas | int -}}
+{{- end -}}
+{{- end -}}
 {{- end -}}
 {{- end }}
 

@@ -1,5 +1,6 @@
 {{- $name := include "gossamer.name" . }}
 {{- $grace := include "gossamer.graceSeconds" . | int }}
+{{- $kept := include "gossamer.keptReplicas" . }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -7,6 +8,8 @@ metadata:
 spec:
   {{- if not .Values.autoscaling.enabled }}
   replicas: {{ int .Values.replicaCount }}
+  {{- else if $kept }}
+  replicas: {{ $kept }}
   {{- end }}
   strategy:
     type: RollingUpdate
@@ -38,22 +41,17 @@ spec:
         - name: gossamer
           image: {{ include "gossamer.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          # Flags win over variables and the file, so ports, probes and the grace period always match them.
-          args:
-            - --config=/etc/gossamer/gossamer.toml
-            - --listen=[::]:3000
-            - --ops-listen=[::]:9464
-            - --cluster-listen=$(POD_IP)
-            - --cluster-name=$(POD_NAME)
-            - --cluster-join={{ $name }}-peers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
-            - --cluster-secret-file=/run/secret/cluster
-            - --drain-delay={{ mul .Values.drain.delaySeconds 1000 }}
-            - --drain-time={{ mul .Values.drain.timeSeconds 1000 }}
+          # Variables, because gossamer::launched reads no flags. They win over envFrom and the file.
           env:
-            - name: POD_IP
-              valueFrom: {fieldRef: {fieldPath: status.podIP}}
-            - name: POD_NAME
-              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - {name: GOSSAMER_CONFIG, value: /etc/gossamer/gossamer.toml}
+            - {name: GOSSAMER_LISTEN, value: "[::]:3000"}
+            - {name: GOSSAMER_OPS_LISTEN, value: "[::]:9464"}
+            - {name: GOSSAMER_CLUSTER_LISTEN, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: GOSSAMER_CLUSTER_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: GOSSAMER_CLUSTER_JOIN, value: {{ $name }}-peers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}}
+            - {name: GOSSAMER_CLUSTER_SECRET_FILE, value: /run/secret/cluster}
+            - {name: GOSSAMER_DRAIN_DELAY, value: "{{ mul .Values.drain.delaySeconds 1000 }}"}
+            - {name: GOSSAMER_DRAIN_TIME, value: "{{ mul .Values.drain.timeSeconds 1000 }}"}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
