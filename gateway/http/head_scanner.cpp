@@ -8,6 +8,8 @@ namespace gossamer::http {
 
 head_scanner::scanned head_scanner::read(std::string_view data) {
   for (std::size_t i = 0; i < data.size(); ++i) {
+    if (line_bytes_ != 0 && !after_cr_) i += skip_printable(data.substr(i));
+    if (i == data.size()) break;
     const outcome what = step(data[i]);
     if (what == outcome::more) continue;
     bytes_ += i + 1;
@@ -15,6 +17,19 @@ head_scanner::scanned head_scanner::read(std::string_view data) {
   }
   bytes_ += data.size();
   return {outcome::more, data.size()};
+}
+
+// Takes the bytes within a line that `step` would only count, and returns how many.
+std::size_t head_scanner::skip_printable(std::string_view data) {
+  const auto is_control = [](unsigned char byte) { return byte < 0x20 || byte == 0x7f; };
+  auto size =
+      static_cast<std::size_t>(std::find_if(data.begin(), data.end(), is_control) - data.begin());
+  if (request_line_) {
+    if (size < tail_size) return 0;
+    std::copy_n(data.data() + size - tail_size, tail_size, tail_);
+  }
+  line_bytes_ += size;
+  return size;
 }
 
 head_scanner::outcome head_scanner::step(char c) {

@@ -28,6 +28,7 @@ class head_scanner {
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
  private:
+  [[nodiscard]] std::size_t skip_printable(std::string_view data);
   [[nodiscard]] outcome step(char c);
   [[nodiscard]] outcome end_of_line();
   [[nodiscard]] bool looks_like_version() const;

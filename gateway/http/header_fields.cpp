@@ -8,9 +8,26 @@ namespace gossamer::http {
 namespace {
 
 // Control characters would end the line and start another one.
-char safe(char c) {
-  const auto byte = static_cast<unsigned char>(c);
-  return (byte < 0x20 && c != '\t') || byte == 0x7f ? ' ' : c;
+char* copy_safely(std::string_view text, char* out) {
+  static constexpr auto safe = [] {
+    std::array<char, 256> all{};
+    for (int i = 0; i < 256; ++i)
+      all[i] = (i < 0x20 && i != '\t') || i == 0x7f ? ' ' : static_cast<char>(i);
+    return all;
+  }();
+  for (const char c : text) *out++ = safe[static_cast<unsigned char>(c)];
+  return out;
+}
+
+// Skips the lines before the next one with this name. False if there is none.
+bool skip_to(std::string_view& lines, std::string_view name) {
+  while (lines.size() > name.size()) {
+    if (lines[name.size()] == ':' && equal_ignoring_case(lines.substr(0, name.size()), name)) {
+      return name.find(':') == std::string_view::npos;
+    }
+    lines.remove_prefix(lines.find('\n') + 1);
+  }
+  return false;
 }
 
 // Of which Node's http keeps the first one.
@@ -44,14 +61,18 @@ void add_repeated(std::string& so_far, std::string_view name, std::string_view v
 
 void header_fields::add(std::string_view name, std::string_view value) {
   if (name.empty()) return;
-  text_.reserve(text_.size() + name.size() + value.size() + 4);
-  for (const char c : name) text_ += c == ':' ? ' ' : safe(c);
-  text_ += ": ";
-  for (const char c : trimmed(value)) text_ += safe(c);
-  text_ += "\r\n";
+  value = trimmed(value);
+  const auto size = text_.size();
+  text_.resize(size + name.size() + value.size() + 4);
+  char* const begin = text_.data() + size;
+  char* out = copy_safely(name, begin);
+  if (name.find(':') != std::string_view::npos) std::replace(begin, out, ':', ' ');
+  out = copy_safely(value, std::copy_n(": ", 2, out));
+  std::copy_n("\r\n", 2, out);
 }
 
 void header_fields::set(std::string_view name, std::string_view value) {
+  if (text_.empty()) return add(name, value);
   const std::string copy(value);  // may be one of our own
   remove(name);
   add(name, copy);
@@ -81,11 +102,8 @@ void header_fields::vary(std::string_view item) {
 
 std::optional<std::string_view> header_fields::find(std::string_view name) const {
   std::string_view rest = text_;
-  while (!rest.empty()) {
-    const field next = take(rest);
-    if (equal_ignoring_case(next.name, name)) return next.value;
-  }
-  return std::nullopt;
+  if (!skip_to(rest, name)) return std::nullopt;
+  return take(rest).value;
 }
 
 std::optional<std::string> header_fields::joined(std::string_view name) const {
@@ -126,9 +144,7 @@ bool header_fields::has_token(std::string_view name, std::string_view token) con
 
 std::size_t header_fields::count(std::string_view name) const {
   std::size_t found = 0;
-  each([&](std::string_view field_name, std::string_view) {
-    if (equal_ignoring_case(field_name, name)) ++found;
-  });
+  for (std::string_view rest = text_; skip_to(rest, name); take(rest)) ++found;
   return found;
 }
 

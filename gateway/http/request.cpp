@@ -1,5 +1,6 @@
 #include "gossamer/http/request.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 
@@ -34,7 +35,7 @@ method method_from(std::string_view name) {
 
 std::string_view request::path() const {
   const auto form = origin_form(target);
-  const auto end = form.find_first_of("?#");
+  const auto end = std::min(form.find('?'), form.find('#'));
   return end == 0 ? std::string_view("/") : form.substr(0, end);
 }
 

@@ -4,7 +4,6 @@
 #include <cstdio>
 #include <ctime>
 #include <fmt/format.h>
-#include <iterator>
 #include <utility>
 
 namespace gossamer::http {
@@ -59,19 +58,18 @@ bool has_no_body(unsigned status) {
 std::string head_of(const response& answer, const head_context& context) {
   std::string head;
   head.reserve(160 + answer.headers.text().size());
-  const auto out = std::back_inserter(head);
-  fmt::format_to(out, "HTTP/1.1 {} {}\r\n", answer.status, reason_phrase(answer.status));
+  const auto line = [&](auto... parts) {
+    ((head += std::string_view(parts)), ..., (head += "\r\n"));
+  };
+  line("HTTP/1.1 ", fmt::format_int(answer.status).c_str(), " ", reason_phrase(answer.status));
   head += answer.headers.text();
   if (!has_no_body(answer.status) && !answer.headers.has("Content-Length")) {
-    fmt::format_to(out, "Content-Length: {}\r\n", answer.body_bytes());
+    line("Content-Length: ", fmt::format_int(answer.body_bytes()).c_str());
   }
-  if (!context.date.empty()) fmt::format_to(out, "Date: {}\r\n", context.date);
-  if (context.close) {
-    head += "Connection: close\r\n";
-  } else {
-    head += "Connection: keep-alive\r\n";
-    if (context.keep_alive_s != 0)
-      fmt::format_to(out, "Keep-Alive: timeout={}\r\n", context.keep_alive_s);
+  if (!context.date.empty()) line("Date: ", context.date);
+  line(context.close ? "Connection: close" : "Connection: keep-alive");
+  if (!context.close && context.keep_alive_s != 0) {
+    line("Keep-Alive: timeout=", fmt::format_int(context.keep_alive_s).c_str());
   }
   head += "\r\n";
   return head;

@@ -70,15 +70,16 @@ std::optional<conversion_error> read_texts(std::span<const std::string> texts, v
   if (!std::all_of(texts.begin(), texts.end(), [](const auto& one) { return is_utf8(one); })) {
     return conversion_error({}, "expected UTF-8, got other bytes");
   }
-  if (!read("[]")) {
-    if (!read(as_json_array(texts, as_json_string))) return std::nullopt;
-    return read(as_json_array(texts, as_json_scalar));
+  std::optional<conversion_error> wrong;
+  if (!texts.empty()) {
+    wrong = read(as_json_scalar(texts.front()));
+    if (!wrong || !read(as_json_string(texts.front()))) return std::nullopt;
   }
-  if (texts.empty()) return conversion_error({}, "expected " + type.expects() + ", got nothing");
-  const auto scalar = as_json_scalar(texts.front());
-  if (scalar.starts_with('"')) return read(scalar);
-  if (!read(as_json_string(texts.front()))) return std::nullopt;
-  return read(scalar);
+  const bool takes_array = !read("[]");
+  if (!takes_array)
+    return wrong ? wrong : conversion_error({}, "expected " + type.expects() + ", got nothing");
+  if (!read(as_json_array(texts, as_json_string))) return std::nullopt;
+  return read(as_json_array(texts, as_json_scalar));
 }
 
 }  // namespace gossamer::http::routing
