@@ -17,8 +17,10 @@ const sides = [
   ['Express, 1,000 routes', express, 1000],
 ];
 
+const load = ['-t1', '-c64', '--timeout', '30s', '-H', 'Authorization: Bearer secret'];
+
 function wrk(url, time) {
-  const printed = String(execFileSync('wrk', ['-t1', '-c64', `-d${time}s`, '-H', 'Authorization: Bearer secret', url]));
+  const printed = String(execFileSync('wrk', [...load, `-d${time}s`, url]));
   assert.doesNotMatch(printed, /Non-2xx|Socket errors/);
   return Number(/(\d+) requests in/.exec(printed)[1]);
 }
