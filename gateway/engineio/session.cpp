@@ -137,6 +137,7 @@ effects session::ping_received(time_point now) {
 
 effects session::pong_received(time_point now) {
   if (revision_3_) return abort_by_packet(close_cause::wrong_heartbeat);
+  if (!awaiting_pong_ && pongs_may_be_late_) return {};  // it has counted already
   awaiting_pong_ = false;
   heartbeat_at_ = now + settings_->ping_interval;
   return {};
@@ -148,7 +149,9 @@ void session::heard(time_point now) {
 
 void session::not_reading(time_point now) {
   heard(now);
-  if (awaiting_pong_) static_cast<void>(pong_received(now));
+  if (!awaiting_pong_) return;
+  static_cast<void>(pong_received(now));
+  pongs_may_be_late_ = true;
 }
 
 void session::tick_heartbeat(effects& out, time_point now) {

@@ -137,6 +137,7 @@ class session {
   bool post_active_ : 1 = false;
   bool post_holds_websocket_ : 1 = false;
   bool awaiting_pong_ : 1 = false;
+  bool pongs_may_be_late_ : 1 = false;  // see not_reading
   const bool revision_3_ : 1;
 };
 

@@ -88,8 +88,9 @@ void session_driver::continue_post() {
 
 bool session_driver::defers(session_request& request) {
   if (unread_ == nullptr || unread_->later.size() == unread_post::later_max) return false;
-  if (throttled_ && is_about_poll(request)) return false;
-  // An abort of this POST is ignored: its body is complete and is still delivered.
+  if (throttled_ && (is_about_poll(request) || request.what == session_request::kind::aborted))
+    return false;
+  // Otherwise an abort of this POST is ignored: its body is complete and is still delivered.
   const bool aborted = request.what == session_request::kind::aborted;
   if (!aborted || request.from != unread_->from) unread_->later.push_back(std::move(request));
   return true;

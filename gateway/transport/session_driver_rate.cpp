@@ -50,6 +50,11 @@ bool session_driver::is_about_poll(const session_request& request) {
 
 void session_driver::unthrottle_if_due(time_point now) {
   if (!throttled_) return;
+  // Without pongs, only its polls show that a polling client is still there.
+  const auto& options = owner_.options();
+  if (outbox_ != nullptr && now - outbox_->since > options.ping_interval + options.ping_timeout) {
+    return cut_off(engineio::close_cause::ping_timeout);
+  }
   session_.not_reading(now);
   if (now < unthrottled_at()) return;
   throttled_ = false;

@@ -113,7 +113,7 @@ describe('events_per_second_max', { concurrency: true }, () => {
   }
 
   it('answers polls and keeps pinging while a POST waits', async (t) => {
-    const server = await start(t, '--events-per-second-max', '1', '--ping-interval', '300', '--ping-timeout', '5000');
+    const server = await start(t, '--events-per-second-max', '1', '--ping-interval', '300');
     const session = await Polling.open(server.url, '/socket.io/');
     const posting = new AbortController();
     const body = ['40', ...Array.from({ length: 1000 }, (_, i) => `42${i}["join","x"]`)].join('\x1e');
@@ -125,6 +125,14 @@ describe('events_per_second_max', { concurrency: true }, () => {
     }, () => `two pings and two acks, in ${packets}`);
     posting.abort();
     assert.equal(await posted, 'waiting');
+    await until(async () => await server.metric('gossamer_sessions_closed_total{reason="post_aborted"}') === 1, 'the end');
+  });
+
+  it('ends the session of a polling client that is silent behind its POST', async (t) => {
+    const server = await start(t, '--events-per-second-max', '1', '--ping-interval', '2000', '--ping-timeout', '2000');
+    const session = await Polling.open(server.url, '/socket.io/');
+    await session.post(['40', ...Array(1000).fill('42["join","x"]')].join('\x1e'));
+    assert.equal(await server.metric('gossamer_sessions_closed_total{reason="ping_timeout"}'), 1);
   });
 
   it('ends the session of a client that has gone, whatever it has sent', async (t) => {

@@ -56,6 +56,14 @@ TEST(EngineioSession, ClosesWhenPongIsOverdue) {
   EXPECT_EQ(s.cause(), close_cause::ping_timeout);
 }
 
+TEST(EngineioSession, APongThatWasHeldBackDoesNotDelayTheNextPing) {
+  session s = on_websocket();
+  EXPECT_EQ(s.tick(t0 + 25s), effects{send_ping});
+  s.not_reading(t0 + 26s);
+  EXPECT_TRUE(s.receive(channel::transport, pong, t0 + 48s).empty());
+  EXPECT_EQ(s.tick(t0 + 51s), effects{send_ping});
+}
+
 TEST(EngineioSession, PingsAgainAnIntervalAfterThePong) {
   session s = on_websocket();
   EXPECT_EQ(s.tick(t0 + 25s), effects{send_ping});
