@@ -1,5 +1,7 @@
 #include "gossamer/handshake.hpp"
 
+#include "runtime/base/cookie_field.hpp"
+
 #include <boost/json/serialize.hpp>
 
 namespace gossamer {
@@ -25,6 +27,10 @@ handshake::handshake() : info_(std::make_shared<no_handshake>()) {}
 
 boost::json::value handshake::auth() const {
   return auth_.empty() ? boost::json::object() : auth_.at(0);
+}
+
+std::optional<std::string> handshake::cookie(std::string_view name) const {
+  return find_cookie(header("cookie").value_or(""), name);
 }
 
 args handshake::auth_member(std::string_view key) const {

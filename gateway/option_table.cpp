@@ -98,17 +98,23 @@ constexpr allowed_values mount_path{
     .accepts = [](std::string_view text) { return text.size() > 1 && text[0] == '/'; }};
 constexpr allowed_values route_path{
     .words = "a path as /assign, or empty", .accepts = [](std::string_view text) {
-      return text.empty() || (text.starts_with('/') && http::is_canonical_path(text));
+      return text.empty() || (text.starts_with('/') && http::is_canonical_path(text) &&
+                              text.find_first_of("*:") == std::string_view::npos);
     }};
-constexpr allowed_values web_url{
-    .words = "a URL as https://node1.example.org, or empty", .accepts = [](std::string_view text) {
-      const auto end = text.find("://");
-      const auto scheme = text.substr(0, end);
-      const bool is_web =
-          scheme == "http" || scheme == "https" || scheme == "ws" || scheme == "wss";
-      return text.empty() || (is_web && end != std::string_view::npos && end + 3 < text.size() &&
-                              is_label(text, 2000));
-    }};
+// Everybody can read it, so it has no user and no password.
+bool is_web_url(std::string_view text) {
+  if (text.find_first_of("@?#") != std::string_view::npos || http::url_encoded(text) != text)
+    return false;
+  for (const std::string_view scheme : {"http://", "https://", "ws://", "wss://"}) {
+    if (!text.starts_with(scheme)) continue;
+    text.remove_prefix(scheme.size());
+    return text.size() <= 2000 &&
+           links::parse_host_and_port(text.substr(0, text.find('/'))).has_value();
+  }
+  return text.empty();
+}
+constexpr allowed_values web_url{.words = "a URL as https://node1.example.org, or empty",
+                                 .accepts = is_web_url};
 constexpr allowed_values transport_names{
     .min = 1, .words = "of polling and websocket, at least one", .accepts = [](std::string_view t) {
       return t == "polling" || t == "websocket";
@@ -360,6 +366,10 @@ std::optional<std::string> complaint_about(std::span<const option> all) {
 std::optional<std::string> contradiction_in(const options& of) {
   if (of.proxy_protocol && of.trusted_proxies.empty()) {
     return "proxy_protocol: needs trusted_proxies, the addresses that send the header";
+  }
+  const auto engine_path = of.path + (of.add_trailing_slash && !of.path.ends_with('/') ? "/" : "");
+  if (!of.public_url.empty() && of.assign_path.starts_with(engine_path)) {
+    return "assign_path: must not be below the option path";
   }
   if (of.redis.empty() || of.redis_ca_file.empty()) return std::nullopt;
   const auto where = redis::read_url(of.redis);

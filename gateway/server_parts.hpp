@@ -83,7 +83,7 @@ struct server::parts {
   std::shared_ptr<detail::session_forwarder> forwarder;  // null without a cluster
   const std::shared_ptr<detail::gap_reporter> gaps = make_gap_reporter();
   detail::socketio_server core;
-  http::application routes;
+  http::application routes = http::routing::outermost_application();
   detail::front_door door;
   // These exist until `end`.
   std::optional<http::server> http_server;

@@ -14,6 +14,7 @@ int main() {
   gossamer::options how;
   auto where = examples::address();
   gossamer::launched(how, where);
+  how.cors.emplace();  // a page connects to other nodes than its own
   if (role == "web") how.allow_request = [](const auto&, const auto& decide) { decide(false, {}); };
 
   gossamer::server io(how);

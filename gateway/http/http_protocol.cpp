@@ -61,8 +61,15 @@ request_reader::progress http_protocol::on_head(std::string_view& data) {
   head.peer = connection_.peer();
   head.secure = connection_.secure();
   part_.options().proxies.identify_client(head);
-  const auto [handler, body_bytes_max] = part_.routes().choose(head);
-  const auto progress = begin_body(body_bytes_max, data);
+  const auto [handler, body_bytes_max, takes_oversize] = part_.routes().choose(head);
+  const bool skips_body =
+      takes_oversize && head.content_length > body_bytes_max && !head.is_upgrade();
+  if (skips_body) {
+    part_.count(refusal::body_too_large);
+    head.keep_alive = false;
+  }
+  const auto progress =
+      skips_body ? request_reader::progress::complete : begin_body(body_bytes_max, data);
   const auto place = first_place_ + static_cast<std::uint32_t>(slots_.size());
   const auto opened =
       std::make_shared<exchange>(*this, place, part_.next_number(), incoming_->reader.take());

@@ -1,6 +1,8 @@
 // Percent-encoding of URLs, forms and cookies (RFC 3986, 2.1). Pure.
 #pragma once
 
+#include "runtime/base/form.hpp"
+
 #include <optional>
 #include <string>
 #include <string_view>
@@ -8,8 +10,6 @@
 
 namespace gossamer::http {
 
-/// Empty if a `%` lacks its two hexadecimal digits.
-[[nodiscard]] std::optional<std::string> percent_decoded(std::string_view text);
 /// Like encodeURIComponent: encodes everything except letters, digits and - _ . ! ~ * ' ( ).
 [[nodiscard]] std::string percent_encoded(std::string_view text);
 /// The first parameter of that name in `a=1&b=2`, decoded; `+` is a space. If it has an invalid

@@ -8,10 +8,13 @@
 #include "runtime/base/time.hpp"
 #include "runtime/base/utf8.hpp"
 
+#include <algorithm>
 #include <stdexcept>
 
 namespace gossamer::http::routing {
 namespace {
+
+constexpr std::ptrdiff_t form_fields_max = 1000;  // each member of the struct scans them
 
 // `body.lines[2].quantity: expected integer, got string`
 [[noreturn]] void throw_bad_field(std::string_view where, conversion_error why) {
@@ -36,6 +39,9 @@ void read_field(const routed_request& from, field_source where, std::string_view
   } else {
     if (!has_form_type(from.raw())) {
       throw error(415, "expected Content-Type: application/x-www-form-urlencoded, in UTF-8");
+    }
+    if (std::count(from.body().begin(), from.body().end(), '&') >= form_fields_max) {
+      throw error(413, "a form has at most " + std::to_string(form_fields_max) + " fields");
     }
     place = "body.";
     texts = query_parameters(from.body(), name);

@@ -34,9 +34,15 @@ std::string as_json_string(std::string_view text) {
 std::string as_json_scalar(std::string_view text) {
   if (text.empty()) return "null";
   if (text == "on" || text == "true") return "true";
-  const bool may_be_number =
-      is_digit(text.back()) && (is_digit(text.front()) || text.front() == '-');
-  if (text == "false" || (may_be_number && is_json(text))) return std::string(text);
+  if (text == "false") return "false";
+  // Without an exponent, so that it is finite. JSON has no leading zeros, but dates have.
+  const bool is_negative = text.starts_with('-');
+  auto digits = text.substr(is_negative ? 1 : 0);
+  while (digits.size() > 1 && digits[0] == '0' && is_digit(digits[1])) digits.remove_prefix(1);
+  const bool is_decimal =
+      digits.size() <= 40 &&
+      std::all_of(digits.begin(), digits.end(), [](char c) { return is_digit(c) || c == '.'; });
+  if (is_decimal && is_json(digits)) return (is_negative ? "-" : "") + std::string(digits);
   return as_json_string(text);
 }
 

@@ -92,7 +92,8 @@ route_choice dispatch::choose(std::shared_ptr<const table> routes, const request
   if (first.what == kind::mounted && !made->routes_->has_use && !made->routes_->on_not_found) {
     return {made->routes_->mounts[first.detail].handler, limit};
   }
-  return {std::move(made), limit};
+  const bool has_middleware = made->routes_->has_use || made->routes_->on_error;
+  return {std::move(made), limit, has_middleware};
 }
 
 dispatch::dispatch(std::shared_ptr<const table> routes, const request& head)
@@ -175,11 +176,13 @@ void dispatch::run(const std::shared_ptr<routed_state>& state, std::size_t at) {
       case kind::not_found_handler: state->answer.status = 404; [[fallthrough]];
       case kind::middleware:
       case kind::handler:
-        if (head_->body.size() > one.detail) return fail(state, at, error(413));
+        if (head_->body.size() > one.detail || (is_oversize() && one.detail != step::no_limit))
+          return fail(state, at, error(413));
         return call(state, at);
       case kind::bad_escape:
         return fail(state, at, error(400, "a parameter of the path is not percent-encoded UTF-8"));
       case kind::mounted:
+        if (is_oversize()) return fail(state, at, error(413));
         if (runs_mounted(state, one)) return;
         continue;
       case kind::allow: {
@@ -232,7 +235,7 @@ response dispatch::default_answer(const error& why) const {
     return plain_response(500);
   }
   if (why.status() == 500) {
-    home_->log().warn("{} failed status={} code={} message={}", plan_.name, why.status(),
+    home_->log().warn("{} failed status={} code={} message={}", full_name(), why.status(),
                       why.code(), why.message());
   }
   response made;
@@ -258,15 +261,23 @@ void dispatch::send(response&& answer) {
       cost));
 }
 
+// `route /users/:id`
+std::string dispatch::full_name() const {
+  std::string name(plan_.name);
+  return name.insert(name.find(' ') + 1, url_encoded(plan_.path.substr(0, plan_.name_base_bytes)));
+}
+
 void dispatch::report(const std::exception_ptr& thrown) const {
-  report_on(*home_, plan_.name, thrown);
+  report_on(*home_, full_name(), thrown);
 }
 
 // A request whose client has gone, as at the server's end, may well be dropped.
 void dispatch::report_unanswered() const {
   if (!home_->is_current() || exchange_ == nullptr || !exchange_->open()) return;
-  home_->log().warn("{} ended without an answer and without next, so the client gets 500",
-                    plan_.name);
+  home_->log().warn(
+      "{} ended without an answer to {}, so the client gets 500: return a value, or call send, end "
+      "or next",
+      full_name(), text(head_->method));
 }
 
 }  // namespace routing

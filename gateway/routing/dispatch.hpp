@@ -61,6 +61,8 @@ class dispatch final : public request_handler, public std::enable_shared_from_th
 
   // These do not change once a function runs. Any thread.
   [[nodiscard]] const request& head() const { return *head_; }
+  /// True if the body was over the limit, so that only middleware and error handlers run.
+  [[nodiscard]] bool is_oversize() const { return head_->content_length > head_->body.size(); }
   [[nodiscard]] const routing::plan& plan() const { return plan_; }
   /// Calls `visit(scope)` from that of a step outwards, until it returns true.
   template <class Visit>
@@ -79,6 +81,7 @@ class dispatch final : public request_handler, public std::enable_shared_from_th
   void run(const std::shared_ptr<routed_state>& state, std::size_t at);
   void call(const std::shared_ptr<routed_state>& state, std::size_t at);
   [[nodiscard]] bool runs_mounted(const std::shared_ptr<routed_state>& state, const step& one);
+  [[nodiscard]] std::string full_name() const;
   [[nodiscard]] response default_answer(const error& why) const;
 
   std::shared_ptr<const table> routes_;
@@ -125,6 +128,7 @@ struct routed_state {
   response answer;
   header_fields kept;
   bool keeps_type = false;           // earlier middleware has set the Content-Type
+  bool has_awaited_type = false;     // the Content-Type of `answer` is that of the later steps
   std::uint32_t awaiting = no_step;  // the step whose end sends `answer`
   std::atomic<std::uint32_t> running{no_step};
   std::atomic<bool> answered{false};

@@ -4,7 +4,6 @@
 #include "runtime/base/utf8.hpp"
 
 #include <algorithm>
-#include <limits>
 #include <optional>
 #include <utility>
 
@@ -15,7 +14,6 @@ using kind = step::kind;
 
 // The body of a request that nothing takes is discarded. A larger one gets 413.
 constexpr std::size_t refused_body_bytes_max = 64U << 10U;
-constexpr std::size_t no_limit = std::numeric_limits<std::size_t>::max();
 
 void allow_also(std::string& allow, std::string_view name) {
   if (allow.find(name) != std::string::npos) return;
@@ -71,7 +69,7 @@ class planner {
   };
 
   void add(kind what, std::uint32_t in, const callback* call = nullptr,
-           std::size_t detail = no_limit) {
+           std::size_t detail = step::no_limit) {
     plan_.steps.push_back({what, in, call, detail});
   }
 
@@ -142,6 +140,7 @@ class planner {
     if (route_limit_) return;
     route_limit_ = limit;
     plan_.name = route.name;
+    plan_.name_base_bytes = plan_.scopes[own].base_bytes;
   }
 
   void add_hooks(std::uint32_t own, visit_state& in) {
@@ -170,13 +169,28 @@ class planner {
     if (!other_limit_) other_limit_ = in.settings.body_bytes_max;
   }
 
+  // Files of a program without middleware stay at every spelling, as in the released ones.
+  [[nodiscard]] bool may_skip_a_guard(const visit_state& in) const {
+    const auto canonical = canonical_path(plan_.path);
+    if (canonical == plan_.path) return false;
+    if (in.of.has_use || in.scope != 0) return true;
+    if (!canonical) return false;
+    const auto numbers = in.of.index.candidates(*canonical);
+    return std::any_of(numbers.begin(), numbers.end(), [&](auto number) {
+      route_pattern::captures unused;
+      return in.of.layers[number]
+          .pattern.match(*canonical, {.case_sensitive = false}, unused)
+          .has_value();
+    });
+  }
+
   void add_mounted(const visit_state& in) {
     const auto& mounts = in.of.mounts;
     const auto found = std::find_if(mounts.begin(), mounts.end(), [&](const auto& each) {
       return plan_.path.starts_with(each.prefix);
     });
     if (found == mounts.end()) return;
-    if (in.of.has_use && !is_canonical_path(plan_.path)) return add(kind::canonical, in.scope);
+    if (may_skip_a_guard(in)) return add(kind::canonical, in.scope);
     add(kind::mounted, in.scope, nullptr, static_cast<std::size_t>(found - mounts.begin()));
     other_limit_ = std::max(other_limit_.value_or(0), found->body_bytes_max);
   }

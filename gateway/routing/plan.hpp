@@ -14,6 +14,7 @@
 #include <boost/container/small_vector.hpp>
 
 #include <cstdint>
+#include <limits>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,6 +30,7 @@ struct scope {
 };
 
 struct step {
+  static constexpr std::size_t no_limit = std::numeric_limits<std::size_t>::max();
   enum class kind : std::uint8_t {
     middleware,
     handler,        // a route's last function
@@ -56,6 +58,7 @@ struct plan {
   route_pattern::captures captures;
   std::vector<std::string> allows;
   std::string_view name = "middleware";  // of the first route
+  std::size_t name_base_bytes = 0;       // of the path: where its router is mounted
   std::size_t body_bytes_max = 0;
 };
 

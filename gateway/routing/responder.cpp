@@ -2,6 +2,7 @@
 
 #include "gateway/http/cookie.hpp"
 #include "gateway/http/percent.hpp"
+#include "gateway/http/static_files.hpp"
 #include "gateway/routing/arguments_text.hpp"
 #include "gateway/routing/dispatch.hpp"
 #include "gossamer/ascii.hpp"
@@ -21,6 +22,7 @@ http::method routed_request::method() const {
   return raw().method;
 }
 const std::string& routed_request::body() const {
+  if (state_->of->is_oversize()) throw error(413);
   return raw().body;
 }
 std::string routed_request::ip() const {
@@ -119,8 +121,16 @@ responder& responder::header(std::string_view name, std::string_view value) {
        {"Content-Length", "Transfer-Encoding", "Connection", "Keep-Alive"}) {
     if (equal_ignoring_case(name, own)) return *this;
   }
+  if (equal_ignoring_case(name, "Content-Type")) state_->has_awaited_type = false;
   state_->answer.headers.set(name, value);
   return *this;
+}
+
+responder& responder::type(std::string_view content_type) {
+  const bool is_extension =
+      !content_type.empty() && content_type.find('/') == std::string_view::npos;
+  return header("Content-Type",
+                is_extension ? content_type_of("." + std::string(content_type)) : content_type);
 }
 
 responder& responder::cookie(std::string_view name, std::string_view value, cookie_options how) {
@@ -146,6 +156,7 @@ void set_body(routed_state& of, std::string_view body, std::string_view default_
   answer.body = body;
   if (of.awaiting != routed_state::no_step) {
     answer.shared = {};
+    if (of.has_awaited_type) answer.headers.remove("Content-Type");
     for (const auto* name : {"Content-Encoding", "Content-Length", "ETag"})
       answer.headers.remove(name);
   }
@@ -234,6 +245,7 @@ task<> await_answer(routed_request from) {
   });
   state->answer = std::move(answer);
   state->awaiting = step;
+  state->has_awaited_type = true;
   state->running = step;
 }
 

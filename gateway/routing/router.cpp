@@ -1,7 +1,9 @@
 #include "gossamer/http/router.hpp"
 
+#include "gateway/http/percent.hpp"
 #include "gateway/routing/dispatch.hpp"
 #include "gateway/routing/table.hpp"
+#include "gossamer/ascii.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -80,30 +82,45 @@ struct definition : std::enable_shared_from_this<definition> {
   table content;                                              // without the index and inner tables
   std::map<std::size_t, std::shared_ptr<definition>> inners;  // by layer
   std::vector<std::weak_ptr<definition>> outers;
+  bool takes_any_pattern = false;
   std::shared_mutex reading;
   std::shared_ptr<const table> built;
 };
 
 namespace {
 
-layer route_layer(std::string_view pattern) {
+// Express has more syntax. Taken literally it would never match, and leave routes without their
+// guard.
+bool is_pattern(std::string_view path) {
+  const auto is_in_name = [](char c) { return is_alphanumeric(c) || c == '_' || c == '-'; };
+  if (!path.starts_with('/')) return false;
+  if (path.ends_with("/*")) path.remove_suffix(1);
+  if (!is_canonical_path(path) || path.find('*') != std::string_view::npos) return false;
+  while (!path.empty()) {
+    const auto segment = take_segment(path);
+    if (!segment.starts_with(':')) continue;
+    if (segment.size() == 1 || !std::all_of(segment.begin() + 1, segment.end(), is_in_name))
+      return false;
+  }
+  return true;
+}
+
+void check_pattern(std::string_view path) {
+  if (is_pattern(path)) return;
+  throw std::invalid_argument(
+      fmt::format("gossamer: router: '{}' must be a path as /users, /users/:id or /files/*, with "
+                  "upper-case escapes",
+                  path));
+}
+
+layer route_layer(std::string_view pattern, const definition& of) {
+  if (!of.takes_any_pattern) check_pattern(pattern);
   return {route_pattern(pattern), "route " + std::string(pattern), true};
 }
 
-// A path that could never match would leave the routes behind its middleware unguarded.
 layer use_layer(std::string_view path) {
-  const auto is_foreign = [](unsigned char c) {
-    return c <= ' ' || c >= 0x7f ||
-           std::string_view("?#{}").find(static_cast<char>(c)) != std::string_view::npos;
-  };
-  const auto star = path.find('*');
-  const bool star_fits =
-      star == std::string_view::npos || (star + 1 == path.size() && path.ends_with("/*"));
-  if (path.starts_with('/') && star_fits && std::none_of(path.begin(), path.end(), is_foreign)) {
-    return {route_pattern(path), {}};
-  }
-  throw std::invalid_argument(fmt::format(
-      "gossamer: router::use: '{}' must be a path as /users or /users/:id, percent-encoded", path));
+  check_pattern(path);
+  return {route_pattern(path), {}};
 }
 
 }  // namespace
@@ -124,7 +141,7 @@ router::~router() = default;
 
 route_chain router::route(std::string_view pattern) {
   return {definition_, definition_->change([&](table& next) {
-            next.layers.push_back(routing::route_layer(pattern));
+            next.layers.push_back(routing::route_layer(pattern, *definition_));
             return next.layers.size() - 1;
           })};
 }
@@ -136,7 +153,7 @@ void router::add_all(std::string_view pattern, std::optional<method> verb,
 
 void router::add(std::optional<method> verb, std::string_view pattern, function handle,
                  std::optional<std::size_t> body_bytes_max) {
-  auto made = routing::route_layer(pattern);
+  auto made = routing::route_layer(pattern, *definition_);
   made.entries.push_back({verb, std::move(handle)});
   made.body_bytes_max = body_bytes_max;
   definition_->change([&](table& next) { next.layers.push_back(std::move(made)); });
@@ -200,6 +217,12 @@ void router::unmount(std::string_view prefix) {
 
 route_choice router::choose(const request& head) const {
   return routing::dispatch::choose(definition_->current(), head);
+}
+
+application routing::outermost_application() {
+  application made;
+  made.definition_->takes_any_pattern = true;
+  return made;
 }
 
 void application::configure(const application_settings& how) {

@@ -1,6 +1,7 @@
 // Percent escapes (RFC 3986, 2.1) and `application/x-www-form-urlencoded` as WHATWG URL reads it.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -17,5 +18,7 @@ namespace gossamer {
 /// Decodes `+` to a space and %XX to a byte. Leaves an invalid escape unchanged. The result may be
 /// invalid UTF-8.
 [[nodiscard]] std::string form_decoded(std::string_view raw);
+/// Empty if a `%` lacks its two hexadecimal digits.
+[[nodiscard]] std::optional<std::string> percent_decoded(std::string_view text);
 
 }  // namespace gossamer

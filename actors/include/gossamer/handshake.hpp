@@ -31,6 +31,8 @@ class handshake {
   [[nodiscard]] std::optional<std::string> header(std::string_view name) const {
     return info_->header(name);
   }
+  /// A cookie of the first request, percent-decoded.
+  [[nodiscard]] std::optional<std::string> cookie(std::string_view name) const;
   /// A query parameter, percent-decoded. If it is repeated, the last one, as in Node.
   [[nodiscard]] std::optional<std::string> query(std::string_view name) const {
     return info_->query(name);

@@ -14,7 +14,7 @@ namespace routers {
 // example: typed_handlers
 struct note {
   std::string text;
-  int stars = 0;
+  int stars;
 };
 BOOST_DESCRIBE_STRUCT(note, (), (text, stars))
 // end
@@ -98,9 +98,10 @@ TEST_F(ApiRouters, Middleware) {
 }
 
 TEST_F(ApiRouters, SharedGuard) {
-  // example: shared_guard
+  // example: shared_guard, handshake::cookie
   const auto authenticate = [](const gossamer::handshake& from) -> gossamer::admission {
-    if (from.auth<std::string>("token") != "open sesame") return gossamer::refuse("wrong token");
+    const auto token = from.auth<std::string>("token").value_or(from.cookie("token").value_or(""));
+    if (token != "open sesame") return gossamer::refuse("wrong token");
     return gossamer::admit(visitor{"ada"});
   };
   io.use(authenticate);
@@ -116,7 +117,7 @@ TEST_F(ApiRouters, ChainsAndHooks) {
   // example: router::route, router::param
   io.http().param("id", [](http::param<"id", int> id, const http::routed_request& request) {
     if (*id != 1) throw http::error(404, "there is no such note");
-    request.attach(note{"the first"});
+    request.attach(note{"the first", 0});
   });
   io.http().route("/notes/:id").get([](http::attached<note> found) { return found->text; }).del([] {
   });  // 204

@@ -10,6 +10,7 @@
 #include <string_view>
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace gossamer;
   using namespace gossamer::http;
   const std::string_view input(reinterpret_cast<const char*>(data), size);
   std::size_t pairs = 0;

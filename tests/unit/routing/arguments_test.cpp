@@ -92,6 +92,8 @@ TEST_F(HttpArguments, ConvertsPathAndQuery) {
              query<"tag", std::vector<int>> tags) { return std::tuple(*id, *name, *size, *tags); });
   EXPECT_EQ(said("GET /7/12?size=1.5&tag=1&tag=2"), R"(200 [7,"12",1.5,[1,2]])");
   EXPECT_EQ(said("GET /-7/a%22b?size="), R"(200 [-7,"a\"b",null,[]])");
+  EXPECT_EQ(said("GET /007/007"), R"(200 [7,"007",null,[]])");
+  EXPECT_EQ(said("GET /1/a?size=1e999"), bad("query.size: expected number, got string"));
   EXPECT_EQ(said("GET /7x/a"), bad("path.id: expected integer, got string"));
   EXPECT_EQ(said("GET /1,2/a"), bad("path.id: expected integer, got string"));
   EXPECT_EQ(said("GET /1.5/a"), bad("path.id: expected integer, got fraction"));
@@ -114,6 +116,7 @@ TEST_F(HttpArguments, ReadsAForm) {
   EXPECT_EQ(said("POST /", as_form, "name=true&age=x"),
             bad("body.age: expected integer, got string"));
   EXPECT_EQ(said("POST /", as_form, "age=1"), bad("body.name: expected string, got nothing"));
+  EXPECT_EQ(ask("POST /", as_form, "name=a" + std::string(1000, '&')).status, 413U);
   EXPECT_EQ(ask("POST /", as_json, "name=a").status, 415U);
 }
 
@@ -138,6 +141,25 @@ TEST_F(HttpArguments, AnswersWithWhatIsReturned) {
   EXPECT_EQ(said("GET /code"), "500 Internal Server Error");
   EXPECT_EQ(said("GET /nothing"), "204 ");
   EXPECT_EQ(said("GET /made"), R"(201 {"name":"a","quantity":1})");
+}
+
+TEST_F(HttpArguments, RequestAndResponseMayReturnAnAnswerToo) {
+  app.get("/struct", [](const auto&, auto& response) {
+    response.status(201);
+    return std::vector<line_item>{{"a", 1}};
+  });
+  app.get("/text", [](const auto&, auto&) -> task<std::string> { co_return "hi"; });
+  app.get("/json", [](const auto&, auto& response) { response.json(basket{}); });
+  app.get("/page", [](responder& response) { return response.status(202).type("html"); });
+  app.get("/later", [this](const auto&, responder& response) {
+    io.after(std::chrono::milliseconds(0), [response]() mutable { response.send("later"); });
+    return true;
+  });
+  EXPECT_EQ(said("GET /struct"), R"(201 [{"name":"a","quantity":1}])");
+  EXPECT_EQ(said("GET /text"), "200 hi");
+  EXPECT_EQ(said("GET /json"), R"(200 {"lines":[]})");
+  EXPECT_EQ(ask("GET /page").header("Content-Type"), "text/html; charset=utf-8");
+  EXPECT_EQ(said("GET /later"), "200 later");
 }
 
 TEST_F(HttpArguments, LogsTheProgramsMistakes) {

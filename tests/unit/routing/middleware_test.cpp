@@ -51,6 +51,46 @@ TEST_F(HttpMiddleware, AnExceptionAfterNextGoesToTheErrorHandler) {
   EXPECT_EQ(said("GET /"), "502 after");
 }
 
+TEST_F(HttpMiddleware, TextAfterNextIsNoPage) {
+  app.use([](responder& response, const route_next& next) -> task<> {
+    co_await next;
+    response.send("<script>");
+  });
+  app.get("/", [](responder& response) { response.type("html").send("<p>"); });
+  EXPECT_EQ(ask("GET /").header("Content-Type"), "text/plain; charset=utf-8");
+}
+
+TEST_F(HttpMiddleware, AnOversizeBodyPassesMiddlewareButNoRoute) {
+  router inner;
+  inner.post("/route", [] { return "reached"; });
+  inner.use("/reads", [](const routed_request& request) { return request.body(); });
+  inner.on_error([](auto why, auto&, auto& response, auto) { response.send(why.code()); });
+  app.configure({.body_bytes_max = 30});
+  app.use(cors(), inner);
+  for (const std::string path : {"/route", "/reads"}) {
+    gossamer::test::test_client client(port);
+    client.request("POST", path, "GET /smuggled HTTP/1.1\r\nHost: h\r\n\r\n");
+    const auto got = client.answer();
+    EXPECT_EQ(got.status, 413U);
+    EXPECT_EQ(got.body, "payload_too_large");
+    EXPECT_EQ(got.header("Access-Control-Allow-Origin"), "*");
+    EXPECT_THROW(client.answer(), std::runtime_error);
+  }
+}
+
+TEST_F(HttpMiddleware, GuardsByCookieAndNamesTheMountedRoute) {
+  router inner;
+  inner.use([](const handshake& from) -> admission {
+    if (from.cookie("user") != "a b") return refuse("who?");
+    return admit();
+  });
+  inner.get("/:id", [] { throw std::runtime_error("no"); });
+  app.use("/api", inner);
+  EXPECT_EQ(ask("GET /api/1").status, 401U);
+  EXPECT_EQ(ask("GET /api/1", "Cookie: x=1\r\nCookie: user=a%20b\r\n").status, 500U);
+  EXPECT_THAT(logged(), HasSubstr("'route /api/:id' on lane"));
+}
+
 TEST_F(HttpMiddleware, GoesOnOnceOnItsLaneFromAnyThread) {
   std::promise<route_next> passed;
   std::thread::id before, after;
@@ -171,7 +211,10 @@ TEST_F(HttpMiddleware, UsersTextStaysText) {
 }
 
 TEST_F(HttpMiddleware, RefusesAPathThatCouldNeverMatch) {
-  for (const auto* path : {"admin", "", "/a b", "/é", "/a*", "/*/a", "/:id?", "/a{/:b}"}) {
+  for (const auto* path : {"admin", "", "/a b", "/é", "/a*", "/*/a", "/:id?", "/a{/:b}", "/:id(1)",
+                           "/:a.:b", "/a//b", "/%c3%a9", "/*rest"}) {
+    EXPECT_THROW(router().get(path, [] {}), std::invalid_argument) << path;
+    EXPECT_NO_THROW(app.get(path, [] {})) << path;
     EXPECT_THROW(app.use(path, [] {}), std::invalid_argument) << path;
   }
   router a, b;
@@ -265,6 +308,13 @@ TEST_F(HttpFiles, NoSpellingPassesTheGuardOfADirectory) {
   app.use("/files/private", [] { return error(403); });
   ASSERT_TRUE(io.serve_directory("/files", folder));
   expect_guarded();
+}
+
+TEST_F(HttpFiles, NoSpellingPassesAGuardThatIsARoute) {
+  app.any("/files/private/*", [] { return error(403); });
+  ASSERT_TRUE(io.serve_directory("/files", folder));
+  expect_guarded();
+  EXPECT_EQ(said("GET /files/a%20b%40%c3%a9.txt"), "200 open");
 }
 
 TEST_F(HttpFiles, RedirectsAFolderAndPassesOtherRequestsOn) {

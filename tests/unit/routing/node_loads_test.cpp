@@ -1,5 +1,7 @@
 #include "gateway/cluster/node_loads.hpp"
 
+#include "gateway/option_table.hpp"
+
 #include <gtest/gtest.h>
 
 #include <map>
@@ -51,6 +53,25 @@ TEST_F(NodeLoads, NamesOnlyReadyNodesThatItHearsOf) {
   EXPECT_EQ(burst(100), (std::map<std::string, int>{{"full", 100}}));
   hear("full", 0, false);
   EXPECT_EQ(burst(1), (std::map<std::string, int>{{"none", 1}}));
+}
+
+TEST(AssignOptions, RefusesWhatClientsCouldNotUse) {
+  const auto complaint = [](const char* url, const char* path) {
+    options how;
+    how.public_url = url;
+    how.assign_path = path;
+    return complaint_about(all_options(how)).value_or(contradiction_in(how).value_or(""));
+  };
+  for (const auto* url : {"https://a.example", "ws://[::1]:80/", "http://10.0.0.1:3000/chat"}) {
+    EXPECT_EQ(complaint(url, "/socket.io-assign"), "") << url;
+  }
+  for (const auto* url :
+       {"a.example", "http://", "http://:", "http://a:99999", "http://a\"b", "https://u:p@a"}) {
+    EXPECT_TRUE(complaint(url, "/assign").starts_with("public_url: ")) << url;
+  }
+  for (const auto* path : {"assign", "/*", "/:x", "/socket.io/a"}) {
+    EXPECT_TRUE(complaint("http://a", path).starts_with("assign_path: ")) << path;
+  }
 }
 
 }  // namespace

@@ -35,6 +35,9 @@ class request_handler {
 struct route_choice {
   std::shared_ptr<request_handler> handler;  // never null
   std::size_t body_bytes_max = 0;
+  /// If true, the handler also gets a request whose Content-Length is over the limit, without its
+  /// body. The connection closes after the answer.
+  bool takes_oversize = false;
 };
 
 /// Chooses handlers, and does nothing else. Any thread, several at once.

@@ -10,7 +10,7 @@ struct application_settings {
   bool case_sensitive = true;
   /// If true, `/a` and `/a/` are different routes.
   bool strict_slashes = false;
-  /// A larger body is answered with 413 before it is read, so no function sees the request.
+  /// A larger body is not read. Its request passes the middleware, and fails with 413 at its route.
   std::size_t body_bytes_max = 1'000'000;
 };
 

@@ -81,6 +81,10 @@ struct source {
   static_assert(!std::is_arithmetic_v<T> && !std::is_convertible_v<T, std::string_view>,
                 "gossamer: say where this value comes from: http::param<\"name\", T>, "
                 "http::query<\"name\", T>, or a described struct for the JSON body");
+  static_assert(!std::is_same_v<T, request> && !std::is_same_v<T, response> &&
+                    !std::is_base_of_v<std::exception, T>,
+                "gossamer: a function of a router takes http::routed_request, http::responder and "
+                "http::error");
   static constexpr bool is_body = true;
   static T take(const routed_request& from, const responder&) {
     T out{};

@@ -49,6 +49,7 @@ class routed_request {
   [[nodiscard]] std::optional<std::string> header(std::string_view name) const;
   /// A cookie from any Cookie field, because HTTP/2 proxies send one field for each cookie.
   [[nodiscard]] std::optional<std::string> cookie(std::string_view name) const;
+  /// Errors: throws a 413 if the body is over its limit, and so was not read.
   [[nodiscard]] const std::string& body() const;
   [[nodiscard]] std::string ip() const;
   [[nodiscard]] bool secure() const;
@@ -94,7 +95,8 @@ class responder {
   /// that is no token, and the fields that frame an answer (Content-Length, Transfer-Encoding,
   /// Connection and Keep-Alive): the server writes them.
   responder& header(std::string_view name, std::string_view value);
-  responder& type(std::string_view content_type) { return header("Content-Type", content_type); }
+  /// A media type, or a file's extension such as `html`.
+  responder& type(std::string_view content_type);
   /// Adds a cookie; `how.name` is not used. The value is percent-encoded. By default it has
   /// `Path=/; HttpOnly; SameSite=Lax`. Errors: throws std::invalid_argument if the name is no
   /// token.
@@ -105,6 +107,12 @@ class responder {
   void send(std::string_view body);
   /// Sends JSON text.
   void json(std::string_view text);
+  /// Sends a value as JSON.
+  template <class T>
+  requires(!std::is_convertible_v<const T&, std::string_view> &&
+           !std::is_convertible_v<T&, std::string_view>) void json(const T& value) {
+    json(to_json(value));
+  }
   /// Sends no body.
   void end();
   /// Redirects to `location` with 302, or with the status that was set if it is 3xx. Bytes that a

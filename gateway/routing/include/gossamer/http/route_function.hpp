@@ -2,7 +2,8 @@
 //
 // It has one of these forms, and may be a coroutine that returns a gossamer::task:
 //
-//     (request, response)          answers with `response`; what it returns is ignored
+//     (request, response)          answers with `response`, or returns text, a struct, a list or an
+//                                  error; other results are ignored
 //     (request, response, next)    answers, or passes the request on
 //     (typed parameters...)        any of routed_request, responder, route_next, handshake, error,
 //                                  and the types of arguments.hpp, in any order
@@ -11,6 +12,7 @@
 //
 //     text                         text/plain
 //     http::response               as it is
+//     the responder                what was set, without a body
 //     std::optional<T>             the T, or 404
 //     reply<T>, outcome<T>         the T, or the error; an outcome's failure is a 400
 //     admission                    passes on and attaches the value, or fails with 401
@@ -34,6 +36,7 @@
 #include <tuple>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 namespace gossamer::http {
 
@@ -56,11 +59,23 @@ template <class T, class E>
 inline constexpr bool is_result<boost::system::result<T, E>> = true;
 
 template <class T>
+inline constexpr bool is_reply = false;
+template <class T>
+inline constexpr bool is_reply<reply<T>> = true;
+template <class T>
+inline constexpr bool is_wrapper = (is_result<T> && !is_reply<T>) || socketio::is_optional<T>::value
+                                   || detail::is_task<T>::value;
+template <class T>
+inline constexpr bool is_wrapper<std::vector<T>> = true;
+
+template <class T>
 void answer_with(const routed_request& asked, responder& answer, T value) {
   if constexpr (std::is_convertible_v<T, admission>) {
     returned(asked, std::move(value));
   } else if constexpr (std::is_same_v<T, response>) {
     answer.respond(std::move(value));
+  } else if constexpr (std::is_same_v<T, responder>) {
+    value.end();
   } else if constexpr (std::is_same_v<T, error>) {
     route_next{asked}(std::move(value));
   } else if constexpr (is_result<T>) {
@@ -118,6 +133,21 @@ void call_typed(const std::shared_ptr<F>& handle, const routed_request& asked, r
   }
 }
 
+/// Released programs may return anything from `(request, response)` and answer later. So there,
+/// only a result counts that can hardly mean anything else.
+template <class T>
+constexpr bool is_plainly_an_answer() {
+  if constexpr (socketio::described_struct<T> || std::is_convertible_v<T, std::string_view> ||
+                std::is_same_v<T, response> || std::is_same_v<T, error> ||
+                std::is_same_v<T, boost::json::object> || std::is_same_v<T, boost::json::value>) {
+    return !std::is_null_pointer_v<T>;
+  } else if constexpr (is_wrapper<T>) {
+    return is_plainly_an_answer<typename T::value_type>();
+  } else {
+    return is_reply<T>;
+  }
+}
+
 template <class F>
 concept answers_itself = std::is_invocable_v<F&, const routed_request&, responder&>;
 template <class F>
@@ -127,7 +157,9 @@ concept has_typed_parameters =
 template <class F>
 void call_plain(const std::shared_ptr<F>& handle, const routed_request& asked, responder& answer) {
   using result = std::invoke_result_t<F&, const routed_request&, responder&>;
-  if constexpr (coroutine_result<result, const routed_request&, responder&>) {
+  if constexpr (is_plainly_an_answer<std::decay_t<result>>()) {
+    call_typed(handle, asked, answer, detail::types<routed_request, responder>());
+  } else if constexpr (coroutine_result<result, const routed_request&, responder&>) {
     const auto ground = std::make_shared<std::tuple<std::shared_ptr<F>, routed_request, responder>>(
         handle, asked, answer);
     const std::function<void(const std::exception_ptr&)> failed =
@@ -141,6 +173,7 @@ void call_plain(const std::shared_ptr<F>& handle, const routed_request& asked, r
 /// What three `auto` parameters stand for.
 using middleware_parameters = detail::types<routed_request, responder, route_next>;
 using error_handler_parameters = detail::types<error, routed_request, responder>;
+using long_error_handler_parameters = detail::types<error, routed_request, responder, route_next>;
 
 }  // namespace routing
 
@@ -149,7 +182,7 @@ class route_function {
   template <class F, class Untyped = routing::middleware_parameters>
   requires(!std::is_same_v<F, route_function> &&
            (routing::answers_itself<F> || routing::has_typed_parameters<F> ||
-            std::is_same_v<Untyped, routing::error_handler_parameters> ||
+            !std::is_same_v<Untyped, routing::middleware_parameters> ||
             std::is_invocable_v<F&, const routed_request&, responder&, route_next&>))
       route_function(F handle, Untyped = {})  // NOLINT(google-explicit-constructor): from a lambda
       : call_([kept = std::make_shared<F>(std::move(handle))](const routed_request& asked,

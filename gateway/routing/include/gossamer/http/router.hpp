@@ -31,8 +31,12 @@
 
 namespace gossamer::http {
 
+class application;
+
 namespace routing {
 struct definition;
+/// That of a server. Its routes take any text as a pattern, as released programs expect.
+[[nodiscard]] application outermost_application();
 }  // namespace routing
 
 /// The functions of one path: `users.route("/:id").any(load).get(show).put(change)`.
@@ -78,6 +82,7 @@ class route_chain {
 };
 
 /// A cheap value that needs no server. Copies are the same router.
+/// Errors: its methods throw std::invalid_argument for a path that could never match.
 class router : public route_table {
  public:
   using function = route_function;
@@ -124,8 +129,7 @@ class router : public route_table {
   [[nodiscard]] route_chain route(std::string_view pattern);
 
   /// Adds middleware, routers and applications for a path and all below it. Errors: throws
-  /// std::invalid_argument if the path does not begin with `/`, or if a router would contain
-  /// itself.
+  /// std::invalid_argument if a router would contain itself.
   template <class First, class... More>
   void use(std::string_view path, First first, More... more) {
     use_one(path, std::move(first));
@@ -139,13 +143,16 @@ class router : public route_table {
   /// A middleware that runs before this router's routes and `use` paths with `:name`, once for each
   /// value.
   void param(std::string name, function hook);
-  /// Gets the errors of this router's functions, and those that the routers in it pass on. Three
-  /// `auto` parameters are `(error, request, response)`. One that throws or calls `next(error)`
-  /// passes it on. Replaces an earlier one.
+  /// Gets the errors of this router's functions, and those that the routers in it pass on. `auto`
+  /// parameters are `(error, request, response)`, and perhaps `next`. One that throws or calls
+  /// `next(error)` passes it on. Replaces an earlier one.
   template <class F>
   void on_error(F handler) {
     if constexpr (std::is_same_v<F, function>) {
       set_error_handler(std::move(handler));
+    } else if constexpr (std::is_invocable_v<F&, const error&, const routed_request&, responder&,
+                                             route_next&>) {
+      set_error_handler(function(std::move(handler), routing::long_error_handler_parameters()));
     } else {
       set_error_handler(function(std::move(handler), routing::error_handler_parameters()));
     }
@@ -161,6 +168,7 @@ class router : public route_table {
 
  private:
   friend class application;
+  friend application routing::outermost_application();
   void add_all(std::string_view pattern, std::optional<method> verb,
                std::vector<function> functions);
   void use_one(std::string_view path, function middleware);
