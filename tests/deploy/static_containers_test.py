@@ -53,8 +53,8 @@ class Containers(unittest.TestCase):
     def test_the_context_has_every_folder_of_the_build(self):
         (folders,) = find(r"^foreach\(folder([^)]*)\)", read("CMakeLists.txt"))
         needed = {folder.split("/")[0] for folder in folders.split()} | {"cmake", "deploy", "examples"}
-        lists = [path for top in needed for pattern in ("CMakeLists.txt", "*.cmake") for path in (REPOSITORY / top).rglob(pattern)]
-        needed |= {top for path in lists for top in find(r"PROJECT_SOURCE_DIR}/(\w+)", path.read_text())}
+        lists = [path for top in needed for name in ("CMakeLists.txt", "*.cmake") for path in (REPOSITORY / top).rglob(name)]
+        needed |= set(find(r"PROJECT_SOURCE_DIR}/(\w+)", "".join(map(read, lists))))
         self.assertEqual(needed - set(find(r"^!(.*)", read("deploy/Dockerfile.dockerignore"))), set())
 
     def test_compose_turns_the_shipped_servers_into_its_nodes(self):
