@@ -90,9 +90,12 @@ class Buildah:
     def __call__(self, *arguments, timeout=900, within=()):
         return sh(*within, *self.command, *arguments, timeout=timeout, env={**os.environ, "BUILDAH_ISOLATION": "chroot"})
 
-    def make_base(self, root):
+    def make_base(self, root, runs_npm=False):
         empty = self("from", "scratch")
         self("add", empty, root, "/")
+        if runs_npm:  # it trusts the certificates that this machine does, which may be more than Debian's
+            self("add", empty, "/etc/ssl/certs/ca-certificates.crt", "/etc/ssl/host.crt")
+            self("config", "--env", "NODE_EXTRA_CA_CERTS=/etc/ssl/host.crt", empty)
         self("commit", "--rm", "--format", "docker", empty, "localhost/base")
 
     def build(self, context, *arguments, timeout=900):
@@ -134,7 +137,7 @@ class Image:
                     for file in files:
                         shutil.copy(file, context / part / ("gossamer_test.deb" if file.suffix == ".deb" else file.name))
             try:
-                buildah.make_base(base)
+                buildah.make_base(base, runs_npm=from_source)
                 buildah.build(context, "-f", context / "deploy/Dockerfile", "--build-arg", "BASE=localhost/base", *choice,
                               "-t", "localhost/gossamer", timeout=7200 if from_source else 900)
                 sh("cp", "-a", buildah("mount", buildah("from", "--pull-never", "localhost/gossamer")), folder / "root")
