@@ -264,14 +264,14 @@ TEST_F(HttpMiddleware, GuardsAMountedHandler) {
   EXPECT_EQ(ask("GET /own/secret").status, 403U);
 }
 
-class HttpFiles : public web {
+class web_files : public web {
  protected:
-  HttpFiles() {
+  web_files() {
     std::filesystem::create_directories(folder + "/private");
     std::ofstream(folder + "/private/index.html") << "secret";
     std::ofstream(folder + "/a b@é.txt") << "open";
   }
-  ~HttpFiles() override { std::filesystem::remove_all(folder); }
+  ~web_files() override { std::filesystem::remove_all(folder); }
   /// The status after all redirects.
   unsigned follow(std::string target) {
     auto got = ask("GET " + target);
@@ -297,6 +297,7 @@ class HttpFiles : public web {
     return std::string(::mkdtemp(name.data()));
   }();
 };
+using HttpFiles = web_files;
 
 TEST_F(HttpFiles, NoSpellingPassesTheGuardOfMiddleware) {
   app.use("/files/private", [] { return error(403); });

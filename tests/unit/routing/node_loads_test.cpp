@@ -10,7 +10,7 @@
 namespace gossamer::detail {
 namespace {
 
-class NodeLoads : public ::testing::Test {
+class reporting_nodes : public ::testing::Test {
  protected:
   void hear(const std::string& name, std::uint64_t sessions, bool ready = true) {
     loads.hear(name, {name, sessions, ready}, now);
@@ -26,6 +26,7 @@ class NodeLoads : public ::testing::Test {
   time_point now{};
   std::mt19937_64 random{1};
 };
+using NodeLoads = reporting_nodes;
 
 TEST_F(NodeLoads, SpreadsABurstEvenly) {
   for (int nodes = 1; nodes <= 20; ++nodes) {
