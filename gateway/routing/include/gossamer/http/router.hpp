@@ -25,6 +25,7 @@
 #include <cstddef>
 #include <memory>
 #include <optional>
+#include <shared_mutex>  // released programs get it from here
 #include <string>
 #include <string_view>
 #include <vector>
