@@ -1,4 +1,5 @@
-// The rate of a session's packets: a client over it is read more slowly, and loses nothing.
+// The rate of a session's packets: a client over it is read more slowly. What is unread when the
+// session ends is lost.
 //
 // A WebSocket is held after the packet that uses up its burst. A POST stops before the packet that
 // is over the rate, and its answer is late. Polls are served meanwhile, so the client still

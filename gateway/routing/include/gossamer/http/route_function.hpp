@@ -18,8 +18,7 @@
 //     admission                    passes on and attaches the value, or fails with 401
 //     any other T                  JSON
 //     nothing                      if it takes neither `response` nor `next`: 204 for a route's
-//     last
-//                                  function, and any other passes the request on
+//                                  last function, and any other passes the request on
 //
 // The arguments and captures of a coroutine live until it has ended.
 #pragma once
