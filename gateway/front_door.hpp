@@ -1,10 +1,13 @@
 // Chooses who handles a request: an Engine.IO server, its client files, or the router.
 #pragma once
 
+#include "actors/table/callback_scope.hpp"
 #include "gateway/http/static_files.hpp"
+#include "gateway/routing/dispatch.hpp"
 #include "gateway/transport/engine.hpp"
 #include "gossamer/http/handler.hpp"
 #include "gossamer/http/router.hpp"
+#include "runtime/lanes/lane.hpp"
 
 #include <memory>
 #include <vector>
@@ -30,10 +33,31 @@ class front_door final : public http::route_table {
       if (one.files != nullptr && (is_client || one.files->has(head))) return {one.files, 0};
       return {one.engine, one.engine->options().max_http_buffer_size};
     }
-    return others_.choose(head);
+    auto chosen = others_.choose(head);
+    if (dynamic_cast<http::routing::dispatch*>(chosen.handler.get()) == nullptr) {
+      chosen.handler = std::make_shared<as_callback>(std::move(chosen.handler));
+    }
+    return chosen;
   }
 
  private:
+  /// A program's own handler is a callback like a route, so its coroutines return to its lane.
+  class as_callback final : public http::request_handler {
+   public:
+    explicit as_callback(std::shared_ptr<http::request_handler> route) : route_(std::move(route)) {}
+    void on_head(const std::shared_ptr<http::exchange>& incoming) override {
+      route_->on_head(incoming);
+    }
+    void on_body(std::shared_ptr<http::exchange> incoming) override {
+      const callback_scope scope(*lane::current());
+      const auto route = route_;  // an answer may release this object
+      route->on_body(std::move(incoming));
+    }
+    void on_abort(std::uint64_t number) override { route_->on_abort(number); }
+
+   private:
+    const std::shared_ptr<http::request_handler> route_;
+  };
   struct mounted {
     std::shared_ptr<transport::engine> engine;
     std::shared_ptr<http::static_files> files;

@@ -25,6 +25,10 @@ void returned_nothing(const routed_request& asked) {
   responder(state).status(204).end();
 }
 
+long handle_count(const routed_request& asked) {
+  return routed_access::state(asked).use_count();
+}
+
 void returned(const routed_request& asked, const admission& decided) {
   const auto& state = routed_access::state(asked);
   if (const auto& refused = decided.refused()) {

@@ -48,6 +48,8 @@ namespace routing {
 // What follows the function that got `asked`. Any thread.
 void threw(const routed_request& asked, const std::exception_ptr& thrown) noexcept;
 void returned_nothing(const routed_request& asked);
+/// The number of handles to the request.
+[[nodiscard]] long handle_count(const routed_request& asked);
 void returned(const routed_request& asked, const admission& decided);
 /// Sends the answer that `co_await next` has brought, if there is one.
 void coroutine_ended(const routed_request& asked);
@@ -133,7 +135,8 @@ void call_typed(const std::shared_ptr<F>& handle, const routed_request& asked, r
 }
 
 /// Released programs may return anything from `(request, response)` and answer later. So there,
-/// only a result counts that can hardly mean anything else.
+/// only a result counts that can hardly mean anything else, and none of a function that has kept a
+/// handle.
 template <class T>
 constexpr bool is_plainly_an_answer() {
   if constexpr (socketio::described_struct<T> || std::is_convertible_v<T, std::string_view> ||
@@ -156,7 +159,11 @@ concept has_typed_parameters =
 template <class F>
 void call_plain(const std::shared_ptr<F>& handle, const routed_request& asked, responder& answer) {
   using result = std::invoke_result_t<F&, const routed_request&, responder&>;
-  if constexpr (is_plainly_an_answer<std::decay_t<result>>()) {
+  if constexpr (is_plainly_an_answer<std::decay_t<result>>() && !detail::is_task<result>::value) {
+    const long handles = handle_count(asked);
+    std::decay_t<result> value = (*handle)(asked, answer);
+    if (handle_count(asked) <= handles) answer_with(asked, answer, std::move(value));
+  } else if constexpr (is_plainly_an_answer<std::decay_t<result>>()) {
     call_typed(handle, asked, answer, detail::types<routed_request, responder>());
   } else if constexpr (coroutine_result<result, const routed_request&, responder&>) {
     const auto ground = std::make_shared<std::tuple<std::shared_ptr<F>, routed_request, responder>>(
