@@ -19,6 +19,7 @@ inline constexpr std::size_t attachments_max =
     65'536;  // from applications; clients have a lower limit
 inline constexpr std::size_t found_sockets_max = 65'536;  // in one part of an answer
 inline constexpr std::size_t relay_items_max = 65'536;    // of each list in a forward_frames
+inline constexpr std::size_t services_max = 65'536;
 inline constexpr std::uint32_t parts_max = 65'536;
 inline constexpr milliseconds timeout_max{24 * 3600 * 1000};
 

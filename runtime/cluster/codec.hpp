@@ -26,9 +26,11 @@ namespace gossamer::cluster {
 
 /// The versions that this build can use. Between two nodes it uses the newest that both know.
 inline constexpr std::uint8_t version_min = 1;
-inline constexpr std::uint8_t version_max = 3;
+inline constexpr std::uint8_t version_max = 4;
 /// From this version on a sender resumes after a broken connection, and links use TLS.
 inline constexpr std::uint8_t version_resuming = 3;
+/// From this version on a node lists its services, and answers requests for barriers.
+inline constexpr std::uint8_t version_services = 4;
 
 /// The versions that a node can read and write.
 struct known_versions {

@@ -208,6 +208,31 @@ void serialize(Archive& io, forward_frames& m) {
 }
 
 template <class Archive>
+void serialize(Archive& io, service_list::entry& m) {
+  io(name_field(m.name), m.leaving);
+}
+
+template <class Archive>
+void serialize(Archive& io, service_list& m) {
+  io(m.asks, list_of(m.services, bounds::services_max, 5));
+}
+
+template <class Archive>
+void serialize(Archive& io, service_data& m) {
+  io(name_field(m.service), m.total_bytes, m.offset, data_field(m.payload));
+}
+
+template <class Archive>
+void serialize(Archive& io, barrier_request& m) {
+  io(name_field(m.nsp), m.giver.high, m.giver.low, m.giver_number, m.taker_number);
+}
+
+template <class Archive>
+void serialize(Archive& io, barrier& m) {
+  io(name_field(m.nsp), m.number);
+}
+
+template <class Archive>
 void serialize(Archive& io, credit& m) {
   io(m.session, m.position, m.lost, m.dropped, m.free_bytes);
 }

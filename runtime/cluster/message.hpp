@@ -268,6 +268,44 @@ struct forward_frames {
   bool operator==(const forward_frames&) const = default;
 };
 
+/// All services of the sender; see service.hpp. With `asks`, the receiver answers with its own.
+struct service_list {
+  struct entry {
+    std::string name;
+    bool leaving = false;
+    bool operator==(const entry&) const = default;
+  };
+  bool asks = false;
+  std::vector<entry> services;
+  bool operator==(const service_list&) const = default;
+};
+
+/// The bytes from `offset` on of a service's message, which has `total_bytes`.
+struct service_data {
+  std::string service;
+  std::uint32_t total_bytes = 0;
+  std::uint32_t offset = 0;
+  bytes payload;
+  bool operator==(const service_data&) const = default;
+};
+
+/// Asks for a barrier to the sender and to `giver`, at the same point among the receiver's
+/// broadcasts. Each of the two gets its own number.
+struct barrier_request {
+  std::string nsp;
+  node_id giver;
+  std::uint64_t giver_number = 0;
+  std::uint64_t taker_number = 0;
+  bool operator==(const barrier_request&) const = default;
+};
+
+/// Divides the sender's broadcasts for a handover of sessions.
+struct barrier {
+  std::string nsp;
+  std::uint64_t number = 0;
+  bool operator==(const barrier&) const = default;
+};
+
 /// A message of the link itself. All messages before number `position` of this link session have
 /// arrived or are lost. `lost` of them never arrived, and `dropped` did not reach all their lanes.
 /// `free_bytes` of all messages of the session no longer use the window. It always has the newest
@@ -305,6 +343,7 @@ using message =
                  server_emit_ack, server_answer, count_sockets, socket_count, refused,
                  forward_request, forward_answer, forward_data, forward_credit, forward_close,
                  carried, fetch_rooms, rooms_found, room_watched, gap_marker, forward_frames,
-                 credit, heartbeat, directory_head>;
+                 service_list, service_data, barrier_request, barrier, credit, heartbeat,
+                 directory_head>;
 
 }  // namespace gossamer::cluster

@@ -15,6 +15,8 @@ std::string* scoped_name_of(message& m) {
           return &it.nsp;
         } else if constexpr (requires { it.engine; }) {
           return &it.engine;
+        } else if constexpr (requires { it.service; }) {
+          return &it.service;
         } else {
           return nullptr;
         }

@@ -17,6 +17,7 @@
 #include "runtime/cluster/link_settings.hpp"
 #include "runtime/cluster/message.hpp"
 #include "runtime/cluster/pending_requests.hpp"
+#include "runtime/cluster/service.hpp"
 #include "runtime/directory/room_directory.hpp"
 
 #include <atomic>
@@ -132,6 +133,18 @@ class port {
   /// Asks which nodes have reported this room with `room_changed`.
   virtual void seek(std::string_view nsp, std::string_view room, std::uint64_t number) = 0;
 
+  // -- services -----------------------------------------------------------------------------------
+
+  /// False if there is no cluster behind this port. The functions below then do nothing.
+  [[nodiscard]] virtual bool has_services() const { return false; }
+  /// Offers a service until the server ends. `send_to` sends its messages, each as one
+  /// `service_data` with only the name and the payload.
+  virtual void serve(std::string_view /*name*/, const std::shared_ptr<service>&) {}
+  /// Tells the others that the server of this service stops.
+  virtual void set_leaving(std::string_view /*name*/) {}
+  /// A source of broadcasts that is no member, and answers a `barrier_request` like one.
+  [[nodiscard]] virtual std::optional<node_id> other_origin() const { return std::nullopt; }
+
   // -- from other nodes ---------------------------------------------------------------------------
 
   /// Sends to this node, after all that this thread has sent before. A node may send to itself.
@@ -148,8 +161,8 @@ class port {
   virtual void handled(const receipt& of, lane_set by = ~lane_set{0}) = 0;
 };
 
-/// The name in a message that a scope belongs to: of a namespace, or of an Engine.IO server. Null
-/// if it has none.
+/// The name in a message that a scope belongs to: of a namespace, an Engine.IO server or a
+/// service. Null if it has none.
 [[nodiscard]] std::string* scoped_name_of(message& m);
 /// True for the messages that `session_receiver` gets.
 [[nodiscard]] bool is_for_sessions(const message& m);

@@ -34,6 +34,14 @@ result<address> node_links::listen(const address& at) {
   return listener_->local();
 }
 
+void node_links::listen_when_free(const address& at) {
+  second_attempts_.emplace(home_, [this, at] {
+    auto opened = link_listener::open(home_, at, *this);
+    if (opened) second_listener_ = std::move(*opened);
+    return second_listener_ != nullptr;
+  });
+}
+
 void node_links::set_member(const address& at, bool is_member) {
   table_.set_member(at, is_member, home_.now());
   if (!is_member) waiting_.erase(at);

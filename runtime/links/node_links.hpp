@@ -17,6 +17,7 @@
 #include "gossamer/log.hpp"
 #include "runtime/lanes/lane.hpp"
 #include "runtime/lanes/log_brake.hpp"
+#include "runtime/lanes/retry_timer.hpp"
 #include "runtime/links/link_attempt.hpp"
 #include "runtime/links/link_carrier.hpp"
 #include "runtime/links/link_frame.hpp"
@@ -97,6 +98,8 @@ class node_links final : private link_listener::owner,
 
   /// Accepts links at this address. Returns the bound address.
   [[nodiscard]] result<membership::address> listen(const membership::address& at);
+  /// Also accepts at this address, once no other process does.
+  void listen_when_free(const membership::address& at);
 
   void set_member(const membership::address& at, bool is_member);
   /// Opens a link if there is none.
@@ -169,6 +172,8 @@ class node_links final : private link_listener::owner,
   std::unique_ptr<link_carrier> carrier_;
   link_table table_;
   std::unique_ptr<link_listener> listener_;
+  std::unique_ptr<link_listener> second_listener_;
+  std::optional<retry_timer> second_attempts_;
   attempt_list attempts_;  // the oldest first
   attempt_list ended_;     // destroyed at the end of the turn
   link_map links_;

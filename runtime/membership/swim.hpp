@@ -57,6 +57,8 @@ struct settings {
   std::vector<address> seeds;
   /// Also ping over the link, in parallel with the indirect pings.
   bool link_pings = true;
+  /// This node replaces an earlier boot with its name and its IP address, so it keeps the name.
+  bool is_replacement = false;
 };
 
 /// How a packet arrived.

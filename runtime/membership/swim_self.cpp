@@ -77,7 +77,7 @@ void swim::settle_labels(const member& m, time_point now) {
   if (later && r.tag == self_.tag) change_tag();
   if (r.name != self_.name || leaving_) return;
   if (later) {
-    twin_ = r.id;
+    if (!settings_.is_replacement || r.at.ip != self_.at.ip) twin_ = r.id;
   } else {
     tell_rarely({notice_kind::name_conflict, r, {}, {}}, now);
   }

@@ -4,6 +4,7 @@
 #include "runtime/lanes/wake_batch.hpp"
 #include "runtime/net/ip_socket.hpp"
 #include "runtime/node/membership_news.hpp"
+#include "runtime/node/node_metadata.hpp"
 
 #include <algorithm>
 #include <array>
@@ -23,6 +24,11 @@ using membership::notice_kind;
 namespace {
 
 constexpr int port_tries = 16;
+
+seed_source predecessor_seed(address at) {
+  const bool is_any = kind_of(at) == address_kind::unspecified;
+  return *parse_seed_source(is_any ? fmt::format("127.0.0.1:{}", at.port) : at.text());
+}
 
 std::string machine_name() {
   std::array<char, 65> name{};
@@ -97,24 +103,28 @@ void cluster_node::start_core(const address& own) {
   s.epoch = store_ ? store_->begin_epoch(s.wall_microseconds)
                    : membership::next_epoch(0, s.wall_microseconds);
   s.timing = settings_.timing;
-  s.metadata = settings_.version;
+  s.is_replacement = settings_.predecessor.has_value();
+  s.metadata = s.is_replacement ? as_replacement(settings_.version) : settings_.version;
   s.versions = settings_.versions;
   cluster::exchange_settings messages;
   messages.link = settings_.link;
   messages.versions = settings_.message_versions;
   node_core::driver& self = *this;
   core_.emplace(self, core_settings{s, settings_.rooms, messages}, home_.random(), now);
+  services_.emplace(*core_);
 }
 
 void cluster_node::join() {
   discovery_settings d;
   d.sources = settings_.join;
+  if (settings_.predecessor) d.sources.push_back(predecessor_seed(*settings_.predecessor));
   d.self = self().at;
   if (store_) d.remembered = store_->peers();
   discovery_ = std::make_unique<discovery>(home_, std::move(d), [this](std::vector<address> seeds) {
     touch().set_seeds(home_.now(), std::move(seeds));
   });
   pulse_.emplace(lanes_, settings_.lane_dead, [this](const auto& found) { on_lanes(found); });
+  if (settings_.predecessor) links_->listen_when_free(*settings_.predecessor);
   touch().start(home_.now());
 }
 
@@ -172,6 +182,7 @@ void cluster_node::on_broken(const address& at) {
 
 void cluster_node::on_refused(const address& at) {
   touch().link_refused(at);
+  services_->members_changed();
 }
 
 void cluster_node::on_transfer(const address& at, bool incoming, bool outgoing) {
@@ -203,6 +214,21 @@ void cluster_node::on_timer(time_point now) {
   touch().tick(now, wall_microseconds(), all_read);
 }
 
+bool cluster_node::has_joined(time_point now) const {
+  if (core_->swim().name_holder()) return false;
+  return !core_->swim().live().empty() || (settings_.join.empty() && !settings_.predecessor) ||
+         now - started_at_ >= node_core::search_max;
+}
+
+// What arrives may make the services send, and what the links confirm lets them send more.
+void cluster_node::settle_core(time_point now) {
+  services_->set_joined(has_joined(now));
+  do {
+    core_->settle(now);
+    services_->settle(now);
+  } while (core_->exchange().wake() <= now);
+}
+
 void cluster_node::flush() {
   const time_point now = home_.now();
   {
@@ -210,7 +236,7 @@ void cluster_node::flush() {
     is_settling_ = true;
     const auto end = [](bool* flag) { *flag = false; };
     const std::unique_ptr<bool, decltype(end)> also_if_it_throws(&is_settling_, end);
-    core_->settle(now);
+    settle_core(now);
   }
   signals_->pressure.settle(core_->exchange().pressure(), now);
   signals_->may_miss_messages = core_->may_miss_messages(now);
@@ -242,6 +268,9 @@ void cluster_node::close_link(const member_record& to, error_code why) {
 
 void cluster_node::on_member(const membership::notice& n) {
   news line = news_of(n);
+  if (n.kind == notice_kind::name_conflict && is_replacement(n.about.metadata)) {
+    line = {log_level::info, "the replacement of this node has joined"};
+  }
   has_lacked_name_ |= n.kind == notice_kind::name_taken;
   if (n.kind == notice_kind::renewed && std::exchange(has_lacked_name_, false)) {
     line = {log_level::info, "the node with this name has gone, so this node joins again"};
@@ -251,11 +280,13 @@ void cluster_node::on_member(const membership::notice& n) {
   if (!lacks_name || n.kind != notice_kind::left)
     home_.log().write(line.level, "cluster: {}", line.text);
   const member_record& r = n.about;
+  services_->members_changed();
   switch (n.kind) {
     case notice_kind::down:
     case notice_kind::left:
     case notice_kind::replaced:
       tell_.streams_lost(r.id);
+      services_->lost(r.id);
       if (core_->living_at(r.at) == nullptr) choose_key(r.at);
       [[fallthrough]];
     case notice_kind::up:
@@ -323,7 +354,10 @@ void cluster_node::on_link(const cluster::link_notice& n) {
   count_dropped(n);
   log_link(n);
   const bool is_lost = n.what == link_event::missed || n.what == link_event::discarded;
-  if (is_lost && core_->exchange().is_up(n.peer)) tell_.streams_lost(n.peer);
+  if (is_lost && core_->exchange().is_up(n.peer)) {
+    tell_.streams_lost(n.peer);
+    services_->lost(n.peer);
+  }
   if (n.what == link_event::missed) tell_.missed(n.peer);
   if (n.what == link_event::gap) report_gap(n.peer, n.cause, true);
 }
@@ -332,7 +366,7 @@ void cluster_node::on_message(cluster::exchange_effects::delivery d) {
   const cluster::receipt of{d.from, d.place, d.size_bytes};
   if (const auto* const marker = std::get_if<cluster::gap_marker>(&d.what)) {
     report_gap(d.from, gap_cause::refused, marker->affects_clients);
-  } else if (tell_.message) {
+  } else if (!services_->receive(d.from, d.what, home_.now()) && tell_.message) {
     return tell_.message(of, std::move(d.what));
   }
   handled(of);

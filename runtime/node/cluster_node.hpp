@@ -23,6 +23,7 @@
 #include "runtime/node/cluster_settings.hpp"
 #include "runtime/node/lane_pulse.hpp"
 #include "runtime/node/node_core.hpp"
+#include "runtime/node/service_hub.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -134,7 +135,13 @@ class cluster_node final : private link_events,
     return core_->exchange().outgoing(id);
   }
   /// See `node_core::has_flushed`.
-  [[nodiscard]] bool has_flushed() { return core_->has_flushed(); }
+  [[nodiscard]] bool has_flushed() { return services_->is_idle() && core_->has_flushed(); }
+  [[nodiscard]] service_hub& services() {
+    (void)touch();
+    return *services_;
+  }
+  /// Sends all changes of this node's interest ahead of the next message.
+  void flush_interest();
   /// These members are told to let sockets join rooms.
   void expect(std::span<const node_id> who, std::span<const directory::room_key> rooms);
   /// The requester is called once, in a later turn; never if too many requests are pending.
@@ -220,6 +227,8 @@ class cluster_node final : private link_events,
   void log_link(const cluster::link_notice& n);
   void count_dropped(const cluster::link_notice& n);
   void finish_publications();
+  void settle_core(time_point now);
+  [[nodiscard]] bool has_joined(time_point now) const;
   void remember_members();
   /// See `cluster_settings::legacy_keys`. Call it when the node at this address has changed.
   void choose_key(const membership::address& changed);
@@ -239,6 +248,7 @@ class cluster_node final : private link_events,
   std::unique_ptr<peer_store> store_;
   std::unique_ptr<gossip_socket> gossip_;
   std::optional<node_core> core_;
+  std::optional<service_hub> services_;
   std::unique_ptr<node_links> links_;
   std::unique_ptr<discovery> discovery_;
   std::optional<lane_pulse> pulse_;

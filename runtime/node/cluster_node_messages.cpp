@@ -27,8 +27,12 @@ void cluster_node::publish_interest() {
   carry_out(core_->directory().flush(home_.now()));
 }
 
-std::vector<node_id> cluster_node::interested(std::span<const directory::room_key> rooms) {
+void cluster_node::flush_interest() {
   if (std::exchange(interest_changed_, false)) carry_out(core_->directory().flush(home_.now()));
+}
+
+std::vector<node_id> cluster_node::interested(std::span<const directory::room_key> rooms) {
+  flush_interest();
   std::vector<node_id> ids;
   core_->directory().targets(rooms, ids);
   return ids;

@@ -12,6 +12,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,9 @@ struct cluster_settings {
   std::string name;
   /// For datagrams and links. Port 0: any port that is free for both.
   membership::address listen;
+  /// Where the node listens that this one replaces. The two share their name, and this one accepts
+  /// links there too once it is free, so that it stays a seed.
+  std::optional<membership::address> predecessor;
   /// Where the others reach this node: `auto`, or an IP address with or without a port.
   std::string advertise = "auto";
   /// Nodes with another label never join.

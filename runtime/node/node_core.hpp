@@ -120,6 +120,10 @@ class node_core {
   /// True while a gap is open, or a node is silent that may be alive behind a partition. Such a
   /// node counts as dead after `link_settings::unreachable_after`.
   [[nodiscard]] bool may_miss_messages(time_point now) const;
+  /// True for a member that answers no probes, and whose machine refuses connections.
+  [[nodiscard]] bool has_ended(const membership::member& m) const {
+    return m.state == membership::status::suspect && refusing_.contains(m.record.id);
+  }
   /// Grows when others may have taken this node for dead.
   [[nodiscard]] std::uint64_t refutations() const { return self().incarnation - own_updates_; }
 

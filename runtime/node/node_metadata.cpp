@@ -8,6 +8,7 @@ namespace {
 
 constexpr std::string_view unlinked_key = " unlinked=";
 constexpr std::string_view unsent_key = " unsent=";
+constexpr std::string_view replacement_key = " replacement";
 constexpr std::string_view all_members = "*";
 constexpr std::size_t unsent_named_max = 32;
 
@@ -34,6 +35,14 @@ std::string metadata_of(std::string_view version, std::size_t unlinked,
   for (const node_id& id : unsent) made += short_id(id) + ',';
   made.pop_back();
   return made;
+}
+
+std::string as_replacement(std::string_view version) {
+  return std::string(version).append(replacement_key);
+}
+
+bool is_replacement(std::string_view metadata) {
+  return metadata.find(replacement_key) != std::string_view::npos;
 }
 
 std::string_view version_in(std::string_view metadata) {

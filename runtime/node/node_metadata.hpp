@@ -17,6 +17,9 @@ namespace gossamer::links {
 /// the last messages of a node that leaves; more than 32 are written as all members.
 [[nodiscard]] std::string metadata_of(std::string_view version, std::size_t unlinked,
                                       std::span<const node_id> unsent = {});
+/// The `version` of a node that starts beside its predecessor.
+[[nodiscard]] std::string as_replacement(std::string_view version);
+[[nodiscard]] bool is_replacement(std::string_view metadata);
 [[nodiscard]] std::string_view version_in(std::string_view metadata);
 [[nodiscard]] std::size_t unlinked_in(std::string_view metadata);
 [[nodiscard]] bool has_unsent_for(std::string_view metadata, const node_id& who);

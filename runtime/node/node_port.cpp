@@ -190,6 +190,14 @@ void node_port::seek(std::string_view nsp, std::string_view room, std::uint64_t 
   push(search{keys_.room(scoped(nsp), room), number});
 }
 
+void node_port::serve(std::string_view name, const std::shared_ptr<cluster::service>& what) {
+  push(service_change{scoped(name), what});
+}
+
+void node_port::set_leaving(std::string_view name) {
+  push(service_change{scoped(name), nullptr});
+}
+
 bool node_port::serves(std::string_view scoped_nsp) const {
   return scoped_nsp.starts_with(scope_) &&
          scoped_nsp.substr(scope_.size()).starts_with(after_scope);

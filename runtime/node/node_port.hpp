@@ -106,6 +106,9 @@ class node_port final : public cluster::port,
   void handled(const cluster::receipt& of, cluster::lane_set by) override;
   [[nodiscard]] std::string name_of(const node_id& who) const override;
   [[nodiscard]] bool may_miss_messages() const override;
+  [[nodiscard]] bool has_services() const override { return true; }
+  void serve(std::string_view name, const std::shared_ptr<cluster::service>& what) override;
+  void set_leaving(std::string_view name) override;
 
  private:
   struct presence {
@@ -147,9 +150,13 @@ class node_port final : public cluster::port,
     node_id to;
     cluster::message what;
   };
+  struct service_change {
+    std::string name;
+    std::shared_ptr<cluster::service> added;  // null: it is leaving
+  };
   struct server_ends {};
   using command = std::variant<presence, interest, publication, reading, search, outgoing, request,
-                               request_with_acks, reply, server_ends>;
+                               request_with_acks, reply, service_change, server_ends>;
 
   /// False if the node has ended.
   bool push(command what);
@@ -172,6 +179,8 @@ class node_port final : public cluster::port,
   void carry_out(request_with_acks& r);
   void carry_out(server_ends);
   void carry_out(reply& r);
+  void carry_out(service_change& s);
+  void end_services();
   void send_backlogs();
   void drop_backlog(const node_id& to);
   void count_as_sent(const node_id& to, std::size_t size_bytes);
@@ -206,6 +215,7 @@ class node_port final : public cluster::port,
   cluster_node* node_ = nullptr;
   std::vector<command> commands_;  // that are carried out
   std::size_t next_ = 0;
+  std::vector<std::string> services_;
   std::size_t unhandled_ = 0;                       // messages that the receiver has
   bool has_ended_ = false;                          // the server
   cluster::watched_rooms watched_;                  // by other nodes

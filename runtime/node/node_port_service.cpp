@@ -29,6 +29,7 @@ void node_port::close() {
   next_ = 0;
   collect_reports();
   if (node_ != nullptr) node_->abandon(this);
+  end_services();
   node_ = nullptr;
   lane::cancel(*this);
 }
@@ -177,6 +178,18 @@ void node_port::carry_out(publication& p) {
 void node_port::carry_out(server_ends) {
   has_ended_ = true;
   node_->abandon(this);
+  end_services();
+}
+
+void node_port::carry_out(service_change& s) {
+  if (has_ended_) return;
+  if (s.added == nullptr) return node_->services().set_leaving(s.name);
+  node_->services().add(s.name, std::move(s.added));
+  services_.push_back(std::move(s.name));
+}
+
+void node_port::end_services() {
+  for (const auto& name : std::exchange(services_, {})) node_->services().remove(name);
 }
 
 void node_port::carry_out(const reading& r) {
@@ -218,6 +231,12 @@ void node_port::carry_out(request_with_acks& r) {
 }
 
 void node_port::carry_out(reply& r) {
+  // A barrier is right only if its sender knows this node's rooms. A service may ask for one too.
+  if (std::holds_alternative<cluster::barrier_request>(r.what)) node_->flush_interest();
+  if (const auto* const data = std::get_if<cluster::service_data>(&r.what)) {
+    node_->flush_interest();
+    return node_->services().send(data->service, r.to, data->payload);
+  }
   if (r.to == node_->self().id) {
     if (is_for_sessions(r.what)) count_as_sent(r.to, stream_backlog::bytes_of(r.what));
     return deliver({r.to, {}}, std::move(r.what));

@@ -11,6 +11,7 @@ TABLE = {
     "runtime/membership": (("runtime/base",), ()),
     "runtime/directory": (("runtime/base",), ()),
     "runtime/cluster": (("runtime/base", "runtime/membership", "runtime/directory"), ()),
+    "runtime/handover": (("runtime/base", "runtime/directory", "runtime/cluster"), ()),
     "runtime/lanes": (("runtime/base",), ("asio", "caf", "thread")),
     "runtime/net": (("runtime/base", "runtime/membership", "runtime/lanes"), ("thread",)),
     "runtime/discovery": (("runtime/base", "runtime/membership", "runtime/lanes", "runtime/net"), ("thread",)),
@@ -28,6 +29,7 @@ TABLE = {
     "actors/table": ("...", ("caf", "json", "thread")),
     "actors/handlers": ("...", ("json", "thread")),
     "actors/sending": ("...", ("caf", "json", "thread")),
+    "actors/entities": ("...", ("caf", "json", "thread")),
     "actors/nodes": ("...", ("caf", "json", "thread")),
     "actors/client": ("...", ("caf", "json", "thread")),
     "actors": ("...", ("asio", "caf", "json", "msgpack", "thread")),
@@ -51,7 +53,7 @@ TABLE = {
     "gateway/program": (("...", "examples"), ("json", "programs", "thread")),  # it serves the chat
 }
 PARTS = {f"runtime/links/{part}": "runtime/links" for part in ("basp", "crypto", "legacy")}
-PURE = ("runtime/membership", "runtime/directory", "runtime/cluster", "actors/socketio",
+PURE = ("runtime/membership", "runtime/directory", "runtime/cluster", "runtime/handover", "actors/socketio",
         "gateway/engineio", "gateway/websocket")
 
 # Names of others that not every folder may include: the first that matches counts.

@@ -1,0 +1,63 @@
+// Services: protocols between the servers of several nodes, such as the handover of sessions.
+//
+// A service has a name. Each node tells the others which services it has, and carries their
+// messages in order, at any size up to `service_bytes_max`.
+#pragma once
+
+#include "gossamer/bytes.hpp"
+#include "gossamer/ids.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+namespace gossamer::cluster {
+
+inline constexpr std::size_t service_bytes_max = std::size_t{256} << 20U;
+
+/// Whether another node has a service.
+enum class service_state : std::uint8_t {
+  unknown,      // it has not said yet
+  unsupported,  // its release knows no services and no barriers
+  absent,
+  present,
+  leaving,  // present, but its server stops
+};
+
+/// The other nodes, as one service sees them. Members whose process is known to have ended are not
+/// among them.
+struct roster {
+  struct peer {
+    node_id id;
+    service_state state = service_state::unknown;
+    [[nodiscard]] bool serves() const { return state >= service_state::present; }
+    bool operator==(const peer&) const = default;
+  };
+  node_id self;
+  bool has_joined = false;    // false while this node looks for others, or lacks its name
+  std::vector<peer> peers{};  // by id
+
+  /// Null if that node is not among them.
+  [[nodiscard]] const peer* find(const node_id& id) const {
+    const auto at = std::ranges::lower_bound(peers, id, {}, &peer::id);
+    return at != peers.end() && at->id == id ? &*at : nullptr;
+  }
+  [[nodiscard]] bool any(service_state state) const {
+    return std::ranges::find(peers, state, &peer::state) != peers.end();
+  }
+  bool operator==(const roster&) const = default;
+};
+
+/// Runs on: the service lane, so it may not wait and may not call the application.
+class service {
+ public:
+  virtual ~service() = default;
+  /// At first, and after each change.
+  virtual void on_roster(const roster& now) = 0;
+  virtual void on_message(const node_id& from, bytes message) = 0;
+  /// Messages to or from this node are lost.
+  virtual void on_lost(const node_id& who) = 0;
+};
+
+}  // namespace gossamer::cluster

@@ -1,0 +1,92 @@
+// The calls of this node to entities of one type, until they are answered.
+//
+// A call waits here until its shard's owner has said that it serves the shard, and then carries
+// that term. A node that no longer serves in the term refuses the call and all later ones, and they
+// are sent again in their order. No other answer, and no silence, repeats a call. So it is applied
+// at most once.
+//
+// Pure. The host must not call it from its own functions.
+// Limits: `call_limits`.
+#pragma once
+
+#include "runtime/base/time.hpp"
+#include "runtime/handover/entity_codec.hpp"
+#include "runtime/handover/shard_ownership.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+namespace gossamer::handover {
+
+struct call_limits {
+  std::size_t calls_max = 10'000;
+  std::size_t bytes_max = std::size_t{64} << 20U;
+  duration timeout = seconds(10);
+};
+
+class entity_calls {
+ public:
+  class host {
+   public:
+    /// Also to this node itself.
+    virtual void send(const node_id& to, const entity_message& message) = 0;
+    /// Once for each call, never with `wrong_term`.
+    virtual void finished(std::uint64_t number, call_status status, bytes answer) = 0;
+
+   protected:
+    ~host() = default;
+  };
+  /// `owners` must outlive this.
+  entity_calls(host& owner, const shard_ownership& owners, const call_limits& limits)
+      : host_(owner), owners_(owners), limits_(limits) {}
+
+  /// `number` is higher than that of each earlier call. It may finish at once.
+  void call(std::uint64_t number, std::string key, bytes request, time_point now);
+  void on(const node_id& from, const shards_served& m);
+  void on(const node_id& from, entity_reply& m);
+  /// The owners may have changed.
+  void reroute();
+  /// The calls that this node has not answered may have been applied.
+  void lost(const node_id& who);
+
+  /// Ends the calls whose time is over; with `time_point::max()` all.
+  void tick(time_point now);
+  [[nodiscard]] time_point wake() const {
+    return calls_.empty() ? time_point::max() : calls_.begin()->second.until;
+  }
+  [[nodiscard]] std::size_t size() const { return calls_.size(); }
+
+ private:
+  struct open_call {
+    std::string key;
+    bytes request;
+    shard_index shard = 0;
+    time_point until;
+  };
+  struct destination {
+    node_id node;
+    std::uint64_t term = 0;  // 0: none
+    bool operator==(const destination&) const = default;
+  };
+  struct route {
+    destination served;
+    destination used;  // by the calls in `sent`
+    std::set<std::uint64_t> sent;
+    std::set<std::uint64_t> waiting;
+  };
+  void send_waiting(shard_index shard);
+  void finish(std::uint64_t number, call_status status, bytes answer = {});
+
+  host& host_;
+  const shard_ownership& owners_;
+  const call_limits limits_;
+  std::map<std::uint64_t, open_call> calls_;
+  std::size_t bytes_ = 0;
+  std::array<route, shard_count> routes_;
+};
+
+}  // namespace gossamer::handover

@@ -1,0 +1,101 @@
+// The messages of `sharding`. Pure.
+#pragma once
+
+#include "gossamer/bytes.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace gossamer::handover {
+
+/// The same on all nodes and in all releases.
+inline constexpr std::size_t shard_count = 256;
+using shard_index = std::uint8_t;
+[[nodiscard]] shard_index shard_of(std::string_view key);
+
+/// The sender wants to serve these shards. `digest` stands for the nodes that it knows.
+struct shard_claim {
+  std::uint64_t round = 0;
+  std::uint64_t digest = 0;
+  std::vector<shard_index> shards;
+  bool operator==(const shard_claim&) const = default;
+};
+/// Of the claimed shards, the sender has `held`, and the claim must wait for `busy`.
+struct claim_answer {
+  std::uint64_t round = 0;
+  std::uint64_t clock = 0;  // above all terms that the sender has heard of
+  std::vector<shard_index> held{};
+  std::vector<shard_index> busy{};
+  bool operator==(const claim_answer&) const = default;
+};
+/// Asks a holder to stop the shard, and to send its entities.
+struct shard_pull {
+  shard_index shard = 0;
+  bool operator==(const shard_pull&) const = default;
+};
+/// Some entities of a shard, as the host has encoded them.
+struct shard_part {
+  shard_index shard = 0;
+  bytes entities;
+  bool operator==(const shard_part&) const = default;
+};
+/// Ends the answer to a pull. Without `is_given` the sender may still hold the shard.
+struct pull_end {
+  shard_index shard = 0;
+  bool is_given = false;
+  bool operator==(const pull_end&) const = default;
+};
+/// The sender takes calls for these shards, if they name the term.
+struct shards_served {
+  struct entry {
+    shard_index shard = 0;
+    std::uint64_t term = 0;
+    bool operator==(const entry&) const = default;
+  };
+  std::vector<entry> shards;
+  bool operator==(const shards_served&) const = default;
+};
+/// A leaving node asks, and the answer follows the last call for it.
+struct farewell {
+  bool is_answer = false;
+  bool operator==(const farewell&) const = default;
+};
+
+struct entity_call {
+  std::uint64_t number = 0;
+  std::uint64_t term = 0;
+  std::string key;
+  bytes request;
+  bool operator==(const entity_call&) const = default;
+};
+
+enum class call_status : std::uint8_t {
+  done,
+  wrong_term,     // not applied; the caller sends it again
+  unavailable,    // not applied
+  overloaded,     // not applied
+  no_handler,     // not applied
+  bad_arguments,  // not applied
+  failed,         // the handler threw
+  unknown,        // it may have been applied; so is each later value
+};
+struct entity_reply {
+  std::uint64_t number = 0;
+  call_status status = call_status::done;
+  bytes answer{};
+  bool operator==(const entity_reply&) const = default;
+};
+
+using entity_message = std::variant<shard_claim, claim_answer, shard_pull, shard_part, pull_end,
+                                    shards_served, farewell, entity_call, entity_reply>;
+
+[[nodiscard]] bytes encode(const entity_message& message);
+/// Empty if it is malformed or unknown.
+[[nodiscard]] std::optional<entity_message> decode_entity_message(std::string_view input);
+
+}  // namespace gossamer::handover

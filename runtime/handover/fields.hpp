@@ -1,0 +1,130 @@
+// Writes and reads the fields of a service's messages. One function describes a message for both:
+//
+//     template <class Io> void fields(Io& io, find& m) { io(m.number, m.nsp); }
+//
+// Integers are varints, texts and lists have their length in front, and a message begins with its
+// place in its variant. Bytes after the known fields are ignored, so later releases can add fields
+// at the end.
+//
+// Limits: a reader allocates only for items that it has read.
+#pragma once
+
+#include "gossamer/bytes.hpp"
+#include "gossamer/ids.hpp"
+#include "runtime/base/wire.hpp"
+
+#include <concepts>
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace gossamer::handover {
+
+class field_writer {
+ public:
+  template <class... Ts>
+  void operator()(const Ts&... values) {
+    (put(values), ...);
+  }
+  std::string text;
+
+ private:
+  template <class T>
+  void put(const T& value) {
+    if constexpr (std::integral<T> || std::is_enum_v<T>) {
+      wire::put_varint(text, static_cast<std::uint64_t>(value));
+    } else if constexpr (std::same_as<T, std::string>) {
+      wire::put_text(text, value);
+    } else if constexpr (std::same_as<T, bytes>) {
+      wire::put_text(text, value.view());
+    } else if constexpr (std::derived_from<T, short_id>) {
+      text += value.text();
+    } else if constexpr (std::same_as<T, node_id>) {
+      (*this)(value.high, value.low);
+    } else if constexpr (requires { value.size(); }) {
+      put(value.size());
+      for (const auto& item : value) put(item);
+    } else {
+      fields(*this, const_cast<T&>(value));  // only reads it
+    }
+  }
+};
+
+class field_reader {
+ public:
+  explicit field_reader(std::string_view input) : in_(input) {}
+  template <class... Ts>
+  void operator()(Ts&... values) {
+    (get(values), ...);
+  }
+  [[nodiscard]] bool failed() const { return in_.failed(); }
+
+ private:
+  template <class T>
+  void get(T& value) {
+    if constexpr (std::is_enum_v<T>) {
+      value = static_cast<T>(in_.varint(std::numeric_limits<std::underlying_type_t<T>>::max()));
+    } else if constexpr (std::integral<T>) {
+      value = static_cast<T>(in_.varint(std::numeric_limits<T>::max()));
+    } else if constexpr (std::same_as<T, std::string> || std::same_as<T, bytes>) {
+      value = T(in_.text(in_.left()));
+    } else if constexpr (std::derived_from<T, short_id>) {
+      const auto parsed = T::parse(in_.take(short_id::length));
+      if (!parsed) in_.fail();
+      value = parsed.value_or(T());
+    } else if constexpr (std::same_as<T, node_id>) {
+      (*this)(value.high, value.low);
+    } else if constexpr (requires { value.size(); }) {
+      for (auto left = in_.varint(in_.left()); left != 0 && !failed(); --left) {
+        get(value.emplace_back());
+      }
+    } else {
+      fields(*this, value);
+    }
+  }
+  wire::reader in_;
+};
+
+template <class T>
+[[nodiscard]] bytes write_fields(const T& value) {
+  field_writer out;
+  out(value);
+  return bytes(out.text);
+}
+
+/// Empty if the input is malformed.
+template <class T>
+[[nodiscard]] std::optional<T> read_fields(std::string_view input) {
+  field_reader in(input);
+  T value{};
+  in(value);
+  return in.failed() ? std::nullopt : std::optional(std::move(value));
+}
+
+template <class... Ts>
+[[nodiscard]] bytes write_message(const std::variant<Ts...>& message) {
+  field_writer out;
+  std::visit([&](const auto& one) { out(message.index(), one); }, message);
+  return bytes(out.text);
+}
+
+/// Empty if the input is malformed, or of an unknown kind.
+template <class Variant, std::size_t Index = 0>
+[[nodiscard]] std::optional<Variant> read_message(std::string_view input) {
+  if constexpr (Index == std::variant_size_v<Variant>) {
+    return std::nullopt;
+  } else {
+    if (!input.starts_with(static_cast<char>(Index)))
+      return read_message<Variant, Index + 1>(input);
+    auto read = read_fields<std::variant_alternative_t<Index, Variant>>(input.substr(1));
+    return read ? std::optional<Variant>(std::move(*read)) : std::nullopt;
+  }
+}
+
+}  // namespace gossamer::handover

@@ -1,0 +1,103 @@
+#include "runtime/handover/session_codec.hpp"
+
+#include "runtime/handover/fields.hpp"
+
+namespace gossamer::handover {
+
+template <class Io>
+void fields(Io& io, session_claim& m) {
+  io(m.nsp, m.pid, m.offset);
+}
+
+template <class Io>
+void fields(Io& io, offered_session& m) {
+  io(m.pid, m.id, m.rooms, m.left_ms);
+}
+
+template <class Io>
+void fields(Io& io, session_batch& m) {
+  io(m.nsp, m.sessions);
+}
+
+template <class Io>
+void fields(Io& io, session_states::frame& m) {
+  io(m.is_binary, m.payload);
+}
+
+template <class Io>
+void fields(Io& io, session_states::event& m) {
+  io(m.offset, m.may_compress, m.frames);
+}
+
+template <class Io>
+void fields(Io& io, session_states::run& m) {
+  io(m.first, m.count);
+}
+
+template <class Io>
+void fields(Io& io, session_states::value& m) {
+  io(m.type, m.json, m.attachments);
+}
+
+template <class Io>
+void fields(Io& io, session_states::session& m) {
+  io(m.is_whole, m.has_base, m.base, m.events, m.data);
+}
+
+template <class Io>
+void fields(Io& io, find_session& m) {
+  io(m.taker_number, m.claim);
+}
+
+template <class Io>
+void fields(Io& io, no_session& m) {
+  io(m.number, m.try_later);
+}
+
+template <class Io>
+void fields(Io& io, session_offer& m) {
+  io(m.number, m.giver_number, m.is_asked_for, m.batch);
+}
+
+template <class Io>
+void fields(Io& io, offer_accepted& m) {
+  io(m.number, m.taker_number, m.origins);
+}
+
+template <class Io>
+void fields(Io& io, transfer_cancelled& m) {
+  io(m.number, m.try_later);
+}
+
+template <class Io>
+void fields(Io& io, transfer_committed& m) {
+  io(m.number, m.states.events, m.states.sessions);
+}
+
+template <class Io>
+void fields(Io& io, transfer_done& m) {
+  io(m.number);
+}
+
+bytes encode(const session_message& message) {
+  return write_message(message);
+}
+
+std::optional<session_message> decode_session_message(std::string_view input) {
+  auto message = read_message<session_message>(input);
+  const auto* const committed = message ? std::get_if<transfer_committed>(&*message) : nullptr;
+  if (committed == nullptr) return message;
+  for (const auto& session : committed->states.sessions) {
+    for (const auto& run : session.events) {
+      if (std::size_t{run.first} + run.count > committed->states.events.size()) return {};
+    }
+  }
+  return message;
+}
+
+std::optional<std::uint64_t> number_in(std::string_view input) {
+  if (input.empty() || input.front() == 0) return std::nullopt;
+  return read_fields<std::uint64_t>(input.substr(1));
+}
+
+}  // namespace gossamer::handover

@@ -1,0 +1,136 @@
+// The messages of session_handover, and the sessions that they carry. Pure.
+//
+// Each of the two nodes has its own number for a transfer. `number` is that of the receiver.
+#pragma once
+
+#include "gossamer/bytes.hpp"
+#include "gossamer/ids.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace gossamer::handover {
+
+/// What a client needs to get its session back.
+struct session_claim {
+  std::string nsp;
+  session_id pid;
+  std::uint64_t offset = 0;
+  bool operator==(const session_claim&) const = default;
+};
+
+/// What a node must know to record the events of a session.
+struct offered_session {
+  session_id pid;
+  socket_id id;
+  std::vector<std::string> rooms;
+  std::uint32_t left_ms = 0;  // until it expires
+  bool operator==(const offered_session&) const = default;
+};
+
+/// Sessions of one namespace.
+struct session_batch {
+  std::string nsp;
+  std::vector<offered_session> sessions;
+  bool operator==(const session_batch&) const = default;
+};
+
+/// The rest of a batch's sessions, in its order. Each event is in it once.
+struct session_states {
+  struct frame {
+    bool is_binary = false;
+    bytes payload;
+    bool operator==(const frame&) const = default;
+  };
+  struct event {
+    std::uint64_t offset = 0;
+    bool may_compress = true;
+    std::vector<frame> frames;
+    bool operator==(const event&) const = default;
+  };
+  /// Consecutive items of `events`.
+  struct run {
+    std::uint32_t first = 0;
+    std::uint32_t count = 0;
+    bool operator==(const run&) const = default;
+  };
+  /// JSON. `type` is empty for the socket's untyped data.
+  struct value {
+    std::string type;
+    std::string json;
+    std::vector<bytes> attachments;
+    bool operator==(const value&) const = default;
+  };
+  struct session {
+    bool is_whole = false;  // false: it has ended, or has missed an event
+    bool has_base = false;
+    std::uint64_t base = 0;  // the offset of the event before its first one
+    std::vector<run> events{};
+    std::vector<value> data{};
+    bool operator==(const session&) const = default;
+  };
+  std::vector<event> events;
+  std::vector<session> sessions;
+  bool operator==(const session_states&) const = default;
+};
+
+/// The client of this session has come to the sender.
+struct find_session {
+  std::uint64_t taker_number = 0;
+  session_claim claim;
+  bool operator==(const find_session&) const = default;
+};
+/// The answer of a node that cannot offer it. `try_later`: it is on its way to another node.
+struct no_session {
+  std::uint64_t number = 0;
+  bool try_later = false;
+  bool operator==(const no_session&) const = default;
+};
+/// If the sender leaves, nobody has asked, and `number` only chooses a lane.
+struct session_offer {
+  std::uint64_t number = 0;
+  std::uint64_t giver_number = 0;
+  bool is_asked_for = false;
+  session_batch batch;
+  bool operator==(const session_offer&) const = default;
+};
+/// The sender records for the sessions, and has asked each of `origins` for a barrier.
+struct offer_accepted {
+  std::uint64_t number = 0;
+  std::uint64_t taker_number = 0;
+  std::vector<node_id> origins;  // ascending
+  bool operator==(const offer_accepted&) const = default;
+};
+/// The sessions stay with the giver. Either side may send it. `try_later` is false if the taker
+/// will refuse this namespace again.
+struct transfer_cancelled {
+  std::uint64_t number = 0;
+  bool try_later = false;
+  bool operator==(const transfer_cancelled&) const = default;
+};
+/// The sender no longer has the sessions.
+struct transfer_committed {
+  std::uint64_t number = 0;
+  session_states states;
+  bool operator==(const transfer_committed&) const = default;
+};
+/// The sender has them now.
+struct transfer_done {
+  std::uint64_t number = 0;
+  bool operator==(const transfer_done&) const = default;
+};
+
+using session_message = std::variant<find_session, no_session, session_offer, offer_accepted,
+                                     transfer_cancelled, transfer_committed, transfer_done>;
+
+[[nodiscard]] bytes encode(const session_message& message);
+/// Empty if it is malformed or unknown. The runs of a `transfer_committed` are within its events.
+[[nodiscard]] std::optional<session_message> decode_session_message(std::string_view input);
+/// The `number` of an encoded message, without reading the rest. Empty for a `find_session`.
+[[nodiscard]] std::optional<std::uint64_t> number_in(std::string_view input);
+
+}  // namespace gossamer::handover

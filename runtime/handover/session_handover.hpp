@@ -1,0 +1,183 @@
+// Moves sessions whose clients are away from one node, the giver, to another, the taker: because
+// the client has come there, or because the giver leaves.
+//
+//     taker ── find_session ──> all            only if the client has come
+//     giver ── session_offer ──> taker         both record the sessions' events from here on
+//     taker ── barrier_request ──> each origin of broadcasts; offer_accepted ──> giver
+//     each origin ── barrier ──> giver and taker, at one point among its broadcasts
+//     giver ── transfer_committed ──> taker    the events before each origin's barrier
+//     taker: appends its own events after each origin's barrier ── transfer_done ──> giver
+//
+// An origin knows the taker's rooms before its barrier, and the giver's until then. So each event
+// counts at exactly one of the two, and events need no numbers (Chandy and Lamport's markers).
+//
+// The giver has the sessions until it commits. It cancels if the members change before that, or
+// differ from the taker's, and the transfer is tried again. After the commit a failure of the taker
+// ends the sessions. So they are never on two nodes.
+//
+// Pure: one for each lane. The host must not call it from its own functions.
+// Limits: `fetches_max` clients wait; a leaving lane has `batches_max` batches, or about
+// `given_sessions_max` sessions, under way.
+#pragma once
+
+#include "runtime/base/time.hpp"
+#include "runtime/cluster/message.hpp"
+#include "runtime/cluster/service.hpp"
+#include "runtime/handover/session_codec.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace gossamer::handover {
+
+/// For each origin, the host's stamp of its first event after the barrier.
+using barrier_stamps = std::map<node_id, std::uint64_t>;
+
+enum class fetch_result : std::uint8_t { arrived, try_later, absent };
+
+class session_handover {
+ public:
+  /// The lowest bits of each number name the lane.
+  static constexpr unsigned lane_bits = 6;
+  static constexpr std::size_t fetches_max = 4096;
+  static constexpr std::size_t batch_sessions_max = 1000;
+  static constexpr std::size_t batches_max = 64;
+  static constexpr std::size_t given_sessions_max = 2 * batch_sessions_max;
+  /// For an answer to `find_session`, and from the offer to the commit.
+  static constexpr duration step_time_max = seconds(2);
+  /// For a transfer whose end the other side decides.
+  static constexpr duration transfer_time_max = seconds(10);
+  static constexpr duration retry_pause = milliseconds(20);
+
+  /// The sessions of the lane, and its way to other nodes.
+  class host {
+   public:
+    /// Keeps the session from all other claims, and describes it.
+    [[nodiscard]] virtual std::variant<offered_session, fetch_result> reserve(
+        const session_claim& claim) = 0;
+    /// The same for at most `count` sessions that nobody has claimed. No sessions if none is left.
+    [[nodiscard]] virtual session_batch reserve_batch(std::size_t count) = 0;
+    /// Ends the reservation. With `for_good` no node takes the sessions, and they end.
+    virtual void release(const session_batch& batch, bool for_good) = 0;
+    /// Removes the sessions, and returns them without the events after the barriers. Empty, and
+    /// removes nothing, while events may be missing.
+    [[nodiscard]] virtual std::optional<session_states> take(const session_batch& batch,
+                                                             const barrier_stamps& stamps) = 0;
+
+    /// Begins to record for the sessions, and tells the other nodes their rooms. Returns `arrived`
+    /// if it does.
+    [[nodiscard]] virtual fetch_result prepare(const session_batch& batch, bool is_asked_for) = 0;
+    /// Drops what it has recorded before the barriers, and puts `states` in front of the rest.
+    virtual void install(const session_batch& batch, session_states states,
+                         const barrier_stamps& stamps) = 0;
+    virtual void discard(const session_batch& batch) = 0;
+    /// Ends one `fetch`.
+    virtual void fetched(std::uint64_t waiter, fetch_result how) = 0;
+
+    virtual void send(const node_id& to, const session_message& message) = 0;
+    virtual void request_barrier(const node_id& origin, const cluster::barrier_request& what) = 0;
+    /// Sends a barrier with `its_number` among this node's own broadcasts. Reports it with
+    /// `own_number` when the lane has recorded all before it.
+    virtual void send_barrier(const node_id& to, const std::string& nsp, std::uint64_t its_number,
+                              std::uint64_t own_number) = 0;
+
+   protected:
+    ~host() = default;
+  };
+
+  /// `first_number` is random, so that nodes which hear each other's barriers ignore them.
+  session_handover(host& owner, lane_index lane, std::uint64_t first_number);
+
+  /// The peers are all origins of broadcasts, whether they have the service or not.
+  void set_roster(const cluster::roster& now, time_point time);
+  void lost(const node_id& who, time_point now);
+  void receive(const node_id& from, session_message message, time_point now);
+  /// The lane has recorded all events of `origin` before its barrier, which have stamps below this.
+  void barrier(const node_id& origin, std::uint64_t number, std::uint64_t stamp, time_point now);
+
+  /// Looks for the session on the other nodes. The host hears of it with `waiter`, perhaps at once.
+  void fetch(const session_claim& claim, std::uint64_t waiter, time_point now);
+  /// Takes no sessions of leaving nodes any more.
+  void stop_taking() { takes_ = false; }
+  /// Gives all sessions to nodes that stay, until `has_left`.
+  void leave(time_point now);
+  /// True when no session is left that another node would take.
+  [[nodiscard]] bool has_left() const { return is_leaving_ && is_exhausted_ && is_idle(); }
+  [[nodiscard]] bool is_idle() const {
+    return fetches_.empty() && given_.empty() && taken_.empty();
+  }
+
+  void tick(time_point now);
+  /// When to call `tick`.
+  [[nodiscard]] time_point wake() const;
+
+ private:
+  struct fetching {
+    std::uint64_t waiter = 0;
+    std::set<node_id> unanswered;
+    bool try_later = false;
+    time_point until;
+  };
+  struct transfer {
+    node_id peer;
+    session_batch batch;
+    time_point until;
+    bool is_asked_for = false;
+    std::optional<std::uint64_t> its_number{};
+    std::vector<node_id> origins{};  // empty until the taker has named them
+    barrier_stamps stamps{};
+    bool is_committed = false;
+    std::uint64_t waiter = 0;  // of the taker, if it has asked
+    session_states states{};   // of the taker, once committed
+    [[nodiscard]] bool has_all_barriers() const;
+  };
+  using transfers = std::map<std::uint64_t, transfer>;
+
+  void on(const node_id& from, const find_session& m, time_point now);
+  void on(const node_id& from, const no_session& m, time_point now);
+  void on(const node_id& from, session_offer& m, time_point now);
+  void on(const node_id& from, offer_accepted& m, time_point now);
+  void on(const node_id& from, const transfer_cancelled& m, time_point now);
+  void on(const node_id& from, transfer_committed& m, time_point now);
+  void on(const node_id& from, const transfer_done& m, time_point now);
+
+  [[nodiscard]] std::uint64_t next_number();
+  [[nodiscard]] std::vector<node_id> origins() const;
+  [[nodiscard]] static transfers::iterator find(transfers& in, std::uint64_t number,
+                                                const node_id& peer);
+  void end_fetch(std::uint64_t number, fetch_result how);
+  void offer(const node_id& to, std::uint64_t number, bool is_asked_for, session_batch batch,
+             time_point now);
+  void accept(std::uint64_t number, transfer taken);
+  void commit_if_ready(transfers::iterator given, time_point now);
+  void install_if_ready(transfers::iterator taken);
+  void cancel_given(transfers::iterator given, time_point now);
+  void cancel_taken(transfers::iterator taken);
+  [[nodiscard]] bool may_give_more() const;
+  void give_more(time_point now);
+  [[nodiscard]] std::optional<node_id> next_taker(const std::string& nsp);
+
+  host& host_;
+  const std::uint64_t lane_;
+  std::uint64_t last_number_;
+  cluster::roster roster_;
+  std::map<std::uint64_t, fetching> fetches_;
+  transfers given_;
+  transfers taken_;
+
+  bool takes_ = true;
+  bool is_leaving_ = false;
+  bool is_exhausted_ = false;
+  std::optional<time_point> give_at_;          // after a failure
+  time_point last_given_ = time_point::min();  // unasked; a search may have missed both nodes
+  std::size_t batches_given_ = 0;
+  std::set<std::pair<node_id, std::string>> refusals_;  // of namespaces
+};
+
+}  // namespace gossamer::handover

@@ -1,0 +1,167 @@
+#include "runtime/node/service_hub.hpp"
+
+#include <utility>
+
+namespace gossamer::links {
+
+using cluster::priority;
+using cluster::service_state;
+
+void service_hub::add(const std::string& name, std::shared_ptr<cluster::service> what) {
+  own_[name] = {std::move(what)};
+  is_stale_ = true;
+  announce_to_all();
+}
+
+void service_hub::set_leaving(const std::string& name) {
+  const auto found = own_.find(name);
+  if (found != own_.end() && !std::exchange(found->second.leaving, true)) announce_to_all();
+}
+
+void service_hub::remove(const std::string& name) {
+  if (own_.erase(name) != 0) announce_to_all();
+}
+
+void service_hub::set_joined(bool has_joined) {
+  is_stale_ |= std::exchange(has_joined_, has_joined) != has_joined;
+}
+
+// -- members --------------------------------------------------------------------------------------
+
+void service_hub::follow_members() {
+  std::erase_if(peers_, [this](const auto& one) { return !core_.exchange().is_up(one.first); });
+  const bool is_renewed = std::exchange(self_, core_.self().id) != core_.self().id;
+  awaits_lists_ = false;
+  for (const auto* m : core_.swim().live()) {
+    const auto* const link = core_.exchange().outgoing(m->record.id);
+    if (link == nullptr) continue;
+    const auto [at, is_new] = peers_.try_emplace(m->record.id);
+    peer& one = at->second;
+    one.is_supported = link->version() >= cluster::version_services;
+    if (is_new || is_renewed) announce(one, true);
+    awaits_lists_ |= one.is_supported && !one.services;
+  }
+}
+
+cluster::roster service_hub::roster_for(const std::string& name) const {
+  cluster::roster made{self_, has_joined_};
+  for (const auto& [id, one] : peers_) {
+    const auto* const member = core_.swim().find(id);
+    if (member == nullptr || core_.has_ended(*member)) continue;
+    auto state = one.is_supported ? service_state::unknown : service_state::unsupported;
+    if (one.services) {
+      const auto found = one.services->find(name);
+      state = found == one.services->end() ? service_state::absent
+              : found->second              ? service_state::leaving
+                                           : service_state::present;
+    }
+    made.peers.push_back({id, state});
+  }
+  return made;
+}
+
+void service_hub::refresh() {
+  if (!std::exchange(is_stale_, false) && !awaits_lists_) return;
+  follow_members();
+  for (auto& [name, one] : own_) {
+    auto now = roster_for(name);
+    if (now != one.told) one.what->on_roster(one.told.emplace(std::move(now)));
+  }
+}
+
+void service_hub::lost(const node_id& who) {
+  is_stale_ = true;
+  const auto found = peers_.find(who);
+  if (found == peers_.end()) return;
+  found->second.backlog = {};
+  found->second.unfinished = {};
+  announce(found->second, true);
+  for (const auto& [name, one] : own_) one.what->on_lost(who);
+}
+
+// -- sending --------------------------------------------------------------------------------------
+
+void service_hub::announce(peer& to, bool asks) {
+  if (!to.is_supported) return;
+  cluster::service_list list{asks, {}};
+  for (const auto& [name, one] : own_) list.services.push_back({name, one.leaving});
+  to.backlog.push(std::move(list));
+  has_backlog_ = true;
+}
+
+void service_hub::announce_to_all() {
+  for (auto& [id, one] : peers_) announce(one, false);
+}
+
+void service_hub::send(const std::string& name, const node_id& to, const bytes& message) {
+  const auto found = peers_.find(to);
+  if (found == peers_.end() || message.size() > cluster::service_bytes_max) return;
+  const auto total = static_cast<std::uint32_t>(message.size());
+  for (std::uint32_t at = 0; at < total; at += part_bytes_max) {
+    auto part =
+        total <= part_bytes_max ? message : bytes(message.view().substr(at, part_bytes_max));
+    found->second.backlog.push(cluster::service_data{name, total, at, std::move(part)});
+  }
+  has_backlog_ = true;
+}
+
+void service_hub::settle(time_point now) {
+  refresh();
+  if (!std::exchange(has_backlog_, false)) return;
+  for (auto& [id, one] : peers_) {
+    const auto* const link = core_.exchange().outgoing(id);
+    if (link == nullptr || one.backlog.size_bytes() == 0) continue;
+    (void)one.backlog.drain(*link, [&, &to = id](const cluster::message& next) {
+      (void)core_.exchange().send(to, next, priority::control, now);
+    });
+    has_backlog_ |= one.backlog.size_bytes() != 0;
+  }
+}
+
+// -- receiving ------------------------------------------------------------------------------------
+
+bool service_hub::receive(const node_id& from, const cluster::message& what, time_point now) {
+  if (const auto* const asked = std::get_if<cluster::barrier_request>(&what)) {
+    auto& links = core_.exchange();
+    (void)links.send(asked->giver, cluster::barrier{asked->nsp, asked->giver_number},
+                     priority::control, now);
+    (void)links.send(from, cluster::barrier{asked->nsp, asked->taker_number}, priority::control,
+                     now);
+    return true;
+  }
+  const auto* const list = std::get_if<cluster::service_list>(&what);
+  const auto* const part = std::get_if<cluster::service_data>(&what);
+  if (list == nullptr && part == nullptr) return false;
+  refresh();  // a service knows the sender's state before its message
+  const auto found = peers_.find(from);
+  if (found == peers_.end()) return true;
+  if (list != nullptr) hear(found->second, *list);
+  if (part != nullptr) hear(from, found->second, *part);
+  return true;
+}
+
+void service_hub::hear(peer& from, const cluster::service_list& list) {
+  auto& services = from.services.emplace();
+  for (const auto& one : list.services) services[one.name] = one.leaving;
+  if (list.asks) announce(from, false);
+  is_stale_ = true;
+}
+
+void service_hub::hear(const node_id& id, peer& from, const cluster::service_data& part) {
+  if (part.offset == 0) from.unfinished.clear();
+  const std::size_t end = part.offset + part.payload.size();
+  if (part.offset != from.unfinished.size() || end > part.total_bytes ||
+      part.total_bytes > cluster::service_bytes_max) {
+    return;  // its beginning is lost
+  }
+  bytes whole = part.payload;
+  if (part.payload.size() != part.total_bytes) {
+    from.unfinished += part.payload.view();
+    if (end != part.total_bytes) return;
+    whole = bytes(std::exchange(from.unfinished, {}));
+  }
+  const auto to = own_.find(part.service);
+  if (to != own_.end()) to->second.what->on_message(id, std::move(whole));
+}
+
+}  // namespace gossamer::links

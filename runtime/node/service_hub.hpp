@@ -1,0 +1,81 @@
+// The services of one node, on its links; see runtime/cluster/service.hpp.
+//
+// It exchanges the lists of services with each member, tells each service its roster, cuts large
+// messages into parts and joins them, and answers requests for barriers.
+//
+// Pure. The driver reports what the core says, and calls `settle` before the core's.
+// Limits: messages take only a share of a link (stream_backlog.hpp). The rest waits here without a
+// bound of its own: each service bounds what it has under way.
+#pragma once
+
+#include "runtime/cluster/service.hpp"
+#include "runtime/node/node_core.hpp"
+#include "runtime/node/stream_backlog.hpp"
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace gossamer::links {
+
+class service_hub {
+ public:
+  static constexpr std::size_t part_bytes_max = std::size_t{256} << 10U;
+
+  /// `core` must outlive the hub.
+  explicit service_hub(node_core& core) : core_(core) {}
+
+  void add(const std::string& name, std::shared_ptr<cluster::service> what);
+  void set_leaving(const std::string& name);
+  void remove(const std::string& name);
+  /// Does nothing if `to` is no member. `message` has at most `service_bytes_max` bytes.
+  void send(const std::string& name, const node_id& to, const bytes& message);
+
+  /// A member or its link has changed.
+  void members_changed() { is_stale_ = true; }
+  /// See `roster::has_joined`.
+  void set_joined(bool has_joined);
+  /// Messages to or from this member are lost.
+  void lost(const node_id& who);
+  /// False if the message is not for the hub.
+  bool receive(const node_id& from, const cluster::message& what, time_point now);
+
+  /// Tells the services what has changed, and gives the links what they take.
+  void settle(time_point now);
+  /// True if no message waits for a link.
+  [[nodiscard]] bool is_idle() const { return !has_backlog_; }
+
+ private:
+  struct own_service {
+    std::shared_ptr<cluster::service> what;
+    bool leaving = false;
+    std::optional<cluster::roster> told{};
+  };
+  struct peer {
+    std::optional<std::map<std::string, bool>> services;  // whether each one is leaving
+    bool is_supported = true;
+    stream_backlog backlog;
+    std::string unfinished;  // the parts of a message so far
+  };
+
+  void refresh();
+  void follow_members();
+  [[nodiscard]] cluster::roster roster_for(const std::string& name) const;
+  void announce(peer& to, bool asks);
+  void announce_to_all();
+  void hear(peer& from, const cluster::service_list& list);
+  void hear(const node_id& id, peer& from, const cluster::service_data& part);
+
+  node_core& core_;
+  node_id self_;
+  std::map<std::string, own_service> own_;
+  std::map<node_id, peer> peers_;
+  bool has_joined_ = false;
+  bool is_stale_ = true;
+  bool awaits_lists_ = false;  // a peer may turn out to know no services
+  bool has_backlog_ = false;
+};
+
+}  // namespace gossamer::links
