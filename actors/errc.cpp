@@ -32,6 +32,10 @@ error_words words_of(errc code) {
     case errc::message_too_large:
       return {"message_too_large", "the message is too large for another node"};
     case errc::link_full: return {"link_full", "too many messages wait"};
+    case errc::entity_unavailable:
+      return {"entity_unavailable", "the entity is unavailable, and the call was not applied"};
+    case errc::outcome_unknown:
+      return {"outcome_unknown", "the outcome is unknown: the call may have been applied"};
   }
   return {"unknown", "unknown error"};
 }

@@ -28,6 +28,7 @@ void socketio_server::on_new_namespace(server_core::nsp_handler handler) {
 void socketio_server::enter_cluster(std::shared_ptr<cluster::port> port) {
   table_.nodes = port;
   from_nodes_ = std::make_unique<node_messages>(table_, std::move(port));
+  if (recovery_ != nullptr) recovery_->enter_cluster();
 }
 
 void socketio_server::started() {
@@ -37,6 +38,7 @@ void socketio_server::started() {
 
 void socketio_server::stopped() {
   if (from_nodes_ != nullptr) from_nodes_->close();
+  if (recovery_ != nullptr) recovery_->leave_cluster();
   if (table_.actors == nullptr) return;
   close_room_actors(*table_.actors);
   // An actor whose join was posted earlier is in the room's list by the time the room is dismissed.
@@ -49,7 +51,9 @@ void socketio_server::clear_lane(const lane& here) {
 
 void socketio_server::close() {
   table_.retire_all();
-  if (recovery_ != nullptr) recovery_->close();
+  if (recovery_ == nullptr) return;
+  recovery_->leave_cluster();
+  recovery_->close();
 }
 
 }  // namespace gossamer::detail

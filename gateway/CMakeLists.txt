@@ -1,12 +1,13 @@
 add_library(gossamer_gateway STATIC
   admin/control_socket.cpp admin/inventory.cpp admin/members_text.cpp admin/server_inventory.cpp admin/text_table.cpp
-  cluster/cluster_actors_caf.cpp cluster/cluster_side.cpp cluster/gap_reporter.cpp cluster/node_host.cpp
+  cluster/cluster_actors_caf.cpp cluster/cluster_side.cpp cluster/gap_reporter.cpp cluster/key_owners.cpp cluster/node_host.cpp
   cluster/node_loads.cpp cluster/secret.cpp cluster/terms.cpp
   forwarding/chunked_bodies.cpp forwarding/forward_codec.cpp forwarding/forwarded_requests.cpp
   forwarding/relayed_websockets.cpp forwarding/session_forwarder.cpp forwarding/session_forwarder_serving.cpp
   forwarding/session_forwarder_lookup.cpp forwarding/session_lookup.cpp forwarding/shared_frames.cpp
   blocking_pool.cpp delayed_calls.cpp environment.cpp launched.cpp listen_address.cpp option_table.cpp option_table_texts.cpp
-  server.cpp server_assign.cpp server_life.cpp server_notices.cpp server_polling.cpp server_redis.cpp signal_wakes.cpp stop_signals.cpp)
+  server.cpp server_assign.cpp server_handover.cpp server_life.cpp server_listen.cpp server_notices.cpp server_polling.cpp
+  server_rebalance.cpp server_redis.cpp signal_wakes.cpp stop_signals.cpp)
 gossamer_library(gossamer_gateway)
 target_compile_definitions(gossamer_gateway PRIVATE GOSSAMER_VERSION="${gossamer_VERSION}")
 target_link_libraries(gossamer_gateway PUBLIC gossamer_actors gossamer_transport gossamer_routing gossamer_ops gossamer_redis_bridge)

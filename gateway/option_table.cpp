@@ -301,6 +301,10 @@ rows cluster_rows(cluster_options& of) {
        "reconnect: clients that may have missed events are closed"},
       {group + "legacy_links", &of.legacy_links, yes_or_no,
        "nodes of releases before TLS links may join"},
+      {group + "handover_time", &of.handover_time, times,
+       "the longest wait of a stop for other nodes to take sessions and entities"},
+      {group + "spare_listen", &of.spare_listen, node_address,
+       "set by gossamer cluster for a node that starts beside its predecessor"},
   };
 }
 

@@ -1,9 +1,9 @@
 #include "gossamer/server.hpp"
 
+#include "actors/entities/entity_host.hpp"
 #include "gateway/admin/server_inventory.hpp"
 #include "gateway/cluster/terms.hpp"
 #include "gateway/http/cors.hpp"
-#include "gateway/http/fresh_tls.hpp"
 #include "gateway/http/static_files.hpp"
 #include "gateway/ops/routes.hpp"
 #include "gateway/option_table.hpp"
@@ -71,11 +71,10 @@ part_options::part_options(const options& from) {
   hand_on(from, *this);
   http.proxies = gossamer::http::trusted_proxies(from.trusted_proxies);
   if (from.connections_per_address_max != 0 || from.handshakes_per_second_max != 0) {
-    std::random_device random;
     engine.addresses = http.addresses =
         std::make_shared<gossamer::http::address_limits>(gossamer::http::address_limits::settings{
             from.connections_per_address_max, from.handshakes_per_second_max,
-            std::uint64_t{random()} << 32U | random()});
+            kernel_random().next()});
   }
   if (from.polled) lanes.drive = lane_drive::polled;
   // A socket of revision 3 has the id of its session, which `generate_id` may have made.
@@ -111,6 +110,7 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given,
       metrics(std::make_shared<ops::metrics>(ops_sources())),
       wake_fd(::eventfd(0, EFD_CLOEXEC)) {
   core.table().on_gap = [to = gaps](const gap& what, auto lanes) { to->report(what, lanes); };
+  core.table().own_count = [this] { return will_drain || draining ? 0 : client_counts().here; };
   serve_assignments();
   if (nodes != nullptr) core.enter_cluster(std::move(nodes));
   if (!settings.cluster.listen.empty()) {
@@ -157,7 +157,9 @@ void server::parts::enter_cluster() {
   }
   cluster->enter(runtime->lanes(), how, how.scope.empty() ? settings.path : how.scope,
                  make_carrier);
-  cluster->show(detail::inventory_of(core.table(), runtime->lanes().size()));
+  auto commands = detail::inventory_of(core.table(), runtime->lanes().size());
+  serve_rebalancing(commands);
+  cluster->show(commands);
   core.enter_cluster(with_redis(cluster->port()));
   forwarder = std::make_shared<detail::session_forwarder>(
       runtime->lanes(), cluster->port(),
@@ -202,7 +204,12 @@ ops::sources server::parts::ops_sources() {
           },
           [this] { return bridge == nullptr ? nullptr : &bridge->counters(); },
           [this] { return gaps->counted(); },
-          settings.lane_hangs_after};
+          settings.lane_hangs_after,
+          [this] {
+            std::map<std::string, std::size_t> counts;
+            for (const auto& one : entity_types()) counts[one->definition().name] = one->entities;
+            return counts;
+          }};
 }
 
 server::server(options settings) : server(nullptr, std::move(settings)) {}
@@ -337,72 +344,6 @@ cluster_handle server::cluster() const {
 
 void server::mount_ops(const std::string& prefix) {
   ops::add_routes(parts_->routes, prefix, parts_->metrics);
-}
-
-result<bound_address> server::listen_ops(const ops_options& where) {
-  refuse_on_lane("server::listen_ops", "call it on another thread");
-  const std::lock_guard lock(parts_->listening);
-  if (parts_->draining) return make_error_code(errc::server_stopped);
-  http::listen_options how;
-  how.address = where.host;
-  how.port = where.port;
-  const auto bound = parts_->ops_http->listen(how);
-  if (!bound) {
-    parts_->settings.log.error("cannot listen for operators address={} port={} reason={}",
-                               where.host, where.port, bound.error().message());
-    return bound.error();
-  }
-  const bound_address at{bound->address, bound->port};
-  if (!parts_->ops_bound) parts_->ops_bound = at;
-  return at;
-}
-
-std::optional<bound_address> server::ops_address() const {
-  const std::lock_guard lock(parts_->listening);
-  return parts_->ops_bound;
-}
-
-result<bound_address> server::listen(listen_options where) {
-  refuse_on_lane("server::listen", "call it on another thread");
-  if (parts_->draining) return make_error_code(errc::server_stopped);
-  if (parts_->runtime->lanes().options().drive == lane_drive::stepped) return errc::not_supported;
-  // The first call opens the operators' port too.
-  if (parts_->settings.ops && !ops_address()) {
-    if (const auto ops = listen_ops(*parts_->settings.ops); !ops) return ops.error();
-  }
-  http::listen_options how;
-  how.address = std::move(where.host);
-  how.port = where.port;
-  how.unix_mode = where.unix_mode;
-  how.fd = where.fd;
-  how.lets_others_accept = [parts = parts_.get()] { return parts->lets_others_accept(); };
-  if (where.tls) {
-    std::string why;
-    auto context = http::fresh_tls_context::make(*where.tls, parts_->settings.log, &why);
-    if (!context) {
-      parts_->settings.log.error("cannot listen with TLS address={} port={} reason={}", how.address,
-                                 how.port, why);
-      return context.error();
-    }
-    how.tls = std::move(*context);
-  }
-  if (const auto joined = parts_->cluster->join(); !joined) return joined.error();
-  // Clients of a shared port go on at any node, so all nodes must know their sessions' tag.
-  if (where.fd) parts_->await_others();
-  // The server may have begun to stop in the meantime.
-  const std::lock_guard lock(parts_->listening);
-  if (parts_->draining) return make_error_code(errc::server_stopped);
-  parts_->connect_redis();  // before the first client can emit
-  auto bound = parts_->http_server->listen(how);
-  if (!bound) {
-    parts_->settings.log.error("cannot listen address={} port={} reason={}", how.address, how.port,
-                               bound.error().message());
-    return bound.error();
-  }
-  parts_->serves = true;
-  parts_->begin_to_notify();
-  parts_->begin_to_report();
-  return bound_address{bound->address, bound->port};
 }
 
 caf::actor_system& server::system() {

@@ -71,7 +71,7 @@ std::optional<std::string> server::parts::assign_url() {
         [](const auto& one) { return one.linked && one.state == membership::status::alive; });
   };
   const std::lock_guard lock(assigning_);
-  return loads_.assign(clock::now(), assign_random_(), is_reachable);
+  return loads_.assign(clock::now(), assign_random_.next(), is_reachable);
 }
 
 std::optional<std::string> server::assign_url() const {

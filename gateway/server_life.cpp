@@ -170,9 +170,11 @@ stop_report server::parts::stop(const std::shared_ptr<parts>& self, milliseconds
   all.wait_for_balancers();
   all.stop_listening();
   all.notify();
+  all.begin_handover();
   all.drain();
   const auto until = clock::now() + at_most;
   all.close_sessions(at_most);
+  all.finish_handover(at_most);
   all.close_ops();
   // After the `disconnect` handlers, because they may tell others.
   all.cluster->leave();

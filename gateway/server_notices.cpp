@@ -10,10 +10,11 @@ namespace gossamer {
 namespace {
 
 /// With this node.
-std::size_t living(const links::cluster_view& now) {
+std::size_t living(const links::cluster_view& now, bool only_leaving = false) {
   return static_cast<std::size_t>(
-      std::count_if(now.members.begin(), now.members.end(), [](const auto& each) {
+      std::count_if(now.members.begin(), now.members.end(), [=](const auto& each) {
         using membership::status;
+        if (only_leaving && !each.record.leaving) return false;
         return each.state == status::alive || each.state == status::suspect;
       }));
 }
@@ -55,8 +56,21 @@ detail::client_counts server::parts::client_counts() const {
     all.here += one.socket_count();
     all.elsewhere += one.cluster_socket_count() - one.socket_count();
   });
-  if (const auto view = cluster->view()) all.others = living(*view) - 1;
+  const auto view = cluster->view();
+  if (view == nullptr) return all;
+  all.others = living(*view) - 1;
+  // Nodes that drain accept nobody, so their clients must not count.
+  const auto leaving = living(*view, true);
+  if (const auto staying = staying_clients_.load(); staying != nullptr && leaving != 0) {
+    all.others -= std::min(all.others, leaving);
+    all.elsewhere = *staying;
+  }
   return all;
+}
+
+void server::parts::watch_staying_clients() {
+  const auto port = cluster->port();
+  if (port != nullptr) staying_clients_ = port->watch(detail::server_core::report_nsp, "staying");
 }
 
 ops::service_state server::parts::service_state() const {

@@ -1,6 +1,6 @@
 // The parts of a server, and how it ends. Only the sources of class server include this.
 //
-//     stop ── no more clients ── sessions closed ── connections closed ── actors end ── lanes end
+//     stop ── no more clients ── sessions and connections closed ── handover ── actors, lanes end
 //        finished in time: everything that the lanes used is destroyed (`end`)
 //        not finished: nothing is destroyed, because a handler may still use it
 //
@@ -24,12 +24,12 @@
 #include "gateway/redis/bridged_port.hpp"
 #include "gateway/transport/options.hpp"
 #include "gossamer/server.hpp"
+#include "runtime/base/random.hpp"
 
 #include <atomic>
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <random>
 #include <shared_mutex>
 #include <vector>
 
@@ -63,6 +63,10 @@ struct server::parts {
   /// Begins to tell the other nodes about this one's load. Hold `listening`.
   void begin_to_report();
   [[nodiscard]] std::optional<std::string> assign_url();
+  /// Errors: those of `server::entities`.
+  [[nodiscard]] std::shared_ptr<detail::entity_host> add_entities(detail::entity_definition type);
+  /// For a listening socket that other nodes have too. Call it before that accepts.
+  void watch_staying_clients();
 
   /// While the result exists, nothing that the lanes use is destroyed. Empty if the server has
   /// ended. Calls may nest. Release it soon, because the end of the server waits for it. Any
@@ -108,6 +112,8 @@ struct server::parts {
   [[nodiscard]] std::shared_ptr<detail::gap_reporter> make_gap_reporter();
   [[nodiscard]] std::shared_ptr<cluster::port> with_redis(std::shared_ptr<cluster::port> nodes);
   void serve_assignments();
+  void serve_rebalancing(detail::inventory& commands);
+  [[nodiscard]] detail::node_clients shed_own(const detail::clients_by_node& wanted);
   void report_load(bool withdraws = false);
   void notify();
   void notify_again();
@@ -115,6 +121,9 @@ struct server::parts {
   void stop_listening();
   void drain();
   void close_sessions(milliseconds at_most);
+  void begin_handover();
+  void finish_handover(milliseconds at_most);
+  [[nodiscard]] std::vector<std::shared_ptr<detail::entity_host>> entity_types() const;
   void close_ops();
   [[nodiscard]] bool is_empty() const;
   void shut_gate();
@@ -128,9 +137,12 @@ struct server::parts {
   [[nodiscard]] std::size_t session_count() const;
 
   detail::fair_share share_{[this] { return client_counts(); }};
+  std::atomic<cluster::port::count> staying_clients_;  // of the other nodes; null if not watched
+  mutable std::mutex entities_mutex_;
+  std::vector<std::shared_ptr<detail::entity_host>> entities_;
   std::mutex assigning_;
   detail::node_loads loads_;
-  std::mt19937_64 assign_random_{std::random_device()()};
+  kernel_random assign_random_;
   bool reports_ = false;
   bool has_withdrawn_ = false;
   std::mutex notifying_;

@@ -96,12 +96,15 @@ class far_actors {
   virtual void receive(const node_id& from, std::string_view frame) = 0;
   /// True if no letter waits for the service lane.
   [[nodiscard]] virtual bool is_idle() = 0;
-  /// All stand-ins end. From now on no name is found, and the actor system may end. Runs on: the
-  /// service lane, or any thread if `open` was not called.
+  /// All stand-ins end, and from now on no name is found. Runs on: the service lane, or any thread
+  /// if `open` was not called.
   virtual void close() = 0;
+  /// Names keep their actors alive until here, so that these get the exit message of a stop. Call
+  /// it after `close`, before the actor system ends. Any thread.
+  virtual void release_named() = 0;
 };
 
-/// Call `close` before their end.
+/// Call `close` and `release_named` before their end.
 [[nodiscard]] std::shared_ptr<far_actors> make_far_actors(caf::actor_system& system,
                                                           lane_group& lanes);
 

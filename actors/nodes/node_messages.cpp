@@ -174,20 +174,28 @@ void node_messages::carry_out(const request& r, cluster::broadcast& m) {
     const holding& held;  // the job keeps it
   };
   const auto all = std::make_shared<const shared>(m, *r.nsp.core, to, *r.held);
-  const auto choose = [&](std::uint64_t wanted) { return assign(r.of, wanted, how); };
-  // The link's window limits what waits for the lanes, so their queues accept all of it.
-  (void)on_receivers(job_ptr(all, &all->job), recovery, cost, post_kind::control, choose,
-                     [all, recovery](lane_index here, std::uint64_t stamp) {
-                       const auto& [event, job, held] = *all;
+  const auto choose = [&]() -> receivers {
+    return {job_ptr(all, &all->job), assign(r.of, all->job.lanes(), how)};
+  };
+  // The link's window limits what waits for the lanes, so their queues accept all of it. The job
+  // keeps `all`.
+  (void)on_receivers(server_, recovery, cost, post_kind::control, choose,
+                     [&event = all->event, &held = all->held, recovery](
+                         const selection_job& job, lane_index here, std::uint64_t stamp) {
                        if (event.open(job) == nullptr) {
                        } else if (recovery != nullptr || job.has_sockets(here)) {
-                         lane_event now(recovery, job.nsp, here, event.frames(job.nsp), stamp);
+                         lane_event now(recovery, job.nsp, here, event.frames(job.nsp), stamp,
+                                        held.of.from);
                          fan_out(job, here, now);
                        } else {
                          tell_actors(job, here, {});
                        }
                        held.port->handled(held.of, cluster::set_of(here));
                      });
+}
+
+void node_messages::carry_out(const request& r, cluster::barrier& m) {
+  if (server_.recovering != nullptr) server_.recovering->barrier(r.of.from, m.number);
 }
 
 void node_messages::carry_out(const request& r, cluster::broadcast_ack& m) {
@@ -259,6 +267,7 @@ void node_messages::carry_out(const request& r, cluster::fetch_rooms& m) {
 }
 
 std::size_t node_messages::room_size(std::string_view nsp, std::string_view room) {
+  if (nsp == server_core::report_nsp) return server_.own_count ? server_.own_count() : 0;
   return detail::room_size(server_.find_ref(nsp), room);
 }
 
@@ -274,6 +283,11 @@ void node_messages::carry_out(const request& r, cluster::server_emit& m) {
 }
 
 void node_messages::carry_out(const request& r, cluster::server_emit_ack& m) {
+  if (m.image.nsp == server_core::report_nsp) {
+    const auto event = socketio::event_in(m.image);
+    const args answer = event && server_.on_question ? server_.on_question(event->args) : args();
+    return port_->send_to(r.of.from, cluster::server_answer{m.request, as_array(answer), {}});
+  }
   call_handlers(r, std::move(m.image), m.request);
 }
 

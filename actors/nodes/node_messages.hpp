@@ -39,6 +39,7 @@ class node_messages final : public cluster::port::receiver {
     held_ptr held;
   };
   void carry_out(const request& r, cluster::broadcast& m);
+  void carry_out(const request& r, cluster::barrier& m);
   void carry_out(const request& r, cluster::broadcast_ack& m);
   void carry_out(const request& r, cluster::sockets_join& m);
   void carry_out(const request& r, cluster::sockets_leave& m);

@@ -194,7 +194,6 @@ void post_office::close() {
     ended_ = true;
   }
   known_.clear();
-  names_.release_all();
 }
 
 // -- receiving ------------------------------------------------------------------------------------

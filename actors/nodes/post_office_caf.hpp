@@ -51,6 +51,7 @@ class post_office final : public far_actors,
   void receive(const node_id& from, std::string_view frame) override;
   [[nodiscard]] bool is_idle() override { return outbox_.is_idle(); }
   void close() override;
+  void release_named() override { names_.release_all(); }
 
   void send(const stand_in& to, caf::mailbox_element_ptr what) override;
   void tell_unlinked() override;

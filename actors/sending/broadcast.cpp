@@ -128,37 +128,38 @@ socketio::frame_set renamed(const socketio::frame_set& frames, const nsp_core& t
                                  packet->payload, packet->args.attachments());
 }
 
-// To the receivers on this node.
-error_code send_here(const job_ptr& job, socketio::frame_set frames) {
-  if (!job->flags.compress) frames.set_plain_only();
-  auto* recovery = job->flags.is_volatile ? nullptr : job->nsp.server().recovering;
-  const auto cost = delivery_cost + frames.size_bytes();
-  const auto kind = job->flags.is_volatile ? post_kind::volatile_data : post_kind::data;
-  return on_receivers(
-      job, recovery, cost, kind, [](std::uint64_t lanes) { return lanes; },
-      [recovery, job, frames = std::move(frames)](lane_index here, std::uint64_t stamp) {
-        lane_event event(recovery, job->nsp, here, frames, stamp);
-        fan_out(*job, here, event);
-      });
-}
-
-error_code send_beyond(const nsp_core& nsp, const audience& to, const socketio::frame_set& frames) {
-  auto* const nodes = nodes_for(nsp, to);
-  if (nodes == nullptr) return {};
-  auto image = image_for_nodes(nsp, to, frames);
-  if (!image) return {};
-  const auto how = to.flags.is_volatile ? cluster::priority::optional : cluster::priority::data;
-  return as_lane_full(nodes->send(
-      cluster::broadcast{std::move(*image), by_names(to), to.sender ? id_of(*to.sender) : ""},
-      how));
-}
-
 /// `actor`: the room actor that sends it, and does not get it.
 error_code send_everywhere(nsp_core& nsp, const audience& to, socketio::frame_set frames,
                            const void* actor = nullptr) {
-  // What the links refuse reaches nobody, so the caller can try again.
-  if (const auto refused = send_beyond(nsp, to, frames)) return refused;
-  return send_here(std::make_shared<const selection_job>(nsp, to, actor), std::move(frames));
+  auto* const nodes = nodes_for(nsp, to);
+  auto image = nodes == nullptr ? std::nullopt : image_for_nodes(nsp, to, frames);
+  if (!to.flags.compress) frames.set_plain_only();
+  const bool is_volatile = to.flags.is_volatile;
+  auto* const recovery = is_volatile ? nullptr : nsp.server().recovering;
+  const auto cost = delivery_cost + frames.size_bytes();
+  error_code refused;
+  // The rooms are looked up with the stamp, because a session of another node may bring new ones.
+  const auto choose = [&]() -> receivers {
+    if (image) {
+      refused = as_lane_full(nodes->send(
+          cluster::broadcast{std::move(*image), by_names(to), to.sender ? id_of(*to.sender) : ""},
+          is_volatile ? cluster::priority::optional : cluster::priority::data));
+    }
+    // What the links refuse reaches nobody, so the caller can try again.
+    if (refused) return {};
+    auto job = std::make_shared<const selection_job>(nsp, to, actor);
+    const auto lanes = job->lanes();
+    return {std::move(job), lanes};
+  };
+  const auto failed =
+      on_receivers(nsp.server(), recovery, cost,
+                   is_volatile ? post_kind::volatile_data : post_kind::data, choose,
+                   [recovery, frames = std::move(frames)](const selection_job& job, lane_index here,
+                                                          std::uint64_t stamp) {
+                     lane_event event(recovery, job.nsp, here, frames, stamp);
+                     fan_out(job, here, event);
+                   });
+  return refused ? refused : failed;
 }
 
 error_code broadcast(nsp_core& nsp, const audience& to, socketio::frame_set frames) {

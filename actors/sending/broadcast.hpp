@@ -19,31 +19,38 @@ void fan_out(const selection_job& job, lane_index here, lane_event& event);
 /// Runs on: `here`.
 void tell_actors(const selection_job& job, lane_index here, const socketio::frame_set& frames);
 
-/// Calls `act(lane, stamp)` on each lane that `choose(lanes)` returns from those with receivers: on
-/// the caller's lane at once, if it is in a callback. Errors: those of on_lanes.
+/// Lanes for an event, and the selection that it has there.
+struct receivers {
+  job_ptr job;
+  std::uint64_t lanes = 0;
+};
+
+/// Calls `act(job, lane, stamp)` on each lane of the `receivers` that `choose()` returns: on the
+/// caller's lane at once, if it is in a callback. Errors: those of on_lanes.
 ///
-/// With recovery, one lock covers the stamp, the choice of the lanes and their queues; see
-/// recovery.hpp. This lane's part comes after the lock, because it may run handlers.
+/// With recovery, one lock covers the stamp, `choose` and the lanes' queues; see recovery.hpp. This
+/// lane's part comes after the lock, because it may run handlers.
 template <class Choose, class Act>
-error_code on_receivers(const job_ptr& job, recovery* recovery, std::size_t cost, post_kind kind,
-                        const Choose& choose, const Act& act) {
-  const auto& lanes = job->nsp.server().lanes();
+error_code on_receivers(const server_core& server, recovery* recovery, std::size_t cost,
+                        post_kind kind, const Choose& choose, const Act& act) {
   const auto* own = acting_lane();
-  if (lane::current_group() != &lanes) own = nullptr;  // a lane of another server
+  if (lane::current_group() != &server.lanes()) own = nullptr;  // a lane of another server
   const auto own_bit = own == nullptr ? 0 : std::uint64_t{1} << static_cast<unsigned>(own->index());
-  std::uint64_t mask = 0;
+  receivers chosen;
   std::uint64_t stamp = 0;
   error_code worst;
   stamped(recovery, [&](std::uint64_t now) {
     stamp = now;
-    mask = choose(job->lanes());
+    chosen = choose();
+    if ((chosen.lanes & ~own_bit) == 0) return;
     worst = on_lanes(
-        job, mask & ~own_bit, cost, kind, [act, now](lane_index here) { act(here, now); },
+        chosen.job, chosen.lanes & ~own_bit, cost, kind,
+        [act, job = chosen.job, now](lane_index here) { act(*job, here, now); },
         [recovery](lane_index here) {
           if (recovery != nullptr) recovery->missed(here);
         });
   });
-  if ((mask & own_bit) != 0) act(own->index(), stamp);
+  if ((chosen.lanes & own_bit) != 0) act(*chosen.job, own->index(), stamp);
   return worst;
 }
 

@@ -103,7 +103,10 @@ error_code emit(const socket_ref& to, std::string_view event_name, const args_vi
   }
   std::optional<std::uint64_t> stamp_here;
   error_code failed;
+  bool is_elsewhere = false;
   stamped(event.store, [&](std::uint64_t stamp) {
+    is_elsewhere = event.store != nullptr && event.store->may_be_elsewhere(to.id);
+    if (is_elsewhere) return;
     auto& home = server.lanes().at(event.store == nullptr ? to.home : event.store->home_of(to));
     if (own == &home) {
       stamp_here = stamp;
@@ -116,6 +119,7 @@ error_code emit(const socket_ref& to, std::string_view event_name, const args_vi
         },
         delivery_cost + event.frames.size_bytes(), kind_of(flags.is_volatile)));
   });
+  if (is_elsewhere) return broadcast(to.in(), only(to, flags), event_name, items);
   return stamp_here ? event.send_on(own->index(), *stamp_here) : failed;
 }
 

@@ -21,8 +21,8 @@ class lane_event {
   /// Without `its_recovery` the event is not stored, and `stamp` means nothing. `frames` must
   /// outlive this.
   lane_event(recovery* its_recovery, const nsp_core& nsp, lane_index here,
-             const socketio::frame_set& frames, std::uint64_t stamp)
-      : recovery_(its_recovery), nsp_(nsp), here_(here), stamp_(stamp), frames_(&frames) {}
+             const socketio::frame_set& frames, std::uint64_t stamp, const node_id& origin = {})
+      : recovery_(its_recovery), nsp_(nsp), here_(here), stamp_{stamp, origin}, frames_(&frames) {}
   lane_event(const lane_event&) = delete;
   lane_event& operator=(const lane_event&) = delete;
 
@@ -59,7 +59,7 @@ class lane_event {
   recovery* recovery_;
   const nsp_core& nsp_;
   lane_index here_;
-  std::uint64_t stamp_;
+  event_stamp stamp_;
   const socketio::frame_set* frames_;
   std::optional<recovery::stored> stored_;
 };

@@ -1,8 +1,10 @@
 #include "actors/sending/recovery.hpp"
 
 #include "actors/handlers/dispatch.hpp"
+#include "actors/sending/recovery_nodes.hpp"
 #include "actors/sending/recovery_parts.hpp"
 #include "actors/socketio/read_back.hpp"
+#include "runtime/base/random.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -71,8 +73,22 @@ recovery::recovery(server_core& server, const connection_state_recovery_options&
   const auto share = share_of(options, lanes);
   for (std::size_t i = 0; i < lanes; ++i) {
     parts_.push_back(
-        std::make_unique<lane_part>(*this, share, lane_index{static_cast<std::uint8_t>(i)}));
+        std::make_unique<lane_part>(*this, share, lane_index{static_cast<std::uint8_t>(i)}, 0));
   }
+}
+
+// A tail may then have events of several nodes, so their offsets must differ.
+void recovery::enter_cluster() {
+  if (!server_.nodes->has_services()) return;
+  constexpr unsigned spare_bits = 8;
+  kernel_random random;
+  for (auto& one : parts_) {
+    one = std::make_unique<lane_part>(*this, share_of(options_, parts_.size()), one->index,
+                                      random.next() >> spare_bits);
+    node_sides_.push_back(std::make_unique<node_side>(*this, one->index, random.next()));
+  }
+  service_ = std::make_shared<node_service>(*this);
+  server_.nodes->serve(node_service::name, service_);
 }
 
 recovery::~recovery() = default;
@@ -81,6 +97,7 @@ void recovery::clear_lane(lane_index lane) {
   auto& its_part = part(lane);
   its_part.cancel();
   its_part.arrivals.clear();
+  if (!node_sides_.empty()) node_sides_[static_cast<std::size_t>(lane)]->clear();
   (void)its_part.log.clear();
   its_part.show();
 }
@@ -91,8 +108,10 @@ void recovery::close() {
 
 recovery_totals recovery::totals() const {
   const auto now = [](const auto& of) { return of.load(std::memory_order_relaxed); };
-  recovery_totals sum{now(counts_.recovered), now(counts_.unknown), now(counts_.gaps),
-                      now(counts_.sessions_dropped), now(counts_.events_dropped)};
+  recovery_totals sum{now(counts_.recovered),      now(counts_.unknown),
+                      now(counts_.gaps),           now(counts_.sessions_dropped),
+                      now(counts_.events_dropped), now(counts_.given),
+                      now(counts_.taken)};
   for (const auto& one : parts_) {
     sum.sessions += now(one->shown_sessions);
     sum.events += now(one->shown_events);
@@ -112,12 +131,12 @@ void recovery::missed(lane_index lane) {
 }
 
 recovery::stored recovery::store(const nsp_core& nsp, lane_index here,
-                                 const socketio::frame_set& frames, std::uint64_t stamp) {
+                                 const socketio::frame_set& frames, const event_stamp& stamp) {
   auto& mine = part(here);
   const auto offset = mine.log.next_offset();
   auto longer = with_offset(nsp, frames, offset);
   const auto before = mine.log.events_dropped();
-  const auto position = mine.log.add({offset, stamp, longer}, mine.now());
+  const auto position = mine.log.add({offset, stamp.number, longer, stamp.origin}, mine.now());
   counts_.events_dropped.fetch_add(mine.log.events_dropped() - before, std::memory_order_relaxed);
   mine.show();
   mine.arm();
@@ -156,7 +175,7 @@ struct selected {
 
 std::optional<recovery::stored> recovery::store_away(const selection_job& job, lane_index here,
                                                      const socketio::frame_set& frames,
-                                                     std::uint64_t stamp) {
+                                                     const event_stamp& stamp) {
   auto& log = part(here).log;
   if (log.session_count() == 0) return std::nullopt;
   const selected who(job);
@@ -167,7 +186,7 @@ std::optional<recovery::stored> recovery::store_away(const selection_job& job, l
 }
 
 bool recovery::store_away(const nsp_core& nsp, const socket_id& id, lane_index here,
-                          const socketio::frame_set& frames, std::uint64_t stamp) {
+                          const socketio::frame_set& frames, const event_stamp& stamp) {
   auto& log = part(here).log;
   const recovery_selection who{.nsp = &nsp, .ids = {&id, 1}};
   if (!log.concerns_away(who)) return false;
@@ -226,9 +245,8 @@ void recovery::store_data(socket_core& socket, const session_id& pid) {
   if (socket.extras == nullptr) return;
   const auto* session = part(socket.home_lane).log.find(pid);
   if (session == nullptr) return;
-  auto& held = *static_cast<holdings*>(session->holds.get());
-  held.data = socket.extras->data;
-  held.typed_data = socket.extras->typed_data;
+  auto& held = holdings::of(*session);
+  held.data = {socket.extras->data, socket.extras->typed_data};
 }
 
 void recovery::put(lane_index here, away_session session) {

@@ -22,10 +22,14 @@
 // Events for one socket by its handle take the same way: they are stamped, and go to the lane where
 // the session is at that stamp. So they keep their order with the broadcasts of the same sender.
 //
+// A session that is on no lane is fetched from another node: runtime/handover/session_handover.hpp.
+// Its barriers are stamps too. A broadcast goes to the other nodes under the shared lock, and this
+// node sends its own barrier under the exclusive one, so the two nodes agree on what came before.
+//
 // Runs on: the lane that is named, unless said otherwise.
 // Owns: the sessions that are away.
-// Limits: connection_state_recovery_options. A client waits `answer_max` for another lane, then
-// begins anew.
+// Limits: connection_state_recovery_options. A client waits `answer_max` for another lane and
+// `fetch_max` for other nodes, then begins anew.
 #pragma once
 
 #include "actors/sending/recovery_log.hpp"
@@ -33,6 +37,7 @@
 #include "gossamer/session.hpp"
 
 #include <atomic>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -40,12 +45,14 @@
 #include <shared_mutex>
 #include <string_view>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 namespace gossamer::detail {
 
 /// How long a client that comes back waits for the lane that has its session.
 inline constexpr milliseconds answer_max{1000};
+inline constexpr milliseconds fetch_max{3000};
 
 /// What a client sends in CONNECT to get its session back.
 struct return_ticket {
@@ -55,6 +62,12 @@ struct return_ticket {
 /// The ticket in the auth of a CONNECT: `{"pid":"...","offset":"..."}`.
 [[nodiscard]] std::optional<return_ticket> ticket_of(const args& auth);
 
+/// When an event was sent or has arrived, and from which node; empty for this one.
+struct event_stamp {
+  std::uint64_t number = 0;
+  node_id origin{};
+};
+
 /// Counted since the start. Any thread.
 struct recovery_counts {
   std::atomic<std::uint64_t> recovered{0};
@@ -62,11 +75,14 @@ struct recovery_counts {
   std::atomic<std::uint64_t> gaps{0};              // the session was there, some event was not
   std::atomic<std::uint64_t> sessions_dropped{0};  // to make room
   std::atomic<std::uint64_t> events_dropped{0};    // to make room
+  std::atomic<std::uint64_t> given{0};             // sessions, to other nodes
+  std::atomic<std::uint64_t> taken{0};
 };
 
 /// The same as numbers, and what is stored now.
 struct recovery_totals {
   std::uint64_t recovered = 0, unknown = 0, gaps = 0, sessions_dropped = 0, events_dropped = 0;
+  std::uint64_t given = 0, taken = 0;
   std::size_t sessions = 0;  // that are away
   std::size_t events = 0;
   std::size_t bytes = 0;
@@ -90,6 +106,20 @@ class recovery {
   /// Forgets everything. Call when no lane runs any more.
   void close();
 
+  // -- other nodes. Any thread ------------------------------------------------------------------
+
+  /// Lets sessions move through the server's port, if that has services. Call it before clients
+  /// come.
+  void enter_cluster();
+  /// The server will stop: it takes no sessions of other leaving nodes.
+  void stop_taking();
+  /// Gives all sessions that are away to nodes that stay. Calls `done` on some lane.
+  void hand_over_all(std::function<void()> done);
+  /// Nothing reaches the lanes from other nodes when this has returned.
+  void leave_cluster();
+  /// Runs on: the service lane, in order with the broadcasts of `origin`.
+  void barrier(const node_id& origin, std::uint64_t number);
+
   // -- sending; events without ack that are not volatile ----------------------------------------
 
   /// Stamps an event and sends it: calls `post(stamp)` with the lock held. Any thread.
@@ -104,6 +134,8 @@ class recovery {
     const auto found = moved_.find(who.id);
     return found == moved_.end() ? who.home : found->second;
   }
+  /// True if the socket's session may be on another node. Call within `stamped`.
+  [[nodiscard]] bool may_be_elsewhere(const socket_id& id) const { return offered_.contains(id); }
   /// A lane has missed an event. None of its present sessions will recover, whether its client is
   /// away or connected. Any thread.
   void missed(lane_index lane);
@@ -113,16 +145,16 @@ class recovery {
     std::uint64_t position = 0;
   };
   [[nodiscard]] stored store(const nsp_core& nsp, lane_index here,
-                             const socketio::frame_set& frames, std::uint64_t stamp);
+                             const socketio::frame_set& frames, const event_stamp& stamp);
   /// Records the event for the session of `socket`, which is sent it or is closing.
   void record(const socket_core& socket, std::uint64_t position);
   /// Stores an event for the selected sessions that are away. Empty if there are none.
   [[nodiscard]] std::optional<stored> store_away(const selection_job& job, lane_index here,
                                                  const socketio::frame_set& frames,
-                                                 std::uint64_t stamp);
+                                                 const event_stamp& stamp);
   /// The same for the session of one socket. False if it is not away.
   [[nodiscard]] bool store_away(const nsp_core& nsp, const socket_id& id, lane_index here,
-                                const socketio::frame_set& frames, std::uint64_t stamp);
+                                const socketio::frame_set& frames, const event_stamp& stamp);
 
   // -- sockets ----------------------------------------------------------------------------------
 
@@ -139,7 +171,7 @@ class recovery {
 
   /// Calls `done(true)` when the ticket's session is on lane `here` and complete. At most one
   /// caller gets it, until `resume` or `give_up`. Calls `done` at once if the session is away on
-  /// that lane already, and `done(false)` after `answer_max` at the latest.
+  /// that lane already, and `done(false)` when its time is over at the latest.
   void claim(nsp_core& nsp, lane_index here, const return_ticket& ticket,
              std::function<void(bool)> done);
   /// Ends a claim that was not used: another client may claim the session.
@@ -160,13 +192,22 @@ class recovery {
   struct lane_part;
   struct arrival;
   struct move;
+  class node_side;
+  class node_service;
+  /// `elsewhere`: no lane has the session. `moving`: it is on its way between two nodes.
+  enum class claim_result : std::uint8_t { yes, no, elsewhere, moving };
 
   [[nodiscard]] lane_part& part(lane_index lane) const;
   void put(lane_index here, away_session session);
   void drop(const std::vector<away_session>& gone);
   void forget(const session_id& pid, const socket_id& id);
   [[nodiscard]] lane_index place_of(const session_id& pid) const;
-  [[nodiscard]] bool reserve(lane_index here, const nsp_core& nsp, const session_id& pid);
+  void claim_on_lanes(nsp_core& nsp, lane_index here, const return_ticket& ticket,
+                      std::function<void(claim_result)> done);
+  [[nodiscard]] claim_result reserve(lane_index here, const nsp_core& nsp, const session_id& pid);
+  /// False if the lane must run another turn first.
+  [[nodiscard]] bool end_connection(lane_index here, std::string_view nsp, const session_id& pid,
+                                    int& looks);
   [[nodiscard]] bool is_whole(lane_index here, const return_ticket& ticket);
   [[nodiscard]] bool finish_claim(lane_index here, const return_ticket& ticket);
   [[nodiscard]] std::shared_ptr<holdings> hold(nsp_core& nsp, lane_index here, const socket_id& id,
@@ -178,7 +219,7 @@ class recovery {
   void complete(const std::shared_ptr<move>& moving);
   void stay(const std::shared_ptr<move>& moving);
   void settle(const std::shared_ptr<move>& moving);
-  void answer(lane_index here, std::uint64_t number, bool yes);
+  void answer(lane_index here, std::uint64_t number, claim_result found);
   void to_lane(lane_index lane, const std::shared_ptr<move>& moving,
                void (recovery::*step)(const std::shared_ptr<move>&));
 
@@ -191,6 +232,12 @@ class recovery {
   // mutex.
   std::unordered_map<short_id, lane_index, short_id_hash> moved_;
   std::atomic<bool> any_moved_{false};
+  // The latest sockets whose sessions were offered to other nodes. Under the mutex.
+  std::unordered_set<socket_id, short_id_hash> offered_;
+  std::deque<socket_id> offered_order_;
+  // Empty without a cluster.
+  std::shared_ptr<node_service> service_;
+  std::vector<std::unique_ptr<node_side>> node_sides_;  // by lane
   recovery_counts counts_;
 };
 

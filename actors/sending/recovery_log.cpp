@@ -40,8 +40,9 @@ std::optional<recovery_offset> offset_of(std::string_view text) {
   return offset;
 }
 
-recovery_log::recovery_log(const recovery_limits& limits, lane_index lane)
-    : limits_(limits), lane_(lane) {}
+recovery_log::recovery_log(const recovery_limits& limits, lane_index lane,
+                           std::uint64_t first_offset)
+    : limits_(limits), lane_(lane), last_offset_(first_offset) {}
 
 recovery_log::~recovery_log() = default;
 
@@ -69,6 +70,7 @@ recovery_log::entry* recovery_log::at(std::uint64_t position) {
 }
 
 void recovery_log::pop_event() {
+  if (!imported_.empty()) imported_.erase(events_.front().event.offset);
   bytes_ -= events_.front().cost;
   events_.pop_front();
   ++first_;
@@ -109,12 +111,12 @@ void recovery_log::record(recovery_tail& tail, std::uint64_t position) {
 // The place in the tail of the first event after `offset`.
 std::optional<std::size_t> recovery_log::place_after(const recovery_tail& tail,
                                                      recovery_offset offset) const {
-  auto from = tail.begin;
-  while (from < tail.positions.size() && tail.positions[from] < first_) ++from;
-  if (from == tail.begin && tail.base == offset) return from;
-  while (from < tail.positions.size() && at(tail.positions[from])->event.offset != offset) ++from;
-  if (from == tail.positions.size()) return std::nullopt;
-  return from + 1;
+  for (auto after = tail.positions.size(); after > tail.begin; --after) {
+    const auto* const before = at(tail.positions[after - 1]);
+    if (before == nullptr) return std::nullopt;
+    if (before->event.offset == offset) return after;
+  }
+  return tail.base == offset ? std::optional(tail.begin) : std::nullopt;
 }
 
 void recovery_log::has_until(recovery_tail& tail, recovery_offset offset) const {
@@ -123,6 +125,10 @@ void recovery_log::has_until(recovery_tail& tail, recovery_offset offset) const 
   tail.begin = *from;
   tail.base = offset;
   tail.cut = true;
+}
+
+void recovery_log::has_until(const session_id& pid, recovery_offset offset) {
+  if (find(pid) != nullptr) has_until(sessions_.find(pid)->second->it.tail, offset);
 }
 
 bool recovery_log::has_since(const recovery_tail& tail, recovery_offset offset) const {
@@ -316,7 +322,7 @@ std::optional<time_point> recovery_log::next_expiry() const {
 // -- to another lane ------------------------------------------------------------------------------
 
 carried_tail recovery_log::leave(recovery_tail& tail, std::uint64_t end) const {
-  prune(tail);
+  keep_stored(tail);
   carried_tail carried;
   carried.base = tail.base;
   carried.cut = tail.cut;
@@ -329,7 +335,7 @@ carried_tail recovery_log::leave(recovery_tail& tail, std::uint64_t end) const {
 
 void recovery_log::arrive(carried_tail first, recovery_tail& tail, std::uint64_t end,
                           time_point now) {
-  // Adds the later events again, after the earlier ones, because the positions of a tail ascend.
+  // Adds the later events again, so that the oldest are dropped first.
   auto later = leave(tail, ~std::uint64_t{0});
   if (later.cut) {  // some later events are gone, so the earlier ones are useless
     first = {};
@@ -344,6 +350,33 @@ void recovery_log::arrive(carried_tail first, recovery_tail& tail, std::uint64_t
     for (auto& event : part->events) record(both, add(std::move(event), now));
   }
   tail = std::move(both);
+}
+
+// -- to another node ------------------------------------------------------------------------------
+
+std::uint64_t recovery_log::import(stored_event event, time_point now) {
+  const auto [known, is_new] = imported_.try_emplace(event.offset, end());
+  return is_new ? add(std::move(event), now) : known->second;
+}
+
+void recovery_log::keep_stored(recovery_tail& tail) const {
+  auto first = tail.positions.size();
+  while (first > tail.begin && tail.positions[first - 1] >= first_) --first;
+  if (first == tail.begin) return;
+  tail.begin = first;
+  tail.base.reset();
+  tail.cut = true;
+}
+
+const stored_event* recovery_log::event_at(std::uint64_t position) const {
+  const auto* const found = at(position);
+  return found == nullptr ? nullptr : &found->event;
+}
+
+void recovery_log::each_session(const std::function<bool(const away_session&)>& visit) const {
+  for (const auto& [order, one] : by_age_) {
+    if (!visit(one->it)) return;
+  }
 }
 
 }  // namespace gossamer::detail

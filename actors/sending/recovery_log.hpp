@@ -25,6 +25,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -43,14 +44,15 @@ struct recovery_limits {
   std::size_t tail_max = 10'000;
 };
 
-/// The last argument of an event, which a returning client sends back. Unique on a server.
+/// The last argument of an event, which a returning client sends back. Unique on a server, and
+/// in a cluster by `first_offset`.
 using recovery_offset = std::uint64_t;
 [[nodiscard]] std::string to_text(recovery_offset offset);
 /// Empty if `to_text` does not make this text.
 [[nodiscard]] std::optional<recovery_offset> offset_of(std::string_view text);
 
 /// What one session was sent, oldest first. Events that the log has dropped since may still be in
-/// it.
+/// it. The positions ascend, except after a move to this node.
 struct recovery_tail {
   std::vector<std::uint64_t> positions;
   std::size_t begin = 0;  // positions before it are dropped
@@ -67,6 +69,7 @@ struct stored_event {
   recovery_offset offset = 0;
   std::uint64_t stamp = 0;
   socketio::frame_set frames;
+  node_id origin{};  // the node whose broadcast it is; empty for this one
 };
 
 /// A tail on its way to another lane.
@@ -101,7 +104,8 @@ struct recovery_selection {
 
 class recovery_log {
  public:
-  recovery_log(const recovery_limits& limits, lane_index lane);
+  /// Offsets count from `first_offset` on, which is below 2^57.
+  recovery_log(const recovery_limits& limits, lane_index lane, std::uint64_t first_offset = 0);
   recovery_log(const recovery_log&) = delete;
   recovery_log& operator=(const recovery_log&) = delete;
   ~recovery_log();
@@ -120,6 +124,8 @@ class recovery_log {
                                                                recovery_offset offset) const;
   /// Drops everything up to `offset` from the tail, because the client has it.
   void has_until(recovery_tail& tail, recovery_offset offset) const;
+  /// The same for a session that is away.
+  void has_until(const session_id& pid, recovery_offset offset);
   /// True if `since` would return a list. Copies nothing.
   [[nodiscard]] bool has_since(const recovery_tail& tail, recovery_offset offset) const;
 
@@ -150,6 +156,18 @@ class recovery_log {
   [[nodiscard]] carried_tail leave(recovery_tail& tail, std::uint64_t end) const;
   /// Puts `first` in front of the events of `tail` whose stamp is `end` or more.
   void arrive(carried_tail first, recovery_tail& tail, std::uint64_t end, time_point now);
+
+  // -- to another node --------------------------------------------------------------------------
+
+  /// Stores an event of another node, unless it has that already. Returns its position.
+  std::uint64_t import(stored_event event, time_point now);
+  /// Drops the tail up to its last event that is gone.
+  void keep_stored(recovery_tail& tail) const;
+  /// Null if the event is gone.
+  [[nodiscard]] const stored_event* event_at(std::uint64_t position) const;
+  /// Calls `visit` for the sessions, longest away first, until it returns false. It must not change
+  /// the log. The tails may lack events.
+  void each_session(const std::function<bool(const away_session&)>& visit) const;
 
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
   [[nodiscard]] std::size_t event_count() const { return events_.size(); }
@@ -201,7 +219,8 @@ class recovery_log {
 
   const recovery_limits limits_;
   const lane_index lane_;
-  std::uint64_t last_offset_ = 0;
+  std::uint64_t last_offset_;
+  std::unordered_map<recovery_offset, std::uint64_t> imported_;  // their positions
   std::deque<entry> events_;
   std::uint64_t first_ = 0;  // position of events_.front()
   std::size_t bytes_ = 0;

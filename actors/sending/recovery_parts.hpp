@@ -1,6 +1,7 @@
-// Types that the two sources of recovery share. Only they include this.
+// Types that the sources of recovery share. Only they include this.
 #pragma once
 
+#include "actors/sending/moved_data.hpp"
 #include "actors/sending/recovery.hpp"
 #include "actors/table/server_core.hpp"
 
@@ -29,10 +30,10 @@ struct recovery::holdings {
   nsp_core& nsp;
   const lane_index here;
   std::vector<rooms::room_ptr> rooms;
-  boost::json::object data;
-  std::vector<std::pair<const void*, std::shared_ptr<void>>> typed_data;
+  session_data data;
   std::uint64_t missed_before = 0;
-  bool claimed = false;  // a client is coming back to it
+  bool claimed = false;    // a client is coming back to it, or it goes to another node
+  bool is_moving = false;  // between two nodes, without a client that waits for it
 
   holdings(nsp_core& its_nsp, lane_index lane, const socket_id& its_id,
            std::vector<rooms::room_ptr> its_rooms)
@@ -41,6 +42,9 @@ struct recovery::holdings {
     nsp.shard(here).count.fetch_add(1, std::memory_order_release);
     for (const auto& room : rooms) room->promise(here);
     tell_nodes(true);
+  }
+  [[nodiscard]] static holdings& of(const away_session& session) {
+    return *static_cast<holdings*>(session.holds.get());
   }
   holdings(const holdings&) = delete;
   holdings& operator=(const holdings&) = delete;
@@ -69,22 +73,23 @@ struct recovery::holdings {
 // A client that waits for the lane that has its session.
 struct recovery::arrival final : timer {
   arrival(recovery& its_owner, lane_index here, std::uint64_t its_number,
-          std::function<void(bool)> answer)
+          std::function<void(claim_result)> answer)
       : owner(its_owner), lane(here), number(its_number), done(std::move(answer)) {}
   void on_timer(time_point) override {
     const callback_scope scope(owner.server_.lanes().at(lane));
     owner.counts_.unknown.fetch_add(1, std::memory_order_relaxed);
-    owner.answer(lane, number, false);  // destroys this
+    owner.answer(lane, number, claim_result::no);  // destroys this
   }
   recovery& owner;
   const lane_index lane;
   const std::uint64_t number;
-  std::function<void(bool)> done;
+  std::function<void(claim_result)> done;
 };
 
 struct recovery::lane_part final : timer {
-  lane_part(recovery& its_owner, const recovery_limits& limits, lane_index lane)
-      : owner(its_owner), index(lane), log(limits, lane) {}
+  lane_part(recovery& its_owner, const recovery_limits& limits, lane_index lane,
+            std::uint64_t first_offset)
+      : owner(its_owner), index(lane), log(limits, lane, first_offset) {}
   void on_timer(time_point now) override {
     armed = false;
     owner.drop(log.expire(now));

@@ -1,5 +1,6 @@
 // How a client comes back: its ticket, the move of its session to the client's lane, and the last
 // step.
+#include "actors/sending/recovery_nodes.hpp"
 #include "actors/sending/recovery_parts.hpp"
 
 #include <boost/json/parse.hpp>
@@ -38,7 +39,7 @@ bool recovery::is_whole(lane_index here, const return_ticket& ticket) {
   auto& mine = part(here);
   const auto* session = mine.log.find(ticket.pid);
   if (session == nullptr || session->until <= mine.now()) return false;
-  const auto& held = *static_cast<const holdings*>(session->holds.get());
+  const auto& held = holdings::of(*session);
   if (held.missed_before != mine.missed.load(std::memory_order_relaxed)) return false;
   if (server_.nodes != nullptr && server_.nodes->may_miss_messages()) return false;
   return mine.log.has_since(session->tail, ticket.offset);
@@ -57,6 +58,7 @@ bool recovery::finish_claim(lane_index here, const return_ticket& ticket) {
 struct recovery::move {
   return_ticket ticket;
   nsp_core* nsp = nullptr;
+  std::string nsp_name;
   lane_index from{};
   lane_index to{};
   std::uint64_t number = 0;  // of the arrival that waits for it
@@ -67,9 +69,9 @@ struct recovery::move {
   time_point until;
   std::uint64_t end = 0;
   carried_tail tail;
-  boost::json::object data;
-  std::vector<std::pair<const void*, std::shared_ptr<void>>> typed_data;
-  bool found = false;
+  session_data data;
+  claim_result result = claim_result::no;
+  [[nodiscard]] bool found() const { return result == claim_result::yes; }
 };
 
 lane_index recovery::place_of(const session_id& pid) const {
@@ -78,29 +80,44 @@ lane_index recovery::place_of(const session_id& pid) const {
   return found == moved_.end() ? pid.lane() : found->second;
 }
 
-// Claims the session for one client; false if another one has claimed it.
-bool recovery::reserve(lane_index here, const nsp_core& nsp, const session_id& pid) {
+// Claims the session for one client. Counts a claim that fails for good.
+recovery::claim_result recovery::reserve(lane_index here, const nsp_core& nsp,
+                                         const session_id& pid) {
   const auto* session = part(here).log.find(pid);
-  if (session != nullptr && session->nsp == &nsp &&
-      !std::exchange(static_cast<holdings*>(session->holds.get())->claimed, true)) {
-    return true;
-  }
+  if (session == nullptr) return claim_result::elsewhere;
+  auto& held = holdings::of(*session);
+  if (held.is_moving) return claim_result::moving;
+  if (session->nsp == &nsp && !std::exchange(held.claimed, true)) return claim_result::yes;
   counts_.unknown.fetch_add(1, std::memory_order_relaxed);
-  return false;
+  return claim_result::no;
 }
 
 void recovery::claim(nsp_core& nsp, lane_index here, const return_ticket& ticket,
                      std::function<void(bool)> done) {
+  if (!node_sides_.empty()) {
+    return node_sides_[static_cast<std::size_t>(here)]->claim(nsp, ticket, std::move(done));
+  }
+  claim_on_lanes(nsp, here, ticket, [this, done = std::move(done)](claim_result found) {
+    if (found == claim_result::elsewhere) counts_.unknown.fetch_add(1, std::memory_order_relaxed);
+    done(found == claim_result::yes);
+  });
+}
+
+void recovery::claim_on_lanes(nsp_core& nsp, lane_index here, const return_ticket& ticket,
+                              std::function<void(claim_result)> done) {
   const auto where = place_of(ticket.pid);
   auto& mine = part(here);
-  // A client may make up a pid that names no lane.
+  // The pid of another node may name no lane of this one.
   const bool is_nowhere = static_cast<std::size_t>(where) >= parts_.size();
   if (is_nowhere || (where == here && !mine.connected.contains(ticket.pid))) {
-    return done(reserve(here, nsp, ticket.pid) && finish_claim(here, ticket));
+    const auto found = reserve(here, nsp, ticket.pid);
+    const bool has_gap = found == claim_result::yes && !finish_claim(here, ticket);
+    return done(has_gap ? claim_result::no : found);
   }
   auto moving = std::make_shared<move>();
   moving->ticket = ticket;
   moving->nsp = &nsp;
+  moving->nsp_name = nsp.name();
   moving->from = where;
   moving->to = here;
   moving->number = ++mine.last_arrival;
@@ -110,9 +127,9 @@ void recovery::claim(nsp_core& nsp, lane_index here, const return_ticket& ticket
   to_lane(where, moving, &recovery::look);
 }
 
-void recovery::answer(lane_index here, std::uint64_t number, bool yes) {
+void recovery::answer(lane_index here, std::uint64_t number, claim_result found) {
   const auto waiting = std::move(part(here).arrivals.extract(number).mapped());
-  waiting->done(yes);
+  waiting->done(found);
 }
 
 void recovery::to_lane(lane_index lane, const std::shared_ptr<move>& moving,
@@ -124,24 +141,30 @@ void recovery::to_lane(lane_index lane, const std::shared_ptr<move>& moving,
   });
 }
 
+bool recovery::end_connection(lane_index here, std::string_view nsp, const session_id& pid,
+                              int& looks) {
+  const auto found = part(here).connected.find(pid);
+  if (found == part(here).connected.end() || found->second->nsp.name() != nsp) return true;
+  if (++looks <= looks_max) return false;
+  found->second->owner->replace();
+  return true;
+}
+
 // Runs on: the lane that has the session, or had it.
 void recovery::look(const std::shared_ptr<move>& moving) {
-  const auto& here = part(moving->from).connected;
-  const auto found = here.find(moving->ticket.pid);
-  if (found != here.end() && &found->second->nsp == moving->nsp) {
-    if (++moving->looks <= looks_max) return to_lane(moving->from, moving, &recovery::look);
-    found->second->owner->replace();
+  if (!end_connection(moving->from, moving->nsp_name, moving->ticket.pid, moving->looks)) {
+    return to_lane(moving->from, moving, &recovery::look);
   }
-  moving->found = reserve(moving->from, *moving->nsp, moving->ticket.pid);
+  moving->result = reserve(moving->from, *moving->nsp, moving->ticket.pid);
   if (moving->from == moving->to) return settle(moving);
   describe(moving);
 }
 
 // Runs on: the lane that the session leaves.
 void recovery::describe(const std::shared_ptr<move>& moving) {
-  if (moving->found) {
+  if (moving->found()) {
     const auto* session = part(moving->from).log.find(moving->ticket.pid);
-    moving->rooms = static_cast<const holdings*>(session->holds.get())->rooms;
+    moving->rooms = holdings::of(*session).rooms;
     moving->id = session->id;
     moving->until = session->until;
   }
@@ -150,7 +173,7 @@ void recovery::describe(const std::shared_ptr<move>& moving) {
 
 // Runs on: the lane to which the session goes.
 void recovery::receive(const std::shared_ptr<move>& moving) {
-  if (!moving->found) return settle(moving);
+  if (!moving->found()) return settle(moving);
   if (!part(moving->to).arrivals.contains(moving->number)) {
     return to_lane(moving->from, moving, &recovery::stay);
   }
@@ -181,13 +204,12 @@ void recovery::hand_over(const std::shared_ptr<move>& moving) {
   // Stays true if the session is gone or this lane has missed an event: the tail then has a gap.
   moving->tail.cut = true;
   if (session) {
-    auto& held = *static_cast<holdings*>(session->holds.get());
+    auto& held = holdings::of(*session);
     if (held.missed_before == mine.missed.load(std::memory_order_relaxed)) {
       mine.log.has_until(session->tail, moving->ticket.offset);
       moving->tail = mine.log.leave(session->tail, moving->end);
     }
     moving->data = std::move(held.data);
-    moving->typed_data = std::move(held.typed_data);
   }
   to_lane(moving->to, moving, &recovery::complete);
 }
@@ -196,9 +218,8 @@ void recovery::hand_over(const std::shared_ptr<move>& moving) {
 void recovery::complete(const std::shared_ptr<move>& moving) {
   auto& mine = part(moving->to);
   if (auto session = mine.log.take(moving->ticket.pid)) {
-    auto& held = *static_cast<holdings*>(session->holds.get());
+    auto& held = holdings::of(*session);
     held.data = std::move(moving->data);
-    held.typed_data = std::move(moving->typed_data);
     mine.log.arrive(std::move(moving->tail), session->tail, moving->end, mine.now());
     put(moving->to, std::move(*session));
   }
@@ -213,28 +234,28 @@ void recovery::stay(const std::shared_ptr<move>& moving) {
 // Runs on: the client's lane. The session is there now, if there is one.
 void recovery::settle(const std::shared_ptr<move>& moving) {
   if (part(moving->to).arrivals.contains(moving->number)) {
-    const bool yes = moving->found && finish_claim(moving->to, moving->ticket);
-    answer(moving->to, moving->number, yes);
-  } else if (moving->found) {
+    const bool has_gap = moving->found() && !finish_claim(moving->to, moving->ticket);
+    answer(moving->to, moving->number, has_gap ? claim_result::no : moving->result);
+  } else if (moving->found()) {
     give_up(moving->to, moving->ticket.pid);
   }
 }
 
 void recovery::give_up(lane_index here, const session_id& pid) {
   const auto* session = part(here).log.find(pid);
-  if (session != nullptr) static_cast<holdings*>(session->holds.get())->claimed = false;
+  if (session != nullptr) holdings::of(*session).claimed = false;
 }
 
 void recovery::prepare(socket_core& socket, const session_id& pid) {
   const auto* session = part(socket.home_lane).log.find(pid);
   if (session == nullptr) return;
-  const auto& held = *static_cast<const holdings*>(session->holds.get());
+  const auto& held = holdings::of(*session);
   socket.id = session->id;
   socket.recovered = true;
   part(socket.home_lane).of(socket).pid = pid;
-  if (held.data.empty() && held.typed_data.empty()) return;
-  socket.extra().data = held.data;
-  socket.extra().typed_data = held.typed_data;
+  if (held.data.untyped.empty() && held.data.typed.empty()) return;
+  socket.extra().data = held.data.untyped;
+  socket.extra().typed_data = held.data.typed;
 }
 
 std::optional<recovery::resumed> recovery::resume(socket_core& socket,
@@ -245,7 +266,7 @@ std::optional<recovery::resumed> recovery::resume(socket_core& socket,
   mine.show();
   resumed back;
   back.missed = std::move(*mine.log.since(session.tail, ticket.offset));
-  const auto& held = *static_cast<const holdings*>(session.holds.get());
+  const auto& held = holdings::of(session);
   back.rooms = held.rooms;
   back.holds = std::move(session.holds);
   mine.of(socket) = {true, ticket.pid, std::move(session.tail), held.missed_before};

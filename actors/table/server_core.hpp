@@ -179,6 +179,10 @@ class server_core {
   static constexpr std::string_view report_nsp = "#report";
   /// Runs on: the service lane.
   std::function<void(const std::string& node, const args_view& values)> on_report;
+  /// Answers such an event that asks for an ack. Runs on: the service lane.
+  std::function<args(const args_view& values)> on_question;
+  /// The size of each room of that name, for nodes that watch it. Runs on: the service lane.
+  std::function<std::size_t()> own_count;
 
  private:
   struct slot {

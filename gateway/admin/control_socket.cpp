@@ -85,6 +85,13 @@ control_socket::control_socket(lane_group& lanes, links::cluster_node& node,
                   .connections_max = 16, .on_service_lane = true, .log = lanes.options().log}) {
   add_routes(node, latest);
   add_explanations(latest, servers);
+  routes_.post("/rebalance", [servers](const auto& request, auto& response) {
+    auto wanted = from_json<clients_by_node>(request.body());
+    if (!wanted) return response.status(400).send(wanted.error().message() + "\n");
+    const auto all = servers();
+    if (all.empty()) return response.status(409).send("the node has no server yet\n");
+    all.front().has.shed(*wanted, [response](const auto& nodes) mutable { response.json(nodes); });
+  });
 }
 
 void control_socket::add_routes(links::cluster_node& node, const view_source& latest) {
@@ -162,7 +169,8 @@ void control_socket::add_explanations(const view_source& latest, const server_so
   });
 }
 
-void control_socket::listen(const std::string& folder, const std::string& name) {
+void control_socket::listen(const std::string& folder, const std::string& name,
+                            bool is_replacement) {
   const auto& log = lanes_.options().log;
   if (const auto why = make_private_folder(folder)) {
     return log.warn("cluster: no control socket: {}; set cluster_control_dir", *why);
@@ -170,6 +178,7 @@ void control_socket::listen(const std::string& folder, const std::string& name) 
   http::listen_options where;
   where.address = fmt::format("unix:{}/{}.sock", folder, name);
   where.unix_mode = only_owner;
+  where.waits_if_in_use = is_replacement;
   if (const auto bound = server_.listen(where); !bound) {
     log.warn("cluster: no control socket: {}: {}", where.address, bound.error().message());
   }

@@ -8,6 +8,7 @@
 //     GET /counts, /rooms     what is on this node; with ?json=1 as JSON
 //     POST /explain/emit      the body is as read_emitted says
 //     GET /explain/sid/SID    whose session that is
+//     POST /rebalance         the body is as `inventory::shed` says, and so is the answer
 //     POST /leave             the process gets SIGTERM, and leaves the cluster when it stops
 //
 // Only the user of the process may open it. Answers are text. Errors have status 400 or 409.
@@ -45,8 +46,8 @@ class control_socket {
                  const server_source& servers);
 
   /// Makes `folder/NAME.sock`, and the folder if there is none. What fails is logged: the node
-  /// works without it.
-  void listen(const std::string& folder, const std::string& name);
+  /// works without it. A replacement waits for the socket of its predecessor.
+  void listen(const std::string& folder, const std::string& name, bool is_replacement);
   void close();
   /// After `close`. Runs on: the service lane.
   void clear_lane(const lane& here) { server_.clear_lane(here); }

@@ -6,8 +6,11 @@
 
 #include "runtime/node/node_port.hpp"
 
+#include <boost/describe/class.hpp>
+
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <span>
 #include <string>
 #include <string_view>
@@ -28,11 +31,24 @@ struct room_entry {
   std::vector<std::size_t> lanes;  // that have some
 };
 
+using clients_by_node = std::map<std::string, std::size_t>;
+struct node_clients {
+  std::string name;
+  std::size_t clients = 0;
+  std::string problem{};  // why it can take no part in rebalancing; empty if it can
+};
+BOOST_DESCRIBE_STRUCT(node_clients, (), (name, clients, problem))
+
 /// One server of a node. Any thread.
 struct inventory {
   std::function<std::vector<nsp_entry>()> namespaces;
   std::function<std::vector<room_entry>()> rooms;
+  /// Lets each named node close so many of its clients within `shed_time`. `done` gets all nodes,
+  /// with their clients before that.
+  std::function<void(const clients_by_node&, std::function<void(const std::vector<node_clients>&)>)>
+      shed{};
 };
+inline constexpr milliseconds shed_time{1000};
 
 inline constexpr std::size_t rooms_shown_max = 1000;
 

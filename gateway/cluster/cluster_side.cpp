@@ -1,9 +1,9 @@
 #include "gateway/cluster/cluster_side.hpp"
 
 #include "gateway/admin/members_text.hpp"
-#include "runtime/directory/key_owner.hpp"
 
 #include <algorithm>
+#include <deque>
 #include <stdexcept>
 #include <utility>
 
@@ -45,15 +45,44 @@ void cluster_handle::on_gap(const plain_function<void(const gap&)>& handler) {
 }
 
 key_owner cluster_handle::owner_of(std::string_view key) const {
-  return side_->owner_of(std::string(key));
+  return side_->owners().owner_of(std::string(key));
 }
 
 void cluster_handle::on_owner_change(std::string_view key,
                                      const plain_function<void(const key_owner&)>& handler) {
-  side_->on_owner_change(std::string(key), handler.get());
+  side_->owners().watch(std::string(key), handler.get());
 }
 
 namespace detail {
+namespace {
+
+/// The lane may run calls that were scheduled together in any order, so each runs the oldest one.
+cluster_side::caller in_order(cluster_side::caller call) {
+  struct queue {
+    std::mutex mutex;
+    std::deque<std::function<void()>> waiting;
+  };
+  return [call = std::move(call), all = std::make_shared<queue>()](std::function<void()> what) {
+    {
+      const std::lock_guard lock(all->mutex);
+      all->waiting.push_back(std::move(what));
+    }
+    call([all] {
+      std::unique_lock lock(all->mutex);
+      const auto next = std::move(all->waiting.front());
+      all->waiting.pop_front();
+      lock.unlock();
+      next();
+    });
+  };
+}
+
+}  // namespace
+
+cluster_side::cluster_side(caller call, std::shared_ptr<far_actors> actors)
+    : call_(in_order(std::move(call))),
+      owners_(std::make_shared<key_owners>(call_, actors->view())),
+      actors_(std::move(actors)) {}
 
 void cluster_side::enter(lane_group& lanes, const cluster_options& how, const std::string& scope,
                          const links::carrier_factory& make_carrier) {
@@ -61,7 +90,9 @@ void cluster_side::enter(lane_group& lanes, const cluster_options& how, const st
                                        if (const auto self = weak.lock()) self->tell(changed);
                                      },
                                      [weak = weak_from_this()] {
-                                       if (const auto self = weak.lock()) self->tell_owners();
+                                       const auto self = weak.lock();
+                                       if (self != nullptr && self->is_entered_)
+                                         self->owners_->update(*self->view(), self->has_joined());
                                      }};
   auto host = node_host::enter(lanes, how, scope, make_carrier, actors_, listener);
   if (!host) throw std::invalid_argument("option " + host.error().text);
@@ -70,6 +101,8 @@ void cluster_side::enter(lane_group& lanes, const cluster_options& how, const st
   actors_ = host_->actors();
   scope_ = scope;
   port_ = std::make_shared<links::node_port>(lanes, scope, how.label, host_->signals());
+  owners_->enter(port_);
+  is_entered_ = true;
 }
 
 void cluster_side::show(const inventory& what) {
@@ -106,7 +139,14 @@ bool cluster_side::others_stay() const {
   });
 }
 
+void cluster_side::hand_over_keys(lane_group& lanes, std::function<void()> done) {
+  if (host_ == nullptr || !owners_->is_watched()) return done();
+  drain();
+  (void)lanes.service().post([call = call_, done = std::move(done)] { call(done); });
+}
+
 void cluster_side::leave() {
+  owners_->end();
   if (!has_left_.exchange(true) && host_ != nullptr) host_->leave(scope_);
 }
 
@@ -115,8 +155,9 @@ void cluster_side::end(time_point until) {
 }
 
 void cluster_side::disconnect() {
-  if (host_ != nullptr) return host_->disconnect(port_);
-  actors_->close();
+  if (host_ != nullptr) host_->disconnect(port_);
+  if (host_ == nullptr) actors_->close();
+  if (host_ == nullptr || host_->is_ending()) actors_->release_named();
 }
 
 std::shared_ptr<const links::cluster_view> cluster_side::view() const {
@@ -146,69 +187,10 @@ void cluster_side::unknown_session(std::string_view sid, const logger& log) {
       tag);
 }
 
-key_owner cluster_side::owner_of(const std::string& key) const {
-  return term_of(key).owner;
-}
-
-cluster_side::term cluster_side::term_of(const std::string& key) const {
-  if (has_left_) return {};
-  if (host_ == nullptr) return {{{}, true, actors_->view()}};
-  const auto now = view();
-  if (now == nullptr || !now->is_member || !has_joined()) return {};
-  using membership::status;
-  std::vector<std::string> staying;
-  std::vector<std::string> living;
-  for (const auto& each : now->members) {
-    if (each.state != status::alive && each.state != status::suspect) continue;
-    living.push_back(each.record.name);
-    if (!each.record.leaving) staying.push_back(each.record.name);
-  }
-  const auto* const owner = directory::owner_of(key, staying.empty() ? living : staying);
-  const auto& self = now->members.front().record;
-  const bool here = *owner == self.name;
-  term found{{*owner, here, now->number}};
-  if (here && !self.leaving) found.life = {self.epoch, now->refutations};
-  return found;
-}
-
-void cluster_side::on_owner_change(const std::string& key,
-                                   std::function<void(const key_owner&)> what) {
-  const auto tell = std::make_shared<const std::function<void(const key_owner&)>>(std::move(what));
-  std::unique_lock lock(mutex_);
-  const auto calls = compare_owner(keys_.emplace_back(watched_key{key, {}, tell}));
-  lock.unlock();
-  run_waiting(calls);
-}
-
-std::size_t cluster_side::compare_owner(watched_key& of) {
-  const term now = term_of(of.key);
-  const term before = std::exchange(of.last, now);
-  const bool is_same = now.owner.node == before.owner.node && now.owner.here == before.owner.here;
-  if (is_same && now.life <= before.life) return 0;
-  const auto add = [&](const key_owner& owner) {
-    waiting_.emplace_back([tell = of.tell, owner] { (*tell)(owner); });
-  };
-  // Others have suspected this node, so one of them may have owned the key in between.
-  if (is_same) add({});
-  add(now.owner);
-  return is_same ? 2 : 1;
-}
-
-void cluster_side::tell_owners() {
-  std::unique_lock lock(mutex_);
-  std::size_t calls = 0;
-  for (watched_key& each : keys_) calls += compare_owner(each);
-  lock.unlock();
-  run_waiting(calls);
-}
-
 template <class T>
 void cluster_side::tell_all(const std::vector<handler<T>>& handlers, const T& what) {
-  std::unique_lock lock(mutex_);
-  for (const auto& each : handlers) waiting_.emplace_back([each, what] { (*each)(what); });
-  const std::size_t calls = handlers.size();
-  lock.unlock();
-  run_waiting(calls);
+  const std::lock_guard lock(mutex_);
+  for (const auto& each : handlers) call_([each, what] { (*each)(what); });
 }
 
 void cluster_side::tell(const member& changed) {
@@ -217,23 +199,6 @@ void cluster_side::tell(const member& changed) {
 
 void cluster_side::tell(const gap& what) {
   tell_all(gap_handlers_, what);
-}
-
-/// The lane may run calls that were scheduled together in any order, so each runs the oldest one.
-void cluster_side::run_waiting(std::size_t calls) {
-  for (std::size_t i = 0; i < calls; ++i) {
-    call_([self = shared_from_this()] { self->run_next(); });
-  }
-}
-
-void cluster_side::run_next() {
-  std::function<void()> next;
-  {
-    const std::lock_guard lock(mutex_);
-    next = std::move(waiting_.front());
-    waiting_.pop_front();
-  }
-  next();
 }
 
 }  // namespace detail

@@ -3,13 +3,13 @@
 // Runs on: any thread, except where marked.
 #pragma once
 
+#include "gateway/cluster/key_owners.hpp"
 #include "gateway/cluster/node_host.hpp"
 #include "gossamer/cluster.hpp"
 #include "gossamer/options.hpp"
 #include "runtime/lanes/log_brake.hpp"
 
 #include <atomic>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -24,8 +24,7 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   /// Calls a function once, on the first lane, or never if the server stops.
   using caller = std::function<void(std::function<void()>)>;
 
-  cluster_side(caller call, std::shared_ptr<far_actors> actors)
-      : call_(std::move(call)), actors_(std::move(actors)) {}
+  cluster_side(caller call, std::shared_ptr<far_actors> actors);
   cluster_side(const cluster_side&) = delete;
   cluster_side& operator=(const cluster_side&) = delete;
   ~cluster_side() { leave(); }  // the server may not have come to life
@@ -51,9 +50,9 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
 
   /// The named actors of the cluster, or of this server if it is in none.
   [[nodiscard]] far_actors& actors() const { return *actors_; }
-  /// Without a name while the node looks for others: one of them may own the key.
-  [[nodiscard]] key_owner owner_of(const std::string& key) const;
-  void on_owner_change(const std::string& key, std::function<void(const key_owner&)> what);
+  [[nodiscard]] key_owners& owners() const { return *owners_; }
+  /// Drains, and calls `done` when the handlers of `on_owner_change` know the successors.
+  void hand_over_keys(lane_group& lanes, std::function<void()> done);
 
   /// True if this node knows a member, has nowhere to look for one, or has looked for 5 s. Also
   /// without a cluster.
@@ -73,42 +72,26 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
 
  private:
   void tell(const member& changed);
-  void tell_owners();
-  void run_waiting(std::size_t calls);
-  void run_next();
 
   /// Shared by all its calls, because it may have state.
   template <class T>
   using handler = std::shared_ptr<const std::function<void(const T&)>>;
   template <class T>
   void tell_all(const std::vector<handler<T>>& handlers, const T& what);
-  struct term {
-    key_owner owner;
-    /// Epoch and refutations of this node, if it is the owner and stays.
-    std::pair<std::uint64_t, std::uint64_t> life{};
-  };
-  struct watched_key {
-    std::string key;
-    term last;
-    handler<key_owner> tell;
-  };
-  [[nodiscard]] term term_of(const std::string& key) const;
-  /// Adds calls of its handler to `waiting_`, and returns how many. Hold `mutex_`.
-  [[nodiscard]] std::size_t compare_owner(watched_key& of);
 
-  const caller call_;
+  const caller call_;  // in order
+  const std::shared_ptr<key_owners> owners_;
   std::shared_ptr<far_actors> actors_;
   std::shared_ptr<node_host> host_;
   std::shared_ptr<links::node_port> port_;
   std::string scope_;
+  std::atomic<bool> is_entered_{false};  // the node may run already, for another server
   std::atomic<bool> has_left_{false};
 
   log_brake brake_;
   std::mutex mutex_;
   std::vector<handler<member>> handlers_;
   std::vector<handler<gap>> gap_handlers_;
-  std::vector<watched_key> keys_;
-  std::deque<std::function<void()>> waiting_;  // calls of handlers, in order
 };
 
 }  // namespace gossamer::detail

@@ -120,7 +120,8 @@ result<void> node_host::start() {
   if (!options_.control_dir.empty()) {
     control_.emplace(
         lanes_, *node_, [this] { return latest(); }, [this] { return servers(); });
-    control_->listen(options_.control_dir, latest()->members.front().record.name);
+    control_->listen(options_.control_dir, latest()->members.front().record.name,
+                     !options_.spare_listen.empty());
   }
   return {};
 }
@@ -188,6 +189,7 @@ void node_host::connect(std::shared_ptr<links::node_port> port) {
     port->set_alone(self->node_->membership().live().empty());
     port->set_tags(self->tags());
     port->open(*self->node_);
+    self->flush();
   });
 }
 
@@ -220,7 +222,9 @@ void node_host::drain(const std::string& scope) {
   const std::lock_guard lock(mutex_);
   if (users_.size() != 1 || users_.front().scope != scope) return;
   (void)lanes_.service().post([self = shared_from_this()] {
-    if (self->node_ != nullptr) self->node_->drain();
+    if (self->node_ == nullptr) return;
+    self->node_->drain();
+    self->flush();  // its keys have other owners from now on
   });
 }
 

@@ -68,7 +68,9 @@ class node_host final : private timer,
   void end(time_point until);
 
   /// False if the options name no seeds.
-  [[nodiscard]] bool looks_for_others() const { return !options_.join.empty(); }
+  [[nodiscard]] bool looks_for_others() const {
+    return !options_.join.empty() || !options_.spare_listen.empty();
+  }
   [[nodiscard]] const std::shared_ptr<far_actors>& actors() const { return actors_; }
   [[nodiscard]] const std::shared_ptr<links::node_signals>& signals() const { return signals_; }
   [[nodiscard]] bool is_ending() const;

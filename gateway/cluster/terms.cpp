@@ -4,6 +4,7 @@
 #include "runtime/links/crypto/link_keys.hpp"
 
 #include <fmt/format.h>
+#include <utility>
 
 namespace gossamer::detail {
 
@@ -58,6 +59,9 @@ std::optional<std::string> contradiction_in(const cluster_options& of) {
     if (of.join.empty()) return std::nullopt;
     return "cluster.join: needs cluster.listen, the address of this node";
   }
+  if (!has_secret && !of.spare_listen.empty() && !is_local(of.spare_listen)) {
+    return "cluster.spare_listen: without a secret it must be a loopback address";
+  }
   if (has_secret || is_local(of.listen)) return std::nullopt;
   return fmt::format(
       "cluster.listen: {} can be reached from other machines, which needs cluster.secret or "
@@ -78,6 +82,11 @@ links::checked<links::cluster_settings> settings_of(const cluster_options& of) {
   if (auto wrong = add_keys(of, made)) return std::move(*wrong);
   made.name = of.name;
   made.listen = *listen->at;
+  if (!of.spare_listen.empty()) {
+    const auto spare = links::parse_host_and_port(of.spare_listen);
+    if (!spare) return spare.error();
+    made.predecessor = std::exchange(made.listen, *spare->at);
+  }
   made.advertise = of.advertise;
   made.label = of.label;
   made.encryption =

@@ -112,6 +112,19 @@ listener::~listener() {
 }
 
 result<endpoint> listener::bind(const socket_address& address, const listen_options& where) {
+  auto bound = bind_now(address, where);
+  if (bound || !where.waits_if_in_use || bound.error() != boost::system::errc::address_in_use) {
+    return bound;
+  }
+  bind_again_ = [this, address, where] {
+    if (!bind_now(address, where)) return false;
+    accept();
+    return true;
+  };
+  return endpoint{where.address, where.port};
+}
+
+result<endpoint> listener::bind_now(const socket_address& address, const listen_options& where) {
   const bool local = address.family() == AF_UNIX;
   if (local) {
     unix_path_ = where.address.substr(where.address.find(':') + 1);
@@ -167,10 +180,15 @@ void listener::remove_unix_path() {
   if (found.st_dev == unix_device_ && found.st_ino == unix_inode_) ::unlink(path.c_str());
 }
 
+void listener::accept() {
+  const auto ok = loop_.start(std::move(bound_));
+  if (!ok) owner_.options().log.error("listener failed reason={}", ok.error().message());
+}
+
 result<void> listener::start() {
   const auto posted = home_.post([this] {
-    const auto ok = loop_.start(std::move(bound_));
-    if (!ok) owner_.options().log.error("listener failed reason={}", ok.error().message());
+    if (!bind_again_) return accept();
+    attempts_.emplace(home_, bind_again_);
   });
   if (posted != post_result::accepted) return errc::stopped;
   return {};
@@ -187,6 +205,7 @@ void listener::stop() {
 }
 
 void listener::close() {
+  attempts_.reset();
   loop_.close();
   bound_ = unique_fd();
   remove_unix_path();

@@ -11,6 +11,7 @@
 #include "gossamer/result.hpp"
 #include "runtime/lanes/acceptor.hpp"
 #include "runtime/lanes/lane.hpp"
+#include "runtime/lanes/retry_timer.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -47,6 +48,9 @@ class listener final : private acceptor::owner {
   [[nodiscard]] bool lets_others_accept() override {
     return lets_others_accept_ && lets_others_accept_();
   }
+  [[nodiscard]] result<endpoint> bind_now(const socket_address& address,
+                                          const listen_options& where);
+  void accept();
   void hand_out(detached_connection&& accepted);
   [[nodiscard]] error_code bind_to(const socket_address& address, std::optional<unsigned> mode);
   void remove_unix_path();
@@ -57,6 +61,8 @@ class listener final : private acceptor::owner {
   std::shared_ptr<tls_context> tls_;
   unique_fd bound_;  // until start()
   std::function<bool()> lets_others_accept_;
+  std::function<bool()> bind_again_;  // if the address was in use
+  std::optional<retry_timer> attempts_;
   acceptor loop_;
   std::string unix_path_;
   std::uint64_t unix_device_ = 0, unix_inode_ = 0;  // of the file that bind() made

@@ -59,6 +59,8 @@ struct listen_options {
   /// With `fd`: true if another process that has this socket should accept the next connection.
   /// Runs on: the service lane.
   std::function<bool()> lets_others_accept;
+  /// An address in use is no error: it is opened as soon as it is free.
+  bool waits_if_in_use = false;
 };
 
 /// The address that was bound.

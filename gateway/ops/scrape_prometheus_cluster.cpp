@@ -4,9 +4,21 @@
 #include "runtime/node/cluster_node.hpp"
 
 #include <array>
+#include <set>
 
 namespace gossamer::ops {
 namespace {
+
+/// A node and its replacement share a name for a while, and a series must not appear twice.
+class shown_names {
+ public:
+  [[nodiscard]] bool admits(std::string_view name) {
+    return names_.size() < members_max && names_.insert(name).second;
+  }
+
+ private:
+  std::set<std::string_view> names_;
+};
 
 using links::cluster_view;
 using membership::status;
@@ -104,10 +116,10 @@ void collect_forwarded(scrape& to, const cluster_view& now, const sources& from)
                              "Clients' requests for that member, and its messages about clients, "
                              "that this node has refused.");
   const auto all = from.forwarded_to();
-  std::size_t shown = 0;
+  shown_names shown;
   for (const auto& m : now.members) {
     const auto found = all.find(m.record.id);
-    if (found == all.end() || ++shown > members_max) continue;
+    if (found == all.end() || !shown.admits(m.record.name)) continue;
     const std::string& peer = m.record.name;
     requests.add(number(found->second->requests), {{"peer", peer}});
     websockets.add(number(found->second->websockets), {{"peer", peer}});
@@ -140,12 +152,12 @@ void collect_peers(scrape& to, const cluster_view& now) {
                           "What may be sent to that member before it must confirm some.");
   auto& dropped = to.counter("gossamer_link_dropped_total",
                              "Messages that did not reach that member, or not all of its lanes.");
-  std::size_t shown = 0;
+  shown_names shown;
   for (const auto& m : now.members) {
     const std::string& peer = m.record.name;
     const bool lives = m.state == status::alive || m.state == status::suspect;
     const bool is_other = &m != &now.members.front();
-    if (!is_other || (!lives && m.dropped == 0) || ++shown > members_max) continue;
+    if (!is_other || (!lives && m.dropped == 0) || !shown.admits(peer)) continue;
     dropped.add(number(m.dropped), {{"peer", peer}});
     if (!lives) continue;
     open.add(m.linked ? 1 : 0, {{"peer", peer}});

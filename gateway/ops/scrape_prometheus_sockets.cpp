@@ -98,10 +98,19 @@ void collect_recovery(scrape& to, const detail::server_core& from) {
       .add(number(now.recovered), {{"result", "recovered"}})
       .add(number(now.unknown), {{"result", "unknown"}})
       .add(number(now.gaps), {{"result", "incomplete"}});
+  to.counter("gossamer_recovery_handovers_total", "Sessions that have moved between nodes.")
+      .add(number(now.given), {{"direction", "given"}})
+      .add(number(now.taken), {{"direction", "taken"}});
   to.counter("gossamer_recovery_evictions_total",
              "Sessions and events that were dropped early for lack of space.")
       .add(number(now.sessions_dropped), {{"what", "session"}})
       .add(number(now.events_dropped), {{"what", "event"}});
+}
+
+void collect_entities(scrape& to, const sources& from) {
+  auto& entities = to.gauge("gossamer_entities", "Entities on this node, by type.");
+  if (!from.entities) return;
+  for (const auto& [type, count] : from.entities()) entities.add(number(count), {{"type", type}});
 }
 
 void collect_namespaces(scrape& to, const detail::server_core& from, bounded_names& names) {
@@ -137,6 +146,7 @@ void collect_sockets(scrape& to, const sources& from, bounded_names& names) {
   collect_traffic(to, sums);
   collect_joins(to, sums);
   collect_recovery(to, from.sockets);
+  collect_entities(to, from);
   collect_namespaces(to, from.sockets, names);
 }
 

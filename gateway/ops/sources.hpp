@@ -38,6 +38,7 @@ struct sources {
   std::function<const redis::bridge_counters*()> bridge;  // to Redis; null without it
   std::function<detail::gap_reporter::counts()> gaps;
   milliseconds lane_hangs_after{5'000};
+  std::function<std::map<std::string, std::size_t>()> entities{};  // by type; may be empty
 };
 
 }  // namespace gossamer::ops

@@ -15,7 +15,7 @@ configure_file(compat_pages.cpp.in compat_pages.cpp @ONLY)
 
 # What of it can be tested alone.
 add_library(gossamer_config STATIC ${CMAKE_CURRENT_BINARY_DIR}/compat_pages.cpp arguments.cpp compat_check.cpp config.cpp config_names.cpp config_options.cpp doctor.cpp
-  fleet.cpp launch_plan.cpp launch_settings.cpp node_commands.cpp program_log.cpp screen.cpp)
+  fleet.cpp fleet_roll.cpp rebalance_plan.cpp launch_plan.cpp launch_settings.cpp node_commands.cpp rebalance_command.cpp program_log.cpp screen.cpp)
 target_link_libraries(gossamer_config PUBLIC gossamer_gateway PRIVATE CLI11::CLI11 spdlog::spdlog tomlplusplus::tomlplusplus)
 
 set(chat ${PROJECT_SOURCE_DIR}/examples/chat)

@@ -125,6 +125,9 @@ fleet::node_ports choose_ports(const launch_options& how, const fleet::reservati
         fleet::free_ports(host, given != 0 ? given : usual, how.nodes, given != 0, &ours));
   };
   fleet::node_ports ports{from(how.cluster_host, how.cluster_port, first_cluster_port), {}};
+  if (how.spare_port != 0) {
+    (void)value_of(fleet::free_ports(how.cluster_host, how.spare_port, 2 * how.nodes, true, &ours));
+  }
   if (how.serves_ops) ports.ops = from(how.ops_host, how.ops_port, first_ops_port);
   return ports;
 }
@@ -199,6 +202,11 @@ void add_flags(CLI::App& app, launch_options& to) {
                  "the address for nodes on other hosts (127.0.0.1: there are none)");
   app.add_option("--cluster-port", to.cluster_port,
                  "the first of the ports between nodes (free ones from 7946 on)");
+  app.add_option("--spare-port", to.spare_port,
+                 "the first of two more such ports for each node, on which a roll starts the "
+                 "replacements (any on loopback; otherwise a roll is in place)");
+  app.add_flag("--roll-in-place", to.rolls_in_place,
+               "a roll ends each node before it starts the replacement");
   app.add_option("--cluster-join", to.join, "nodes on other hosts")
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
       ->delimiter(',');
@@ -218,7 +226,7 @@ void add_flags(CLI::App& app, launch_options& to) {
       ->check(CLI::Range(1, INT_MAX));
   app.add_option("--leave-time", to.leave_time,
                  "milliseconds after which a node that was told to end is killed (30000, or its "
-                 "drain and 15000)")
+                 "drain and 25000)")
       ->check(times);
   app.add_option("--watchdog", to.watchdog,
                  "milliseconds after which a silent node is killed; 0: never (30000)")
@@ -235,7 +243,7 @@ std::optional<int> run_cluster_command(int argc, char** argv) {
   CLI::App app("Starts several nodes behind one port, and watches over them.", "gossamer cluster");
   app.footer(
       "After -- comes a program that calls gossamer::launched, or options of gossamer.\n"
-      "SIGHUP replaces the nodes one by one; SIGTERM and Ctrl-C end them.");
+      "SIGHUP replaces the nodes; SIGTERM and Ctrl-C end them.");
   launch_options how;
   add_flags(app, how);
   std::string file;

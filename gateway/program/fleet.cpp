@@ -14,10 +14,6 @@ namespace {
 constexpr duration deaths_count_for = std::chrono::minutes(1);
 constexpr duration same_signal = milliseconds(200);
 
-std::string rough(duration time) {
-  return links::rough_time(std::chrono::duration_cast<seconds>(time));
-}
-
 // The most frequent reason for a node that does not become ready.
 constexpr std::string_view question =
     "If it is your own program: does it call gossamer::launched(how, where), then make "
@@ -35,6 +31,10 @@ void read_numbers(std::string_view text, std::initializer_list<std::size_t*> to)
 }
 
 }  // namespace
+
+std::string rough(duration time) {
+  return links::rough_time(std::chrono::duration_cast<seconds>(time));
+}
 
 std::string_view text(phase of) {
   switch (of) {
@@ -55,7 +55,21 @@ std::string text(const ending& how) {
 
 supervision::supervision(settings how) : settings_(std::move(how)) {
   nodes_.resize(settings_.names.size());
-  for (std::size_t i = 0; i < nodes_.size(); ++i) nodes_[i].name = settings_.names[i];
+  others_.resize(nodes_.size());
+  for (std::size_t i = 0; i < nodes_.size(); ++i) {
+    nodes_[i].name = others_[i].name = settings_.names[i];
+    nodes_[i].process = i;
+    others_[i].process = nodes_.size() + i;
+  }
+}
+
+supervision::watched& supervision::process(std::size_t number) {
+  const std::size_t node = number % nodes_.size();
+  return nodes_[node].process == number ? nodes_[node] : others_[node];
+}
+
+bool supervision::is_other(const watched& which) const {
+  return &which == &others_[index_of(which)];
 }
 
 std::vector<node> supervision::nodes() const {
@@ -69,8 +83,8 @@ orders supervision::begin(time_point now) {
   return finish(now);
 }
 
-orders supervision::heard(std::size_t node, std::string_view notice, time_point now) {
-  watched& from = nodes_[node];
+orders supervision::heard(std::size_t number, std::string_view notice, time_point now) {
+  watched& from = process(number);
   while (!notice.empty()) {
     const auto end = std::min(notice.find('\n'), notice.size());
     const auto one = notice.substr(0, end);
@@ -90,14 +104,17 @@ orders supervision::heard(std::size_t node, std::string_view notice, time_point 
   return finish(now);
 }
 
-orders supervision::ended(std::size_t node, const ending& how, time_point now) {
-  watched& which = nodes_[node];
-  const bool is_replaced = rolling_ == node && which.state == phase::leaving;
+orders supervision::ended(std::size_t number, const ending& how, time_point now) {
+  watched& which = process(number);
+  const bool was_told = which.state == phase::leaving;
+  const bool is_replaced = rolling_ == index_of(which) && was_told;
   change(which, phase::ended, now);
   if (stopping_) {
     if (how.code != 0 || how.signal != 0) {
       say(log_level::warn, fmt::format("{} has ended ({})", which.name, text(how)));
     }
+  } else if (is_other(which)) {
+    other_ended(which, was_told, how, now);
   } else if (is_replaced) {
     start(which, now);
   } else if (!was_whole_) {
@@ -114,7 +131,7 @@ orders supervision::roll(time_point now) {
   if (stopping_) return finish(now);
   if (!was_whole_) {
     say(log_level::warn, "no roll: the nodes are still starting");
-  } else if (rolling_) {
+  } else if (is_rolling()) {
     roll_again_ = true;
   } else {
     begin_roll(now);
@@ -122,21 +139,13 @@ orders supervision::roll(time_point now) {
   return finish(now);
 }
 
-void supervision::begin_roll(time_point now) {
-  say(log_level::info, "the nodes are replaced, one by one");
-  for (watched& each : nodes_) each.replaced = false;
-  rolling_ = 0;
-  roll_began_ = now;
-  roll_until_ = now + settings_.start_time;
-}
-
 orders supervision::stop(time_point now) {
   if (stopping_) {
     // `timeout` and others send one signal to the process and one to its group.
     if (now - stop_began_ < same_signal) return finish(now);
     say(log_level::warn, "the nodes that are left are killed, after a second signal");
-    for (watched& each : nodes_) {
-      if (each.runs()) kill(each);
+    for (std::size_t i = 0; i < 2 * nodes_.size(); ++i) {
+      if (process(i).runs()) kill(process(i));
     }
   } else {
     stop_began_ = now;
@@ -148,10 +157,11 @@ orders supervision::stop(time_point now) {
 orders supervision::tick(time_point now) {
   // After a pause of this process, the nodes may have been paused too.
   if (now - last_tick_ > settings_.watchdog / 2) {
-    for (watched& each : nodes_) each.heard_at = now;
+    for (std::size_t i = 0; i < 2 * nodes_.size(); ++i) process(i).heard_at = now;
   }
   last_tick_ = now;
-  for (watched& each : nodes_) check(each, now);
+  if (surge_ != surge::none) continue_surge(now);  // its deadline comes before those of its nodes
+  for (std::size_t i = 0; i < 2 * nodes_.size(); ++i) check(process(i), now);
   return finish(now);
 }
 
@@ -169,25 +179,26 @@ void supervision::start(watched& which, time_point now) {
   which.act_at = now + settings_.start_time;
   which.clients = which.rooms = which.members = 0;
   which.restarts = which.starts++;
-  out_.todo.push_back({order::kind::start, index_of(which)});
+  const watched& sibling = (is_other(which) ? nodes_ : others_)[index_of(which)];
+  out_.todo.push_back({order::kind::start, which.process, sibling.runs()});
 }
 
 void supervision::terminate(watched& which, time_point now) {
   change(which, phase::leaving, now);
   which.act_at = now + settings_.leave_time;
-  out_.todo.push_back({order::kind::terminate, index_of(which)});
+  out_.todo.push_back({order::kind::terminate, which.process});
 }
 
 void supervision::kill(watched& which) {
   which.act_at = time_point::max();
-  out_.todo.push_back({order::kind::kill, index_of(which)});
+  out_.todo.push_back({order::kind::kill, which.process});
 }
 
 void supervision::ready(watched& which, time_point now) {
   change(which, phase::up, now);
   which.heard_at = now;
   which.pause = first_pause;
-  say(log_level::info, which.name + " is up");
+  say(log_level::info, (is_other(which) ? "the replacement of " : "") + which.name + " is up");
   const auto is_up = [](const watched& each) { return each.state == phase::up; };
   if (!was_whole_ && std::all_of(nodes_.begin(), nodes_.end(), is_up)) was_whole_ = true;
 }
@@ -249,7 +260,9 @@ void supervision::fail(std::string why, time_point now) {
 void supervision::end_all(time_point now) {
   stopping_ = true;
   rolling_.reset();
-  for (watched& each : nodes_) {
+  surge_ = surge::none;
+  for (std::size_t i = 0; i < 2 * nodes_.size(); ++i) {
+    watched& each = process(i);
     if (each.state == phase::leaving) continue;  // a second SIGTERM would end it at once
     if (each.runs()) {
       terminate(each, now);
@@ -259,63 +272,22 @@ void supervision::end_all(time_point now) {
   }
 }
 
-std::string supervision::discord(const watched* left_out) const {
-  const watched* first = nullptr;
-  std::size_t up = 0;
-  for (const watched& each : nodes_) up += each.state == phase::up ? 1 : 0;
-  for (const watched& each : nodes_) {
-    if (&each == left_out || (each.state == phase::given_up && !each.replaced)) continue;
-    if (each.state != phase::up) return fmt::format("{} is {}", each.name, text(each.state));
-    if (first == nullptr) first = &each;
-    // Programs without a cluster see no members.
-    if (each.members != 0 && each.members < up) {
-      return fmt::format("{} sees {} of {} nodes", each.name, each.members, up);
-    }
-    if (each.members != first->members) {
-      return fmt::format("{} sees {} members and {} sees {}", first->name, first->members,
-                         each.name, each.members);
-    }
-  }
-  return {};
-}
-
-void supervision::continue_roll(time_point now) {
-  watched& next = nodes_[*rolling_];
-  // A node that does not run needs nobody's consent to be started.
-  const auto why = discord(!next.replaced && !next.runs() ? &next : nullptr);
-  if (!why.empty()) {
-    if (now >= roll_until_) stop_roll(why);
-    return;
-  }
-  roll_until_ = now + settings_.leave_time + settings_.start_time;
-  if (!std::exchange(next.replaced, true))
-    return next.runs() ? terminate(next, now) : start(next, now);
-  if (++*rolling_ != nodes_.size()) return continue_roll(now);
-  rolling_.reset();
-  if (std::exchange(roll_again_, false)) {
-    begin_roll(now);
-    return continue_roll(now);
-  }
-  say(log_level::info, fmt::format("all nodes were replaced in {}", rough(now - roll_began_)));
-}
-
-void supervision::stop_roll(const std::string& why) {
-  rolling_.reset();
-  roll_again_ = false;
-  say(log_level::error, fmt::format("the roll stops: {}. The other nodes stay as they are", why));
-}
-
 orders supervision::finish(time_point now) {
+  if (surge_ != surge::none) continue_surge(now);
   if (rolling_) continue_roll(now);
   const auto is_left = [](const watched& each) { return each.runs(); };
   const auto is_given_up = [](const watched& each) { return each.state == phase::given_up; };
-  if (stopping_ && std::none_of(nodes_.begin(), nodes_.end(), is_left)) {
+  const bool any_runs =
+      std::ranges::any_of(nodes_, is_left) || std::ranges::any_of(others_, is_left);
+  if (stopping_ && !any_runs) {
     out_.exit_code = failed_ ? 1 : 0;
-  } else if (std::all_of(nodes_.begin(), nodes_.end(), is_given_up)) {
+  } else if (!any_runs && std::all_of(nodes_.begin(), nodes_.end(), is_given_up)) {
     out_.exit_code = 1;
   }
-  for (const watched& each : nodes_) out_.wake = std::min({out_.wake, each.act_at, each.warn_at});
-  if (rolling_) out_.wake = std::min(out_.wake, roll_until_);
+  for (std::size_t i = 0; i < 2 * nodes_.size(); ++i) {
+    out_.wake = std::min({out_.wake, process(i).act_at, process(i).warn_at});
+  }
+  if (rolling_ || surge_ == surge::starting) out_.wake = std::min(out_.wake, roll_until_);
   if (settings_.watchdog != duration::zero()) {
     out_.wake = std::min(out_.wake, now + settings_.watchdog / 4);
   }

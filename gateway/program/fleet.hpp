@@ -6,9 +6,17 @@
 //                           +--> given_up, after 10 deaths in a minute
 //
 // The first start is all or nothing: if a node ends before all were ready once, the others end too.
-// A roll replaces the nodes one by one. It goes on when the last one is ready and all nodes see
-// equally many members. It stops at the first node that does not come back. If another one is asked
-// for meanwhile, it follows, because the program may have changed again.
+//
+// A roll starts a replacement beside each node. When all are ready and see equally many members, it
+// ends the old nodes together, so that each client moves once, and to a new node. If a replacement
+// ends before that, its program may be unable to run beside its predecessor: the others end too,
+// and the roll is done in place.
+//
+// A roll in place replaces the nodes one by one. It goes on when the last one is ready and all
+// nodes see equally many members. It stops at the first node that does not come back.
+//
+// If another roll is asked for meanwhile, it follows, because the program may have changed again.
+// Node i of N has the processes i and N + i, which take turns.
 //
 // Pure: every function takes the time and returns what to do. The caller carries that out, and
 // calls `tick` at `wake`. It passes all notices that have arrived before it calls `tick`.
@@ -45,6 +53,7 @@ struct node {
   phase state = phase::ended;
   time_point since{};  // of this state
   std::size_t restarts = 0;
+  std::size_t process = 0;
   // What it has said last.
   std::size_t clients = 0;
   std::size_t rooms = 0;
@@ -59,12 +68,15 @@ struct settings {
   duration leave_time = seconds(30);
   /// A node that is up and sends no WATCHDOG=1 for so long hangs, and is killed. 0: never.
   duration watchdog = seconds(30);
+  /// False: every roll is in place.
+  bool has_spare_ports = false;
 };
 
 struct order {
   enum class kind : std::uint8_t { start, terminate, kill };
   kind what;
-  std::size_t node;
+  std::size_t process;
+  bool is_beside = false;  // start: the node's other process runs
 };
 struct line {
   log_level level;
@@ -77,6 +89,9 @@ struct orders {
   time_point wake = time_point::max();
 };
 
+/// `2 min`, for people.
+[[nodiscard]] std::string rough(duration time);
+
 class supervision {
  public:
   static constexpr duration first_pause = milliseconds(100);
@@ -87,9 +102,9 @@ class supervision {
   explicit supervision(settings how);
 
   [[nodiscard]] orders begin(time_point now);
-  /// The node sent a notice in the form of sd_notify(3).
-  [[nodiscard]] orders heard(std::size_t node, std::string_view notice, time_point now);
-  [[nodiscard]] orders ended(std::size_t node, const ending& how, time_point now);
+  /// The process with this number sent a notice in the form of sd_notify(3).
+  [[nodiscard]] orders heard(std::size_t number, std::string_view notice, time_point now);
+  [[nodiscard]] orders ended(std::size_t number, const ending& how, time_point now);
   [[nodiscard]] orders roll(time_point now);
   /// The second call kills the nodes that are left, unless it comes at once.
   [[nodiscard]] orders stop(time_point now);
@@ -98,7 +113,7 @@ class supervision {
   [[nodiscard]] std::vector<node> nodes() const;
   /// All nodes have been ready once.
   [[nodiscard]] bool has_been_whole() const { return was_whole_; }
-  [[nodiscard]] bool is_rolling() const { return rolling_.has_value(); }
+  [[nodiscard]] bool is_rolling() const { return rolling_.has_value() || surge_ != surge::none; }
   [[nodiscard]] bool is_stopping() const { return stopping_; }
 
  private:
@@ -115,6 +130,16 @@ class supervision {
     }
   };
 
+  /// What `others_` are: replacements that start, or that were given up; or the old nodes.
+  enum class surge : std::uint8_t { none, starting, failed, timed_out, draining };
+
+  [[nodiscard]] watched& process(std::size_t number);
+  [[nodiscard]] bool is_other(const watched& which) const;
+  void other_ended(watched& which, bool was_told, const ending& how, time_point now);
+  void end_others(surge next, time_point now);
+  void continue_surge(time_point now);
+  void begin_in_place(time_point now);
+  void end_roll(time_point now);
   void say(log_level level, std::string text) { out_.said.push_back({level, std::move(text)}); }
   void change(watched& of, phase to, time_point now);
   void start(watched& which, time_point now);
@@ -128,21 +153,24 @@ class supervision {
   void continue_roll(time_point now);
   void stop_roll(const std::string& why);
   void begin_roll(time_point now);
-  /// Why the nodes are not one whole cluster, or empty. Leaves out one that the roll replaces next.
-  [[nodiscard]] std::string discord(const watched* left_out) const;
+  /// Why these nodes are not one whole cluster with all that are up, or empty. Leaves out one that
+  /// the roll replaces next.
+  [[nodiscard]] std::string discord(const std::vector<watched>& of, const watched* left_out) const;
   [[nodiscard]] orders finish(time_point now);
   [[nodiscard]] std::size_t index_of(const watched& which) const {
-    return static_cast<std::size_t>(&which - nodes_.data());
+    return which.process % nodes_.size();
   }
 
   const settings settings_;
   std::vector<watched> nodes_;
+  std::vector<watched> others_;  // the other process of each node
+  surge surge_ = surge::none;
   orders out_;
   bool was_whole_ = false;
   bool stopping_ = false;
   time_point stop_began_{};
   bool failed_ = false;
-  std::optional<std::size_t> rolling_;  // the node whose turn it is
+  std::optional<std::size_t> rolling_;  // in place: the node whose turn it is
   bool roll_again_ = false;             // asked for while one was under way
   time_point roll_began_{};
   time_point roll_until_{};  // deadline of its present step

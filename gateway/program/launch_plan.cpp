@@ -91,6 +91,11 @@ std::vector<variable> environment_of(const launch_options& how, const node_ports
   return all;
 }
 
+variable spare_address_of(const launch_options& how, std::size_t process) {
+  const auto port = static_cast<std::uint16_t>(how.spare_port == 0 ? 0 : how.spare_port + process);
+  return {"GOSSAMER_CLUSTER_SPARE_LISTEN", at(how.cluster_host, port)};
+}
+
 reservations::reservations(const std::string& folder)
     : file_(::open((folder + "/reserved").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, only_owner)) {}
 

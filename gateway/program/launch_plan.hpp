@@ -21,6 +21,8 @@ struct launch_options {
   std::uint16_t node_ports = 0;  // 0: the nodes have no ports of their own
   std::string cluster_host = "127.0.0.1";
   std::uint16_t cluster_port = 0;  // 0: free ones from 7946 on
+  std::uint16_t spare_port = 0;    // 0: any, if the nodes are on loopback
+  bool rolls_in_place = false;
   std::string ops_host = "127.0.0.1";
   std::uint16_t ops_port = 0;     // 0: free ones from 9464 on
   std::vector<std::string> join;  // nodes on other hosts
@@ -47,6 +49,11 @@ struct launch_options {
     return cluster_host == "0.0.0.0" || cluster_host == "::";
   }
   [[nodiscard]] bool is_local() const { return cluster_host == "127.0.0.1"; }
+  /// Between hosts a firewall may pass only the ports that the operator has named.
+  [[nodiscard]] bool has_spare_ports() const {
+    const bool is_loopback = cluster_host.starts_with("127.") || cluster_host == "::1";
+    return !rolls_in_place && (spare_port != 0 || is_loopback);
+  }
 };
 
 /// A variable of the environment.
@@ -74,6 +81,10 @@ struct node_ports {
 [[nodiscard]] std::vector<variable> environment_of(const launch_options& how,
                                                    const node_ports& ports, std::size_t node,
                                                    const std::string& control_folder);
+
+/// The variable that a process gets besides, if it starts beside its predecessor. Processes count
+/// as in fleet.hpp.
+[[nodiscard]] variable spare_address_of(const launch_options& how, std::size_t process);
 
 /// Numbers that this process has for itself among the `gossamer cluster`s of this user, until it
 /// ends. So a cluster that starts does not take the port of a node that is just being started

@@ -12,7 +12,7 @@ using config::effective;
 using config::problem;
 using flag_test = std::function<bool(const std::string&)>;
 
-// Besides its drain, for closing clients and saying goodbye.
+// Besides its drain and its handover, for closing clients and saying goodbye.
 constexpr milliseconds leave_margin{15'000};
 
 problem refusal(const effective& nodes, std::string_view option, std::string_view why) {
@@ -129,6 +129,12 @@ std::optional<problem> adopt_settings(launch_options& how, const effective& node
   }
   warn_of_overridden_flags(how, nodes, has_flag);
   adopt_cluster(how, nodes, has_flag);
+  // Other nodes would look for a replacement at the advertised port.
+  const auto told = links::parse_host_and_port(server.cluster.advertise, 0);
+  how.rolls_in_place = how.rolls_in_place || (told && told->port != 0);
+  if (nodes.is_given("cluster_spare_listen")) {
+    return refusal(nodes, "cluster_spare_listen", "the launcher sets it: give --spare-port");
+  }
   if (nodes.is_given("host") && !has_flag("--host")) how.host = nodes.values().host;
   if (nodes.is_given("port") && !has_flag("--port")) {
     how.port = static_cast<std::uint16_t>(nodes.values().port);
@@ -136,7 +142,8 @@ std::optional<problem> adopt_settings(launch_options& how, const effective& node
   if (nodes.is_given("drain_time") && !has_flag("--drain-time")) {
     how.drain_time = static_cast<int>(server.drain_time.count());
   }
-  const auto needed = server.drain_delay + milliseconds(how.drain_time) + leave_margin;
+  const auto needed = server.drain_delay + milliseconds(how.drain_time) +
+                      server.cluster.handover_time + leave_margin;
   if (!has_flag("--leave-time")) {
     how.leave_time =
         static_cast<int>(std::clamp<std::int64_t>(needed.count(), how.leave_time, INT32_MAX));

@@ -3,6 +3,7 @@
 #include "gateway/cluster/secret.hpp"
 #include "gateway/environment.hpp"
 #include "gateway/program/arguments.hpp"
+#include "gateway/program/rebalance_command.hpp"
 #include "gossamer/ids.hpp"
 #include "gossamer/json_string.hpp"
 #include "runtime/base/plain_text.hpp"
@@ -104,8 +105,7 @@ std::optional<node_answer> ask(const question& what) {
   return std::nullopt;
 }
 
-int print(const question& what) {
-  const auto answer = ask(what);
+int print(const question& what, const std::optional<node_answer>& answer) {
   if (!answer) {
     fmt::print(
         stderr,
@@ -119,6 +119,23 @@ int print(const question& what) {
   std::fflush(stdout);
   constexpr int bad_request = 400;
   return good ? 0 : answer->status == bad_request ? 2 : 1;
+}
+
+int print(const question& what) {
+  return print(what, ask(what));
+}
+
+int rebalance(question what, const rebalance_options& how) {
+  what.method = "POST";
+  what.target = "/rebalance";
+  return run_rebalance(how, [&](const std::string& body) -> std::optional<std::string> {
+    what.body = body;
+    auto answer = ask(what);
+    if (answer && answer->status == 200) return answer->body;
+    if (answer && answer->status == 404) answer->body = "the node is of an older release\n";
+    (void)print(what, answer);
+    return std::nullopt;
+  });
 }
 
 /// Prints again each second, over the text before, until the node has ended.
@@ -204,6 +221,8 @@ struct command_set {
   std::vector<std::string> to_;
   std::vector<std::string> except_;
   std::string sid_;
+  rebalance_options rebalancing_;
+  CLI::App* rebalance_ = nullptr;
   CLI::App* leave_ = nullptr;
   CLI::App* keyring_ = nullptr;
   CLI::App* explain_ = nullptr;
@@ -233,6 +252,13 @@ command_set::command_set() {
   explain_->add_subcommand("sid", "whose session that is")->add_option("sid", sid_)->required();
   // --json and --node may come last.
   for (auto* each : explain_->get_subcommands({})) each->fallthrough();
+  rebalance_ = add("rebalance", "move clients from full nodes to emptier ones, in the cluster");
+  rebalance_->add_option("--rate", rebalancing_.rate, "clients a second (100)")
+      ->check(CLI::Range(1, 1'000'000));
+  rebalance_
+      ->add_option("--tolerance", rebalancing_.tolerance_percent,
+                   "percent by which a node may differ from the mean (10)")
+      ->check(CLI::Range(1, 100));
   leave_ = add("leave", "end the node; the others are told");
   keyring_ = add("keyring", "the node's keys; without an action: their names");
   keyring_->add_option("action", action_, "install, use or remove")
@@ -270,6 +296,7 @@ int command_set::explain() {
 int command_set::run() {
   if (keyring_->parsed()) return change_keys(what_, action_, file_);
   if (explain_->parsed()) return explain();
+  if (rebalance_->parsed()) return rebalance(what_, rebalancing_);
   if (leave_->parsed()) {
     what_.method = "POST";
     what_.target = "/leave";

@@ -5,6 +5,7 @@
 //     gossamer rooms [--json]                         the largest rooms of the node
 //     gossamer explain emit --nsp / --to ROOM         which nodes get such a broadcast, and why
 //     gossamer explain sid SID                        whose session that is
+//     gossamer rebalance [--rate N]                   moves clients to emptier nodes
 //     gossamer leave                                  ends the node as SIGTERM does
 //     gossamer keyring                                the names of the node's keys
 //     gossamer keyring install|use|remove [--file F]  changes them; the secret is in F or on stdin

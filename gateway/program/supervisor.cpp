@@ -95,6 +95,7 @@ settings settings_of(const launch_options& how) {
   made.start_time = milliseconds(how.start_time);
   made.leave_time = milliseconds(how.leave_time);
   made.watchdog = milliseconds(how.watchdog);
+  made.has_spare_ports = how.has_spare_ports();
   return made;
 }
 
@@ -108,15 +109,16 @@ supervisor::supervisor(const launch_options& how, const node_ports& ports, uniqu
       url_(std::move(url)),
       has_seeds_(!how.join.empty()),
       folder_(fmt::format("{}/supervisor-{}", folder, ::getpid())),
-      processes_(how.nodes) {
+      processes_(2 * how.nodes) {
   if (::mkdir(folder_.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
     throw std::system_error(errno, std::system_category(), folder_);
   }
-  for (std::size_t i = 0; i < how.nodes; ++i) {
+  for (std::size_t i = 0; i < processes_.size(); ++i) {
     process& each = processes_[i];
+    each.spare_address = spare_address_of(how, i);
     each.notify_path = fmt::format("{}/{}", folder_, i + 1);
     each.notify = notice_socket(each.notify_path);
-    auto variables = environment_of(how, ports, i, folder);
+    auto variables = environment_of(how, ports, i % how.nodes, folder);
     variables.push_back({"NOTIFY_SOCKET", each.notify_path});
     variables.push_back({"LISTEN_FDS", "1"});
     if (how.watchdog != 0)
@@ -158,7 +160,7 @@ int supervisor::run() {
     if (!exit_code_) carry_out(core_.tick(clock::now()));
     if (clock::now() >= say_whole_at_) {
       say_whole_at_ = time_point::max();
-      screen_.print(fmt::format("all {} nodes are up: {}", processes_.size(), url_));
+      screen_.print(fmt::format("all {} nodes are up: {}", core_.nodes().size(), url_));
       if (has_seeds_) check_seeds_at_ = clock::now() + seeds_answer_in;
     }
     if (clock::now() >= check_seeds_at_) warn_if_alone();
@@ -176,9 +178,10 @@ void supervisor::carry_out(const orders& what) {
   wake_ = what.wake;
   if (what.exit_code) exit_code_ = what.exit_code;
   for (const order& one : what.todo) {
-    const pid_t pid = processes_[one.node].pid;
+    const pid_t pid = processes_[one.process].pid;
     if (one.what == order::kind::start) {
-      start(one.node);
+      processes_[one.process].is_beside = one.is_beside;
+      start(one.process);
     } else if (pid != 0) {
       ::kill(pid, one.what == order::kind::kill ? SIGKILL : SIGTERM);
     }
@@ -251,6 +254,8 @@ void supervisor::become(const process& node, int output, pid_t parent) const {
   }
   auto environment = node.environment;
   environment.push_back(fmt::format("LISTEN_PID={}", ::getpid()));
+  if (node.is_beside)
+    environment.push_back(node.spare_address.name + "=" + node.spare_address.value);
   auto arguments = program_;
   (void)::execvpe(arguments.front().c_str(), pointers_to(arguments).data(),
                   pointers_to(environment).data());
@@ -299,7 +304,11 @@ void supervisor::read_notices(std::size_t node) {
 void supervisor::read_output(std::size_t node) {
   process& from = processes_[node];
   if (!from.output) return;
-  const auto name = core_.nodes()[node].name;
+  const auto all = core_.nodes();
+  const auto& current = all[node % all.size()];
+  // In a roll, two processes have the name.
+  const auto name =
+      current.process == node ? current.name : fmt::format("{}[{}]", current.name, from.pid);
   std::array<char, line_max> data{};
   ssize_t size = -1;
   // Others want to be heard as well.
@@ -350,7 +359,7 @@ void supervisor::warn_if_alone() {
 
 void supervisor::show() {
   std::vector<int> pids;
-  for (const process& each : processes_) pids.push_back(each.pid);
+  for (const node& each : core_.nodes()) pids.push_back(processes_[each.process].pid);
   screen_.show(status_lines(core_.nodes(), pids, clock::now()));
 }
 

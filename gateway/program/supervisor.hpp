@@ -30,12 +30,14 @@ class supervisor {
   ~supervisor();
 
   /// Returns the exit code when all nodes have ended: after SIGTERM or SIGINT, or a failure.
-  /// SIGHUP replaces the nodes one by one.
+  /// SIGHUP replaces the nodes.
   int run();
 
  private:
   struct process {
     std::vector<std::string> environment;
+    variable spare_address;
+    bool is_beside = false;
     std::string notify_path;
     unique_fd notify;
     pid_t pid = 0;  // 0: does not run
@@ -62,7 +64,7 @@ class supervisor {
   const std::string url_;
   const bool has_seeds_;
   std::string folder_;
-  std::vector<process> processes_;
+  std::vector<process> processes_;  // two for each node
   unique_fd signals_;
   screen screen_;
   time_point wake_{};

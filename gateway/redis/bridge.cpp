@@ -120,7 +120,7 @@ void bridge::add_namespace(const std::string& name) {
   add(writer_->request_channel(name), subscription::kind::requests);
   add(writer_->response_channel(name), subscription::kind::responses);
   add(writer_->response_channel(name) + writer_->uids().own() + "#", subscription::kind::responses);
-  for (const auto& one : writer_->fleet_channels(name)) add(one, subscription::kind::responses);
+  for (const auto& one : writer_->fleet_channels(name)) add(one, subscription::kind::barriers);
 }
 
 void bridge::remove_namespace(const std::string& name) {
@@ -168,6 +168,7 @@ void bridge::on_message(std::string_view subscribed, std::string_view channel,
     case subscription::kind::old_events: return hear_old_event(channel, payload);
     case subscription::kind::requests: return hear_request(on.nsp, payload);
     case subscription::kind::responses: return hear_response(payload);
+    case subscription::kind::barriers: return hear_barrier(on.nsp, payload);
   }
 }
 
@@ -323,6 +324,9 @@ void bridge::forget_old_questions() {
 }
 
 void bridge::answer(cluster::message what) {
+  if (const auto* const asked = std::get_if<cluster::barrier_request>(&what)) {
+    return publish_barrier(*asked);
+  }
   const auto with = [&](cluster::request_id id, const auto& use) {
     const auto found = asked_here_.find(id);
     if (found != asked_here_.end()) use(found->second);

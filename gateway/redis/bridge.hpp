@@ -4,6 +4,7 @@
 //     P#N#  P#N#room#     events               -> broadcast, to this node's sockets only
 //     P-request#N#        requests             -> sockets_join, fetch_sockets, ...
 //     P-response#N#       answers to requests  -> the outcome of `ask`
+//     P-gossamer-K#N#     barriers             -> barrier, in Redis's one order with the events
 //
 // P is the option redis_key, N a namespace. All nodes of a cluster hear all of it, so each serves
 // its own sockets, and nobody gets an event twice. What the cluster's own nodes write is known by
@@ -83,14 +84,14 @@ class bridge final : private connection::owner, private timer {
   /// They end without the answers that are missing.
   void end_questions();
 
-  /// A part of this node's answer to another server.
+  /// A part of this node's answer to another server, or a `barrier_request`.
   void answer(cluster::message what);
   void handled(const cluster::message_place& which);
 
  private:
   struct subscription {
     std::string nsp;  // empty: of names that look like ids of sockets, or for old_events
-    enum class kind : std::uint8_t { events, old_events, requests, responses } of{};
+    enum class kind : std::uint8_t { events, old_events, requests, responses, barriers } of{};
   };
   struct asked_here {  // by another server
     request what;
@@ -117,6 +118,8 @@ class bridge final : private connection::owner, private timer {
 
   void hear_old_event(std::string_view channel, std::string_view payload);
   void hear_event(const subscription& on, std::string_view channel, std::string_view payload);
+  void publish_barrier(const cluster::barrier_request& asked);
+  void hear_barrier(const std::string& nsp, std::string_view payload);
   void hear_request(const std::string& nsp, std::string_view payload);
   /// False if it was dropped.
   bool deliver(cluster::message what, std::size_t size);

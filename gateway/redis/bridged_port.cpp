@@ -231,6 +231,13 @@ void bridged_port::seek(std::string_view nsp, std::string_view room, std::uint64
   if (inner_ != nullptr) inner_->seek(nsp, room, question);
 }
 
+void bridged_port::serve(std::string_view name, const std::shared_ptr<cluster::service>& what) {
+  if (inner_ != nullptr) inner_->serve(name, what);
+}
+void bridged_port::set_leaving(std::string_view name) {
+  if (inner_ != nullptr) inner_->set_leaving(name);
+}
+
 // -- from others ----------------------------------------------------------------------------------
 
 void bridged_port::set_receiver(receiver* to) {

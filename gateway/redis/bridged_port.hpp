@@ -62,6 +62,10 @@ class bridged_port final : public cluster::port,
   void handled(const cluster::receipt& of, cluster::lane_set by) override;
   [[nodiscard]] std::string name_of(const node_id& who) const override;
   [[nodiscard]] bool may_miss_messages() const override;
+  [[nodiscard]] bool has_services() const override { return inner_ != nullptr; }
+  void serve(std::string_view name, const std::shared_ptr<cluster::service>& what) override;
+  void set_leaving(std::string_view name) override;
+  [[nodiscard]] std::optional<node_id> other_origin() const override { return bridge::others; }
 
  private:
   using in_use = std::weak_ptr<const std::atomic<std::uint64_t>>;  // until the namespace ends

@@ -222,6 +222,21 @@ void engine::reconnect(std::uint64_t lanes) {
   }
 }
 
+// Each lane closes its share. Rounding the running sum loses none.
+void engine::shed(std::size_t count, milliseconds time) {
+  const auto open = [](const engine_stats& of) { return of.polling + of.websocket; };
+  const std::size_t all = open(stats());
+  count = std::min(count, all);
+  engine_stats so_far;
+  std::size_t given = 0;
+  for (const auto& each : parts_) {
+    each->counters.add_to(so_far);
+    const std::size_t sum = all == 0 ? 0 : std::min(count, count * open(so_far) / all);
+    (void)each->home.post([alive = shared_from_this(), own = sum - std::exchange(given, sum),
+                           time](lane& here) { alive->sessions_of(here).shed(own, time); });
+  }
+}
+
 void engine::close(milliseconds at_most, std::function<void()> done) {
   if (!begin_to_close()) return;
   // Each lane calls this; the last call reports.

@@ -279,19 +279,27 @@ void lane_sessions::flush() {
 
 void lane_sessions::close_over(duration time) {
   close_as_ = disconnect_reason::server_shutting_down;
-  close_in_turn(time);
+  close_in_turn(time, sessions_.size());
 }
 
 void lane_sessions::reconnect() {
   constexpr milliseconds for_each{2};
   if (close_as_ == disconnect_reason::server_shutting_down || all_closed_) return;
-  close_in_turn(for_each * static_cast<milliseconds::rep>(sessions_.size()));
+  close_in_turn(for_each * static_cast<milliseconds::rep>(sessions_.size()), sessions_.size());
 }
 
-void lane_sessions::close_in_turn(duration time) {
+void lane_sessions::shed(std::size_t count, duration time) {
+  if (close_as_ == disconnect_reason::server_shutting_down || all_closed_ || count == 0) return;
+  if (to_close_.empty() || !closes_all_) close_in_turn(time, count);
+}
+
+void lane_sessions::close_in_turn(duration time, std::size_t count) {
   to_close_.clear();
-  for (const session_driver* session : sessions_.all()) to_close_.push_back(session->id());
-  if (to_close_.empty()) return;
+  closes_all_ = count >= sessions_.size();
+  for (const session_driver* session : sessions_.all()) {
+    if (to_close_.size() < count) to_close_.push_back(session->id());
+  }
+  if (to_close_.empty()) return timer::cancel();
   between_closes_ = time / static_cast<duration::rep>(to_close_.size());
   // Not at the same moment on all lanes.
   const auto first = home_.random().below(static_cast<std::uint64_t>(between_closes_.count()) + 1);

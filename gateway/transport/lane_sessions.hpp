@@ -66,6 +66,8 @@ class lane_sessions final : private flushable, private timer {
   void close_over(duration time);
   /// The same at a fixed rate, while the server goes on. Does nothing after `close_over`.
   void reconnect();
+  /// The same for only `count` sessions. Does nothing during the two above.
+  void shed(std::size_t count, duration time);
   /// Closes all sessions. At `until`, ends those that still wait for a poll. Calls `done` when none
   /// is left.
   void close_all(time_point until, std::function<void()> done);
@@ -101,7 +103,7 @@ class lane_sessions final : private flushable, private timer {
   void refuse(const session_request& request, engineio::errc why);
   void refuse(websocket_link& on, const websocket_request& request, engineio::errc why);
   void report_if_empty();
-  void close_in_turn(duration time);
+  void close_in_turn(duration time, std::size_t count);
   void close_some(time_point now);
 
   engine_base& engine_;
@@ -121,6 +123,7 @@ class lane_sessions final : private flushable, private timer {
   std::unique_ptr<websocket::deflater> deflater_;  // null until it is needed
   disconnect_reason close_as_ = disconnect_reason::forced_close;
   std::vector<session_id> to_close_;  // in turn, by `close_over`
+  bool closes_all_ = false;
   time_point next_close_{};
   duration between_closes_{};
   std::function<void()> all_closed_;

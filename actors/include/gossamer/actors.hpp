@@ -111,6 +111,11 @@ void configure(caf::actor_system_config& config, std::size_t lanes = 0);
 /// The actor of a socket; empty if the socket is gone. *Lane*.
 [[nodiscard]] caf::actor actor_of(const socket& who);
 
+class entity;
+/// The actor of an entity, in its handler. It can be monitored, and ends when the entity stops or
+/// moves. An exit message stops the entity as if it were idle.
+[[nodiscard]] caf::actor actor_of(entity& self);
+
 /// A socket's disconnect reason as `down_msg` and `exit_msg` have it: category `sio`, and the
 /// number of the reason + 1 as code.
 [[nodiscard]] caf::error exit_reason_of(disconnect_reason reason);

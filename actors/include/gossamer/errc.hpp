@@ -26,6 +26,9 @@ enum class errc {
   unknown_message_type,  // one of the two programs has not registered the type
   message_too_large,     // more than 1 MiB
   link_full,             // too much waits for the node or the actor
+  // Calls to entities:
+  entity_unavailable,  // the call was not applied
+  outcome_unknown,     // it may have been applied, or may still be
 };
 
 [[nodiscard]] const boost::system::error_category& gossamer_category() noexcept;

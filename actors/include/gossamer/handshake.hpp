@@ -2,6 +2,7 @@
 #pragma once
 
 #include "gossamer/args.hpp"
+#include "gossamer/detail/data_types.hpp"
 #include "gossamer/engine_session.hpp"
 #include "gossamer/json_codec.hpp"
 #include "gossamer/session.hpp"
@@ -86,15 +87,6 @@ class admission {
   const void* type_ = nullptr;
 };
 
-namespace detail {
-/// One address for each type. It identifies typed data without RTTI.
-template <class T>
-[[nodiscard]] const void* type_key() {
-  static const char key = 0;
-  return &key;
-}
-}  // namespace detail
-
 /// The client passes.
 [[nodiscard]] inline admission admit() {
   return {nullptr, nullptr};
@@ -102,7 +94,7 @@ template <class T>
 /// The client passes, and `value` becomes `socket.data<T>()`.
 template <class T>
 [[nodiscard]] admission admit(T value) {
-  return {std::make_shared<std::decay_t<T>>(std::move(value)), detail::type_key<std::decay_t<T>>()};
+  return {std::make_shared<std::decay_t<T>>(std::move(value)), detail::data_key<std::decay_t<T>>()};
 }
 
 /// The client gets CONNECT_ERROR with this message.

@@ -454,6 +454,7 @@ class attachment {
 
 template <class T, class... Shared>
 attachment<T> nsp::attach(Shared... shared) {
+  detail::set_attached(detail::type_key<T>());
   detail::nsp_on_connection(ref_, [shared...](const detail::socket_ref& who) {
     const socket made_for(who);
     try {

@@ -114,7 +114,7 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
     auto held = detail::typed_data_of(ref_, detail::type_key<T>());
     if (held == nullptr) {
       held = std::make_shared<T>();
-      if (!detail::set_typed_data(ref_, held, detail::type_key<T>())) {
+      if (!detail::set_typed_data(ref_, held, detail::data_key<T>())) {
         static thread_local T unused;  // for sockets that are gone
         unused = T();
         return unused;
@@ -126,7 +126,7 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
   template <class T>
   void set_data(T value) const {
     (void)detail::set_typed_data(ref_, std::make_shared<T>(std::move(value)),
-                                 detail::type_key<T>());
+                                 detail::data_key<T>());
   }
 
   /// *Lane*. The T from `nsp.attach<T>()` or `set_data`. Null if there is none.

@@ -105,6 +105,12 @@ struct cluster_options {
   std::string on_gap = "notify";
   /// If true, nodes of releases before TLS links can join, for a rolling upgrade.
   bool legacy_links = true;
+  /// The longest time that a stop waits for other nodes to take its sessions and entities.
+  std::chrono::milliseconds handover_time{10'000};
+  /// For a node that starts beside the one that it replaces; `gossamer cluster` sets it. Other
+  /// nodes reach it at this address instead of `listen`. It shares its predecessor's name, and
+  /// opens `listen`, for nodes that join, and all its other addresses as soon as they are free.
+  std::string spare_listen{};
 
   friend bool operator==(const cluster_options&, const cluster_options&) = default;
 };

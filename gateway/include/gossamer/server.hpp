@@ -43,11 +43,17 @@ class Collectable;
 namespace gossamer {
 
 class cluster_handle;
+template <class State>
+struct entity_options;
+template <class State>
+class entity_type;
 namespace cluster {
 class port;
 }
 namespace detail {
 class delayed_call;
+struct entity_definition;
+class entity_host;
 class runtime_side;
 struct server_inside;
 
@@ -244,6 +250,16 @@ class server : public detail::nsp_wide<server> {
   /// is none. Also for a node without that option.
   [[nodiscard]] std::optional<std::string> assign_url() const;
 
+  /// The entities of this name: one actor with a State for each key in the cluster. They live on
+  /// the nodes that call this. Include <gossamer/entities.hpp>.
+  /// Errors: throws std::invalid_argument for a bad option or a name that is taken, and
+  /// std::logic_error once the server stops.
+  template <class State>
+  [[nodiscard]] entity_type<State> entities(std::string name, entity_options<State> how = {}) {
+    return entity_type<State>(
+        add_entities(entity_type<State>::define(std::move(name), std::move(how))));
+  }
+
   // -- operations ---------------------------------------------------------------------------------
 
   /// Serves `<prefix>/healthz` and `<prefix>/metrics` on the addresses for clients.
@@ -277,11 +293,11 @@ class server : public detail::nsp_wide<server> {
   /// of a process may run at the same time: a signal stops all of them. After `stop`, returns its
   /// report. For signals that come before this call, see `stop_signals`.
   stop_report run(stop_options how = {});
-  /// Refuses new clients and ends all sessions, then the actors, then the lanes. Later calls return
-  /// the first report. Sockets, namespaces, operators, acks, `next`s and rooms may outlive the
-  /// server: their operations return an error and do nothing.
-  /// Errors: throws std::logic_error in a handler or an actor, because it would wait for itself; so
-  /// do `run`, `listen` and `listen_ops`.
+  /// Refuses new clients, ends all sessions, hands them and the entities over to other nodes, and
+  /// ends the actors, then the lanes. Later calls return the first report. Sockets, namespaces,
+  /// operators, acks, `next`s and rooms may outlive the server: their operations return an error
+  /// and do nothing. Errors: throws std::logic_error in a handler or an actor, because it would
+  /// wait for itself; so do `run`, `listen` and `listen_ops`.
   stop_report stop(stop_options how = {});
 
   /// The actor system; see <gossamer/actors.hpp>. Errors: throws std::logic_error once the server
@@ -309,6 +325,7 @@ class server : public detail::nsp_wide<server> {
     co_return call->result.take();
   }
   [[nodiscard]] task<> run_blocking(std::function<void()> what);
+  [[nodiscard]] std::shared_ptr<detail::entity_host> add_entities(detail::entity_definition type);
   void wait_for_wake();
   std::shared_ptr<parts> parts_;
 };

@@ -1,0 +1,112 @@
+// One entity type of a server: runs `sharding` on the service lane, and gives each shard to a lane.
+//
+//     caller's lane ──> service lane ══> the owner's service lane ──> the shard's lane:
+//     entity_table
+//
+// Runs on: any thread, except where marked.
+// Owns: the tables. It lives until `clear`, and then as long as the application has a handle.
+#pragma once
+
+#include "actors/entities/entity_table.hpp"
+#include "runtime/cluster/port.hpp"
+#include "runtime/lanes/lane_group.hpp"
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <shared_mutex>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+namespace gossamer::detail {
+
+class entity_host final : public cluster::service,
+                          public entity_table::owner,
+                          private handover::sharding::host,
+                          private timer,
+                          public std::enable_shared_from_this<entity_host> {
+ public:
+  using blocking_runner = std::function<error_code(std::function<void()>)>;
+  using answer_handler = std::function<void(result<args>)>;
+
+  /// `nodes` may be null. Errors: throws std::invalid_argument for a bad name or option.
+  entity_host(entity_definition type, lane_group& lanes, std::shared_ptr<cluster::port> nodes,
+              blocking_runner run_blocking);
+  ~entity_host() override = default;
+  /// Call it once, before the rest.
+  void start();
+
+  void add_handler(std::string_view event, entity_handler handler);
+  /// `done` runs on the lane of the calling handler, or else on the first one.
+  void call(std::string key, bytes request, answer_handler done);
+
+  /// Gives the shards to nodes that stay.
+  void leave();
+  /// After `leave`. Refuses new calls once the shards have gone, and calls `done` on the service
+  /// lane when the open ones have ended.
+  void when_left(std::function<void()> done);
+  /// Refuses calls, stops the entities, and then calls `done` on some lane.
+  void close(std::function<void()> done);
+  /// Ends what is left, and destroys the handlers. Call it while the lanes run.
+  void clear();
+
+  [[nodiscard]] const entity_definition& definition() const override { return type_; }
+
+ private:
+  struct caller {
+    std::shared_ptr<lane> home;
+    answer_handler done;
+  };
+  /// Calls `step(now)` on the service lane.
+  template <class Step>
+  void on_service(Step step);
+  template <class Step>
+  void on_table(handover::shard_index shard, std::size_t cost_bytes, Step step);
+  static void answer(caller to, handover::call_status status, bytes values);
+
+  // Run on: the service lane.
+  void finish_turn();
+  void on_timer(time_point now) override;
+  void on_roster(const cluster::roster& now) override;
+  void on_message(const node_id& from, bytes message) override;
+  void on_lost(const node_id& who) override;
+  void send(const node_id& to, const handover::entity_message& message) override;
+  void execute(const handover::call_ticket& ticket, handover::shard_index shard,
+               handover::entity_call call) override;
+  void stop_shard(handover::shard_index shard) override;
+  void import(handover::shard_index shard, bytes moved) override;
+  void finished(std::uint64_t number, handover::call_status status, bytes values) override;
+  [[nodiscard]] std::uint64_t wall_microseconds() override;
+
+  // For the tables.
+  [[nodiscard]] std::shared_ptr<const entity_handler> handler(
+      std::string_view event) const override;
+  [[nodiscard]] error_code run_blocking(std::function<void()> what) override;
+  void executed(const handover::call_ticket& ticket, handover::call_status status,
+                bytes values) override;
+  void stopped(handover::shard_index shard, std::vector<bytes> parts) override;
+  void renew(handover::shard_index shard, std::uint64_t term) override;
+
+  const entity_definition type_;
+  const std::string service_name_;
+  const std::shared_ptr<lane> service_;
+  std::vector<std::shared_ptr<lane>> lanes_;
+  std::vector<std::unique_ptr<entity_table>> tables_;  // by lane
+  const blocking_runner run_blocking_;
+  std::atomic<bool> is_closed_{false};
+  std::atomic<bool> is_cleared_{false};
+
+  mutable std::shared_mutex mutex_;
+  std::map<std::string, std::shared_ptr<const entity_handler>, std::less<>> handlers_;
+
+  // Only on the service lane, once started.
+  std::shared_ptr<cluster::port> nodes_;
+  handover::sharding core_;
+  std::unordered_map<std::uint64_t, caller> callers_;
+  std::uint64_t last_call_ = 0;
+  std::function<void()> when_left_;
+};
+
+}  // namespace gossamer::detail

@@ -1,0 +1,68 @@
+// The entities of one type on one lane.
+//
+//     call ──> [load] ──> handlers of all waiting calls ──> [save] ──> answers ──> idle ──> [save]
+//
+// An entity keeps the fence that it was loaded with, also when it moves: the old node has stopped
+// it before, so the store sees one writer.
+//
+// Runs on: its lane.
+// Limits: `entities_max` in all lanes together. `sharding` bounds the calls that wait.
+#pragma once
+
+#include "gossamer/entities.hpp"
+#include "runtime/handover/sharding.hpp"
+#include "runtime/lanes/lane.hpp"
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+namespace gossamer::detail {
+
+/// An event and its arguments as `entity_call::request`, and an answer without an event.
+[[nodiscard]] bytes write_request(std::string_view event, const args& values);
+struct entity_request {
+  std::string event;
+  args values;
+};
+[[nodiscard]] std::optional<entity_request> read_request(const bytes& request);
+
+class entity_table {
+ public:
+  /// What the tables of a type share. Any thread.
+  class owner {
+   public:
+    virtual ~owner() = default;
+    [[nodiscard]] virtual const entity_definition& definition() const = 0;
+    /// Null if there is none.
+    [[nodiscard]] virtual std::shared_ptr<const entity_handler> handler(
+        std::string_view event) const = 0;
+    [[nodiscard]] virtual error_code run_blocking(std::function<void()> what) = 0;
+    // To `sharding`, in order.
+    virtual void executed(const handover::call_ticket& ticket, handover::call_status status,
+                          bytes answer) = 0;
+    virtual void stopped(handover::shard_index shard, std::vector<bytes> parts) = 0;
+    virtual void renew(handover::shard_index shard, std::uint64_t term) = 0;
+
+    std::atomic<std::size_t> entities{0};
+  };
+
+  virtual ~entity_table() = default;
+  virtual void execute(const handover::call_ticket& ticket, handover::shard_index shard,
+                       handover::entity_call call) = 0;
+  virtual void stop_shard(handover::shard_index shard) = 0;
+  /// Of two entities with one key, that with the higher fence stays.
+  virtual void import(handover::shard_index shard, const bytes& entities) = 0;
+  /// Stops all entities, which saves them, and then calls `done`.
+  virtual void close(std::function<void()> done) = 0;
+  /// Ends the entities that are left, without saving.
+  virtual void clear() = 0;
+};
+
+/// Each entity keeps `of`, which must own the table. Any thread.
+[[nodiscard]] std::unique_ptr<entity_table> make_entity_table(std::weak_ptr<entity_table::owner> of,
+                                                              std::shared_ptr<lane> home);
+
+}  // namespace gossamer::detail

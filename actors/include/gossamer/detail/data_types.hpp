@@ -1,0 +1,124 @@
+// The types of `socket.data<T>()`, by name, so that a session can take its data to another node.
+#pragma once
+
+#include "gossamer/json_codec.hpp"
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+namespace gossamer::detail {
+
+/// One address for each type. It identifies typed data without RTTI.
+template <class T>
+[[nodiscard]] const void* type_key() {
+  static const char key = 0;
+  return &key;
+}
+
+template <class T, class... Outer>
+constexpr bool survives_json();
+
+template <class T, class... Outer, template <class...> class List, class... Members>
+constexpr bool members_survive_json(List<Members...>) {
+  return (survives_json<std::remove_reference_t<decltype(std::declval<T&>().*Members::pointer)>, T,
+                        Outer...>() &&
+          ...);
+}
+
+/// The types that a standard type consists of.
+template <class T>
+struct json_parts {};
+template <class T>
+struct json_parts<std::optional<T>> : std::type_identity<std::tuple<T>> {};
+template <class... Ts>
+struct json_parts<std::variant<Ts...>> : std::type_identity<std::tuple<Ts...>> {};
+template <class... Ts>
+struct json_parts<std::tuple<Ts...>> : std::type_identity<std::tuple<Ts...>> {};
+template <class A, class B>
+struct json_parts<std::pair<A, B>> : std::type_identity<std::tuple<A, B>> {};
+template <class T, std::size_t N>
+struct json_parts<std::array<T, N>> : std::type_identity<std::tuple<T>> {};
+template <class Rep, class Period>
+struct json_parts<std::chrono::duration<Rep, Period>> : std::type_identity<std::tuple<Rep>> {};
+
+template <class T, class... Of>
+inline constexpr bool is_one_of = (std::is_same_v<T, Of> || ...);
+
+template <class... Outer, class... Parts>
+constexpr bool parts_survive_json(std::tuple<Parts...>*) {
+  return (survives_json<Parts, Outer...>() && ...);
+}
+
+/// True if gossamer's own codecs can write a T and read it again. Unlike `json_codec<T>`, it
+/// compiles for every type. `Outer` are the structs that contain the T.
+template <class T, class... Outer>
+constexpr bool survives_json() {
+  if constexpr (is_one_of<T, bool, std::string, bytes, std::vector<std::byte>, std::monostate,
+                          boost::json::value, boost::json::object, boost::json::array, Outer...> ||
+                socketio::json_integer<std::conditional_t<std::is_const_v<T>, void, T>> ||
+                is_one_of<T, float, double>) {
+    return true;
+  } else if constexpr (std::is_const_v<T> || !std::is_default_constructible_v<T> ||
+                       !std::is_move_assignable_v<T>) {
+    return false;
+  } else if constexpr (socketio::described_enum<T>) {
+    return requires {
+      json_codec<T>::uses_description;
+    };
+  } else if constexpr (socketio::described_struct<T>) {
+    if constexpr (std::is_aggregate_v<T> && requires { json_codec<T>::uses_description; }) {
+      return members_survive_json<T, Outer...>(socketio::members_of<T>());
+    }
+    return false;
+  } else if constexpr (requires { typename json_parts<T>::type; }) {
+    return parts_survive_json<Outer...>(static_cast<typename json_parts<T>::type*>(nullptr));
+  } else if constexpr (socketio::text_map<T>) {
+    return survives_json<typename T::mapped_type, Outer...>();
+  } else if constexpr (socketio::value_list<T>) {
+    return survives_json<typename T::value_type, Outer...>();
+  } else {
+    return false;
+  }
+}
+
+struct data_type {
+  const void* key = nullptr;
+  std::string_view signature;  // of a function, with the name of the type in it
+  // Null if the type cannot move. `read` returns null for text of another form.
+  std::string (*write)(const void* value, std::vector<bytes>& attachments) = nullptr;
+  std::shared_ptr<void> (*read)(std::string_view json, std::span<const bytes>) = nullptr;
+};
+/// Any thread, also before `main`. Returns true.
+bool add_data_type(const data_type& type);
+/// Objects of this type are made again for each connection, so they need not move. Any thread.
+void set_attached(const void* key);
+
+template <class T>
+[[nodiscard]] data_type describe_data() {
+  data_type made{type_key<T>(), __PRETTY_FUNCTION__};
+  if constexpr (survives_json<T>()) {
+    made.write = [](const void* value, std::vector<bytes>& attachments) {
+      return to_json(*static_cast<const T*>(value), &attachments);
+    };
+    made.read = [](std::string_view json, std::span<const bytes> more) -> std::shared_ptr<void> {
+      auto value = from_json<T>(json, more);
+      return value ? std::make_shared<T>(std::move(*value)) : nullptr;
+    };
+  }
+  return made;
+}
+template <class T>
+inline const bool is_data_type = add_data_type(describe_data<T>());
+
+/// `type_key` for data of a socket. The program knows the type from its start on, because a session
+/// may arrive before any client.
+template <class T>
+[[nodiscard]] const void* data_key() {
+  static_cast<void>(&is_data_type<T>);
+  return type_key<T>();
+}
+
+}  // namespace gossamer::detail

@@ -1,0 +1,94 @@
+// `owner_of` and `on_owner_change` of one server.
+//
+// A node gives a key up as soon as its view of the members says so. It takes a key only when the
+// others have given it up and their handlers have run; see view_agreement.hpp.
+//
+// Runs on: any thread, except where marked. Handlers and the work for each key run on the first
+// lane.
+#pragma once
+
+#include "gossamer/cluster.hpp"
+#include "runtime/cluster/port.hpp"
+#include "runtime/handover/view_agreement.hpp"
+#include "runtime/node/cluster_node.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace gossamer::detail {
+
+class key_owners final : public cluster::service, public std::enable_shared_from_this<key_owners> {
+ public:
+  /// Calls functions on the first lane, in order, or never if the server stops.
+  using caller = std::function<void(std::function<void()>)>;
+  using handler = std::function<void(const key_owner&)>;
+
+  /// Without `enter` this node owns all keys, with this fence.
+  key_owners(caller call, std::uint64_t fence);
+  /// No key has an owner until `update`. Call it before the rest.
+  void enter(const std::shared_ptr<cluster::port>& port);
+  /// Runs on: the service lane.
+  void update(const links::cluster_view& view, bool has_joined);
+  /// No key has an owner any more.
+  void end() { has_ended_ = true; }
+
+  [[nodiscard]] key_owner owner_of(const std::string& key) const;
+  void watch(std::string key, handler tell);
+  [[nodiscard]] bool is_watched() const { return is_watched_; }
+
+ private:
+  /// The nodes that may own keys. Of two boots with one name, the earlier one counts.
+  struct candidates {
+    std::vector<std::string> names;
+    std::vector<node_id> ids;
+    std::size_t self = ~std::size_t{0};  // its index, if it is among them
+    [[nodiscard]] std::size_t owner_of(const std::string& key) const;
+    bool operator==(const candidates&) const = default;
+  };
+  struct state {
+    candidates now;
+    bool is_agreed = false;
+    /// Until `now` is agreed: the views since the last agreed one, in all of which a key must be
+    /// this node's. Empty: none is.
+    std::vector<candidates> earlier{};
+    std::uint64_t fence = 0;
+    /// Epoch and refutations of this node, if it stays.
+    std::pair<std::uint64_t, std::uint64_t> life{};
+    /// Empty for a key that this node may not take yet.
+    [[nodiscard]] std::optional<key_owner> owner_of(const std::string& key) const;
+  };
+  struct watched_key {
+    std::string key;
+    handler tell;
+    key_owner last{};
+    std::pair<std::uint64_t, std::uint64_t> life{};
+  };
+
+  [[nodiscard]] static candidates candidates_in(const links::cluster_view& view);
+  static void compare(watched_key& of, const state& now);
+  [[nodiscard]] std::shared_ptr<const state> latest() const;
+  void publish(state next, std::uint64_t new_view);
+  void check_agreement();
+
+  void on_roster(const cluster::roster& now) override;
+  void on_message(const node_id& from, bytes message) override;
+  void on_lost(const node_id& who) override { agreement_.lost(who); }
+
+  const caller call_;
+  std::weak_ptr<cluster::port> port_;
+  std::atomic<bool> has_ended_{false};
+  std::atomic<bool> is_watched_{false};
+  handover::view_agreement agreement_;  // only on the service lane
+  std::vector<watched_key> keys_;       // only on the first lane
+
+  mutable std::mutex mutex_;  // also keeps the calls in the order of the states
+  std::shared_ptr<const state> latest_;
+};
+
+}  // namespace gossamer::detail
