@@ -1,11 +1,15 @@
 // Nodes that share a listening socket: each leaves connections to the others while it has more
 // clients than they have on average. Without that, the process that wakes first would get them all.
+// The counts of the others are late, so while clients arrive, all nodes may seem to have too many.
+// The wait grows with the excess, and the emptiest node then accepts first.
 //
 // Pure. Used by one thread at a time.
 #pragma once
 
 #include "runtime/base/time.hpp"
 
+#include <algorithm>
+#include <bit>
 #include <cstddef>
 #include <functional>
 
@@ -21,18 +25,19 @@ class fair_share {
  public:
   /// What other nodes report may be older, so counting more often would not help.
   static constexpr milliseconds count_interval{100};
+  static constexpr unsigned ticks_max = 8;
 
   explicit fair_share(std::function<client_counts()> count) : count_(std::move(count)) {}
-  /// Call it before each connection is accepted. False: take it.
-  [[nodiscard]] bool is_exceeded(time_point now) {
+  /// Call it before each connection is accepted. 0: take it.
+  [[nodiscard]] unsigned ticks_to_wait(time_point now) {
     if (now - counted_at_ >= count_interval) {
       last_ = count_();
       counted_at_ = now;
     }
     const std::size_t mean = last_.others == 0 ? last_.here : last_.elsewhere / last_.others;
-    if (last_.here > mean + mean / 50) return true;
-    ++last_.here;
-    return false;
+    const std::size_t excess = last_.here - std::min(last_.here, mean + mean / 50);
+    if (excess == 0) ++last_.here;
+    return std::min(ticks_max, static_cast<unsigned>(std::bit_width(excess)));
   }
 
  private:

@@ -45,7 +45,7 @@ result<bound_address> server::listen(listen_options where) {
   how.unix_mode = where.unix_mode;
   how.fd = where.fd;
   how.waits_if_in_use = !parts_->settings.cluster.spare_listen.empty();
-  how.lets_others_accept = [parts = parts_.get()] { return parts->lets_others_accept(); };
+  how.ticks_for_others = [parts = parts_.get()] { return parts->ticks_for_others(); };
   if (where.tls) {
     std::string why;
     auto context = http::fresh_tls_context::make(*where.tls, parts_->settings.log, &why);

@@ -54,7 +54,7 @@ struct server::parts {
   void add_engine(transport::engine_options how, session_acceptor& above);
   [[nodiscard]] ops::sources ops_sources();
   /// For a listening socket that other nodes have too. Runs on: the service lane.
-  [[nodiscard]] bool lets_others_accept() { return share_.is_exceeded(clock::now()); }
+  [[nodiscard]] unsigned ticks_for_others() { return share_.ticks_to_wait(clock::now()); }
   /// Returns when the other nodes know this one, after at most 7 s. Not on a lane.
   void await_others();
   void connect_redis();

@@ -12,8 +12,8 @@ die() {
 }
 
 # The columns of the inventory, one array for each.
-known="host address port nodes cluster-port ops-host ops-port role program flags"
-host=() address=() port=() nodes=() cluster_port=() ops_host=() ops_port=() role=() program=() flags=()
+known="host address port nodes cluster-port spare-port ops-host ops-port role program flags"
+host=() address=() port=() nodes=() cluster_port=() spare_port=() ops_host=() ops_port=() role=() program=() flags=()
 inventory=
 default_program=${GOSSAMER_PROGRAM:-}
 
@@ -21,7 +21,8 @@ default_program=${GOSSAMER_PROGRAM:-}
 add_host() {
   local place=$1 pair key value i=${#host[@]} other given=' '
   shift
-  host[i]='' address[i]='' port[i]=3000 nodes[i]=2 cluster_port[i]=7946 ops_host[i]=127.0.0.1 ops_port[i]=9464 role[i]=seed program[i]='' flags[i]=''
+  host[i]='' address[i]='' port[i]=3000 nodes[i]=2 cluster_port[i]=7946 spare_port[i]='' ops_host[i]=127.0.0.1 ops_port[i]=9464
+  role[i]=seed program[i]='' flags[i]=''
   for pair in "$@"; do
     key=${pair%%=*} value=${pair#*=}
     [[ $pair == *=* ]] || die "$place: '$pair': must be key=value, without blanks"
@@ -30,7 +31,7 @@ add_host() {
     given+="$key "
     case $key in
       nodes) [[ $value =~ ^[1-9][0-9]?$ && $value -le 64 ]] || die "$place: nodes=$value: must be a number from 1 to 64" ;;
-      port | cluster-port | ops-port)
+      port | cluster-port | spare-port | ops-port)
         [[ $value =~ ^[1-9][0-9]{0,4}$ && $value -le 65535 ]] || die "$place: $key=$value: must be a number from 1 to 65535" ;;
       role) [[ $value == seed || $value == node ]] || die "$place: role=$value: must be seed or node" ;;
     esac

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Replaces the nodes of a cluster one by one, so that clients always find one. Stops at the first that does not come back. The nodes
+# Replaces the nodes of a cluster host by host, so that clients always find one. Stops at the first that does not come back. The nodes
 # start with the program that is now on the disk, and with the flags of up.sh.
 #
 #   deploy/cluster/roll.sh [--inventory FILE]

@@ -31,6 +31,7 @@ for i in "${!host[@]}"; do
   read -ra more <<< "${flags[i]}"
   if said=$(on "$i" up "${program[i]:-$default_program}" "--name=$name" "--nodes=${nodes[i]}" "--port=${port[i]}" \
     "--cluster-host=${address[i]}" ${cluster_port[i]:+"--cluster-port=${cluster_port[i]}"} "--ops-host=${ops_host[i]}" ${ops_port[i]:+"--ops-port=${ops_port[i]}"} \
+    ${spare_port[i]:+"--spare-port=${spare_port[i]}"} \
     "${seeds[@]}" -- "${more[@]}"); then
     say "${host[i]}: $said"
     [[ $said == was* ]] || started+=("$i")

@@ -88,7 +88,7 @@ result<std::vector<bound_listener>> bind_listeners(server& owner, lane& home,
   if (where.fd) {
     std::vector<bound_listener> only(1);
     only.front().which = std::make_unique<listener>(owner, home, where.tls);
-    auto at = only.front().which->adopt(*where.fd, where.lets_others_accept);
+    auto at = only.front().which->adopt(*where.fd, where.ticks_for_others);
     if (!at) return at.error();
     only.front().at = std::move(*at);
     return only;
@@ -141,7 +141,7 @@ result<endpoint> listener::bind_now(const socket_address& address, const listen_
   return bound_endpoint(fd);
 }
 
-result<endpoint> listener::adopt(int fd, std::function<bool()> lets_others_accept) {
+result<endpoint> listener::adopt(int fd, std::function<unsigned()> ticks_for_others) {
   int listens = 0;
   socklen_t size = sizeof listens;
   if (::getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listens, &size) != 0) return last_error();
@@ -150,7 +150,7 @@ result<endpoint> listener::adopt(int fd, std::function<bool()> lets_others_accep
   if (::fcntl(fd, F_SETFL, flags | O_NONBLOCK) != 0) return last_error();
   if (::fcntl(fd, F_SETFD, FD_CLOEXEC) != 0) return last_error();
   bound_ = unique_fd(fd);
-  lets_others_accept_ = std::move(lets_others_accept);
+  ticks_for_others_ = std::move(ticks_for_others);
   return bound_endpoint(fd);
 }
 

@@ -36,7 +36,7 @@ class listener final : private acceptor::owner {
   [[nodiscard]] result<endpoint> bind(const socket_address& address, const listen_options& where);
   /// Takes over a socket that listens already, instead of bind(). Errors: it does not listen; then
   /// the caller keeps it.
-  [[nodiscard]] result<endpoint> adopt(int fd, std::function<bool()> lets_others_accept);
+  [[nodiscard]] result<endpoint> adopt(int fd, std::function<unsigned()> ticks_for_others);
   /// Starts to accept. Any thread.
   [[nodiscard]] result<void> start();
   /// Closes the port before it returns. Any thread but a lane.
@@ -45,8 +45,8 @@ class listener final : private acceptor::owner {
  private:
   void on_accepted(unique_fd connection, const socket_address& from) override;
   void on_exhausted() override;
-  [[nodiscard]] bool lets_others_accept() override {
-    return lets_others_accept_ && lets_others_accept_();
+  [[nodiscard]] unsigned ticks_for_others() override {
+    return ticks_for_others_ ? ticks_for_others_() : 0;
   }
   [[nodiscard]] result<endpoint> bind_now(const socket_address& address,
                                           const listen_options& where);
@@ -60,7 +60,7 @@ class listener final : private acceptor::owner {
   lane& home_;
   std::shared_ptr<tls_context> tls_;
   unique_fd bound_;  // until start()
-  std::function<bool()> lets_others_accept_;
+  std::function<unsigned()> ticks_for_others_;
   std::function<bool()> bind_again_;  // if the address was in use
   std::optional<retry_timer> attempts_;
   acceptor loop_;

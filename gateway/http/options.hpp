@@ -56,9 +56,9 @@ struct listen_options {
   /// A socket that listens already. The address, the port and `unix_mode` are then ignored. The
   /// server owns it once `listen` has succeeded.
   std::optional<int> fd;
-  /// With `fd`: true if another process that has this socket should accept the next connection.
+  /// With `fd`: see `acceptor::owner::ticks_for_others`.
   /// Runs on: the service lane.
-  std::function<bool()> lets_others_accept;
+  std::function<unsigned()> ticks_for_others;
   /// An address in use is no error: it is opened as soon as it is free.
   bool waits_if_in_use = false;
 };

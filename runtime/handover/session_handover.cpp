@@ -68,7 +68,7 @@ void session_handover::set_roster(const cluster::roster& now, time_point time) {
 
 void session_handover::lost(const node_id& who, time_point now) {
   each_erasable(fetches_, [&](auto at) {
-    if (at->second.unanswered.contains(who)) end_fetch(at->first, fetch_result::try_later);
+    if (at->second.unanswered.contains(who)) on(who, no_session{at->first, true}, now);
   });
   each_erasable(given_, [&](auto at) {
     if (at->second.peer == who) cancel_given(at, now);
@@ -156,8 +156,8 @@ void session_handover::on(const node_id& from, const find_session& m, time_point
   if (auto* const session = std::get_if<offered_session>(&found)) {
     return offer(from, m.taker_number, true, {m.claim.nsp, {std::move(*session)}}, now);
   }
-  const bool try_later =
-      std::get<fetch_result>(found) == fetch_result::try_later || now < last_given_ + step_time_max;
+  // A leaving node may have given it to one that has answered already.
+  const bool try_later = std::get<fetch_result>(found) == fetch_result::try_later || is_leaving_;
   host_.send(from, no_session{m.taker_number, try_later});
 }
 
@@ -189,7 +189,6 @@ void session_handover::commit_if_ready(transfers::iterator given, time_point now
   host_.send(one.peer, transfer_committed{*one.its_number, std::move(*states)});
   one.is_committed = true;
   one.until = now + transfer_time_max;
-  if (!one.is_asked_for) last_given_ = now;
 }
 
 void session_handover::cancel_given(transfers::iterator given, time_point now) {

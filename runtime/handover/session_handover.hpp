@@ -174,8 +174,7 @@ class session_handover {
   bool takes_ = true;
   bool is_leaving_ = false;
   bool is_exhausted_ = false;
-  std::optional<time_point> give_at_;          // after a failure
-  time_point last_given_ = time_point::min();  // unasked; a search may have missed both nodes
+  std::optional<time_point> give_at_;  // after a failure
   std::size_t batches_given_ = 0;
   std::set<std::pair<node_id, std::string>> refusals_;  // of namespaces
 };

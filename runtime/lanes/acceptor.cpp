@@ -63,11 +63,14 @@ void acceptor::unwatch() {
 void acceptor::on_ready(std::uint32_t) {
   const auto now = home_.now();
   const bool has_waited = std::exchange(has_waited_, false);
-  const bool shares = now >= alone_until_;
-  if (!has_waited && shares && owner_.lets_others_accept()) {
+  // While it does not wait for others, a longer wait than the last one still counts.
+  const unsigned ignored_ticks = now < alone_until_ ? ticks_ : 0;
+  if (const unsigned ticks = has_waited ? 0 : owner_.ticks_for_others(); ticks > ignored_ticks) {
+    ticks_ = ticks;
+    alone_until_ = now;
     has_waited_ = true;
     unwatch();
-    return home_.arm(*this, now + others_take);
+    return home_.arm(*this, now + others_take + (ticks - 1) * timer_wheel::tick);
   }
   const int most = has_waited ? allowance_ : batch_max;
   int accepted = 0;
@@ -75,7 +78,7 @@ void acceptor::on_ready(std::uint32_t) {
   while (more && accepted < most && watched_) {
     more = accept_one();
     accepted += more ? 1 : 0;
-    if (!has_waited && more && shares && owner_.lets_others_accept()) return;
+    if (!has_waited && more && owner_.ticks_for_others() > ignored_ticks) return;
   }
   if (has_waited) judge_others(accepted, more, now);
 }

@@ -29,9 +29,9 @@ class acceptor final : private pollable, private timer {
     virtual void on_accepted(unique_fd connection, const socket_address& from) = 0;
     /// Fds or memory are exhausted, and the acceptor rests.
     virtual void on_exhausted() = 0;
-    /// True if another process with the same socket should accept the next connection. If none has
-    /// done so by the lane's next timers, this one does.
-    [[nodiscard]] virtual bool lets_others_accept() { return false; }
+    /// Not 0 if another process with the same socket should accept the next connection. If none has
+    /// done so after so many ticks of the lane's timers, this one does.
+    [[nodiscard]] virtual unsigned ticks_for_others() { return 0; }
 
    protected:
     ~owner() = default;
@@ -66,6 +66,7 @@ class acceptor final : private pollable, private timer {
   bool watched_ = false;
   bool paused_ = false;
   bool has_waited_ = false;  // for others
+  unsigned ticks_ = 0;       // of the last wait for others
   static constexpr int allowance_first = 4;
   int allowance_ = allowance_first;  // connections to accept after that
   int left_to_this_ = 0;             // times in a row

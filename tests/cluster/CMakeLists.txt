@@ -1,7 +1,9 @@
 # Clusters of real programs.
-add_executable(held_node held_node.cpp)
-target_link_libraries(held_node PRIVATE gossamer_gateway)
-target_compile_options(held_node PRIVATE -Wall -Wextra)
+foreach(name held_node moving_node)
+  add_executable(${name} ${name}.cpp)
+  target_link_libraries(${name} PRIVATE gossamer_gateway)
+  target_compile_options(${name} PRIVATE -Wall -Wextra)
+endforeach()
 
 set(program GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)
 set(server SERVER_BIN=$<TARGET_FILE:conformance>)
@@ -17,6 +19,15 @@ gossamer_suite(cluster_balanced_traffic COMMAND ${traffic} order kill --balanced
 gossamer_suite(cluster_links COMMAND node links.mjs {filter} ENVIRONMENT ${server} ${program} LABEL cluster COST 200)
 gossamer_suite(cluster_vanished_host COMMAND node vanished_host.mjs {filter} ENVIRONMENT ${server} ${several_nodes})
 gossamer_suite(cluster_launch COMMAND node launch.mjs {filter} ENVIRONMENT ${program} ${examples} ${several_nodes})
+set(moving ${program} MOVING_NODE=$<TARGET_FILE:moving_node>)
+gossamer_suite(cluster_handover COMMAND node handover.mjs {filter} ENVIRONMENT ${moving} ${several_nodes})
+gossamer_long(handover COMMAND node handover.mjs round_robin roll kill rebalance --clients 3000 ENVIRONMENT ${moving})
+if(TARGET documents)
+  set(documents ${program} DOCUMENTS_BIN=$<TARGET_FILE:documents>)
+  gossamer_suite(cluster_documents COMMAND node documents.mjs {filter} ENVIRONMENT ${documents} ${several_nodes})
+else()
+  gossamer_skipped(cluster_documents "a library of examples/documents is missing")
+endif()
 
 gossamer_long(cluster_traffic COMMAND node traffic.mjs {filter} --nodes 3,5 --seed 1 --repeat 5 ENVIRONMENT ${server})
 gossamer_long(forwarded_traffic COMMAND ./run.sh forward relay --nodes 3,5 --seed 1 --repeat 5 ENVIRONMENT ${server} TIMEOUT 14400)

@@ -5,7 +5,7 @@
 // `--rate` is the number of new connections in a second, `--seconds` the time in which nodes are killed. A case asserts what clients
 // see, and never how fast.
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import http from 'node:http';
 import os from 'node:os';
@@ -14,95 +14,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { releases } from '../clients/lib/deps.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
+import { Fleet, environment, get, isAlive, patience_ms, program, until } from './lib/launcher.mjs';
 import { select } from './lib/select.mjs';
-
-const patience_ms = 120_000;
-const program = process.env.GOSSAMER_PROGRAM;
-
-async function until(holds, what) {
-  const end = Date.now() + patience_ms;
-  while (!await holds()) {
-    if (Date.now() > end) throw new Error(`not within ${patience_ms / 1000} s: ${typeof what === 'function' ? what() : what}`);
-    await sleep(20);
-  }
-}
-
-/** The answer to a GET on a connection of its own. */
-const get = (port, target) => new Promise((resolve, reject) => {
-  http.get({ port, host: '127.0.0.1', path: target, agent: false }, (answer) => {
-    let body = '';
-    answer.on('data', (part) => { body += part; });
-    answer.on('end', () => resolve({ status: answer.statusCode, body }));
-  }).on('error', reject);
-});
-
-const environment = (changes) => ({
-  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('GOSSAMER_'))), ...changes,
-});
-
-const isAlive = (pid) => {
-  try {
-    return !/^State:\s+Z/m.test(fs.readFileSync(`/proc/${pid}/status`, 'utf8'));
-  } catch {
-    return false;
-  }
-};
-
-/** `gossamer cluster`, in a folder of its own. */
-class Fleet {
-  static async start(count, flags = [], after = []) {
-    const fleet = new Fleet();
-    fleet.count = count;
-    fleet.port = await freePorts(1);
-    fleet.ops = await freePorts(count);
-    fleet.folder = fs.mkdtempSync(path.join(os.tmpdir(), 'gossamer-launch-'));
-    fleet.output = '';
-    fleet.child = spawn(program, [
-      'cluster', `--nodes=${count}`, '--host=127.0.0.1', `--port=${fleet.port}`, `--ops-port=${fleet.ops}`,
-      `--cluster-port=${await freePorts(count)}`, ...flags, '--', ...after,
-    ], { env: environment({ XDG_RUNTIME_DIR: fleet.folder }), stdio: ['ignore', 'pipe', 'pipe'] });
-    for (const stream of [fleet.child.stdout, fleet.child.stderr]) {
-      stream.on('data', (part) => { fleet.output = (fleet.output + part).slice(-200_000); });
-    }
-    fleet.ended = new Promise((resolve) => { fleet.child.once('exit', (code, signal) => resolve(code ?? signal)); });
-    fleet.has_ended = false;
-    fleet.ended.then(() => { fleet.has_ended = true; });
-    await fleet.says(`all ${count} nodes are up`);
-    return fleet;
-  }
-
-  async says(text, from = 0) {
-    await until(() => this.output.indexOf(text, from) >= 0 || this.has_ended, () => `"${text}"\n${this.output.slice(-5000)}`);
-    assert.ok(this.output.includes(text), `it has ended without "${text}"\n${this.output.slice(-5000)}`);
-  }
-
-  pids() {
-    const found = spawnSync('ps', ['-o', 'pid=', '--ppid', String(this.child.pid)], { encoding: 'utf8' }).stdout;
-    return found.trim().split(/\s+/).filter(Boolean).map(Number);
-  }
-
-  /** The readiness of each node; 0 without an answer. */
-  ready() {
-    return Promise.all(Array.from({ length: this.count }, (_, i) => get(this.ops + i, '/readyz').then(({ status }) => status, () => 0)));
-  }
-
-  async whole() {
-    await until(async () => (await this.ready()).every((status) => status === 200), () => `all ready\n${this.output.slice(-5000)}`);
-  }
-
-  async stop() {
-    this.child.kill('SIGTERM');
-    const code = await Promise.race([this.ended, sleep(patience_ms, 'late', { ref: false })]);
-    this.clean();
-    assert.equal(code, 0, this.output.slice(-5000));
-    assert.ok(!this.output.includes('clean=false'), this.output.slice(-5000));
-  }
-
-  clean() {
-    if (!this.has_ended) this.child.kill('SIGKILL');
-    fs.rmSync(this.folder, { recursive: true, force: true });
-  }
-}
 
 /** Official clients that return by themselves, as in a browser. */
 class Crowd {
@@ -171,7 +84,7 @@ function histogram(times) {
 const cases = {
   /** Nodes are replaced one by one. Nobody is refused, all clients return, and all nodes but one are always ready. */
   async roll({ nodes, clients, rate }) {
-    const fleet = await Fleet.start(nodes, ['--drain-time=3000']);
+    const fleet = await Fleet.start(nodes, ['--drain-time=3000', '--roll-in-place']);
     const crowd = new Crowd(fleet.port);
     try {
       await fleet.whole();

@@ -22,6 +22,7 @@ NOT_CALLED = {
     "cluster_handle::join": OUTSIDE,
     "server::system": "a reference that is good until the server stops",
     "nsp::single_lane": "before listen",
+    "server::entities": "before listen",
     "nsp::attach": "as nsp::on, which it calls",
     "nsp::ref": INNER, "nsp::core": INNER, "socket::ref": INNER,
 }

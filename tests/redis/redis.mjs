@@ -1,4 +1,5 @@
 // A redis-server for tests.
+import { Emitter } from '@socket.io/redis-emitter';
 import { createClient } from 'redis';
 import { spawn } from 'node:child_process';
 import net from 'node:net';
@@ -46,6 +47,8 @@ export class Redis {
       await listener.disconnect();
     }
   }
+
+  emitter() { return new Emitter(this.client); }
 
   /** How many servers hear requests of the main namespace. */
   async listeners(key = 'socket.io') {

@@ -74,6 +74,10 @@ TEST(ApiCluster, Options) {
   how.cluster.on_gap = "reconnect";             // closes clients that may have missed events
   how.cluster.legacy_links = false;             // only links with TLS
   // end
+  // example: cluster_options::handover_time, cluster_options::spare_listen
+  how.cluster.handover_time = 30s;
+  how.cluster.spare_listen = "";  // this node replaces none
+  // end
   how.cluster.join.clear();
   const server io(how);
   // example: cluster_options::secret
@@ -171,19 +175,28 @@ TEST(ApiCluster, Owners) {
   gossamer::server io(node_options("a"));
   ASSERT_TRUE(io.cluster().join());
   struct {
-    void write(std::uint64_t fence, const std::string&) {
-      if (fence >= highest) highest = fence;
+    std::string claim_and_read(std::uint64_t fence) {
+      highest = std::max(highest, fence);
+      return text;
+    }
+    void write(std::uint64_t fence, const std::string& next) {
+      if (fence >= highest) text = next;
     }
     std::uint64_t highest = 0;
+    std::string text;
   } store;
   std::ostringstream out;
   // example: cluster_handle::owner_of, key_owner::node, key_owner::here, key_owner::fence
   const gossamer::key_owner owner = io.cluster().owner_of("invoices");
-  if (owner.here) store.write(owner.fence, "invoice 7");  // refuses lower numbers than before
+  if (owner.here) {
+    const auto invoices = store.claim_and_read(owner.fence);  // raises the stored fence
+    store.write(owner.fence, invoices + "invoice 7");         // refuses a lower one
+  }
   out << owner.node;
   // end
   EXPECT_EQ(out.str(), "a");
   EXPECT_GT(store.highest, 0U);
+  EXPECT_EQ(store.text, "invoice 7");
   std::promise<void> starts_here;
   // example: cluster_handle::on_owner_change
   io.cluster().on_owner_change("cleaner", [&](const gossamer::key_owner& now) {

@@ -110,9 +110,10 @@ class cluster_handle {
 
   /// The node that looks after a key: the same on all nodes that know the same members. Use it to
   /// have one of something in the cluster. When nodes lose each other, each side has an owner. So a
-  /// store must refuse a `fence` that is lower than the highest it has seen for the key. It grows
-  /// while the owner stays, so ask for it before each write. Without a name until this node has
-  /// joined, and after it has left.
+  /// store must refuse a `fence` that is lower than the highest it has seen for the key, and a new
+  /// owner must raise that when it reads. It grows while the owner stays, so ask for it before each
+  /// write. Without a name until this node has joined, while it waits for the former owner to let
+  /// go, and after it has left.
   [[nodiscard]] key_owner owner_of(std::string_view key) const;
   /// Calls `handler(key_owner)` with the owner as soon as it is known, and for each later one. If
   /// others have suspected the owner of being dead, it gets an empty owner and then itself again.

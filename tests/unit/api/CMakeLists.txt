@@ -2,7 +2,7 @@
 set(examples ${PROJECT_SOURCE_DIR}/docs/api/examples)
 gossamer_test(api_examples_test
   ${examples}/acks.cpp ${examples}/actors.cpp ${examples}/attach.cpp ${examples}/broadcast.cpp
-  ${examples}/cluster.cpp
+  ${examples}/cluster.cpp ${examples}/entities.cpp
   ${examples}/engine_options.cpp ${examples}/events.cpp ${examples}/http.cpp ${examples}/listeners.cpp
   ${examples}/middleware.cpp ${examples}/namespace.cpp ${examples}/options.cpp
   ${examples}/parsers.cpp ${examples}/polling.cpp ${examples}/redis.cpp ${examples}/routers.cpp

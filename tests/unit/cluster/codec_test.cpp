@@ -39,7 +39,9 @@ std::vector<message> known_in(std::uint8_t version) {
   std::erase_if(all, [version](const message& m) {
     const bool is_new =
         std::holds_alternative<gap_marker>(m) || std::holds_alternative<forward_frames>(m);
-    return is_new && version < 3;
+    const bool is_of_services =
+        type_of(m) >= type_of(service_list{}) && type_of(m) < link_types_begin;
+    return (is_new && version < 3) || (is_of_services && version < version_services);
   });
   return all;
 }
@@ -84,14 +86,13 @@ std::map<int, std::string> read_golden(std::uint8_t version) {
 
 void write_golden(std::uint8_t version) {
   static const char* const names[] = {
-      "broadcast",       "broadcast_ack",  "ack_expect",     "ack_answer",
-      "ack_left",        "sockets_join",   "sockets_leave",  "sockets_disconnect",
-      "fetch_sockets",   "sockets_found",  "server_emit",    "server_emit_ack",
-      "server_answer",   "count_sockets",  "socket_count",   "refused",
-      "forward_request", "forward_answer", "forward_data",   "forward_credit",
-      "forward_close",   "carried",        "fetch_rooms",    "rooms_found",
-      "room_watched",    "gap_marker",     "forward_frames", "credit",
-      "heartbeat",       "directory_head"};
+      "broadcast",     "broadcast_ack",   "ack_expect",         "ack_answer",    "ack_left",
+      "sockets_join",  "sockets_leave",   "sockets_disconnect", "fetch_sockets", "sockets_found",
+      "server_emit",   "server_emit_ack", "server_answer",      "count_sockets", "socket_count",
+      "refused",       "forward_request", "forward_answer",     "forward_data",  "forward_credit",
+      "forward_close", "carried",         "fetch_rooms",        "rooms_found",   "room_watched",
+      "gap_marker",    "forward_frames",  "service_list",       "service_data",  "barrier_request",
+      "barrier",       "credit",          "heartbeat",          "directory_head"};
   std::ofstream out(path_of(version));
   for (const message& m : known_in(version)) {
     out << int{type_of(m)} << ' ' << names[m.index()] << ' ' << hex(record_of(m, version).view())

@@ -71,6 +71,10 @@ inline std::vector<message> one_of_each() {
           room_watched{"/chat", "lobby"},
           gap_marker{false},
           forward_frames{"/socket.io/", 4, {{5, bytes("frame")}, {4, {}}}, {{{1, 0}, {9, 10}}}},
+          service_list{true, {{"/s sessions", false}, {"/s entities doc", true}}},
+          service_data{"/s sessions", 9, 4, bytes("part")},
+          barrier_request{"/chat", {1, 2}, 3, 4},
+          barrier{"/chat", 5},
           credit{3, 100, 2, 1, 5000},
           heartbeat{3, 101, 6000, gap_cause::overflow},
           directory_head{77}};

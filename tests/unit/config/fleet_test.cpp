@@ -29,7 +29,9 @@ class fleet_of_three : public testing::Test {
   void take(const orders& what) {
     for (const order& one : what.todo) {
       constexpr std::array<const char*, 3> words{"start ", "terminate ", "kill "};
-      done.push_back(words.at(static_cast<std::size_t>(one.what)) + core.nodes()[one.node].name);
+      done.push_back(words.at(static_cast<std::size_t>(one.what)) +
+                     core.nodes()[one.process % 3].name + (one.process < 3 ? "" : "'") +
+                     (one.is_beside ? " beside" : ""));
     }
     for (const line& one : what.said) said += one.text + "\n";
     wake = what.wake;
@@ -329,6 +331,78 @@ std::string value_in(const std::vector<variable>& all, std::string_view name) {
     if (one.name == name) return one.value;
   }
   return "(none)";
+}
+
+/// Its second processes, 3 to 5, are written a', b' and c'.
+class fleet_with_spare_ports : public fleet_of_three {
+ protected:
+  fleet_with_spare_ports()
+      : fleet_of_three({.names = {"a", "b", "c"}, .watchdog = {}, .has_spare_ports = true}) {
+    begin();
+    take(core.roll(now));
+  }
+};
+using FleetWithSparePorts = fleet_with_spare_ports;
+
+TEST_F(FleetWithSparePorts, DrainsAllOldNodesWhenAllReplacementsSeeEachOther) {
+  EXPECT_THAT(orders_so_far(),
+              ElementsAre("start a' beside", "start b' beside", "start c' beside"));
+  ready(3, 6);
+  ready(4, 6);
+  ready(5, 5);
+  EXPECT_THAT(orders_so_far(), IsEmpty());
+  see(5, 6);
+  EXPECT_THAT(orders_so_far(), ElementsAre("terminate a", "terminate b", "terminate c"));
+  EXPECT_EQ(core.nodes()[1].process, 4U);
+  EXPECT_EQ(core.nodes()[1].restarts, 1U);
+  take(core.roll(now));
+  end(0);
+  end(1);
+  EXPECT_THAT(orders_so_far(), IsEmpty());
+  end(2);
+  EXPECT_THAT(orders_so_far(), ElementsAre("start a beside", "start b beside", "start c beside"));
+}
+
+TEST_F(FleetWithSparePorts, RestartsANewNodeAtItsOwnAddressOnceTheOldOneHasGone) {
+  for (std::size_t i = 3; i < 6; ++i) ready(i, 6);
+  end(0);
+  (void)orders_so_far();
+  end(3, killed);
+  end(4, killed);
+  pass(seconds(1));
+  EXPECT_THAT(orders_so_far(), ElementsAre("start a'", "start b' beside"));
+}
+
+TEST_F(FleetWithSparePorts, RollsInPlaceIfAReplacementCannotRun) {
+  (void)orders_so_far();
+  end(4, {1, 0});
+  EXPECT_THAT(orders_so_far(), ElementsAre("terminate a'", "terminate c'"));
+  end(3);
+  end(5);
+  EXPECT_THAT(orders_so_far(), ElementsAre("terminate a"));
+  end(0);
+  EXPECT_THAT(orders_so_far(), ElementsAre("start a"));
+  EXPECT_THAT(said, HasSubstr("the replacement of b has ended (exit code 1)"));
+}
+
+TEST_F(FleetWithSparePorts, KeepsTheOldNodesIfAReplacementIsNeverReady) {
+  (void)orders_so_far();
+  ready(3, 5);
+  ready(4, 5);
+  pass(seconds(61));
+  EXPECT_THAT(orders_so_far(), ElementsAre("terminate a'", "terminate b'", "terminate c'"));
+  for (std::size_t i = 3; i < 6; ++i) end(i);
+  EXPECT_THAT(said, HasSubstr("the roll stops: the replacement of c is starting"));
+  EXPECT_THAT(orders_so_far(), IsEmpty());
+  EXPECT_FALSE(core.is_rolling());
+}
+
+TEST_F(FleetWithSparePorts, EndsWhenBothProcessesOfEachNodeHave) {
+  take(core.stop(now));
+  for (std::size_t i = 0; i < 5; ++i) end(i);
+  EXPECT_EQ(exit_code, std::nullopt);
+  end(5);
+  EXPECT_EQ(exit_code, 0);
 }
 
 TEST(LaunchPlan, TwoClustersGetOtherPorts) {

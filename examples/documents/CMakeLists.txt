@@ -1,0 +1,8 @@
+find_package(SQLiteCpp QUIET)
+if(NOT SQLiteCpp_FOUND)
+  message(STATUS "gossamer: examples/documents is left out, because SQLiteCpp is missing (libsqlitecpp-dev)")
+  return()
+endif()
+add_executable(documents main.cpp)
+target_link_libraries(documents PRIVATE gossamer_gateway SQLiteCpp)
+target_compile_options(documents PRIVATE -Wall -Wextra -Wpedantic)

@@ -1,0 +1,79 @@
+// Documents that many people edit: each is an entity, on one node of the cluster at a time.
+#include "../common/serve.hpp"
+#include <SQLiteCpp/SQLiteCpp.h>
+#include <SQLiteCpp/VariadicBind.h>
+#include <gossamer/entities.hpp>
+#include <gossamer/server.hpp>
+
+struct document {
+  std::vector<std::string> lines;
+};
+BOOST_DESCRIBE_STRUCT(document, (), (lines))
+
+constexpr gossamer::event<std::size_t(std::string line)> append{"append"};
+constexpr gossamer::event<document()> show{"show"};
+
+// A statement on the connection of this thread.
+template <class... Values>
+SQLite::Statement sql(const char* text, const Values&... values) {
+  constexpr int busy_ms = 5000;
+  thread_local SQLite::Database db(std::getenv("DATABASE"),
+                                   SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE, busy_ms);
+  [[maybe_unused]] thread_local const int is_set = db.exec("PRAGMA synchronous = NORMAL");
+  SQLite::Statement made(db, text);
+  SQLite::bind(made, values...);
+  return made;
+}
+
+gossamer::entity_options<document> in_sqlite() {
+  sql("PRAGMA journal_mode = WAL").executeStep();
+  sql("CREATE TABLE IF NOT EXISTS documents (key TEXT PRIMARY KEY, fence, json)").exec();
+  // One statement claims the fence and reads, so no earlier owner can write in between.
+  const auto load = [](const std::string& key, std::int64_t fence) {
+    auto row = sql(R"(INSERT INTO documents VALUES (?1, ?2, '{"lines":[]}')
+        ON CONFLICT DO UPDATE SET fence = max(fence, ?2) RETURNING json)",
+                   key, fence);
+    std::string json;
+    while (row.executeStep()) json = row.getColumn(0).getString();  // its end commits
+    return gossamer::from_json<document>(json).value();
+  };
+  const auto save = [](const std::string& key, const document& state, std::int64_t fence) {
+    constexpr auto update = "UPDATE documents SET json = ?3 WHERE key = ?1 AND fence <= ?2";
+    return sql(update, key, fence, gossamer::to_json(state)).exec() == 1;
+  };
+  return {.load = load, .save = save};
+}
+
+int main() {
+  gossamer::options how;
+  how.connection_state_recovery.emplace();
+  auto where = examples::address();
+  gossamer::launched(how, where);
+  gossamer::server io(how);
+
+  const auto store = std::getenv("DATABASE") ? in_sqlite() : gossamer::entity_options<document>();
+  const auto documents = io.entities<document>("doc", store);
+  documents.on(show, [](const document& state) { return state; });
+  documents.on(append, [](document& state, std::string line) {
+    state.lines.push_back(std::move(line));
+    return state.lines.size();
+  });
+
+  using gossamer::outcome, gossamer::task;
+  io.on_connection([](gossamer::socket s) { s.emit("welcome"); });
+  io.on("open", [documents](gossamer::socket s, std::string key) -> task<outcome<document>> {
+    s.join("doc:" + key);
+    const auto found = co_await documents.call(key, show);
+    if (!found) co_return gossamer::failure(found.error());
+    co_return *found;
+  });
+  io.on("append",
+        [documents](gossamer::socket s, std::string key,
+                    std::string line) -> task<outcome<std::size_t>> {
+          const auto number = co_await documents.call(key, append, line);
+          if (!number) co_return gossamer::failure(number.error());
+          s.to("doc:" + key).emit("appended", key, *number, line);
+          co_return *number;
+        });
+  return examples::serve(io, where);
+}

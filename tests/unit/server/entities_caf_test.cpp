@@ -1,0 +1,304 @@
+// Entities of whole servers. tests/cluster/documents.mjs kills nodes, and the simulator cuts links.
+#include "tests/unit/server/loopback.hpp"
+#include "tests/unit/server/node_options.hpp"
+
+#include <caf/actor_system.hpp>
+#include <caf/send.hpp>
+#include <gmock/gmock.h>
+
+#include <atomic>
+#include <future>
+#include <gossamer/actors.hpp>
+#include <gossamer/cluster.hpp>
+#include <gossamer/entities.hpp>
+#include <map>
+#include <numeric>
+
+namespace gossamer::test {
+namespace entities_test {
+
+using namespace std::chrono_literals;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+struct tally {
+  std::vector<int> items;
+};
+BOOST_DESCRIBE_STRUCT(tally, (), (items))
+struct later_tally {
+  std::vector<int> items;
+  int required = 0;
+};
+BOOST_DESCRIBE_STRUCT(later_tally, (), (items, required))
+
+constexpr event<std::size_t(int)> add_item{"add"};
+constexpr event<std::vector<int>()> list_items{"list"};
+constexpr event<> end_it{"end"};
+
+template <class State = tally>
+entity_type<State> tallies_of(server& io, entity_options<State> how = {}) {
+  const auto all = io.entities<State>("tally", std::move(how));
+  all.on(add_item, [](State& state, int item) {
+    if (item < 0) throw std::runtime_error("negative");
+    state.items.push_back(item);
+    return state.items.size();
+  });
+  all.on(list_items, [](const State& state) { return state.items; });
+  all.on(end_it, [](State&, entity& self) { self.stop(); });
+  return all;
+}
+
+template <class T>
+std::future<T> begun(task<T> work) {
+  const auto done = std::make_shared<std::promise<T>>();
+  auto answer = done->get_future();
+  detail::start(
+      std::move(work), [done](T value) { done->set_value(std::move(value)); },
+      [done](const std::exception_ptr& thrown) { done->set_exception(thrown); });
+  return answer;
+}
+template <class T>
+T awaited(task<T> work) {
+  return begun(std::move(work)).get();
+}
+
+/// A store with fences, whose writes can fail or wait.
+struct fenced_store {
+  struct row {
+    tally state;
+    std::uint64_t fence = 0;
+  };
+  guarded<std::map<std::string, row>> rows;
+  std::atomic<int> loads{0}, saves{0};
+  std::atomic<bool> fails{false}, holds{false};
+
+  entity_options<tally> hooks() {
+    const auto load = [this](const std::string& key, std::uint64_t fence) {
+      ++loads;
+      if (fails) throw std::runtime_error("the store is down");
+      return rows.with([&](auto& all) {
+        all[key].fence = std::max(all[key].fence, fence);
+        return all[key].state;
+      });
+    };
+    const auto save = [this](const std::string& key, const tally& state, std::uint64_t fence) {
+      ++saves;
+      (void)eventually([this] { return !holds; });
+      if (fails) throw std::runtime_error("the store is down");
+      return rows.with([&](auto& all) {
+        if (all[key].fence <= fence) all[key].state = state;
+        return all[key].fence <= fence;
+      });
+    };
+    return {.load = load, .save = save};
+  }
+  std::vector<int> items(const std::string& key) {
+    return rows.with([&](auto& all) { return all[key].state.items; });
+  }
+};
+
+class entities_alone : public ::testing::Test {
+ protected:
+  /// The call after a failure may come before the new fence.
+  std::size_t add_soon(const entity_type<tally>& to, int item) {
+    result<std::size_t> size = errc::entity_unavailable;
+    (void)eventually([&] {
+      size = awaited(to.call("a", add_item, item));
+      return size.has_value() || size.error() != errc::entity_unavailable;
+    });
+    return size.value();
+  }
+  fenced_store store;
+  log_lines log;
+  server io{options{.lanes = 2, .log = log.make()}};
+};
+using EntitiesAlone = entities_alone;
+
+TEST_F(EntitiesAlone, HaveOneStateForEachKey) {
+  const auto tallies = tallies_of(io);
+  EXPECT_EQ(awaited(tallies.call("a", add_item, 5)).value(), 1U);
+  EXPECT_EQ(awaited(tallies.call("a", add_item, 6)).value(), 2U);
+  EXPECT_EQ(awaited(tallies.call("", add_item, 7)).value(), 1U);
+  EXPECT_EQ(tallies.count(), 2U);
+  EXPECT_TRUE(awaited(tallies.call("a", end_it)));
+  EXPECT_TRUE(awaited(tallies.call("a", list_items)).value().empty());
+}
+
+TEST_F(EntitiesAlone, SayWhyACallFailed) {
+  const auto tallies = tallies_of(io, {.entities_max = 1});
+  EXPECT_EQ(awaited(tallies.call("a", event<>{"other"})).error(), errc::not_supported);
+  EXPECT_EQ(awaited(tallies.call("a", event<std::string>{"add"}, "x")).error(),
+            errc::bad_arguments);
+  EXPECT_EQ(awaited(tallies.call("a", add_item, -1)).error(), errc::request_failed);
+  EXPECT_THAT(log.all(), HasSubstr("negative"));
+  EXPECT_EQ(awaited(tallies.call("b", add_item, 1)).error(), errc::lane_full);
+  EXPECT_TRUE(io.stop().clean);
+  EXPECT_EQ(awaited(tallies.call("a", add_item, 1)).error(), errc::server_stopped);
+  EXPECT_THROW((void)io.entities<tally>("late"), std::logic_error);
+}
+
+TEST_F(EntitiesAlone, RefuseBadOptions) {
+  (void)io.entities<tally>("taken");
+  EXPECT_THROW((void)io.entities<tally>("taken"), std::invalid_argument);
+  EXPECT_THROW((void)io.entities<tally>(""), std::invalid_argument);
+  EXPECT_THROW((void)io.entities<tally>("x", {.save = store.hooks().save}), std::invalid_argument);
+  EXPECT_THROW((void)io.entities<tally>("x", {.timeout = 0ms}), std::invalid_argument);
+  EXPECT_THROW((void)io.entities<tally>("x", {.calls_max = 0}), std::invalid_argument);
+}
+
+TEST_F(EntitiesAlone, AnswerAfterTheSaveAndSaveNothingForReaders) {
+  const auto tallies = tallies_of(io, store.hooks());
+  store.holds = true;
+  auto first = begun(tallies.call("a", add_item, 1));
+  ASSERT_TRUE(eventually([&] { return store.saves == 1; }));
+  auto second = begun(tallies.call("a", add_item, 2));
+  EXPECT_TRUE(awaited(tallies.call("b", list_items)));
+  EXPECT_EQ(first.wait_for(0s), std::future_status::timeout);
+  store.holds = false;
+  EXPECT_EQ(second.get().value(), 2U);
+  EXPECT_THAT(store.items("a"), ElementsAre(1, 2));
+  EXPECT_TRUE(awaited(tallies.call("a", list_items)));
+  EXPECT_EQ(store.saves, 2);
+}
+
+TEST_F(EntitiesAlone, StopWhenIdleAndAreLoadedAgain) {
+  auto how = store.hooks();
+  how.saves_before_answer = false;
+  how.idle_after = 10ms;
+  const auto tallies = tallies_of(io, how);
+  EXPECT_TRUE(awaited(tallies.call("a", add_item, 1)));
+  ASSERT_TRUE(eventually([&] { return tallies.count() == 0; }));
+  EXPECT_THAT(store.items("a"), ElementsAre(1));
+  EXPECT_EQ(awaited(tallies.call("a", add_item, 2)).value(), 2U);
+  EXPECT_EQ(store.loads, 2);
+}
+
+TEST_F(EntitiesAlone, KeepAnsweredCallsWhileTheStoreIsDownAndSaveThemAtTheStop) {
+  auto how = store.hooks();
+  how.saves_before_answer = false;
+  const auto tallies = tallies_of(io, how);
+  EXPECT_TRUE(awaited(tallies.call("a", add_item, 1)));
+  store.fails = true;
+  EXPECT_TRUE(awaited(tallies.call("a", end_it)));
+  EXPECT_THAT(log.wait_for("was not saved"), HasSubstr("the store is down"));
+  store.fails = false;
+  EXPECT_TRUE(io.stop().clean);
+  EXPECT_THAT(store.items("a"), ElementsAre(1));
+}
+
+TEST_F(EntitiesAlone, TellAFailedLoadFromAFailedSave) {
+  const auto tallies = tallies_of(io, store.hooks());
+  store.fails = true;
+  EXPECT_EQ(awaited(tallies.call("a", add_item, 1)).error(), errc::entity_unavailable);
+  store.fails = false;
+  EXPECT_EQ(awaited(tallies.call("a", add_item, 2)).value(), 1U);
+  const auto fence = store.rows.with([](auto& all) { return all["a"].fence; });
+  store.fails = true;
+  EXPECT_EQ(awaited(tallies.call("a", add_item, 3)).error(), errc::outcome_unknown);
+  store.fails = false;
+  EXPECT_EQ(add_soon(tallies, 4), 2U);
+  EXPECT_THAT(store.items("a"), ElementsAre(2, 4));
+  EXPECT_GT(store.rows.with([](auto& all) { return all["a"].fence; }), fence);
+}
+
+// Two servers without a cluster are the two sides of a partition.
+TEST_F(EntitiesAlone, CannotWriteAfterAnotherOwnerHasLoaded) {
+  const auto earlier = tallies_of(io, store.hooks());
+  EXPECT_TRUE(awaited(earlier.call("a", add_item, 1)));
+  server other(options{.lanes = 1});
+  const auto later = tallies_of(other, store.hooks());
+  EXPECT_TRUE(awaited(later.call("a", list_items)));
+  EXPECT_EQ(awaited(earlier.call("a", add_item, 2)).error(), errc::entity_unavailable);
+  EXPECT_TRUE(awaited(later.call("a", add_item, 3)));
+  EXPECT_EQ(add_soon(earlier, 4), 3U);
+  EXPECT_THAT(store.items("a"), ElementsAre(1, 3, 4));
+}
+
+TEST_F(EntitiesAlone, BoundTheirOpenCalls) {
+  auto how = store.hooks();
+  how.calls_max = 1;
+  const auto tallies = tallies_of(io, how);
+  store.holds = true;
+  auto open = begun(tallies.call("a", add_item, 1));
+  EXPECT_EQ(awaited(tallies.call("b", add_item, 2)).error(), errc::lane_full);
+  store.holds = false;
+  EXPECT_TRUE(open.get());
+}
+
+TEST_F(EntitiesAlone, AreActorsThatAnExitMessageStops) {
+  const auto tallies = tallies_of(io);
+  caf::actor found;
+  tallies.on(end_it, [&](tally&, entity& self) { found = actor_of(self); });
+  ASSERT_TRUE(awaited(tallies.call("a", end_it)));
+  caf::anon_send_exit(std::exchange(found, {}), caf::exit_reason::user_shutdown);
+  EXPECT_TRUE(eventually([&] { return tallies.count() == 0; }));
+}
+
+TEST(EntitiesOfNodes, KeepTheOrderOfCallsWhileTheyMove) {
+  constexpr int keys = 40;
+  server a(node_options("a"));
+  const auto tallies = tallies_of(a, {.timeout = 120s, .calls_max = 1'000'000});
+  ASSERT_TRUE(a.cluster().join());
+  std::atomic<bool> is_done{false};
+  int sent = 0;
+  std::jthread caller([&] {
+    while (!is_done) {
+      std::vector<std::future<result<std::size_t>>> open;
+      for (int i = 0; i < 5 * keys; ++i) {
+        open.push_back(begun(tallies.call(std::to_string(i % keys), add_item, sent + i / keys)));
+      }
+      sent += 5;
+      for (auto& one : open) EXPECT_TRUE(one.get());
+    }
+  });
+  for (const char* const name : {"b", "c"}) {
+    server other(node_options(name, a.cluster().self().address));
+    const auto theirs = tallies_of(other);
+    EXPECT_TRUE(other.cluster().join());
+    EXPECT_TRUE(eventually([&] { return theirs.count() > 0; }));
+  }
+  is_done = true;
+  caller.join();
+  std::vector<int> all(static_cast<std::size_t>(sent));
+  std::iota(all.begin(), all.end(), 0);
+  for (int i = 0; i < keys; ++i) {
+    EXPECT_EQ(awaited(tallies.call(std::to_string(i), list_items)).value(), all);
+  }
+}
+
+TEST(EntitiesOfNodes, KeepAStateThatALaterProgramCannotRead) {
+  log_lines log;
+  server a(node_options("a"));
+  const auto tallies = tallies_of(a);
+  ASSERT_TRUE(a.cluster().join());
+  constexpr int keys = 64;
+  for (int i = 0; i < keys; ++i) ASSERT_TRUE(awaited(tallies.call(std::to_string(i), add_item, i)));
+  {
+    auto how = node_options("b", a.cluster().self().address);
+    how.log = log.make();
+    server b(how);
+    const auto theirs = tallies_of<later_tally>(b);
+    ASSERT_TRUE(b.cluster().join());
+    ASSERT_TRUE(eventually([&, i = 0]() mutable {
+      const auto read = awaited(tallies.call(std::to_string(++i % keys), list_items));
+      return !read && read.error() == errc::entity_unavailable;
+    }));
+    EXPECT_THAT(log.wait_for("cannot read the state"), HasSubstr("required"));
+  }
+  for (int i = 0; i < keys; ++i) {
+    EXPECT_THAT(awaited(tallies.call(std::to_string(i), list_items)).value(), ElementsAre(i));
+  }
+}
+
+TEST(EntitiesOfNodes, LiveOnlyOnNodesThatHaveTheirType) {
+  server without(node_options("a"));
+  ASSERT_TRUE(without.cluster().join());
+  server with(node_options("b", without.cluster().self().address));
+  const auto tallies = tallies_of(with);
+  ASSERT_TRUE(with.cluster().join());
+  for (int i = 0; i < 32; ++i) EXPECT_TRUE(awaited(tallies.call(std::to_string(i), add_item, i)));
+  EXPECT_EQ(tallies.count(), 32U);
+}
+
+}  // namespace entities_test
+}  // namespace gossamer::test
