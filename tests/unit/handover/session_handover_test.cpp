@@ -1,0 +1,207 @@
+#include "runtime/handover/session_handover.hpp"
+
+#include "tests/unit/handover/fixture.hpp"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+namespace gossamer::handover {
+namespace {
+
+/// One node, whose host has one session or none, and writes down what it is told.
+class session_node : public ::testing::Test, public session_handover::host {
+ public:
+  using results = std::vector<fetch_result>;
+  using words = std::vector<std::string>;
+
+  session_node() { core.set_roster(roster_with({{there, service_state::present}}), t0); }
+
+  std::variant<offered_session, fetch_result> reserve(const session_claim&) override {
+    return offered_session{};
+  }
+  session_batch reserve_batch(std::size_t) override {
+    return std::exchange(is_unclaimed, false) ? batch : session_batch{};
+  }
+  void release(const session_batch&, bool for_good) override {
+    told.emplace_back(for_good ? "end" : "release");
+  }
+  std::optional<session_states> take(const session_batch&, const barrier_stamps&) override {
+    told.emplace_back("take");
+    return states;
+  }
+  fetch_result prepare(const session_batch&, bool) override {
+    told.emplace_back("prepare");
+    return fetch_result::arrived;
+  }
+  void install(const session_batch&, session_states, const barrier_stamps&) override {
+    told.emplace_back("install");
+  }
+  void discard(const session_batch&) override { told.emplace_back("discard"); }
+  void fetched(std::uint64_t, fetch_result how) override { ended.push_back(how); }
+  void send(const node_id&, const session_message& m) override { sent.push_back(m); }
+  void request_barrier(const node_id&, const cluster::barrier_request&) override {}
+  void send_barrier(const node_id&, const std::string&, std::uint64_t, std::uint64_t) override {}
+
+  template <class Kind>
+  Kind last() const {
+    return std::get<Kind>(sent.at(sent.size() - 1));
+  }
+  /// Fetches, and accepts an offer of `there`. Returns this node's number.
+  std::uint64_t begin_to_take() {
+    core.fetch({}, 1, t0);
+    core.receive(there, session_offer{last<find_session>().taker_number, 77, true, batch}, t0);
+    return last<offer_accepted>().taker_number;
+  }
+  /// Offers to `there`, which accepts with these origins. Returns this node's number.
+  std::uint64_t begin_to_give(std::vector<node_id> origins) {
+    core.receive(there, find_session{76, {}}, t0);
+    const auto number = last<session_offer>().giver_number;
+    core.receive(there, offer_accepted{number, 77, std::move(origins)}, t0);
+    return number;
+  }
+
+  session_handover core{*this, lane_index{0}, 1000};
+  session_batch batch{"/", {offered_session{}}};
+  std::optional<session_states> states = session_states{{}, {{}}};
+  bool is_unclaimed = true;
+  std::vector<session_message> sent;
+  results ended;
+  words told;
+};
+using SessionHandover = session_node;
+
+TEST_F(SessionHandover, AsksNobodyBesideAPeerWithoutBarriers) {
+  core.set_roster(
+      roster_with({{there, service_state::present}, {third, service_state::unsupported}}), t0);
+
+  core.fetch({}, 1, t0);
+  core.leave(t0);
+
+  EXPECT_EQ(ended, results{fetch_result::absent});
+  EXPECT_EQ(told, words{"end"});
+  EXPECT_TRUE(sent.empty());
+  EXPECT_TRUE(core.has_left());
+}
+
+TEST_F(SessionHandover, CallsASessionAbsentOnlyIfAllPeersAreKnown) {
+  for (const auto state : {service_state::unknown, service_state::absent}) {
+    core.set_roster(roster_with({{there, service_state::present}, {third, state}}), t0);
+    core.fetch({}, 1, t0);
+    core.receive(there, no_session{last<find_session>().taker_number, false}, t0);
+  }
+
+  EXPECT_EQ(ended, (results{fetch_result::try_later, fetch_result::absent}));
+}
+
+TEST_F(SessionHandover, EndsAnUnansweredFetchAndRefusesTheLateOffer) {
+  core.fetch({}, 1, t0);
+  const auto number = last<find_session>().taker_number;
+  const time_point due = t0 + session_handover::step_time_max;
+  ASSERT_EQ(core.wake(), due);
+
+  core.tick(due - milliseconds(1));
+  EXPECT_TRUE(ended.empty());
+  core.tick(due);
+  core.receive(there, session_offer{number, 77, true, batch}, due);
+
+  EXPECT_EQ(ended, results{fetch_result::try_later});
+  EXPECT_EQ(last<transfer_cancelled>(), (transfer_cancelled{77, true}));
+  EXPECT_TRUE(told.empty());
+}
+
+TEST_F(SessionHandover, RefusesFetchesBeyondItsLimit) {
+  for (std::size_t i = 0; i < session_handover::fetches_max; ++i) core.fetch({}, i, t0);
+  EXPECT_TRUE(ended.empty());
+
+  core.fetch({}, 0, t0);
+
+  EXPECT_EQ(ended, results{fetch_result::absent});
+  EXPECT_EQ(sent.size(), session_handover::fetches_max);
+}
+
+TEST_F(SessionHandover, DiscardsATransferWhoseGiverDiesBeforeTheCommit) {
+  begin_to_take();
+
+  core.set_roster(roster_with({}), t0);
+
+  EXPECT_EQ(told, (words{"prepare", "discard"}));
+  EXPECT_EQ(ended, results{fetch_result::try_later});
+  EXPECT_TRUE(core.is_idle());
+}
+
+TEST_F(SessionHandover, InstallsATransferWhoseGiverDiesAfterTheCommit) {
+  const auto number = begin_to_take();
+  core.barrier(here, number, 1, t0);
+  core.receive(there, transfer_committed{number, *states}, t0);
+  EXPECT_EQ(told, words{"prepare"});
+
+  core.set_roster(roster_with({}), t0);
+
+  EXPECT_EQ(told, (words{"prepare", "install"}));
+  EXPECT_EQ(ended, results{fetch_result::arrived});
+}
+
+TEST_F(SessionHandover, DiscardsATransferThatIsNeverCommitted) {
+  begin_to_take();
+
+  core.tick(core.wake());
+
+  EXPECT_EQ(told, (words{"prepare", "discard"}));
+  EXPECT_EQ(last<transfer_cancelled>(), (transfer_cancelled{77, true}));
+}
+
+TEST_F(SessionHandover, DiscardsACommitWithTooFewSessions) {
+  core.receive(there, transfer_committed{begin_to_take(), {}}, t0);
+
+  EXPECT_EQ(told, (words{"prepare", "discard"}));
+}
+
+TEST_F(SessionHandover, KeepsASessionIfTheTakerKnowsOtherOrigins) {
+  begin_to_give({here, there, third});
+
+  EXPECT_EQ(told, words{"release"});
+  EXPECT_EQ(last<transfer_cancelled>(), (transfer_cancelled{77, true}));
+}
+
+TEST_F(SessionHandover, KeepsASessionIfABarrierIsLate) {
+  core.barrier(here, begin_to_give({here, there}), 1, t0);
+
+  core.tick(t0 + session_handover::step_time_max);
+
+  EXPECT_EQ(told, words{"release"});
+  EXPECT_TRUE(core.is_idle());
+}
+
+TEST_F(SessionHandover, KeepsASessionWhileEventsMayBeMissing) {
+  states.reset();
+  const auto number = begin_to_give({here, there});
+
+  for (const node_id& origin : {here, there}) core.barrier(origin, number, 1, t0);
+
+  EXPECT_EQ(told, (words{"take", "release"}));
+}
+
+TEST_F(SessionHandover, DoesNotTakeBackACommittedSession) {
+  const auto number = begin_to_give({here, there});
+  for (const node_id& origin : {here, there}) core.barrier(origin, number, 1, t0);
+  ASSERT_EQ(last<transfer_committed>().number, 77U);
+
+  core.lost(there, t0);
+
+  EXPECT_EQ(told, words{"take"});
+  EXPECT_TRUE(core.is_idle());
+}
+
+TEST_F(SessionHandover, TakesNothingUnaskedWhenItStops) {
+  core.stop_taking();
+
+  core.receive(there, session_offer{0, 77, false, batch}, t0);
+
+  EXPECT_EQ(last<transfer_cancelled>(), (transfer_cancelled{77, false}));
+  EXPECT_TRUE(told.empty());
+}
+
+}  // namespace
+}  // namespace gossamer::handover

@@ -1,0 +1,191 @@
+#include "runtime/handover/sharding.hpp"
+
+#include "tests/unit/handover/fixture.hpp"
+
+#include <gtest/gtest.h>
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace gossamer::handover {
+namespace {
+
+/// One of two nodes, whose host writes down what it is told.
+class sharding_node : public ::testing::Test, public sharding::host {
+ public:
+  using statuses = std::map<std::uint64_t, call_status>;
+  static constexpr call_limits limits{.calls_max = 3, .bytes_max = 100, .timeout = seconds(5)};
+
+  sharding_node() { core.set_roster(roster_with({{there, service_state::present}}), t0); }
+
+  void send(const node_id&, const entity_message& m) override { sent.push_back(m); }
+  void execute(const call_ticket& ticket, shard_index, entity_call) override {
+    running.push_back(ticket);
+  }
+  void stop_shard(shard_index) override {}
+  void import(shard_index, bytes) override {}
+  void finished(std::uint64_t number, call_status status, bytes) override {
+    EXPECT_TRUE(ended.emplace(number, status).second);
+  }
+  std::uint64_t wall_microseconds() override { return 1000; }
+
+  /// A key of four bytes.
+  std::string key_of(const node_id& owner) const {
+    for (int i = 1000;; ++i) {
+      if (core.owners().owner_of(shard_of(std::to_string(i))) == owner) return std::to_string(i);
+    }
+  }
+  shard_claim claim() const { return all_of_kind<shard_claim>(sent).at(0); }
+  void serve_here() { core.receive(there, claim_answer{claim().round}, t0); }
+  void serve_there(std::uint64_t term) {
+    core.receive(there, shards_served{{{shard_of(key_of(there)), term}}}, t0);
+  }
+  void call(std::uint64_t number, std::size_t size_bytes = 4) {
+    core.call(number, key_of(there), bytes(std::string(size_bytes - 4, 'x')), t0);
+  }
+  void be_called(std::uint64_t number, std::size_t size_bytes = 4) {
+    const std::string key = key_of(here);
+    const bytes request(std::string(size_bytes - 4, 'x'));
+    core.receive(there, entity_call{number, core.owners().term_of(shard_of(key)), key, request},
+                 t0);
+  }
+  std::vector<std::uint64_t> numbers_sent() const {
+    std::vector<std::uint64_t> numbers;
+    for (const auto& one : all_of_kind<entity_call>(sent)) numbers.push_back(one.number);
+    return numbers;
+  }
+
+  sharding core{*this, limits};
+  std::vector<entity_message> sent;
+  std::vector<call_ticket> running;
+  statuses ended;
+};
+using Sharding = sharding_node;
+
+TEST_F(Sharding, RefusesCallsBeyondTheirNumberUntilOneEnds) {
+  serve_there(7);
+  for (std::uint64_t number = 1; number <= 4; ++number) call(number);
+  core.receive(there, entity_reply{1}, t0);
+  call(5);
+
+  EXPECT_EQ(ended, (statuses{{1, call_status::done}, {4, call_status::overloaded}}));
+  EXPECT_EQ(numbers_sent(), (std::vector<std::uint64_t>{1, 2, 3, 5}));
+}
+
+TEST_F(Sharding, RefusesCallsBeyondTheirBytesUntilOneEnds) {
+  serve_there(7);
+  call(1, 60);
+  call(2, 41);
+  call(3, 40);
+  core.receive(there, entity_reply{1}, t0);
+  call(4, 60);
+
+  EXPECT_EQ(ended, (statuses{{1, call_status::done}, {2, call_status::overloaded}}));
+}
+
+TEST_F(Sharding, RunsTwiceAsManyCallsAsItMakes) {
+  serve_here();
+  for (std::uint64_t number = 1; number <= 7; ++number) be_called(number);
+  ASSERT_EQ(running.size(), 6U);
+  core.executed(running[0], call_status::done, {}, t0);
+  be_called(8);
+
+  EXPECT_EQ(running.size(), 7U);
+  EXPECT_EQ(all_of_kind<entity_reply>(sent),
+            (std::vector<entity_reply>{{7, call_status::overloaded}, {1, call_status::done}}));
+}
+
+TEST_F(Sharding, RunsTwiceAsManyBytesAsItSends) {
+  serve_here();
+  be_called(1, 100);
+  be_called(2, 100);
+  be_called(3);
+
+  EXPECT_EQ(all_of_kind<entity_reply>(sent),
+            (std::vector<entity_reply>{{3, call_status::overloaded}}));
+}
+
+TEST_F(Sharding, SaysThatALateCallIsNotAppliedOnlyIfItWasNotSent) {
+  serve_there(7);
+  call(1);
+  core.call(2, key_of(here), {}, t0);
+
+  core.tick(t0 + limits.timeout - milliseconds(1));
+  EXPECT_TRUE(ended.empty());
+  core.tick(t0 + limits.timeout);
+
+  EXPECT_EQ(ended, (statuses{{1, call_status::unknown}, {2, call_status::unavailable}}));
+  EXPECT_EQ(numbers_sent(), std::vector<std::uint64_t>{1});
+}
+
+TEST_F(Sharding, DoesNotRepeatACallWhoseAnswerIsLost) {
+  serve_there(7);
+  call(1);
+
+  core.lost(there, t0);
+  serve_there(8);
+
+  EXPECT_EQ(ended, (statuses{{1, call_status::unknown}}));
+  EXPECT_EQ(numbers_sent(), std::vector<std::uint64_t>{1});
+}
+
+TEST_F(Sharding, RepeatsTheCallsOfAnEndedTermBeforeNewOnes) {
+  serve_there(7);
+  call(1);
+  serve_there(8);
+  call(2);
+
+  core.receive(there, entity_reply{1, call_status::wrong_term}, t0);
+
+  EXPECT_EQ(numbers_sent(), (std::vector<std::uint64_t>{1, 1, 2}));
+  EXPECT_TRUE(ended.empty());
+}
+
+TEST_F(Sharding, CountsAStatusOfALaterReleaseAsUnknown) {
+  serve_there(7);
+  call(1);
+
+  core.receive(there, entity_reply{1, static_cast<call_status>(200)}, t0);
+
+  EXPECT_EQ(ended, (statuses{{1, call_status::unknown}}));
+}
+
+TEST_F(Sharding, EndsAndRefusesCallsWhenItIsClosed) {
+  serve_here();
+  call(1);
+
+  core.close(t0);
+  call(2);
+  be_called(3);
+
+  EXPECT_EQ(ended, (statuses{{1, call_status::unavailable}, {2, call_status::unavailable}}));
+  EXPECT_EQ(all_of_kind<entity_reply>(sent),
+            (std::vector<entity_reply>{{3, call_status::wrong_term}}));
+}
+
+TEST_F(Sharding, PullsOnlySomeShardsAtOnce) {
+  core.receive(there, claim_answer{claim().round, 0, claim().shards}, t0);
+  const auto pulls = all_of_kind<shard_pull>(sent);
+  ASSERT_EQ(pulls.size(), shard_ownership::pulls_max);
+
+  core.receive(there, pull_end{pulls[0].shard, true}, t0);
+
+  EXPECT_EQ(all_of_kind<shard_pull>(sent).size(), shard_ownership::pulls_max + 1);
+  EXPECT_NE(core.owners().term_of(pulls[0].shard), 0U);
+  EXPECT_EQ(core.owners().term_of(pulls[1].shard), 0U);
+}
+
+TEST_F(Sharding, ServesAboveATermThatAStoreHasRefused) {
+  serve_here();
+  const shard_index shard = shard_of(key_of(here));
+
+  core.renew(shard, 5000, t0);
+  core.tick(core.wake());
+  core.receive(there, claim_answer{all_of_kind<shard_claim>(sent).back().round}, t0);
+
+  EXPECT_GT(core.owners().term_of(shard), 5000U);
+}
+
+}  // namespace
+}  // namespace gossamer::handover
