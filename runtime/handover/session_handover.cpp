@@ -146,7 +146,7 @@ void session_handover::on(const node_id& from, const no_session& m, time_point) 
   if (found == fetches_.end()) return;
   fetching& open = found->second;
   open.unanswered.erase(from);
-  open.try_later |= m.try_later;
+  open.try_later |= m.try_later || m.number < repeat_below_;
   if (!open.unanswered.empty()) return;
   end_fetch(m.number, open.try_later ? fetch_result::try_later : fetch_result::absent);
 }
@@ -268,6 +268,8 @@ void session_handover::on(const node_id& from, session_offer& m, time_point now)
   auto answer = fetch_result::absent;
   if (roster_.find(from) == nullptr || (m.is_asked_for && asked == fetches_.end())) {
     answer = fetch_result::try_later;
+    // The giver has reserved the session for this offer, so it denies it to a repeated search.
+    if (m.is_asked_for) repeat_below_ = next_number();
   } else if (m.is_asked_for || takes_) {
     answer = host_.prepare(m.batch, m.is_asked_for);
   }

@@ -168,6 +168,7 @@ class session_handover {
   std::uint64_t last_number_;
   cluster::roster roster_;
   std::map<std::uint64_t, fetching> fetches_;
+  std::uint64_t repeat_below_ = 0;  // fetches that were open when an offer came too late
   transfers given_;
   transfers taken_;
 

@@ -111,6 +111,23 @@ TEST_F(SessionHandover, EndsAnUnansweredFetchAndRefusesTheLateOffer) {
   EXPECT_TRUE(told.empty());
 }
 
+TEST_F(SessionHandover, RepeatsASearchThatTheOfferForAnEarlierOneHasBlocked) {
+  const auto search = [this] {
+    core.fetch({}, 1, t0);
+    return last<find_session>().taker_number;
+  };
+  const auto first = search();
+  core.lost(there, t0);
+  const auto second = search();
+
+  core.receive(there, session_offer{first, 77, true, batch}, t0);
+  core.receive(there, no_session{second, false}, t0);
+  core.receive(there, no_session{search(), false}, t0);
+
+  EXPECT_EQ(ended,
+            (results{fetch_result::try_later, fetch_result::try_later, fetch_result::absent}));
+}
+
 TEST_F(SessionHandover, RefusesFetchesBeyondItsLimit) {
   for (std::size_t i = 0; i < session_handover::fetches_max; ++i) core.fetch({}, i, t0);
   EXPECT_TRUE(ended.empty());
