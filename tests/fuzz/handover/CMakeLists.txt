@@ -1,0 +1,1 @@
+gossamer_fuzz(handover_fuzz handover_fuzz.cpp LIBS gossamer_handover)
