@@ -19,6 +19,7 @@ class session_node : public ::testing::Test, public session_handover::host {
   session_node() { core.set_roster(roster_with({{there, service_state::present}}), t0); }
 
   std::variant<offered_session, fetch_result> reserve(const session_claim&) override {
+    if (!has_session) return fetch_result::absent;
     return offered_session{};
   }
   session_batch reserve_batch(std::size_t) override {
@@ -65,6 +66,7 @@ class session_node : public ::testing::Test, public session_handover::host {
   session_handover core{*this, lane_index{0}, 1000};
   session_batch batch{"/", {offered_session{}}};
   std::optional<session_states> states = session_states{{}, {{}}};
+  bool has_session = true;
   bool is_unclaimed = true;
   std::vector<session_message> sent;
   results ended;
@@ -209,6 +211,19 @@ TEST_F(SessionHandover, DoesNotTakeBackACommittedSession) {
 
   EXPECT_EQ(told, words{"take"});
   EXPECT_TRUE(core.is_idle());
+}
+
+TEST_F(SessionHandover, SaysTryLaterForAWhileAfterItHasGivenSessionsUnasked) {
+  core.leave(t0);
+  const auto number = last<session_offer>().giver_number;
+  core.receive(there, offer_accepted{number, 77, {here, there}}, t0);
+  for (const node_id& origin : {here, there}) core.barrier(origin, number, 1, t0);
+  has_session = false;
+
+  core.receive(there, find_session{5, {}}, t0);
+  core.receive(there, find_session{6, {}}, t0 + session_handover::step_time_max);
+
+  EXPECT_EQ(all_of_kind<no_session>(sent), (std::vector<no_session>{{5, true}, {6, false}}));
 }
 
 TEST_F(SessionHandover, TakesNothingUnaskedWhenItStops) {

@@ -176,6 +176,27 @@ TEST_F(Sharding, PullsOnlySomeShardsAtOnce) {
   EXPECT_EQ(core.owners().term_of(pulls[1].shard), 0U);
 }
 
+TEST_F(Sharding, AnswersBusyForShardsThatItClaimsAndToANodeWithAnotherView) {
+  const shard_index claimed = shard_of(key_of(here));
+  const shard_index other = shard_of(key_of(there));
+
+  core.receive(there, shard_claim{1, claim().digest, {claimed, other}}, t0);
+  core.receive(there, shard_claim{2, claim().digest + 1, {other}}, t0);
+
+  const auto answers = all_of_kind<claim_answer>(sent);
+  EXPECT_EQ(answers.at(0).busy, std::vector<shard_index>{claimed});
+  EXPECT_EQ(answers.at(1).busy, std::vector<shard_index>{other});
+}
+
+TEST_F(Sharding, HasLeftOnlyWhenItsFarewellIsAnswered) {
+  core.leave(t0);
+  EXPECT_FALSE(core.has_left());
+
+  core.receive(there, farewell{true}, t0);
+
+  EXPECT_TRUE(core.has_left());
+}
+
 TEST_F(Sharding, ServesAboveATermThatAStoreHasRefused) {
   serve_here();
   const shard_index shard = shard_of(key_of(here));
