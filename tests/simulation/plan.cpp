@@ -14,7 +14,8 @@ constexpr std::array<std::string_view, fault_kinds> names{
     "isolation",   "halves",         "islands",       "datagrams blocked", "pause",
     "crash",       "restart",        "leave",         "clock step",        "slow",
     "full buffer", "junk",           "mass restart",  "reinstall",         "wrong clock",
-    "unwell",      "half-open link", "crossed links", "forgotten link",    "links blocked"};
+    "unwell",      "half-open link", "crossed links", "forgotten link",    "links blocked",
+    "roll"};
 
 /// Faults that a healthy protocol survives without declaring any node dead.
 constexpr std::array gentle_kinds{
@@ -41,7 +42,7 @@ std::int64_t wrong_clock_of(const fault& f) {
 fault draw_fault(random_source& random, const plan& p) {
   fault f;
   f.kind = p.gentle ? gentle_kinds[random.below(gentle_kinds.size())]
-                    : static_cast<fault_kind>(random.below(fault_kinds - link_fault_kinds));
+                    : static_cast<fault_kind>(random.below(fault_kinds - separate_fault_kinds));
   f.machine = static_cast<std::size_t>(random.below(p.machines));
   if (!p.faults.empty() && random.below(3) == 0) f.machine = p.faults.back().machine;
   f.other = (f.machine + 1 + static_cast<std::size_t>(random.below(p.machines - 1))) % p.machines;
@@ -79,6 +80,17 @@ void add_link_faults(plan& p, duration first) {
   if (p.links_only) p.faults.clear();
   add_link_faults(p, random, fault_kind::crossed_links, first, seconds(8));
   if (has_stalls) add_link_faults(p, random, fault_kind::links_blocked, first, seconds(12));
+}
+
+/// Often stalls one link for a moment, so that one node hears of a change later than the others.
+void stall_a_link(plan& p, random_source& random, duration change) {
+  if (random.below(3) == 0) return;
+  fault f{.kind = fault_kind::forgotten_link};
+  f.machine = static_cast<std::size_t>(random.below(p.machines));
+  f.other = (f.machine + 1 + static_cast<std::size_t>(random.below(p.machines - 1))) % p.machines;
+  f.begins = change + drawn(random, {}, milliseconds(20));
+  f.lasts = drawn(random, milliseconds(10), milliseconds(300));
+  p.faults.push_back(f);
 }
 
 std::vector<std::size_t> groups_of(const fault& f, std::size_t machines) {
@@ -149,6 +161,7 @@ void begin(const fault& f, world& w) {
     case fault_kind::pause: w.pause(f.machine, f.lasts); return;
     case fault_kind::crash:
     case fault_kind::restart: w.crash(f.machine); return;
+    case fault_kind::roll:
     case fault_kind::leave: w.leave(f.machine); return;
     case fault_kind::clock_step:
       set_clock(w, f.machine, f.step);
@@ -193,6 +206,7 @@ void end(const fault& f, world& w) {
     case fault_kind::full_buffer: w.limit_buffer(f.machine, world::socket_buffer_max); return;
     case fault_kind::leave:
     case fault_kind::crash: return;
+    case fault_kind::roll:
     case fault_kind::reinstall:
     case fault_kind::restart: w.boot(f.machine); return;
     case fault_kind::mass_restart: isolate(w, f.other, false); return;
@@ -279,6 +293,35 @@ plan draw_plan(std::uint64_t seed, std::size_t machines, double minutes) {
     p.faults_end = std::max(p.faults_end, p.faults.back().begins + p.faults.back().lasts);
   }
   for (fault& f : p.faults) f.lasts = std::min(f.lasts, p.faults_end - f.begins);
+  return p;
+}
+
+plan draw_roll(std::uint64_t seed, std::size_t machines, double minutes) {
+  seeded_random random(seed);
+  const duration first = seconds(4);
+  const auto lasts = std::chrono::duration<double>(minutes * 60);
+  plan p{.seed = seed, .machines = machines, .rolling = true, .faults = {}};
+  p.faults_end = first + std::chrono::duration_cast<duration>(lasts);
+  if (random.below(2) == 0) {
+    p.faults.push_back({.kind = fault_kind::delay,
+                        .begins = first,
+                        .lasts = p.faults_end - first,
+                        .amount = drawn(random, milliseconds(1), milliseconds(15))});
+  }
+  std::vector<duration> back_at(machines);
+  for (duration at = first; at + seconds(4) < p.faults_end;) {
+    const auto machine = static_cast<std::size_t>(random.below(machines));
+    const auto staying = std::ranges::count_if(back_at, [at](duration d) { return d <= at; });
+    if (back_at[machine] <= at && staying > 2) {
+      const duration down = drawn(random, seconds(3), seconds(4));
+      p.faults.push_back({fault_kind::roll, at, down, machine});
+      for (const duration change : {at, at + down}) stall_a_link(p, random, change);
+      back_at[machine] = at + down + seconds(1);
+    }
+    at += drawn(random, {}, random.below(3) == 0 ? milliseconds(30) : milliseconds(3000));
+  }
+  add_link_faults(p, random, fault_kind::crossed_links, first, milliseconds(200));
+  std::ranges::stable_sort(p.faults, {}, &fault::begins);
   return p;
 }
 

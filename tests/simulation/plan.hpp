@@ -37,10 +37,11 @@ enum class fault_kind : std::uint8_t {
   crossed_links,
   forgotten_link,
   links_blocked,
+  roll,  // an orderly leave, and a boot at its end
 };
-inline constexpr std::size_t fault_kinds = 25;
-/// The last kinds are faults of links. They are drawn separately.
-inline constexpr std::size_t link_fault_kinds = 4;
+inline constexpr std::size_t fault_kinds = 26;
+/// The last kinds, faults of links and rolls, are drawn separately.
+inline constexpr std::size_t separate_fault_kinds = 5;
 [[nodiscard]] std::string_view text_of(fault_kind kind);
 
 struct fault {
@@ -69,11 +70,16 @@ struct plan {
   bool gentle = false;
   /// Only faults of links, which must lose no message.
   bool links_only = false;
+  /// Only orderly leaves, joins, short delays and resets of links, which must lose nothing.
+  bool rolling = false;
   std::vector<fault> faults;
 };
 
 /// A plan for `machines` machines (0: a random number from 5 to 15) with faults for `minutes`.
 [[nodiscard]] plan draw_plan(std::uint64_t seed, std::size_t machines, double minutes);
+
+/// A rolling plan for at least three machines. Leaves may overlap, but two machines always stay.
+[[nodiscard]] plan draw_roll(std::uint64_t seed, std::size_t machines, double minutes);
 
 /// Schedules the faults in the world. At `faults_end` everything is healed, and each crashed
 /// machine boots again with a probability of 2/3, which the plan's seed decides.

@@ -49,7 +49,9 @@ outcome minimise(const plan& failing, const scenario_factory& make) {
 
 std::string report(const outcome& o) {
   std::string out = fmt::format("seed {} with {} machines{}\n", o.seed, o.planned.machines,
-                                o.planned.gentle ? ", gentle" : "");
+                                o.planned.gentle    ? ", gentle"
+                                : o.planned.rolling ? ", rolling"
+                                                    : "");
   for (const fault& f : o.planned.faults) out += "  " + f.text() + "\n";
   for (const std::string& v : o.violations) out += "violated: " + v + "\n";
   for (const std::string& line : o.transcript) out += "  " + line + "\n";

@@ -1,6 +1,7 @@
 // Runs a few seeds, and tests that runs are deterministic, that nodes exchange messages, and that
 // no check fails. The program runs thousands of seeds (fast/CMakeLists.txt).
 #include "tests/simulation/cluster_scenario.hpp"
+#include "tests/simulation/handover_scenario.hpp"
 #include "tests/simulation/membership_scenario.hpp"
 
 #include <gtest/gtest.h>
@@ -50,6 +51,39 @@ TEST(WholeNodes, ExchangeMessages) {
   counted.end(w);
   EXPECT_TRUE(counted.violations().empty());
   EXPECT_GT(counted.broadcasts_heard(), 300U);
+}
+
+/// Keeps the scenario, so that a test can read its totals.
+void run_with(scenario& counted, const plan& p) {
+  world w(p.seed, p.machines,
+          [&](environment& env, const boot_info& boot) { return counted.make(env, boot); });
+  counted.begin(w, p);
+  schedule(p, w);
+  w.run_for(p.faults_end + counted.settle_time());
+  counted.settled(w);
+  w.run_for(counted.calm_time());
+  counted.end(w);
+}
+
+TEST(Handover, MovesSessionsAndEntitiesInARollWithoutLoss) {
+  handover_scenario counted;
+  run_with(counted, draw_roll(3, 4, 0.2));
+  EXPECT_EQ(counted.violations(), std::vector<std::string>{});
+  EXPECT_GT(counted.sessions().fetched, 30U);
+  EXPECT_GT(counted.sessions().given, 10U);
+  EXPECT_GT(counted.sessions().raced, 3U);
+  EXPECT_GT(counted.sessions().replayed, 100U);
+  EXPECT_GT(counted.entities().kept, 200U);
+  EXPECT_GT(counted.entities().moved, 30U);
+  EXPECT_GT(counted.entities().large, 0U);
+}
+
+TEST(Handover, PassesEveryCheckUnderFaults) {
+  handover_scenario counted;
+  run_with(counted, draw_plan(1, 3, 0.1));
+  EXPECT_EQ(counted.violations(), std::vector<std::string>{});
+  EXPECT_GT(counted.sessions().fetched, 10U);
+  EXPECT_GT(counted.entities().done, 100U);
 }
 
 /// Four nodes with the default settings, whose links work.

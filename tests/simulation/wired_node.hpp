@@ -72,7 +72,8 @@ class wired_node : public node, protected links::node_core::driver {
 
   /// Call these before and after everything that the world asks of the node.
   void begin_turn(time_point now) { now_ = written_at_ = now; }
-  void settle() { core_.settle(now_); }
+  virtual void settle() { core_.settle(now_); }
+  [[nodiscard]] links::node_core& own_core() { return core_; }
 
   virtual void on_peer(const directory::notice& n) = 0;
   virtual void on_unreadable(error_code why) = 0;

@@ -39,15 +39,16 @@ inline bool fails_only_with(int defect, const plan& p, const scenario_factory& m
   return found && run(p, make, false).ok();
 }
 
-/// Tries each of the seeds 1 to 500 once, with this number of machines (0: 5 to 15) and this many
+/// Tries each of the seeds 1 to 500 once, with this number of machines (0: drawn) and this many
 /// minutes of faults.
 inline void expect_found(const planting& planted, const scenario_factory& make,
-                         std::size_t machines, double minutes) {
+                         std::size_t machines, double minutes,
+                         decltype(&draw_plan) draw = draw_plan) {
   const char* told = std::getenv("GOSSAMER_PLANTED_FROM");
   const std::uint64_t first = told == nullptr ? planted.found_by : std::strtoull(told, nullptr, 10);
   for (std::uint64_t tried = 0; tried < planted_seeds; ++tried) {
     const std::uint64_t seed = 1 + (first - 1 + tried) % planted_seeds;
-    if (!fails_only_with(planted.defect, draw_plan(seed, machines, minutes), make)) continue;
+    if (!fails_only_with(planted.defect, draw(seed, machines, minutes), make)) continue;
     std::printf("found by seed %d\n", static_cast<int>(seed));
     return;
   }

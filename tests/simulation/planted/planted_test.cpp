@@ -1,5 +1,6 @@
 // The simulator must find each planted defect within 500 seeds.
 #include "tests/simulation/cluster_scenario.hpp"
+#include "tests/simulation/handover_scenario.hpp"
 #include "tests/simulation/membership_scenario.hpp"
 #include "tests/simulation/planted/finding.hpp"
 
@@ -14,10 +15,17 @@ std::unique_ptr<scenario> whole_nodes() {
   return std::make_unique<cluster_scenario>();
 }
 
+std::unique_ptr<scenario> handing_over() {
+  return std::make_unique<handover_scenario>();
+}
+
 class PlantedDefect : public ::testing::TestWithParam<planting> {};
 
 // Runs with membership alone, because they are short.
 TEST_P(PlantedDefect, IsFoundWithin500Seeds) {
+  if (GetParam().defect > 300) {
+    return expect_found(GetParam(), handing_over, 0, 0.25, draw_handover_plan);
+  }
   const bool by_membership = GetParam().defect < 100;
   expect_found(GetParam(), by_membership ? membership : whole_nodes, 0, by_membership ? 1 : 0.5);
 }
@@ -48,6 +56,12 @@ INSTANTIATE_TEST_SUITE_P(Cluster, PlantedDefect,
                                            planting{210, 15}, planting{211, 1}, planting{212, 1},
                                            planting{213, 9}, planting{214, 1}, planting{215, 2},
                                            planting{219, 1}),
+                         name_of);
+
+INSTANTIATE_TEST_SUITE_P(Handover, PlantedDefect,
+                         ::testing::Values(planting{301, 3}, planting{302, 1}, planting{303, 1},
+                                           planting{304, 92}, planting{305, 1}, planting{306, 13},
+                                           planting{307, 1}, planting{308, 13}),
                          name_of);
 
 TEST(PlantedDefects, AreInactiveUntilEnabled) {

@@ -1,0 +1,78 @@
+// The calls to entities in a run, and who serves each shard, as only the simulator can know it.
+//
+// Calls have numbers from 1 for the whole run. The state of an entity is the list of its calls.
+#pragma once
+
+#include "runtime/handover/entity_codec.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace gossamer::simulation {
+
+class entity_ledger {
+ public:
+  using state = std::vector<std::uint64_t>;
+  struct totals {
+    std::uint64_t done = 0;   // calls
+    std::uint64_t kept = 0;   // calls that had to be in the final state
+    std::uint64_t moved = 0;  // entities
+    std::uint64_t large = 0;  // moved entities above one part of a service's message
+  };
+  using report = std::function<void(const std::string&)>;
+
+  explicit entity_ledger(report wrong) : wrong_(std::move(wrong)) {}
+
+  /// From now on each call must succeed, and no state may be lost.
+  void expect_no_loss() { may_lose_ = may_fail_ = false; }
+  /// From now on each call must succeed.
+  void expect_done() { may_fail_ = false; }
+  /// Clocks differ, so a term that no living node has heard of may be used again.
+  void distrust_clocks() { has_true_clocks_ = false; }
+  /// The calls so far may be missing from the final state.
+  void lose_state(const std::string& why);
+  /// Nodes work without knowing of each other, so a shard may have two servers from now on.
+  void split(const std::string& why);
+
+  [[nodiscard]] std::uint64_t called(std::uint64_t boot, const std::string& key);
+  /// `before` is the state of the entity that applies it.
+  void applied(std::uint64_t number, const state& before);
+  void finished(std::uint64_t number, handover::call_status status);
+  /// The node serves the shard in this term from now on; with 0 no longer.
+  void serves(handover::shard_index shard, std::size_t machine, std::uint64_t term);
+
+  /// `kept` has the calls in the states of all running nodes.
+  void audit_calm(const std::multiset<std::uint64_t>& kept);
+
+  totals counted;
+
+ private:
+  struct call {
+    std::uint64_t boot = 0;
+    std::string key;
+    bool is_applied = false;
+    std::optional<handover::call_status> status{};
+  };
+  void check_refusal(std::uint64_t number) const;
+
+  report wrong_;
+  bool may_lose_ = true;
+  bool may_fail_ = true;
+  bool has_true_clocks_ = true;
+  bool is_split_ = false;
+  std::vector<call> calls_{1};
+  std::size_t kept_from_ = 1;
+  std::map<std::pair<std::uint64_t, std::string>, std::uint64_t> last_applied_;
+  std::array<std::set<std::size_t>, handover::shard_count> servers_;
+  std::array<std::uint64_t, handover::shard_count> terms_{};
+};
+
+}  // namespace gossamer::simulation

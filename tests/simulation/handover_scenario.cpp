@@ -1,0 +1,260 @@
+#include "tests/simulation/handover_scenario.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <iterator>
+
+namespace gossamer::simulation {
+
+namespace {
+
+constexpr std::size_t clients_count = 24;
+constexpr std::size_t client_rooms_count = 12;
+constexpr std::size_t entity_keys_count = 40;
+/// The first nodes have found each other by then.
+constexpr duration load_begins = seconds(3);
+/// About as long as a transfer takes.
+constexpr duration burst_time = milliseconds(8);
+/// The load is heavier for so long after a change of members.
+constexpr duration busy_time = milliseconds(200);
+
+bool sets_a_clock(const fault& f) {
+  return f.kind == fault_kind::clock_step || f.kind == fault_kind::reinstall ||
+         f.kind == fault_kind::wrong_clock;
+}
+
+}  // namespace
+
+plan draw_handover_plan(std::uint64_t seed, std::size_t machines, double minutes) {
+  if (machines == 0) machines = 3 + static_cast<std::size_t>(seed / 10 % 4);
+  return (seed % 5 < 3 ? draw_roll : draw_plan)(seed, machines, minutes);
+}
+
+handover_scenario::handover_scenario()
+    : clients_([this](const std::string& what) { wrong(what); }),
+      calls_([this](const std::string& what) { wrong(what); }) {}
+
+void handover_scenario::begin(world& w, const plan& p) {
+  world_ = &w;
+  random_ = seeded_random(p.seed ^ 0x686fU);
+  is_rolling_ = p.rolling;
+  has_large_entity_ = p.seed % 7 == 3;
+  for (std::size_t i = 0; i < p.machines; ++i) {
+    options_.wired.membership.seeds.push_back(world::address_of(i));
+  }
+  if (random_.below(2) == 0) options_.wired.membership.greeting = milliseconds(500);
+  if (is_rolling_) {
+    clients_.expect_no_loss();
+    calls_.expect_no_loss();
+  } else {
+    if (random_.below(2) == 0) options_.calls = {.calls_max = 8, .timeout = milliseconds(500)};
+    if (random_.below(2) == 0) options_.wired.link.unreachable_after = seconds(6);
+  }
+  if (std::ranges::any_of(p.faults, sets_a_clock)) calls_.distrust_clocks();
+  load_until_ = w.now() + p.faults_end + seconds(is_rolling_ ? 1 : 10);
+  w.at(w.now() + load_begins, [this] { work(); });
+}
+
+std::unique_ptr<node> handover_scenario::make(environment& env, const boot_info& boot) {
+  handover_node::listener heard;
+  heard.member = [this](const auto& who, const auto& n) { heard_member(who, n); };
+  heard.link = [this](const auto& who, const auto& n) { heard_link(who, n); };
+  heard.serves = [this](const auto& who) { serves(who); };
+  heard.ends = [this](const auto& who) { ends(who); };
+  heard.wrong = [this](const auto& who, const std::string& what) {
+    wrong(fmt::format("n{} {}", who.boot().machine, what));
+  };
+  if (is_rolling_) options_.wired.membership.seeds = ready_seeds();
+  auto made = std::make_unique<handover_node>(env, boot, options_, world_->now(), clients_, calls_,
+                                              std::move(heard));
+  world_->persist_epoch(boot.machine, made->swim().self().epoch);
+  return made;
+}
+
+/// Two new nodes that find each other first are a cluster of their own for a while, which is a
+/// split. So the seeds are the nodes that take clients, or else the one that was first.
+std::vector<address> handover_scenario::ready_seeds() const {
+  std::vector<address> seeds;
+  for (const handover_node* who : all()) {
+    const bool is_first = who->boot().boot == 1 && !who->has_joined();
+    if (who->takes_clients() || is_first) seeds.push_back(who->boot().at);
+  }
+  return seeds;
+}
+
+void handover_scenario::wrong(const std::string& what) {
+  if (has_ended_) return;  // the world destroys its nodes
+  world_->trace("WRONG " + what);
+  violated(*world_, what);
+}
+
+handover_node* handover_scenario::running(std::size_t machine) const {
+  return static_cast<handover_node*>(world_->process(machine));
+}
+
+std::vector<handover_node*> handover_scenario::all() const {
+  std::vector<handover_node*> found;
+  for (std::size_t i = 0; i < world_->size(); ++i) {
+    if (handover_node* who = running(i)) found.push_back(who);
+  }
+  return found;
+}
+
+// -- the load -------------------------------------------------------------------------------------
+
+void handover_scenario::act(std::size_t machine, const action& what) {
+  world_->visit(machine, [&](node& n) { static_cast<handover_node&>(n).act(world_->now(), what); });
+}
+
+void handover_scenario::act_soon(duration at_most, action what) {
+  const auto after = random_.below(static_cast<std::uint64_t>(at_most.count()) + 1);
+  world_->at(world_->now() + duration(static_cast<duration::rep>(after)),
+             [this, what = std::move(what)] { act(random_.below(world_->size()), what); });
+}
+
+void handover_scenario::work() {
+  if (world_->now() >= load_until_) return;
+  const std::uint64_t pause_ms = world_->now() < changed_at_ + busy_time ? 8 : 100;
+  world_->at(world_->now() + milliseconds(1 + random_.below(pause_ms)), [this] { work(); });
+  const std::string room = fmt::format("r{}", random_.below(client_rooms_count));
+  broadcast(room, {});
+  const auto key = random_.below(entity_keys_count);
+  call(key == 0 && has_large_entity_ ? entity_load::large_key : fmt::format("k{}", key),
+       1 + random_.below(3));
+  if (clients_.clients().size() >= clients_count) return move_a_client();
+  act_soon({}, [room](handover_node& n) {
+    if (n.takes_clients()) n.sessions().connect(room);
+  });
+  if (!clients_.clients().empty()) move_a_client();
+}
+
+void handover_scenario::broadcast(const std::string& room, duration within) {
+  act_soon(within, [room](handover_node& n) {
+    if (n.is_open() && n.has_joined()) n.sessions().broadcast(room);
+  });
+}
+
+void handover_scenario::call(const std::string& key, std::size_t count) {
+  act_soon({}, [key, count](handover_node& n) {
+    for (std::size_t i = 0; i < count && n.entities().takes_calls(); ++i) n.entities().call(key);
+  });
+}
+
+void handover_scenario::move_a_client() {
+  const auto& clients = clients_.clients();
+  const auto drawn = static_cast<std::ptrdiff_t>(random_.below(clients.size()));
+  const auto [pid, one] = *std::next(clients.begin(), drawn);
+  if (one.claims_count != 0) return;
+  if (one.is_connected) {
+    return act(one.machine, [&pid = pid](handover_node& n) { n.sessions().disconnect(pid); });
+  }
+  come_back(pid);
+  if (random_.below(4) == 0) come_back(pid);
+  for (int i = 0; i < 5; ++i) broadcast(one.room, burst_time);
+}
+
+void handover_scenario::come_back(const session_id& pid) {
+  act_soon(milliseconds(2), [this, pid](handover_node& n) {
+    const auto found = clients_.clients().find(pid);
+    if (found == clients_.clients().end() || found->second.is_connected) return;
+    if (!n.takes_clients()) return;
+    world_->trace(fmt::format("{} comes to n{}", pid.text(), n.boot().machine));
+    n.sessions().claim(pid);
+  });
+}
+
+/// Also tells the nodes of machines that refuse connections, which the world's links do not.
+void handover_scenario::sample(world& w) {
+  for (std::size_t i = 0; i < w.size(); ++i) {
+    act(i, [&](handover_node& n) {
+      n.sessions().expire();
+      for (std::size_t other = 0; other < w.size(); ++other) {
+        if (!w.is_up(other) && w.net().connects(i, other)) n.refused(world::address_of(other));
+      }
+    });
+  }
+}
+
+// -- what the nodes say ---------------------------------------------------------------------------
+
+void handover_scenario::heard_member(const handover_node& who, const membership::notice& n) {
+  using kind = membership::notice_kind;
+  const std::size_t machine = who.boot().machine;
+  world_->trace(fmt::format("n{} says {} {}#{:04x}", machine, text_of(n.kind), n.about.name,
+                            n.about.id.low & 0xffffU));
+  if (n.kind == kind::up || n.about.leaving) changed_at_ = world_->now();
+  if (n.kind == kind::renewed) {
+    world_->persist_epoch(machine, n.about.epoch);
+    calls_.split("a node has a new id");
+  }
+  if (n.kind != kind::down && n.kind != kind::left && n.kind != kind::replaced) return;
+  for (const handover_node* other : all()) {
+    if (other->self() == n.about.id && other->is_open()) calls_.split("a node is taken for dead");
+  }
+}
+
+void handover_scenario::heard_link(const handover_node& who, const cluster::link_notice& n) {
+  using cluster::link_event;
+  world_->trace(fmt::format("n{} link to {:04x}: event {}, {}", who.boot().machine,
+                            n.peer.low & 0xffffU, static_cast<int>(n.what), text(n.cause)));
+  const bool is_lost = n.what == link_event::missed || n.what == link_event::discarded;
+  if (is_lost && !is_rolling_) calls_.lose_state("messages are lost");
+}
+
+/// A node cannot ask for the shards of one that membership has not shown it.
+void handover_scenario::serves(const handover_node& who) {
+  const cluster::roster& asked = who.entities().roster();
+  for (const handover_node* other : all()) {
+    const bool is_apart = other != &who && asked.find(other->self()) == nullptr;
+    if (is_apart && other->is_open() && other->entities().has_shards()) {
+      calls_.split(
+          fmt::format("n{} serves without n{}", who.boot().machine, other->boot().machine));
+    }
+  }
+}
+
+void handover_scenario::ends(const handover_node& who) {
+  if (is_rolling_) {
+    left_.insert(who.self());
+  } else {
+    calls_.lose_state("a node has ended");
+  }
+}
+
+// -- when faults and load are over ----------------------------------------------------------------
+
+void handover_scenario::settled(world&) {
+  const auto nodes = all();
+  if (nodes.empty()) return;
+  for (const auto& [pid, one] : std::map(clients_.clients())) {
+    if (one.is_connected || one.claims_count != 0) continue;
+    act(nodes[random_.below(nodes.size())]->boot().machine,
+        [&pid = pid](handover_node& n) { n.sessions().claim(pid); });
+  }
+  // A calm cluster answers each call, whatever it has been through.
+  calls_.expect_done();
+  for (const handover_node* who : nodes) {
+    for (std::size_t i = 0; i < 4; ++i) {
+      const auto key = fmt::format("k{}", random_.below(entity_keys_count));
+      act(who->boot().machine, [&](handover_node& n) { n.entities().call(key); });
+    }
+  }
+}
+
+void handover_scenario::end(world&) {
+  std::multiset<std::uint64_t> kept;
+  std::set<node_id> whole = left_;
+  for (const handover_node* who : all()) {
+    const std::size_t machine = who->boot().machine;
+    if (!who->is_idle()) wrong(fmt::format("n{} has open transfers or fetches", machine));
+    if (!who->entities().is_idle()) wrong(fmt::format("n{} has open calls or claims", machine));
+    who->entities().collect(kept);
+    whole.insert(who->self());
+  }
+  clients_.audit_calm([&](const node_id& origin) { return !whole.contains(origin); });
+  if (!all().empty()) calls_.audit_calm(kept);
+  if (is_rolling_ && (sessions().fetched == 0 || entities().kept == 0)) wrong("nothing has moved");
+  has_ended_ = true;
+}
+
+}  // namespace gossamer::simulation

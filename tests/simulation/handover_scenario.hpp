@@ -1,0 +1,86 @@
+// Nodes that hand over sessions and entities, under faults and a load: numbered broadcasts, clients
+// that go away and come back to one or two nodes, and calls to entities.
+//
+// At any time:
+// - a session is never on two nodes, and is recovered by at most one claim;
+// - a client gets the events of each origin without a gap, a duplicate or a change of order, until
+//   the node of its session reports a gap;
+// - no call is applied twice, none that was refused is applied, and the calls of one node to one
+//   entity are applied in order;
+// - no two nodes serve one shard, and its terms rise, until a running node is taken for dead or
+//   serves without knowing of another. Terms need not rise in plans that set clocks.
+// At the end: no fetch, transfer, call or claim is open. Each client has the last events of each
+// origin that has not died. Exactly one node serves each shard. A call that is done is in the final
+// state, unless a node crashed or lost messages after it began, or the cluster was split.
+// In a rolling plan none of these exceptions may occur: each client recovers, and each call is
+// done.
+#pragma once
+
+#include "tests/simulation/handover_node.hpp"
+#include "tests/simulation/scenario.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace gossamer::simulation {
+
+/// A rolling plan for three of five seeds, or else one with all faults. 0 machines: 3 to 6.
+[[nodiscard]] plan draw_handover_plan(std::uint64_t seed, std::size_t machines, double minutes);
+
+class handover_scenario final : public scenario {
+ public:
+  handover_scenario();
+
+  [[nodiscard]] std::unique_ptr<node> make(environment& env, const boot_info& boot) override;
+  void begin(world& w, const plan& p) override;
+  void introduce(world&) override {}
+  void sample(world& w) override;
+  [[nodiscard]] duration settle_time() const override { return seconds(is_rolling_ ? 4 : 45); }
+  void settled(world& w) override;
+  [[nodiscard]] duration calm_time() const override { return seconds(is_rolling_ ? 4 : 15); }
+  void end(world& w) override;
+
+  [[nodiscard]] const session_ledger::totals& sessions() const { return clients_.counted; }
+  [[nodiscard]] const entity_ledger::totals& entities() const { return calls_.counted; }
+
+ private:
+  using action = std::function<void(handover_node&)>;
+
+  [[nodiscard]] handover_node* running(std::size_t machine) const;
+  [[nodiscard]] std::vector<handover_node*> all() const;
+  [[nodiscard]] std::vector<address> ready_seeds() const;
+  void act(std::size_t machine, const action& what);
+  /// On a random machine, at a random time within `at_most`.
+  void act_soon(duration at_most, action what);
+
+  void work();
+  void broadcast(const std::string& room, duration within);
+  void call(const std::string& key, std::size_t count);
+  void move_a_client();
+  void come_back(const session_id& pid);
+
+  void heard_member(const handover_node& who, const membership::notice& n);
+  void heard_link(const handover_node& who, const cluster::link_notice& n);
+  void serves(const handover_node& who);
+  void ends(const handover_node& who);
+  void wrong(const std::string& what);
+
+  world* world_ = nullptr;
+  seeded_random random_{0};
+  handover_options options_;
+  time_point load_until_;
+  time_point changed_at_;
+  bool is_rolling_ = false;
+  bool has_large_entity_ = false;
+  bool has_ended_ = false;
+  session_ledger clients_;
+  entity_ledger calls_;
+  std::set<node_id> left_;  // in order, in a rolling plan
+};
+
+}  // namespace gossamer::simulation

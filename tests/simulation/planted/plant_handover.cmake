@@ -1,0 +1,28 @@
+# Plants defects into copies of the sources of runtime/handover, to test that the simulator finds them. Each is inactive
+# until `gossamer::planted_defect` has its number.
+#
+#   cmake -DFROM=<runtime/handover> -DTO=<folder> -P plant_handover.cmake
+cmake_minimum_required(VERSION 3.25)
+
+include(${CMAKE_CURRENT_LIST_DIR}/planting.cmake)
+
+# 301: a taker does not wait for barriers
+plant(session_handover.cpp "|| !taken->second.has_all_barriers())" "|| (!planted(301) && !taken->second.has_all_barriers()))")
+# 302: a giver waits only for its own barrier
+plant(session_handover.cpp "|| !one.has_all_barriers())"
+  "|| !(planted(302) ? one.stamps.contains(roster_.self) : one.has_all_barriers()))")
+# 303: a taker keeps the events before the barriers
+plant(session_handover.cpp "std::move(one.states), one.stamps)" "std::move(one.states), planted(303) ? barrier_stamps{} : one.stamps)")
+# 304: no node answers that a shard is busy
+plant(shard_ownership.cpp "if (m.digest != digest_ || shards_[i].is_busy())"
+  "if (!planted(304) && (m.digest != digest_ || shards_[i].is_busy()))")
+# 305: a new term ignores the terms of others
+plant(shard_ownership.cpp "      one.term = clock_;" "      one.term = planted(305) ? round_ : clock_;")
+# 306: a call without an answer is sent again
+plant(entity_calls.cpp "    freed.insert(one.shard);\n"
+  "    freed.insert(one.shard);
+    if (planted(306) && is_sent) host_.send(routes_[one.shard].used.node, entity_call{number, routes_[one.shard].used.term, one.key, one.request});\n")
+# 307: calls of a new term overtake those that will come back
+plant(entity_calls.cpp "if (!to.sent.empty() && to.used != to.served)" "if (!planted(307) && !to.sent.empty() && to.used != to.served)")
+# 308: a call that was sent ends as not applied
+plant(entity_calls.cpp "is_sent ? call_status::unknown" "is_sent && !planted(308) ? call_status::unknown")

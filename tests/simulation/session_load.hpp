@@ -1,0 +1,119 @@
+// The sessions of a simulated node: the production `session_handover` with a model of its host,
+// which follows actors/sending/recovery_nodes.hpp for one lane and one namespace.
+#pragma once
+
+#include "runtime/handover/session_handover.hpp"
+#include "runtime/node/service_hub.hpp"
+#include "tests/simulation/session_ledger.hpp"
+#include "tests/simulation/wired_node.hpp"
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace gossamer::simulation {
+
+class session_load final : public cluster::service, private handover::session_handover::host {
+ public:
+  static constexpr const char* name = "sessions";
+  /// A client waits so long for its session.
+  static constexpr duration claim_time_max = seconds(3);
+
+  session_load(wired_node& owner, links::service_hub& hub, session_ledger& clients);
+  ~session_load() override;
+
+  /// Does nothing while another client waits for the publication of its room.
+  void connect(const std::string& room);
+  void disconnect(const session_id& pid);
+  /// The client has come back to this node.
+  void claim(const session_id& pid);
+  void broadcast(const std::string& room);
+  /// Drops the sessions of clients that have given up.
+  void expire();
+  /// When no client waits any more, sends all away and gives their sessions to others.
+  void leave();
+  /// The service has ended, and with it the sessions that are left.
+  void close();
+
+  void heard(const node_id& from, const cluster::message& what);
+  /// Events may be lost, so no present session is whole.
+  void missed();
+  /// Does what is due, and what the core may not be told during its own calls.
+  void keep_up();
+  [[nodiscard]] time_point wake() const;
+
+  [[nodiscard]] bool has_left() const { return core_.has_left(); }
+  [[nodiscard]] bool is_idle() const;
+
+ private:
+  enum class stage : std::uint8_t { connected, away, reserved, prepared };
+  struct event {
+    node_id origin;
+    std::uint64_t number = 0;
+    std::uint64_t stamp = 0;
+  };
+  struct session {
+    std::string room;
+    stage is = stage::connected;
+    bool is_moving = false;  // unasked
+    bool is_whole = true;
+    std::vector<event> tail{};
+  };
+  struct waiting_client {
+    session_id pid;
+    time_point until;
+    time_point again_at = time_point::max();
+  };
+
+  void on_roster(const cluster::roster& now) override;
+  void on_message(const node_id& from, bytes message) override;
+  void on_lost(const node_id& who) override;
+
+  std::variant<handover::offered_session, handover::fetch_result> reserve(
+      const handover::session_claim& claim) override;
+  handover::session_batch reserve_batch(std::size_t count) override;
+  void release(const handover::session_batch& batch, bool for_good) override;
+  std::optional<handover::session_states> take(const handover::session_batch& batch,
+                                               const handover::barrier_stamps& stamps) override;
+  handover::fetch_result prepare(const handover::session_batch& batch, bool is_asked_for) override;
+  void install(const handover::session_batch& batch, handover::session_states states,
+               const handover::barrier_stamps& stamps) override;
+  void discard(const handover::session_batch& batch) override;
+  void fetched(std::uint64_t waiter, handover::fetch_result how) override;
+  void send(const node_id& to, const handover::session_message& message) override;
+  void request_barrier(const node_id& origin, const cluster::barrier_request& what) override;
+  void send_barrier(const node_id& to, const std::string& nsp, std::uint64_t its_number,
+                    std::uint64_t own_number) override;
+
+  void finish_connect();
+  void add(const session_id& pid, session made);
+  void drop(const session_id& pid);
+  void record(const node_id& origin, const std::string& room, std::uint64_t number);
+  [[nodiscard]] handover::offered_session offer(const session_id& pid, bool is_moving);
+  void try_claim(std::uint64_t waiter);
+  void end_claim(std::uint64_t waiter, session_ledger::claim_end how);
+  void send_clients_away();
+  void flush_interest();
+
+  wired_node& node_;
+  links::service_hub& hub_;
+  session_ledger& clients_;
+  handover::session_handover core_;
+  std::map<session_id, session> sessions_;
+  std::map<std::uint64_t, waiting_client> waiting_;
+  std::optional<std::pair<std::string, std::uint64_t>> joining_;  // a room, and its change
+  std::deque<std::function<void()>> later_;
+  std::uint64_t stamp_ = 0;
+  std::uint64_t last_waiter_ = 0;
+  std::size_t fetches_count_ = 0;
+  bool must_give_all_ = false;
+  bool is_closed_ = false;
+};
+
+}  // namespace gossamer::simulation
