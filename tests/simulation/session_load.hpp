@@ -22,8 +22,8 @@ namespace gossamer::simulation {
 class session_load final : public cluster::service, private handover::session_handover::host {
  public:
   static constexpr const char* name = "sessions";
-  /// A client waits so long for its session.
-  static constexpr duration claim_time_max = seconds(3);
+  /// A client waits so long for its session. Each reset stalls a simulated link for up to a second.
+  static constexpr duration claim_time_max = seconds(6);
 
   session_load(wired_node& owner, links::service_hub& hub, session_ledger& clients);
   ~session_load() override;
