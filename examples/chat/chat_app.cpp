@@ -38,12 +38,14 @@ bool said_too_much(std::deque<steady_clock::time_point>& times, steady_clock::ti
 
 }  // namespace
 
-// What is kept with a socket. Its lane's only.
+// What is kept with a socket. Its lane's only. The described members follow it to another node.
 struct chat_app::visitor {
   person me;  // without a name: has not said hello
   std::set<std::string> rooms;
+  std::int64_t version = 0;                              // of what the other nodes were told
   std::map<std::string, gossamer::pending_call> typing;  // room -> the call that ends it
   std::deque<steady_clock::time_point> messages;         // the last ones' times
+  BOOST_DESCRIBE_CLASS(visitor, (), (me, rooms, version), (), ())
 };
 
 chat_app::visitor& chat_app::state_of(const gossamer::socket& who) {
@@ -60,6 +62,9 @@ chat_app::chat_app(gossamer::server& io) : io_(io) {
   nsp.on("leave", [this](socket who, const args& given) { return leave(who, given); });
   nsp.on("message", [this](socket who, const args& given) { return say(who, given); });
   nsp.on("typing", [this](socket who, const args& given) { return typing(who, given); });
+  nsp.on_connection([this](socket who) {
+    if (who.recovered()) returned(who);
+  });
   nsp.on_disconnect([this](socket who, gossamer::disconnect_reason) { gone(who); });
   listen_to_nodes();
 }
@@ -177,12 +182,36 @@ void chat_app::gone(const socket& who) {
     all.forget_name(state.me);
     for (const auto& room : state.rooms) all.leave(state.me, room);
   });
-  tell_nodes({{state.me.id, ""}, {}, {}, {}});
+  visitor nobody{{state.me.id, ""}, {}, state.version++, {}, {}};
+  tell_nodes(nobody);
   for (const auto& room : state.rooms) {
     end_typing(who, room);
     who.to(members_of(room)).emit("person-left", room, state.me);
   }
   if (!state.rooms.empty()) rooms_changed();
+}
+
+// The socket has recovered, here or from another node. If its name has been taken, it starts anew.
+void chat_app::returned(const socket& who) {
+  auto& state = state_of(who);
+  if (state.me.name.empty()) return;
+  const auto wanted = std::exchange(state.rooms, {});
+  hall_.with([&](hall& all) {
+    all.forget_elsewhere(state.me.id);
+    if (!all.rename(state.me, "", {})) state.me.name.clear();
+    for (const auto& room : wanted) {
+      if (!state.me.name.empty() && all.join(state.me, room)) {
+        state.rooms.insert(room);
+      } else {
+        who.leave(members_of(room));
+      }
+    }
+  });
+  if (state.me.name.empty()) return (void)who.leave(everybody);
+  tell_nodes(state);
+  for (const auto& room : state.rooms)
+    who.to(members_of(room)).emit("person-joined", room, state.me);
+  rooms_changed();
 }
 
 void chat_app::type(const socket& who, const std::string& room) {
@@ -246,12 +275,13 @@ void chat_app::listen_to_nodes() {
 }
 
 /// Tells all of it, so that a lost message does no harm for long.
-void chat_app::tell_nodes(const visitor& now) {
+void chat_app::tell_nodes(visitor& now) {
   const std::vector<std::string> rooms(now.rooms.begin(), now.rooms.end());
   const auto self = io_.cluster().self();
   const auto told = hall_.with([&](hall& all) {
-    return all.record({.node = self.name, .who = now.me, .rooms = rooms, .node_id = self.id});
+    return all.record({self.name, now.me, rooms, now.version, self.id});
   });
+  now.version = told.version;
   io_.server_side_emit("person", told);
 }
 

@@ -41,6 +41,7 @@ class chat_app {
   outcome<message_answer> say(const socket& who, const args& given);
   outcome<plain_answer> typing(const socket& who, const args& given);
   void gone(const socket& who);
+  void returned(const socket& who);
 
   void type(const socket& who, const std::string& room);
   void end_typing(const socket& who, const std::string& room);
@@ -49,7 +50,7 @@ class chat_app {
 
   // Other nodes of a cluster.
   void listen_to_nodes();
-  void tell_nodes(const visitor& now);
+  void tell_nodes(visitor& now);
   void ask_nodes();
 
   gossamer::server& io_;

@@ -59,7 +59,7 @@ void hall::say(message& said) {
 
 presence hall::record(presence now) {
   auto& known = here_[now.who.id];
-  now.version = known.version + 1;
+  now.version = std::max(now.version, known.version) + 1;
   known = now;
   if (now.who.name.empty()) here_.erase(now.who.id);
   return now;
@@ -70,7 +70,14 @@ void hall::remove(const presence& one) {
   forget_name(one.who);
 }
 
+void hall::forget_elsewhere(const std::string& id) {
+  const auto known = elsewhere_.extract(id);
+  if (!known.empty()) remove(known.mapped());
+}
+
 void hall::place(const presence& now) {
+  const auto own = here_.find(now.who.id);
+  if (own != here_.end() && own->second.version >= now.version) return;
   auto& known = elsewhere_[now.who.id];
   if (known.version == now.version) known.node_id = now.node_id;  // it may have joined anew
   if (known.version >= now.version) return;

@@ -33,8 +33,10 @@ class hall {
   /// Remembers a message and gives it its id. The room exists.
   void say(message& said);
 
-  /// A person of this node has changed. Returns what to tell the others.
+  /// A person of this node has changed. Returns what to tell the others, with the next version.
   [[nodiscard]] presence record(presence now);
+  /// The person has come from another node to this one.
+  void forget_elsewhere(const std::string& id);
   /// A person on another node has this name and is in these rooms now. Ignores what is older than
   /// what is known.
   void place(const presence& now);
