@@ -10,7 +10,7 @@
 // A roll starts a replacement beside each node. When all are ready and see equally many members, it
 // ends the old nodes together, so that each client moves once, and to a new node. If a replacement
 // ends before that, its program may be unable to run beside its predecessor: the others end too,
-// and the roll is done in place.
+// and the roll is done in place. If it could not run in place either, the roll stops.
 //
 // A roll in place replaces the nodes one by one. It goes on when the last one is ready and all
 // nodes see equally many members. It stops at the first node that does not come back.
@@ -41,6 +41,9 @@ enum class phase : std::uint8_t { starting, up, leaving, waiting, given_up, ende
 
 /// How a process ended.
 struct ending {
+  static constexpr int bad_configuration = 2;
+  static constexpr int cannot_run = 127;
+
   int code = 0;
   int signal = 0;  // 0 if it exited by itself
 };
@@ -131,7 +134,7 @@ class supervision {
   };
 
   /// What `others_` are: replacements that start, or that were given up; or the old nodes.
-  enum class surge : std::uint8_t { none, starting, failed, timed_out, draining };
+  enum class surge : std::uint8_t { none, starting, failed, stopped, draining };
 
   [[nodiscard]] watched& process(std::size_t number);
   [[nodiscard]] bool is_other(const watched& which) const;

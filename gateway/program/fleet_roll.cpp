@@ -68,7 +68,11 @@ void supervision::end_others(surge next, time_point now) {
 }
 
 void supervision::other_ended(watched& which, bool was_told, const ending& how, time_point now) {
-  if (surge_ == surge::starting) {
+  const bool is_hopeless = how.code == ending::bad_configuration || how.code == ending::cannot_run;
+  if (surge_ == surge::starting && is_hopeless) {
+    stop_roll(fmt::format("the replacement of {} cannot start ({})", which.name, text(how)));
+    end_others(surge::stopped, now);
+  } else if (surge_ == surge::starting) {
     say(log_level::warn,
         fmt::format("the replacement of {} has ended ({}). Its program may be unable to run beside "
                     "the old one, so the roll is done in place",
@@ -88,7 +92,7 @@ void supervision::continue_surge(time_point now) {
       end_others(surge::draining, now);
     } else if (now >= roll_until_) {
       stop_roll("the replacement of " + why);
-      end_others(surge::timed_out, now);
+      end_others(surge::stopped, now);
     }
   }
   if (surge_ == surge::starting || std::ranges::any_of(others_, &watched::runs)) return;

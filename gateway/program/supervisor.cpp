@@ -27,7 +27,6 @@ namespace gossamer::fleet {
 namespace {
 
 constexpr int passed_fd = 3;  // sd_listen_fds(3)
-constexpr int cannot_run = 127;
 constexpr duration redraw_interval = seconds(1);
 // The last node first says itself where it listens.
 constexpr duration pause_before_whole = milliseconds(100);
@@ -206,7 +205,7 @@ void supervisor::carry_out(const orders& what) {
 void supervisor::start(std::size_t node) {
   if (start_process(node)) return;
   screen_.print(fmt::format("error: cannot start a process: {}", std::strerror(errno)));
-  carry_out(core_.ended(node, {cannot_run, 0}, clock::now()));  // it is tried again later
+  carry_out(core_.ended(node, {ending::cannot_run, 0}, clock::now()));  // it is tried again later
 }
 
 bool supervisor::start_process(std::size_t node) {
@@ -232,12 +231,12 @@ void supervisor::become(const process& node, int output, pid_t parent) const {
   const auto give_up = [](const char* what) {
     std::fprintf(stderr, "cannot start %s: %s\n", what, std::strerror(errno));
     std::fflush(stderr);
-    std::_Exit(cannot_run);
+    std::_Exit(ending::cannot_run);
   };
   // The terminal's Ctrl-C is for the supervisor alone, which then ends the nodes.
   (void)::setpgid(0, 0);
   (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (::getppid() != parent) std::_Exit(cannot_run);  // it has ended before the line above
+  if (::getppid() != parent) std::_Exit(ending::cannot_run);  // it has ended before the line above
   const auto set = watched_signals();
   sigprocmask(SIG_UNBLOCK, &set, nullptr);
   (void)std::signal(SIGPIPE, SIG_DFL);

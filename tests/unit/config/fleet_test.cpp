@@ -385,6 +385,17 @@ TEST_F(FleetWithSparePorts, RollsInPlaceIfAReplacementCannotRun) {
   EXPECT_THAT(said, HasSubstr("the replacement of b has ended (exit code 1)"));
 }
 
+TEST_F(FleetWithSparePorts, KeepsTheOldNodesIfTheConfigurationIsBad) {
+  (void)orders_so_far();
+  end(4, {ending::bad_configuration, 0});
+  EXPECT_THAT(orders_so_far(), ElementsAre("terminate a'", "terminate c'"));
+  end(3);
+  end(5, {ending::bad_configuration, 0});
+  EXPECT_THAT(said, HasSubstr("the roll stops: the replacement of b cannot start (exit code 2)"));
+  EXPECT_THAT(orders_so_far(), IsEmpty());
+  EXPECT_FALSE(core.is_rolling());
+}
+
 TEST_F(FleetWithSparePorts, KeepsTheOldNodesIfAReplacementIsNeverReady) {
   (void)orders_so_far();
   ready(3, 5);
@@ -473,7 +484,7 @@ TEST(LaunchPlan, MakesASecretOnceThatOthersCannotRead) {
 
 TEST(Screen, ShowsTheNodesInColumns) {
   const time_point now{std::chrono::hours(5)};
-  const std::vector<node> all{{"node1", phase::up, now - seconds(5), 0, 12, 4, 3},
+  const std::vector<node> all{{"node1", phase::up, now - seconds(5), 0, 0, 12, 4, 3},
                               {"node10", phase::given_up, now - std::chrono::hours(3), 9}};
   EXPECT_THAT(
       status_lines(all, std::vector{123, 0}, now),
