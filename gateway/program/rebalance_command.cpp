@@ -49,6 +49,10 @@ int run_rebalance(const rebalance_options& how,
                  "balancer know them, and is it without affinity?\n");
       return 1;
     }
+    if (round.what == verdict::away) {
+      fmt::print(stderr, "gossamer: the closed clients have not returned: do they reconnect?\n");
+      return 1;
+    }
     if (!round.to_close.empty() && !clients_in(post(to_json(round.to_close)))) return 1;
     std::this_thread::sleep_for(detail::shed_time + timer_wheel::tick);
   }

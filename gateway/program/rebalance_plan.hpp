@@ -18,17 +18,19 @@ class rebalance_plan {
  public:
   /// The rounds in which closed clients are back; socket.io-client waits up to 1.5 s.
   static constexpr std::size_t settling_rounds = 3;
+  /// The rounds after which they count as gone.
+  static constexpr std::size_t returning_rounds = 15;
 
   /// `rate`: clients in a round. `tolerance_percent`: of the mean, in both directions.
   rebalance_plan(std::size_t rate, std::size_t tolerance_percent)
       : rate_(rate), tolerance_percent_(tolerance_percent) {}
 
-  enum class verdict : std::uint8_t { goes_on, even, stuck };
+  enum class verdict : std::uint8_t { goes_on, even, stuck, away };
   struct round {
     verdict what = verdict::goes_on;
     detail::clients_by_node to_close{};
   };
-  /// `stuck`: the clients return to the nodes that they came from.
+  /// `stuck`: the clients return to the nodes that they came from. `away`: they do not return.
   [[nodiscard]] round next(const detail::clients_by_node& clients);
   [[nodiscard]] std::size_t closed() const { return closed_; }
 

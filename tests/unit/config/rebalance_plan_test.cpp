@@ -50,6 +50,17 @@ TEST(RebalancePlan, ClosesNobodyIfTheNodesAreEven) {
   EXPECT_EQ(plan.closed(), 0U);
 }
 
+TEST(RebalancePlan, WaitsForClosedClientsAndSaysIfTheyStayAway) {
+  rebalance_plan plan(100, 10);
+  EXPECT_EQ(plan.next({{"a", 60}, {"b", 0}}).to_close.at("a"), 30U);
+  for (std::size_t i = 1; i < rebalance_plan::returning_rounds; ++i) {
+    const auto round = plan.next({{"a", 30}, {"b", 0}});
+    EXPECT_EQ(round.what, verdict::goes_on);
+    EXPECT_TRUE(round.to_close.empty());
+  }
+  EXPECT_EQ(plan.next({{"a", 30}, {"b", 0}}).what, verdict::away);
+}
+
 TEST(RebalancePlan, GivesUpIfTheEmptyNodeGetsNobody) {
   seeded_random random(1);
   detail::clients_by_node clients{{"0", 500}, {"1", 500}, {"2", 0}};
