@@ -35,7 +35,7 @@ struct roster {
     bool operator==(const peer&) const = default;
   };
   node_id self;
-  bool has_joined = false;    // false while this node looks for others, or lacks its name
+  bool has_joined = false;    // false while it may not have found the cluster, or lacks its name
   std::vector<peer> peers{};  // by id
 
   /// Null if that node is not among them.

@@ -34,8 +34,9 @@ result<address> node_links::listen(const address& at) {
   return listener_->local();
 }
 
-void node_links::listen_when_free(const address& at) {
-  second_attempts_.emplace(home_, [this, at] {
+void node_links::listen_when_free(const address& at, std::function<bool()> may) {
+  second_attempts_.emplace(home_, [this, at, may = std::move(may)] {
+    if (!may()) return false;
     auto opened = link_listener::open(home_, at, *this);
     if (opened) second_listener_ = std::move(*opened);
     return second_listener_ != nullptr;

@@ -98,8 +98,8 @@ class node_links final : private link_listener::owner,
 
   /// Accepts links at this address. Returns the bound address.
   [[nodiscard]] result<membership::address> listen(const membership::address& at);
-  /// Also accepts at this address, once no other process does.
-  void listen_when_free(const membership::address& at);
+  /// Also accepts at this address, once `may` is true and no other process does.
+  void listen_when_free(const membership::address& at, std::function<bool()> may);
 
   void set_member(const membership::address& at, bool is_member);
   /// Opens a link if there is none.

@@ -124,7 +124,11 @@ void cluster_node::join() {
     touch().set_seeds(home_.now(), std::move(seeds));
   });
   pulse_.emplace(lanes_, settings_.lane_dead, [this](const auto& found) { on_lanes(found); });
-  if (settings_.predecessor) links_->listen_when_free(*settings_.predecessor);
+  if (const auto old = settings_.predecessor) {
+    // If the predecessor crashes, refused connections tell its peers that it is not just cut off.
+    links_->listen_when_free(
+        *old, [this, at = *old] { return has_joined(home_.now()) && !core_->living_at(at); });
+  }
   touch().start(home_.now());
 }
 
@@ -214,10 +218,17 @@ void cluster_node::on_timer(time_point now) {
   touch().tick(now, wall_microseconds(), all_read);
 }
 
+// Two new nodes may find each other first, and must not take themselves for the whole cluster.
 bool cluster_node::has_joined(time_point now) const {
+  constexpr std::chrono::microseconds seeds_answer_in = seconds(2);
   if (core_->swim().name_holder()) return false;
-  return !core_->swim().live().empty() || (settings_.join.empty() && !settings_.predecessor) ||
-         now - started_at_ >= node_core::search_max;
+  const duration age = now - started_at_;
+  if (age >= node_core::search_max || (settings_.join.empty() && !settings_.predecessor))
+    return true;
+  return std::ranges::any_of(core_->swim().live(), [&](const auto* m) {
+    return age >= seeds_answer_in ||
+           m->record.epoch + seeds_answer_in.count() <= wall_microseconds();
+  });
 }
 
 // What arrives may make the services send, and what the links confirm lets them send more.

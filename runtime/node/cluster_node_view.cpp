@@ -62,6 +62,8 @@ cluster_view cluster_node::view() const {
         return earlier.record.name == one.record.name && has_ended(one);
       });
   all.members.erase(replaced, all.members.end());
+  std::erase_if(all.members,
+                [&](const auto& one) { return one.record.name == self().name && has_ended(one); });
   member_view own{self(), membership::status::alive, started_at_};
   own.linked = true;
   all.members.insert(all.members.begin(), std::move(own));
