@@ -109,6 +109,7 @@ class lane_table final : public entity_table {
 
   void execute(const call_ticket& ticket, shard_index shard, handover::entity_call call) override {
     const auto type = owner_.lock();
+    if (type == nullptr) return;
     const bool is_full = type->entities >= type->definition().limits.entities_max &&
                          !shards_[shard].entities.contains(call.key);
     if (is_closing_ || is_full) {
@@ -320,7 +321,7 @@ entity_actor::held_answer entity_actor::run(const waiting_call& one) {
     is_unsaved_ = is_unsaved_ || handler->changes_state;
     return {one.ticket, call_status::done, write_request({}, *answer)};
   } catch (...) {
-    home().report_exception();
+    warn("has a handler that threw", request->event + ": " + text_of(std::current_exception()));
     is_unsaved_ = is_unsaved_ || handler->changes_state;
     return {one.ticket, call_status::failed, {}};
   }

@@ -141,6 +141,52 @@ template <class State>
   return made;
 }
 
+/// An answer between nodes: one value, or for an outcome whether it has one and then its parts.
+template <class Answer>
+struct entity_answer {
+  static args write(const Answer& given) { return make_args(given); }
+  static std::optional<Answer> read(const args& got, std::size_t at = 0) {
+    auto value = got.get<Answer>(at);
+    return value ? std::optional<Answer>(std::in_place, std::move(*value)) : std::nullopt;
+  }
+};
+template <class... Ts>
+struct entity_answer<values<Ts...>> {
+  static args write(const std::tuple<Ts...>& given) { return make_args(given); }
+  static std::optional<values<Ts...>> read(const args& got, std::size_t at = 0) {
+    auto all = entity_answer<std::tuple<Ts...>>::read(got, at);
+    if (!all) return std::nullopt;
+    return std::make_from_tuple<values<Ts...>>(std::move(*all));
+  }
+};
+template <class T>
+struct entity_answer<outcome<T>> {
+  static args write(const outcome<T>& given) {
+    if (!given) return make_args(false, given.error().code, given.error().message);
+    if constexpr (std::is_void_v<T>) {
+      return make_args(true);
+    } else {
+      return make_args(true, entity_answer<T>::write(*given));
+    }
+  }
+  static std::optional<outcome<T>> read(const args& got) {
+    const auto has_value = got.get<bool>(0);
+    if (has_value && *has_value) {
+      if constexpr (std::is_void_v<T>) {
+        return outcome<T>();
+      } else {
+        auto value = entity_answer<T>::read(got, 1);
+        if (!value) return std::nullopt;
+        return outcome<T>(boost::system::in_place_value, std::move(*value));
+      }
+    }
+    const auto code = got.get<std::string>(1);
+    const auto message = got.get<std::string>(2);
+    if (!code || !message) return std::nullopt;
+    return outcome<T>(boost::system::in_place_error, *code, *message);
+  }
+};
+
 /// Calls a handler with the arguments in `given`. Empty if they have other types.
 template <class Answer, class... Arguments, class Call, std::size_t... I>
 std::optional<args> apply_call(const Call& call, const args& given, std::index_sequence<I...>) {
@@ -151,8 +197,43 @@ std::optional<args> apply_call(const Call& call, const args& given, std::index_s
     return args();
   } else {
     const Answer answer = call(std::move(*std::get<I>(read))...);
-    return make_args(answer);
+    return entity_answer<Answer>::write(answer);
   }
+}
+
+template <class R, class C, class First, class... Rest>
+First first_parameter(R (C::*)(First, Rest...) const);
+template <class R, class First, class... Rest>
+First first_parameter(R (*)(First, Rest...));
+template <class F>
+auto first_parameter(const F&) -> decltype(first_parameter(&F::operator()));
+
+template <class Handler, class State, class... Arguments>
+concept entity_function = requires(const Handler& handler) {
+  requires std::is_lvalue_reference_v<decltype(first_parameter(handler))>;
+  requires std::is_invocable_v<const Handler&, State&, Arguments...> ||
+      std::is_invocable_v<const Handler&, State&, entity&, Arguments...>;
+};
+
+template <class Handler, class Answer>
+concept returns = std::is_convertible_v<typename signature<Handler>::result, Answer>;
+
+template <class State, class Answer, class... Arguments, class Handler>
+[[nodiscard]] entity_handler make_entity_handler(Handler handler) {
+  constexpr bool only_reads =
+      std::is_const_v<std::remove_reference_t<decltype(first_parameter(handler))>>;
+  return {!only_reads,
+          [handler = std::move(handler)](void* state, entity& self, const args& given) {
+            const auto call = [&](Arguments&&... each) -> decltype(auto) {
+              if constexpr (std::is_invocable_v<const Handler&, State&, entity&, Arguments...>) {
+                return handler(*static_cast<State*>(state), self, std::move(each)...);
+              } else {
+                return handler(*static_cast<State*>(state), std::move(each)...);
+              }
+            };
+            return apply_call<Answer, Arguments...>(call, given,
+                                                    std::index_sequence_for<Arguments...>());
+          }};
 }
 
 }  // namespace detail
@@ -169,29 +250,28 @@ class entity_type {
   /// Runs on: the entity's lane, one call after the other. Different entities run in parallel.
   template <class Answer, class... Arguments, class Handler>
   const entity_type& on(const typed_event<Answer, Arguments...>& contract, Handler handler) const {
-    using returned = typename detail::signature<Handler>::result;
-    constexpr bool takes_self = std::is_invocable_v<const Handler&, State&, entity&, Arguments...>;
-    static_assert(takes_self || std::is_invocable_v<const Handler&, State&, Arguments...>,
-                  "gossamer: an entity's handler takes its State&, optionally gossamer::entity&, "
-                  "and then the event's arguments; it is not mutable");
-    static_assert(!detail::is_task<returned>::value,
-                  "gossamer: an entity's handler is no coroutine");
-    constexpr bool only_reads =
-        std::is_invocable_v<const Handler&, const State&, Arguments...> ||
-        std::is_invocable_v<const Handler&, const State&, entity&, Arguments...>;
-    auto run = [handler = std::move(handler)](void* state, entity& self, const args& given) {
-      const auto call = [&](Arguments&&... values) -> decltype(auto) {
-        if constexpr (takes_self) {
-          return handler(*static_cast<State*>(state), self, std::move(values)...);
-        } else {
-          return handler(*static_cast<State*>(state), std::move(values)...);
-        }
-      };
-      return detail::apply_call<Answer, Arguments...>(call, given,
-                                                      std::index_sequence_for<Arguments...>());
-    };
-    detail::add_handler(*host_, contract.name, {!only_reads, std::move(run)});
+    if constexpr (!detail::entity_function<Handler, State, Arguments...>) {
+      static_assert(
+          detail::entity_function<Handler, State, Arguments...>,
+          "gossamer: an entity's handler takes its state by reference, optionally "
+          "gossamer::entity&, and then all of the event's arguments: no auto, no mutable");
+    } else if constexpr (!detail::returns<Handler, Answer>) {
+      static_assert(detail::returns<Handler, Answer>,
+                    "gossamer: an entity's handler returns the answer of its event, or nothing if "
+                    "that has none; it is no coroutine");
+    } else {
+      detail::add_handler(
+          *host_, contract.name,
+          detail::make_entity_handler<State, Answer, Arguments...>(std::move(handler)));
+    }
     return *this;
+  }
+
+  template <class Handler>
+  void on(std::string_view, Handler) const {
+    static_assert(std::is_void_v<Handler>,
+                  "gossamer: an entity's handler needs a typed event, such as "
+                  "gossamer::event<int(int)> add{\"add\"}");
   }
 
   /// Calls the entity with this key, wherever it is, and starts it if necessary. The call is sent
@@ -226,7 +306,7 @@ class entity_type {
     if constexpr (std::is_void_v<Answer>) {
       co_return result<void>();
     } else {
-      auto value = got->template get<Answer>(0);
+      auto value = detail::entity_answer<Answer>::read(*got);
       if (!value) co_return result<Answer>(in_place_error, make_error_code(errc::request_failed));
       co_return result<Answer>(boost::system::in_place_value, std::move(*value));
     }

@@ -137,6 +137,24 @@ TEST_F(EntitiesAlone, SayWhyACallFailed) {
   EXPECT_THROW((void)io.entities<tally>("late"), std::logic_error);
 }
 
+TEST_F(EntitiesAlone, AnswerWithFailuresAndSeveralValues) {
+  constexpr event<outcome<values<int, std::string>>(int)> take{"take"};
+  constexpr event<outcome<void>()> check{"check"};
+  const auto tallies = tallies_of(io);
+  tallies.on(take, [](const tally&, int count) -> outcome<values<int, std::string>> {
+    if (count > 1) return failure("too_many", "only one is left");
+    return values(count, std::string("taken"));
+  });
+  tallies.on(check, [](const tally&) { return outcome<void>(); });
+  EXPECT_EQ(std::get<1>(awaited(tallies.call("a", take, 1)).value().value()), "taken");
+  EXPECT_EQ(awaited(tallies.call("a", take, 2)).value().error().code, "too_many");
+  EXPECT_TRUE(awaited(tallies.call("a", check)).value());
+}
+
+static_assert(!detail::entity_function<decltype([](tally) {}), tally>);
+static_assert(!detail::entity_function<decltype([](auto&) {}), tally>);
+static_assert(detail::entity_function<void (*)(const tally&, entity&, int), tally, int>);
+
 TEST_F(EntitiesAlone, RefuseBadOptions) {
   (void)io.entities<tally>("taken");
   EXPECT_THROW((void)io.entities<tally>("taken"), std::invalid_argument);
