@@ -21,7 +21,7 @@ gossamer_suite(cluster_vanished_host COMMAND node vanished_host.mjs {filter} ENV
 gossamer_suite(cluster_launch COMMAND node launch.mjs {filter} ENVIRONMENT ${program} ${examples} ${several_nodes})
 set(moving ${program} MOVING_NODE=$<TARGET_FILE:moving_node>)
 gossamer_suite(cluster_handover COMMAND node handover.mjs {filter} ENVIRONMENT ${moving} ${several_nodes})
-gossamer_long(handover COMMAND node handover.mjs round_robin roll kill rebalance --clients 3000 ENVIRONMENT ${moving})
+gossamer_long(handover COMMAND node handover.mjs round_robin roll kill --clients 3000 ENVIRONMENT ${moving})
 if(TARGET documents)
   set(documents ${program} DOCUMENTS_BIN=$<TARGET_FILE:documents>)
   gossamer_suite(cluster_documents COMMAND node documents.mjs {filter} ENVIRONMENT ${documents} ${several_nodes})

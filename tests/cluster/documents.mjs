@@ -97,7 +97,8 @@ const cases = {
 
   /** With SQLite: two of three nodes are killed, one after the other. */
   async kill(stage, { documents }) {
-    const [door, ...others] = await stage.cluster(3, { DATABASE: `${stage.folder}/documents.db`, GOSSAMER_CLUSTER_PROFILE: 'fast' });
+    const env = { DATABASE: `${stage.folder}/documents.db`, GOSSAMER_CLUSTER_PROFILE: 'fast' };
+    const [door, ...others] = await stage.cluster(3, env);
     const edits = await Edits.start(stage, door.url, documents);
     for (const one of others) {
       await one.stop('SIGKILL');

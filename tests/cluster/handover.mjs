@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { startBalancer } from '../clients/lib/balancer.mjs';
+import { startNginx } from '../clients/lib/nginx.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { Redis } from '../redis/redis.mjs';
 import { Audience, Listener, numbered, speaker } from './lib/audience.mjs';
@@ -45,9 +46,10 @@ const cases = {
   /** Behind a balancer without affinity, all clients recover. */
   async round_robin(stage, { clients }) {
     const nodes = await stage.cluster(3, beats(clients));
-    const balancer = await startBalancer(nodes);
+    const port = await freePorts(1);
+    const balancer = await startNginx(port, nodes.map((one) => one.port));
     stage.after(() => balancer.close());
-    const audience = await Audience.start(stage, balancer.http, clients);
+    const audience = await Audience.start(stage, `http://127.0.0.1:${port}`, clients);
     const stream = await speaker(stage, nodes[0]);
     await audience.hears(stream);
     for (const one of audience.listeners) one.socket.io.engine.close();
@@ -70,7 +72,7 @@ const cases = {
     const emitter = redis.emitter();
     const streams = [
       ...await Promise.all(nodes.flatMap((node) => [speaker(stage, node, 'all', 2), speaker(stage, node, id, 3)])),
-      ...['all', id].map((room) => numbered(stage, `redis to ${room}`, 2, (...values) => emitter.to(room).emit('numbered', ...values))),
+      ...['all', id].map((room) => numbered(stage, `redis to ${room}`, 2, (...all) => emitter.to(room).emit('numbered', ...all))),
     ];
     const rounds = 30;
     for (let round = 1; round <= rounds; round++) {
@@ -80,7 +82,9 @@ const cases = {
       await one.goAway();
       assert.ok(await one.returnTo(next.url), `round ${round}`);
       assert.deepEqual(await one.where(), {
-        node: next.pid, visitor: { first_node: nodes[0].pid, visits: round + 1, picture: Buffer.from('picture') }, data: { first_id: id },
+        node: next.pid,
+        visitor: { first_node: nodes[0].pid, visits: round + 1, picture: Buffer.from('picture') },
+        data: { first_id: id },
       });
     }
     await hears(one, ...streams, { name: 'handle', sent: one.last.get('handle') + 1 });
@@ -89,7 +93,7 @@ const cases = {
   /** What cannot recover begins anew. */
   async refusals(stage) {
     const [a, b, c] = await stage.cluster(3);
-    const opaque = [await listener(stage, a.url, { auth: { opaque: true } }), await listener(stage, a.url, { auth: { opaque: true } })];
+    const opaque = await Promise.all([0, 1].map(() => listener(stage, a.url, { auth: { opaque: true } })));
     await opaque[0].goAway();
     assert.equal(await opaque[0].returnTo(a.url), true, 'data of any type stays on its node');
     for (const one of opaque) {
@@ -166,7 +170,7 @@ const cases = {
       await audience.hears(stream);
       const counts = await fleet.metrics('sockets');
       const drops = audience.sum('drops') / clients / round;
-      report(`${audience.sum('recoveries')} recoveries, ${drops.toFixed(2)} disconnects per client, ${counts.join(' / ')} clients`);
+      report(`${audience.sum('recoveries')} recoveries, ${drops.toFixed(2)} disconnects each, ${counts.join(' / ')} clients`);
       audience.assertNoFault();
       assert.equal(audience.sum('fresh_starts'), 0);
       assert.ok(drops >= 1 && drops <= 1.2);
@@ -200,13 +204,56 @@ const cases = {
     const homes = await Promise.all(audience.listeners.map(async (one) => (await one.where()).node));
     const [victim] = fleet.pids();
     process.kill(victim, 'SIGKILL');
-    await audience.all((one) => one.socket.connected && (one.drops > 0 || homes[audience.listeners.indexOf(one)] !== victim), 'the return');
+    await audience.all((one, i) => one.socket.connected && (one.drops > 0 || homes[i] !== victim), 'the return');
     await audience.hears(stream);
     report(`${audience.sum('fresh_starts')} sessions were lost, of ${homes.filter((one) => one === victim).length} on that node; `
       + `${audience.sum('recoveries')} others recovered`);
     audience.assertNoFault();
     assert.deepEqual(audience.listeners.filter((one, i) => (one.fresh_starts > 0) !== (homes[i] === victim)).length, 0);
     assert.ok(audience.sum('recoveries') > 0);
+  },
+
+  /** Peers must notice that the process has ended, although its replacement wants its port. */
+  async kill_in_roll(stage, { clients }) {
+    const stream = await speaker(stage, await stage.node());
+    const fleet = await stage.fleet(['--drain-time=2000']);
+    const audience = await Audience.start(stage, fleet.url, clients);
+    await audience.hears(stream);
+    const homes = await Promise.all(audience.listeners.map(async (one) => (await one.where()).node));
+    const [victim] = fleet.pids();
+    const rolled = fleet.roll();
+    await fleet.says('the old nodes drain');
+    process.kill(victim, 'SIGKILL');
+    await rolled;
+    await audience.all((one) => one.socket.connected && one.drops > 0, 'the return');
+    await audience.hears(stream);
+    audience.assertNoFault();
+    assert.equal(audience.listeners.filter((one, i) => one.fresh_starts > 0 && homes[i] !== victim).length, 0);
+  },
+
+  /** A visitor of the program's own chat keeps its name and rooms. */
+  async chat(stage) {
+    stage.program = program;
+    const nodes = await stage.cluster(2, { GOSSAMER_CONNECTION_STATE_RECOVERY: 'true' });
+    const [ada, bob] = nodes.map(({ url }) => new Listener(url, { transports: ['websocket'], reconnection: false }));
+    const seen = [];
+    for (const [name, { socket }] of Object.entries({ ada, bob })) {
+      stage.after(() => socket.disconnect());
+      await socket.emitWithAck('hello', name);
+      await socket.emitWithAck('join', name);
+    }
+    bob.socket.on('message', ({ from, text }) => seen.push(`${from.name}: ${text}`));
+    await ada.socket.emitWithAck('join', 'bob');
+    await until(() => ada.socket._lastOffset, 'an event with an offset');
+    for (const node of [nodes[0], nodes[1], nodes[0]]) {
+      await ada.goAway();
+      assert.equal(await ada.returnTo(node.url), true);
+      assert.equal((await ada.socket.emitWithAck('hello', 'ada')).ok, true);
+      const people = async () => (await bob.socket.emitWithAck('join', 'bob')).people.map(({ name }) => name).sort().join();
+      await until(async () => await people() === 'ada,bob', 'both in the room');
+    }
+    await ada.socket.emitWithAck('message', 'bob', 'back');
+    await until(() => seen.includes('ada: back'), 'the message');
   },
 
   /** A new node behind round robin gets its share. One that the balancer does not know ends the attempt. */

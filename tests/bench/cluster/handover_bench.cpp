@@ -21,11 +21,11 @@ struct account {
   std::string text;
 };
 BOOST_DESCRIBE_STRUCT(account, (), (text))
+constexpr gossamer::event<std::string> set_text{"set"};
 
 namespace {
 
 using namespace std::chrono_literals;
-constexpr gossamer::event<std::string> set_text{"set"};
 const std::string text(100, 'x');
 
 struct open_server : gossamer::server {

@@ -44,7 +44,7 @@ export async function startNginx(port, servers, way = 'HTTP/1.1') {
   const files = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${folder};`).join(' ');
   const write = (now) => writeFileSync(path.join(folder, 'nginx.conf'), `
     daemon off; user root; worker_processes 1; worker_shutdown_timeout 1s; error_log stderr notice; pid ${folder}/pid;
-    events { worker_connections 8192; }
+    events { worker_connections 16384; }
     http {
       access_log off; client_max_body_size 0; ${files}
       ${typeof now === 'string' ? configuration(port, servers, now) : now(port, servers)}

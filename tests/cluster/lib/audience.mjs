@@ -74,7 +74,8 @@ export class Audience {
   }
 
   all(holds, what) {
-    return until(() => this.listeners.every(holds), () => `${what}: ${this.listeners.filter((one) => !holds(one)).length} lack it`);
+    const lacking = () => this.listeners.filter((one, i) => !holds(one, i)).length;
+    return until(() => this.listeners.every(holds), () => `${what}: ${lacking()} lack it`);
   }
 
   sum(name) { return this.listeners.reduce((sum, one) => sum + one[name], 0); }

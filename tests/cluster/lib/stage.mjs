@@ -34,6 +34,7 @@ export class Stage {
       env: environment({
         ...secret,
         PORT: port,
+        GOSSAMER_PORT: port,
         GOSSAMER_OPS_LISTEN: `127.0.0.1:${port + 1}`,
         GOSSAMER_CLUSTER_LISTEN: `127.0.0.1:${port + 2}`,
         GOSSAMER_CLUSTER_NAME: name,
@@ -96,7 +97,8 @@ export class Stage {
 export async function runCases(program, cases, numbers) {
   const all = Object.entries({ repeat: 1, ...numbers });
   const { values, positionals } = parseArgs({
-    allowPositionals: true, options: Object.fromEntries(all.map(([name, value]) => [name, { type: 'string', default: `${value}` }])),
+    allowPositionals: true,
+    options: Object.fromEntries(all.map(([name, value]) => [name, { type: 'string', default: `${value}` }])),
   });
   const options = Object.fromEntries(all.map(([name]) => [name, Number(values[name])]));
   let failures = 0;

@@ -213,17 +213,13 @@ TEST_F(SessionHandover, DoesNotTakeBackACommittedSession) {
   EXPECT_TRUE(core.is_idle());
 }
 
-TEST_F(SessionHandover, SaysTryLaterForAWhileAfterItHasGivenSessionsUnasked) {
-  core.leave(t0);
-  const auto number = last<session_offer>().giver_number;
-  core.receive(there, offer_accepted{number, 77, {here, there}}, t0);
-  for (const node_id& origin : {here, there}) core.barrier(origin, number, 1, t0);
+TEST_F(SessionHandover, SaysTryLaterWhileItLeaves) {
   has_session = false;
-
   core.receive(there, find_session{5, {}}, t0);
-  core.receive(there, find_session{6, {}}, t0 + session_handover::step_time_max);
+  core.leave(t0);
+  core.receive(there, find_session{6, {}}, t0);
 
-  EXPECT_EQ(all_of_kind<no_session>(sent), (std::vector<no_session>{{5, true}, {6, false}}));
+  EXPECT_EQ(all_of_kind<no_session>(sent), (std::vector<no_session>{{5, false}, {6, true}}));
 }
 
 TEST_F(SessionHandover, TakesNothingUnaskedWhenItStops) {

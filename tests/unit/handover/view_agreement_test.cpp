@@ -22,9 +22,9 @@ class agreeing_nodes {
     for (std::size_t i = 0; i < size; ++i) {
       nodes_[i].core = std::make_unique<view_agreement>(
           [this, i](const node_id& to, bytes m) { links_[i][to.low].push_back(std::move(m)); });
-      cluster::roster all{{0, i}, true};
+      cluster::roster all{{1, i}, true};
       for (std::size_t k = 0; k < size; ++k) {
-        if (k != i) all.peers.push_back({{0, k}, service_state::present});
+        if (k != i) all.peers.push_back({{1, k}, service_state::present});
       }
       change(i, 0);
       nodes_[i].core->set_roster(all);
@@ -46,13 +46,13 @@ class agreeing_nodes {
   void deliver(std::size_t from, std::size_t to) {
     auto& link = links_[from][to];
     if (link.empty()) return;
-    nodes_[to].core->receive({0, from}, link.front().view());
+    nodes_[to].core->receive({1, from}, link.front().view());
     link.pop_front();
   }
   void lose(std::size_t from, std::size_t to) {
     links_[from][to].clear();
-    nodes_[from].core->lost({0, to});
-    nodes_[to].core->lost({0, from});
+    nodes_[from].core->lost({1, to});
+    nodes_[to].core->lost({1, from});
   }
   void settle() {
     for (int round = 0; round < 200; ++round) {

@@ -35,7 +35,7 @@ TEST_F(Metrics, AreValidForPrometheus) {
   for (const auto& [name, one] : read.families) {
     EXPECT_FALSE(one.help.empty()) << name;
     EXPECT_FALSE(one.type.empty()) << name;
-    EXPECT_GT(one.samples, 0U) << name;
+    EXPECT_EQ(one.samples == 0, name == "gossamer_entities") << name;  // this server has no type
     EXPECT_TRUE(name.starts_with("gossamer_") || name.starts_with("process_")) << name;
   }
   EXPECT_THAT(answer.body, HasSubstr("gossamer_build_info{version=\"0."));
