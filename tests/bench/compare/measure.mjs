@@ -1,5 +1,4 @@
-// What the comparisons of redis.sh and cluster.sh have in common. The servers run on CPU 0, and the clients on that of this process.
-import { spawn } from 'node:child_process';
+// What the comparisons of redis.sh and ../http have in common. The servers run on CPU 0, and the clients on that of this process.
 import fs from 'node:fs';
 import { createRequire } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -7,19 +6,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 const { WebSocket } = createRequire(new URL('../../redis/', import.meta.url))('ws');
 const ticks = 100; // of /proc in a second
 
-process.setMaxListeners(0); // one for each server
-
+export { launch } from './launch.mjs';
 export const seconds = Number(process.env.SECONDS_EACH ?? 3);
 export const repetitions = Number(process.env.REPETITIONS ?? 3);
-
-/** Starts a server and waits until it is ready. It may name the pids of its `workers` after READY. */
-export async function launch(command, env) {
-  const child = spawn('taskset', ['-c', '0', ...command], { env: { ...process.env, NODE_ENV: 'production', ...env }, stdio: ['ignore', 'pipe', 'inherit'] });
-  process.once('exit', () => child.kill('SIGKILL'));
-  const line = await new Promise((resolve) => { child.stdout.on('data', (text) => { if (/READY|listening/.test(text)) resolve(String(text)); }); });
-  const workers = line.trim().split(' ').slice(1).map(Number);
-  return { port: Number(env.PORT), pid: child.pid, workers, stop: () => new Promise((resolve) => { child.once('exit', resolve); child.kill('SIGTERM'); }) };
-}
 
 /** User and system time of a process in seconds. */
 export function cpuOf(pid) {

@@ -1,0 +1,103 @@
+// What is measured. A section has loads; each is one kind of run of `gossamer bench`, and gives rows to the section's tables.
+import fs from 'node:fs';
+
+const spare_files = 1000; // for all that is not a client
+const scale_deliveries = 20_000; // a second, whatever the number of clients
+
+export const count = (number) => number.toLocaleString('en-US');
+
+const cpu = (result) => result.server?.cpu_us_per_unit;
+const bytes = (result) => result.server?.bytes_per_client;
+const latency = (member) => (result) => (result.latency.count > 0 ? result.latency[member] : undefined);
+
+/** The most connections that the file limit and the ports of one address allow, in thousands. */
+export function connectionsMax(file_limit) {
+  const [lowest, highest] = fs.readFileSync('/proc/sys/net/ipv4/ip_local_port_range', 'utf8').trim().split(/\s+/).map(Number);
+  return Math.max(500, Math.floor((Math.min(file_limit, highest - lowest) - spare_files) / 1000) * 1000);
+}
+
+function memorySection({ most, hold }) {
+  const table = { title: 'Resident bytes per idle client', unit: 'bytes' };
+  const load = (key, label, clients, more) => ({
+    key, scenario: 'idle', clients, warm_up: 0, seconds: hold, ...more,
+    rows: [{ table, label: `${label}, ${count(clients)} clients`, figure: bytes }],
+  });
+  const clients = Math.min(10_000, most);
+  return {
+    key: 'memory', servers: 'single', repetitions: 1,
+    loads: [
+      load('idle', 'WebSocket', clients, { shows_kernel: true }),
+      load('idle-polling', 'polling', Math.min(5000, Math.floor(most / 2)), { transport: 'polling' }),
+      load('idle-tls', 'WebSocket over TLS', clients, { tls: true }),
+    ],
+  };
+}
+
+function cpuSection({ most, repetitions }) {
+  const table = { title: 'CPU time of one server per operation, us', unit: 'us' };
+  const load = (key, label, scenario, clients, more) => ({
+    key, scenario, clients, ...more, rows: [{ table, label, figure: cpu }],
+  });
+  const crowd = Math.min(1000, most);
+  const echo = (key, how, more) => (
+    load(key, `echo${how}, 100 clients, 10 in flight`, 'echo', 100, { args: ['--in-flight', 10], ...more }));
+  const churn = (key, how, more) => load(key, `connect and leave${how}, 20 at a time`, 'churn', 20, more);
+  const broadcast = (in_flight) => load(`broadcast-${in_flight}`,
+    `delivery, broadcast to ${count(crowd)}, ${in_flight} in flight`, 'broadcast', crowd, { args: ['--in-flight', in_flight] });
+  return {
+    key: 'cpu', servers: 'single', repetitions,
+    loads: [
+      echo('echo', ''),
+      broadcast(8),
+      broadcast(1),
+      load('rooms', `delivery, ${count(crowd)} clients in rooms of 10, 1 in flight`, 'rooms', crowd),
+      churn('churn', ''),
+      churn('churn-upgrade', ' with polling, then upgrade', { transport: 'upgrade' }),
+      echo('echo-polling', ' over polling', { transport: 'polling' }),
+      echo('echo-tls', ' over TLS', { tls: true }),
+      churn('churn-tls', ' over TLS', { tls: true }),
+    ],
+  };
+}
+
+function scaleSection({ most, warm_up, seconds }) {
+  const memory_table = { title: 'Resident bytes per client, under broadcasts', unit: 'bytes', is_plotted: true };
+  const cpu_table = { title: 'CPU time per delivery of a broadcast, us', unit: 'us', is_plotted: true };
+  const load = (clients) => {
+    const row = { label: `${count(clients)} clients`, clients };
+    return {
+      key: `scale-${clients}`, scenario: 'broadcast', clients, args: ['--rate', Math.min(20, scale_deliveries / clients)],
+      warm_up: 2 * warm_up, seconds: 1.5 * seconds, // the largest step has about one broadcast a second
+      rows: [{ ...row, table: memory_table, figure: bytes }, { ...row, table: cpu_table, figure: cpu }],
+    };
+  };
+  const steps = [...[1000, 2000, 5000, 10_000].filter((clients) => clients < most), most];
+  return { key: 'scale', servers: 'single', repetitions: 1, loads: steps.map(load) };
+}
+
+function clusterSection({ most, repetitions }) {
+  const clients = Math.min(1000, most);
+  const table = { title: `Three nodes, ${count(clients)} default clients`, unit: 'us' };
+  const loads = (scenario, label, in_flight, rate) => [
+    {
+      key: `cluster-${scenario}`, args: ['--in-flight', in_flight],
+      rows: [{ table, label: `${label}, ${in_flight} in flight: CPU per delivery, us`, figure: cpu }],
+    },
+    {
+      key: `cluster-${scenario}-rate`, args: ['--rate', rate],
+      rows: [['CPU per delivery, us', cpu], ['latency p50, ms', latency('p50_ms')], ['latency p99, ms', latency('p99_ms')]]
+        .map(([what, figure]) => ({ table, label: `${label}, ${rate} events a second: ${what}`, figure })),
+    },
+  ].map((load) => ({ ...load, scenario, clients, transport: 'upgrade' }));
+  return {
+    key: 'cluster', servers: 'cluster', repetitions,
+    loads: [...loads('broadcast', 'broadcast', 8, 20), ...loads('rooms', 'rooms of 10', 1, 500)],
+  };
+}
+
+/** Memory comes first: the closed connections of other loads would blur the kernel's share. */
+export function sectionsOf(settings) {
+  const usual = { transport: 'websocket', args: [], warm_up: settings.warm_up, seconds: settings.seconds };
+  return [memorySection, cpuSection, scaleSection, clusterSection].map((make) => make(settings))
+    .map((section) => ({ ...section, loads: section.loads.map((load) => ({ ...usual, ...load })) }));
+}

@@ -1,0 +1,118 @@
+// The servers of the comparison.
+//
+// `prepare()` builds one if necessary, and returns its version or throws the reason why it cannot run. `start(run, env)`
+// starts its processes with `run(command, env)`, and returns the ports for clients.
+import { spawnSync } from 'node:child_process';
+import fs from 'node:fs';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { freePorts } from '../../clients/lib/ports.mjs';
+
+const here = import.meta.dirname;
+export const root = path.resolve(here, '../../..');
+const cargo_target = path.join(root, 'build/socketioxide');
+const node_peer = [process.execPath, '--expose-gc', path.join(here, 'peer.mjs')];
+const uws_package = '@trufflesuite/uws-js-unofficial';
+const nodes = [0, 1, 2];
+
+/** Runs a program to its end, and returns what it has printed. */
+export function outputOf(program, args, options = {}) {
+  const done = spawnSync(program, args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'], ...options });
+  if (done.error?.code === 'ENOENT') throw new Error(`${program} is not installed`);
+  if (done.status !== 0) throw new Error(`\`${program} ${args[0]}\` has failed`);
+  return done.stdout;
+}
+
+function versionOf(name) {
+  const file = path.join(here, 'node_modules', name, 'package.json');
+  if (!fs.existsSync(file)) throw new Error(`npm has not installed ${name}`);
+  return JSON.parse(fs.readFileSync(file, 'utf8')).version;
+}
+
+const nodeVersions = () => `Node ${process.versions.node}, socket.io ${versionOf('socket.io')}`;
+
+function wsVersion() {
+  const nested = 'engine.io/node_modules/ws';
+  return versionOf(fs.existsSync(path.join(here, 'node_modules', nested)) ? nested : 'ws');
+}
+
+function prepareUws() {
+  const version = versionOf(uws_package);
+  const binary = `binaries/uws_${process.platform}_${process.arch}_${process.versions.modules}.node`;
+  if (!fs.existsSync(path.join(here, 'node_modules', uws_package, binary))) {
+    throw new Error(`${uws_package} has no binary for Node ${process.versions.node} on this system`);
+  }
+  return `${nodeVersions()}, uWebSockets.js ${version}`;
+}
+
+function prepareSocketioxide() {
+  const cwd = path.join(here, 'socketioxide');
+  outputOf('cargo', ['build', '--release', '--locked', '--target-dir', cargo_target], { cwd });
+  const [, version] = /name = "socketioxide"\nversion = "(.+)"/.exec(fs.readFileSync(path.join(cwd, 'Cargo.lock'), 'utf8'));
+  const compiler = outputOf('rustc', ['--version']).split(' ', 2).join(' ');
+  return `version ${version} on hyper and rustls, ${compiler}`;
+}
+
+function prepareNodeCluster() {
+  const [, redis] = /v=(\S+)/.exec(outputOf('redis-server', ['--version']));
+  return `${nodeVersions()}, @socket.io/redis-adapter ${versionOf('@socket.io/redis-adapter')}, Redis ${redis}`;
+}
+
+const alone = (command, own_env) => async (run, env) => {
+  const port = await freePorts(1);
+  await run(command, { ...own_env, ...env, PORT: String(port) });
+  return [port];
+};
+
+async function untilAllAreUp(ops_port) {
+  for (let attempt = 0; attempt < 200; attempt++) {
+    const metrics = await (await fetch(`http://127.0.0.1:${ops_port}/metrics`)).text();
+    const ready = await fetch(`http://127.0.0.1:${ops_port}/readyz`);
+    await ready.text();
+    if (ready.ok && metrics.includes(`gossamer_cluster_members{state="up"} ${nodes.length}\n`)) return;
+    await sleep(100);
+  }
+  throw new Error('the nodes have not found each other');
+}
+
+const gossamerCluster = (command, own_env) => async (run) => {
+  const [first, first_link, first_ops] = await Promise.all(nodes.map(() => freePorts(nodes.length)));
+  for (const i of nodes) {
+    await run(command, {
+      ...own_env, PORT: String(first + i), OPS_PORT: String(first_ops + i), NODE_NAME: `n${i}`, NODE_PORT: String(first_link + i),
+      JOIN: nodes.map((other) => `127.0.0.1:${first_link + other}`).join(','),
+      CLUSTER_SECRET: 'the secret of a benchmark', CLUSTER_PROFILE: 'default',
+    });
+  }
+  for (const i of nodes) await untilAllAreUp(first_ops + i);
+  return nodes.map((i) => first + i);
+};
+
+async function nodeCluster(run) {
+  const redis_port = await freePorts(1);
+  await run(['redis-server', '--port', String(redis_port), '--bind', '127.0.0.1', '--save', '', '--appendonly', 'no'], {});
+  const first = await freePorts(nodes.length);
+  for (const i of nodes) await run(node_peer, { PORT: String(first + i), REDIS_URL: `redis://127.0.0.1:${redis_port}` });
+  return nodes.map((i) => first + i);
+}
+
+/** `single` and `cluster` list the columns of the tables, gossamer first. `--servers` chooses by `key`. */
+export function serversOf(conformance) {
+  const ours = [[conformance], { PROFILE: 'load', LANES: '1', HOST: '127.0.0.1' }];
+  const gossamer = { key: 'gossamer', name: 'gossamer', prepare: () => 'one lane' };
+  return {
+    single: [
+      { ...gossamer, start: alone(...ours) },
+      { key: 'ws', name: 'Node, ws', prepare: () => `${nodeVersions()}, ws ${wsVersion()}`, start: alone(node_peer) },
+      { key: 'uws', name: 'Node, uWebSockets', prepare: prepareUws, start: alone(node_peer, { ENGINE: 'uws' }) },
+      {
+        key: 'socketioxide', name: 'socketioxide', prepare: prepareSocketioxide,
+        start: alone([path.join(cargo_target, 'release/socketioxide-peer')]),
+      },
+    ],
+    cluster: [
+      { ...gossamer, start: gossamerCluster(...ours), bench_args: ['--round-robin'] },
+      { key: 'redis', name: 'Node, Redis adapter', prepare: prepareNodeCluster, start: nodeCluster },
+    ],
+  };
+}
