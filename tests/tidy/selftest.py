@@ -71,6 +71,11 @@ class tidy(unittest.TestCase):
         self.expect(clang_tidy.check, "readability-identifier-naming",
                     {"runtime/base/word.cpp": "namespace gossamer {\nint WordCount = 1;\n}\n"})
 
+    def test_clang_tidy_checks_each_source_of_a_folder_and_allows_equal_private_names(self):
+        private = "namespace {\nint one() { return 1; }\n}\n"
+        self.assertEqual(self.problems(clang_tidy.check, {"actors/a.cpp": private, "actors/b.cpp": private}), [])
+        self.expect(clang_tidy.check, "identifier-naming", {"actors/a.cpp": "int Word();\n", "actors/b.cpp": private})
+
     def test_clang_tidy_checks_again_when_a_header_changes(self):
         self.expect(clang_tidy.check, "readability-identifier-naming",
                     {"runtime/base/word.hpp": HEADER.replace("word()", "Word()"),
@@ -289,8 +294,8 @@ class changed_files(unittest.TestCase):
         with mock.patch.dict(os.environ, env), contextlib.redirect_stdout(io.StringIO()):
             return sorted(int(Path(name).stem) for name in changes.changed(tree(self.root)))
 
-    def test_every_commit_of_the_last_day(self):
-        self.commit_at([0, 5] + [10] * 25 + [30])
+    def test_every_commit_of_the_last_hours(self):
+        self.commit_at([0, 5] + [10] * 25 + [15])
         self.assertEqual(self.changed(), list(range(2, 28)))
 
     def test_at_least_twenty_commits(self):

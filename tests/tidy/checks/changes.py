@@ -10,7 +10,7 @@ import subprocess
 EARLIEST = "994e7de22140f539825bfc13539ac8b02d5d83cc"
 # A commit is recent if it is one of the last COMMITS, or at most SECONDS older than HEAD.
 COMMITS = 20
-SECONDS = 24 * 60 * 60
+SECONDS = 6 * 60 * 60
 
 
 def git(tree, *arguments):

@@ -11,12 +11,13 @@ from pathlib import Path
 
 from .changes import changed
 from .layers import heavy
-from .tools import compile_flags, find_or_skip, input_hash, run_cached
+from .tools import compile_flags, find_or_skip, has_passed, input_hash, run_cached
 from .tree import CODE
 
 MUST_NOT_COMPILE = "tests/wrong_programs/"
 # Tests and examples write handlers as the manual does: they take their arguments by value.
-IN_PROGRAMS = "--checks=-performance-unnecessary-value-param"
+IN_PROGRAMS = "-performance-unnecessary-value-param"
+BATCH_MAX = 12
 NO_CODE = re.compile(r"\s*(//|#include|#pragma once|$)")
 STRING_MACRO = re.compile(r'\b([A-Z][A-Z0-9_]+)="\$')
 
@@ -49,22 +50,39 @@ def string_macros(tree, name):
     return [f'-D{macro}="x"' for macro in sorted(macros)]
 
 
+def batches(tree, names):
+    """Most of the time goes to the headers of libraries. So the sources of a folder share a translation unit, as in the build."""
+    folders = {}
+    for name in names:
+        stands_alone = not name.endswith(".cpp") or re.search(r"int main\(|LLVMFuzzerTestOneInput", tree.text(name))
+        folders.setdefault(name if stands_alone else str(Path(name).parent), []).append(name)
+    return [group[i:i + BATCH_MAX] for group in folders.values() for i in range(0, len(group), BATCH_MAX)]
+
+
+def job_of(tree, tool, linted, batch):
+    *others, last = batch
+    settings = tree.root / ".clang-tidy"
+    flags = [flag for flag in compile_flags(tree.root) if not flag.startswith("-W")]
+    flags += [*string_macros(tree, last), "-x", "c++", "-Wno-pragma-once-outside-header"]
+    flags += [word for name in others for word in ("-include", str(tree.root / name))]
+    files = sorted({file for name in batch for file in tree.closure(name) if file in linted})
+    left_out = (["-bugprone-suspicious-include"] if others else []) + ([] if last.split("/")[0] in CODE else [IN_PROGRAMS])
+    options = ["--quiet", f"--config-file={settings}", f"--header-filter=/({'|'.join(map(re.escape, files))})$",
+               f"--checks={','.join(left_out)}"]
+    key = input_hash(tree, last, tool, settings.read_text(), *options, *flags, *(input_hash(tree, name, tool) for name in others))
+    return key, [tool, *options, str(tree.root / last), "--", *flags], None
+
+
 def check(tree):
     tool = find_or_skip("clang-tidy-14")
-    settings = tree.root / ".clang-tidy"
-    common = [flag for flag in compile_flags(tree.root) if not flag.startswith("-W")]
     linted = set(candidates(tree))
     touched = changed(tree) & linted
     left_out = sorted(name for name in touched if heavy(tree, name))
     if left_out:
         print(f"left out because they see CAF or Beast: {' '.join(left_out)}")
-    jobs = []
-    for name in units(tree, touched):
-        flags = [*common, *string_macros(tree, name), "-x", "c++", "-Wno-pragma-once-outside-header"]
-        headers = "/(" + "|".join(re.escape(file) for file in tree.closure(name) if file in linted) + ")$"
-        options = ["--quiet", f"--config-file={settings}", f"--header-filter={headers}"]
-        if name.split("/")[0] not in CODE:
-            options.append(IN_PROGRAMS)
-        command = [tool, *options, str(tree.root / name), "--", *flags]
-        jobs.append((input_hash(tree, name, tool, settings.read_text(), *options, *flags), command, None))
-    return run_cached(jobs, "clang-tidy")
+    jobs = [(batch, job_of(tree, tool, linted, batch)) for batch in batches(tree, units(tree, touched))]
+    if not run_cached([job for _, job in jobs], "clang-tidy"):
+        return []
+    # Private names of two sources may clash, so only a file by itself can fail.
+    suspects = [name for batch, job in jobs if not has_passed(job) for name in batch]
+    return run_cached([job_of(tree, tool, linted, [name]) for name in suspects], "clang-tidy, one by one")

@@ -60,6 +60,10 @@ def input_hash(tree, name, tool, *settings):
     return hashlib.sha256("\0".join(parts).encode()).hexdigest()
 
 
+def has_passed(job):
+    return (STORE / job[0]).exists()
+
+
 def run_cached(jobs, what):
     """Runs (hash, command, stdin) jobs; returns the output of those that fail. Only success is remembered."""
     STORE.mkdir(parents=True, exist_ok=True)
@@ -74,8 +78,8 @@ def run_cached(jobs, what):
             return None
         return (done.stdout + done.stderr)[:4000] or f"{' '.join(command)} failed with status {done.returncode}"
 
-    known = sum((STORE / key).exists() for key, _, _ in jobs)
+    known = sum(map(has_passed, jobs))
     with ThreadPoolExecutor(max_workers=int(os.environ.get("GOSSAMER_TIDY_JOBS", "2"))) as pool:
         failures = [output for output in pool.map(run, jobs) if output is not None]
-    print(f"{what}: {len(jobs)} files, {known} unchanged since they last passed")
+    print(f"{what}: {len(jobs)} units, {known} unchanged since they last passed")
     return failures
