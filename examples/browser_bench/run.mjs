@@ -28,6 +28,11 @@ function readSettings() {
   return { url, transport, clients, rate, events, timeout: positive('timeout', 5) };
 }
 
+if (process.argv.includes('--help')) {
+  console.log(usage);
+  process.exit(0);
+}
+
 let settings;
 try {
   settings = readSettings();

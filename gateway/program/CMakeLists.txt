@@ -18,10 +18,12 @@ add_library(gossamer_config STATIC ${CMAKE_CURRENT_BINARY_DIR}/compat_pages.cpp 
   fleet.cpp fleet_roll.cpp rebalance_plan.cpp launch_plan.cpp launch_settings.cpp node_commands.cpp rebalance_command.cpp program_log.cpp screen.cpp)
 target_link_libraries(gossamer_config PUBLIC gossamer_gateway PRIVATE CLI11::CLI11 spdlog::spdlog tomlplusplus::tomlplusplus)
 
+add_subdirectory(../load ${PROJECT_BINARY_DIR}/gateway/load)
+
 set(chat ${PROJECT_SOURCE_DIR}/examples/chat)
-add_executable(gossamer main.cpp cluster_command.cpp command_line.cpp emit_command.cpp supervisor.cpp
+add_executable(gossamer main.cpp bench_command.cpp bench_options.cpp cluster_command.cpp command_line.cpp emit_command.cpp supervisor.cpp
   ${chat}/chat_app.cpp ${chat}/hall.cpp ${chat}/words.cpp)
-target_link_libraries(gossamer PRIVATE gossamer_config gossamer_redis_emitter CLI11::CLI11)
+target_link_libraries(gossamer PRIVATE gossamer_config gossamer_load gossamer_redis_emitter CLI11::CLI11)
 target_compile_definitions(gossamer PRIVATE GOSSAMER_VERSION="${gossamer_VERSION}")
 gossamer_use_jemalloc(gossamer)
 set_target_properties(gossamer PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/gateway)

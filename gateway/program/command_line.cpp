@@ -28,7 +28,9 @@ constexpr const char* introduction =
     "  gossamer cluster         serves with several nodes\n"
     "  gossamer members, counts, rooms, explain, leave, keyring\n"
     "                           ask a node of this machine, or change it\n"
+    "  gossamer rebalance       moves clients from full nodes to emptier ones\n"
     "  gossamer emit            sends an event through Redis\n"
+    "  gossamer bench           puts load on any Socket.IO server\n"
     "  gossamer doctor          looks at the limits of the machine\n"
     "  gossamer compat-check    looks at a Node project";
 

@@ -11,6 +11,7 @@
 // as the option cluster_exit_when_unwell says.
 #include "gateway/http/socket_address.hpp"
 #include "gateway/launched.hpp"
+#include "gateway/program/bench_command.hpp"
 #include "gateway/program/cluster_command.hpp"
 #include "gateway/program/command_line.hpp"
 #include "gateway/program/compat_check.hpp"
@@ -180,6 +181,7 @@ int serve(const config::effective& effective, const gossamer::logger& log,
 
 int run(int argc, char** argv) {
   if (const auto done = config::run_cluster_command(argc, argv)) return *done;
+  if (const auto done = config::run_bench_command(argc, argv)) return *done;
   if (const auto done = config::run_doctor(argc, argv)) return *done;
   if (const auto done = config::run_compat_check(argc, argv)) return *done;
   if (const auto done = config::run_emit_command(argc, argv)) return *done;

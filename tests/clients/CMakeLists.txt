@@ -46,6 +46,7 @@ gossamer_client_test(contract contract TRADING_CONTRACT_BIN=$<TARGET_FILE:tradin
 foreach(name chat client_files)
   gossamer_client_test(${name} ${name} GOSSAMER_BIN=$<TARGET_FILE:gossamer>)
 endforeach()
+gossamer_client_test(bench bench ${server} GOSSAMER_BIN=$<TARGET_FILE:gossamer>)
 gossamer_client_test(http_model http_model REWRITE=0)
 
 add_executable(route_tables express/tables.cpp)

@@ -50,6 +50,7 @@ TABLE = {
     "gateway/ops": ("...", ("asio", "beast", "openssl", "json", "prometheus", "thread")),
     "gateway": ("...", ("asio", "beast", "openssl", "json", "thread")),
     "gateway/testing": ("...", ("json", "thread")),
+    "gateway/load": ("...", ("beast", "openssl", "json", "programs", "thread")),
     "gateway/program": (("...", "examples"), ("json", "programs", "thread")),  # it serves the chat
 }
 PARTS = {f"runtime/links/{part}": "runtime/links" for part in ("basp", "crypto", "legacy")}

@@ -1,0 +1,44 @@
+// When the operations of a fixed rate are due. It does not wait for the server, so that the time
+// which an operation waits for its turn counts as latency.
+//
+// Pure.
+#pragma once
+
+#include "runtime/base/time.hpp"
+
+#include <cmath>
+#include <cstdint>
+
+namespace gossamer::load {
+
+class schedule {
+ public:
+  schedule() = default;
+  /// `per_second` is above 0.
+  schedule(time_point first, double per_second) : first_(first), per_second_(per_second) {}
+
+  /// `time_point::max()` if there is none.
+  [[nodiscard]] time_point next() const { return taken_ < count_ ? at(taken_) : time_point::max(); }
+  time_point take() { return at(taken_++); }
+  /// Those that were due before `now` remain.
+  void end(time_point now) {
+    if (per_second_ == 0) return;
+    const double due = std::chrono::duration<double>(now - first_).count() * per_second_;
+    count_ = std::max(taken_, static_cast<std::uint64_t>(std::ceil(std::max(due, 0.0))));
+  }
+  /// After `end`.
+  [[nodiscard]] std::uint64_t remaining() const { return count_ - taken_; }
+
+ private:
+  [[nodiscard]] time_point at(std::uint64_t number) const {
+    const std::chrono::duration<double> after(static_cast<double>(number) / per_second_);
+    return first_ + std::chrono::duration_cast<duration>(after);
+  }
+
+  time_point first_{};
+  double per_second_ = 0;
+  std::uint64_t taken_ = 0;
+  std::uint64_t count_ = per_second_ == 0 ? 0 : UINT64_MAX;
+};
+
+}  // namespace gossamer::load

@@ -1,0 +1,11 @@
+// Empties a string or a vector, and frees its memory. Assigning an empty one may keep the capacity.
+#pragma once
+
+namespace gossamer {
+
+template <class Container>
+void release_memory(Container& of) noexcept {
+  Container().swap(of);
+}
+
+}  // namespace gossamer
