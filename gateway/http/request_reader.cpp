@@ -1,5 +1,7 @@
 #include "gateway/http/request_reader.hpp"
 
+#include "runtime/base/release_memory.hpp"
+
 #include <algorithm>
 
 namespace gossamer::http {
@@ -32,7 +34,7 @@ request_reader::progress request_reader::read_head(std::string_view& data) {
   const auto wrong = parse_head(in_one_piece ? fresh.substr(0, used) : std::string_view(partial_),
                                 fields_max_, *request_);
   if (wrong) return refuse(*wrong);
-  partial_ = {};
+  release_memory(partial_);
   stage_ = stage::decide;
   return progress::head;
 }
@@ -68,7 +70,7 @@ request_reader::progress request_reader::read_body(std::string_view& data) {
 
 request_reader::progress request_reader::refuse(refusal why) {
   why_ = why;
-  partial_ = {};
+  release_memory(partial_);
   return progress::refused;
 }
 

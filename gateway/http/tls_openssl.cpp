@@ -10,6 +10,7 @@
 #include "gateway/http/tls.hpp"
 #include "gateway/http/tls_filter.hpp"
 #include "runtime/base/check.hpp"
+#include "runtime/base/release_memory.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -136,7 +137,7 @@ void filter::shut_down() {
 void filter::consume_backlog(std::size_t count) {
   backlog_sent_ += count;
   if (backlog_sent_ < backlog_.size()) return;
-  backlog_ = {};
+  release_memory(backlog_);
   backlog_sent_ = 0;
 }
 

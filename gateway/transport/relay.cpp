@@ -2,6 +2,7 @@
 
 #include "gateway/http/connection.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/base/release_memory.hpp"
 #include "runtime/lanes/paused_lanes.hpp"
 
 #include <algorithm>
@@ -273,7 +274,7 @@ void relayed_link::abort() {
 
 void relayed_link::stop_taking() {
   if (std::exchange(ended_, true)) return;
-  held_data_ = {};
+  release_memory(held_data_);
   if (closes_) close_later();
   post_frames();
 }

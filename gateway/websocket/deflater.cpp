@@ -1,5 +1,7 @@
 #include "gateway/websocket/deflater.hpp"
 
+#include "runtime/base/release_memory.hpp"
+
 #include <limits>
 #include <zlib.h>
 
@@ -63,7 +65,7 @@ shared_frame deflater::deflated(const shared_frame& plain) {
       made = shared_frame::make(frame_kind::raw, {{header, size}, {out_.data(), out_.size()}});
     }
   }
-  if (out_.capacity() > kept_bytes_max) out_ = {};
+  if (out_.capacity() > kept_bytes_max) release_memory(out_);
   return made;
 }
 

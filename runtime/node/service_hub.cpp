@@ -1,5 +1,7 @@
 #include "runtime/node/service_hub.hpp"
 
+#include "runtime/base/release_memory.hpp"
+
 #include <utility>
 
 namespace gossamer::links {
@@ -74,7 +76,7 @@ void service_hub::lost(const node_id& who) {
   const auto found = peers_.find(who);
   if (found == peers_.end()) return;
   found->second.backlog = {};
-  found->second.unfinished = {};
+  release_memory(found->second.unfinished);
   announce(found->second, true);
   for (const auto& [name, one] : own_) one.what->on_lost(who);
 }

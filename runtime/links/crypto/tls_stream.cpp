@@ -1,6 +1,7 @@
 #include "runtime/links/crypto/tls_stream.hpp"
 
 #include "runtime/base/check.hpp"
+#include "runtime/base/release_memory.hpp"
 #include "runtime/base/wire.hpp"
 #include "runtime/links/crypto/hkdf.hpp"
 
@@ -214,7 +215,7 @@ result<void> tls_stream::write(std::string_view plain, std::vector<char>& to) {
 
 std::string tls_stream::take_output() {
   std::string taken(output_.begin(), output_.end());
-  output_ = {};
+  release_memory(output_);
   return taken;
 }
 

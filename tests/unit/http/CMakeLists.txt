@@ -3,7 +3,7 @@ gossamer_test(http_test
     static_files_test.cpp
     LIBS gossamer_http ZLIB::ZLIB)
 gossamer_test(http_loopback_test
-    connection_loopback_test.cpp http_loopback_test.cpp listener_loopback_test.cpp
+    ../server/heap.cpp connection_loopback_test.cpp http_loopback_test.cpp listener_loopback_test.cpp
     refusal_loopback_test.cpp test_client.cpp tls_loopback_test.cpp
     LIBS gossamer_routing OpenSSL::SSL LABEL gateway)
 gossamer_compile_alone(model_test.cpp static_files_test.cpp)

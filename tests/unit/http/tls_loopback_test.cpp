@@ -2,11 +2,13 @@
 #include "gateway/http/fresh_tls.hpp"
 #include "gateway/http/tls.hpp"
 #include "tests/unit/http/test_server.hpp"
+#include "tests/unit/server/heap.hpp"
 
 #include <gtest/gtest.h>
 
 #include <cstdio>
 #include <cstring>
+#include <deque>
 #include <filesystem>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
@@ -198,6 +200,21 @@ TEST_F(Tls, CarriesLargeBodiesBothWays) {
   std::string got;
   EXPECT_TRUE(c.ends_properly(got));
   EXPECT_EQ(got.size() - got.find("\r\n\r\n") - 4, 9'000'000U);
+}
+
+TEST_F(Tls, KeepsNoBufferAfterALargeAnswer) {
+  start_tls([](const std::shared_ptr<exchange>& x) {
+    response out;
+    out.body.assign(100'000, 'q');
+    x->respond(std::move(out));
+  });
+  const auto before = gossamer::test::live_heap_bytes();
+  std::deque<tls_client> clients;
+  for (int i = 0; i < 20; ++i) {
+    clients.emplace_back(port).write(get);
+    ASSERT_EQ(clients.back().read(100'000).back(), 'q');
+  }
+  EXPECT_LT(gossamer::test::live_heap_bytes() - before, 1'000'000);  // the last may still be sent
 }
 
 TEST_F(Tls, ChoosesTheCertificateByServerName) {
