@@ -108,37 +108,28 @@ std::optional<std::string_view> header_fields::find(std::string_view name) const
 
 std::optional<std::string> header_fields::joined(std::string_view name) const {
   std::optional<std::string> all;
-  each([&](std::string_view field_name, std::string_view value) {
-    if (!equal_ignoring_case(field_name, name)) return;
-    if (all) {
-      all->append(", ").append(value);
-    } else {
-      all.emplace(value);
-    }
-  });
+  for (std::string_view rest = text_; skip_to(rest, name);) {
+    (all ? all->append(", ") : all.emplace()).append(take(rest).value);
+  }
   return all;
 }
 
 std::optional<std::string> header_fields::combined(std::string_view name) const {
   std::optional<std::string> all;
-  each([&](std::string_view field_name, std::string_view value) {
-    if (!equal_ignoring_case(field_name, name)) return;
-    if (all) {
-      add_repeated(*all, name, value);
-    } else {
-      all.emplace(value);
-    }
-  });
+  for (std::string_view rest = text_; skip_to(rest, name);) {
+    const auto value = take(rest).value;
+    all ? add_repeated(*all, name, value) : void(all.emplace(value));
+  }
   return all;
 }
 
 bool header_fields::has_token(std::string_view name, std::string_view token) const {
   bool found = false;
-  each([&](std::string_view field_name, std::string_view value) {
-    if (found || !equal_ignoring_case(field_name, name)) return;
-    each_list_item(
-        value, [&](std::string_view item) { found = found || equal_ignoring_case(item, token); });
-  });
+  for (std::string_view rest = text_; !found && skip_to(rest, name);) {
+    each_list_item(take(rest).value, [&](std::string_view item) {
+      found = found || equal_ignoring_case(item, token);
+    });
+  }
   return found;
 }
 

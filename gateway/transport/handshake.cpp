@@ -5,6 +5,7 @@
 #include "gossamer/http/header_fields.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <new>
 #include <string>
@@ -33,16 +34,66 @@ struct tail_allocator {
   std::size_t more;
 };
 
+// Most of a request's head is the same for all clients. A stored line that begins with a control
+// character stands for the entry of that number: for its name, or for its name and value.
+struct common_field {
+  std::string_view name;
+  std::string_view value = {};
+};
+constexpr std::array<common_field, 19> common_fields{{
+    {"upgrade", "websocket"},
+    {"connection", "Upgrade"},
+    {"connection", "keep-alive"},
+    {"sec-websocket-version", "13"},
+    {"sec-websocket-extensions", "permessage-deflate; client_max_window_bits"},
+    {"cache-control", "no-cache"},
+    {"pragma", "no-cache"},
+    {"accept", "*/*"},
+    {"host"},
+    {"origin"},
+    {"referer"},
+    {"cookie"},
+    {"user-agent"},
+    {"accept-encoding"},
+    {"accept-language"},
+    {"sec-websocket-key"},
+    {"x-forwarded-for"},
+    {"x-forwarded-proto"},
+    {"x-forwarded-port"},
+}};
+constexpr char first_code = '\n' + 1;
+static_assert(first_code + common_fields.size() <= ' ');
+
+/// Lines are `Name:value\n`, or a code and the rest of the value.
+std::string shortened(const http::header_fields& head) {
+  std::string text;
+  text.reserve(head.text().size());
+  head.each([&text](std::string_view name, std::string_view value) {
+    const auto* const found = std::ranges::find_if(common_fields, [&](const common_field& one) {
+      return equal_ignoring_case(one.name, name) && (one.value.empty() || one.value == value);
+    });
+    if (found == common_fields.end()) {
+      text.append(name).append(1, ':').append(value);
+    } else {
+      text += static_cast<char>(first_code + (found - common_fields.begin()));
+      text += value.substr(found->value.size());
+    }
+    text += '\n';
+  });
+  return text;
+}
+
 class compact_handshake final : public handshake_info {
  public:
-  compact_handshake(const http::request& first, std::string_view address, std::int64_t issued_ms)
+  compact_handshake(const http::request& first, std::string_view head, std::string_view address,
+                    std::int64_t issued_ms)
       : issued_ms_(issued_ms),
         target_size_(static_cast<std::uint32_t>(first.target.size())),
-        head_size_(static_cast<std::uint32_t>(first.headers.text().size())),
+        head_size_(static_cast<std::uint32_t>(head.size())),
         address_size_(static_cast<std::uint8_t>(address.size())),
         secure_(first.secure) {
     char* out = reinterpret_cast<char*>(this + 1);
-    for (const auto part : {std::string_view(first.target), first.headers.text(), address}) {
+    for (const auto part : {std::string_view(first.target), head, address}) {
       if (!part.empty()) std::memcpy(out, part.data(), part.size());
       out += part.size();
     }
@@ -89,16 +140,18 @@ class compact_handshake final : public handshake_info {
  private:
   [[nodiscard]] const char* text() const { return reinterpret_cast<const char*>(this + 1); }
 
-  // Lines are `Name: value\r\n`, as http::header_fields stores them.
   template <class Visit>
   void each_field(Visit&& visit) const {
-    std::string_view rest(text() + target_size_, head_size_);
-    while (!rest.empty()) {
-      const std::string_view line = rest.substr(0, rest.find("\r\n"));
-      rest.remove_prefix(std::min(line.size() + 2, rest.size()));
-      const std::size_t colon = line.find(':');
-      if (colon == std::string_view::npos) continue;
-      visit(line.substr(0, colon), trimmed(line.substr(colon + 1)));
+    for (std::string_view rest(text() + target_size_, head_size_); !rest.empty();) {
+      const std::string_view line = rest.substr(0, rest.find('\n'));
+      rest.remove_prefix(line.size() + 1);
+      if (const auto code = static_cast<std::size_t>(line[0] - first_code);
+          code < common_fields.size()) {
+        const common_field& known = common_fields[code];
+        visit(known.name, known.value.empty() ? line.substr(1) : known.value);
+      } else {
+        visit(line.substr(0, line.find(':')), line.substr(line.find(':') + 1));
+      }
     }
   }
 
@@ -114,9 +167,10 @@ class compact_handshake final : public handshake_info {
 std::shared_ptr<const handshake_info> make_handshake(const http::request& first,
                                                      std::int64_t issued_ms) {
   const std::string address = first.peer.ip();
-  const std::size_t text = first.target.size() + first.headers.text().size() + address.size();
+  const std::string head = shortened(first.headers);
+  const std::size_t text = first.target.size() + head.size() + address.size();
   return std::allocate_shared<compact_handshake>(tail_allocator<compact_handshake>(text), first,
-                                                 address, issued_ms);
+                                                 head, address, issued_ms);
 }
 
 }  // namespace gossamer::transport

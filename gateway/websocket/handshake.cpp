@@ -91,7 +91,14 @@ std::string accept_key(std::string_view key) {
   std::string text(trimmed(key));
   text += "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
   std::array<unsigned char, SHA_DIGEST_LENGTH> digest{};
-  SHA1(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data());
+  // SHA1() looks up a provider for each call, and its first one loads 2 MB of OpenSSL.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
+  SHA_CTX state;
+  SHA1_Init(&state);
+  SHA1_Update(&state, text.data(), text.size());
+  SHA1_Final(digest.data(), &state);
+#pragma GCC diagnostic pop
   return base64(digest);
 }
 

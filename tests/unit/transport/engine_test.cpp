@@ -217,6 +217,16 @@ TEST(TransportEngine, StopsWithOpenSessions) {
   }
 }
 
+TEST(TransportHandshake, KeepsCommonFieldsWhateverTheirValue) {
+  const std::pair<const char*, const char*> fields[]{
+      {"Upgrade", "WebSocket"}, {"CONNECTION", "Upgrade"}, {"Accept", ""},       {"Origin", ""},
+      {"Host", "a:1"},          {"Pragma", "no-cache"},    {"X", "\xc3\xa4\t:"}, {"Hostile", "b"}};
+  http::request first;
+  for (const auto& [name, value] : fields) first.headers.add(name, value);
+  const auto info = transport::make_handshake(first, 0);
+  for (const auto& [name, value] : fields) EXPECT_EQ(info->header(name), value) << name;
+}
+
 TEST(TransportHandshake, LooksUpFieldsOnDemand) {
   http::request first;
   first.target = "/socket.io/?EIO=4&a=1%20&a=2&b";
