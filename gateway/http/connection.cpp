@@ -8,7 +8,11 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <cstring>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/epoll.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include <utility>
@@ -19,12 +23,54 @@ namespace {
 constexpr std::size_t vectors_max = 64;              // per system call
 constexpr std::size_t writes_per_turn = 16;          // then other connections get their turn
 constexpr std::size_t sealed_at_once = 128U << 10U;  // plaintext that is encrypted into one backlog
-constexpr std::uint8_t linger_reads_max = 200;       // of at most 64 KiB
+constexpr std::size_t joined_bytes_max = 16U << 10U;  // a TLS record
+constexpr std::size_t small_frame_bytes = 512;  // to copy it is cheaper than a vector or a record
+constexpr std::uint8_t linger_reads_max = 200;  // of at most 64 KiB
 constexpr milliseconds linger_time{2'000};
+constexpr seconds linger_time_max{60};  // for a slow reader
 constexpr milliseconds stall_time{limits::send_stall_ms};
 
 bool try_again(int error) {
   return error == EAGAIN || error == EWOULDBLOCK || error == EINTR;
+}
+
+// True while the kernel has bytes for a peer that takes them. After a close, any byte from that
+// peer would reset the connection and discard them.
+bool is_delivering(int fd) {
+  int unsent = 0;  // with the FIN
+  tcp_info state{};
+  socklen_t size = sizeof state;
+  return ::ioctl(fd, TIOCOUTQ, &unsent) == 0 && unsent > 1 &&
+         ::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &state, &size) == 0 &&
+         milliseconds(state.tcpi_last_data_sent) < stall_time;
+}
+
+// Small frames at the front of the queue as one piece, or else the first frame. Valid until this
+// thread's next call.
+std::string_view joined_front(std::span<const iovec> frames) {
+  static thread_local std::array<char, joined_bytes_max> joined;
+  std::size_t size = 0;
+  for (const iovec& each : frames) {
+    if (frames.size() == 1 || each.iov_len > small_frame_bytes ||
+        size + each.iov_len > joined.size())
+      break;
+    std::memcpy(joined.data() + size, each.iov_base, each.iov_len);
+    size += each.iov_len;
+  }
+  if (size != 0) return {joined.data(), size};
+  return {static_cast<const char*>(frames[0].iov_base), frames[0].iov_len};
+}
+
+ssize_t send_frames(int fd, std::span<iovec> frames, std::size_t total_bytes) {
+  const auto is_small = [](const iovec& one) { return one.iov_len <= small_frame_bytes; };
+  if (frames.size() == 1 ||
+      (total_bytes <= joined_bytes_max && std::ranges::all_of(frames, is_small))) {
+    return ::send(fd, joined_front(frames).data(), total_bytes, MSG_NOSIGNAL);
+  }
+  msghdr message{};
+  message.msg_iov = frames.data();
+  message.msg_iovlen = frames.size();
+  return ::sendmsg(fd, &message, MSG_NOSIGNAL);
 }
 
 }  // namespace
@@ -88,8 +134,8 @@ void connection::close_after_flush(milliseconds at_most, errc why) {
   // The timer fires every `stall_time`, so that a client that takes nothing is noticed early.
   rounds_ = static_cast<std::uint8_t>(std::min<std::int64_t>(at_most / stall_time, 255));
   home().arm(*this, home().now() + at_most - rounds_ * stall_time);
-  update_interest();
-  if (!blocked_) home().mark_dirty(*this);
+  // The flush mostly sends all, and then the connection reads again. That saves two system calls.
+  blocked_ ? update_interest() : home().mark_dirty(*this);
 }
 
 void connection::abort(error_code why) {
@@ -150,6 +196,7 @@ void connection::on_failed() noexcept {
 
 void connection::flush() {
   if (state_ != state::closed && !blocked_) write_some();
+  if (state_ == state::flushing) update_interest();
 }
 
 void connection::on_timer(time_point now) {
@@ -160,7 +207,10 @@ void connection::on_timer(time_point now) {
       if (protocol_ != nullptr) protocol_->on_timer(now);
       return;
     case state::flushing: return check_flush(now);
-    case state::lingering: return finish(end_reason_);
+    case state::lingering:
+      if (now - last_progress_ >= linger_time_max || !is_delivering(fd_))
+        return finish(end_reason_);
+      return home().arm(*this, now + linger_time);
     case state::closed: return;
   }
 }
@@ -230,8 +280,8 @@ void connection::deliver_unread() {
 void connection::end_of_stream() {
   peer_done_ = true;
   const bool more_follows = protocol_ != nullptr && protocol_->on_half_closed();
-  if (!more_follows) close_after_flush(linger_time, errc::closed_by_peer);
-  update_interest();
+  if (more_follows) return update_interest();
+  close_after_flush(linger_time, errc::closed_by_peer);
 }
 
 void connection::write_some() {
@@ -248,12 +298,10 @@ bool connection::write_plain() {
   std::array<iovec, vectors_max> vectors;
   bool full = false;
   for (std::size_t round = 0; round < writes_per_turn && !queue_.empty() && !full; ++round) {
-    msghdr message{};
-    message.msg_iov = vectors.data();
-    message.msg_iovlen = queue_.gather(vectors.data(), vectors.size());
+    const std::span frames(vectors.data(), queue_.gather(vectors.data(), vectors.size()));
     std::size_t wanted = 0;
-    for (std::size_t i = 0; i < message.msg_iovlen; ++i) wanted += vectors[i].iov_len;
-    const auto sent = ::sendmsg(fd_, &message, MSG_NOSIGNAL);
+    for (const iovec& each : frames) wanted += each.iov_len;
+    const auto sent = send_frames(fd_, frames, wanted);
     if (sent < 0 && !try_again(errno)) {
       finish(last_error());
       return false;
@@ -269,13 +317,15 @@ bool connection::write_plain() {
 }
 
 bool connection::write_tls() {
+  std::array<iovec, vectors_max> vectors;
   set_blocked(false);
   for (std::size_t round = 0; round < writes_per_turn; ++round) {
     if (!push_backlog()) return false;
     if (blocked_ || tls_->handshaking() || queue_.empty()) return true;
     std::size_t sealed = 0;
     while (!queue_.empty() && sealed < sealed_at_once) {
-      const auto plain = queue_.front().substr(0, sealed_at_once);
+      const std::span frames(vectors.data(), queue_.gather(vectors.data(), vectors.size()));
+      const auto plain = joined_front(frames).substr(0, sealed_at_once);
       if (!tls_->write(plain)) {
         finish(errc::tls_failed);
         return false;

@@ -91,10 +91,6 @@ void send_queue::consume(std::size_t count, chunk_pool& pool) {
   }
 }
 
-std::string_view send_queue::front() const {
-  return oldest().wire().substr(sent_of_first_);
-}
-
 const shared_frame& send_queue::oldest() const {
   return inline_count_ != 0 ? inline_[inline_begin_] : chunks_->slots[chunks_->begin];
 }

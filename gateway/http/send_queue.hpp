@@ -29,7 +29,7 @@ struct frame_chunk {
 /// Limits: stores `kept_max` empty chunks; more are freed.
 class chunk_pool {
  public:
-  static constexpr std::size_t kept_max = 256;
+  static constexpr std::size_t kept_max = 2048;  // 1 MiB
   chunk_pool() = default;
   chunk_pool(const chunk_pool&) = delete;
   chunk_pool& operator=(const chunk_pool&) = delete;
@@ -65,8 +65,6 @@ class send_queue {
   [[nodiscard]] std::size_t gather(iovec* out, std::size_t capacity) const;
   /// Removes `count` bytes from the front, which have been sent.
   void consume(std::size_t count, chunk_pool& pool);
-  /// The unsent part of the oldest frame. The queue must not be empty.
-  [[nodiscard]] std::string_view front() const;
 
  private:
   [[nodiscard]] const shared_frame& oldest() const;

@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <thread>
 #include <vector>
 
 namespace gossamer::http::test {
@@ -59,6 +60,24 @@ TEST_F(Connection, GivesUnreadBytesToTheProtocolAfterAnUpgrade) {
   EXPECT_EQ(c.read(5), "later");
   c.close();
   EXPECT_EQ(closed.get_future().get(), errc::closed_by_peer);
+}
+
+TEST_F(Connection, OutlastsASlowReaderThatStillSends) {
+  start([](const std::shared_ptr<exchange>& x) {
+    response out;
+    out.body.assign(200'000, 'q');
+    x->respond(std::move(out));
+  });
+  client c(port, 4096);
+  c.write("GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
+  std::string got;
+  for (int i = 0; i < 10; ++i) {
+    got += c.read(10'000);
+    std::this_thread::sleep_for(milliseconds(250));  // paces the reader
+  }
+  c.write("\r\n");
+  got += c.read_all();
+  EXPECT_EQ(got.size() - got.find("\r\n\r\n") - 4, 200'000U);
 }
 
 TEST_F(Connection, CanBeUpgradedLater) {
