@@ -71,7 +71,9 @@ shared_frame::filling::~filling() {
 
 void shared_frame::release() noexcept {
   if (rep_ == nullptr) return;
-  if (rep_->references.fetch_sub(1, std::memory_order_acq_rel) == 1) {
+  // The only owner needs no locked instruction.
+  if (rep_->references.load(std::memory_order_acquire) == 1 ||
+      rep_->references.fetch_sub(1, std::memory_order_acq_rel) == 1) {
     shared_frame second;
     second.rep_ = rep_->second;  // drops this frame's reference
     rep_->~rep();

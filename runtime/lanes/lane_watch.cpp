@@ -2,6 +2,7 @@
 #include "runtime/base/check.hpp"
 #include "runtime/lanes/lane_core.hpp"
 
+#include <ctime>
 #include <exception>
 
 namespace gossamer {
@@ -10,6 +11,15 @@ namespace {
 
 long long in_ms(duration d) {
   return std::chrono::duration_cast<milliseconds>(d).count();
+}
+
+// Two readings for each event are a twentieth of its cost. The kernel's coarse clock is cheaper,
+// and at most 10 ms behind; that is good enough unless the limit is short.
+time_point handler_clock(duration limit) noexcept {
+  if (limit < milliseconds(100)) return clock::now();
+  timespec now{};
+  ::clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
+  return time_point(seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec));
 }
 
 // The text of the current exception.
@@ -28,7 +38,7 @@ std::string what_failed() {
 void lane_core::enter(std::string_view name) noexcept {
   if (depth < nesting_max) {
     auto& top = frames[depth];
-    top = {handler_name(name), clock::now()};
+    top = {handler_name(name), handler_clock(slow_handler)};
     mark.set(top.name);
     if (!mark.busy()) mark.set_busy_since(top.since);  // outside of a turn
   }
@@ -42,8 +52,10 @@ void lane_core::leave() noexcept {
   last_name = top.name;
   // An exception unwinds the innermost handler first. Keep its name for report_exception.
   if (failed_name.empty() && std::uncaught_exceptions() != 0) failed_name = top.name;
-  const auto held = clock::now() - top.since;
-  if (held >= slow_handler) report_slow(held, top.name);
+  if (handler_clock(slow_handler) - top.since >= slow_handler / 2) {
+    const auto held = clock::now() - top.since;
+    if (held >= slow_handler) report_slow(held, top.name);
+  }
   mark.set(depth == 0 ? handler_name{} : frames[depth - 1].name);
 }
 
