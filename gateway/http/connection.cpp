@@ -1,6 +1,7 @@
 #include "gateway/http/connection.hpp"
 
 #include "gateway/http/connection_registry.hpp"
+#include "gateway/http/socket_writes.hpp"
 #include "gateway/http/tls_filter.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/lanes/silence.hpp"
@@ -8,11 +9,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstring>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/epoll.h>
-#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include <utility>
@@ -23,54 +20,13 @@ namespace {
 constexpr std::size_t vectors_max = 64;              // per system call
 constexpr std::size_t writes_per_turn = 16;          // then other connections get their turn
 constexpr std::size_t sealed_at_once = 128U << 10U;  // plaintext that is encrypted into one backlog
-constexpr std::size_t joined_bytes_max = 16U << 10U;  // a TLS record
-constexpr std::size_t small_frame_bytes = 512;  // to copy it is cheaper than a vector or a record
-constexpr std::uint8_t linger_reads_max = 200;  // of at most 64 KiB
+constexpr std::uint8_t linger_reads_max = 200;       // of at most 64 KiB
 constexpr milliseconds linger_time{2'000};
 constexpr seconds linger_time_max{60};  // for a slow reader
 constexpr milliseconds stall_time{limits::send_stall_ms};
 
 bool try_again(int error) {
   return error == EAGAIN || error == EWOULDBLOCK || error == EINTR;
-}
-
-// True while the kernel has bytes for a peer that takes them. After a close, any byte from that
-// peer would reset the connection and discard them.
-bool is_delivering(int fd) {
-  int unsent = 0;  // with the FIN
-  tcp_info state{};
-  socklen_t size = sizeof state;
-  return ::ioctl(fd, TIOCOUTQ, &unsent) == 0 && unsent > 1 &&
-         ::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &state, &size) == 0 &&
-         milliseconds(state.tcpi_last_data_sent) < stall_time;
-}
-
-// Small frames at the front of the queue as one piece, or else the first frame. Valid until this
-// thread's next call.
-std::string_view joined_front(std::span<const iovec> frames) {
-  static thread_local std::array<char, joined_bytes_max> joined;
-  std::size_t size = 0;
-  for (const iovec& each : frames) {
-    if (frames.size() == 1 || each.iov_len > small_frame_bytes ||
-        size + each.iov_len > joined.size())
-      break;
-    std::memcpy(joined.data() + size, each.iov_base, each.iov_len);
-    size += each.iov_len;
-  }
-  if (size != 0) return {joined.data(), size};
-  return {static_cast<const char*>(frames[0].iov_base), frames[0].iov_len};
-}
-
-ssize_t send_frames(int fd, std::span<iovec> frames, std::size_t total_bytes) {
-  const auto is_small = [](const iovec& one) { return one.iov_len <= small_frame_bytes; };
-  if (frames.size() == 1 ||
-      (total_bytes <= joined_bytes_max && std::ranges::all_of(frames, is_small))) {
-    return ::send(fd, joined_front(frames).data(), total_bytes, MSG_NOSIGNAL);
-  }
-  msghdr message{};
-  message.msg_iov = frames.data();
-  message.msg_iovlen = frames.size();
-  return ::sendmsg(fd, &message, MSG_NOSIGNAL);
 }
 
 }  // namespace
@@ -208,7 +164,7 @@ void connection::on_timer(time_point now) {
       return;
     case state::flushing: return check_flush(now);
     case state::lingering:
-      if (now - last_progress_ >= linger_time_max || !is_delivering(fd_))
+      if (now - last_progress_ >= linger_time_max || !is_delivering(fd_, stall_time))
         return finish(end_reason_);
       return home().arm(*this, now + linger_time);
     case state::closed: return;
