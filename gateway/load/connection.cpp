@@ -102,6 +102,7 @@ void connection::flush() {
   if (!failure_) return;
   const auto why = failure_->empty() ? "" : fmt::format("{}: {}", server_->authority, *failure_);
   close();
+  loop_.wake();  // it is about to wait, but the owner may now have work
   owner_.on_closed(why);
 }
 

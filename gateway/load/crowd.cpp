@@ -55,7 +55,6 @@ void crowd::on_failed(client& who, std::string_view why) {
   in_.counts.fail(why);
   --(before == phase::admitted ? admitted_ : connecting_);
   if (before == phase::admitted) on_gone(who);
-  in_.loop.wake();  // a flush may have failed, and then the loop would wait
 }
 
 void crowd::finish() {
