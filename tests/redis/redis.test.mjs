@@ -82,7 +82,7 @@ describe('emitters', () => {
 
     it(`of release ${name} send binaries and dates`, async () => {
       make().emit('mixed', Buffer.from([1, 2, 3, 4]), { at: new Date(1_700_000_000_123) });
-      const [[[, bytes, { at }]]] = await heard([a]);
+      const [[[, bytes, { at }]]] = await heard([a, b]); // or b would get it during the next case
       assert.deepEqual([...bytes], [1, 2, 3, 4]);
       assert.equal(new Date(at).getTime(), 1_700_000_000_123);
     });
