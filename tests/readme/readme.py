@@ -21,7 +21,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 # Changes that break the README or the tutorial, each with a part of the expected problem.
 BROKEN = [
     (("](docs/threads.md)", "](docs/thread.md)"), "docs/thread.md"),
-    (("`tests/bench/compare`", "`tests/bench/compares`"), "tests/bench/compares"),
+    (("`tests/run.sh`", "`tests/runs.sh`"), "tests/runs.sh"),
     (("./deploy/quickstart.sh ", "./deploy/quick.sh "), "no such script"),
     (("./deploy/quickstart.sh ", "./deploy/quickstart.sh --fast "), "--fast"),
     (("`--long`", "`--thread`"), "--thread"),
