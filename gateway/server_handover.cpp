@@ -76,6 +76,7 @@ void server::parts::finish_handover(milliseconds at_most) {
     warn("entities of " + one->definition().name);
   }
   std::vector<std::future<void>> closed;
+  closed.reserve(types.size());
   for (const auto& one : types) closed.push_back(started([&](auto done) { one->close(done); }));
   const auto saved_by = std::max(until, clock::now() + at_most);
   for (std::size_t i = 0; i < types.size(); ++i) {

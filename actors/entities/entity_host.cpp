@@ -88,7 +88,7 @@ void add_handler(entity_host& to, std::string_view event, entity_handler handler
 task<result<args>> call_entity(std::shared_ptr<entity_host> in, std::string key, std::string event,
                                args values) {
   co_return co_await completion<result<args>>(
-      [&](auto done) { in->call(std::move(key), write_request(event, values), std::move(done)); });
+      [&](auto done) { in->call(std::move(key), write_request(event, values), done); });
 }
 // NOLINTEND(performance-unnecessary-value-param)
 
@@ -186,7 +186,7 @@ std::shared_ptr<const entity_handler> entity_host::handler(std::string_view even
   return found == handlers_.end() ? nullptr : found->second;
 }
 
-void entity_host::call(std::string key, bytes request, answer_handler done) {
+void entity_host::call(std::string key, bytes request, const answer_handler& done) {
   if (is_closed_) return done(errc::server_stopped);
   lane* const own = acting_lane();
   const std::size_t cost = post_cost + key.size() + request.size();

@@ -40,7 +40,7 @@ class entity_host final : public cluster::service,
 
   void add_handler(std::string_view event, entity_handler handler);
   /// `done` runs on the lane of the calling handler, or else on the first one.
-  void call(std::string key, bytes request, answer_handler done);
+  void call(std::string key, bytes request, const answer_handler& done);
 
   /// Gives the shards to nodes that stay.
   void leave();

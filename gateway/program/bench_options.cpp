@@ -14,6 +14,7 @@
 #include <fmt/ranges.h>
 #include <fstream>
 #include <iterator>
+#include <span>
 #include <stdexcept>
 
 namespace gossamer::config {

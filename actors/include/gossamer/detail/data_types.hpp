@@ -62,7 +62,7 @@ constexpr bool survives_json() {
                 is_one_of<T, float, double>) {
     return true;
   } else if constexpr (std::is_const_v<T> || !std::is_default_constructible_v<T> ||
-                       !std::is_move_assignable_v<T>) {
+                       !std::is_move_assignable_v<T>) {  // NOLINT(bugprone-branch-clone)
     return false;
   } else if constexpr (socketio::described_enum<T>) {
     return requires {
