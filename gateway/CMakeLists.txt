@@ -7,7 +7,7 @@ add_library(gossamer_gateway STATIC
   forwarding/session_forwarder_lookup.cpp forwarding/session_lookup.cpp forwarding/shared_frames.cpp
   blocking_pool.cpp delayed_calls.cpp environment.cpp launched.cpp listen_address.cpp option_table.cpp option_table_texts.cpp
   server.cpp server_assign.cpp server_handover.cpp server_life.cpp server_listen.cpp server_notices.cpp server_polling.cpp
-  server_rebalance.cpp server_redis.cpp signal_wakes.cpp stop_signals.cpp)
+  server_presence.cpp server_rebalance.cpp server_redis.cpp signal_wakes.cpp stop_signals.cpp)
 gossamer_library(gossamer_gateway)
 target_compile_definitions(gossamer_gateway PRIVATE GOSSAMER_VERSION="${gossamer_VERSION}")
 target_link_libraries(gossamer_gateway PUBLIC gossamer_actors gossamer_transport gossamer_routing gossamer_ops gossamer_redis_bridge)

@@ -232,6 +232,8 @@ rows recovery_rows(connection_state_recovery_options& of) {
        "how long a client may be away"},
       {group + "skip_middlewares", &of.skip_middlewares, yes_or_no,
        "clients that come back are not asked by middleware again"},
+      {group + "revoke_when_away", &of.revoke_when_away, yes_or_no,
+       "a leave or disconnect ends the sessions of selected clients that are away"},
       {group + "bytes_max", &of.bytes_max, byte_counts, "bound of stored events"},
       {group + "sessions_max", &of.sessions_max, count, "clients that are away at once"},
       {group + "session_events_max", &of.session_events_max, count, "stored events of one client"},

@@ -26,8 +26,7 @@ constexpr milliseconds redis_flush_max{1'500};
 
 // Does not wait for a lane that is late: that lane closes its connections later, at the latest when
 // it ends.
-void close_connections(lane_group& lanes, http::server& of, milliseconds at_most,
-                       time_point until) {
+void close_and_wait(lane_group& lanes, http::server& of, milliseconds at_most, time_point until) {
   const auto gone = std::make_shared<std::promise<void>>();
   of.close_connections(at_most, [gone] { gone->set_value(); });
   if (!lanes.await(gone->get_future(), until)) of.cut_off();
@@ -99,8 +98,8 @@ void server::parts::close_sessions(milliseconds at_most) {
   for (const auto& one : closed) (void)runtime->lanes().await(one, until);
   if (forwarder != nullptr) forwarder->end_clients();
   const auto left = std::chrono::duration_cast<milliseconds>(until - clock::now());
-  close_connections(runtime->lanes(), *http_server, std::max(left, milliseconds(1)),
-                    until + milliseconds(500));
+  close_and_wait(runtime->lanes(), *http_server, std::max(left, milliseconds(1)),
+                 until + milliseconds(500));
   // Clients at other nodes get the same time for their last messages.
   while (forwarder != nullptr && !forwarder->is_idle() && clock::now() < until) {
     runtime->lanes().wait_until(clock::now() + milliseconds(5));
@@ -113,8 +112,7 @@ void server::parts::close_ops() {
     const std::lock_guard lock(listening);
     ops_http->stop_listening();
   }
-  close_connections(runtime->lanes(), *ops_http, milliseconds(100),
-                    clock::now() + milliseconds(500));
+  close_and_wait(runtime->lanes(), *ops_http, milliseconds(100), clock::now() + milliseconds(500));
 }
 
 bool server::parts::is_empty() const {
@@ -175,6 +173,7 @@ stop_report server::parts::stop(const std::shared_ptr<parts>& self, milliseconds
   const auto until = clock::now() + at_most;
   all.close_sessions(at_most);
   all.finish_handover(at_most);
+  all.close_presence();
   all.close_ops();
   // After the `disconnect` handlers, because they may tell others.
   all.cluster->leave();

@@ -65,6 +65,10 @@ struct server::parts {
   [[nodiscard]] std::optional<std::string> assign_url();
   /// Errors: those of `server::entities`.
   [[nodiscard]] std::shared_ptr<detail::entity_host> add_entities(detail::entity_definition type);
+  /// Errors: those of the constructor of `presence`.
+  [[nodiscard]] std::shared_ptr<detail::presence_host> add_presence(std::string name,
+                                                                    milliseconds linger,
+                                                                    std::size_t snapshot_users_max);
   /// For a listening socket that other nodes have too. Call it before that accepts.
   void watch_staying_clients();
 
@@ -124,6 +128,7 @@ struct server::parts {
   void begin_handover();
   void finish_handover(milliseconds at_most);
   [[nodiscard]] std::vector<std::shared_ptr<detail::entity_host>> entity_types() const;
+  void close_presence();
   void close_ops();
   [[nodiscard]] bool is_empty() const;
   void shut_gate();
@@ -140,6 +145,7 @@ struct server::parts {
   std::atomic<cluster::port::count> staying_clients_;  // of the other nodes; null if not watched
   mutable std::mutex entities_mutex_;
   std::vector<std::shared_ptr<detail::entity_host>> entities_;
+  std::vector<std::shared_ptr<detail::presence_host>> presences_;  // under the same mutex
   std::mutex assigning_;
   detail::node_loads loads_;
   kernel_random assign_random_;

@@ -81,6 +81,7 @@ class client_core final : public gossamer::client, public socket_owner {
   void ask_middleware(entry& one);
   void middleware_said(entry& one, const admission& decision);
   void begin_socket(entry& one);
+  void join_anew(entry& one, const std::string& nsp);
   void admit(entry& one);
   /// True if the socket continues its earlier session. The events it missed have then been sent.
   [[nodiscard]] bool resume(socket_core& socket, const waiting& join);

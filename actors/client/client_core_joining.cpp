@@ -175,6 +175,10 @@ void client_core::ask_middleware(entry& one) {
 
 void client_core::middleware_said(entry& one, const admission& decision) {
   auto& join = *one.pending;
+  if (decision.starts_anew() && join.ticket) {
+    server().recovering->discard(link_.home().index(), join.ticket->pid);
+    return join_anew(one, std::string(join.nsp));
+  }
   if (decision.refused()) {
     join.why = *decision.refused();
   } else if (decision.data() != nullptr) {
@@ -182,6 +186,13 @@ void client_core::middleware_said(entry& one, const admission& decision) {
   }
   join.state->middleware_said(!decision.refused());
   proceed(one);
+}
+
+// The socket has the id and the data of a session that has ended.
+void client_core::join_anew(entry& one, const std::string& nsp) {
+  auto auth = std::move(one.socket->extra().auth);
+  const auto ended = take_back(one, disconnect_reason::server_namespace_disconnect);
+  handle_connect(nsp, std::move(auth));
 }
 
 void client_core::admit(entry& one) {
@@ -193,13 +204,7 @@ void client_core::admit(entry& one) {
     if (socket.state == socket_state::connected) dispatch_connection(socket);
     return;
   }
-  if (join->ticket) {
-    // The session has ended while middleware decided, and this socket has its id and data.
-    auto auth = std::move(socket.extra().auth);
-    erase(one);
-    end_socket(socket, disconnect_reason::server_namespace_disconnect);
-    return handle_connect(join->nsp, std::move(auth));
-  }
+  if (join->ticket) return join_anew(one, join->nsp);  // it has ended while middleware decided
   if (server().recovering != nullptr && link_.revision() != 3) server().recovering->begin(socket);
   socket.state = socket_state::connected;
   socket.nsp.add(socket);

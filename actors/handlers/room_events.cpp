@@ -9,11 +9,9 @@ void dispatch_room(socket_core& socket, std::string_view room, room_change what)
   const auto handlers = socket.nsp.shard(socket.home().index()).handlers;
   if (handlers->rooms.empty()) return;
   const auto ref = socket.ref();
-  const bool of_member = what == room_change::joined || what == room_change::left;
-  const auto id = of_member ? id_of(ref) : std::string();
   for (const auto& [change, handler] : handlers->rooms) {
     if (change != what) continue;
-    call_user(ref, {}, "room", [&handler = handler, room, id] { handler(room, id); });
+    call_user(ref, {}, "room", [&handler = handler, room, &ref] { handler(room, ref); });
   }
 }
 

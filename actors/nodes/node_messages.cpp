@@ -245,6 +245,10 @@ void node_messages::carry_out(const request& r, cluster::sockets_disconnect& m) 
   (void)disconnect_sockets(r.nsp, on_this_node(std::move(m.which), r.held), m.close);
 }
 
+void node_messages::carry_out(const request& r, cluster::sockets_close& m) {
+  (void)close_connections(r.nsp, on_this_node(std::move(m.which), r.held));
+}
+
 void node_messages::carry_out(const request& r, cluster::fetch_sockets& m) {
   fetch_sockets(r.nsp, on_this_node(std::move(m.which), r.held),
                 [port = port_, to = r.of.from, request = m.request](const fetched_sockets& found) {

@@ -44,6 +44,7 @@ class node_messages final : public cluster::port::receiver {
   void carry_out(const request& r, cluster::sockets_join& m);
   void carry_out(const request& r, cluster::sockets_leave& m);
   void carry_out(const request& r, cluster::sockets_disconnect& m);
+  void carry_out(const request& r, cluster::sockets_close& m);
   void carry_out(const request& r, cluster::fetch_sockets& m);
   void carry_out(const request& r, cluster::count_sockets& m);
   void carry_out(const request& r, cluster::fetch_rooms& m);

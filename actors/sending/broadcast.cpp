@@ -1,4 +1,3 @@
-// Sends events to many sockets, and changes many sockets.
 #include "actors/sending/broadcast.hpp"
 
 #include "actors/handlers/dispatch.hpp"
@@ -190,61 +189,6 @@ error_code broadcast_by_actor(nsp_core& nsp, std::string_view room, socketio::fr
   audience to;
   to.sockets.rooms.emplace_back(room);
   return send_everywhere(nsp, to, std::move(frames), actor);
-}
-
-error_code sockets_join(const nsp_ref& nsp, const audience& which, std::vector<std::string> names) {
-  const nsp_use in(nsp);
-  if (!in) return gone(nsp);
-  if (auto* const nodes = nodes_for(*nsp.core, which)) {
-    (void)nodes->send(cluster::sockets_join{nsp.core->name(), by_names(which), names},
-                      cluster::priority::control);
-  }
-  const auto job = std::make_shared<const selection_job>(*nsp.core, which);
-  const auto mask = job->lanes();
-  // Announces the members now, so that the sender's next emit to these rooms follows to the lanes.
-  const auto promised = std::make_shared<std::vector<rooms::room_ptr>>();
-  for (const auto& name : names) promised->push_back(nsp.core->rooms().find_or_create(name));
-  const auto withdraw = [promised](lane_index lane) {
-    for (const auto& room : *promised) room->withdraw(lane);
-  };
-  for (auto left = mask; left != 0; left &= left - 1) {
-    for (const auto& room : *promised) room->promise(lane_index(std::countr_zero(left)));
-  }
-  return on_lanes(
-      job, mask, delivery_cost, post_kind::control,
-      [job, withdraw, names = std::move(names)](lane_index here) {
-        for (const auto& ref : refs_of(*job, here)) (void)join(ref, names);
-        withdraw(here);
-      },
-      withdraw);
-}
-
-error_code sockets_leave(const nsp_ref& nsp, const audience& which,
-                         std::vector<std::string> names) {
-  const nsp_use in(nsp);
-  if (!in) return gone(nsp);
-  if (auto* const nodes = nodes_for(*nsp.core, which)) {
-    (void)nodes->send(cluster::sockets_leave{nsp.core->name(), by_names(which), names},
-                      cluster::priority::control);
-  }
-  const auto job = std::make_shared<const selection_job>(*nsp.core, which);
-  return on_lanes(job, delivery_cost, post_kind::control,
-                  [job, names = std::move(names)](lane_index here) {
-                    for (const auto& ref : refs_of(*job, here)) (void)leave(ref, names);
-                  });
-}
-
-error_code disconnect_sockets(const nsp_ref& nsp, const audience& which, bool close) {
-  const nsp_use in(nsp);
-  if (!in) return gone(nsp);
-  if (auto* const nodes = nodes_for(*nsp.core, which)) {
-    (void)nodes->send(cluster::sockets_disconnect{nsp.core->name(), by_names(which), close},
-                      cluster::priority::control);
-  }
-  const auto job = std::make_shared<const selection_job>(*nsp.core, which);
-  return on_lanes(job, delivery_cost, post_kind::control, [job, close](lane_index here) {
-    for (const auto& ref : refs_of(*job, here)) (void)disconnect(ref, close);
-  });
 }
 
 }  // namespace gossamer::detail

@@ -194,6 +194,16 @@ bool recovery::store_away(const nsp_core& nsp, const socket_id& id, lane_index h
   return true;
 }
 
+void recovery::discard(lane_index here, const session_id& pid) {
+  if (const auto gone = part(here).log.take(pid)) forget(gone->pid, gone->id);
+  part(here).show();
+}
+
+void recovery::discard(lane_index here, const selection_job& job) {
+  if (part(here).log.session_count() == 0) return;
+  for (const auto& pid : part(here).log.select(selected(job).to)) discard(here, pid);
+}
+
 // -- sockets --------------------------------------------------------------------------------------
 
 void recovery::begin(socket_core& socket) {

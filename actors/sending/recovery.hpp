@@ -97,6 +97,7 @@ class recovery {
   ~recovery();
 
   [[nodiscard]] bool skips_middlewares() const { return options_.skip_middlewares; }
+  [[nodiscard]] bool revokes() const { return options_.revoke_when_away; }
   [[nodiscard]] const recovery_counts& counts() const { return counts_; }
   /// Any thread.
   [[nodiscard]] recovery_totals totals() const;
@@ -166,6 +167,11 @@ class recovery {
   bool leave(const socket_core& socket, disconnect_reason reason);
   /// Stores the socket's data for its session. Call when the socket's last handler has run.
   void store_data(socket_core& socket, const session_id& pid);
+
+  /// Ends a session that is away, even if it is claimed.
+  void discard(lane_index here, const session_id& pid);
+  /// The same for all that are selected.
+  void discard(lane_index here, const selection_job& job);
 
   // -- coming back ------------------------------------------------------------------------------
 

@@ -265,6 +265,21 @@ bool recovery_log::concerns_away(const recovery_selection& to) const {
          });
 }
 
+std::vector<session_id> recovery_log::select(const recovery_selection& to) const {
+  std::vector<session_id> found;
+  if (!concerns_away(to)) return found;
+  for (const auto& [pid, one] : sessions_) {
+    const away_session& it = one->it;
+    const auto is_among = [&it](auto rooms, auto ids) {
+      return std::ranges::find(ids, it.id) != ids.end() ||
+             std::ranges::find_first_of(rooms, it.rooms) != rooms.end();
+    };
+    const bool is_named = it.nsp == to.nsp && (to.whole_nsp || is_among(to.rooms, to.ids));
+    if (is_named && !is_among(to.except, to.except_ids)) found.push_back(pid);
+  }
+  return found;
+}
+
 // Adds to the session's tail the events that the journals have for it since the last call.
 void recovery_log::catch_up(session& one) {
   std::vector<std::uint64_t> missed;

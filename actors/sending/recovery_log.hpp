@@ -143,6 +143,8 @@ class recovery_log {
   void record_away(const recovery_selection& to, std::uint64_t position);
   /// True if a session that may be selected is away. Ignores exclusions.
   [[nodiscard]] bool concerns_away(const recovery_selection& to) const;
+  /// The selected sessions. O(sessions that are away) if there is one.
+  [[nodiscard]] std::vector<session_id> select(const recovery_selection& to) const;
   /// Drops what is too old. Returns the sessions, for the caller to destroy.
   [[nodiscard]] std::vector<away_session> expire(time_point now);
   /// Drops everything, because the lane ends. Returns the sessions.

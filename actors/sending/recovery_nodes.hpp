@@ -75,7 +75,6 @@ class recovery::node_side final : private handover::session_handover::host, priv
   [[nodiscard]] bool has_all_events(const away_session& session) const;
   [[nodiscard]] nsp_core* enter_nsp(const std::string& name);
   [[nodiscard]] handover::barrier_stamps as_in_log(handover::barrier_stamps stamps) const;
-  void drop(const session_id& pid);
 
   void fetched(std::uint64_t waiter, handover::fetch_result how) override;
   void send(const node_id& to, const handover::session_message& message) override;

@@ -29,11 +29,6 @@ bool recovery::node_side::has_all_events(const away_session& session) const {
   return holdings::of(session).missed_before == part_.missed.load(std::memory_order_relaxed);
 }
 
-void recovery::node_side::drop(const session_id& pid) {
-  if (const auto gone = part_.log.take(pid)) owner_.forget(gone->pid, gone->id);
-  part_.show();
-}
-
 // -- giving ---------------------------------------------------------------------------------------
 
 offered_session recovery::node_side::offer(const away_session& session) {
@@ -92,7 +87,7 @@ session_batch recovery::node_side::reserve_batch(std::size_t count) {
     batch.sessions.push_back(offer(session));
     return batch.sessions.size() < count;
   });
-  for (const auto& pid : useless) drop(pid);
+  for (const auto& pid : useless) owner_.discard(part_.index, pid);
   if (!batch.sessions.empty()) note_offered(batch.sessions);
   return batch;
 }
@@ -204,7 +199,7 @@ void recovery::node_side::install(const session_batch& batch, handover::session_
 }
 
 void recovery::node_side::discard(const session_batch& batch) {
-  for (const auto& one : batch.sessions) drop(one.pid);
+  for (const auto& one : batch.sessions) owner_.discard(part_.index, one.pid);
 }
 
 }  // namespace gossamer::detail

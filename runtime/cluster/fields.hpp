@@ -94,6 +94,11 @@ void serialize(Archive& io, sockets_disconnect& m) {
 }
 
 template <class Archive>
+void serialize(Archive& io, sockets_close& m) {
+  io(name_field(m.nsp), m.which);
+}
+
+template <class Archive>
 void serialize(Archive& io, fetch_sockets& m) {
   io(m.request, name_field(m.nsp), m.which);
 }

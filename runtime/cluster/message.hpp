@@ -86,6 +86,13 @@ struct sockets_disconnect {
   bool operator==(const sockets_disconnect&) const = default;
 };
 
+/// Closes their connections without a disconnect packet. Earlier releases skip it.
+struct sockets_close {
+  std::string nsp;
+  selection which;
+  bool operator==(const sockets_close&) const = default;
+};
+
 struct fetch_sockets {
   request_id request{};
   std::string nsp;
@@ -343,7 +350,7 @@ using message =
                  server_emit_ack, server_answer, count_sockets, socket_count, refused,
                  forward_request, forward_answer, forward_data, forward_credit, forward_close,
                  carried, fetch_rooms, rooms_found, room_watched, gap_marker, forward_frames,
-                 service_list, service_data, barrier_request, barrier, credit, heartbeat,
-                 directory_head>;
+                 service_list, service_data, barrier_request, barrier, sockets_close, credit,
+                 heartbeat, directory_head>;
 
 }  // namespace gossamer::cluster

@@ -80,8 +80,12 @@ class admission {
   /// The value for `socket.data<T>()`, and the address that identifies its type. Null without one.
   [[nodiscard]] const std::shared_ptr<void>& data() const { return data_; }
   [[nodiscard]] const void* data_type() const { return type_; }
+  /// True for the answer `start_anew()`.
+  [[nodiscard]] bool starts_anew() const { return starts_anew_; }
 
  private:
+  friend admission start_anew();
+  bool starts_anew_ = false;
   std::optional<refusal> refused_;
   std::shared_ptr<void> data_;
   const void* type_ = nullptr;
@@ -95,6 +99,14 @@ class admission {
 template <class T>
 [[nodiscard]] admission admit(T value) {
   return {std::make_shared<std::decay_t<T>>(std::move(value)), detail::data_key<std::decay_t<T>>()};
+}
+
+/// For a socket that is `recovered()`: its session ends, and the client joins as a new one, through
+/// all middleware again. Any other socket passes.
+[[nodiscard]] inline admission start_anew() {
+  admission decision = admit();
+  decision.starts_anew_ = true;
+  return decision;
 }
 
 /// The client gets CONNECT_ERROR with this message.

@@ -75,7 +75,7 @@ class nsp : public detail::nsp_wide<nsp> {
     return off(contract.name);
   }
   /// `handler(socket, std::string_view event, const args&)` for each event, before its own
-  /// handlers.
+  /// handlers. With a `gossamer::ack` as fourth parameter it can answer.
   template <class Handler>
   nsp& on_any(Handler handler) {
     detail::nsp_on_any(ref_, socket::wrap_any(std::move(handler)));
@@ -147,7 +147,8 @@ class nsp : public detail::nsp_wide<nsp> {
   nsp& on_delete_room(Handler handler) {
     return on_room<false>(detail::room_change::deleted, std::move(handler));
   }
-  /// `handler(std::string_view room, std::string_view id)`: the socket has joined or left.
+  /// `handler(std::string_view room, std::string_view id)`: the socket has joined or left. The
+  /// second parameter may be a `gossamer::socket` instead.
   /// Runs on: the socket's lane.
   template <class Handler>
   nsp& on_join_room(Handler handler) {
@@ -236,11 +237,16 @@ class nsp : public detail::nsp_wide<nsp> {
   nsp& on_room(detail::room_change what, Handler handler) {
     detail::nsp_on_room(ref_, what,
                         [run = detail::callback(ref_, "room", std::move(handler))](
-                            std::string_view room, std::string_view id) {
-                          if constexpr (WithId) {
+                            std::string_view room, const detail::socket_ref& who) {
+                          using text = std::string_view;
+                          if constexpr (!WithId) {
+                            run(room);
+                          } else if constexpr (std::is_invocable_v<Handler&, text, text&>) {
+                            const std::string whole = detail::id_of(who);
+                            text id = whole;
                             run(room, id);
                           } else {
-                            run(room);
+                            run(room, socket(who));
                           }
                         });
     return *this;

@@ -159,6 +159,7 @@ class nsp_wide : public emitter<nsp_wide<Self>>, public broadcaster<nsp_wide<Sel
   auto disconnect_sockets(bool close = false) const {
     return broadcast().disconnect_sockets(close);
   }
+  auto close_connections() const { return broadcast().close_connections(); }
 
   friend bool operator==(const nsp_wide&, const nsp_wide&) = default;
 
@@ -392,7 +393,7 @@ class broadcast_operator {
     detail::check_values<std::remove_cvref_t<Ts>...>(contract);
     return ask<Answer>(contract.name, std::forward<Ts>(values)...);
   }
-  /// These three return no error when every lane will do it. Errors: server_stopped.
+  /// These four return no error when every lane will do it. Errors: server_stopped.
   error_code sockets_join(room_names rooms) const {
     return detail::sockets_join(nsp_, which_, std::move(rooms.names));
   }
@@ -402,6 +403,8 @@ class broadcast_operator {
   error_code disconnect_sockets(bool close = false) const {
     return detail::disconnect_sockets(nsp_, which_, close);
   }
+  /// As `socket::close_connection`: the clients reconnect. It does not pass through Redis.
+  error_code close_connections() const { return detail::close_connections(nsp_, which_); }
   /// How many sockets these are, on all nodes.
   [[nodiscard]] task<counted_sockets> count_sockets() const;
   /// A snapshot of these sockets.

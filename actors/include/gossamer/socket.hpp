@@ -163,7 +163,7 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
   }
 
   /// `handler(socket, std::string_view event, const args&)` for each event from the client, before
-  /// the event's own handlers.
+  /// the event's own handlers. With a `gossamer::ack` as fourth parameter it can answer.
   template <class Handler>
   handler_id on_any(Handler handler) const {
     return detail::on_any(ref_, wrap_any(std::move(handler)), detail::position::last);
@@ -235,11 +235,19 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
   [[nodiscard]] socket_operator sender() const { return socket_operator(ref_); }
   template <class Handler>
   static detail::event_handler wrap_any(Handler handler) {
-    static_assert(std::is_invocable_v<Handler&, socket, std::string_view, args>,
-                  "gossamer: a handler of on_any takes (gossamer::socket, std::string_view event, "
-                  "const gossamer::args&)");
+    constexpr bool is_plain = std::is_invocable_v<Handler&, socket, std::string_view, args>;
+    static_assert(
+        std::disjunction_v<std::bool_constant<is_plain>,
+                           std::is_invocable<Handler&, socket, std::string_view, args, ack>>,
+        "gossamer: a handler of on_any takes (gossamer::socket, std::string_view event, "
+        "const gossamer::args&), and perhaps a gossamer::ack");
     return [run = detail::user_function(std::move(handler))](const detail::invocation& call) {
-      run.tell(call.who, "any", socket(call.who), call.event, call.arguments.keep());
+      if constexpr (is_plain) {
+        run.tell(call.who, "any", socket(call.who), call.event, call.arguments.keep());
+      } else {
+        run.tell(call.who, "any", socket(call.who), call.event, call.arguments.keep(),
+                 call.wants_ack ? ack(call.who, *call.wants_ack) : ack());
+      }
     };
   }
   template <class Handler>

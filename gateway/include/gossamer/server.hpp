@@ -43,6 +43,7 @@ class Collectable;
 namespace gossamer {
 
 class cluster_handle;
+class server;
 template <class State>
 struct entity_options;
 template <class State>
@@ -54,8 +55,12 @@ namespace detail {
 class delayed_call;
 struct entity_definition;
 class entity_host;
+class presence_host;
 class runtime_side;
 struct server_inside;
+[[nodiscard]] std::shared_ptr<presence_host> add_presence(server& to, std::string name,
+                                                          std::chrono::milliseconds linger,
+                                                          std::size_t snapshot_users_max);
 
 /// A function for `server::blocking`, and then its result.
 template <class Function>
@@ -313,6 +318,9 @@ class server : public detail::nsp_wide<server> {
 
  private:
   friend class detail::nsp_wide<server>;
+  friend std::shared_ptr<detail::presence_host> detail::add_presence(server&, std::string,
+                                                                     std::chrono::milliseconds,
+                                                                     std::size_t);
   [[nodiscard]] broadcast_operator all() const { return sockets().all(); }
   struct parts;
   pending_call call_after(std::chrono::milliseconds delay, std::function<void()> what,

@@ -86,13 +86,15 @@ std::map<int, std::string> read_golden(std::uint8_t version) {
 
 void write_golden(std::uint8_t version) {
   static const char* const names[] = {
-      "broadcast",     "broadcast_ack",   "ack_expect",         "ack_answer",    "ack_left",
-      "sockets_join",  "sockets_leave",   "sockets_disconnect", "fetch_sockets", "sockets_found",
-      "server_emit",   "server_emit_ack", "server_answer",      "count_sockets", "socket_count",
-      "refused",       "forward_request", "forward_answer",     "forward_data",  "forward_credit",
-      "forward_close", "carried",         "fetch_rooms",        "rooms_found",   "room_watched",
-      "gap_marker",    "forward_frames",  "service_list",       "service_data",  "barrier_request",
-      "barrier",       "credit",          "heartbeat",          "directory_head"};
+      "broadcast",       "broadcast_ack",   "ack_expect",     "ack_answer",
+      "ack_left",        "sockets_join",    "sockets_leave",  "sockets_disconnect",
+      "fetch_sockets",   "sockets_found",   "server_emit",    "server_emit_ack",
+      "server_answer",   "count_sockets",   "socket_count",   "refused",
+      "forward_request", "forward_answer",  "forward_data",   "forward_credit",
+      "forward_close",   "carried",         "fetch_rooms",    "rooms_found",
+      "room_watched",    "gap_marker",      "forward_frames", "service_list",
+      "service_data",    "barrier_request", "barrier",        "sockets_close",
+      "credit",          "heartbeat",       "directory_head"};
   std::ofstream out(path_of(version));
   for (const message& m : known_in(version)) {
     out << int{type_of(m)} << ' ' << names[m.index()] << ' ' << hex(record_of(m, version).view())

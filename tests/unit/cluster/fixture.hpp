@@ -75,6 +75,7 @@ inline std::vector<message> one_of_each() {
           service_data{"/s sessions", 9, 4, bytes("part")},
           barrier_request{"/chat", {1, 2}, 3, 4},
           barrier{"/chat", 5},
+          sockets_close{"/", which},
           credit{3, 100, 2, 1, 5000},
           heartbeat{3, 101, 6000, gap_cause::overflow},
           directory_head{77}};

@@ -144,8 +144,8 @@ using outgoing_handler =
 using admission_handler = std::function<void(const socket_ref&, next)>;
 using packet_handler = std::function<void(const invocation&, next)>;
 using error_handler = std::function<void(const socket_ref&, const failure&)>;
-/// `room` and the id of the socket that joined or left; the id is empty for created and deleted.
-using room_handler = std::function<void(std::string_view room, std::string_view id)>;
+/// `who` has caused the change.
+using room_handler = std::function<void(std::string_view room, const socket_ref& who)>;
 enum class room_change : std::uint8_t { created, deleted, joined, left };
 using fetch_handler = std::function<void(fetched_sockets)>;
 using count_handler = std::function<void(counted_sockets)>;
@@ -285,6 +285,7 @@ error_code emit_to_servers(const nsp_ref& nsp, std::string_view event, const arg
 error_code sockets_join(const nsp_ref& nsp, const audience& which, std::vector<std::string> rooms);
 error_code sockets_leave(const nsp_ref& nsp, const audience& which, std::vector<std::string> rooms);
 error_code disconnect_sockets(const nsp_ref& nsp, const audience& which, bool close);
+error_code close_connections(const nsp_ref& nsp, const audience& which);
 void fetch_sockets(const nsp_ref& nsp, const audience& which, fetch_handler done);
 void count_sockets(const nsp_ref& nsp, const audience& which, count_handler done);
 void fetch_rooms(const nsp_ref& nsp, const audience& which, rooms_handler done);

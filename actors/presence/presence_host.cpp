@@ -1,0 +1,239 @@
+#include "actors/presence/presence_host.hpp"
+
+#include "actors/table/callback_scope.hpp"
+#include "actors/table/server_core.hpp"
+
+#include <utility>
+
+namespace gossamer::detail {
+namespace {
+
+constexpr std::size_t presence_info_bytes_max = std::size_t{64} << 10U;
+
+bool is_presence_name(std::string_view text) {
+  constexpr std::size_t bytes_max = 1024;
+  return !text.empty() && text.size() <= bytes_max;
+}
+
+std::size_t cost_of(const presence_publication& news) {
+  std::size_t sum = delivery_cost;
+  const auto add = [&sum](const std::vector<present_user>& users) {
+    for (const auto& one : users) sum += sizeof(one) + one.user.size() + one.info_json.size();
+  };
+  for (const auto& one : news.lists) add(one.users);
+  for (const auto& one : news.changes) {
+    add(one.joined);
+    add(one.updated);
+    sum += sizeof(one) + one.left.size() * sizeof(std::string);
+  }
+  return sum;
+}
+
+}  // namespace
+
+presence_host::presence_host(std::string name, milliseconds linger, std::size_t snapshot_users_max,
+                             lane_group& lanes, std::shared_ptr<cluster::port> nodes)
+    : name_(std::move(name)),
+      service_name_("presence " + name_),
+      snapshot_users_max_(snapshot_users_max),
+      service_(lanes.service().shared_from_this()),
+      nodes_(std::move(nodes)),
+      core_(linger) {
+  for (std::size_t i = 0; i < lanes.size(); ++i) parts_.push_back({lanes.at(i).shared_from_this()});
+}
+
+void presence_host::start() {
+  if (nodes_ != nullptr && nodes_->has_services()) {
+    return nodes_->serve(service_name_, shared_from_this());
+  }
+  const std::lock_guard lock(mutex_);
+  core_.set_roster({{}, true}, {});
+}
+
+void presence_host::close() {
+  std::vector<change_handler> ended;  // after the lock
+  const std::lock_guard lock(mutex_);
+  is_closed_ = true;
+  ended.swap(handlers_);
+  (void)service_->post([self = shared_from_this()] {
+    self->cancel();
+    self->nodes_.reset();
+  });
+}
+
+void presence_host::add_handler(change_handler handler) {
+  const std::lock_guard lock(mutex_);
+  if (!is_closed_) handlers_.push_back(std::move(handler));
+}
+
+presence_list presence_host::list(std::string_view room, std::size_t limit) const {
+  const std::lock_guard lock(mutex_);
+  return core_.users().list(room, limit);
+}
+
+// -- sockets --------------------------------------------------------------------------------------
+
+template <class Step>
+void presence_host::change(Step step) {
+  {
+    const std::lock_guard lock(mutex_);
+    step();
+    if (is_closed_ || std::exchange(is_turn_posted_, true)) return;
+  }
+  (void)service_->post([self = shared_from_this()] {
+    self->turn([&self](time_point) { self->is_turn_posted_ = false; });
+  });
+}
+
+presence_host::lane_part& presence_host::part_of(const socket_ref& who) {
+  return parts_.at(static_cast<std::size_t>(who.home));
+}
+
+presence_host::socket_rooms* presence_host::enter(const socket_ref& who) {
+  const auto* const socket = on_lane(who);
+  if (socket == nullptr || socket->state != socket_state::connected) return nullptr;
+  const auto [at, is_new] = part_of(who).sockets.try_emplace(who.slot);
+  if (!is_new) return &at->second;
+  on_disconnect(who, [self = shared_from_this()](const socket_ref& gone, disconnect_reason) {
+    const auto rooms = self->part_of(gone).sockets.extract(gone.slot);
+    for (const auto& [room, user] : rooms.mapped()) self->end_entry(gone, room, user);
+  });
+  return &at->second;
+}
+
+void presence_host::end_entry(const socket_ref& who, const std::string& room,
+                              const std::string& user) {
+  auto& part = part_of(who);
+  part.subscribers.remove(who, room);
+  if (!user.empty()) change([&] { core_.remove_socket({room, user}, part.home->now()); });
+}
+
+error_code presence_host::track(const socket_ref& who, std::string_view room, std::string_view user,
+                                std::string_view info) {
+  if (!is_presence_name(room) || !is_presence_name(user)) return errc::bad_arguments;
+  if (info.size() > presence_info_bytes_max) return errc::message_too_large;
+  auto* const rooms = enter(who);
+  if (rooms == nullptr) return errc::disconnected;
+  const std::string name(room);
+  const std::string before = std::exchange((*rooms)[name], std::string(user));
+  if (before == user) return {};
+  change([&] {
+    if (!before.empty()) core_.remove_socket({name, before}, part_of(who).home->now());
+    core_.add_socket({name, std::string(user)}, bytes(info));
+  });
+  return {};
+}
+
+error_code presence_host::update(const socket_ref& who, std::string_view room,
+                                 std::string_view info) {
+  if (info.size() > presence_info_bytes_max) return errc::message_too_large;
+  const auto* const rooms = enter(who);
+  if (rooms == nullptr) return errc::disconnected;
+  const auto found = rooms->find(room);
+  if (found == rooms->end() || found->second.empty()) return errc::bad_arguments;
+  change([&] { core_.set_info({found->first, found->second}, bytes(info)); });
+  return {};
+}
+
+presence_subscribers::list_request presence_host::list_request() {
+  return [this](std::string_view room) {
+    std::uint64_t number = 0;
+    change([&] {
+      wanted_lists_.emplace(room);
+      core_.want_publication();
+      number = last_publication_ + 1;
+    });
+    return number;
+  };
+}
+
+error_code presence_host::subscribe(const socket_ref& who, std::string_view room) {
+  if (!is_presence_name(room)) return errc::bad_arguments;
+  auto* const rooms = enter(who);
+  if (rooms == nullptr) return errc::disconnected;
+  rooms->try_emplace(std::string(room));
+  part_of(who).subscribers.add(who, room, list_request());
+  return {};
+}
+
+void presence_host::leave(const socket_ref& who, std::string_view room) {
+  if (on_lane(who) == nullptr) return;
+  auto& sockets = part_of(who).sockets;
+  const auto rooms = sockets.find(who.slot);
+  if (rooms == sockets.end()) return;
+  const auto gone = rooms->second.extract(std::string(room));
+  if (!gone.empty()) end_entry(who, gone.key(), gone.mapped());
+}
+
+// -- the service lane -----------------------------------------------------------------------------
+
+template <class Step>
+void presence_host::turn(Step step) {
+  const time_point now = service_->now();
+  std::unique_lock lock(mutex_);
+  if (is_closed_) return;
+  step(now);
+  auto todo = core_.tick(now);
+  const time_point due = core_.wake();
+  std::shared_ptr<presence_publication> news;
+  if (todo.published) {
+    news = std::make_shared<presence_publication>();
+    news->number = ++last_publication_;
+    news->changes = std::move(*todo.published);
+    for (const auto& room : std::exchange(wanted_lists_, {})) {
+      news->lists.push_back(core_.users().list(room, snapshot_users_max_));
+    }
+  }
+  lock.unlock();
+  due == time_point::max() ? cancel() : service_->arm(*this, due);
+  for (const auto& [to, message] : todo.messages) {
+    nodes_->send_to(to, cluster::service_data{service_name_, 0, 0, encode(message)});
+  }
+  if (news != nullptr) publish(news);
+}
+
+void presence_host::publish(const std::shared_ptr<const presence_publication>& news) {
+  const std::size_t cost = cost_of(*news);
+  for (auto& part : parts_) {
+    const auto posted = part.home->post(
+        [self = shared_from_this(), &part, news] {
+          const callback_scope scope(*part.home);
+          part.subscribers.deliver(*news, self->list_request());
+        },
+        cost, post_kind::data);
+    // The number of the next publication tells the lane what it has missed.
+    if (posted == post_result::full) change([this] { core_.want_publication(); });
+  }
+  const auto handlers = [this] {
+    const std::lock_guard lock(mutex_);
+    return handlers_;
+  };
+  if (news->changes.empty() || handlers().empty()) return;
+  (void)parts_.front().home->post(
+      [self = shared_from_this(), handlers, news](lane& here) {
+        const callback_scope scope(here);
+        for (const auto& handler : handlers()) {
+          for (const auto& one : news->changes) handler(one);
+        }
+      },
+      cost);
+}
+
+void presence_host::on_timer(time_point) {
+  turn([](time_point) {});
+}
+
+void presence_host::on_roster(const cluster::roster& members) {
+  turn([&](time_point now) { core_.set_roster(members, now); });
+}
+
+void presence_host::on_message(const node_id& from, bytes message) {
+  auto read = tracking::decode_presence_message(message.view());
+  if (read) turn([&](time_point now) { core_.receive(from, std::move(*read), now); });
+}
+
+void presence_host::on_lost(const node_id& who) {
+  turn([&](time_point) { core_.lost(who); });
+}
+
+}  // namespace gossamer::detail

@@ -1,0 +1,96 @@
+// One presence of a server: drives its `tracker`, and knows the user of each socket.
+//
+//     a socket's lane ── track, subscribe ──> tracker, under the mutex <══ the service lane, nodes
+//     all lanes: subscribers <── publications ── the service lane ──> the first lane: handlers
+//
+// Runs on: any thread; functions that take a socket run on its lane.
+#pragma once
+
+#include "actors/presence/subscribers.hpp"
+#include "runtime/cluster/port.hpp"
+#include "runtime/lanes/lane_group.hpp"
+#include "runtime/presence/tracker.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+namespace gossamer::detail {
+
+class presence_host final : public cluster::service,
+                            private timer,
+                            public std::enable_shared_from_this<presence_host> {
+ public:
+  using change_handler = std::function<void(const presence_change&)>;
+
+  /// `nodes` may be null.
+  presence_host(std::string name, milliseconds linger, std::size_t snapshot_users_max,
+                lane_group& lanes, std::shared_ptr<cluster::port> nodes);
+  ~presence_host() override = default;
+  /// Call it once, before the rest.
+  void start();
+  /// Nothing is sent or published any more. Call it while the lanes run.
+  void close();
+  [[nodiscard]] const std::string& name() const { return name_; }
+
+  // <gossamer/presence.hpp> describes these.
+  error_code track(const socket_ref& who, std::string_view room, std::string_view user,
+                   std::string_view info);
+  error_code update(const socket_ref& who, std::string_view room, std::string_view info);
+  error_code subscribe(const socket_ref& who, std::string_view room);
+  void leave(const socket_ref& who, std::string_view room);
+  [[nodiscard]] presence_list list(std::string_view room, std::size_t limit) const;
+  void add_handler(change_handler handler);
+
+ private:
+  /// The user of a socket by room; empty where it has only subscribed.
+  using socket_rooms = std::map<std::string, std::string, std::less<>>;
+  struct lane_part {
+    std::shared_ptr<lane> home;
+    std::unordered_map<std::uint32_t, socket_rooms> sockets{};  // by slot, until the disconnect
+    presence_subscribers subscribers{};
+  };
+
+  [[nodiscard]] lane_part& part_of(const socket_ref& who);
+  /// Null unless the socket is connected.
+  [[nodiscard]] socket_rooms* enter(const socket_ref& who);
+  void end_entry(const socket_ref& who, const std::string& room, const std::string& user);
+  /// Calls `step()` under the mutex, and has the service lane follow up.
+  template <class Step>
+  void change(Step step);
+  [[nodiscard]] presence_subscribers::list_request list_request();
+
+  // Run on: the service lane.
+  template <class Step>
+  void turn(Step step);
+  void publish(const std::shared_ptr<const presence_publication>& news);
+  void on_timer(time_point now) override;
+  void on_roster(const cluster::roster& now) override;
+  void on_message(const node_id& from, bytes message) override;
+  void on_lost(const node_id& who) override;
+
+  const std::string name_;
+  const std::string service_name_;
+  const std::size_t snapshot_users_max_;
+  const std::shared_ptr<lane> service_;
+  std::vector<lane_part> parts_;
+  std::shared_ptr<cluster::port> nodes_;  // only on the service lane, once started
+
+  mutable std::mutex mutex_;
+  tracking::tracker core_;
+  std::set<std::string, std::less<>> wanted_lists_;
+  std::uint64_t last_publication_ = 0;
+  std::vector<change_handler> handlers_;
+  bool is_turn_posted_ = false;
+  bool is_closed_ = false;
+};
+
+}  // namespace gossamer::detail

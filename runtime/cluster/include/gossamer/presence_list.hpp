@@ -1,0 +1,36 @@
+// Who is in a room, and how that changes. See <gossamer/presence.hpp>.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+namespace gossamer {
+
+struct present_user {
+  std::string user;
+  std::string info_json;
+  friend bool operator==(const present_user&, const present_user&) = default;
+};
+
+struct presence_list {
+  std::string room;
+  std::size_t count = 0;            // all users, also those beyond the limit of the list
+  std::vector<present_user> users;  // by id
+};
+
+/// Each list is sorted by id, and a user is in at most one.
+struct presence_change {
+  std::string room;
+  std::size_t count = 0;  // after the change
+  std::vector<present_user> joined;
+  std::vector<present_user> updated;  // have another info
+  std::vector<std::string> left;
+};
+
+/// The argument of `gossamer:presence`: `{"room","count","users":[{"user","info"}]}`.
+[[nodiscard]] std::string json_of(const presence_list& list);
+/// The argument of `gossamer:presence_diff`: `{"room","count","joined","left"}`.
+[[nodiscard]] std::string json_of(const presence_change& change);
+
+}  // namespace gossamer
