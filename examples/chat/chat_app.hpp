@@ -15,6 +15,7 @@
 #include "hall.hpp"
 #include "words.hpp"
 #include <gossamer/guarded.hpp>
+#include <gossamer/presence.hpp>
 #include <gossamer/server.hpp>
 #include <string>
 
@@ -50,11 +51,17 @@ class chat_app {
 
   // Other nodes of a cluster.
   void listen_to_nodes();
-  void tell_nodes(visitor& now);
-  void ask_nodes();
+  void tell_nodes(const socket& who);
+  void place(const std::string& id, const whereabouts& now);
+  /// For the messages of a room, or of all if it is empty.
+  void ask_nodes(const std::string& room);
+  /// Each node tells its own clients who comes and goes.
+  void tell_room(const std::string& room, std::string_view event, const person& about);
 
   gossamer::server& io_;
   gossamer::guarded<hall> hall_;
+  const std::uint64_t hall_id_;
+  const gossamer::presence people_;
 };
 
 }  // namespace chat

@@ -22,11 +22,13 @@ bool hall::rename(const person& who, const std::string& old_name,
   const auto [held, is_new] = names_.try_emplace(folded(who.name), who.id);
   if (held->second != who.id) return false;
   if (is_new && !old_name.empty()) forget_name({who.id, old_name});
+  here_.insert(who.id);
   for (const auto& name : rooms) rooms_.at(name).people[who.id] = who.name;
   return true;
 }
 
 void hall::forget_name(const person& who) {
+  here_.erase(who.id);
   const auto held = names_.find(folded(who.name));
   if (held != names_.end() && held->second == who.id) names_.erase(held);
 }
@@ -57,53 +59,19 @@ void hall::say(message& said) {
   if (in.history.size() > history_max) in.history.pop_front();
 }
 
-presence hall::record(presence now) {
-  auto& known = here_[now.who.id];
-  now.version = std::max(now.version, known.version) + 1;
-  known = now;
-  if (now.who.name.empty()) here_.erase(now.who.id);
-  return now;
-}
-
-void hall::remove(const presence& one) {
-  for (const auto& room : one.rooms) leave(one.who, room);
-  forget_name(one.who);
-}
-
-void hall::forget_elsewhere(const std::string& id) {
-  const auto known = elsewhere_.extract(id);
-  if (!known.empty()) remove(known.mapped());
-}
-
-void hall::place(const presence& now) {
-  const auto own = here_.find(now.who.id);
-  if (own != here_.end() && own->second.version >= now.version) return;
-  auto& known = elsewhere_[now.who.id];
-  if (known.version == now.version) known.node_id = now.node_id;  // it may have joined anew
-  if (known.version >= now.version) return;
-  remove(known);
-  known = now;
-  if (now.who.name.empty()) {
-    gone_.push_back(now.who.id);
-    if (gone_.size() <= gone_max) return;
-    elsewhere_.erase(gone_.front());
-    return gone_.pop_front();
+std::optional<whereabouts> hall::place(const std::string& id, whereabouts now) {
+  if (here_.contains(id)) return std::nullopt;
+  auto known = elsewhere_.extract(id);
+  whereabouts before = known.empty() ? whereabouts() : std::move(known.mapped());
+  forget_name({id, before.name});
+  for (const auto& room : before.rooms) {
+    if (!now.rooms.contains(room)) leave({id, before.name}, room);  // may end its history
   }
-  names_.try_emplace(folded(now.who.name), now.who.id);
-  for (const auto& room : now.rooms) (void)join(now.who, room);
-}
-
-std::vector<presence> hall::forget_node(const std::string& name, const std::string& id) {
-  std::vector<presence> gone;
-  for (const auto& [person_id, one] : elsewhere_) {
-    const bool was_there = one.node_id ? *one.node_id == id : one.node == name;
-    if (was_there && !one.who.name.empty()) gone.push_back(one);
-  }
-  for (const auto& one : gone) {  // a node that returns tells them again
-    remove(one);
-    elsewhere_.erase(one.who.id);
-  }
-  return gone;
+  if (now.name.empty()) return before;
+  names_.try_emplace(folded(now.name), id);
+  for (const auto& room : now.rooms) (void)join({id, now.name}, room);
+  elsewhere_.emplace(id, std::move(now));
+  return before;
 }
 
 void hall::hear(const message& said) {
@@ -120,11 +88,11 @@ void hall::hear(const message& said) {
   last_id = std::max(last_id, said.id);
 }
 
-memories hall::remember(const std::string& node_id) const {
-  memories all;
-  for (const auto& [id, one] : here_) all.people.emplace_back(one).node_id = node_id;
+std::vector<message> hall::messages(const std::string& only) const {
+  std::vector<message> all;
   for (const auto& [name, room] : rooms_) {
-    all.messages.insert(all.messages.end(), room.history.begin(), room.history.end());
+    if (!only.empty() && name != only) continue;
+    all.insert(all.end(), room.history.begin(), room.history.end());
   }
   return all;
 }

@@ -1,6 +1,6 @@
 // What all visitors of the chat share: names, rooms, who is in them, and what was said last.
 //
-// In a cluster each node has one, and they tell each other what changes.
+// In a cluster each node has one, and learns the people of the others from presence.
 //
 // Pure: no socket, no clock. Not thread-safe; chat_app keeps it in a gossamer::guarded.
 // Limits: rooms_max rooms with history_max messages each.
@@ -9,6 +9,8 @@
 #include "words.hpp"
 #include <deque>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -33,19 +35,14 @@ class hall {
   /// Remembers a message and gives it its id. The room exists.
   void say(message& said);
 
-  /// A person of this node has changed. Returns what to tell the others, with the next version.
-  [[nodiscard]] presence record(presence now);
-  /// The person has come from another node to this one.
-  void forget_elsewhere(const std::string& id);
-  /// A person on another node has this name and is in these rooms now. Ignores what is older than
-  /// what is known.
-  void place(const presence& now);
-  /// The node has gone, and its people with it, which this returns.
-  std::vector<presence> forget_node(const std::string& name, const std::string& id);
+  /// A person on another node has this name and is in these rooms now; without a name, it has
+  /// gone. Returns what was known before. Empty for a person of this node: that news is late.
+  std::optional<whereabouts> place(const std::string& id, whereabouts now);
   /// Remembers a message of another node, unless it is known or nobody is in the room.
   void hear(const message& said);
-  /// What others need to know: this node's people, and all messages.
-  [[nodiscard]] memories remember(const std::string& node_id) const;
+  /// The messages of a room, or of all if `only` is empty, for a node that has missed them.
+  [[nodiscard]] std::vector<message> messages(const std::string& only) const;
+  [[nodiscard]] bool has(const std::string& room) const { return rooms_.contains(room); }
 
   /// A room that exists.
   [[nodiscard]] join_answer about(const std::string& room) const;
@@ -64,12 +61,8 @@ class hall {
   };
   std::unordered_map<std::string, std::string> names_;  // folded name -> id
   std::unordered_map<std::string, room> rooms_;
-  static constexpr std::size_t gone_max = 1000;
-  void remove(const presence& one);
-
-  std::map<std::string, presence> here_;       // by id
-  std::map<std::string, presence> elsewhere_;  // by id, with the last ones that have gone
-  std::deque<std::string> gone_;               // their ids
+  std::set<std::string> here_;                    // ids
+  std::map<std::string, whereabouts> elsewhere_;  // by id
   bool announced_ = false;
 };
 

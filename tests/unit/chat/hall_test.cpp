@@ -109,16 +109,13 @@ TEST(ChatHall, KnowsThePeopleAndMessagesOfOtherNodes) {
   ASSERT_TRUE(a.join(ada, "tea"));
   message said{0, "tea", ada, "x", 0};
   a.say(said);
-  const auto first = a.record({"a", ada, {}});
-  const auto second = a.record({"a", ada, {"tea"}});
-  ASSERT_EQ(a.remember("1").people.size(), 1U);
-  b.place(a.remember("1").people[0]);
-  b.place(first);  // late
+  EXPECT_THAT(a.messages("lobby"), testing::IsEmpty());
+  EXPECT_EQ(a.messages("").size(), 1U);
+  ASSERT_TRUE(b.place(ada.id, {ada.name, {"tea"}}));
   for (int twice = 0; twice < 2; ++twice) b.hear(said);
   EXPECT_THAT(names(b.rooms()), testing::ElementsAre("tea:1", "lobby:0"));
   EXPECT_EQ(b.about("tea").history.size(), 1U);
   EXPECT_FALSE(b.rename({"7", "ada"}, "", {}));
-  EXPECT_TRUE(b.remember("1").people.empty()) << "they are told by their own node";
 
   ASSERT_TRUE(b.join(grace, "tea"));
   message answer{0, "tea", grace, "y", 0};
@@ -126,28 +123,26 @@ TEST(ChatHall, KnowsThePeopleAndMessagesOfOtherNodes) {
   EXPECT_EQ(answer.id, 2);
   b.hear({2, "tea", ada, "z", 0});  // of the same moment
   EXPECT_EQ(b.about("tea").history[1].text, "z");
-  b.forget_node("a", "1");
+  EXPECT_EQ(b.place(ada.id, {}).value().name, ada.name);
   EXPECT_EQ(b.about("tea").people.size(), 1U);
   EXPECT_TRUE(b.rename({"7", "ada"}, "", {}));
-  b.forget_name({"7", "ada"});
-
-  b.place(second);  // node a is back
-  EXPECT_EQ(b.about("tea").people.size(), 2U);
-  b.place(a.record({"a", {ada.id, ""}, {}}));
-  b.place(second);
-  EXPECT_EQ(b.about("tea").people.size(), 1U) << "who has gone does not come back";
 }
 
-TEST(ChatHall, ForgetsOnlyThePeopleOfTheStartThatHasEnded) {
-  hall a;
-  hall b;
-  b.place(a.record({.node = "a", .who = ada, .rooms = {"tea"}, .node_id = "2"}));
-  EXPECT_TRUE(b.forget_node("a", "1").empty());
-  b.place(a.remember("3").people[0]);  // it has joined anew
-  EXPECT_TRUE(b.forget_node("a", "2").empty());
-  EXPECT_EQ(b.forget_node("a", "3").size(), 1U);
-  b.place(a.record({"a", ada, {"tea"}}));  // as an older node tells it
-  EXPECT_EQ(b.forget_node("a", "4").size(), 1U);
+TEST(ChatHall, KeepsTheHistoryWhenTheOnlyPersonElsewhereChanges) {
+  hall all;
+  all.place(ada.id, {ada.name, {"tea"}});
+  all.hear({1, "tea", ada, "x", 0});
+  all.place(ada.id, {"Countess", {"tea", "lobby"}});
+  EXPECT_EQ(all.about("tea").history.size(), 1U);
+  EXPECT_EQ(all.about("tea").people.at(0).name, "Countess");
+}
+
+TEST(ChatHall, IgnoresLateNewsOfAPersonThatIsHere) {
+  hall all;
+  ASSERT_TRUE(all.rename(ada, "", {}));
+  ASSERT_TRUE(all.join(ada, "tea"));
+  EXPECT_FALSE(all.place(ada.id, {}));
+  EXPECT_EQ(all.about("tea").people.size(), 1U);
 }
 
 }  // namespace
