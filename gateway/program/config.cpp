@@ -187,7 +187,7 @@ std::optional<problem> effective::check() const {
   if (auto wrong = gossamer::contradiction_in(values_.server)) return problem{std::move(*wrong)};
   auto copy = values_;
   if (auto wrong = complaint_about(all_options(copy))) return problem{std::move(*wrong)};
-  return std::nullopt;
+  return check_app();
 }
 
 std::string_view effective::place_of(std::string_view name) const {

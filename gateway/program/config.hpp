@@ -9,6 +9,7 @@
 // Errors: a sentence for the operator, with the place, the key and the allowed values.
 #pragma once
 
+#include "gateway/backend/settings.hpp"
 #include "gateway/listen_address.hpp"
 #include "gateway/option_table.hpp"
 
@@ -48,12 +49,17 @@ struct settings {
   std::string ops_listen = "127.0.0.1:9464";
   std::string log_level = "info";
   std::string log_format = "text";
+
+  std::string app = "chat";
+  backend::settings backend;
 };
 
 /// The table of all options, sorted by name, for these settings. An option of a group, such as
 /// `cookie.name` in the server's table, is called `cookie_name` here.
 [[nodiscard]] std::vector<option> all_options(settings& of);
-/// The same table with the defaults.
+/// The part of it that only the application `backend` has.
+[[nodiscard]] std::vector<option> backend_options(backend::settings& of);
+/// The whole table with the defaults.
 [[nodiscard]] std::span<const option> known_options();
 /// The name that an option had in an earlier release, which still works; or empty.
 [[nodiscard]] std::string_view alias_of(std::string_view name);
@@ -114,6 +120,8 @@ class effective {
   [[nodiscard]] std::string print() const;
 
  private:
+  [[nodiscard]] std::optional<problem> check_app() const;
+
   settings values_;
   std::map<std::string, std::string, std::less<>> places_;  // name -> place
 };

@@ -51,9 +51,13 @@ constexpr allowed_values formats{.words = "text or json", .accepts = [](std::str
 constexpr allowed_values parsers{
     .words = "default or msgpack",
     .accepts = [](std::string_view text) { return text == "default" || text == "msgpack"; }};
+constexpr allowed_values applications{
+    .words = "chat or backend",
+    .accepts = [](std::string_view text) { return text == "chat" || text == "backend"; }};
 
 std::vector<option> program_options(settings& of) {
   return {
+      {"app", &of.app, applications, "the demo chat, or tokens, hooks and an API for your backend"},
       {"host", &of.host, host, "where to listen"},
       {"port", &of.port, {0, 65535}, "where to listen; 0: any free port"},
       {"listen", &of.listen, addresses_to_listen_on, "where to listen, instead of host and port"},
@@ -85,6 +89,7 @@ std::vector<option> program_options(settings& of) {
 
 std::vector<option> all_options(settings& of) {
   auto all = program_options(of);
+  for (auto& one : backend_options(of.backend)) all.push_back(std::move(one));
   for (auto& one : gossamer::all_options(of.server)) {
     std::replace(one.name.begin(), one.name.end(), '.', '_');
     all.push_back(std::move(one));

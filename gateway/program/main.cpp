@@ -1,4 +1,4 @@
-// The gossamer program: a Socket.IO server with the chat of examples/chat.
+// The gossamer program: a Socket.IO server with the chat of examples/chat, or gateway/backend.
 //
 //     gossamer [options]                  serves
 //     gossamer cluster [options]          serves with several nodes, see cluster_command.hpp
@@ -9,6 +9,7 @@
 //
 // Exit codes: 0 after SIGTERM or SIGINT, 1 if it cannot start, 2 if its configuration is wrong, 70
 // as the option cluster_exit_when_unwell says.
+#include "gateway/backend/application.hpp"
 #include "gateway/http/socket_address.hpp"
 #include "gateway/launched.hpp"
 #include "gateway/program/bench_command.hpp"
@@ -72,6 +73,7 @@ gossamer::options server_options(const config::settings& from, const gossamer::l
     cors.credentials = from.cors_credentials;
     how.cors = cors;
   }
+  if (from.app == "backend") gossamer::backend::prepare(how);
   return how;
 }
 
@@ -141,7 +143,15 @@ int serve(const config::effective& effective, const gossamer::logger& log,
   std::optional<int> passed;  // a socket from systemd or `gossamer cluster`
   gossamer::detail::take_over(how.notify, passed);
   gossamer::server io(how);
-  const chat::chat_app chat(io);
+  std::optional<chat::chat_app> chat;
+  std::optional<gossamer::backend::application> backend;
+  if (from.app == "backend") {
+    backend.emplace(
+        io, from.backend,
+        gossamer::backend::server_facts{how.max_http_buffer_size, from.cors_origins, log});
+  } else {
+    chat.emplace(io);
+  }
   if (!from.web_dir.empty()) {
     const auto files = io.serve_directory("/", from.web_dir);
     if (!files) {
@@ -174,6 +184,7 @@ int serve(const config::effective& effective, const gossamer::logger& log,
   std::fflush(stdout);
   signals.wait();
   const auto stopped = io.stop();
+  if (backend) backend->finish();
   log.info("stopped clean={}", stopped.clean);
   if (!stopped.clean) leave_at_once();
   return 0;

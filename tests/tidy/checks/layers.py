@@ -12,6 +12,7 @@ TABLE = {
     "runtime/directory": (("runtime/base",), ()),
     "runtime/cluster": (("runtime/base", "runtime/membership", "runtime/directory"), ()),
     "runtime/handover": (("runtime/base", "runtime/directory", "runtime/cluster"), ()),
+    "runtime/presence": (("runtime/base", "runtime/cluster", "runtime/handover"), ()),
     "runtime/lanes": (("runtime/base",), ("asio", "caf", "thread")),
     "runtime/net": (("runtime/base", "runtime/membership", "runtime/lanes"), ("thread",)),
     "runtime/discovery": (("runtime/base", "runtime/membership", "runtime/lanes", "runtime/net"), ("thread",)),
@@ -30,6 +31,7 @@ TABLE = {
     "actors/handlers": ("...", ("json", "thread")),
     "actors/sending": ("...", ("caf", "json", "thread")),
     "actors/entities": ("...", ("caf", "json", "thread")),
+    "actors/presence": ("...", ("json", "thread")),
     "actors/nodes": ("...", ("caf", "json", "thread")),
     "actors/client": ("...", ("caf", "json", "thread")),
     "actors": ("...", ("asio", "caf", "json", "msgpack", "thread")),
@@ -51,11 +53,14 @@ TABLE = {
     "gateway": ("...", ("asio", "beast", "openssl", "json", "thread")),
     "gateway/testing": ("...", ("json", "thread")),
     "gateway/load": ("...", ("beast", "openssl", "json", "programs", "thread")),
+    "gateway/backend": ("...", ("json", "openssl", "prometheus", "web", "thread")),
     "gateway/program": (("...", "examples"), ("json", "programs", "thread")),  # it serves the chat
 }
+# They include only public headers and runtime/base, as a program could.
+ON_PUBLIC_API = ("gateway/backend",)
 PARTS = {f"runtime/links/{part}": "runtime/links" for part in ("basp", "crypto", "legacy")}
-PURE = ("runtime/membership", "runtime/directory", "runtime/cluster", "runtime/handover", "actors/socketio",
-        "gateway/engineio", "gateway/websocket")
+PURE = ("runtime/membership", "runtime/directory", "runtime/cluster", "runtime/handover", "runtime/presence",
+        "actors/socketio", "gateway/engineio", "gateway/websocket")
 
 # Names of others that not every folder may include: the first that matches counts.
 RESTRICTED = [
@@ -70,6 +75,7 @@ RESTRICTED = [
     ("openssl", re.compile(r"openssl/")),
     ("compression", re.compile(r"(zlib\.h|brotli/)")),
     ("prometheus", re.compile(r"prometheus/")),
+    ("web", re.compile(r"(curl/|cjose/)")),
     ("programs", re.compile(r"(CLI/|toml\+\+/|spdlog/)")),
     ("thread", re.compile(r"(thread|mutex|shared_mutex|condition_variable|future|semaphore|latch"
                           r"|barrier|sys/socket\.h|sys/epoll\.h|unistd\.h)$")),
@@ -131,7 +137,8 @@ def check_file(tree, name):
         found = tree.resolve(name, what)
         if found:
             target = folder_of(found) or found.split("/")[0]
-            if target not in ours:
+            is_public = "/include/gossamer/" in found or target in (folder, "runtime/base")
+            if target not in ours or (folder in ON_PUBLIC_API and not is_public):
                 problems.append(f"{name}:{line}: {folder} may not include {what} (of {target})")
         elif what.startswith(tuple(f"{top}/" for top in (*CODE, "gossamer"))):
             problems.append(f"{name}:{line}: no such file: {what}")

@@ -1,0 +1,53 @@
+// What the handlers of backend mode share. Each of them keeps it alive. Any thread.
+#pragma once
+
+#include "gateway/backend/application.hpp"
+#include "gateway/backend/counters.hpp"
+#include "gateway/backend/event_rates.hpp"
+#include "gateway/backend/hook_client.hpp"
+#include "gateway/backend/key_store.hpp"
+#include "gossamer/presence.hpp"
+#include "gossamer/waiting.hpp"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace gossamer::backend {
+
+struct context {
+  context(server& its_server, settings its_settings, server_facts its_facts, const secrets& all)
+      : io(its_server),
+        how(std::move(its_settings)),
+        facts(std::move(its_facts)),
+        keys(how, all.tokens, facts.log),
+        rates(how.user_events_max),
+        queue_bytes(how.hook_queue_bytes_max) {
+    if (!how.hooks.empty())
+      hooks.emplace(how, all.hooks, facts.body_bytes_max, queue_bytes, metrics, facts.log);
+    if (!how.presence_rooms.empty()) {
+      online.emplace(io, "backend", presence_options{how.presence_linger});
+    }
+  }
+
+  /// Continues on the lane of the caller.
+  [[nodiscard]] task<hook_reply> call_hook(hook_type type, std::string body) {
+    co_return co_await completion<hook_reply>(
+        [&](auto done) { hooks->send(type, std::move(body), std::move(done)); });
+  }
+
+  server& io;  // only for handlers
+  const settings how;
+  const server_facts facts;
+  const counters metrics;
+  key_store keys;
+  event_rates rates;
+  const byte_budget queue_bytes;
+  std::optional<hook_client> hooks;
+  std::optional<presence> online;
+};
+
+using context_ptr = std::shared_ptr<context>;
+
+}  // namespace gossamer::backend

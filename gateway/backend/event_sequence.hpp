@@ -1,0 +1,50 @@
+// Runs the events of one socket one at a time, in the order of their arrival.
+//
+// While the socket is there, each begins on its lane. After its disconnect the rest still run, on
+// any thread, because the lanes may end first.
+//
+// Runs on: any thread, except where marked.
+#pragma once
+
+#include "gossamer/socket.hpp"
+
+#include <cstddef>
+#include <functional>
+#include <list>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+
+namespace gossamer::backend {
+
+class event_sequence : public std::enable_shared_from_this<event_sequence> {
+ public:
+  /// The next step begins when the last copy is destroyed.
+  using turn = std::shared_ptr<void>;
+  /// `gone` is the socket as hooks show it, after its disconnect. If it is null, the step runs in a
+  /// handler of the socket.
+  using step = std::function<void(const std::string* gone, turn)>;
+
+  explicit event_sequence(const socket& who) : who_(who) {}
+
+  /// The steps that wait. Empty if a new one would begin at once.
+  [[nodiscard]] std::optional<std::size_t> waiting() const;
+  /// Runs on: the socket's lane, until `close`.
+  void push(step what);
+  /// The socket disconnects. Runs on: its lane.
+  void close(std::string socket_json);
+
+ private:
+  void advance();
+  void end_turn();
+
+  const socket who_;
+  mutable std::mutex mutex_;
+  std::list<step> waiting_;
+  std::optional<std::string> gone_;
+  bool is_busy_ = false;
+  bool is_advancing_ = false;
+};
+
+}  // namespace gossamer::backend

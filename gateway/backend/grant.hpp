@@ -1,0 +1,66 @@
+// What a token or the `connect` hook allows a client, and the rules for its rooms.
+//
+// Pure.
+#pragma once
+
+#include "gossamer/errc.hpp"
+#include "gossamer/json.hpp"
+
+#include <boost/describe/class.hpp>
+#include <boost/json/object.hpp>
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace gossamer::backend {
+
+using names = std::vector<std::string>;
+
+/// The part of a grant that stays with the socket.
+struct permissions {
+  std::optional<std::string> user{};
+  std::optional<double> exp{};  // seconds since 1970
+  names rooms{};                // sorted, each once
+  names join{};                 // patterns
+};
+BOOST_DESCRIBE_STRUCT(permissions, (), (user, exp, rooms, join))
+
+struct grant : permissions {
+  boost::json::object info{};
+  boost::json::object data{};
+};
+
+/// Takes the value of one member of a token or a reply, and skips it unless it is a field of a
+/// grant. False for a wrong type or size.
+[[nodiscard]] bool read_grant_field(json_reader& in, std::string_view name, grant& into);
+/// Takes a list of room names.
+[[nodiscard]] bool read_rooms(json_reader& in, names& out, bool allows_user_rooms);
+
+[[nodiscard]] bool is_room_name(std::string_view name);
+[[nodiscard]] inline bool is_user_room(std::string_view room) {
+  return room.starts_with("user:");
+}
+[[nodiscard]] inline std::string room_of_user(std::string_view user) {
+  return "user:" + std::string(user);
+}
+/// A pattern is a name, or a prefix with `*` after it.
+[[nodiscard]] bool matches(std::span<const std::string> patterns, std::string_view room);
+
+[[nodiscard]] inline failure too_many_rooms() {
+  return {"too_many_rooms", "this socket would have too many rooms"};
+}
+
+enum class join_rule : std::uint8_t { allowed, forbidden, up_to_the_hook };
+/// For a socket that is not in the room. `open` is the option `join_rooms`.
+[[nodiscard]] join_rule rule_for(std::string_view room, const permissions& of,
+                                 std::span<const std::string> open);
+/// Those of `current` that only the old permissions allow.
+[[nodiscard]] names revoked_rooms(std::span<const std::string> current, const permissions& old,
+                                  const permissions& now, std::span<const std::string> open);
+
+}  // namespace gossamer::backend

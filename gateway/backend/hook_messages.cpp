@@ -1,0 +1,170 @@
+#include "gateway/backend/hook_messages.hpp"
+
+#include "gateway/backend/json_fields.hpp"
+#include "gossamer/ascii.hpp"
+#include "runtime/base/plain_text.hpp"
+#include "runtime/base/utf8.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace gossamer::backend {
+namespace {
+
+// Browsers send cookies with a WebSocket of any page.
+bool is_foreign_origin(const handshake_info& of, std::span<const std::string> allowed) {
+  const auto given = of.header("origin");
+  if (!given) return false;
+  const std::string origin = lower_case(*given);
+  const auto scheme_end = origin.find("://");
+  if (scheme_end == std::string::npos) return true;
+  const auto is_it = [&origin](const std::string& one) { return lower_case(one) == origin; };
+  const std::string page_host = origin.substr(scheme_end + 3);
+  const std::string host = lower_case(of.header("host").value_or(""));
+  const char* const usual_port = origin.starts_with("https:") ? ":443" : ":80";
+  return host != page_host && host != page_host + usual_port &&
+         std::ranges::none_of(allowed, is_it);
+}
+
+std::string headers_json(const handshake_info& of, std::span<const std::string> wanted,
+                         std::span<const std::string> allowed_origins) {
+  const bool is_foreign = is_foreign_origin(of, allowed_origins);
+  boost::json::object all;
+  for (const auto& one : wanted) {
+    const std::string name = lower_case(one);
+    if (is_foreign && (name == "cookie" || name == "authorization")) continue;
+    if (const auto value = of.header(name)) all[name] = repaired_utf8(*value);
+  }
+  return to_json(all);
+}
+
+std::string query_json(const handshake_info& of) {
+  boost::json::object all;
+  of.each_query(
+      [](void* into, std::string_view name, std::string_view value) {
+        (*static_cast<boost::json::object*>(into))[repaired_utf8(name)] = repaired_utf8(value);
+      },
+      &all);
+  return to_json(all);
+}
+
+object_writer& begin_body(object_writer&& out, hook_type type, std::string_view socket) {
+  return out.add("type", text(type)).add("socket", raw_json{socket});
+}
+
+bool read_refusal(json_reader& in, hook_reply& into) {
+  if (in.next() == json_kind::null) return !in.take().empty();
+  boost::json::object error;
+  if (!in.value(error)) return false;
+  const auto* const code = error["code"].if_string();
+  if (code == nullptr || code->empty()) error["code"] = "forbidden";
+  if (!error["message"].is_string()) error["message"] = "the backend has refused it";
+  into.result = hook_result::refused;
+  into.refusal.code = error["code"].get_string().subview();
+  into.refusal.json = to_json(error);
+  return true;
+}
+
+hook_reply failed(std::string problem) {
+  return {hook_result::failed, std::move(problem)};
+}
+
+}  // namespace
+
+boost::json::object profile_of(const grant& given) {
+  boost::json::object made;
+  if (given.user) made["user"] = *given.user;
+  if (!given.info.empty()) made["info"] = given.info;
+  if (!given.data.empty()) made["data"] = given.data;
+  return made;
+}
+
+std::string socket_json(std::string_view id, const boost::json::object& profile, names rooms) {
+  std::erase(rooms, id);
+  std::ranges::sort(rooms);
+  object_writer out;
+  out.add("id", id);
+  for (const auto& [name, absent] : {std::pair("user", "null"), {"info", "{}"}, {"data", "{}"}}) {
+    const auto* const value = profile.if_contains(name);
+    value == nullptr ? out.add(name, raw_json{absent}) : out.add(name, *value);
+  }
+  return out.add("rooms", rooms).finish();
+}
+
+std::string connect_body(const connect_facts& of, std::span<const std::string> headers,
+                         std::span<const std::string> allowed_origins) {
+  return begin_body({}, hook_type::connect, of.socket)
+      .add("auth", raw_json{of.auth})
+      .add("claims", raw_json{of.claims})
+      .add("query", raw_json{query_json(of.handshake)})
+      .add("headers", raw_json{headers_json(of.handshake, headers, allowed_origins)})
+      .add("address", of.handshake.address())
+      .add("refresh", of.is_refresh)
+      .finish();
+}
+
+std::string join_body(std::string_view socket, std::string_view room) {
+  return begin_body({}, hook_type::join, socket).add("room", room).finish();
+}
+
+std::string event_body(std::string_view socket, std::string_view event, const args& arguments,
+                       bool wants_ack) {
+  return begin_body({}, hook_type::event, socket)
+      .add("event", event)
+      .add("args", raw_json{array_of(arguments)})
+      .add("wants_ack", wants_ack)
+      .finish();
+}
+
+std::string disconnect_body(std::string_view socket, disconnect_reason why,
+                            std::optional<std::size_t> user_sockets) {
+  return begin_body({}, hook_type::disconnect, socket)
+      .add("reason", text(why))
+      .add("user_sockets", user_sockets)
+      .finish();
+}
+
+// -- replies --------------------------------------------------------------------------------------
+
+std::string_view text(hook_result result) {
+  constexpr std::array all{"ok", "refused", "failed", "timeout", "dropped"};
+  return all.at(static_cast<std::size_t>(result));
+}
+
+denial::denial(const failure& why) : code(why.code), json(json_of(why)) {}
+
+denial hook_reply::as_denial() const {
+  if (result == hook_result::refused) return refusal;
+  denial made = result == hook_result::timeout
+                    ? failure{"backend_timeout", "the backend did not answer in time"}
+                : result == hook_result::dropped
+                    ? failure{"overloaded", "too many requests wait for the backend"}
+                    : failure{"backend_unavailable", "the backend is unavailable"};
+  made.is_temporary = true;
+  return made;
+}
+
+hook_reply read_reply(hook_type type, long status, std::string body) {
+  if (status < 200 || status > 299) return failed("status " + std::to_string(status));
+  hook_reply reply{hook_result::ok};
+  if (type == hook_type::disconnect || stripped(body).empty()) return reply;
+  if (!is_json_object(body)) return failed("the reply is no JSON object");
+  grant checked;
+  json_reader in(body);
+  const bool is_read = in.each_member([&](std::string_view name) {
+    if (name == "error") return read_refusal(in, reply);
+    if (type == hook_type::connect) return read_grant_field(in, name, checked);
+    if (type == hook_type::event && name == "ack") return read_arguments(in, reply.ack);
+    return !in.take().empty();
+  });
+  if (!is_read) return failed("the reply's " + in.take_error().message());
+  if (type == hook_type::connect) reply.body = std::move(body);
+  return reply;
+}
+
+void apply_reply(const hook_reply& reply, grant& to) {
+  json_reader in(reply.body);
+  (void)in.each_member([&](std::string_view name) { return read_grant_field(in, name, to); });
+}
+
+}  // namespace gossamer::backend

@@ -1,0 +1,62 @@
+// Concurrent HTTP requests on pooled connections, by libcurl's multi interface.
+//
+// It verifies certificates, against the file in SSL_CERT_FILE if that is set. It follows no
+// redirect, ignores proxy variables, and never sends a POST twice.
+//
+// Runs on: one thread, except `wake`.
+#pragma once
+
+#include "runtime/base/time.hpp"
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace gossamer::backend {
+
+struct http_answer {
+  long status = 0;  // 0: there is no answer
+  std::string body{};
+  std::string problem{};  // why there is none; has no part of the URL
+  bool is_timeout = false;
+};
+
+class http_client {
+ public:
+  using answer_handler = std::function<void(http_answer)>;
+
+  /// Errors: throws std::runtime_error if libcurl cannot start.
+  http_client(std::string url, std::size_t connections_max, std::size_t body_bytes_max);
+  http_client(const http_client&) = delete;
+  http_client& operator=(const http_client&) = delete;
+  /// Drops the open requests without an answer.
+  ~http_client();
+
+  /// A POST, or a GET if `body` is empty. `body` must live until `done` is called. A header is
+  /// `name: value`.
+  void start(std::string_view body, const std::vector<std::string>& headers, milliseconds timeout,
+             answer_handler done);
+  /// Does what is due, and calls the handlers. If there were none, waits for the network, for
+  /// `wake`, or until that time.
+  void run(time_point until);
+  /// Ends all open requests with a timeout.
+  void abort();
+  /// Any thread.
+  void wake();
+
+ private:
+  struct transfer;
+  [[nodiscard]] transfer& idle_transfer();
+  void finish(transfer& one, int code);
+
+  const std::string url_;
+  const std::size_t body_bytes_max_;
+  void* multi_ = nullptr;
+  std::vector<std::unique_ptr<transfer>> transfers_;
+  std::vector<transfer*> idle_;
+};
+
+}  // namespace gossamer::backend

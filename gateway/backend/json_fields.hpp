@@ -1,0 +1,60 @@
+// JSON from backends and clients. What is passed on stays text, so that numbers keep their digits.
+//
+// Pure.
+#pragma once
+
+#include "gossamer/errc.hpp"
+#include "gossamer/json_codec.hpp"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace gossamer::backend {
+
+/// Valid JSON text, which `to_json` writes as it is.
+struct raw_json {
+  std::string_view text;
+};
+
+/// True for one JSON object in UTF-8.
+[[nodiscard]] bool is_json_object(std::string_view text);
+/// Takes an array as the arguments of an event.
+[[nodiscard]] bool read_arguments(json_reader& in, args& out);
+[[nodiscard]] std::string array_of(const args& items);
+
+/// `{"code":…,"message":…}`.
+[[nodiscard]] std::string json_of(const failure& why);
+/// `{"error":…}` as the argument of an ack.
+[[nodiscard]] args error_ack(std::string_view error_json);
+
+/// Writes one object.
+class object_writer {
+ public:
+  object_writer() { out_.begin_object(); }
+  object_writer(const object_writer&) = delete;
+  object_writer& operator=(const object_writer&) = delete;
+
+  template <class T>
+  object_writer& add(std::string_view name, const T& value) {
+    out_.key(name);
+    out_.value(value);
+    return *this;
+  }
+  [[nodiscard]] std::string finish() {
+    out_.end_object();
+    return std::move(text_);
+  }
+
+ private:
+  std::string text_;
+  std::vector<bytes> attachments_;
+  json_writer out_{text_, attachments_};
+};
+
+}  // namespace gossamer::backend
+
+template <>
+struct gossamer::json_codec<gossamer::backend::raw_json> {
+  static void write(json_writer& out, const backend::raw_json& value) { out.raw(value.text); }
+};

@@ -1,0 +1,74 @@
+// The options of backend mode. docs/reference/backends.md describes them.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace gossamer::backend {
+
+inline constexpr std::size_t secret_bytes_min = 32;
+
+enum class hook_type : std::uint8_t { connect, join, event, disconnect };
+[[nodiscard]] std::string_view text(hook_type type);
+[[nodiscard]] std::optional<hook_type> hook_type_of(std::string_view name);
+
+struct settings {
+  std::string auth_secret{};
+  std::string auth_secret_file{};
+  std::string auth_jwks{};
+  std::string auth_issuer{};
+  std::string auth_audience{};
+  bool auth_anonymous = false;
+  std::vector<std::string> join_rooms{};
+  std::vector<std::string> presence_rooms{};
+  std::chrono::milliseconds presence_linger{5'000};
+  std::vector<std::string> hooks{};
+  std::string hook_url{};
+  std::string hook_secret{};
+  std::string hook_secret_file{};
+  std::vector<std::string> hook_headers{};
+  std::chrono::milliseconds hook_timeout{5'000};
+  std::size_t hook_requests_max = 32;
+  std::size_t hook_queue_bytes_max = std::size_t{64} << 20U;
+  std::string api_key{};
+  std::string api_key_file{};
+  std::size_t socket_rooms_max = 128;
+  std::size_t user_sockets_max = 0;
+  std::size_t user_events_max = 100;
+
+  [[nodiscard]] bool has_keys() const {
+    return !auth_secret.empty() || !auth_secret_file.empty() || !auth_jwks.empty();
+  }
+  [[nodiscard]] bool has_hook(hook_type type) const;
+};
+
+/// True for `http://` and `https://`, in any case.
+[[nodiscard]] bool is_url(std::string_view text);
+/// The key in `whsec_…`. Empty unless it has 24 to 64 bytes.
+[[nodiscard]] std::optional<std::string> hook_key_of(std::string_view secret);
+/// True if the text can be an `api_key`: long enough, and fit for a header.
+[[nodiscard]] bool is_api_key(std::string_view text);
+
+/// Describes values that are allowed one by one, but not together. It repeats no value.
+[[nodiscard]] std::optional<std::string> contradiction_in(
+    const settings& of, std::chrono::milliseconds connect_timeout);
+
+/// Those of the options and of their files. All are in use.
+struct secrets {
+  std::vector<std::string> tokens;
+  std::vector<std::string> hooks;  // decoded
+  std::vector<std::string> api_keys;
+};
+/// Errors: throws std::invalid_argument, which names the option, the file and the line.
+[[nodiscard]] secrets load_secrets(const settings& of);
+
+inline constexpr std::size_t file_bytes_max = std::size_t{1} << 20U;
+/// The content in UTF-8. Errors: throws std::runtime_error with the reason.
+[[nodiscard]] std::string read_text_file(const std::string& path);
+
+}  // namespace gossamer::backend
