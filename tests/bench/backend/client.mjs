@@ -1,0 +1,76 @@
+// A WebSocket client of either server. It checks the content and order of all that it gets.
+import { createRequire } from 'node:module';
+
+const { WebSocket } = createRequire(new URL('../../clients/', import.meta.url))('ws');
+const text = 'x'.repeat(64);
+
+export const payloadOf = (n) => ({ n, text });
+
+function check(data, n) {
+  if (data?.n !== n || data.text !== text) throw new Error(`expected payload ${n}, got ${JSON.stringify(data)}`);
+}
+
+export class Client {
+  #trial;
+  #socket;
+  #admit;
+  #asked = new Map();
+  #last_id = 1; // Centrifugo's connect command has this id
+  #heard = 0;
+
+  constructor(trial, user, room) {
+    this.#trial = trial;
+    this.user = user;
+    this.room = room;
+  }
+
+  /** Resolves when the server has accepted the token. */
+  connect() {
+    const { server, port, fail } = this.#trial;
+    this.#socket = new WebSocket(`ws://127.0.0.1:${port}${server.path}`, { perMessageDeflate: false });
+    this.#socket.on('open', () => server.opened(this));
+    this.#socket.on('error', fail);
+    this.#socket.on('close', (code) => fail(new Error(`the connection of user ${this.user} has closed with code ${code}`)));
+    this.#socket.on('message', (frame) => {
+      try {
+        server.read(frame.toString(), this);
+      } catch (error) {
+        fail(error);
+      }
+    });
+    return new Promise((resolve) => { this.#admit = resolve; });
+  }
+
+  /** Sends an event, and resolves when its payload has come back as the ack. */
+  ask() {
+    const id = ++this.#last_id;
+    this.send(this.#trial.server.ask(id, payloadOf(id)));
+    return new Promise((resolve) => { this.#asked.set(id, resolve); });
+  }
+
+  send(frame) {
+    this.#socket.send(frame);
+  }
+
+  close() {
+    this.#socket.terminate();
+  }
+
+  admitted() {
+    this.#trial.seen.connects++;
+    this.#admit();
+  }
+
+  heard(data) {
+    check(data, this.#heard++);
+    this.#trial.delivered(data.n);
+  }
+
+  acked(id, data) {
+    const resolve = this.#asked.get(id);
+    if (!this.#asked.delete(id)) throw new Error(`nobody waits for ack ${id}`);
+    check(data, id);
+    this.#trial.seen.acks++;
+    resolve();
+  }
+}

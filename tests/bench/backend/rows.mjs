@@ -1,0 +1,92 @@
+// The four measurements. `measure(trial)` returns the `value`, and for CPU rows the share of `slow` operations.
+import fs from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+export const slow_ms = 50; // the time between two publishes
+const connects_at_once = 50;
+const tick_us = 10_000;
+
+/** User and system time in microseconds: `exact` of the threads that still run, `coarse` of all. */
+function cpuOf(pid) {
+  const fields = fs.readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1].split(' ');
+  const threads = fs.readdirSync(`/proc/${pid}/task`).map((id) => fs.readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8'));
+  return {
+    exact: threads.reduce((sum, line) => sum + parseInt(line, 10) / 1000, 0),
+    coarse: (Number(fields[11]) + Number(fields[12])) * tick_us,
+  };
+}
+
+const residentBytes = (pid) => 1024 * Number(/^Rss: +(\d+)/m.exec(fs.readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))[1]);
+
+async function connect(trial, count) {
+  for (let left = count; left > 0; left -= connects_at_once) {
+    await Promise.all(Array.from({ length: Math.min(left, connects_at_once) }, () => trial.connect()));
+  }
+}
+
+/** Starts `operation` at a steady rate, whether or not the earlier ones have ended. Returns how long each took from its turn. */
+async function steadily(trial, operation, rate, seconds) {
+  const begin = performance.now();
+  const times = [];
+  for (let i = 0; i < rate * seconds; i++) {
+    const turn = begin + i * 1000 / rate;
+    if (turn > performance.now()) await sleep(Math.ceil(turn - performance.now()));
+    times.push(operation().then(() => performance.now() - turn, trial.fail));
+  }
+  return Promise.all(times);
+}
+
+async function cpuPer(trial, operation, rate, { warm_up, seconds }) {
+  await steadily(trial, operation, rate, warm_up);
+  const before = cpuOf(trial.pid);
+  const times = await steadily(trial, operation, rate, seconds);
+  const after = cpuOf(trial.pid);
+  const [exact, coarse] = [after.exact - before.exact, after.coarse - before.coarse];
+  if (Math.abs(exact - coarse) > 3 * tick_us) throw new Error(`schedstat counts ${exact} µs, but stat ${coarse} µs`);
+  return { value: exact / times.length, slow: times.filter((time) => time > slow_ms).length / times.length };
+}
+
+/** Shows that all clients are in the common room, and that the last is in its own. */
+async function checkRooms(trial) {
+  await trial.publish();
+  await trial.publish(trial.server.ownRoom(trial.clients.at(-1).user), 1);
+}
+
+export const rowsOf = (settings) => [
+  {
+    key: 'publish', label: 'API publish to 1,000 clients, µs of CPU', target: 0.5,
+    async measure(trial) {
+      await connect(trial, 1000);
+      return cpuPer(trial, () => trial.publish(), 1000 / slow_ms, settings);
+    },
+  },
+  {
+    key: 'connect', label: 'Connect with an HS256 token, µs of CPU', target: 0.5,
+    async measure(trial) {
+      const result = await cpuPer(trial, () => trial.connect(), 500, settings);
+      await checkRooms(trial);
+      return result;
+    },
+  },
+  {
+    key: 'hook', label: 'Hook round trip, µs of CPU', target: 1,
+    async measure(trial) {
+      await connect(trial, 100);
+      return cpuPer(trial, () => trial.ask(), 500, settings);
+    },
+  },
+  {
+    key: 'memory', label: `Idle client (${settings.idle_clients.toLocaleString('en-US')}), resident bytes`, target: 0.2,
+    async measure(trial) {
+      const residentWith = async (more) => {
+        await connect(trial, more);
+        await sleep(settings.idle_seconds * 1000);
+        return residentBytes(trial.pid);
+      };
+      const before = await residentWith(200);
+      const after = await residentWith(settings.idle_clients);
+      await checkRooms(trial);
+      return { value: (after - before) / settings.idle_clients };
+    },
+  },
+];

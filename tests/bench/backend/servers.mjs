@@ -1,0 +1,89 @@
+// What differs between the two servers: how they start, and their protocols.
+//
+// `read(frame, client)` handles a WebSocket message by calling the methods of a Client (client.mjs).
+import crypto from 'node:crypto';
+import fs from 'node:fs';
+import path from 'node:path';
+
+const host = '127.0.0.1';
+const event = 'note';
+const token_secret = crypto.randomBytes(16).toString('hex');
+const api_key = crypto.randomBytes(16).toString('hex');
+const hook_secret = crypto.randomBytes(32);
+
+const hmac = (key, text, encoding) => crypto.createHmac('sha256', key).update(text).digest(encoding);
+
+function tokenOf(user, claims) {
+  const parts = [{ alg: 'HS256', typ: 'JWT' }, { sub: user, exp: Math.floor(Date.now() / 1000) + 3600, ...claims }];
+  const signed = parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
+  return `${signed}.${hmac(token_secret, signed, 'base64url')}`;
+}
+
+const gossamer = {
+  name: 'gossamer',
+  command: ({ port, hook_url }) => [
+    process.env.SERVER_BIN, '--app', 'backend', '--lanes', '1', '--host', host, '--port', String(port), '--ops-listen', '',
+    '--log-level', 'warn', '--auth-secret', token_secret, '--api-key', api_key,
+    '--hooks', 'event', '--hook-url', hook_url, '--hook-secret', `whsec_${hook_secret.toString('base64')}`,
+  ],
+  path: '/socket.io/?EIO=4&transport=websocket',
+  ownRoom: (user) => `user:${user}`,
+  opened() {},
+  ask: (id, data) => `42${id}${JSON.stringify([event, data])}`,
+  read(frame, client) {
+    if (frame.startsWith(`42["${event}",`)) client.heard(JSON.parse(frame.slice(2))[1]);
+    else if (frame.startsWith('43')) client.acked(parseInt(frame.slice(2), 10), JSON.parse(frame.slice(frame.indexOf('[')))[0]);
+    else if (frame.startsWith('40')) client.admitted();
+    else if (frame.startsWith('0')) client.send(`40{"token":"${tokenOf(client.user, { rooms: [client.room] })}"}`);
+    else if (frame === '2') client.send('3');
+    else throw new Error(`unexpected message ${frame}`);
+  },
+  publication: (room, data) => ({
+    path: '/api/v1/emit', headers: { authorization: `Bearer ${api_key}` }, body: { to: [room], event, args: [data] },
+  }),
+  isPublished: (answer) => answer.ok === true,
+  answerHook(headers, body) {
+    const signature = hmac(hook_secret, `${headers['webhook-id']}.${headers['webhook-timestamp']}.${body}`, 'base64');
+    if (headers['webhook-signature'] !== `v1,${signature}`) throw new Error('a hook has a wrong signature');
+    return { ack: JSON.parse(body).args };
+  },
+};
+
+const centrifugo = {
+  name: 'Centrifugo',
+  env: { GOMAXPROCS: '1' },
+  command({ port, hook_url, folder }) {
+    const file = path.join(folder, 'centrifugo.json');
+    fs.writeFileSync(file, JSON.stringify({
+      usage_stats: { disabled: true },
+      admin: { enabled: false },
+      log: { level: 'warn' },
+      http_server: { address: host, port },
+      http_api: { key: api_key },
+      client: { token: { hmac_secret_key: token_secret }, subscribe_to_user_personal_channel: { enabled: true } },
+      rpc: { proxy: { endpoint: hook_url }, without_namespace: { proxy_enabled: true } },
+    }));
+    return [process.env.CENTRIFUGO, '--config', file];
+  },
+  path: '/connection/websocket',
+  ownRoom: (user) => `#${user}`,
+  opened(client) {
+    client.send(JSON.stringify({ id: 1, connect: { token: tokenOf(client.user, { channels: [client.room] }) } }));
+  },
+  ask: (id, data) => JSON.stringify({ id, rpc: { method: event, data } }),
+  read(frame, client) {
+    for (const line of frame.split('\n')) {
+      const message = JSON.parse(line);
+      if (message.push?.pub) client.heard(message.push.pub.data);
+      else if (message.rpc) client.acked(message.id, message.rpc.data);
+      else if (message.connect) client.admitted();
+      else if (line === '{}') client.send('{}');
+      else throw new Error(`unexpected message ${line}`);
+    }
+  },
+  publication: (channel, data) => ({ path: '/api/publish', headers: { 'x-api-key': api_key }, body: { channel, data } }),
+  isPublished: (answer) => answer.result !== undefined && answer.error === undefined,
+  answerHook: (_headers, body) => ({ result: { data: JSON.parse(body).data } }),
+};
+
+export const servers = [gossamer, centrifugo];
