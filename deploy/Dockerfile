@@ -20,7 +20,8 @@ COPY build/package/gossamer_*.deb /package/
 FROM ${PACKAGE:-compiled} AS package
 
 FROM ${BASE}
-# ca-certificates is for rediss://. The defaults are in a file, because variables would win over a user's own file.
+# ca-certificates is for rediss://, and for hooks and key sets over https.
+# The defaults are in a file, because variables would win over a user's own file.
 RUN --mount=type=bind,from=package,source=/package,target=/package \
     set -- /package/*.deb \
  && if [ $# -ne 1 ]; then echo "keep only one package in build/package, not: $*" >&2; exit 1; fi \

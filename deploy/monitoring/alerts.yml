@@ -89,3 +89,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} finds only a replica of Redis"
           description: "Its events miss the Node servers. Point the URL at the primary."
+      - alert: GossamerHooksFailing
+        expr: >-
+          sum without (result) (rate(gossamer_hook_requests_total{result=~"failed|timeout|dropped"}[5m]))
+          / sum without (result) (rate(gossamer_hook_requests_total[5m])) > 0.05
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "More than 5% of the {{ $labels.type }} hooks of {{ $labels.instance }} fail"
+          description: "The backend at hook_url is down, slow or answers wrongly. The node's log has the reason."

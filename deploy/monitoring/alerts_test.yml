@@ -167,3 +167,23 @@ tests:
             exp_annotations:
               summary: "bad finds only a replica of Redis"
               description: "Its events miss the Node servers. Point the URL at the primary."
+  # The bad node exceeds the share only with all three results. A refusal is an answer, and a hook that is off counts nothing.
+  - interval: 1m
+    input_series:
+      - {series: 'gossamer_hook_requests_total{job="gossamer", instance="bad", type="connect", result="ok"}', values: 0+94x20}
+      - {series: 'gossamer_hook_requests_total{job="gossamer", instance="bad", type="connect", result="failed"}', values: 0+2x20}
+      - {series: 'gossamer_hook_requests_total{job="gossamer", instance="bad", type="connect", result="timeout"}', values: 0+2x20}
+      - {series: 'gossamer_hook_requests_total{job="gossamer", instance="bad", type="connect", result="dropped"}', values: 0+2x20}
+      - {series: 'gossamer_hook_requests_total{job="gossamer", instance="bad", type="event", result="ok"}', values: 0+9000x20}
+      - {series: 'gossamer_hook_requests_total{job="gossamer", instance="good", type="connect", result="ok"}', values: 0+10x20}
+      - {series: 'gossamer_hook_requests_total{job="gossamer", instance="good", type="connect", result="refused"}', values: 0+89x20}
+      - {series: 'gossamer_hook_requests_total{job="gossamer", instance="good", type="connect", result="failed"}', values: 0+1x20}
+      - {series: 'gossamer_hook_requests_total{job="gossamer", instance="good", type="join", result="failed"}', values: 0x20}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerHooksFailing
+        exp_alerts:
+          - exp_labels: {severity: critical, job: gossamer, instance: bad, type: connect}
+            exp_annotations:
+              summary: "More than 5% of the connect hooks of bad fail"
+              description: "The backend at hook_url is down, slow or answers wrongly. The node's log has the reason."

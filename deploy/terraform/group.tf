@@ -99,6 +99,32 @@ resource "aws_launch_template" "node" {
       ])
       error_message = "spot.other_types must be for ${local.architecture_hint}"
     }
+
+    precondition {
+      condition     = local.backend || length(local.backend_options) == 0
+      error_message = "backend must be set, because the chat does not use ${join(", ", local.backend_options)}."
+    }
+
+    precondition {
+      condition = !local.backend || local.own_config || contains(
+        [0, 3], length(setintersection(local.backend_given, ["hooks", "hook_url", "hook_secret"]))
+      )
+      error_message = "backend.hook_secret_parameter must come with hooks and hook_url in config: give all three or none."
+    }
+
+    precondition {
+      condition = !local.backend || local.own_config || 0 < length(
+        setintersection(local.backend_given, ["auth_secret", "auth_jwks", "hooks", "auth_anonymous"])
+      )
+      error_message = "backend must admit somebody: give auth_secret_parameter, or in config auth_jwks, the hook connect or auth_anonymous."
+    }
+
+    precondition {
+      condition = local.own_config || !contains(local.backend_given, "auth_jwks") || 0 == length(
+        setsubtract(["auth_issuer", "auth_audience"], local.backend_given)
+      )
+      error_message = "config must set auth_issuer and auth_audience with auth_jwks, or tokens for other applications would pass."
+    }
   }
 }
 

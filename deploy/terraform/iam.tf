@@ -4,8 +4,9 @@ locals {
   partition = data.aws_partition.current.partition
   scope     = "${local.region}:${data.aws_caller_identity.current.account_id}"
 
-  redis_parameter_arns = var.redis_url_parameter == null ? [] : [
-    "arn:${local.partition}:ssm:${local.scope}:parameter/${trimprefix(var.redis_url_parameter, "/")}"
+  given_parameter_arns = [
+    for name in distinct(compact(concat([var.redis_url_parameter], values(local.backend_parameters)))) :
+    "arn:${local.partition}:ssm:${local.scope}:parameter/${trimprefix(name, "/")}"
   ]
 }
 
@@ -41,7 +42,7 @@ resource "aws_iam_role_policy" "node" {
           Sid      = "ReadSecrets"
           Effect   = "Allow"
           Action   = ["ssm:GetParameter"]
-          Resource = concat([aws_ssm_parameter.secret.arn], local.redis_parameter_arns)
+          Resource = concat([aws_ssm_parameter.secret.arn], local.given_parameter_arns)
         },
         {
           Sid      = "CompleteHooks"

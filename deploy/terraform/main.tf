@@ -23,12 +23,16 @@ locals {
   # Finds one of the keys %s in TOML: bare or quoted, also after a byte order mark.
   sets_key = "(?m)^[\\s\\x{FEFF}]*[\"']?(%s)[\"']?\\s*="
 
+  # Finds one of the flags %s in a command with a word on each line. The flags of another program may mean anything.
+  sets_flag = "(?ms)(^|/)gossamer$.*^--(%s)(=|$)"
+
   # The balancer, the security groups and the instance depend on these options, or they hold secrets.
   managed_options = [
     "host", "port", "listen", "ops_listen", "proxy_protocol", "trusted_proxies", "redis",
     "drain_delay", "drain_time", "ping_interval", "ping_timeout", "keep_alive_timeout",
     "cluster_listen", "cluster_join", "cluster_label", "cluster_name", "cluster_advertise",
     "cluster_secret", "cluster_secret_file", "cluster_control_dir", "cluster_state_dir",
+    "app", "hook_timeout", "auth_secret", "auth_secret_file", "hook_secret", "hook_secret_file", "api_key", "api_key_file",
   ]
 
   settings = {
@@ -50,10 +54,12 @@ locals {
     STOP_TIMEOUT_S      = tostring(local.stop_timeout)
     PUBLISH_CONNECTIONS = tostring(var.connections_per_node != null)
     SERVE_CHAT          = tostring(var.serve_chat)
+    BACKEND_PARAMETERS  = jsonencode(local.backend_parameters)
   }
 
   environment = merge(
     var.environment,
+    local.backend_environment,
     {
       GOSSAMER_DRAIN_DELAY        = tostring(local.drain_delay * 1000)
       GOSSAMER_DRAIN_TIME         = tostring(var.drain_seconds * 1000)

@@ -29,7 +29,7 @@ output "group_name" {
 }
 
 output "node_security_group_id" {
-  description = "The nodes' security group, to let them into a database or Redis."
+  description = "The nodes' security group, to let them into a database, Redis or the backend that gets their hooks."
   value       = aws_security_group.nodes.id
 }
 

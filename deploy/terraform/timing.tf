@@ -11,10 +11,13 @@ locals {
   # An NLB may open connections to a target for two minutes after its deregistration has begun.
   late_arrivals = coalesce(var.late_arrival_seconds, local.alb ? 10 : 120)
 
+  # After it has left, a node of the application backend waits for its disconnect hooks.
+  exit_time = local.leave_time + (local.backend ? var.backend.hook_timeout_seconds : 0)
+
   # An unready node accepts clients until the health check has taken it out.
   drain_delay    = local.check_interval * (local.check_failures + 1)
-  stop_timeout   = local.drain_delay + var.drain_seconds + local.leave_time
-  spot_drain_max = 120 - 2 * local.agent_poll - local.drain_delay - local.leave_time
+  stop_timeout   = local.drain_delay + var.drain_seconds + local.exit_time
+  spot_drain_max = 120 - 2 * local.agent_poll - local.drain_delay - local.exit_time
 
   # The balancer cuts connections when deregistration ends, so the whole drain must fit into it.
   deregistration_delay = 2 * local.agent_poll + local.late_arrivals + local.stop_timeout

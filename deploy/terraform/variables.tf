@@ -34,11 +34,8 @@ variable "command" {
     error_message = "command must begin with an absolute path, and have no line breaks."
   }
 
-  # The flags of another program may mean anything.
   validation {
-    condition = !can(regex(
-      "(?ms)(^|/)gossamer$.*^--(${replace(join("|", local.managed_options), "_", "-")})(=|$)", join("\n", var.command)
-    ))
+    condition     = !can(regex(format(local.sets_flag, replace(join("|", local.managed_options), "_", "-")), join("\n", var.command)))
     error_message = "command must leave these options to the module: ${join(", ", local.managed_options)}."
   }
 }
@@ -90,6 +87,36 @@ variable "serve_chat" {
   type        = bool
   default     = false
   nullable    = false
+}
+
+variable "backend" {
+  description = "If set, nodes run the application backend instead of the chat. They read its secrets from these SSM parameters at boot."
+  type = object({
+    auth_secret_parameter = optional(string)
+    hook_secret_parameter = optional(string)
+    api_key_parameter     = optional(string)
+    hook_timeout_seconds  = optional(number, 5)
+  })
+  default = null
+
+  # The first / is required, or a secret that is given by mistake could pass for a name, and reach the user data.
+  validation {
+    condition = var.backend == null ? true : alltrue([
+      for name in [var.backend.auth_secret_parameter, var.backend.hook_secret_parameter, var.backend.api_key_parameter] :
+      name == null || can(regex("^(/[\\w.-]+)+$", name))
+    ])
+    error_message = "backend must name SSM parameters, as /shop/api-key with its first /, not ARNs or the secrets themselves."
+  }
+
+  validation {
+    condition     = var.backend == null ? true : contains(range(1, 45), var.backend.hook_timeout_seconds)
+    error_message = "backend.hook_timeout_seconds must be a whole number from 1 to 44, below connect_timeout."
+  }
+
+  validation {
+    condition     = var.backend == null || !var.serve_chat
+    error_message = "backend must be unset while serve_chat is true: the page needs the chat. For the browser client, set client_dir in config."
+  }
 }
 
 variable "redis_url_parameter" {
@@ -301,7 +328,7 @@ variable "spot" {
 # Times, from which timing.tf derives the others
 
 variable "drain_seconds" {
-  description = "A stopping node closes its clients one after the other over this time. At most 80 with spot."
+  description = "A stopping node closes its clients one after the other over this time. At most 80 with spot, less backend.hook_timeout_seconds."
   type        = number
   default     = 60
   nullable    = false

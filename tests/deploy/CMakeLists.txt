@@ -5,6 +5,7 @@ foreach(name terraform boot image helm)
   gossamer_suite(deploy_${name} COMMAND ./with-package.sh ${python} ${name}_test.py -k{filter}
     ENVIRONMENT OWN_PROGRAM=$<TARGET_FILE:minimal> TIER deploy TIMEOUT 3600 COST 300)
 endforeach()
+gossamer_suite(deploy_backend COMMAND ${python} backend_test.py -k{filter} ENVIRONMENT ${program} TIER deploy TIMEOUT 1800)
 gossamer_suite(deploy_alerts COMMAND ${python} alerts_test.py -k{filter} TIER deploy)
 gossamer_suite(deploy_balancers COMMAND ${node_test} balancers.test.mjs ENVIRONMENT SERVER_BIN=$<TARGET_FILE:conformance> TIER deploy)
 

@@ -66,7 +66,7 @@ def render(command=('/usr/bin/gossamer',), config=CONFIG, **changes):
         'PACKAGE_KEY': KEY, 'PACKAGE_SHA256': hashlib.sha256(cloud.objects[f'/bucket/{KEY}']).hexdigest(),
         'SECRET_PARAMETER': '/chat/secret', 'REDIS_URL_PARAMETER': '', 'CLIENT_PORT': str(CLIENT_PORT), 'CLUSTER_PORT': '7000',
         'OPS_PORT': str(fake.OPS_PORT), 'LATE_ARRIVALS_S': '600', 'STOP_TIMEOUT_S': '47', 'PUBLISH_CONNECTIONS': 'false',
-        'SERVE_CHAT': 'true', **changes}
+        'SERVE_CHAT': 'true', 'BACKEND_PARAMETERS': '{}', **changes}
     files = {one.name: one.read_text() for one in (MODULE / 'instance').iterdir() if one.is_file() and one.name != 'README.md'}
     environment = {'GOSSAMER_DRAIN_TIME': str(DRAIN_S * 1000), 'GOSSAMER_LANES': '1', 'GOSSAMER_REDIS_KEY': ODD}
     work = folder / f'render-{secrets.token_hex(4)}'
@@ -310,6 +310,24 @@ class Ends(Case):
         clients = self.hold(machine, 20)
         machine.instance.lifecycle = 'Terminated'
         self.assert_drains(machine, clients)
+        self.assert_completes(machine)
+
+    def test_run_the_backend_with_its_secrets_as_credentials(self):
+        given = {'auth_secret': secrets.token_hex(16), 'hook_secret': f'whsec_{secrets.token_hex(16)}',
+                 'api_key': secrets.token_hex(16)}
+        cloud.parameters |= {f'/shop/{name}': secret for name, secret in given.items()}
+        config = f'app = "backend"\nhooks = ["join"]\nhook_url = "http://{GATEWAY}:1"\n'
+        machine = self.machine()
+        text = render(config=config, SERVE_CHAT='false', BACKEND_PARAMETERS=json.dumps({name: f'/shop/{name}' for name in given}))
+        self.assertEqual(machine.run_user_data(text), 0, machine.log())
+        self.assertIn('"count":', machine.curl('/api/v1/count', '--fail', '--json', '{"to":["nobody"]}',
+                                               '--oauth2-bearer', given['api_key'], port=CLIENT_PORT))
+        public = machine.log() + machine.process('environ') + machine.process('cmdline') + machine.run('systemctl', 'show', NODE)
+        for name, secret in given.items():
+            self.assertNotIn(secret, public)
+            holders = sh('grep', '-rlF', '-D', 'skip', '-e', secret, machine.changes).split()
+            self.assertEqual({os.path.basename(one): os.stat(one).st_mode & 0o777 for one in holders}, {name: 0o600})
+        machine.instance.lifecycle = 'Terminated'
         self.assert_completes(machine)
 
     def test_serve_late_arrivals_while_the_target_drains(self):

@@ -28,6 +28,7 @@ EVERYTHING = {
     "env": [{"name": "GOSSAMER_LANES", "value": "2"}], "envFrom": [{"secretRef": {"name": "redis"}}],
     "podLabels": {"team": "chat", "app.kubernetes.io/name": "other"}, "podAnnotations": {"a": "1"}, "nodeSelector": {"a": "b"},
     "tolerations": [{"operator": "Exists"}], "service": {"type": "LoadBalancer", "annotations": {"a": "b"}},
+    "config": {"app": "backend"}, "backendSecret": {"existingSecret": "backend", "keys": {"authSecret": "1", "apiKey": "api"}},
     "extraVolumes": [{"name": "page", "configMap": {"name": "page"}}],
     "extraVolumeMounts": [{"name": "page", "mountPath": "/srv"}],
 }
@@ -123,7 +124,7 @@ class Values(Case):
         self.assertIn("must begin with a letter", try_tool("helm", "template", "1chat", CHART).stderr)
 
     def test_the_manuals_values_make_an_ingress(self):
-        (values,) = re.findall(r"(?s)```yaml\n(.*?)```", (DEPLOY.parent / "docs/containers.md").read_text())
+        values, _ = re.findall(r"(?s)```yaml\n(.*?)```", (DEPLOY.parent / "docs/containers.md").read_text())
         self.assertIn("kind: Ingress", tool("helm", "template", CHART, "-f", "-", given=values))
 
     def test_the_grace_period_and_liveness_outwait_the_drain(self):

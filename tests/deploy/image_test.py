@@ -112,6 +112,11 @@ class OneContainer(Case):
         node.terminate()
         self.assertEqual(node.exit_code(), 0, node.log())
 
+    def test_runs_the_backend_without_the_chats_page(self):
+        node = self.serving("--app", "backend", "--auth-anonymous", "--web-dir", "")
+        self.assertEqual([get("127.0.0.1", 3000, path)[0] for path in ("/", "/socket.io/socket.io.min.js")], [404, 200])
+        self.assertIn("BEGIN CERTIFICATE", node.execute("head", "-1", "/etc/ssl/certs/ca-certificates.crt").stdout)
+
     def test_a_second_sigterm_ends_process_1_during_its_drain(self):
         node = self.serving("--drain-delay", "600000")
         node.terminate()

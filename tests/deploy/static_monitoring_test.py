@@ -36,9 +36,12 @@ class Queries(Case):
             wanted = {key: value for key, value in re.findall(r'(\w+)="([^"]*)"', matchers) if key != 'job'}
             used = (grouped | set(re.findall(r'\{\{(\w+)\}\}', legend))) - ADDED_BY_PROMETHEUS
             self.assertTrue(any(wanted.items() <= one.items() and used <= one.keys() for one in exported[name]), exported[name])
+            for key, choices in re.findall(r'(\w+)=~"([\w|]+)"', matchers):
+                self.assertLessEqual(set(choices.split('|')), {one.get(key) for one in exported[name]})
 
     def test_use_only_what_a_node_exports(self):
-        common = ('--port=0', '--lanes=1', '--cluster-secret=the secret of this test', f'--cluster-control-dir={self.folder}')
+        common = ('--port=0', '--lanes=1', '--cluster-secret=the secret of this test', f'--cluster-control-dir={self.folder}',
+                  '--app=backend', '--auth-anonymous')  # which adds the metrics of hooks
         with Running(*common, '--cluster-listen=127.0.0.1:7946', '--redis=redis://127.0.0.1:1'), \
                 Running(*common, '--cluster-listen=127.0.0.1:7947', '--cluster-join=127.0.0.1:7946', '--ops-listen='):
             wait_until(lambda: 'gossamer_link_open' in scrape())

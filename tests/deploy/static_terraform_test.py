@@ -67,7 +67,7 @@ class StaticTerraform(unittest.TestCase):
         options = set(re.findall(r"(?m)^\| `(\w+)`", (ROOT / "docs/reference/options.md").read_text()))
         main = text(MODULE, "main.tf")
         managed = set(re.findall(r'"(\w+)"', re.search(r"(?s)managed_options = \[(.*?)\]", main)[1]))
-        computed = {name.lower() for name in re.findall(r"GOSSAMER_(\w+) += ", main)}
+        computed = {name.lower() for name in re.findall(r"GOSSAMER_(\w+) += ", main + text(MODULE, "backend.tf"))}
         self.assertTrue(computed)
         self.assertEqual(computed - managed, set())
         self.assertEqual(managed - options, set())

@@ -69,6 +69,7 @@ BAD = [
     {"name": "a", "config": "\ufeff'port' = 1", "command": ["/usr/bin/env", "gossamer", "--lanes", "2", "--port", "1"]},
     {"name": "sg", "config": "lanes = 2\r\ncluster_legacy_links = true"},
     {"config": 'web_dir = "/srv"'},
+    {"backend": {"api_key_parameter": "arn:aws:ssm:us-east-1:123456789012:parameter/key"}, "config": 'app = "backend"'},
 ]
 
 jobs = {}

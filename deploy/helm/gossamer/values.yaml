@@ -12,7 +12,8 @@ imagePullSecrets: []
 replicaCount: 3
 
 # Options of the program, by their names in docs/reference/options.md. A change replaces the pods.
-# Addresses, the secret and the drain belong to the chart and are refused here.
+# Addresses, secrets and the drain belong to the chart and are refused here.
+# `app: backend` replaces the chat, and drops this web_dir, which has the chat's page.
 config:
   web_dir: /usr/share/gossamer/web
   client_dir: /usr/share/gossamer/client
@@ -29,7 +30,16 @@ clusterSecret:
   existingSecret: ""
   key: secret
 
-# The grace period of a pod is the sum of these, plus 15 s.
+# The secrets of `app: backend`: a Secret of yours, and which of its keys holds each. Empty: the nodes do not get that one.
+# A key may hold several secrets, one on each line. Nodes read them only when they start.
+backendSecret:
+  existingSecret: ""
+  keys:
+    authSecret: ""  # verifies HS256 tokens
+    hookSecret: ""  # signs hooks
+    apiKey: ""  # turns the HTTP API on
+
+# The grace period of a pod is the sum of these, plus 15 s, plus config.hook_timeout with `app: backend`.
 drain:
   delaySeconds: 10  # a stopping node is unready but accepts clients, until the balancers have noticed
   timeSeconds: 20  # then it closes its clients one after the other
@@ -75,7 +85,7 @@ ingress:
 # Restricts incoming connections. The cluster port is open only to the pods of this release.
 networkPolicy:
   enabled: false
-  clientsFrom: []  # peers as in a NetworkPolicy; empty: anybody
+  clientsFrom: []  # peers as in a NetworkPolicy, including callers of the HTTP API; empty: anybody
   operatorsFrom: []  # who may read /metrics; empty: nobody
 
 # For the Prometheus operator. The targets get the label job="gossamer".

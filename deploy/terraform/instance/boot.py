@@ -11,6 +11,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from functools import partial
 from pathlib import Path
 from typing import Callable, NoReturn, TypeVar
 
@@ -68,7 +69,9 @@ def install(package: str) -> None:
 def install_units(settings: dict[str, str]) -> None:
     for unit in (NODE, SOCKET, AGENT):
         shutil.copyfile(HERE / unit, UNITS / unit)
-    write(UNITS / f'{NODE}.d/module.conf', f'[Service]\nTimeoutStopSec={settings["STOP_TIMEOUT_S"]}\n')
+    names = json.loads(settings['BACKEND_PARAMETERS'])
+    secrets = ''.join(f'LoadCredential={name}:{SETTINGS.with_name(name)}\n' for name in names)
+    write(UNITS / f'{NODE}.d/module.conf', f'[Service]\nTimeoutStopSec={settings["STOP_TIMEOUT_S"]}\n{secrets}')
     write(UNITS / f'{SOCKET}.d/module.conf', f'[Socket]\nListenStream={settings["CLIENT_PORT"]}\n')
     run('systemctl', 'daemon-reload')
 
@@ -113,7 +116,8 @@ def configure_node(aws: Aws, command: list[str], config: str, given: dict[str, s
         fixed['GOSSAMER_REDIS'] = retried(lambda: aws.parameter(settings['REDIS_URL_PARAMETER']))
     for name in sorted(fixed.keys() & given.keys()):
         say(f'{name} is ignored: the instance sets it')
-    write(SETTINGS.with_name('secret'), retried(lambda: aws.parameter(settings['SECRET_PARAMETER'])), 0o600)
+    for name, parameter in {'secret': settings['SECRET_PARAMETER'], **json.loads(settings['BACKEND_PARAMETERS'])}.items():
+        write(SETTINGS.with_name(name), retried(partial(aws.parameter, parameter)), 0o600)
     write(SETTINGS.with_name('config.toml'), config, 0o600)
     write(SETTINGS.with_name('node.json'), json.dumps({'command': command, 'environment': defaults | given | fixed}), 0o600)
 

@@ -9,6 +9,9 @@ def main() -> None:
     credentials = Path(os.environ['CREDENTIALS_DIRECTORY'])
     node = json.loads((credentials / 'node.json').read_bytes())
     environment = {**os.environ, **node['environment'], 'GOSSAMER_CLUSTER_SECRET_FILE': str(credentials / 'secret')}
+    for name in ('auth_secret', 'hook_secret', 'api_key'):
+        if (credentials / name).exists():
+            environment[f'GOSSAMER_{name.upper()}_FILE'] = str(credentials / name)
     config = credentials / 'config.toml'
     if config.stat().st_size:
         environment['GOSSAMER_CONFIG'] = str(config)

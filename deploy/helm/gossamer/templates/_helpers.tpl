@@ -52,14 +52,21 @@ manifest. Once the autoscaler owns the field, a server-side apply must leave it 
 {{- end -}}
 {{- end }}
 
-{{/* After its drain, a node needs up to 11 s to close connections and to leave the cluster. */}}
+{{/* After its drain, a node needs up to 11 s to close connections and to leave the cluster. Then come its last hooks. */}}
 {{- define "gossamer.graceSeconds" -}}
-{{ add .Values.drain.delaySeconds .Values.drain.timeSeconds 15 }}
+{{ add .Values.drain.delaySeconds .Values.drain.timeSeconds 15 (div (add (include "gossamer.hookTimeout" .) 999) 1000) }}
 {{- end }}
 
 {{/* JSON values are valid TOML. toToml would write whole numbers as 1000.0, which the program refuses. */}}
 {{- define "gossamer.config" -}}
-{{- range $option, $value := .Values.config }}
+{{- $options := deepCopy (.Values.config | default dict) }}
+{{- if and (include "gossamer.isBackend" .) (eq (toString $options.web_dir) "/usr/share/gossamer/web") }}
+{{- $_ := unset $options "web_dir" }}{{/* the chat's page */}}
+{{- end }}
+{{- range $option, $_ := include "gossamer.backendKeys" . | fromYaml }}
+{{- $_ := set $options (print $option "_file") (print "/run/backend/" $option) }}
+{{- end }}
+{{- range $option, $value := $options }}
 {{ $option }} = {{ toJson $value }}
 {{- end }}
 {{- end }}

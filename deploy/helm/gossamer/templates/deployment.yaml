@@ -1,4 +1,6 @@
+{{- include "gossamer.checkBackend" . }}
 {{- $name := include "gossamer.name" . }}
+{{- $backendKeys := include "gossamer.backendKeys" . | fromYaml }}
 {{- $grace := include "gossamer.graceSeconds" . | int }}
 {{- $kept := include "gossamer.keptReplicas" . }}
 apiVersion: apps/v1
@@ -89,6 +91,9 @@ spec:
           volumeMounts:
             - {name: config, mountPath: /etc/gossamer, readOnly: true}
             - {name: secret, mountPath: /run/secret, readOnly: true}
+            {{- if $backendKeys }}
+            - {name: backend-secret, mountPath: /run/backend, readOnly: true}
+            {{- end }}
             - {name: tmp, mountPath: /tmp}  # for the control socket of `gossamer members`
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
@@ -102,6 +107,16 @@ spec:
             defaultMode: 288  # 0440
             items:
               - {key: {{ .Values.clusterSecret.key | quote }}, path: cluster}
+        {{- with $backendKeys }}
+        - name: backend-secret
+          secret:
+            secretName: {{ quote $.Values.backendSecret.existingSecret }}
+            defaultMode: 288
+            items:
+              {{- range $option, $key := . }}
+              - {key: {{ quote $key }}, path: {{ $option }}}
+              {{- end }}
+        {{- end }}
         - name: tmp
           emptyDir: {medium: Memory, sizeLimit: 1Mi}
         {{- with .Values.extraVolumes }}

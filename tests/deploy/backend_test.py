@@ -1,0 +1,205 @@
+"""The program runs the application `backend` with what the chart and the Terraform module render. Needs no package or image.
+
+GOSSAMER_PROGRAM is its path. The examples of the manuals are the input. The network namespace has only loopback.
+"""
+import base64
+import gzip
+import importlib
+import json
+import os
+import pathlib
+import re
+import secrets
+import shutil
+import socket
+import sys
+import unittest
+from unittest import mock
+
+HERE = pathlib.Path(__file__).resolve().parent
+ROOT = HERE.parents[1]
+CHART, MODULE = ROOT / 'deploy/helm/gossamer', ROOT / 'deploy/terraform'
+sys.path += [str(HERE.parent / 'program'), str(HERE.parent / 'runner'), str(MODULE / 'instance')]
+from commands import attempt, output_of, sh  # noqa: E402
+from program import Case, Running, environment, path, use_own_network  # noqa: E402
+
+API_KEYS = [secrets.token_hex(16), secrets.token_hex(16)]
+SECRETS = {'auth': secrets.token_hex(16), 'hook': 'whsec_' + base64.b64encode(secrets.token_bytes(32)).decode(),
+           'api': '\n'.join(API_KEYS)}
+ANONYMOUS = 'config.app=backend,config.auth_anonymous=true'
+MOCKED_PLAN = '''mock_provider "aws" {
+  source          = "./tests/mocks"
+  override_during = plan
+}
+run "manual" {
+  command = plan
+  variables {
+    package             = "tests/stub_amd64.deb"
+    vpc_id              = "vpc-1"
+    node_subnet_ids     = ["a", "b"]
+    balancer_subnet_ids = ["c", "d"]
+    %s
+  }
+}
+'''
+
+
+def tools(group):
+    return pathlib.Path(sh(HERE / 'tools.sh', group, timeout=1800))
+
+
+def example(manual, language):
+    section = (ROOT / 'docs' / manual).read_text().split('## A backend in any language')[1]
+    return re.search(rf'(?s)```{language}\n(.*?)```', section)[1]
+
+
+def setUpModule():
+    assert [name for _, name in socket.if_nameindex()] == ['lo'], 'not in a network of its own; run this file as a script'
+    sys.path += map(str, tools('moto').glob('lib/python*/site-packages'))  # for botocore and yaml
+
+
+class Deployed(Case):
+    def assert_no_secret_in(self, text):
+        for secret in '\n'.join(SECRETS.values()).split():
+            self.assertNotIn(secret, text)
+
+    def assert_serves_the_backend(self, variables):
+        with Running('--listen=127.0.0.1:0', '--ops-listen=', '--cluster-listen=127.0.0.1:0', '--cluster-join=', '--lanes=1',
+                     '--drain-delay=0', '--drain-time=0', f'--cluster-control-dir={self.folder}',
+                     f'--cluster-state-dir={self.folder}', '--client-dir=', **variables) as node:
+            statuses = [node.ask('/api/v1/count', 'POST', '{"all":true}', Authorization=f'Bearer {key}')[0].status
+                        for key in (*API_KEYS, SECRETS['auth'])]
+            self.assertEqual(statuses, [200, 200, 401])
+            self.assertEqual(node.ask('/')[0].status, 404)
+            self.assertEqual(node.stop(), 0)
+        self.assert_no_secret_in(''.join(node.lines))
+
+
+class Chart(Deployed):
+    @classmethod
+    def setUpClass(cls):
+        cls.helm = tools('kubernetes') / 'bin/helm'
+
+    def run_helm(self, verb, *arguments, values=''):
+        return attempt(self.helm, verb, CHART, '-f', '-', *arguments, input=values, env={'HOME': str(self.folder)})
+
+    def render(self, *arguments, values=''):
+        """The pod and its configuration."""
+        text = output_of(self.run_helm('template', *arguments, values=values))
+        objects = {one['kind']: one for one in importlib.import_module('yaml').safe_load_all(text)}
+        return objects['Deployment']['spec']['template']['spec'], objects['ConfigMap']['data']['gossamer.toml']
+
+    def test_the_manuals_values_run_the_backend(self):
+        values = example('containers.md', 'yaml')
+        output_of(self.run_helm('lint', '--strict', values=values))
+        pod, config = self.render(values=values)
+        (volume,) = [one for one in pod['volumes'] if one.get('secret', {}).get('secretName') == 'chat-backend']
+        (mount,) = [one for one in pod['containers'][0]['volumeMounts'] if one['name'] == volume['name']]
+        self.assertEqual((volume['secret']['defaultMode'], mount['readOnly']), (0o440, True))
+        self.assertEqual({item['path']: item['key'] for item in volume['secret']['items']},
+                         {'auth_secret': 'auth', 'hook_secret': 'hook', 'api_key': 'api'})
+        for item in volume['secret']['items']:
+            self.file(item['path'], SECRETS[item['key']])
+        file = self.file('gossamer.toml', config.replace(mount['mountPath'], str(self.folder)))
+        self.assert_serves_the_backend({'GOSSAMER_CONFIG': str(file), 'GOSSAMER_CLUSTER_SECRET': secrets.token_hex()})
+
+    def test_the_chat_is_the_default_also_with_values_of_an_older_chart(self):
+        for values in ('', 'backendSecret: null'):
+            pod, config = self.render(values=values)
+            self.assertNotIn('backend', json.dumps(pod) + config)
+            self.assertIn('web_dir', config)
+            self.assertEqual(pod['terminationGracePeriodSeconds'], 45)
+
+    def test_only_the_chats_page_is_dropped(self):
+        config = self.render('--set', ANONYMOUS)[1]
+        self.assertEqual(re.findall(r'(\w+)_(?:dir|file) =', config), ['client'])
+        self.assertIn('web_dir = "/srv"', self.render('--set', f'{ANONYMOUS},config.web_dir=/srv')[1])
+
+    def test_the_grace_period_outwaits_the_hooks(self):
+        for values, seconds in (('', 50), ('config: {hook_timeout: 20001}', 66), ('config: {hook_timeout: 2000000}', 2045)):
+            self.assertEqual(self.render('--set', ANONYMOUS, values=values)[0]['terminationGracePeriodSeconds'], seconds)
+
+    def test_secrets_may_come_by_other_ways(self):
+        for setting in ('envFrom[0].secretRef.name=mine', 'config.auth_secret_file=/vault/auth',
+                        'env[0].name=GOSSAMER_AUTH_SECRET,env[0].valueFrom.secretKeyRef.name=mine',
+                        'config.hooks={connect},config.hook_url=http://shop,config.hook_secret_file=/vault/hook'):
+            with self.subTest(setting):
+                self.render('--set', f'config.app=backend,{setting}')
+
+    def test_a_refusal_says_what_to_change(self):
+        auth = 'backendSecret.existingSecret=mine,backendSecret.keys.authSecret=auth'
+        for setting, words in (
+                ('config.app=shop', 'config/app'), ('config.app=backend', 'nobody would be admitted'),
+                (auth, 'set config.app to backend'), ('config.join_rooms={lobby}', 'set config.app to backend'),
+                *((f'{ANONYMOUS},config.{name}=x', f'config/{name}') for name in ('auth_secret', 'hook_secret', 'api_key')),
+                (f'{ANONYMOUS},env[0].name=GOSSAMER_API_KEY,env[0].value=x', 'would show GOSSAMER_API_KEY'),
+                ('env[0].name=GOSSAMER_APP,env[0].value=backend', 'use config.app'),
+                (f'{ANONYMOUS},env[0].name=GOSSAMER_HOOK_TIMEOUT', 'use config.hook_timeout'),
+                (f'{ANONYMOUS},config.hook_timeout=5s', 'config/hook_timeout'),
+                (f'{ANONYMOUS},backendSecret.existingSecret=mine', 'needs both'),
+                (f'{ANONYMOUS},backendSecret.keys.apiKey=api', 'needs both'),
+                (f'{ANONYMOUS},{auth},config.auth_secret_file=/a', 'auth_secret_file must not be set'),
+                (f'{ANONYMOUS},config.hooks={{event}},config.hook_url=http://shop', 'all three or none'),
+                ('config.app=backend,config.hooks={disconnect},config.hook_url=http://shop,config.hook_secret_file=/a', 'nobody'),
+                ('config.app=backend,config.auth_jwks=/keys,config.auth_issuer=login', 'config.auth_audience')):
+            with self.subTest(setting):
+                done = self.run_helm('template', '--set', setting)
+                self.assertEqual(done.returncode, 1)
+                self.assertIn(words, done.stderr)
+
+
+class Module(Deployed):
+    def user_data(self):
+        home, tree = tools('terraform'), self.folder / 'module'
+        shutil.copytree(MODULE, tree, ignore=shutil.ignore_patterns('.terraform*', '*.tfstate*', '*.tfvars*', '*.tftest.hcl'))
+        (tree / 'tests/manual.tftest.hcl').write_text(MOCKED_PLAN % example('aws.md', 'hcl'))
+        where = {'cwd': tree, 'env': {'HOME': str(self.folder), 'CHECKPOINT_DISABLE': '1', 'GOGC': '400'}, 'timeout': 900}
+        sh(home / 'bin/terraform', 'init', f'-plugin-dir={home}/plugins', **where)
+        events = map(json.loads, sh(home / 'bin/terraform', 'test', '-json', '-verbose', **where).splitlines())
+        (plan,) = [event['test_plan'] for event in events if event['type'] == 'test_plan']
+        (template,) = [one['change']['after'] for one in plan['resource_changes'] if one['type'] == 'aws_launch_template']
+        return gzip.decompress(base64.b64decode(template['user_data'])).decode()
+
+    def test_the_manuals_settings_run_the_backend(self):
+        # Only the steps of boot.py that write files, in a temporary folder. boot_test.py runs all of them under systemd.
+        fake, aws, boot = map(importlib.import_module, ('fake_aws', 'aws', 'boot'))
+        (told,) = [json.loads(line) for line in self.user_data().splitlines() if line.startswith('{"command":')]
+        self.assertEqual(told['settings']['STOP_TIMEOUT_S'], '95')
+        cloud = fake.Cloud('127.0.0.1')
+        self.addCleanup(cloud.close)
+        cloud.instances['127.0.0.1'] = fake.Instance('i-1', '127.0.0.1')
+        cloud.parameters = {'/shop/auth-secret': SECRETS['auth'], '/shop/hook-secret': SECRETS['hook'],
+                            '/shop/api-key': SECRETS['api'], told['settings']['SECRET_PARAMETER']: secrets.token_hex()}
+        settings, units, credentials = (self.folder / name for name in ('settings.json', 'units', 'credentials'))
+        settings.write_text(json.dumps(told['settings']))
+        units.mkdir()
+        credentials.mkdir()
+        with mock.patch.dict(os.environ, {'PATH': os.environ['PATH'], **cloud.environment}, clear=True), \
+                mock.patch.object(aws, 'SETTINGS', settings), \
+                mock.patch.multiple(boot, SETTINGS=settings, UNITS=units, run=mock.Mock()):
+            boot.install_units(told['settings'])
+            boot.configure_node(aws.Aws(10), told['command'], told['config'], told['environment'])
+        self.assertEqual(cloud.mistakes, [])
+
+        unit = (units / boot.NODE).read_text() + (units / f'{boot.NODE}.d/module.conf').read_text()
+        for name, source in re.findall(r'(?m)^LoadCredential=(.*?):(.*)', unit):
+            file = pathlib.Path(source.replace(str(aws.SETTINGS.parent), str(self.folder)))
+            self.assertEqual(file.stat().st_mode & 0o777, 0o600)
+            shutil.copy(file, credentials / name)
+        node = json.loads((credentials / 'node.json').read_text())
+        (credentials / 'node.json').write_text(json.dumps({**node, 'command': [shutil.which('env'), '-0']}))
+        printed = sh(sys.executable, MODULE / 'instance/node.py', env={'CREDENTIALS_DIRECTORY': str(credentials)})
+        self.assert_no_secret_in(printed + unit)
+        variables = dict(one.split('=', 1) for one in printed.split('\0') if one.startswith('GOSSAMER_'))
+        shown = sh(path(), '--print-config', env=environment(**variables))
+        for name in ('auth_secret', 'hook_secret', 'api_key'):
+            self.assertIn(f'\n{name}_file = "{credentials / name}"', shown)
+        self.assert_serves_the_backend(variables)
+
+
+if __name__ == '__main__':
+    if 'TEST_OWN_NETWORK' not in os.environ:
+        for group in ('terraform', 'kubernetes', 'moto'):
+            tools(group)
+    use_own_network()
+    unittest.main(verbosity=2)
