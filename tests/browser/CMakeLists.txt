@@ -7,6 +7,7 @@ endfunction()
 
 gossamer_browser_test(chat GOSSAMER_BIN=$<TARGET_FILE:gossamer>)
 gossamer_browser_test(three_nodes GOSSAMER_BIN=$<TARGET_FILE:gossamer>)
+gossamer_browser_test(backend GOSSAMER_BIN=$<TARGET_FILE:gossamer>)
 gossamer_browser_test(clients SERVER_BIN=$<TARGET_FILE:conformance>)
 gossamer_browser_test(bench SERVER_BIN=$<TARGET_FILE:conformance>)
 gossamer_long(browser_of_nodes COMMAND ${node_test} clients.test.mjs ENVIRONMENT SERVER_BIN=$<TARGET_FILE:conformance> NODES=3)

@@ -58,7 +58,8 @@ def tsc(tree, names):
     print(f"tsc: {len(names)} files")
     command = [find("node"), installed(NODE_TOOLS / "typescript/bin/tsc"), "--allowJs", "--checkJs", "--strict", "--noEmit",
                "--skipLibCheck", "--pretty", "false", "--target", "es2022", "--module", "preserve",
-               "--moduleDetection", "force", "--typeRoots", NODE_TOOLS / "@types", "--types", "node"]
+               "--moduleDetection", "force", "--typeRoots", NODE_TOOLS / "@types", "--types", "node",
+               "--baseUrl", NODE_TOOLS]  # where the examples find the types of their packages
     problems = problems_of([*command, *names], tree.root, findings=(1, 2)) if names else []
     return [problem for problem in problems if not is_exempt(problem)]
 

@@ -1,0 +1,257 @@
+// The page of examples/backend in Chromium, on three nodes. The two backends take turns on one port.
+//
+// GOSSAMER_BIN is the server program. With SCREENSHOT_DIR set, backend.png is written there.
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import fs from 'node:fs';
+import { createRequire } from 'node:module';
+import os from 'node:os';
+import path from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
+import { freePorts } from '../clients/lib/ports.mjs';
+import { patience_ms, until, within } from '../clients/lib/server.mjs';
+import { launch } from './browser.mjs';
+
+const require = createRequire(new URL('../clients/', import.meta.url));
+const { SignJWT, decodeJwt } = require('jose');
+const { Webhook } = require('standardwebhooks');
+
+const file = (name) => fileURLToPath(new URL(`../../${name}`, import.meta.url));
+const backends = {
+  Express: [process.execPath, '--import', file('tests/browser/backend_packages.mjs'), file('examples/backend/server.mjs')],
+  Flask: ['/usr/bin/python3', '-B', file('examples/backend/app.py')],
+};
+const hookSecret = () => `whsec_${randomBytes(32).toString('base64')}`;
+const secrets = {
+  GOSSAMER_AUTH_SECRET: randomBytes(32).toString('hex'),
+  GOSSAMER_API_KEY: randomBytes(32).toString('hex'),
+  GOSSAMER_HOOK_SECRET: hookSecret(),
+};
+const desk = { width: 980, height: 480 };
+const phone = { width: 360, height: 740 };
+
+const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'gossamer-backend-'));
+const backendPort = await freePorts(1);
+const sharedPort = await freePorts(1);
+const nodePorts = await freePorts(3);
+const local = (port) => `http://127.0.0.1:${port}`;
+const site = local(backendPort);
+let fleet;
+let browser;
+let context;
+
+/** Starts a program and waits until `isReady(output)`. Returns its stop(), which gives the exit code and the output. */
+async function start([program, ...args], env, isReady) {
+  const child = spawn(program, args, { env: { ...process.env, ...secrets, ...env }, stdio: ['ignore', 'pipe', 'pipe'] });
+  process.once('exit', () => child.kill('SIGTERM'));
+  let output = '';
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (part) => { output += part; });
+  child.once('error', (error) => { output += error.message; });
+  const ended = new Promise((resolve) => { child.once('close', (code, signal) => resolve(code ?? signal)); });
+  async function stop() {
+    child.kill('SIGTERM');
+    return { code: await within(patience_ms, ended, `end of ${program}`), output };
+  }
+  try {
+    await until(() => {
+      assert.equal(child.exitCode ?? child.signalCode, null, `${program} ended\n${output}`);
+      return isReady(output);
+    }, () => `start of ${program}\n${output}`);
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+  return { stop };
+}
+
+async function post(url, body, headers = {}) {
+  const response = await fetch(url, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', connection: 'close', ...headers },
+    body: JSON.stringify(body),
+    signal: AbortSignal.timeout(patience_ms),
+  });
+  const text = await response.text();
+  return { status: response.status, body: response.headers.get('content-type')?.includes('json') ? JSON.parse(text) : text };
+}
+
+async function socketsOf(user) {
+  const authorization = `Bearer ${secrets.GOSSAMER_API_KEY}`;
+  return (await post(`${local(sharedPort)}/api/v1/sockets`, { to: [`user:${user}`] }, { authorization })).body.sockets;
+}
+
+/** Posts an event hook as gossamer does. Without a secret it has no signature. */
+function postHook(event, args, secret, time = new Date()) {
+  const body = { type: 'event', socket: { id: 'a', user: 'Ada' }, event, args, wants_ack: true };
+  const headers = { 'webhook-id': 'hook', 'webhook-timestamp': String(Math.floor(time / 1000)) };
+  if (secret) headers['webhook-signature'] = new Webhook(secret).sign('hook', time, JSON.stringify(body));
+  return post(`${site}/hooks`, body, headers);
+}
+
+/** Opens a tab that connects to the given node, and logs in. `replaceToken` may change each token of the backend. */
+async function logIn(name, node, replaceToken = (token) => token) {
+  const page = await context.newPage();
+  await page.route('**/token', async (route) => {
+    const { status, body } = await post(`${site}/token`, route.request().postDataJSON());
+    await route.fulfill({ status, json: { token: await replaceToken(body.token), url: local(nodePorts + node) } });
+  });
+  await page.goto(site);
+  await page.locator('#name').fill(name);
+  await page.locator('#enter').click();
+  await page.locator('#state[data-state=online]').waitFor();
+  return page;
+}
+
+async function shows(page, selector, expected) {
+  let found;
+  await until(async () => isDeepStrictEqual(found = await page.locator(selector).allTextContents(), expected),
+    () => `${selector} is ${JSON.stringify(found)}, not ${JSON.stringify(expected)}`);
+}
+
+async function lists(page, users) {
+  await shows(page, '#people .name', users);
+  await shows(page, '#count', [String(users.length)]);
+}
+
+async function notify(page, to, text, result = `Sent to ${to}.`) {
+  await page.bringToFront(); // a click waits for frames, and a tab in the background draws one a second
+  await page.getByRole('radio', { name: to, exact: true }).check();
+  await page.locator('#text').fill(text);
+  await page.locator('#send').click();
+  await shows(page, '#result', [result]);
+}
+
+describe('examples/backend', () => {
+  before(async () => {
+    fleet = await start([
+      process.env.GOSSAMER_BIN, 'cluster', '--nodes=3', '--host=127.0.0.1', `--port=${sharedPort}`, `--node-ports=${nodePorts}`,
+      `--ops-port=${await freePorts(3)}`, `--cluster-port=${await freePorts(3)}`, '--drain-time=0',
+      `--config=${file('examples/backend/gossamer.toml')}`, '--',
+      `--client-dir=${file('tests/clients/node_modules/socket.io/client-dist')}`, `--cors-origins=${site}`,
+      `--hook-url=${site}/hooks`, `--hook-timeout=${patience_ms}`, '--presence-linger=100',
+    ], { XDG_RUNTIME_DIR: folder }, (output) => output.includes('all 3 nodes are up'));
+    browser = await launch();
+    context = await browser.newContext({ viewport: desk, colorScheme: 'light', locale: 'en-GB' });
+    context.setDefaultTimeout(patience_ms);
+  });
+  after(async () => {
+    await browser?.close();
+    const end = await fleet?.stop();
+    fs.rmSync(folder, { recursive: true, force: true });
+    if (end) assert.equal(end.code, 0, end.output);
+  });
+
+  for (const [name, command] of Object.entries(backends)) {
+    describe(name, () => {
+      const markup = '<img src=x onerror=f()>';
+      let backend, ada, grace, gracePhone, third;
+
+      before(async () => {
+        backend = await start(command, {
+          PORT: String(backendPort),
+          SOCKET_URL: local(sharedPort),
+          PYTHONPATH: file('tests/browser/node_modules/.python'),
+          no_proxy: '127.0.0.1',
+        }, () => post(`${site}/token`, {}).then(() => true, () => false));
+      });
+      after(async () => {
+        for (const page of context?.pages() ?? []) await page.close();
+        await backend?.stop();
+      });
+
+      it('a user logs in, and a token that expires is replaced on the same socket', async () => {
+        // The tokens for the login and for `auth` get 30 s, so gossamer warns at once. `data` tells them from the next one.
+        let issued = 0;
+        let first;
+        ada = await logIn('Ada', 0, async (token) => {
+          if (++issued === 3) await until(async () => ([first] = await socketsOf('Ada') ?? []).length === 1, 'a socket of Ada');
+          if (issued >= 3) return token;
+          return new SignJWT({ ...decodeJwt(token), data: { short: true } }).setProtectedHeader({ alg: 'HS256' })
+            .setExpirationTime('30s').sign(Buffer.from(secrets.GOSSAMER_AUTH_SECRET));
+        });
+        await until(() => first, 'the request for a new token');
+        assert.deepEqual(first.data, { short: true });
+        await until(async () => isDeepStrictEqual(await socketsOf('Ada'), [{ ...first, data: {} }]), 'the new grant');
+      });
+
+      it('users on different nodes see each other, each once', async () => {
+        await lists(ada, ['Ada']);
+        grace = await logIn('Grace', 1);
+        gracePhone = await logIn('Grace', 2);
+        third = await logIn(markup, 2);
+        for (const page of [ada, grace, gracePhone, third]) await lists(page, [markup, 'Ada', 'Grace']);
+      });
+
+      it('a notification reaches all tabs of its user, and nobody else', async () => {
+        await notify(ada, 'Grace', 'The build is green ✓');
+        for (const page of [grace, gracePhone]) await shows(page, '#inbox .name, #inbox .text', ['Ada', 'The build is green ✓']);
+        // A stray copy would arrive before these.
+        await notify(ada, markup, 'later');
+        await notify(ada, 'Ada', 'later');
+        for (const page of [ada, third]) await shows(page, '#inbox .text', ['later']);
+      });
+
+      it('markup stays text, and a long word fits on a phone', async () => {
+        await gracePhone.setViewportSize(phone);
+        const text = `<b>bold</b> &amp; <script>f()</script> ${'w'.repeat(200)}`;
+        await notify(third, 'Grace', text);
+        await shows(gracePhone, '#inbox li:first-child :is(.name, .text)', [markup, text]);
+        await shows(third, '#me', [markup]);
+        for (const page of [gracePhone, third]) assert.equal(await page.locator('body :is(img, script, .text *)').count(), 0);
+        assert.equal(await gracePhone.evaluate(() => document.documentElement.scrollWidth), phone.width);
+      });
+
+      it('the backend refuses bad names and arguments, and the page says why', async () => {
+        await notify(ada, 'Grace', '   ', 'Give a user and a text of 1 to 500 characters.');
+        for (const body of [{}, [], { name: 7 }, { name: ' ' }, { name: 'n'.repeat(25) }]) {
+          assert.equal((await post(`${site}/token`, body)).status, 400, JSON.stringify(body));
+        }
+        const codeOf = async (event, args) => (await postHook(event, args, secrets.GOSSAMER_HOOK_SECRET)).body.error.code;
+        for (const args of [[], [null], ['Ada'], [{ to: ['Ada'], text: 'a' }], [{ to: 'Ada', text: 'a'.repeat(501) }]]) {
+          assert.equal(await codeOf('notify', args), 'bad_arguments', JSON.stringify(args));
+        }
+        assert.equal(await codeOf('other', []), 'unknown_event');
+      });
+
+      it('the backend refuses a hook with a wrong, missing or old signature', async () => {
+        const send = (text, ...signing) => postHook('notify', [{ to: 'Ada', text }], ...signing);
+        assert.equal((await send('wrong', hookSecret())).status, 401);
+        assert.equal((await send('missing')).status, 401);
+        assert.equal((await send('old', secrets.GOSSAMER_HOOK_SECRET, new Date(Date.now() - 3_600_000))).status, 401);
+        assert.deepEqual(await send('signed', secrets.GOSSAMER_HOOK_SECRET), { status: 200, body: { ack: [{ ok: true }] } });
+        await shows(ada, '#inbox .text', ['signed', 'later']);
+      });
+
+      it('a user leaves the list with their last tab', async () => {
+        await gracePhone.close();
+        await until(async () => (await socketsOf('Grace'))?.length === 1, 'one socket of Grace');
+        await third.close();
+        for (const page of [ada, grace]) await lists(page, ['Ada', 'Grace']);
+        await grace.close();
+        await lists(ada, ['Ada']);
+      });
+
+      it('a reload keeps the user, and logging out ends that', async () => {
+        await ada.bringToFront();
+        await ada.reload();
+        await lists(ada, ['Ada']);
+        await Promise.all([ada.waitForEvent('load'), ada.locator('#logout').click()]);
+        await until(async () => (await socketsOf('Ada'))?.length === 0, 'no socket of Ada');
+        assert.ok(await ada.locator('#enter').isEnabled());
+      });
+
+      if (process.env.SCREENSHOT_DIR && name === 'Express') {
+        it('writes the picture', async () => {
+          const [page, ...others] = [await logIn('Ada', 0), await logIn('Grace', 1), await logIn('Katherine', 2)];
+          await notify(others[0], 'Ada', 'The build is green on all three nodes.');
+          await notify(others[1], 'Ada', 'I checked the numbers. Can you look at the last table?');
+          await notify(page, 'Katherine', 'Looking now.');
+          await page.screenshot({ path: path.join(process.env.SCREENSHOT_DIR, 'backend.png') });
+        });
+      }
+    });
+  }
+});
