@@ -2,7 +2,7 @@
 import fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-export const slow_ms = 50; // the time between two publishes
+export const slow_ms = 100; // the time between two publishes
 const connects_at_once = 50;
 const tick_us = 10_000;
 
