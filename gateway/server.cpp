@@ -53,6 +53,7 @@ void check_lanes(const options& from, const lane_group& lanes) {
 /// Without `client_dir` there are no files, and requests for them get 404.
 std::shared_ptr<http::static_files> client_files(const options& settings, std::string_view path) {
   auto files = std::make_shared<http::static_files>();
+  if (settings.cors) files->allow(*settings.cors);
   if (settings.client_dir.empty()) return files;
   const auto added = files->add_directory(settings.client_dir, path);
   if (added) return files;

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "gateway/http/compression.hpp"
+#include "gateway/http/cors.hpp"
 #include "gossamer/http/handler.hpp"
 #include "gossamer/http/request.hpp"
 #include "gossamer/http/response.hpp"
@@ -19,6 +20,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -49,6 +51,9 @@ class static_files final : public request_handler {
   [[nodiscard]] result<std::size_t> add_directory(const std::string& directory,
                                                   std::string_view prefix);
 
+  /// Lets pages of other origins read the files, as they must to import a module.
+  void allow(const cors_options& how) { cors_.emplace(how); }
+
   /// A `path` is as sent, not decoded.
   [[nodiscard]] bool has(std::string_view path) const { return find(path) != nullptr; }
   [[nodiscard]] bool has(const request& wanted) const { return has(wanted.path()); }
@@ -73,6 +78,7 @@ class static_files final : public request_handler {
 
   std::map<std::string, std::shared_ptr<const stored>, std::less<>> files_;
   std::size_t total_bytes_ = 0;
+  std::optional<cors_rules> cors_;
 };
 
 /// True if an `If-None-Match` field is `*` or names this entity tag (RFC 9110, 13.1.2, weak

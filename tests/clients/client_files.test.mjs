@@ -12,7 +12,7 @@ const folder = fileURLToPath(new URL('node_modules/socket.io/client-dist/', impo
 const names = ['socket.io.js', 'socket.io.min.js', 'socket.io.esm.min.js', 'socket.io.msgpack.min.js'];
 
 let server;
-before(async () => { server = await startGossamer(['--client-dir', folder]); });
+before(async () => { server = await startGossamer(['--client-dir', folder, '--cors-origins', 'https://shop.example']); });
 after(() => server?.stop());
 
 /** A GET whose body is returned as it was sent, without decompression. */
@@ -28,6 +28,14 @@ const get = (path, headers = {}, method = 'GET') => within(patience_ms, new Prom
 }), path);
 
 describe('client files', () => {
+  it('can be imported by pages of the allowed origins', async () => {
+    const path = '/socket.io/socket.io.esm.min.js';
+    const { headers } = await get(path, { origin: 'https://shop.example' });
+    assert.equal(headers['access-control-allow-origin'], 'https://shop.example');
+    assert.deepEqual(headers.vary.toLowerCase().split(/, */).sort(), ['accept-encoding', 'origin']);
+    assert.equal((await get(path, { origin: 'https://other.example' })).headers['access-control-allow-origin'], undefined);
+  });
+
   for (const name of names.flatMap((name) => [name, `${name}.map`])) {
     const file = readFileSync(folder + name);
     it(`serves ${name}`, async () => {
