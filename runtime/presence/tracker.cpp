@@ -43,6 +43,10 @@ void tracker::changed(const user_key& key) {
 
 void tracker::set_roster(const cluster::roster& members, time_point now) {
   const bool is_renewed = members.self != roster_.self;
+  const auto is_gone = [&members](const auto& one) { return members.find(one.id) == nullptr; };
+  // Its users linger on the other nodes, and it may have gone before it named them here.
+  const bool asks_again = is_new_ && std::ranges::any_of(roster_.peers, is_gone);
+  wants_others_ |= asks_again;
   roster_ = members;
   std::erase_if(peers_, [&](const auto& one) {
     const auto* const member = roster_.find(one.first);
@@ -53,8 +57,15 @@ void tracker::set_roster(const cluster::roster& members, time_point now) {
   for (const auto& member : roster_.peers) {
     if (!member.serves()) continue;
     const auto [at, is_new] = peers_.try_emplace(member.id);
-    if (is_new) at->second.in = {.from = source{++last_source_}, .ask_at = now + retry_interval};
+    if (is_new) {
+      at->second.in = {.from = source{++last_source_}, .ask_at = now + retry_interval};
+      // The peer may still expect the numbers of an earlier meeting.
+      at->second.out.number = static_cast<std::uint64_t>(now.time_since_epoch().count());
+    }
     if (is_renewed) send_all(at->second.out);
+    if (!asks_again) continue;
+    at->second.in.ask_at = now;
+    at->second.in.is_complete = false;
   }
 }
 
@@ -69,6 +80,7 @@ void tracker::receive(const node_id& from, presence_message message, time_point 
   auto& [out, in] = found->second;
   if (auto* const news = std::get_if<update>(&message)) return take(in, std::move(*news), now);
   const auto& got = std::get<receipt>(message);
+  out.with_others |= got.wants_others;
   if (got.wants_all) return send_all(out);
   if (got.number == out.number) out.retry_at.reset();
 }
@@ -108,41 +120,44 @@ std::optional<update> tracker::next_update(outgoing& out, time_point now) const 
     const bool is_change = !out.changed.empty();
     if (!is_change && out.all_after) out.all_after = users_.after(*out.all_after);
     if (!is_change && !out.all_after) break;
-    auto one = users_.own_entry(is_change ? *out.changed.begin() : *out.all_after, now);
+    auto one =
+        users_.own_entry(is_change ? *out.changed.begin() : *out.all_after, out.with_others, now);
     if (is_change) out.changed.erase(out.changed.begin());
     if (!is_change && one.state == user_state::absent) continue;
     size += size_of(one);
     made.entries.push_back(std::move(one));
   }
   made.is_complete = !out.all_after;
+  out.with_others &= !made.is_complete;
   out.retry_at = now + retry_interval;
   return made;
 }
 
-std::optional<receipt> tracker::next_receipt(incoming& in, time_point now) {
+std::optional<receipt> tracker::next_receipt(incoming& in, time_point now) const {
   if (std::exchange(in.owes_receipt, false) && !in.ask_at) return receipt{in.number};
   if (!in.ask_at || *in.ask_at > now) return std::nullopt;
   in.ask_at = now + retry_interval;
-  return receipt{in.number, true};
+  return receipt{in.number, true, is_new_ && wants_others_};
 }
 
 // -- time -----------------------------------------------------------------------------------------
 
-bool tracker::has_all_users() const {
-  return roster_.has_joined && !roster_.any(cluster::service_state::unknown) &&
-         std::ranges::all_of(peers_, [](const auto& one) { return one.second.in.is_complete; });
+bool tracker::awaits_users() const {
+  return roster_.any(cluster::service_state::unknown) ||
+         std::ranges::any_of(peers_, [](const auto& one) { return !one.second.in.is_complete; });
 }
 
 time_point tracker::publication_due(time_point now) {
   const time_point changes_at = is_wanted_ ? now : users_.changes_at();
   if (changes_at > now) return changes_at;
   if (!pending_since_) pending_since_ = now;
-  return is_new_ ? *pending_since_ + retry_interval : next_publication_;
+  if (!is_new_) return next_publication_;
+  return met_at_ ? *met_at_ + first_sync_max : *pending_since_ + retry_interval;
 }
 
 tracker::effects tracker::tick(time_point now) {
-  if (!began_at_) began_at_ = now;
-  is_new_ = is_new_ && !has_all_users() && now < *began_at_ + first_sync_max;
+  if (!met_at_ && (roster_.has_joined || !roster_.peers.empty())) met_at_ = now;
+  if (is_new_ && met_at_) is_new_ = awaits_users() && now < *met_at_ + first_sync_max;
   effects todo;
   if (publication_due(now) <= now) {
     todo.published = users_.publish(now);

@@ -31,9 +31,9 @@ class tracker {
   static constexpr milliseconds publish_interval{50};
   /// A missing receipt or update is asked for so often.
   static constexpr milliseconds retry_interval{500};
-  /// A new node delays each publication by `retry_interval` until it has the users of all others,
-  /// so that these do not seem to join. It gives that up after this time.
-  static constexpr seconds first_sync_max{10};
+  /// A new node publishes nothing until it has the users of all others, so that these do not seem
+  /// to join. It waits so long for that, and `retry_interval` while it has found no node.
+  static constexpr seconds first_sync_max{5};
 
   struct effects {
     std::vector<std::pair<node_id, presence_message>> messages;
@@ -61,6 +61,7 @@ class tracker {
  private:
   struct outgoing {
     std::uint64_t number = 0;  // of the last update
+    bool with_others = false;
     bool is_first = true;
     std::optional<user_key> all_after = user_key{};  // while all users are sent
     std::set<user_key> changed{};
@@ -79,12 +80,12 @@ class tracker {
     incoming in;
   };
 
-  static void send_all(outgoing& to) { to = {to.number}; }
+  static void send_all(outgoing& to) { to = {to.number, to.with_others}; }
   void changed(const user_key& key);
   void take(incoming& in, update news, time_point now);
   [[nodiscard]] std::optional<update> next_update(outgoing& out, time_point now) const;
-  [[nodiscard]] static std::optional<receipt> next_receipt(incoming& in, time_point now);
-  [[nodiscard]] bool has_all_users() const;
+  [[nodiscard]] std::optional<receipt> next_receipt(incoming& in, time_point now) const;
+  [[nodiscard]] bool awaits_users() const;
   [[nodiscard]] time_point publication_due(time_point now);
 
   user_table users_;
@@ -92,8 +93,9 @@ class tracker {
   std::map<node_id, peer> peers_;
   std::uint32_t last_source_ = 0;
   bool is_new_ = true;
+  bool wants_others_ = false;
   bool is_wanted_ = false;
-  std::optional<time_point> began_at_;
+  std::optional<time_point> met_at_;
   std::optional<time_point> pending_since_;
   time_point next_publication_{};
   time_point wake_ = time_point::max();

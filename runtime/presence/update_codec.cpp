@@ -16,7 +16,7 @@ void fields(Io& io, update& m) {
 
 template <class Io>
 void fields(Io& io, receipt& m) {
-  io(m.number, m.wants_all);
+  io(m.number, m.wants_all, m.wants_others);
 }
 
 bytes encode(const presence_message& message) {

@@ -33,7 +33,7 @@ struct user_info {
 enum class user_state : std::uint8_t {
   absent,     // the sender has no socket of this user
   present,    // it has one or more
-  lingering,  // no node has, but the sender still lists the user
+  lingering,  // it has none, but still lists the user
 };
 
 struct user_entry {
@@ -55,8 +55,9 @@ struct update {
 };
 
 struct receipt {
-  std::uint64_t number = 0;  // of the last update
-  bool wants_all = false;    // one is missing
+  std::uint64_t number = 0;   // of the last update
+  bool wants_all = false;     // one is missing
+  bool wants_others = false;  // with all: also the users of third nodes, as lingering
   bool operator==(const receipt&) const = default;
 };
 

@@ -93,14 +93,15 @@ void user_table::adopt(const user_entry& lingering, time_point now) {
   changed_.insert(at);
 }
 
-user_entry user_table::own_entry(const user_key& key, time_point now) const {
+user_entry user_table::own_entry(const user_key& key, bool with_others, time_point now) const {
   const auto at = users_.find(key);
   if (at == users_.end()) return {key};
   const user& one = at->second;
   const auto own = std::ranges::find(one.holders, source::self, &holder::from);
   if (own != one.holders.end()) return {key, user_state::present, own->info};
-  if (!one.holders.empty() || one.until <= now) return {key};
-  const auto left = std::chrono::ceil<milliseconds>(one.until - now);
+  if (one.holders.empty() ? one.until <= now : !with_others) return {key};
+  const auto left =
+      std::chrono::ceil<milliseconds>(one.holders.empty() ? one.until - now : linger_);
   return {key, user_state::lingering, one.info, static_cast<std::uint32_t>(left.count())};
 }
 

@@ -49,8 +49,8 @@ class user_table {
   /// Lists an unknown user for the rest of its linger on another node.
   void adopt(const user_entry& lingering, time_point now);
 
-  /// What this node says about a user.
-  [[nodiscard]] user_entry own_entry(const user_key& key, time_point now) const;
+  /// What this node says about a user. `with_others`: one of another node counts as lingering.
+  [[nodiscard]] user_entry own_entry(const user_key& key, bool with_others, time_point now) const;
   /// The first user after this key, whoever reports it.
   [[nodiscard]] std::optional<user_key> after(const user_key& key) const;
 

@@ -8,18 +8,16 @@ namespace gossamer::simulation {
 handover_node::handover_node(environment& env, const boot_info& boot,
                              const handover_options& options, time_point now,
                              session_ledger& clients, entity_ledger& calls, listener heard)
-    : wired_node(env, boot, options.wired, now),
+    : service_node(env, boot, options.wired, now),
       heard_(std::move(heard)),
-      alone_from_(now + links::node_core::search_max),
-      hub_(own_core()),
-      sessions_(std::make_shared<session_load>(*this, hub_, clients)),
-      entities_(std::make_shared<entity_load>(*this, env, hub_, calls, options.calls)) {
+      sessions_(std::make_shared<session_load>(*this, hub(), clients)),
+      entities_(std::make_shared<entity_load>(*this, env, hub(), calls, options.calls)) {
   entities_->before_serving = [this] { heard_.serves(*this); };
 }
 
 void handover_node::start(time_point now) {
-  hub_.add(session_load::name, sessions_);
-  hub_.add(entity_load::name, entities_);
+  hub().add(session_load::name, sessions_);
+  hub().add(entity_load::name, entities_);
   wired_node::start(now);
 }
 
@@ -29,23 +27,14 @@ void handover_node::act(time_point now, const std::function<void(handover_node&)
   settle();
 }
 
-void handover_node::refused(const address& at) {
-  own_core().link_refused(at);
-  hub_.members_changed();
-}
-
-bool handover_node::has_joined() const {
-  return !swim().name_holder() && (now() >= alone_from_ || !swim().live().empty());
-}
-
 void handover_node::settle() {
-  hub_.set_joined(has_joined());
+  hub().set_joined(has_joined());
   do {
     wired_node::settle();
     sessions_->keep_up();
     entities_->keep_up();
     go_on_leaving();
-    hub_.settle(now());
+    hub().settle(now());
   } while (exchange().wake() <= now());
 }
 
@@ -77,7 +66,7 @@ void handover_node::go_on_leaving() {
     stage_ = stage::flushing;
     stage_until_ = now() + leave_time_max;
   } else if (stage_ == stage::flushing) {
-    if (!is_late && !(hub_.is_idle() && own_core().has_flushed())) return;
+    if (!is_late && !(hub().is_idle() && own_core().has_flushed())) return;
     stage_ = stage::gone;
     stage_until_ = time_point::max();
     own_core().leave(now());
@@ -87,24 +76,18 @@ void handover_node::go_on_leaving() {
 // -- what the core says ---------------------------------------------------------------------------
 
 void handover_node::on_member(const membership::notice& n) {
-  using kind = membership::notice_kind;
   heard_.member(*this, n);
-  hub_.members_changed();
-  if (n.kind == kind::down || n.kind == kind::left || n.kind == kind::replaced) {
-    hub_.lost(n.about.id);
-  }
+  service_node::on_member(n);
 }
 
 void handover_node::on_link(const cluster::link_notice& n) {
-  using cluster::link_event;
   heard_.link(*this, n);
-  const bool is_lost = n.what == link_event::missed || n.what == link_event::discarded;
-  if (is_lost && exchange().is_up(n.peer)) hub_.lost(n.peer);
-  if (n.what == link_event::gap) sessions_->missed();
+  service_node::on_link(n);
+  if (n.what == cluster::link_event::gap) sessions_->missed();
 }
 
 void handover_node::on_message(cluster::exchange_effects::delivery d) {
-  if (!hub_.receive(d.from, d.what, now())) sessions_->heard(d.from, d.what);
+  if (!hub().receive(d.from, d.what, now())) sessions_->heard(d.from, d.what);
   exchange().consumed(d.from, d.place, now());
 }
 

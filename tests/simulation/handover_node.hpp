@@ -1,11 +1,9 @@
-// A simulated node with the production `service_hub`, and sessions and entities as its services.
-// It connects them as runtime/node/cluster_node.hpp does, and stops as a server does.
+// A simulated node with sessions and entities as its services. It stops as a server does.
 #pragma once
 
-#include "runtime/node/service_hub.hpp"
 #include "tests/simulation/entity_load.hpp"
+#include "tests/simulation/service_node.hpp"
 #include "tests/simulation/session_load.hpp"
-#include "tests/simulation/wired_node.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -19,7 +17,7 @@ struct handover_options {
   handover::call_limits calls;
 };
 
-class handover_node final : public wired_node {
+class handover_node final : public service_node {
  public:
   /// A leaving node waits so long for the handover, and again for its links.
   static constexpr duration leave_time_max = seconds(10);
@@ -42,8 +40,6 @@ class handover_node final : public wired_node {
   void leave(time_point now) override;
   /// Calls `what` as one turn of the node.
   void act(time_point now, const std::function<void(handover_node&)>& what);
-  /// The machine at this address refuses connections.
-  void refused(const address& at);
 
   [[nodiscard]] session_load& sessions() { return *sessions_; }
   [[nodiscard]] entity_load& entities() { return *entities_; }
@@ -51,8 +47,7 @@ class handover_node final : public wired_node {
   [[nodiscard]] bool takes_clients() const { return stage_ == stage::serving && has_joined(); }
   /// False once its services have ended.
   [[nodiscard]] bool is_open() const { return stage_ <= stage::handing_over; }
-  [[nodiscard]] bool has_joined() const;
-  [[nodiscard]] bool is_idle() const { return hub_.is_idle() && sessions_->is_idle(); }
+  [[nodiscard]] bool is_idle() const { return hub().is_idle() && sessions_->is_idle(); }
 
  private:
   enum class stage : std::uint8_t { serving, handing_over, flushing, gone };
@@ -60,16 +55,12 @@ class handover_node final : public wired_node {
   void settle() override;
   void go_on_leaving();
   void on_member(const membership::notice& n) override;
-  void on_peer(const directory::notice&) override {}
   void on_link(const cluster::link_notice& n) override;
   void on_message(cluster::exchange_effects::delivery d) override;
   void on_unreadable(error_code why) override;
-  void on_tick() override {}
   [[nodiscard]] time_point load_wake() const override;
 
   listener heard_;
-  const time_point alone_from_;
-  links::service_hub hub_;
   std::shared_ptr<session_load> sessions_;
   std::shared_ptr<entity_load> entities_;
   stage stage_ = stage::serving;

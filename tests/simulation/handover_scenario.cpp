@@ -64,22 +64,11 @@ std::unique_ptr<node> handover_scenario::make(environment& env, const boot_info&
   heard.wrong = [this](const auto& who, const std::string& what) {
     wrong(fmt::format("n{} {}", who.boot().machine, what));
   };
-  if (is_rolling_) options_.wired.membership.seeds = ready_seeds();
+  if (is_rolling_) options_.wired.membership.seeds = ready_seeds(all());
   auto made = std::make_unique<handover_node>(env, boot, options_, world_->now(), clients_, calls_,
                                               std::move(heard));
   world_->persist_epoch(boot.machine, made->swim().self().epoch);
   return made;
-}
-
-/// Two new nodes that find each other first are a cluster of their own for a while, which is a
-/// split. So the seeds are the nodes that take clients, or else the one that was first.
-std::vector<address> handover_scenario::ready_seeds() const {
-  std::vector<address> seeds;
-  for (const handover_node* who : all()) {
-    const bool is_first = who->boot().boot == 1 && !who->has_joined();
-    if (who->takes_clients() || is_first) seeds.push_back(who->boot().at);
-  }
-  return seeds;
 }
 
 void handover_scenario::wrong(const std::string& what) {

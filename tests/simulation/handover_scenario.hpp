@@ -53,7 +53,6 @@ class handover_scenario final : public scenario {
 
   [[nodiscard]] handover_node* running(std::size_t machine) const;
   [[nodiscard]] std::vector<handover_node*> all() const;
-  [[nodiscard]] std::vector<address> ready_seeds() const;
   void act(std::size_t machine, const action& what);
   /// On a random machine, at a random time within `at_most`.
   void act_soon(duration at_most, action what);

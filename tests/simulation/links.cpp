@@ -130,4 +130,10 @@ void world::lose(std::size_t at_machine, std::size_t peer) {
   });
 }
 
+bool world::has_stalled_link() const {
+  return std::ranges::any_of(streams_, [](const auto& one) {
+    return !one.second.queue.empty() && (one.second.attempts != 0 || one.second.dead);
+  });
+}
+
 }  // namespace gossamer::simulation

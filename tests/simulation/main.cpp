@@ -5,6 +5,7 @@
 #include "tests/simulation/figures.hpp"
 #include "tests/simulation/handover_scenario.hpp"
 #include "tests/simulation/membership_scenario.hpp"
+#include "tests/simulation/presence_scenario.hpp"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -33,6 +34,7 @@ struct options {
 
 scenario_factory factory_of(const options& o) {
   if (o.of == "handover") return [] { return std::make_unique<handover_scenario>(); };
+  if (o.of == "presence") return [] { return std::make_unique<presence_scenario>(); };
   if (o.of == "membership") return [] { return std::make_unique<membership_scenario>(); };
   return [] { return std::make_unique<cluster_scenario>(); };
 }
@@ -46,7 +48,7 @@ std::uint64_t run_all(const options& o) {
   const scenario_factory make = factory_of(o);
   const auto work = [&] {
     for (std::uint64_t i = next++; i < o.count; i = next++) {
-      const auto draw = o.of == "handover" ? draw_handover_plan : draw_plan;
+      const auto draw = o.of == "handover" || o.of == "presence" ? draw_handover_plan : draw_plan;
       const plan p = draw(o.seed + i, o.nodes, o.minutes);
       outcome got = run(p, make, o.trace);
       if (!got.ok()) {
@@ -75,13 +77,14 @@ int main(int argc, char** argv) {
   CLI::App app{"Simulates clusters under faults; every run follows from its seed."};
   app.add_option("--seed", o.seed, "the first seed");
   app.add_option("--count", o.count, "how many seeds");
-  app.add_option("--nodes", o.nodes, "machines in each run; 0: 5 to 15 (handover: 3 to 6), drawn");
+  app.add_option("--nodes", o.nodes,
+                 "machines in each run; 0: 5 to 15 (handover, presence: 3 to 6), drawn");
   app.add_option("--minutes", o.minutes, "virtual minutes with faults");
   app.add_option("--threads", o.threads, "runs at the same time; 0: as many as there are cores");
   app.add_option("--of", o.of,
-                 "what runs on each machine: a whole node under a load, its membership only, or a "
-                 "node that hands over sessions and entities")
-      ->check(CLI::IsMember({"node", "membership", "handover"}));
+                 "what runs on each machine: a whole node under a load, its membership only, a "
+                 "node that hands over sessions and entities, or one with presence")
+      ->check(CLI::IsMember({"node", "membership", "handover", "presence"}));
   app.add_flag("--trace", o.trace, "print the transcript of every run");
   app.add_option("--figures", o.figures,
                  "measure and print a table of docs/internals/membership.md: crash, kill, join, "

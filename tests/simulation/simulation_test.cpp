@@ -3,6 +3,7 @@
 #include "tests/simulation/cluster_scenario.hpp"
 #include "tests/simulation/handover_scenario.hpp"
 #include "tests/simulation/membership_scenario.hpp"
+#include "tests/simulation/presence_scenario.hpp"
 
 #include <gtest/gtest.h>
 
@@ -76,6 +77,15 @@ TEST(Handover, MovesSessionsAndEntitiesInARollWithoutLoss) {
   EXPECT_GT(counted.entities().kept, 200U);
   EXPECT_GT(counted.entities().moved, 30U);
   EXPECT_GT(counted.entities().large, 0U);
+}
+
+TEST(Presence, PassesEveryCheckInARollAndUnderFaults) {
+  for (const plan& p : {draw_roll(3, 4, 0.2), draw_plan(2, 3, 0.1)}) {
+    presence_scenario counted;
+    run_with(counted, p);
+    EXPECT_EQ(counted.violations(), std::vector<std::string>{});
+    EXPECT_GT(counted.comparisons(), 1000U);
+  }
 }
 
 TEST(Handover, PassesEveryCheckUnderFaults) {

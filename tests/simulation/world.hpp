@@ -96,6 +96,8 @@ class world {
   [[nodiscard]] node* process(std::size_t machine);
   [[nodiscard]] bool is_up(std::size_t machine) const;
   [[nodiscard]] bool is_paused(std::size_t machine) const;
+  /// True if a link waits to send a segment again, or has ended unnoticed.
+  [[nodiscard]] bool has_stalled_link() const;
   [[nodiscard]] std::uint64_t boot_of(std::size_t machine) const;
   /// Calls `what` with the process if it is running and not paused.
   void visit(std::size_t machine, const std::function<void(node&)>& what);

@@ -7,7 +7,7 @@ endif()
 set(CMAKE_CXX_FLAGS_DEBUG "-O2")
 
 set(sources ${simulation_sources})
-foreach(folder base membership directory cluster handover)
+foreach(folder base membership directory cluster handover presence)
   get_target_property(from gossamer_${folder} SOURCE_DIR)
   get_target_property(files gossamer_${folder} SOURCES)
   list(TRANSFORM files PREPEND ${from}/)
@@ -39,6 +39,8 @@ endfunction()
 simulation_run(simulation_nodes --count 150 --minutes 0.5)
 simulation_run(simulation_membership --of membership --count 1000)
 gossamer_suite(simulation_handover COMMAND $<TARGET_FILE:simulation> --of handover --count 50 --minutes 0.25
+  TIER full LABEL slow COST 10)
+gossamer_suite(simulation_presence COMMAND $<TARGET_FILE:simulation> --of presence --count 100 --minutes 0.5
   TIER full LABEL slow COST 10)
 simulation_run(simulation_large --of membership --nodes 1000 --count 1 --minutes 0.25)
 

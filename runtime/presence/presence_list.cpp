@@ -1,5 +1,6 @@
-#include "gossamer/json_string.hpp"
 #include "gossamer/presence_list.hpp"
+
+#include "gossamer/json_string.hpp"
 
 namespace gossamer {
 namespace {
