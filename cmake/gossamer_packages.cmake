@@ -12,7 +12,7 @@ set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_NAME gossamer)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PROGRAM_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PROGRAM_PACKAGE_DEPENDS procps)  # /bin/kill, for `systemctl reload`
+set(CPACK_DEBIAN_PROGRAM_PACKAGE_DEPENDS "procps, ca-certificates")  # /bin/kill for `systemctl reload`; https hooks
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME gossamer-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
 # What its headers and its archive need. The names of Boost's packages have its version.

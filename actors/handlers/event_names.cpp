@@ -1,8 +1,6 @@
 #include "actors/handlers/event_names.hpp"
 
 #include "actors/handlers/user_call.hpp"
-#include "actors/socketio/packet.hpp"
-#include "gossamer/event.hpp"
 
 #include <array>
 #include <stdexcept>
@@ -50,7 +48,3 @@ void warn_of_misleading_name(const nsp_ref& nsp, std::string_view event) {
 }
 
 }  // namespace gossamer::detail
-
-bool gossamer::is_reserved_event_name(std::string_view name) {
-  return socketio::is_reserved_event(name);
-}

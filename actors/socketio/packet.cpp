@@ -3,6 +3,7 @@
 #include "actors/socketio/errc.hpp"
 #include "actors/socketio/json_text.hpp"
 #include "gossamer/ascii.hpp"
+#include "gossamer/event_names.hpp"
 #include "runtime/base/limits.hpp"
 
 #include <algorithm>
@@ -42,3 +43,7 @@ error_code set_event_name(std::string_view raw, packet& p) {
 }
 
 }  // namespace gossamer::socketio
+
+bool gossamer::is_reserved_event_name(std::string_view name) {
+  return socketio::is_reserved_event(name);
+}

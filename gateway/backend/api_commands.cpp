@@ -1,7 +1,7 @@
 #include "gateway/backend/api_commands.hpp"
 
 #include "gateway/backend/json_fields.hpp"
-#include "gossamer/event.hpp"
+#include "gossamer/event_names.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -5,21 +5,11 @@
 #include "gateway/backend/settings.hpp"
 #include "gossamer/server.hpp"
 
-#include <cstddef>
 #include <memory>
-#include <string>
-#include <vector>
 
 namespace gossamer::backend {
 
 struct context;
-
-/// What backend mode must know of the server's options.
-struct server_facts {
-  std::size_t body_bytes_max = 0;  // of API requests and hook replies
-  std::vector<std::string> cors_origins{};
-  logger log{};
-};
 
 /// Sets the options that the rules of recovery depend on. Call it before the server is made.
 void prepare(options& how);

@@ -1,7 +1,6 @@
 // What the handlers of backend mode share. Each of them keeps it alive. Any thread.
 #pragma once
 
-#include "gateway/backend/application.hpp"
 #include "gateway/backend/counters.hpp"
 #include "gateway/backend/event_rates.hpp"
 #include "gateway/backend/hook_client.hpp"

@@ -1,6 +1,8 @@
 // The options of backend mode. docs/reference/backends.md describes them.
 #pragma once
 
+#include "gossamer/log.hpp"
+
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -45,6 +47,13 @@ struct settings {
     return !auth_secret.empty() || !auth_secret_file.empty() || !auth_jwks.empty();
   }
   [[nodiscard]] bool has_hook(hook_type type) const;
+};
+
+/// What backend mode must know of the server's options.
+struct server_facts {
+  std::size_t body_bytes_max = 0;  // of API requests and hook replies
+  std::vector<std::string> cors_origins{};
+  logger log{};
 };
 
 /// True for `http://` and `https://`, in any case.

@@ -142,8 +142,10 @@ std::optional<problem> adopt_settings(launch_options& how, const effective& node
   if (nodes.is_given("drain_time") && !has_flag("--drain-time")) {
     how.drain_time = static_cast<int>(server.drain_time.count());
   }
+  const auto& backend = nodes.values().backend;
   const auto needed = server.drain_delay + milliseconds(how.drain_time) +
-                      server.cluster.handover_time + leave_margin;
+                      server.cluster.handover_time + leave_margin +
+                      (backend.hooks.empty() ? milliseconds(0) : backend.hook_timeout);
   if (!has_flag("--leave-time")) {
     how.leave_time =
         static_cast<int>(std::clamp<std::int64_t>(needed.count(), how.leave_time, INT32_MAX));

@@ -42,9 +42,6 @@ struct event_shorthand<Answer(Arguments...), void> {
 template <class Argument = void, class Answer = void>
 using event = typename detail::event_shorthand<Argument, Answer>::type;
 
-/// True for the names that Socket.IO uses itself, such as `disconnect`. `emit` refuses them.
-[[nodiscard]] bool is_reserved_event_name(std::string_view name);
-
 /// An ack with several values: `return gossamer::values(2, std::string("left"));`.
 template <class... Ts>
 struct values : std::tuple<Ts...> {

@@ -7,7 +7,7 @@ gossamer_test(api_examples_test
   ${examples}/middleware.cpp ${examples}/namespace.cpp ${examples}/options.cpp
   ${examples}/parsers.cpp ${examples}/polling.cpp ${examples}/redis.cpp ${examples}/routers.cpp
   ${examples}/server.cpp ${examples}/socket.cpp
-  ${examples}/waiting.cpp
+  ${examples}/waiting.cpp ${examples}/presence.cpp
   ${examples}/testing.cpp ${examples}/volatile.cpp
   LIBS gossamer_testing gossamer_redis_emitter OpenSSL::SSL LABEL gateway)
 set_target_properties(api_examples_test PROPERTIES UNITY_BUILD_BATCH_SIZE 10)

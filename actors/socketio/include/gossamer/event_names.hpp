@@ -1,0 +1,11 @@
+// Which names an event may have.
+#pragma once
+
+#include <string_view>
+
+namespace gossamer {
+
+/// True for the names that Socket.IO uses itself, such as `disconnect`. `emit` refuses them.
+[[nodiscard]] bool is_reserved_event_name(std::string_view name);
+
+}  // namespace gossamer

@@ -1,0 +1,297 @@
+// Hooks, with a backend that checks each signature by the library of Standard Webhooks.
+//
+// OUTAGE_SECONDS is the length of each outage in the last case.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import fs from 'node:fs';
+import path from 'node:path';
+import { Webhook } from 'standardwebhooks';
+import { until } from '../lib/server.mjs';
+import { api, heard, now, outcome, roomsOf, scene, secrets, sign } from './lib.mjs';
+
+const refusal = { error: { code: 'banned', message: 'no', until: 5 } };
+const counted = (node, type, result) => node.metric(`hook_requests_total{result="${result}",type="${type}"}`);
+
+scene('each hook has the documented body, and its reply decides', async (stage) => {
+  const backend = await stage.backend('connect,join,event,disconnect', (body) => {
+    if (body.type === 'connect') return body.auth.ban ? refusal : { rooms: ['team:7'], data: { plan: 'pro' } };
+    if (body.type === 'join') return body.room === 'doc:1' ? { error: null } : refusal;
+    return { order: { ack: ['placed', ...(body.args ?? [])] }, wrong: refusal }[body.event] ?? {};
+  });
+  const node = await stage.start({ ...backend.options, hook_headers: 'X-Device,x-absent', log_level: 'debug' });
+  const claims = { sub: '42', exp: now() + 3600, rooms: ['old'], info: { name: 'Ada' } };
+  const client = await stage.connect(node, claims, { query: { v: 'é' }, extraHeaders: { 'X-Device': 'phone', 'X-Other': '1' } });
+  const socket = { id: client.id, user: '42', info: { name: 'Ada' }, data: { plan: 'pro' }, rooms: ['team:7', 'user:42'] };
+  assert.deepEqual(backend.calls.shift(), {
+    type: 'connect',
+    socket: { ...socket, data: {}, rooms: ['old', 'user:42'] },
+    auth: client.auth,
+    claims,
+    query: { v: 'é', EIO: '4', transport: 'websocket' },
+    headers: { 'x-device': 'phone' },
+    address: '127.0.0.1',
+    refresh: false,
+  });
+
+  assert.deepEqual(
+    await new Promise((resolve) => {
+      client.emit('order', 5, { a: 'é' }, (...answer) => resolve(answer));
+    }),
+    ['placed', 5, { a: 'é' }],
+  );
+  assert.deepEqual(backend.calls.shift(), { type: 'event', socket, event: 'order', args: [5, { a: 'é' }], wants_ack: true });
+  client.io.engine.write('2["raw",12345678901234567890123]');
+  assert.deepEqual(await client.emitWithAck('wrong'), refusal);
+  assert.match(backend.calls.shift().text, /"args":\[12345678901234567890123\],"wants_ack":false/);
+  assert.deepEqual(
+    await new Promise((resolve) => {
+      client.emit('quiet', (...answer) => resolve(answer));
+    }),
+    [],
+  );
+  backend.calls.length = 0;
+  assert.equal(await outcome(client, 'order', Buffer.from('x')), 'bad_arguments');
+  assert.equal(await outcome(client, 'gossamer:order'), 'unknown_event');
+  for (const room of ['user:7', 'word']) assert.equal(await outcome(client, 'gossamer:join', room), 'forbidden');
+
+  assert.equal(await outcome(client, 'gossamer:join', 'doc:2'), 'banned');
+  assert.deepEqual(backend.calls.splice(0), [{ type: 'join', socket, room: 'doc:2' }]);
+  assert.equal(await outcome(client, 'gossamer:join', 'doc:1'), true);
+  const token = await sign({ ...claims, exp: claims.exp + 1 });
+  assert.equal(await outcome(client, 'gossamer:refresh', token), true);
+  assert.deepEqual([backend.calls.at(-1).refresh, backend.calls.at(-1).auth], [true, { token }]);
+
+  assert.equal(await stage.attempt(node, { token, ban: true }), 'banned');
+  backend.calls.length = 0;
+  assert.equal(await stage.attempt(node, { token: `${token}x` }), 'token_invalid');
+  client.disconnect();
+  await until(() => backend.calls.length > 0, 'the disconnect');
+  assert.deepEqual(backend.calls, [
+    {
+      type: 'disconnect',
+      socket: { ...socket, rooms: ['doc:1', ...socket.rooms] },
+      reason: 'client namespace disconnect',
+      user_sockets: 0,
+    },
+  ]);
+  assert.deepEqual(
+    [await counted(node, 'connect', 'ok'), await counted(node, 'connect', 'refused'), await counted(node, 'join', 'refused')],
+    [2, 1, 1],
+  );
+});
+
+scene('the hook alone can admit, and gets no cookie from a foreign page', async (stage) => {
+  const backend = await stage.backend('connect', ({ headers, auth }) =>
+    headers.cookie || auth.token === 'opaque' ? { sub: 7 } : {},
+  );
+  const file = path.join(stage.folder, 'hook');
+  const older = `whsec_${randomBytes(25).toString('base64')}`;
+  fs.writeFileSync(file, `${older}\n${secrets.hook}\n`);
+  const node = await stage.start({
+    ...backend.options,
+    hook_secret: undefined,
+    hook_secret_file: file,
+    auth_secret: undefined,
+    hook_headers: 'cookie,authorization',
+    cors_origins: 'https://shop.example,*',
+  });
+  assert.equal(await stage.attempt(node, { token: 'opaque' }), true);
+  assert.equal(backend.calls[0].claims, null);
+  new Webhook(older).verify(backend.calls[0].text, backend.calls[0].request.headers);
+  for (const [origin, expected] of [
+    [undefined, true],
+    [node.url, true],
+    ['https://shop.example', true],
+    ['https://evil.example', 'unauthorized'],
+    ['null', 'unauthorized'],
+    ['http://127.0.0.1', 'unauthorized'],
+    [`${node.url}.evil.example`, 'unauthorized'],
+  ]) {
+    assert.equal(
+      await stage.attempt(node, {}, { extraHeaders: { cookie: 'session=1', authorization: 'x', ...(origin && { origin }) } }),
+      expected,
+      origin,
+    );
+    assert.equal('authorization' in backend.calls.at(-1).headers, expected === true);
+  }
+  backend.reply = () => ({ sub: '7', exp: now() - 1 });
+  assert.equal(await stage.attempt(node, {}), 'token_expired');
+});
+
+scene('the events of a socket run one at a time, and its disconnect is last', async (stage) => {
+  let open = 0;
+  let most = 0;
+  let release;
+  const gate = new Promise((resolve) => {
+    release = resolve;
+  });
+  const backend = await stage.backend('event,disconnect', async ({ event, socket }) => {
+    if (socket.user !== '1') return { ack: [{ ok: true }] };
+    most = Math.max(most, ++open);
+    if (event === 'first') await gate;
+    return open-- && {};
+  });
+  const node = await stage.start({ ...backend.options, user_events_max: 0, join_rooms: 'lobby' });
+  const [client, other] = [await stage.connect(node, { sub: '1' }), await stage.connect(node, { sub: '2' })];
+  client.emit('first');
+  for (let i = 0; i < 128; i++) client.emit('next', i);
+  assert.equal(await outcome(client, 'one too many'), 'overloaded');
+  assert.deepEqual(await Promise.all([outcome(other, 'a'), outcome(other, 'gossamer:join', 'lobby'), outcome(other, 'b')]), [
+    true,
+    true,
+    true,
+  ]);
+  assert.deepEqual(
+    backend.calls.filter((one) => one.socket.user === '2').map((one) => one.socket.rooms),
+    [['user:2'], ['lobby', 'user:2']],
+  );
+  await api(node, 'emit', { to: ['user:1'], event: 'meanwhile' });
+  assert.deepEqual(await heard(node, [client]), [[['meanwhile']]]);
+  client.disconnect();
+  await until(async () => (await api(node, 'count', { to: ['user:1'] })).count === 0, 'the disconnect');
+  release();
+  await until(() => backend.of('disconnect').length > 0, 'the hook');
+  assert.deepEqual(
+    backend.calls.filter((one) => one.socket.user === '1').map((one) => one.args?.[0] ?? one.event ?? one.type),
+    ['first', ...Array(128).keys(), 'disconnect'],
+  );
+  assert.equal(most, 1);
+});
+
+scene('the bytes that wait have a bound, which is free again afterwards', async (stage) => {
+  const backend = await stage.backend('event');
+  const node = await stage.start({ ...backend.options, hook_requests_max: 1, hook_queue_bytes_max: 100_000 });
+  const [first, second] = [await stage.connect(node, { sub: '1' }), await stage.connect(node, { sub: '2' })];
+  const large = 'x'.repeat(60_000);
+  for (let round = 1; round <= 3; round++) {
+    let release;
+    const gate = new Promise((resolve) => {
+      release = resolve;
+    });
+    backend.reply = () => gate;
+    const answers = [outcome(first, 'running', large), outcome(first, 'waiting', large)];
+    assert.equal(await outcome(first, 'in its socket', large), 'overloaded');
+    assert.equal(await outcome(second, 'in the node', large), 'overloaded');
+    release({ ack: [{ ok: true }] });
+    assert.deepEqual(await Promise.all(answers), [true, true]);
+    assert.equal(await counted(node, 'event', 'dropped'), 2 * round);
+  }
+});
+
+scene('what is no reply is a failure, and is never sent twice', async (stage) => {
+  const failures = {
+    status: (response) => response.writeHead(403).end(JSON.stringify(refusal)),
+    redirect: (response) => response.writeHead(307, { location: '/hook' }).end(),
+    html: (response) => response.end('<html>'),
+    list: (response) => response.end('[]'),
+    'no UTF-8': (response) => response.end(Buffer.from('{"ack":["\xff"]}', 'latin1')),
+    'wrong types': (response) => response.end('{"ack":5,"rooms":["user:7"]}'),
+    'error as text': (response) => response.end('{"error":"no"}'),
+    large: (response) => response.end(JSON.stringify({ ack: ['x'.repeat(20_000)] })),
+    closed: (response) => response.socket.destroy(),
+    'no HTTP': (response) => response.socket.end('hello\r\n\r\n'),
+  };
+  const backend = await stage.backend('connect,event', (body, response) => {
+    const fail = failures[body.event ?? body.auth.fail];
+    return fail ? void fail(response) : void response.writeHead(204).end();
+  });
+  const node = await stage.start({ ...backend.options, max_http_buffer_size: 10_000 });
+  const client = await stage.connect(node, { sub: '1' });
+  for (const name of Object.keys(failures)) {
+    await client.emitWithAck('so that a connection is open');
+    assert.equal(await outcome(client, name), 'backend_unavailable', name);
+  }
+  assert.deepEqual(
+    backend.calls.map((one) => one.event).filter((one) => one in failures),
+    Object.keys(failures),
+  );
+  assert.match(node.log, /hook failed type=event reason=status 403/);
+
+  const hasty = await stage.start({ ...backend.options, hook_timeout: 500, max_http_buffer_size: 10_000 });
+  const token = await sign({ sub: '1' });
+  const began = Date.now();
+  const ends = await Promise.all(
+    Object.keys(failures).map(async (fail) => [await stage.attempt(hasty, { token, fail }), Date.now() - began >= 500]),
+  );
+  assert.deepEqual(
+    ends,
+    Object.keys(failures).map(() => ['transport close', true]),
+  );
+});
+
+scene('a disconnect is tried again, counts the other nodes, and survives a stop', async (stage) => {
+  const backend = await stage.backend(
+    'disconnect',
+    (body, response) => void response.writeHead(backend.calls.length === 1 ? 500 : 200).end('OK'),
+  );
+  const [a, b] = await stage.nodesOf(2, backend.options);
+  const first = await stage.connect(a, { sub: '1' });
+  const rest = await Promise.all(Array.from({ length: 50 }, () => stage.connect(b, { sub: '1' })));
+  const ids = rest.map((one) => one.id);
+  first.disconnect();
+  await until(() => backend.calls.length === 2, 'the retry');
+  const [once, again] = backend.calls.splice(0, 2, 'failed');
+  assert.deepEqual(
+    [again.request.headers['webhook-id'], again.text, once.user_sockets],
+    [once.request.headers['webhook-id'], once.text, 50],
+  );
+  await b.stop();
+  assert.deepEqual(
+    backend
+      .of('disconnect')
+      .map((one) => one.socket.id)
+      .sort(),
+    ids.sort(),
+  );
+  assert.ok(backend.of('disconnect').every((one) => one.reason === 'server shutting down'));
+});
+
+scene('a backend that is slow, down or confused does not hurt the clients', async (stage) => {
+  const backend = await stage.backend('join,event');
+  const node = await stage.start({
+    ...backend.options,
+    hook_timeout: 200,
+    hook_requests_max: 4,
+    hook_queue_bytes_max: 2_000_000,
+    user_events_max: 0,
+  });
+  const clients = await Promise.all(Array.from({ length: 20 }, (_, i) => stage.connect(node, { sub: `${i}` })));
+  const payload = 'x'.repeat(50_000);
+  const codes = new Set();
+  const resident = [];
+  for (const reply of [
+    () => undefined,
+    (body, response) => void response.socket.destroy(),
+    (body, response) => void response.end(randomBytes(100_000)),
+  ]) {
+    backend.reply = reply;
+    const end = Date.now() + 1000 * Number(process.env.OUTAGE_SECONDS ?? 0);
+    do {
+      const results = Promise.all(
+        clients.flatMap((one) => [
+          outcome(one, 'gossamer:join', 'doc:1'),
+          ...Array.from({ length: 8 }, () => outcome(one, 'e', payload)),
+        ]),
+      );
+      await api(node, 'emit', { all: true, event: 'news' });
+      assert.deepEqual(
+        await heard(node, clients),
+        clients.map(() => [['news']]),
+      );
+      for (const code of await results) codes.add(code);
+      backend.calls.length = 0;
+      resident.push(Number(/VmRSS:\s+(\d+)/.exec(fs.readFileSync(`/proc/${node.pid}/status`, 'utf8'))[1]));
+    } while (Date.now() < end);
+  }
+  assert.deepEqual(
+    [...codes].filter((one) => !['backend_timeout', 'backend_unavailable', 'overloaded'].includes(one)),
+    [],
+  );
+  assert.ok(codes.has('backend_timeout'));
+  assert.deepEqual(await roomsOf(node, clients[0]), ['user:0']);
+  assert.equal((await fetch(`http://127.0.0.1:${node.port + 1}/readyz`)).status, 200);
+  if (process.env.OUTAGE_SECONDS)
+    console.log(`resident KiB: first ${resident[0]}, most ${Math.max(...resident)}, ${resident.length} rounds`);
+  backend.reply = () => ({ ack: [{ ok: true }] });
+  await until(async () => (await outcome(clients[0], 'e')) === true, 'an answer of the backend');
+});

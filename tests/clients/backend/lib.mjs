@@ -1,0 +1,171 @@
+// Nodes of `gossamer --app backend` (GOSSAMER_PROGRAM), their clients, and a backend for their hooks.
+import Ajv from 'ajv/dist/2020.js';
+import { SignJWT } from 'jose';
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import http from 'node:http';
+import { it } from 'node:test';
+import { Webhook } from 'standardwebhooks';
+import { Stage } from '../../cluster/lib/stage.mjs';
+import { releases } from '../lib/deps.mjs';
+import { event, patience_ms, until } from '../lib/server.mjs';
+
+export const secrets = {
+  auth: randomBytes(32).toString('hex'),
+  api: randomBytes(32).toString('hex'),
+  hook: `whsec_${randomBytes(32).toString('base64')}`,
+};
+export const now = () => Math.floor(Date.now() / 1000);
+
+export const sign = (claims, key = Buffer.from(secrets.auth), header = { alg: 'HS256' }) =>
+  new SignJWT({ exp: now() + 3600, ...claims }).setProtectedHeader(header).sign(key);
+
+/** The variables for these options. An undefined one is left out. */
+export const variables = (options) =>
+  Object.fromEntries(
+    Object.entries({ app: 'backend', host: '127.0.0.1', lanes: 2, auth_secret: secrets.auth, api_key: secrets.api, ...options })
+      .filter(([, value]) => value !== undefined)
+      .map(([name, value]) => [`GOSSAMER_${name.toUpperCase()}`, String(value)]),
+  );
+
+export const openapi = JSON.parse(fs.readFileSync(new URL('../../../docs/reference/openapi.json', import.meta.url), 'utf8'));
+const ajv = new Ajv({ strict: false }).addSchema(openapi, 'api');
+/** A check for the JSON of a request body or a response of the document. */
+export const schemaAt = (pointer) => ajv.getSchema(`api${pointer}/content/application~1json/schema`);
+export const operation = (route) => `#/paths/~1api~1v1~1${route}/post`;
+
+// One connection to each node, because only that keeps the order of requests.
+const agent = new http.Agent({ keepAlive: true, maxSockets: 1 });
+
+/** A request to the API. Its answer must be as the OpenAPI document says. */
+export async function api(node, route, body, headers = {}, method = 'POST') {
+  const fields = Object.entries({ authorization: `Bearer ${secrets.api}`, ...headers }).filter(
+    ([, value]) => value !== undefined,
+  );
+  const request = http.request(`${node.url}/api/v1/${route}`, { agent, method, headers: Object.fromEntries(fields) });
+  const [answer] = await event(
+    request.end(typeof body === 'string' || Buffer.isBuffer(body) ? body : JSON.stringify(body)),
+    'response',
+  );
+  const text = Buffer.concat(await answer.toArray()).toString();
+  const described = openapi.paths[`/api/v1/${route}`] ? route : 'emit';
+  const response = openapi.paths[`/api/v1/${described}`].post.responses[answer.statusCode];
+  assert.ok(response, `${route} has no status ${answer.statusCode}: ${text}`);
+  const check = schemaAt(response.$ref ?? `${operation(described)}/responses/${answer.statusCode}`);
+  const json = JSON.parse(text);
+  assert.ok(check(json), `${route}: ${text}: ${JSON.stringify(check.errors)}`);
+  return { ...json, status: answer.statusCode, headers: new Headers(answer.headers), text };
+}
+
+/** `true` for `{"ok":true}`, or else the error's code. */
+export const outcome = async (client, ...sent) => {
+  const answer = await client.timeout(patience_ms).emitWithAck(...sent);
+  return answer.ok ?? answer.error.code;
+};
+
+export const roomsOf = async (node, client) => (await api(node, 'sockets', { to: [client.id] })).sockets[0].rooms;
+
+/** What the clients have got since the last call, once an event for all has arrived. */
+export async function heard(node, clients) {
+  const mark = `mark ${Math.random()}`;
+  await api(node, 'emit', { all: true, event: mark });
+  await until(() => clients.every((one) => one.events.some(([name]) => name === mark)), 'the mark');
+  return clients.map((one) => one.events.splice(0).filter(([name]) => !name.startsWith('mark') && !name.startsWith('gossamer:')));
+}
+
+class Scene extends Stage {
+  start(options = {}) {
+    return this.node(variables(options));
+  }
+
+  nodesOf(count, options = {}) {
+    return this.cluster(count, variables(options));
+  }
+
+  /** A client that records its events and disconnects. */
+  open(node, auth, options = {}) {
+    const client = releases[0].io(node.url, {
+      transports: ['websocket'],
+      forceNew: true,
+      reconnection: false,
+      timeout: patience_ms,
+      auth,
+      ...options,
+    });
+    Object.assign(client, { events: [], ends: [] });
+    client.onAny((...got) => client.events.push(got));
+    client.on('disconnect', (reason) => client.ends.push(reason));
+    client.on('connect_error', (error) => {
+      client.refusal = error;
+    });
+    this.after(() => client.disconnect());
+    return client;
+  }
+
+  /** `true` if the client gets in, or else the message of its `connect_error`. */
+  async attempt(node, auth, options) {
+    const client = this.open(node, auth, options);
+    await until(() => client.connected || client.refusal || client.ends.length > 0, 'an admission');
+    const result = client.connected || (client.refusal?.message ?? client.ends[0]);
+    if (client.refusal?.data) assert.equal(client.refusal.data.code, result);
+    client.disconnect();
+    return result;
+  }
+
+  async connect(node, claims, options) {
+    const client = this.open(node, claims ? { token: await sign(claims) } : {}, options);
+    await until(
+      () => client.connected,
+      () => `a connection: ${client.refusal?.message}`,
+    );
+    return client;
+  }
+
+  /** An HTTP server on loopback, and its URL. */
+  async serve(handler, server = http.createServer(), scheme = 'http') {
+    server.on('request', handler).listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    this.after(() => server.close().closeAllConnections());
+    return `${scheme}://127.0.0.1:${server.address().port}`;
+  }
+
+  /**
+   * A backend for these hooks. `reply(body, response)` returns the reply, or undefined if it answers by itself. `calls` has the
+   * requests, whose signatures are checked.
+   */
+  async backend(hooks, reply = () => ({})) {
+    const made = { calls: [], reply, of: (type) => made.calls.filter((one) => one.type === type) };
+    const url = await this.serve(async (request, response) => {
+      const parts = await request.toArray().catch(() => undefined);
+      if (!parts) return;
+      const text = Buffer.concat(parts).toString();
+      const body = new Webhook(secrets.hook).verify(text, request.headers);
+      made.calls.push(Object.defineProperties(body, { request: { value: request }, text: { value: text } }));
+      const answer = await made.reply(body, response);
+      if (answer !== undefined) response.end(JSON.stringify(answer));
+    });
+    // A stop waits for the hooks, so the backend ends after the nodes.
+    return Object.assign(made, {
+      options: { hooks, hook_url: `${url}/hook`, hook_secret: secrets.hook, hook_timeout: patience_ms },
+    });
+  }
+}
+
+/** A case whose nodes must end cleanly, and must have logged no secret. */
+export const scene = (name, run) =>
+  it(name, async () => {
+    const stage = new Scene(process.env.GOSSAMER_PROGRAM);
+    try {
+      await run(stage);
+    } catch (error) {
+      stage.failed = true;
+      console.log(stage.logs().slice(-4000));
+      throw error;
+    } finally {
+      await stage.end();
+    }
+    for (const secret of [...Object.values(secrets), secrets.hook.slice(6), 'eyJ'])
+      assert.ok(!stage.logs().includes(secret), stage.logs());
+  });

@@ -1,0 +1,116 @@
+// The rules of backend mode that depend on time or on large numbers. tests/clients/backend has the
+// rest.
+#include "gateway/backend/crypto.hpp"
+#include "gateway/backend/hook_queue.hpp"
+#include "gateway/backend/idempotency_table.hpp"
+#include "gateway/backend/token.hpp"
+
+#include <gtest/gtest.h>
+
+#include <map>
+
+namespace gossamer::backend {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr time_point t0 = time_point{} + 1h;
+
+TEST(BackendToken, HasLeewayForNbfAndNoneForExp) {
+  const auto code_at = [](double now) {
+    const auto read = read_claims(R"({"sub":"1","nbf":1000,"exp":2000.5})", {}, now);
+    return read ? "good" : read.error().code;
+  };
+  EXPECT_EQ(code_at(969), "token_invalid");
+  EXPECT_EQ(code_at(970), "good");
+  EXPECT_EQ(code_at(2000.4), "good");
+  EXPECT_EQ(code_at(2000.5), "token_expired");
+}
+
+TEST(BackendToken, KeepsAllDigitsOfAnIntegerUser) {
+  EXPECT_EQ(read_claims(R"({"sub":123456789012345678901,"exp":2})", {}, 1)->user,
+            "123456789012345678901");
+  EXPECT_FALSE(read_claims(R"({"sub":"1","exp":1e999})", {}, 1));
+}
+
+TEST(BackendCrypto, DecodesOnlyBase64) {
+  EXPECT_EQ(from_base64("YQ=="), "a");
+  EXPECT_EQ(from_base64("YWI"), "ab");
+  for (const char* text : {"Y", "Y=Q=", "YQ_-", "YWJj    "})
+    EXPECT_EQ(from_base64(text), std::nullopt) << text;
+}
+
+TEST(BackendHookQueue, TimesARequestFromItsArrival) {
+  hook_queue queue(1, 5s);
+  queue.push({hook_type::event, "first"}, t0);
+  queue.push({hook_type::join, "second"}, t0);
+  queue.push({hook_type::connect, "third"}, t0 + 2s);
+  auto first = queue.start_next(t0);
+  EXPECT_FALSE(queue.start_next(t0));
+  EXPECT_EQ(queue.wake(), t0 + 5s);
+  EXPECT_FALSE(queue.take_late(t0 + 4s));
+  EXPECT_TRUE(queue.end(std::move(first.value()), true, t0 + 5s)) << "no retry";
+  EXPECT_EQ(queue.take_late(t0 + 5s).value().id, "second");
+  EXPECT_EQ(queue.start_next(t0 + 5s).value().deadline, t0 + 7s);
+}
+
+TEST(BackendHookQueue, LetsDisconnectsGoLastAndTakeHalf) {
+  hook_queue queue(4, 5s);
+  for (int i = 0; i < 4; ++i) queue.push({hook_type::disconnect}, t0);
+  queue.push({hook_type::event}, t0 + 1h);
+  EXPECT_EQ(queue.start_next(t0 + 1h).value().type, hook_type::event);
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(queue.start_next(t0 + 1h).value().deadline, t0 + 1h + 5s);
+  EXPECT_FALSE(queue.start_next(t0 + 1h));
+  EXPECT_TRUE(queue.is_free());
+}
+
+TEST(BackendHookQueue, TriesADisconnectAgainAfter1And5And25Seconds) {
+  hook_queue queue(1, 5s);
+  queue.push({hook_type::disconnect, "id"}, t0);
+  time_point now = t0;
+  for (const seconds delay : {1s, 5s, 25s}) {
+    ASSERT_FALSE(queue.end(queue.start_next(now).value(), true, now));
+    now += delay;
+    EXPECT_EQ(queue.wake(), now);
+    EXPECT_FALSE(queue.start_next(now - 1ms));
+  }
+  EXPECT_EQ(queue.end(queue.start_next(now).value(), true, now).value().id, "id");
+  EXPECT_TRUE(queue.is_idle());
+}
+
+TEST(BackendHookQueue, TriesOnceMoreAtAStop) {
+  hook_queue queue(1, 5s);
+  queue.push({hook_type::disconnect}, t0);
+  ASSERT_FALSE(queue.end(queue.start_next(t0).value(), true, t0));
+  queue.hurry();
+  EXPECT_TRUE(queue.end(queue.start_next(t0).value(), true, t0));
+}
+
+TEST(BackendIdempotency, RemembersOnlyASuccessAndForFiveMinutes) {
+  idempotency_table table;
+  const auto id = identify("key", "emit", "{}");
+  EXPECT_EQ(table.claim(id, 9, 0), claim_result::granted);
+  EXPECT_EQ(table.claim(id, 9, 9'999), claim_result::in_progress);
+  EXPECT_EQ(table.claim(id, 9, 10'000), claim_result::granted) << "its node has crashed";
+  table.settle(id, false, 10'000);
+  EXPECT_EQ(table.claim(id, 9, 10'000), claim_result::granted);
+  table.settle(id, true, 10'000);
+  EXPECT_EQ(table.claim(identify("key", "join", "{}"), 9, 10'000), claim_result::key_reused);
+  EXPECT_EQ(table.claim(id, 9, 309'999), claim_result::replayed);
+  EXPECT_EQ(table.claim(id, 9, 310'000), claim_result::granted);
+}
+
+TEST(BackendIdempotency, ForgetsTheOldestKeysButHasRoomFor100000) {
+  idempotency_table table;
+  for (const char* key : {"a", "b", "c"}) (void)table.claim(identify(key, "", ""), 2, 0);
+  EXPECT_EQ(table.claim(identify("b", "", ""), 2, 0), claim_result::in_progress);
+  EXPECT_EQ(table.claim(identify("a", "", ""), 2, 0), claim_result::granted);
+  std::map<std::string, std::size_t> keys;
+  for (int i = 0; i < 100'000; ++i) {
+    ASSERT_LE(++keys[idempotency_table::name_for(identify(std::to_string(i), "", ""))],
+              idempotency_table::keys_per_node);
+  }
+}
+
+}  // namespace
+}  // namespace gossamer::backend
