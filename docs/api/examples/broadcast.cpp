@@ -159,6 +159,17 @@ TEST_F(ApiBroadcast, SocketsJoinAndLeave) {
   EXPECT_THAT(all[1], ElementsAre(R"(["on the terrace"])"));
 }
 
+TEST_F(ApiBroadcast, CloseConnections) {
+  arrive();
+  // example: broadcast_operator::close_connections, nsp::close_connections
+  // example: server::close_connections
+  io.to("desk").close_connections();
+  io.of("/admin").close_connections();
+  io.close_connections();
+  // end
+  for (auto* one : {&*ada, &*carol}) EXPECT_FALSE(one->is_told_to_leave()) << "but closed";
+}
+
 TEST_F(ApiBroadcast, DisconnectSockets) {
   arrive();
   // example: broadcast_operator::disconnect_sockets

@@ -2,10 +2,26 @@
 #include "gossamer/guarded.hpp"
 #include "tests/unit/api/site.hpp"
 
+#include <gossamer/event_names.hpp>
+
 namespace gossamer::api {
 namespace {
 
 using ApiListeners = site;
+
+TEST_F(ApiListeners, CatchAllWithAck) {
+  // example: is_reserved_event_name
+  io.sockets().on_any(
+      [](gossamer::socket, std::string_view event, gossamer::args all, gossamer::ack answer) {
+        const auto name = all.get<std::string>(0);
+        answer(event, name && gossamer::is_reserved_event_name(*name));
+      });
+  // end
+  client ada(io);
+  ada.emit(R"(["without an ack"])");
+  EXPECT_EQ(ada.ask(R"(["a","disconnect"])"), R"(["a",true])");
+  EXPECT_EQ(ada.ask(R"(["b","order"])"), R"(["b",false])");
+}
 
 TEST_F(ApiListeners, On) {
   // example: socket::on

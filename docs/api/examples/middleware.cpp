@@ -2,11 +2,38 @@
 #include "tests/unit/api/site.hpp"
 
 #include <boost/describe.hpp>
+#include <boost/json/parse.hpp>
 
 namespace gossamer::api {
 namespace {
 
 using ApiMiddleware = site;
+
+TEST(ApiRecoveringMiddleware, StartAnew) {
+  options how;
+  how.connection_state_recovery.emplace().skip_middlewares = false;
+  server io(how);
+  const brief_end soon(io);
+  // example: start_anew, admission::starts_anew
+  io.use([](gossamer::socket s, gossamer::next next) {
+    const auto name = s.handshake().auth("name");
+    const bool is_another = s.recovered() && s.data()["name"] != name;
+    const gossamer::admission decided = is_another ? gossamer::start_anew() : gossamer::admit();
+    if (!decided.starts_anew()) s.data()["name"] = name;
+    next(decided);
+  });
+  // end
+  io.on_connection([](const socket& s) { s.emit("hello"); });
+  for (const std::string name : {"ada", "bob"}) {
+    client first(io, {.auth = R"({"name":"ada"})"});
+    const boost::json::object ticket{{"name", name},
+                                     {"pid", boost::json::parse(first.connected).at("pid")},
+                                     {"offset", boost::json::parse(first.hears()).at(1)}};
+    const client second(io, {.auth = to_json(ticket)});
+    EXPECT_EQ(second.id == first.id, name == "ada");
+    EXPECT_FALSE(second.id.empty());
+  }
+}
 
 TEST_F(ApiMiddleware, DecidesAtOnce) {
   // example: nsp::use, admit, refuse

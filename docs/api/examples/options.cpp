@@ -98,6 +98,7 @@ TEST(ApiOptions, Recovery) {
   // example: connection_state_recovery_options::bytes_max
   // example: connection_state_recovery_options::sessions_max
   // example: connection_state_recovery_options::session_events_max
+  // example: connection_state_recovery_options::revoke_when_away
   gossamer::options how;
   how.connection_state_recovery = gossamer::connection_state_recovery_options{
       .max_disconnection_duration = 60s,  // how long a client may be away
@@ -105,6 +106,7 @@ TEST(ApiOptions, Recovery) {
       .bytes_max = 16 << 20,              // of stored events, all clients together
       .sessions_max = 1'000,              // clients that are away at once
       .session_events_max = 500,          // events of one client
+      .revoke_when_away = true,           // a leave or disconnect ends a session that is away
   };
   gossamer::server io(how);
   // end
