@@ -1,6 +1,6 @@
 set(gossamer_public_folders
-  runtime/base/include runtime/cluster/include actors/ports/include actors/socketio/include actors/include
-  gateway/websocket/include gateway/http/include gateway/routing/include gateway/include)
+  runtime/base/include runtime/cluster/include runtime/presence/include actors/ports/include actors/socketio/include
+  actors/include gateway/websocket/include gateway/http/include gateway/routing/include gateway/include)
 
 # gossamer_library(NAME [SEPARATE]): what every library of the project has in common. Called once,
 # after add_library. The library gets the name gossamer::<NAME without gossamer_>, and becomes part of
