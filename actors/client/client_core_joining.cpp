@@ -19,8 +19,12 @@ void client_core::connect_main() {
 }
 
 void client_core::handle_connect(std::string_view name, args auth) {
+  // Each attempt costs a call of the middleware, which may go on after it was given up.
+  constexpr std::size_t restarts_max = 16;
+  std::size_t restarts = 0;
   if (auto* known = find(name)) {
-    if (known->pending == nullptr) return fail(make_error_code(errc::bad_arguments));
+    restarts = known->pending == nullptr ? 0 : known->pending->restarts + 1;
+    if (restarts == 0 || restarts > restarts_max) return fail(make_error_code(errc::bad_arguments));
     // The client has given up this attempt and begins another one.
     (void)take_back(*known, disconnect_reason::client_namespace_disconnect);
   }
@@ -28,6 +32,7 @@ void client_core::handle_connect(std::string_view name, args auth) {
     return send_refusal(name, {"too many namespaces", {}});
   }
   auto join = std::make_unique<waiting>(*this, name, std::move(auth));
+  join->restarts = restarts;
   join->found = server().enter(name);
   if (join->found == nullptr) join->parents = server().parents();
   if (server().recovering != nullptr && link_.revision() != 3) join->ticket = ticket_of(join->auth);

@@ -29,6 +29,7 @@ struct client_core::waiting final : timer {
   nsp_core* found = nullptr;
   std::optional<return_ticket> ticket;  // names the session to continue
   std::uint64_t question = 0;           // number of the open question
+  std::size_t restarts = 0;             // attempts before this one that were given up
   refusal why;                          // the refusal of a middleware
 };
 
