@@ -278,6 +278,7 @@ void chat_app::listen_to_nodes() {
   io_.cluster().on_member([this](const gossamer::member& other) {
     if (other.state == gossamer::member_state::up) ask_nodes("");
   });
+  io_.cluster().on_gap([this](const gossamer::gap&) { ask_nodes(""); });
 }
 
 // To presence, each socket is a user.
