@@ -3,7 +3,7 @@ pkg_check_modules(cjose REQUIRED IMPORTED_TARGET cjose>=0.6.2)
 
 # What reads input from outside, and needs no server.
 add_library(gossamer_backend_formats STATIC api_commands.cpp crypto.cpp grant.cpp hook_messages.cpp hook_queue.cpp
-  idempotency_table.cpp json_fields.cpp key_set.cpp settings.cpp token.cpp)
+  idempotency_table.cpp json_fields.cpp key_set.cpp recent_removals.cpp settings.cpp token.cpp)
 gossamer_library(gossamer_backend_formats SEPARATE)
 target_link_libraries(gossamer_backend_formats PUBLIC gossamer_socketio PRIVATE CURL::libcurl PkgConfig::cjose OpenSSL::Crypto)
 

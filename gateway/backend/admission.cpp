@@ -11,6 +11,8 @@
 namespace gossamer::backend {
 namespace {
 
+constexpr event<removal> removal_event{"gossamer:removal"};
+
 struct credentials {
   std::optional<std::string> token;  // an empty one if it is no text
   bool is_refresh = false;
@@ -21,6 +23,7 @@ struct verdict {
   grant granted{};
   std::string claims = "null";
   std::optional<denial> denied{};
+  std::optional<std::uint64_t> removals_before{};  // when the hook answered
 };
 
 /// Closes the connection of a client whose admission has failed. The socket's end cancels it.
@@ -58,7 +61,7 @@ task<> check_token(context& app, const std::string& token, verdict& into) {
     if (!keys->has_public_keys()) into.denied = hook_reply().as_denial();
   }
   if (checked.is != verified::status::good) {
-    if (!into.denied) into.denied = invalid_token("it is no JWT, or no key here has signed it");
+    if (!into.denied) into.denied = invalid_token(checked.problem);
     co_return;
   }
   auto claimed = read_claims(checked.payload, app.how, wall_seconds());
@@ -73,6 +76,11 @@ task<> check_token(context& app, const std::string& token, verdict& into) {
 std::string connect_request(const context& app, const socket& who, const credentials& given,
                             const verdict& so_far) {
   const handshake asked = who.handshake();
+  if (app.facts.log.enabled(log_level::debug) &&
+      is_foreign_origin(asked.info(), app.facts.cors_origins)) {
+    app.facts.log.debug("cookies withheld id={} reason=its Origin is not in cors_origins",
+                        who.id());
+  }
   std::string auth(asked.auth_args().items());
   if (given.is_refresh) {
     boost::json::value renewed = asked.auth();
@@ -93,17 +101,21 @@ task<verdict> authorize(context& app, const socket& who, const credentials& give
   if (given.token && app.how.has_keys()) co_await check_token(app, *given.token, made);
   if (!made.denied && who.stop_token().stop_requested()) made.denied = failure(errc::disconnected);
   if (!made.denied && app.how.has_hook(hook_type::connect)) {
-    auto asking = app.call_hook(hook_type::connect, connect_request(app, who, given, made));
+    auto asking = app.call_hook(hook_type::connect, who, connect_request(app, who, given, made));
     const hook_reply reply = co_await asking;
     if (reply.result == hook_result::ok) {
       apply_reply(reply, made.granted);
+      made.removals_before = app.removals.position();
     } else {
       made.denied = reply.as_denial();
     }
   }
   if (made.denied) co_return made;
   if (!made.granted.user && !app.how.auth_anonymous) {
-    made.denied = failure{"unauthorized", "a user is required"};
+    made.denied =
+        failure{"unauthorized", app.how.has_hook(hook_type::connect)
+                                    ? "neither a token nor the connect hook has given a sub"
+                                    : "there is no token in auth.token"};
   } else if (made.granted.exp && *made.granted.exp <= wall_seconds()) {
     made.denied = expired_token();
   }
@@ -121,6 +133,13 @@ task<std::optional<denial>> check_limits(context& app, const permissions& of,
   const std::size_t count = std::max(found.sockets, app.io.sockets().room_size(room));
   if (count < app.how.user_sockets_max + (is_refresh ? 1 : 0)) co_return std::nullopt;
   co_return denial(failure{"too_many_sockets", "this user has too many sockets"});
+}
+
+// Without a hook, the same token would only get in again.
+bool is_outdated(const context& app, const socket& who, const verdict& made, names rooms) {
+  if (!made.removals_before) return false;
+  rooms.push_back(who.id());
+  return app.removals.affect(*made.removals_before, rooms);
 }
 
 bool may_recover(const context& app, const socket& who, const permissions& now) {
@@ -153,16 +172,26 @@ task<> admit_client(context& app, const socket& who, const next& proceed) {
     if (made.denied->is_temporary) co_return close_late(app, who, began);
     co_return proceed(refusal{made.denied->code, made.denied->json});
   }
-  auto joining = who.join_synced(rooms_to_join(made.granted));
+  const names rooms = rooms_to_join(made.granted);
+  auto joining = who.join_synced(rooms);
   who.data() = profile_of(made.granted);
   who.set_data(client_state{std::move(made.granted)});
   co_await joining;
+  if (is_outdated(app, who, made, rooms)) co_return (void) who.close_connection();
   proceed();
 }
 
 }  // namespace
 
+void announce(context& app, const removal& command) {
+  if (!app.how.has_hook(hook_type::connect)) return;
+  app.removals.add(command);
+  app.io.server_side_emit(removal_event, command);
+}
+
 void serve_admission(const context_ptr& app) {
+  app->io.sockets().on_server_event(
+      removal_event, [app](removal command) { app->removals.add(std::move(command)); });
   app->io.use(
       [app](const socket& who, const next& proceed) { return admit_client(*app, who, proceed); });
   app->io.on_connection([app](const socket& who) { watch_expiry(app->io, who); });
@@ -193,6 +222,10 @@ task<std::optional<denial>> refresh(context& app, socket who, std::string token)
       grows ? after.size() - revoked().size() : made.granted.rooms.size();
   made.denied = co_await check_limits(app, made.granted, rooms_count, true);
   if (made.denied || !who.connected()) co_return made.denied;
+  if (is_outdated(app, who, made, rooms_to_join(made.granted))) {
+    who.close_connection();
+    co_return std::nullopt;
+  }
   who.leave(revoked());
   who.data() = profile_of(made.granted);
   state_of(who).allowed = made.granted;

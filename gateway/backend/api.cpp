@@ -1,5 +1,6 @@
 #include "gateway/backend/api.hpp"
 
+#include "gateway/backend/admission.hpp"
 #include "gateway/backend/api_queries.hpp"
 #include "gateway/backend/crypto.hpp"
 #include "gateway/backend/idempotency.hpp"
@@ -7,6 +8,7 @@
 #include "runtime/base/plain_text.hpp"
 
 #include <algorithm>
+#include <fmt/format.h>
 #include <utility>
 
 namespace gossamer::backend {
@@ -15,9 +17,11 @@ namespace {
 constexpr std::size_t idempotency_key_bytes_max = 255;
 
 /// The failure of a command; it may have reached some of its sockets.
-error_code execute(server& io, const command& one) {
+error_code execute(context& app, const command& one) {
   if (one.selects_nobody()) return {};
-  const broadcast_operator selected = selection_of(io, one);
+  if (one.op == route::leave) announce(app, {one.all, one.to, one.except, one.rooms});
+  if (one.op == route::disconnect) announce(app, {one.all, one.to, one.except});
+  const broadcast_operator selected = selection_of(app.io, one);
   switch (one.op) {
     case route::join: return selected.sockets_join(one.rooms);
     case route::leave: return selected.sockets_leave(one.rooms);
@@ -28,9 +32,9 @@ error_code execute(server& io, const command& one) {
   }
 }
 
-error_code execute(server& io, const std::vector<command>& all) {
+error_code execute(context& app, const std::vector<command>& all) {
   for (const auto& one : all) {
-    const error_code failed = execute(io, one);
+    const error_code failed = execute(app, one);
     if (failed && !(one.is_volatile && failed != errc::server_stopped)) return failed;
   }
   return {};
@@ -82,13 +86,13 @@ class api {
       const auto id = identify(*key, route_names.at(static_cast<std::size_t>(of)), request.body());
       const auto claimed = co_await repeats_.claim(id);
       if (is_granted(claimed)) {
-        failed = execute(app_->io, *commands);
+        failed = execute(*app_, *commands);
         (void)co_await repeats_.settle(id, !failed);
       } else {
         response.header("Idempotent-Replayed", "true");
       }
     } else {
-      failed = execute(app_->io, *commands);
+      failed = execute(*app_, *commands);
     }
     if (failed) throw unavailable("it may be partly delivered: " + failed.message());
     response.json(R"({"ok":true})");
@@ -110,7 +114,8 @@ void add_routes(http::router& to, const std::shared_ptr<const api>& served) {
                   const http::route_next& pass_on) {
     if (served->is_authorized(request)) return pass_on();
     response.header("WWW-Authenticate", "Bearer");
-    pass_on(http::error(401, "unauthorized", "give the API key as Authorization: Bearer KEY"));
+    pass_on(http::error(401, "unauthorized",
+                        "the API key is wrong, or not given as Authorization: Bearer KEY"));
   });
   for (std::size_t i = 0; i < route_names.size(); ++i) {
     to.route("/" + std::string(route_names[i]))
@@ -137,7 +142,8 @@ void serve_api(const context_ptr& app, const std::vector<std::string>& keys) {
   });
   if (!keys.empty()) add_routes(routes, std::make_shared<const api>(app, keys));
   routes.on_not_found([is_on = !keys.empty()](const http::route_next& pass_on) {
-    pass_on(http::error(404, is_on ? "there is no such route" : "the API is off: set api_key"));
+    pass_on(http::error(404, is_on ? fmt::format("the routes are {}", fmt::join(route_names, ", "))
+                                   : "the API is off: set api_key"));
   });
   app->io.http().use("/api/v1", routes);
 }

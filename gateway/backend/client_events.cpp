@@ -31,8 +31,8 @@ event_kind kind_of(const context& app, std::string_view name) {
   return is_wanted ? event_kind::for_backend : event_kind::unknown;
 }
 
-denial forbidden() {
-  return failure{"forbidden", "this room is not allowed"};
+denial forbidden(const char* why = "this room is not allowed") {
+  return failure{"forbidden", why};
 }
 
 // -- the events of gossamer -----------------------------------------------------------------------
@@ -41,13 +41,16 @@ task<std::optional<denial>> join_room(context& app, const socket& who, const std
   const names rooms = who.rooms();
   if (std::ranges::find(rooms, room) != rooms.end()) co_return std::nullopt;
   const join_rule rule = rule_for(room, state_of(who).allowed, app.how.join_rooms);
+  if (rule == join_rule::forbidden && !is_user_room(room)) {
+    co_return forbidden("a room without a colon must be named in join_rooms or the grant");
+  }
   const bool needs_hook = rule == join_rule::up_to_the_hook;
   if (rule == join_rule::forbidden || (needs_hook && !app.how.has_hook(hook_type::join))) {
     co_return forbidden();
   }
   if (counted_rooms(who).size() >= app.how.socket_rooms_max) co_return too_many_rooms();
   if (needs_hook) {
-    auto asking = app.call_hook(hook_type::join, join_body(socket_json(who), room));
+    auto asking = app.call_hook(hook_type::join, who, join_body(socket_json(who), room));
     const hook_reply reply = co_await asking;
     if (reply.result != hook_result::ok) co_return reply.as_denial();
   }
@@ -115,7 +118,7 @@ std::optional<failure> check_arrival(context& app, const socket& who, client_eve
     return failure{"bad_arguments", "binary data is not supported"};
   }
   if (event.kind == event_kind::unknown)
-    return failure{"unknown_event", "nobody handles this event"};
+    return failure{"unknown_event", "the hook event is off, or the name begins with gossamer:"};
   if (reserve_place(app, who, event)) return std::nullopt;
   if (event.kind == event_kind::for_backend) {
     app.metrics.count_hook(hook_type::event, hook_result::dropped);

@@ -5,6 +5,7 @@
 #include "gateway/backend/event_rates.hpp"
 #include "gateway/backend/hook_client.hpp"
 #include "gateway/backend/key_store.hpp"
+#include "gateway/backend/recent_removals.hpp"
 #include "gossamer/presence.hpp"
 #include "gossamer/waiting.hpp"
 
@@ -30,10 +31,10 @@ struct context {
     }
   }
 
-  /// Continues on the lane of the caller.
-  [[nodiscard]] task<hook_reply> call_hook(hook_type type, std::string body) {
+  /// Not sent if the socket ends first. Runs on: its lane.
+  [[nodiscard]] task<hook_reply> call_hook(hook_type type, socket who, std::string body) {
     co_return co_await completion<hook_reply>(
-        [&](auto done) { hooks->send(type, std::move(body), std::move(done)); });
+        [&](auto done) { hooks->send(type, std::move(body), std::move(done), who.stop_token()); });
   }
 
   server& io;  // only for handlers
@@ -42,6 +43,7 @@ struct context {
   const counters metrics;
   key_store keys;
   event_rates rates;
+  recent_removals removals;
   const byte_budget queue_bytes;
   std::optional<hook_client> hooks;
   std::optional<presence> online;

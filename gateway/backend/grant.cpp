@@ -25,9 +25,18 @@ bool read_user(json_reader& in, std::optional<std::string>& out) {
   return (!user.empty() && user.size() <= user_bytes_max) || in.fail("must have 1 to 128 bytes");
 }
 
+bool read_exp(json_reader& in, double& out) {
+  if (!in.number(out)) return false;
+  // Today in milliseconds. Such a grant would never expire.
+  if (out >= 1e12 && out < 5e12) return in.fail("must be in seconds, not milliseconds");
+  return std::isfinite(out) || in.fail("is too large");
+}
+
 bool read_object(json_reader& in, boost::json::object& out, std::size_t bytes_max) {
   if (!in.value(out)) return false;
-  return to_json(out).size() <= bytes_max ||
+  const std::string text = to_json(out);
+  // An infinite number becomes null, as it is shown everywhere.
+  return (text.size() <= bytes_max && json_reader(text).value(out)) ||
          in.fail("must have at most " + std::to_string(bytes_max) + " bytes");
 }
 
@@ -58,9 +67,7 @@ bool read_rooms(json_reader& in, names& out, bool allows_user_rooms) {
 
 bool read_grant_field(json_reader& in, std::string_view name, grant& into) {
   if (name == "sub") return read_user(in, into.user);
-  if (name == "exp") {
-    return in.number(into.exp.emplace()) && (std::isfinite(*into.exp) || in.fail("is too large"));
-  }
+  if (name == "exp") return read_exp(in, into.exp.emplace());
   if (name == "join") return read_rooms(in, into.join, true);
   if (name == "info") return read_object(in, into.info, info_bytes_max);
   if (name == "data") return read_object(in, into.data, data_bytes_max);

@@ -8,6 +8,8 @@
 namespace gossamer::backend {
 namespace {
 
+// What a socket and its coroutines take while they wait.
+constexpr std::size_t admission_bytes = 4096;
 constexpr seconds warning_interval{5};
 
 }  // namespace
@@ -24,18 +26,25 @@ hook_client::hook_client(const settings& how, std::vector<std::string> keys,
       queue_(how.hook_requests_max, how.hook_timeout),
       thread_([this] { work(); }) {}
 
-void hook_client::send(hook_type type, std::string body, std::function<void(hook_reply)> done) {
+void hook_client::send(hook_type type, std::string body, std::function<void(hook_reply)> done,
+                       std::stop_token abandoned) {
   std::unique_lock lock(mutex_);
   const bool waits = type == hook_type::disconnect || !queue_.is_free();
   auto reserved =
-      waits ? waiting_.reserve(body.capacity(), type == hook_type::disconnect) : nullptr;
+      waits ? waiting_.reserve(body.capacity() + (type == hook_type::connect ? admission_bytes : 0),
+                               type == hook_type::disconnect)
+            : nullptr;
   if (has_stopped_ || (waits && reserved == nullptr)) {
+    const hook_reply dropped{hook_result::dropped,
+                             has_stopped_ ? "" : "hook_queue_bytes_max is reached"};
+    dropped_at_stop_ += has_stopped_ ? 1 : 0;
     lock.unlock();
-    const hook_reply dropped{hook_result::dropped, "hook_queue_bytes_max is reached"};
     note(type, dropped);
     return done(dropped);
   }
-  queue_.push({type, {}, std::move(body), std::move(done), std::move(reserved)}, clock::now());
+  queue_.push(
+      {type, {}, std::move(body), std::move(done), std::move(reserved), std::move(abandoned)},
+      clock::now());
   if (std::exchange(is_woken_, true)) return;
   lock.unlock();
   http_.wake();
@@ -68,13 +77,17 @@ void hook_client::work() {
   }
   http_.abort();
   std::unique_lock lock(mutex_);
-  const auto left = queue_.take_all();
+  auto left = queue_.take_all();
   lock.unlock();
-  if (!left.empty()) log_.warn("hooks dropped count={} reason=the server stops", left.size());
   for (const auto& one : left) {
     metrics_.count_hook(one.type, hook_result::dropped);
     one.done({hook_result::dropped});
   }
+  const std::size_t count = std::exchange(left, {}).size();  // their sockets' next events follow
+  lock.lock();
+  dropped_at_stop_ += count;
+  if (dropped_at_stop_ != 0)
+    log_.warn("hooks dropped count={} reason=the server stops", dropped_at_stop_);
 }
 
 bool hook_client::turn() {
@@ -90,7 +103,13 @@ bool hook_client::turn() {
     return true;
   }
   if (auto next = queue_.start_next(now)) {
+    const bool is_abandoned = next->abandoned.stop_requested();
+    if (is_abandoned) next = queue_.end(std::move(*next), false, now);
     lock.unlock();
+    if (is_abandoned) {
+      next->done({hook_result::dropped});
+      return true;
+    }
     start(std::move(*next), now);
     return true;
   }

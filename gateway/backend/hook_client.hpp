@@ -33,8 +33,10 @@ class hook_client {
   hook_client& operator=(const hook_client&) = delete;
   ~hook_client() { stop({}); }
 
-  /// Calls `done` once: on the client's thread, or at once if the request is dropped.
-  void send(hook_type type, std::string body, std::function<void(hook_reply)> done);
+  /// Calls `done` once: on the client's thread, or at once if the request is dropped. It is not
+  /// sent after a stop of `abandoned`.
+  void send(hook_type type, std::string body, std::function<void(hook_reply)> done,
+            std::stop_token abandoned = {});
   /// Waits so long for the requests, and drops the rest. Not in a handler.
   void stop(duration at_most);
 
@@ -59,6 +61,7 @@ class hook_client {
   hook_queue queue_;
   std::optional<time_point> stop_at_;
   bool has_stopped_ = false;
+  std::size_t dropped_at_stop_ = 0;
   bool is_woken_ = false;
 
   std::thread thread_;

@@ -11,21 +11,6 @@
 namespace gossamer::backend {
 namespace {
 
-// Browsers send cookies with a WebSocket of any page.
-bool is_foreign_origin(const handshake_info& of, std::span<const std::string> allowed) {
-  const auto given = of.header("origin");
-  if (!given) return false;
-  const std::string origin = lower_case(*given);
-  const auto scheme_end = origin.find("://");
-  if (scheme_end == std::string::npos) return true;
-  const auto is_it = [&origin](const std::string& one) { return lower_case(one) == origin; };
-  const std::string page_host = origin.substr(scheme_end + 3);
-  const std::string host = lower_case(of.header("host").value_or(""));
-  const char* const usual_port = origin.starts_with("https:") ? ":443" : ":80";
-  return host != page_host && host != page_host + usual_port &&
-         std::ranges::none_of(allowed, is_it);
-}
-
 std::string headers_json(const handshake_info& of, std::span<const std::string> wanted,
                          std::span<const std::string> allowed_origins) {
   const bool is_foreign = is_foreign_origin(of, allowed_origins);
@@ -70,6 +55,20 @@ hook_reply failed(std::string problem) {
 }
 
 }  // namespace
+
+bool is_foreign_origin(const handshake_info& of, std::span<const std::string> allowed) {
+  const auto given = of.header("origin");
+  if (!given) return false;
+  const std::string origin = lower_case(*given);
+  const auto scheme_end = origin.find("://");
+  if (scheme_end == std::string::npos) return true;
+  const auto is_it = [&origin](const std::string& one) { return lower_case(one) == origin; };
+  const std::string page_host = origin.substr(scheme_end + 3);
+  const std::string host = lower_case(of.header("host").value_or(""));
+  const char* const usual_port = origin.starts_with("https:") ? ":443" : ":80";
+  return host != page_host && host != page_host + usual_port &&
+         std::ranges::none_of(allowed, is_it);
+}
 
 boost::json::object profile_of(const grant& given) {
   boost::json::object made;
@@ -145,6 +144,11 @@ denial hook_reply::as_denial() const {
 }
 
 hook_reply read_reply(hook_type type, long status, std::string body) {
+  if (status == 401 || status == 403) {
+    return failed("status " + std::to_string(status) +
+                  "; check the hook secret and the CSRF filter, or to refuse, answer 200 with an "
+                  "error object");
+  }
   if (status < 200 || status > 299) return failed("status " + std::to_string(status));
   hook_reply reply{hook_result::ok};
   if (type == hook_type::disconnect || stripped(body).empty()) return reply;

@@ -24,6 +24,11 @@ namespace gossamer::backend {
 [[nodiscard]] std::string socket_json(std::string_view id, const boost::json::object& profile,
                                       names rooms);
 
+/// True if the request has an `Origin` that is neither its `Host` nor allowed. Browsers send
+/// cookies with a WebSocket of any page.
+[[nodiscard]] bool is_foreign_origin(const handshake_info& of,
+                                     std::span<const std::string> allowed);
+
 struct connect_facts {
   std::string_view socket;  // JSON texts
   std::string_view auth;

@@ -43,7 +43,10 @@ time_point hook_queue::next_disconnect_at() const {
 std::optional<hook_request> hook_queue::start_next(time_point now) {
   if (!urgent_.empty() && running_ < requests_max_) {
     ++running_;
-    return take_first(urgent_);
+    if (urgent_.front().deadline - now >= timeout_ / 2) return take_first(urgent_);
+    hook_request newest = std::move(urgent_.back());
+    urgent_.pop_back();
+    return newest;
   }
   if (next_disconnect_at() > now) return std::nullopt;
   ++running_;

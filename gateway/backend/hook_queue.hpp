@@ -1,7 +1,9 @@
 // The hook requests of a node that wait: which one is next, which are too late, and retries.
 //
 // A client waits for `connect`, `join` and `event`, so these go first, and their time runs while
-// they wait. `disconnect` takes at most half of the connections, and is tried four times.
+// they wait. Once the oldest has waited half of its time, the newest is next: in the order of
+// arrival, every request of a long overload would start too late. `disconnect` takes at most half
+// of the connections, and is tried four times.
 //
 // Pure. The caller bounds the bytes.
 #pragma once
@@ -15,6 +17,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -26,6 +29,7 @@ struct hook_request {
   std::string body{};
   std::function<void(hook_reply)> done{};
   std::shared_ptr<void> reserved{};  // its share of the bytes
+  std::stop_token abandoned{};       // nobody waits for the reply any more
   time_point deadline{};
   std::size_t attempts = 0;
 };

@@ -133,7 +133,10 @@ verified key_set::verify(std::string_view token) const {
     }
   }
   const bool is_unknown = !has_key && (algorithm == rs256 || algorithm == es256);
-  return {is_unknown ? verified::status::unknown_key : verified::status::bad};
+  return {is_unknown ? verified::status::unknown_key : verified::status::bad,
+          {},
+          has_key ? "its signature matches no key"
+                  : "there is no key for its alg and kid; alg must be HS256, RS256 or ES256"};
 }
 
 }  // namespace gossamer::backend

@@ -29,6 +29,7 @@ struct verified {
   };
   status is = status::bad;
   std::string payload{};
+  std::string_view problem = "it is no JWT";  // a constant
 };
 
 class key_set {

@@ -56,7 +56,12 @@ std::optional<std::string> contradiction_of_hooks(const settings& of,
                                                   std::chrono::milliseconds connect_timeout) {
   const bool has_secret = !of.hook_secret.empty() || !of.hook_secret_file.empty();
   if (of.hooks.empty() != of.hook_url.empty() || of.hooks.empty() == has_secret) {
-    return "hooks, hook_url and hook_secret (or hook_secret_file): give all three or none";
+    return fmt::format(
+        "hooks, hook_url and hook_secret (or hook_secret_file): give all three or none; {} is "
+        "missing",
+        of.hooks.empty() ? "hooks"
+        : has_secret     ? "hook_url"
+                         : "hook_secret");
   }
   const bool waits = !of.hooks.empty() || !of.auth_jwks.empty();
   if (waits && of.hook_timeout >= connect_timeout)

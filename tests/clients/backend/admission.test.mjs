@@ -53,6 +53,7 @@ scene('a token admits its user, and no other text does', async (stage) => {
       'an extension': handmade({ alg: 'HS256', crit: ['b64'], b64: false }, good),
       'no exp': handmade({ alg: 'HS256' }, ada),
       'exp as text': handmade({ alg: 'HS256' }, { ...good, exp: `${good.exp}` }),
+      'exp in milliseconds': await sign({ ...ada, exp: Date.now() - 1000 }),
       'no sub': await sign({ ...ada, sub: undefined }),
       'a fraction as sub': await sign({ ...ada, sub: 1.5 }),
       'a long sub': await sign({ ...ada, sub: 'x'.repeat(129) }),

@@ -6,7 +6,8 @@ import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
 import { Webhook } from 'standardwebhooks';
-import { until } from '../lib/server.mjs';
+import { WebSocket } from '../lib/deps.mjs';
+import { event, until } from '../lib/server.mjs';
 import { api, heard, now, outcome, roomsOf, scene, secrets, sign } from './lib.mjs';
 
 const refusal = { error: { code: 'banned', message: 'no', until: 5 } };
@@ -125,10 +126,10 @@ scene('the events of a socket run one at a time, and its disconnect is last', as
   const gate = new Promise((resolve) => {
     release = resolve;
   });
-  const backend = await stage.backend('event,disconnect', async ({ event, socket }) => {
+  const backend = await stage.backend('event,disconnect', async ({ event: name, socket }) => {
     if (socket.user !== '1') return { ack: [{ ok: true }] };
     most = Math.max(most, ++open);
-    if (event === 'first') await gate;
+    if (name === 'first') await gate;
     return open-- && {};
   });
   const node = await stage.start({ ...backend.options, user_events_max: 0, join_rooms: 'lobby' });
@@ -176,6 +177,48 @@ scene('the bytes that wait have a bound, which is free again afterwards', async 
     assert.deepEqual(await Promise.all(answers), [true, true]);
     assert.equal(await counted(node, 'event', 'dropped'), 2 * round);
   }
+});
+
+scene('clients that repeat their CONNECT or have gone do not keep the backend busy', async (stage) => {
+  let release;
+  const gate = new Promise((resolve) => {
+    release = resolve;
+  });
+  const backend = await stage.backend('connect', () => gate);
+  const node = await stage.start({ ...backend.options, hook_requests_max: 1 });
+  const waiting = stage.open(node, { name: 'waiting' });
+  await until(() => backend.calls.length === 1, 'the first hook');
+  const raw = new WebSocket(`${node.url.replace('http', 'ws')}/socket.io/?EIO=4&transport=websocket`);
+  await event(raw, 'message');
+  for (let i = 0; i < 18; i++) raw.send('40');
+  await event(raw, 'close');
+  await until(async () => (await node.metric('sessions')) === 1, 'the end of its session');
+  release({ sub: '1' });
+  await until(() => waiting.connected, 'the first client');
+  assert.equal(await stage.attempt(node, { name: 'later' }), true);
+  assert.deepEqual(
+    backend.calls.map((one) => one.auth.name),
+    ['waiting', 'later'],
+  );
+});
+
+scene('a client that is disconnected between its hook and its admission must ask again', async (stage) => {
+  const backend = await stage.backend('connect', async ({ auth }) => {
+    if (auth.alone) await api(a, 'disconnect', { to: ['user:1'] });
+    return { sub: '1' };
+  });
+  const [a, b] = await stage.nodesOf(2, { ...backend.options, user_sockets_max: 9 });
+  assert.equal(await stage.attempt(a, { alone: true }), true, 'a hook may end the other sockets of its user');
+  await stage.connect(b);
+  b.signal('SIGSTOP'); // so that counting the user's sockets takes seconds
+  const ended = stage.attempt(a, {});
+  await until(async () => (await counted(a, 'connect', 'ok')) === 2, 'the reply');
+  // The lane may take the reply a moment later.
+  let isOver = false;
+  ended.then(() => (isOver = true));
+  await until(async () => (await api(a, 'disconnect', { to: ['user:1'] })) && isOver, 'the end of the admission');
+  b.signal('SIGCONT');
+  assert.equal(await ended, 'transport close');
 });
 
 scene('what is no reply is a failure, and is never sent twice', async (stage) => {

@@ -3,6 +3,7 @@
 #include "gateway/backend/crypto.hpp"
 #include "gateway/backend/hook_queue.hpp"
 #include "gateway/backend/idempotency_table.hpp"
+#include "gateway/backend/recent_removals.hpp"
 #include "gateway/backend/token.hpp"
 
 #include <gtest/gtest.h>
@@ -33,6 +34,11 @@ TEST(BackendToken, KeepsAllDigitsOfAnIntegerUser) {
   EXPECT_FALSE(read_claims(R"({"sub":"1","exp":1e999})", {}, 1));
 }
 
+TEST(BackendToken, ShowsAnInfiniteNumberAsNull) {
+  EXPECT_TRUE(
+      read_claims(R"({"sub":"1","exp":2,"info":{"x":1e999}})", {}, 1)->info.at("x").is_null());
+}
+
 TEST(BackendCrypto, DecodesOnlyBase64) {
   EXPECT_EQ(from_base64("YQ=="), "a");
   EXPECT_EQ(from_base64("YWI"), "ab");
@@ -52,6 +58,39 @@ TEST(BackendHookQueue, TimesARequestFromItsArrival) {
   EXPECT_TRUE(queue.end(std::move(first.value()), true, t0 + 5s)) << "no retry";
   EXPECT_EQ(queue.take_late(t0 + 5s).value().id, "second");
   EXPECT_EQ(queue.start_next(t0 + 5s).value().deadline, t0 + 7s);
+}
+
+TEST(BackendHookQueue, KeepsAnsweringInALongOverload) {
+  hook_queue queue(1, 5s);
+  std::optional<hook_request> running;
+  int in_time = 0;
+  for (time_point now = t0; now < t0 + 100s; now += 500ms) {  // twice what the backend can do
+    queue.push({hook_type::event}, now);
+    if ((now - t0) % 1s != 0s) continue;
+    if (running) (void)queue.end(std::move(*running), false, now);
+    while (queue.take_late(now)) {
+    }
+    running = queue.start_next(now);
+    in_time += running.value().deadline >= now + 1s ? 1 : 0;
+  }
+  EXPECT_EQ(in_time, 100);
+}
+
+TEST(BackendRemovals, AffectOnlyWhomALaterCommandSelects) {
+  recent_removals log;
+  log.add({true});
+  const names rooms{"id", "user:1", "team"};
+  const auto affects = [&](const removal& one) {
+    const auto since = log.position();
+    log.add(one);
+    return log.affect(since, rooms);
+  };
+  EXPECT_TRUE(affects({false, {"z", "user:1"}}));
+  EXPECT_TRUE(affects({true, {}, {}, names{"team"}}));
+  EXPECT_FALSE(affects({false, {"user:2"}}));
+  EXPECT_FALSE(affects({false, {"user:1"}, {"id"}}));
+  EXPECT_FALSE(affects({true, {}, {}, names{"other"}}));
+  EXPECT_TRUE(affects({false, names(recent_removals::names_max, "x")})) << "it is forgotten";
 }
 
 TEST(BackendHookQueue, LetsDisconnectsGoLastAndTakeHalf) {
