@@ -93,6 +93,9 @@ class swim {
   [[nodiscard]] actions unwell(time_point now, bool is_unwell);
   /// Sets the addresses of the seeds, at any time. They replace the earlier ones.
   [[nodiscard]] actions seeds_resolved(time_point now, std::vector<address> seeds);
+  /// Nothing listens at this address. If it is a seed, a node that has not joined tries the next
+  /// one at once, so that dead seeds do not make it serve alone.
+  [[nodiscard]] actions connection_refused(time_point now, const address& at);
 
   /// Cuts `metadata` at `metadata_bytes_max` bytes.
   [[nodiscard]] actions set_metadata(time_point now, std::string metadata);
@@ -299,6 +302,8 @@ class swim {
   time_point unsettled_until_;
   time_point heal_at_ = never;
   time_point join_at_ = never;
+  std::vector<address> refusing_seeds_;  // in this round of joining
+  bool follows_refusal_ = false;
   time_point leave_at_ = never;
 };
 

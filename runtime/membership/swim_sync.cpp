@@ -79,6 +79,7 @@ void swim::run_heal(time_point now) {
 void swim::offer_to_random_seed(time_point now) {
   std::vector<address> unknown;
   for (const address& seed : settings_.seeds) {
+    if (std::ranges::count(refusing_seeds_, seed) != 0) continue;
     const member* holder = table_.holder(seed);
     if (seed != self_.at && (holder == nullptr || !holder->is_live())) unknown.push_back(seed);
   }
@@ -91,6 +92,7 @@ void swim::run_join(time_point now) {
     join_at_ = never;
     return;
   }
+  if (!std::exchange(follows_refusal_, false)) refusing_seeds_.clear();  // they may be up by now
   const duration interval = settings_.timing.join_retry;
   join_at_ = now + interval +
              duration(static_cast<duration::rep>(
@@ -98,8 +100,21 @@ void swim::run_join(time_point now) {
   offer_to_random_seed(now);
 }
 
+actions swim::connection_refused(time_point now, const address& at) {
+  const auto is_left = [this](const address& seed) {
+    return seed != self_.at && std::ranges::count(refusing_seeds_, seed) == 0;
+  };
+  if (running_ && !joined_ && is_left(at) && std::ranges::count(settings_.seeds, at) != 0) {
+    refusing_seeds_.push_back(at);
+    follows_refusal_ = std::ranges::any_of(settings_.seeds, is_left);
+    if (follows_refusal_) join_at_ = now;
+  }
+  return finish(now);
+}
+
 void swim::set_joined() {
   if (joined_) return;
+  refusing_seeds_.clear();
   joined_ = true;
   tell(notice_kind::joined, self_);
 }

@@ -185,7 +185,7 @@ void cluster_node::on_broken(const address& at) {
 }
 
 void cluster_node::on_refused(const address& at) {
-  touch().link_refused(at);
+  touch().link_refused(home_.now(), at);
   services_->members_changed();
 }
 

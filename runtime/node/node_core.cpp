@@ -175,7 +175,8 @@ void node_core::link_broken(time_point now, const address& at) {
   carry_out(now, directory_.link_lost(now, id));
 }
 
-void node_core::link_refused(const address& at) {
+void node_core::link_refused(time_point now, const address& at) {
+  if (swim_.live().empty()) carry_out(now, swim_.connection_refused(now, at));
   const auto* const m = swim_.holder(at);
   if (m == nullptr) return;
   doubted_.erase(m->record.id);

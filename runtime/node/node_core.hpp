@@ -94,7 +94,7 @@ class node_core {
                         bool outgoing);
   void link_broken(time_point now, const membership::address& at);
   /// Its machine refuses connections, so the process has ended.
-  void link_refused(const membership::address& at);
+  void link_refused(time_point now, const membership::address& at);
 
   /// Membership only acts if `datagrams_read`: after a pause, the answers of others must count
   /// before any member is suspected.

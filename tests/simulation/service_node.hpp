@@ -11,7 +11,7 @@ class service_node : public wired_node {
  public:
   /// The machine at this address refuses connections.
   void refused(const address& at) {
-    own_core().link_refused(at);
+    own_core().link_refused(now(), at);
     hub_.members_changed();
   }
   [[nodiscard]] bool has_joined() const {

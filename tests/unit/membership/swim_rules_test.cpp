@@ -192,6 +192,23 @@ TEST_F(SwimRules, TriesItsSeedsUntilOneAnswers) {
   EXPECT_GE(sent<sync_offer>(run_for(10s)).size(), 5U);
 }
 
+TEST_F(SwimRules, TriesTheNextSeedAtOnceAfterARefusalButEachOnlyOnce) {
+  settings s = own_settings();
+  s.seeds = {host(1), host(2), host(3), s.at};
+  restart_with(s);
+  auto offers = sent<sync_offer>(start());
+  if (offers.empty()) offers = sent<sync_offer>(run_for(1ms));
+  std::vector<address> asked;
+  while (!offers.empty() && asked.size() < 9) {
+    asked.push_back(offers.at(0).first);
+    (void)collect(node->connection_refused(now, asked.back()));
+    offers = sent<sync_offer>(run_for(1ms));
+  }
+  std::sort(asked.begin(), asked.end());
+  EXPECT_EQ(asked, (std::vector{host(1), host(2), host(3)}));
+  EXPECT_FALSE(sent<sync_offer>(run_for(2s)).empty());
+}
+
 TEST_F(SwimRules, DrainedMembersAreNotChosenAsRelays) {
   meet_peers(3);
   for (std::uint32_t n = 2; n <= 3; ++n) {
