@@ -73,6 +73,9 @@ const cases = {
       ...await Promise.all(nodes.flatMap((node) => [speaker(stage, node, 'all', 2), speaker(stage, node, id, 3)])),
       ...['all', id].map((room) => numbered(stage, `redis to ${room}`, 2, (...all) => emitter.to(room).emit('numbered', ...all))),
     ];
+    // On a slow machine a backlog would grow until a move takes too long.
+    for (const stream of streams) stream.listener = one;
+    for (const node of nodes) await until(async () => await node.metric('redis_up') === 1, `Redis on ${node.name}`);
     const rounds = 30;
     for (let round = 1; round <= rounds; round++) {
       await hears(one, ...streams);

@@ -89,10 +89,11 @@ export class Audience {
   assertNoFault() { assert.deepEqual(this.listeners.flatMap((one) => one.faults).slice(0, 10), []); }
 }
 
-/** Calls `send(name, number)` at this interval, until the case ends. */
+/** Calls `send(name, number)` at this interval, until the case ends. It stays within 150 of a `listener` that it is given. */
 export function numbered(stage, name, interval_ms, send) {
   const stream = { name, sent: 0 };
-  const timer = setInterval(() => send(name, stream.sent++), interval_ms);
+  const isAhead = () => stream.sent - (stream.listener?.last.get(name) ?? Infinity) > 150;
+  const timer = setInterval(() => isAhead() || send(name, stream.sent++), interval_ms);
   stage.after(() => clearInterval(timer));
   return stream;
 }
