@@ -6,7 +6,6 @@
 #include <gossamer/cluster.hpp>
 #include <iterator>
 #include <map>
-#include <random>
 #include <set>
 
 namespace chat {
@@ -23,11 +22,6 @@ std::string members_of(const std::string& room) {
 std::int64_t wall_clock() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
-}
-
-std::uint64_t random_id() {
-  std::random_device source;
-  return std::uniform_int_distribution<std::uint64_t>()(source);
 }
 
 // The room that an event is about: `bad_request` if there is none, then `bad_room`.
@@ -50,17 +44,17 @@ bool said_too_much(std::deque<steady_clock::time_point>& times, steady_clock::ti
 struct chat_app::visitor {
   person me;  // without a name: has not said hello
   std::set<std::string> rooms;
+  std::int64_t version = 0;                              // of what the other nodes were told
   std::map<std::string, gossamer::pending_call> typing;  // room -> the call that ends it
   std::deque<steady_clock::time_point> messages;         // the last ones' times
-  BOOST_DESCRIBE_CLASS(visitor, (), (me, rooms), (), ())
+  BOOST_DESCRIBE_CLASS(visitor, (), (me, rooms, version), (), ())
 };
 
 chat_app::visitor& chat_app::state_of(const gossamer::socket& who) {
   return who.data<visitor>();
 }
 
-chat_app::chat_app(gossamer::server& io)
-    : io_(io), hall_id_(random_id()), people_(io, "chat", {.linger = {}}) {
+chat_app::chat_app(gossamer::server& io) : io_(io), people_(io, "chat", {.linger = {}}) {
   auto nsp = io.sockets();
   nsp.map_errors([](const gossamer::failure& why) {
     return gossamer::to_json(refusal_answer{false, {why.code, why.message}});
@@ -96,9 +90,9 @@ chat_app::outcome<hello_answer> chat_app::hello(const socket& who, const args& g
   if (!is_free) return name_taken();
   const bool renamed = state.me.name != me.name;
   state.me = me;
-  tell_nodes(who);
+  tell_nodes(who, state);
   if (renamed) {
-    for (const auto& room : rooms) tell_room(room, "person-renamed", me);
+    for (const auto& room : rooms) who.to(members_of(room)).emit("person-renamed", room, me);
   }
   return answer;
 }
@@ -118,8 +112,8 @@ chat_app::outcome<join_answer> chat_app::join(const socket& who, const args& giv
   });
   if (answer && is_new) {
     state.rooms.insert(*room);
-    tell_nodes(who);
-    tell_room(*room, "person-joined", state.me);
+    tell_nodes(who, state);
+    who.to(members_of(*room)).emit("person-joined", *room, state.me);
     rooms_changed();
   }
   return answer;
@@ -138,8 +132,8 @@ chat_app::outcome<plain_answer> chat_app::leave(const socket& who, const args& g
     all.leave(state.me, *room);
     who.leave(members_of(*room));
   });
-  tell_nodes(who);
-  tell_room(*room, "person-left", state.me);
+  tell_nodes(who, state);
+  who.to(members_of(*room)).emit("person-left", *room, state.me);
   rooms_changed();
   return plain_answer();
 }
@@ -190,9 +184,11 @@ void chat_app::gone(const socket& who) {
     all.forget_name(state.me);
     for (const auto& room : state.rooms) all.leave(state.me, room);
   });
+  visitor nobody{{state.me.id, ""}, {}, state.version++, {}, {}};
+  tell_nodes(who, nobody);
   for (const auto& room : state.rooms) {
     end_typing(who, room);
-    tell_room(room, "person-left", state.me);
+    who.to(members_of(room)).emit("person-left", room, state.me);
   }
   if (!state.rooms.empty()) rooms_changed();
 }
@@ -202,9 +198,8 @@ void chat_app::returned(const socket& who) {
   auto& state = state_of(who);
   if (state.me.name.empty()) return;
   const auto wanted = std::exchange(state.rooms, {});
-  place(state.me.id, {});
   hall_.with([&](hall& all) {
-    all.place(state.me.id, {});
+    all.forget_elsewhere(state.me.id);
     if (!all.rename(state.me, "", {})) state.me.name.clear();
     for (const auto& room : wanted) {
       if (!state.me.name.empty() && all.join(state.me, room)) {
@@ -215,8 +210,9 @@ void chat_app::returned(const socket& who) {
     }
   });
   if (state.me.name.empty()) return (void)who.leave(everybody);
-  tell_nodes(who);
-  for (const auto& room : state.rooms) tell_room(room, "person-joined", state.me);
+  tell_nodes(who, state);
+  for (const auto& room : state.rooms)
+    who.to(members_of(room)).emit("person-joined", room, state.me);
   rooms_changed();
 }
 
@@ -237,10 +233,6 @@ void chat_app::end_typing(const socket& who, const std::string& room) {
   who.to(members_of(room)).emit("typing", room, state.me, false);
 }
 
-void chat_app::tell_room(const std::string& room, std::string_view event, const person& about) {
-  io_.local().to(members_of(room)).except(about.id).emit(event, room, about);
-}
-
 void chat_app::rooms_changed() {
   if (!hall_.with([](hall& all) { return all.announce(); })) return;
   io_.after(rooms_told_within, [this] { tell_rooms(); });
@@ -258,14 +250,8 @@ void chat_app::tell_rooms() {
 
 void chat_app::listen_to_nodes() {
   auto nsp = io_.sockets();
-  people_.on_change([this](const gossamer::presence_change& change) {
-    for (const auto& id : change.left) place(id, {});
-    for (const auto* list : {&change.joined, &change.updated}) {
-      for (const auto& one : *list) {
-        const auto now = gossamer::from_json<whereabouts>(one.info_json);
-        place(one.user, now && now->hall != hall_id_ ? *now : whereabouts());
-      }
-    }
+  nsp.on_server_event("person", [this](const args& given) {
+    if (const auto now = given.get<presence>(0)) place(*now);
   });
   nsp.on_server_event("said", [this](const args& given) {
     const auto said = given.get<message>(0);
@@ -275,40 +261,72 @@ void chat_app::listen_to_nodes() {
     const auto room = given.get<std::string>(0);
     return hall_.with([&](const hall& all) { return all.messages(room ? *room : ""); });
   });
-  io_.cluster().on_member([this](const gossamer::member& other) {
-    if (other.state == gossamer::member_state::up) ask_nodes("");
-  });
+  people_.on_change([this](const gossamer::presence_change& change) { repair(change); });
   io_.cluster().on_gap([this](const gossamer::gap&) { ask_nodes(""); });
+  io_.cluster().on_member([this](const gossamer::member& other) {
+    if (other.state == gossamer::member_state::up) return ask_nodes("");
+    if (other.state == gossamer::member_state::suspect) return;
+    const auto gone = hall_.with([&](hall& all) { return all.forget_node(other.name, other.id); });
+    for (const auto& one : gone) tell_clients(one, {});
+  });
 }
 
-// To presence, each socket is a user.
-void chat_app::tell_nodes(const socket& who) {
-  const auto& state = state_of(who);
-  const whereabouts now{state.me.name, state.rooms, hall_id_};
-  people_.track(who, everybody, state.me.id, now);
-  people_.update(who, everybody, now);
+void chat_app::tell_nodes(const socket& who, visitor& now) {
+  const std::vector<std::string> rooms(now.rooms.begin(), now.rooms.end());
+  const auto self = io_.cluster().self();
+  const auto told = hall_.with([&](hall& all) {
+    return all.record({self.name, now.me, rooms, now.version, self.id});
+  });
+  now.version = told.version;
+  io_.server_side_emit("person", told);
+  // To presence, each socket is a user. It notices the disconnect by itself.
+  people_.track(who, everybody, now.me.id, told);
+  people_.update(who, everybody, told);
 }
 
-void chat_app::place(const std::string& id, const whereabouts& now) {
+std::optional<presence> chat_app::place(const presence& now) {
   std::vector<std::string> new_rooms;
-  const auto before = hall_.with([&](hall& all) {
+  auto before = hall_.with([&](hall& all) {
     std::ranges::copy_if(now.rooms, std::back_inserter(new_rooms),
                          [&](auto& room) { return !all.has(room); });
-    return all.place(id, now);
+    return all.place(now);
   });
-  if (!before) return;
+  if (!before) return before;
   for (const auto& room : new_rooms) ask_nodes(room);  // its messages may have come first
-  for (const auto& room : before->rooms) {
-    if (!now.rooms.contains(room)) tell_room(room, "person-left", {id, before->name});
+  rooms_changed();
+  return before;
+}
+
+void chat_app::repair(const gossamer::presence_change& change) {
+  for (const auto& id : change.left) {
+    const auto lost = hall_.with([&](hall& all) { return all.lose(id); });
+    if (lost) tell_clients(*lost, {});
   }
-  for (const auto& room : now.rooms) {
-    if (!before->rooms.contains(room)) {
-      tell_room(room, "person-joined", {id, now.name});
-    } else if (before->name != now.name) {
-      tell_room(room, "person-renamed", {id, now.name});
+  for (const auto* list : {&change.joined, &change.updated}) {
+    for (const auto& one : *list) {
+      hall_.with([&](hall& all) { all.confirm(one.user); });
+      const auto now = gossamer::from_json<presence>(one.info_json);
+      const auto before = now ? place(*now) : std::nullopt;
+      if (before) tell_clients(*before, *now);
     }
   }
-  if (before->rooms != now.rooms) rooms_changed();
+}
+
+void chat_app::tell_clients(const presence& before, const presence& now) {
+  const auto tell = [this](const std::string& room, const char* event, const person& about) {
+    io_.local().to(members_of(room)).emit(event, room, about);
+  };
+  for (const auto& room : before.rooms) {
+    if (std::ranges::count(now.rooms, room) == 0) tell(room, "person-left", before.who);
+  }
+  for (const auto& room : now.rooms) {
+    if (std::ranges::count(before.rooms, room) == 0) {
+      tell(room, "person-joined", now.who);
+    } else if (before.who.name != now.who.name) {
+      tell(room, "person-renamed", now.who);
+    }
+  }
+  rooms_changed();
 }
 
 void chat_app::ask_nodes(const std::string& room) {

@@ -9,6 +9,10 @@
 // wants the lock too. A socket joins its room inside: from the history in the answer on, it misses
 // nothing.
 //
+// A node tells the others of each change at once, so that their clients see it in order with the
+// messages. gossamer::presence brings what they miss that way: at a start, a crash, a pause or a
+// gap.
+//
 // Any thread. Must not be destroyed before the server has stopped.
 #pragma once
 
@@ -17,6 +21,7 @@
 #include <gossamer/guarded.hpp>
 #include <gossamer/presence.hpp>
 #include <gossamer/server.hpp>
+#include <optional>
 #include <string>
 
 namespace chat {
@@ -51,16 +56,17 @@ class chat_app {
 
   // Other nodes of a cluster.
   void listen_to_nodes();
-  void tell_nodes(const socket& who);
-  void place(const std::string& id, const whereabouts& now);
+  void tell_nodes(const socket& who, visitor& now);
+  /// Returns what was known before, unless `now` is old news.
+  std::optional<presence> place(const presence& now);
+  void repair(const gossamer::presence_change& change);
+  /// Tells this node's clients what the person's own node could not.
+  void tell_clients(const presence& before, const presence& now);
   /// For the messages of a room, or of all if it is empty.
   void ask_nodes(const std::string& room);
-  /// Each node tells its own clients who comes and goes.
-  void tell_room(const std::string& room, std::string_view event, const person& about);
 
   gossamer::server& io_;
   gossamer::guarded<hall> hall_;
-  const std::uint64_t hall_id_;
   const gossamer::presence people_;
 };
 

@@ -22,13 +22,11 @@ bool hall::rename(const person& who, const std::string& old_name,
   const auto [held, is_new] = names_.try_emplace(folded(who.name), who.id);
   if (held->second != who.id) return false;
   if (is_new && !old_name.empty()) forget_name({who.id, old_name});
-  here_.insert(who.id);
   for (const auto& name : rooms) rooms_.at(name).people[who.id] = who.name;
   return true;
 }
 
 void hall::forget_name(const person& who) {
-  here_.erase(who.id);
   const auto held = names_.find(folded(who.name));
   if (held != names_.end() && held->second == who.id) names_.erase(held);
 }
@@ -59,19 +57,75 @@ void hall::say(message& said) {
   if (in.history.size() > history_max) in.history.pop_front();
 }
 
-std::optional<whereabouts> hall::place(const std::string& id, whereabouts now) {
-  if (here_.contains(id)) return std::nullopt;
-  auto known = elsewhere_.extract(id);
-  whereabouts before = known.empty() ? whereabouts() : std::move(known.mapped());
-  forget_name({id, before.name});
-  for (const auto& room : before.rooms) {
-    if (!now.rooms.contains(room)) leave({id, before.name}, room);  // may end its history
+presence hall::record(presence now) {
+  auto& known = here_[now.who.id];
+  now.version = std::max(now.version, known.version) + 1;
+  known = now;
+  if (now.who.name.empty()) {
+    here_.erase(now.who.id);
+    remember_gone(now);
   }
-  if (now.name.empty()) return before;
-  names_.try_emplace(folded(now.name), id);
-  for (const auto& room : now.rooms) (void)join({id, now.name}, room);
-  elsewhere_.emplace(id, std::move(now));
+  return now;
+}
+
+void hall::remove(const presence& one) {
+  for (const auto& room : one.rooms) leave(one.who, room);
+  forget_name(one.who);
+}
+
+void hall::forget_elsewhere(const std::string& id) {
+  const auto known = elsewhere_.extract(id);
+  if (!known.empty()) remove(known.mapped());
+}
+
+// So that late news does not bring the person back.
+void hall::remember_gone(const presence& nobody) {
+  elsewhere_[nobody.who.id] = nobody;
+  gone_.push_back(nobody.who.id);
+  if (gone_.size() <= gone_max) return;
+  const auto oldest = elsewhere_.find(gone_.front());
+  if (oldest != elsewhere_.end() && oldest->second.who.name.empty()) elsewhere_.erase(oldest);
+  gone_.pop_front();
+}
+
+std::optional<presence> hall::place(const presence& now) {
+  const auto own = here_.find(now.who.id);
+  if (own != here_.end() && own->second.version >= now.version) return std::nullopt;
+  auto& known = elsewhere_[now.who.id];
+  if (known.version >= now.version) return std::nullopt;
+  presence before = std::exchange(known, now);
+  forget_name(before.who);
+  for (const auto& room : before.rooms) {
+    if (std::ranges::count(now.rooms, room) == 0) leave(before.who, room);  // may end its history
+  }
+  if (now.who.name.empty()) {
+    remember_gone(now);
+    return before;
+  }
+  names_.try_emplace(folded(now.who.name), now.who.id);
+  for (const auto& room : now.rooms) (void)join(now.who, room);
   return before;
+}
+
+std::optional<presence> hall::lose(const std::string& id) {
+  confirmed_.erase(id);
+  const auto known = elsewhere_.find(id);
+  if (known == elsewhere_.end() || known->second.who.name.empty()) return std::nullopt;
+  remove(known->second);
+  return std::move(elsewhere_.extract(known).mapped());
+}
+
+std::vector<presence> hall::forget_node(const std::string& name, const std::string& id) {
+  std::vector<presence> gone;
+  for (const auto& [person_id, one] : elsewhere_) {
+    const bool was_there = one.node_id ? *one.node_id == id : one.node == name;
+    if (was_there && !one.who.name.empty() && !confirmed_.contains(person_id)) gone.push_back(one);
+  }
+  for (const auto& one : gone) {  // a node that returns tells them again
+    remove(one);
+    elsewhere_.erase(one.who.id);
+  }
+  return gone;
 }
 
 void hall::hear(const message& said) {

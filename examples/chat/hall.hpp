@@ -1,6 +1,6 @@
 // What all visitors of the chat share: names, rooms, who is in them, and what was said last.
 //
-// In a cluster each node has one, and learns the people of the others from presence.
+// In a cluster each node has one, and they tell each other what changes.
 //
 // Pure: no socket, no clock. Not thread-safe; chat_app keeps it in a gossamer::guarded.
 // Limits: rooms_max rooms with history_max messages each.
@@ -35,9 +35,19 @@ class hall {
   /// Remembers a message and gives it its id. The room exists.
   void say(message& said);
 
-  /// A person on another node has this name and is in these rooms now; without a name, it has
-  /// gone. Returns what was known before. Empty for a person of this node: that news is late.
-  std::optional<whereabouts> place(const std::string& id, whereabouts now);
+  /// A person of this node has changed. Returns what to tell the others, with the next version.
+  [[nodiscard]] presence record(presence now);
+  /// The person has come from another node to this one.
+  void forget_elsewhere(const std::string& id);
+  /// A person on another node has this name and is in these rooms now. Returns what was known
+  /// before, or nothing if that is newer.
+  std::optional<presence> place(const presence& now);
+  /// gossamer::presence lists the person, and will say when its node has lost it.
+  void confirm(const std::string& id) { confirmed_.insert(id); }
+  /// Presence lists the person no more. Returns it unless its node has said so.
+  std::optional<presence> lose(const std::string& id);
+  /// The node has gone. Removes and returns those of its people that are not confirmed.
+  std::vector<presence> forget_node(const std::string& name, const std::string& id);
   /// Remembers a message of another node, unless it is known or nobody is in the room.
   void hear(const message& said);
   /// The messages of a room, or of all if `only` is empty, for a node that has missed them.
@@ -61,8 +71,14 @@ class hall {
   };
   std::unordered_map<std::string, std::string> names_;  // folded name -> id
   std::unordered_map<std::string, room> rooms_;
-  std::set<std::string> here_;                    // ids
-  std::map<std::string, whereabouts> elsewhere_;  // by id
+  static constexpr std::size_t gone_max = 1000;
+  void remove(const presence& one);
+  void remember_gone(const presence& nobody);
+
+  std::map<std::string, presence> here_;       // by id
+  std::map<std::string, presence> elsewhere_;  // by id, with the last ones that have gone
+  std::deque<std::string> gone_;               // their ids
+  std::set<std::string> confirmed_;
   bool announced_ = false;
 };
 

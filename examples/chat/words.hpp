@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <gossamer/errc.hpp>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -49,13 +48,16 @@ struct summary {
 };
 BOOST_DESCRIBE_STRUCT(summary, (), (room, online))
 
-// What the nodes of a cluster know of a person: the info of its presence.
-struct whereabouts {
-  std::string name;
-  std::set<std::string> rooms;
-  std::uint64_t hall = 0;  // of its node
+// What the nodes of a cluster tell each other. A person without a name has gone.
+struct presence {
+  std::string node;
+  person who;
+  std::vector<std::string> rooms;
+  std::int64_t version = 0;  // grows with each change of this person
+  // `member::id` of that node: a later start may have the same name. Older nodes send none.
+  std::optional<std::string> node_id{};
 };
-BOOST_DESCRIBE_STRUCT(whereabouts, (), (name, rooms, hall))
+BOOST_DESCRIBE_STRUCT(presence, (), (node, who, rooms, version, node_id))
 
 // Answers.
 struct hello_answer {

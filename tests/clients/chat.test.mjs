@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
 import { releases } from './lib/deps.mjs';
 import { freePorts } from './lib/ports.mjs';
-import { event, patience_ms, startGossamer, unique, within } from './lib/server.mjs';
+import { event, patience_ms, startGossamer, unique, until, within } from './lib/server.mjs';
 
 let server;
 before(async () => { server = await startGossamer(); });
@@ -221,6 +221,34 @@ describe('typing', () => {
 });
 
 describe('two nodes', () => {
+  it('tell their clients who has gone in a pause, and who is back', async () => {
+    const port = await freePorts(2);
+    const at = [`127.0.0.1:${port}`, `127.0.0.1:${port + 1}`];
+    const [a, b] = await Promise.all(at.map((own, i) => startGossamer([`--cluster-name=p${i}`, `--cluster-listen=${own}`,
+      `--cluster-join=${at}`, '--cluster-profile=fast'])));
+    const first = server;
+    try {
+      const room = unique('room');
+      server = a;
+      const ada = await person(undefined, room);
+      server = b;
+      const bob = await person(undefined, room);
+      const sees = (count) => until(async () => (await good(ada, 'join', room)).people.length === count, `${count} people`);
+      await sees(2);
+      process.kill(b.pid, 'SIGSTOP');
+      assert.deepEqual(await toldOf(ada, 'person-left'), [room, bob.me]);
+      await sees(1);
+      process.kill(b.pid, 'SIGCONT');
+      assert.deepEqual(await toldOf(ada, 'person-joined'), [room, bob.me]);
+      await sees(2);
+    } finally {
+      server = first;
+      process.kill(b.pid, 'SIGCONT');
+      for (const socket of sockets) socket.disconnect();
+      await Promise.all([a.stop(), b.stop()]);
+    }
+  });
+
   it('are one chat: people, messages and histories', async () => {
     const port = await freePorts(2);
     const at = [`127.0.0.1:${port}`, `127.0.0.1:${port + 1}`];

@@ -22,6 +22,7 @@ COMMON = "actors/include/gossamer/operators.hpp"  # methods that several classes
 MORE = {
     "actors/ports/include/gossamer/session.hpp": {"disconnect_reason", "text", "connection_state_recovery_options"},
     "actors/socketio/include/gossamer/args.hpp": {"args", "args_view"},
+    "actors/socketio/include/gossamer/event_names.hpp": {"is_reserved_event_name"},
     "actors/socketio/include/gossamer/json_codec.hpp": {"from_json", "to_json"},
     "actors/socketio/include/gossamer/parser.hpp": {
         "parser", "message_list", "outgoing_packet", "incoming_packet", "msgpack_parser"},

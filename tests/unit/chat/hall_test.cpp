@@ -109,9 +109,12 @@ TEST(ChatHall, KnowsThePeopleAndMessagesOfOtherNodes) {
   ASSERT_TRUE(a.join(ada, "tea"));
   message said{0, "tea", ada, "x", 0};
   a.say(said);
-  EXPECT_THAT(a.messages("lobby"), testing::IsEmpty());
+  const auto first = a.record({"a", ada, {}});
+  const auto second = a.record({"a", ada, {"tea"}});
   EXPECT_EQ(a.messages("").size(), 1U);
-  ASSERT_TRUE(b.place(ada.id, {ada.name, {"tea"}}));
+  EXPECT_THAT(a.messages("lobby"), testing::IsEmpty());
+  EXPECT_TRUE(b.place(second));
+  EXPECT_FALSE(b.place(first)) << "it is late";
   for (int twice = 0; twice < 2; ++twice) b.hear(said);
   EXPECT_THAT(names(b.rooms()), testing::ElementsAre("tea:1", "lobby:0"));
   EXPECT_EQ(b.about("tea").history.size(), 1U);
@@ -123,26 +126,50 @@ TEST(ChatHall, KnowsThePeopleAndMessagesOfOtherNodes) {
   EXPECT_EQ(answer.id, 2);
   b.hear({2, "tea", ada, "z", 0});  // of the same moment
   EXPECT_EQ(b.about("tea").history[1].text, "z");
-  EXPECT_EQ(b.place(ada.id, {}).value().name, ada.name);
+  b.forget_node("a", "1");
   EXPECT_EQ(b.about("tea").people.size(), 1U);
   EXPECT_TRUE(b.rename({"7", "ada"}, "", {}));
+  b.forget_name({"7", "ada"});
+
+  b.place(second);  // node a is back
+  EXPECT_EQ(b.about("tea").people.size(), 2U);
+  b.place(a.record({"a", {ada.id, ""}, {}}));
+  b.place(second);
+  EXPECT_EQ(b.about("tea").people.size(), 1U) << "who has gone does not come back";
+}
+
+TEST(ChatHall, LeavesConfirmedPeopleToPresence) {
+  hall a;
+  hall b;
+  const auto told = a.record({"a", ada, {"tea"}});
+  b.place(told);
+  b.confirm(ada.id);
+  EXPECT_TRUE(b.forget_node("a", "1").empty());
+  EXPECT_EQ(b.lose(ada.id).value().rooms, told.rooms);
+  EXPECT_FALSE(b.has("tea"));
+  EXPECT_TRUE(b.place(told)) << "its node is back";
+  b.place(a.record({"a", {ada.id, ""}, {}}));
+  EXPECT_FALSE(b.lose(ada.id)) << "its node has told the clients";
+  EXPECT_FALSE(a.place(told)) << "presence is late for a person of this node, too";
 }
 
 TEST(ChatHall, KeepsTheHistoryWhenTheOnlyPersonElsewhereChanges) {
   hall all;
-  all.place(ada.id, {ada.name, {"tea"}});
+  all.place({"a", ada, {"tea"}, 1});
   all.hear({1, "tea", ada, "x", 0});
-  all.place(ada.id, {"Countess", {"tea", "lobby"}});
+  all.place({"a", {ada.id, "Countess"}, {"lobby", "tea"}, 2});
   EXPECT_EQ(all.about("tea").history.size(), 1U);
   EXPECT_EQ(all.about("tea").people.at(0).name, "Countess");
 }
 
-TEST(ChatHall, IgnoresLateNewsOfAPersonThatIsHere) {
-  hall all;
-  ASSERT_TRUE(all.rename(ada, "", {}));
-  ASSERT_TRUE(all.join(ada, "tea"));
-  EXPECT_FALSE(all.place(ada.id, {}));
-  EXPECT_EQ(all.about("tea").people.size(), 1U);
+TEST(ChatHall, ForgetsOnlyThePeopleOfTheStartThatHasEnded) {
+  hall a;
+  hall b;
+  b.place(a.record({.node = "a", .who = ada, .rooms = {"tea"}, .node_id = "2"}));
+  EXPECT_TRUE(b.forget_node("a", "1").empty());
+  EXPECT_EQ(b.forget_node("a", "2").size(), 1U);
+  b.place(a.record({"a", ada, {"tea"}}));  // as an older node tells it
+  EXPECT_EQ(b.forget_node("a", "4").size(), 1U);
 }
 
 }  // namespace
