@@ -41,13 +41,12 @@ task<std::optional<denial>> join_room(context& app, const socket& who, const std
   const names rooms = who.rooms();
   if (std::ranges::find(rooms, room) != rooms.end()) co_return std::nullopt;
   const join_rule rule = rule_for(room, state_of(who).allowed, app.how.join_rooms);
-  if (rule == join_rule::forbidden && !is_user_room(room)) {
+  if (rule == join_rule::forbidden) {
+    if (is_user_room(room)) co_return forbidden();
     co_return forbidden("a room without a colon must be named in join_rooms or the grant");
   }
   const bool needs_hook = rule == join_rule::up_to_the_hook;
-  if (rule == join_rule::forbidden || (needs_hook && !app.how.has_hook(hook_type::join))) {
-    co_return forbidden();
-  }
+  if (needs_hook && !app.how.has_hook(hook_type::join)) co_return forbidden();
   if (counted_rooms(who).size() >= app.how.socket_rooms_max) co_return too_many_rooms();
   if (needs_hook) {
     auto asking = app.call_hook(hook_type::join, who, join_body(socket_json(who), room));

@@ -194,8 +194,9 @@ response static_files::answer(const request& wanted, std::string_view path) cons
 void static_files::on_body(std::shared_ptr<exchange> incoming) {
   const request& wanted = incoming->req();
   const auto decided = cors_ ? cors_->decide(wanted.method, wanted.headers) : cors_decision();
-  response made = decided.preflight ? cors_->preflight_response(decided) : answer(wanted);
-  if (!decided.preflight) apply(decided.headers, made.headers);
+  if (decided.preflight) return incoming->respond(cors_->preflight_response(decided));
+  response made = answer(wanted);
+  apply(decided.headers, made.headers);
   incoming->respond(std::move(made));
 }
 
