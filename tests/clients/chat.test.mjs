@@ -221,11 +221,15 @@ describe('typing', () => {
 });
 
 describe('two nodes', () => {
-  it('tell their clients who has gone in a pause, and who is back', async () => {
+  async function startPair(name) {
     const port = await freePorts(2);
     const at = [`127.0.0.1:${port}`, `127.0.0.1:${port + 1}`];
-    const [a, b] = await Promise.all(at.map((own, i) => startGossamer([`--cluster-name=p${i}`, `--cluster-listen=${own}`,
+    return Promise.all(at.map((own, i) => startGossamer([`--cluster-name=${name}${i}`, `--cluster-listen=${own}`,
       `--cluster-join=${at}`, '--cluster-profile=fast'])));
+  }
+
+  it('tell their clients who has gone in a pause, and who is back', async () => {
+    const [a, b] = await startPair('p');
     const first = server;
     try {
       const room = unique('room');
@@ -250,10 +254,7 @@ describe('two nodes', () => {
   });
 
   it('are one chat: people, messages and histories', async () => {
-    const port = await freePorts(2);
-    const at = [`127.0.0.1:${port}`, `127.0.0.1:${port + 1}`];
-    const [a, b] = await Promise.all(at.map((own, i) => startGossamer([`--cluster-name=n${i}`, `--cluster-listen=${own}`,
-      `--cluster-join=${at}`, '--cluster-profile=fast'])));
+    const [a, b] = await startPair('n');
     const first = server;
     try {
       const room = unique('room');
