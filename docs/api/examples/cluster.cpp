@@ -74,6 +74,11 @@ TEST(ApiCluster, Options) {
   how.cluster.on_gap = "reconnect";             // closes clients that may have missed events
   how.cluster.legacy_links = false;             // only links with TLS
   // end
+  // example: cluster_options::hold_time, cluster_options::members_min, cluster_options::join_time
+  how.cluster.hold_time = 120s;  // events wait so long for a member that is cut off
+  how.cluster.members_min = 2;   // a node that reaches no other one is unready
+  how.cluster.join_time = 10s;   // for seeds that are slow to answer
+  // end
   // example: cluster_options::handover_time, cluster_options::spare_listen
   how.cluster.handover_time = 30s;
   how.cluster.spare_listen = "";  // this node replaces none
@@ -122,6 +127,22 @@ TEST(ApiCluster, Members) {
   }
   // end
   EXPECT_THAT(out.str(), HasSubstr("a (" + self.version + ") is up for"));
+}
+
+TEST(ApiCluster, Status) {
+  auto how = node_options("a");
+  how.cluster.members_min = 2;
+  gossamer::server io(how);
+  ASSERT_TRUE(io.cluster().join());
+  while (io.cluster().status().is_joining) std::this_thread::sleep_for(10ms);
+  std::ostringstream out;
+  // example: cluster_handle::status, cluster_status::is_joining, cluster_status::lacks_members
+  // example: cluster_status::missing
+  const gossamer::cluster_status now = io.cluster().status();
+  if (now.is_joining || now.lacks_members) out << "try another node\n";
+  for (const std::string& name : now.missing) out << name << " gets its events later\n";
+  // end
+  EXPECT_EQ(out.str(), "try another node\n");
 }
 
 TEST(ApiCluster, Actors) {
