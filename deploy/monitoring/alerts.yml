@@ -41,6 +41,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has lost messages ({{ $labels.cause }})"
           description: "docs/delivery.md explains each cause."
+      - alert: GossamerEntityCallsLost
+        expr: increase(gossamer_entity_calls_lost_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has lost calls to entities of the type {{ $labels.type }}"
+          description: "Two nodes ran one entity, as in a partition. The log names the key; see docs/entities.md."
       - alert: GossamerLinkMissing
         expr: gossamer_link_open == 0
         for: 1m
@@ -54,7 +60,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} slows its clients because a peer is slow"
-          description: "gossamer_link_queued_bytes names the peer."
+          description: "gossamer_link_queued_bytes names the peer. Ignore peers that are down: their queues slow nobody."
       - alert: GossamerLaneSaturated
         expr: rate(gossamer_lane_busy_seconds_total[5m]) > 0.8
         for: 5m

@@ -83,6 +83,18 @@ tests:
               description: "docs/delivery.md explains each cause."
   - interval: 1m
     input_series:
+      - {series: 'gossamer_entity_calls_lost_total{job="gossamer", instance="bad", type="doc"}', values: 0x12 4x8}
+      - {series: 'gossamer_entity_calls_lost_total{job="gossamer", instance="good", type="doc"}', values: 3x20}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerEntityCallsLost
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossamer, instance: bad, type: doc}
+            exp_annotations:
+              summary: "bad has lost calls to entities of the type doc"
+              description: "Two nodes ran one entity, as in a partition. The log names the key; see docs/entities.md."
+  - interval: 1m
+    input_series:
       - {series: 'gossamer_link_open{job="gossamer", instance="bad", peer="b"}', values: 1x5 0x15}
       - {series: 'gossamer_link_open{job="gossamer", instance="good", peer="b"}', values: 1x14 0 1x5}
     alert_rule_test:
@@ -104,7 +116,7 @@ tests:
           - exp_labels: {severity: warning, job: gossamer, instance: bad}
             exp_annotations:
               summary: "bad slows its clients because a peer is slow"
-              description: "gossamer_link_queued_bytes names the peer."
+              description: "gossamer_link_queued_bytes names the peer. Ignore peers that are down: their queues slow nobody."
   - interval: 1m
     input_series:
       - {series: 'gossamer_lane_busy_seconds_total{job="gossamer", instance="bad", lane="service"}', values: 0+57x20}
