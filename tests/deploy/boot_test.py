@@ -303,6 +303,20 @@ class Ends(Case):
         machine.run('systemctl', 'start', NODE)
         self.assert_closed(machine)
 
+    def test_wait_in_the_launch_hook_for_the_minimum_of_members(self):
+        text = render(config=f'cluster_members_min = {len(cluster) + 2}\n', LATE_ARRIVALS_S='0')
+        first = self.machine()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            boot = pool.submit(first.run_user_data, text)
+            until(lambda: 'cluster_members_min' in first.show('StatusText', NODE), first.log)
+            self.assertEqual(first.instance.hooks, [])
+            second = self.machine()
+            self.assertEqual(second.run_user_data(text), 0, second.log())
+            self.assertEqual(boot.result(), 0, first.log())
+        first.instance.lifecycle = second.instance.lifecycle = 'Terminated'
+        for machine in (first, second):
+            self.assert_completes(machine)
+
     def test_run_and_drain_a_program_of_the_user(self):
         cloud.objects['/bucket/game.deb'] = package = own_package()
         machine = self.machine()

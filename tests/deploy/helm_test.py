@@ -116,7 +116,8 @@ class Values(Case):
                 ("image.repository=a:1", "image/repository"), ("env[0].name=GOSSAMER_DRAIN_TIME", "env/0/name"),
                 ("autoscaling.enabled=true,autoscaling.minReplicas=11", "autoscaling.minReplicas"),
                 ("autoscaling.enabled=true,resources.requests=null", "resources.requests.cpu"),
-                ("peerWaitSeconds=-1", "peerWaitSeconds"),
+                ("peerWaitSeconds=-1", "peerWaitSeconds"), ("config.cluster_members_min=4", "config.cluster_members_min"),
+                ("autoscaling.enabled=true,autoscaling.minReplicas=2,config.cluster_members_min=3", "config.cluster_members_min"),
                 ("networkPolicy.enabled=true,serviceMonitor.enabled=true", "networkPolicy.operatorsFrom")):
             with self.subTest(setting):
                 done = try_tool("helm", "template", CHART, "--set", setting)
@@ -131,6 +132,14 @@ class Values(Case):
         text = tool("helm", "template", CHART, "-f", "-", given=values)
         self.assertIn('ingressClassName: "traefik"', text)
         self.assertGreater(int(re.search(r"keep_alive_timeout = (\d+)", text)[1]), 90_000, "Traefik must close idle connections")
+
+    def test_pods_below_the_manuals_minimum_of_members_find_each_other_and_keep_running(self):
+        [setting] = re.findall(r"--set (config.cluster_members_min=\d+)", (DEPLOY.parent / "docs/containers.md").read_text())
+        text = tool("helm", "template", CHART, "--set", setting)
+        for line in ("cluster_members_min = 2", "publishNotReadyAddresses: true", "kind: Deployment", "maxUnavailable: 0"):
+            self.assertIn(line, text)
+        self.assertEqual(re.findall(r"(\w+)Probe:\s+httpGet: {path: /readyz", text), ["readiness"])
+        self.assertIn("replicas: 0", tool("helm", "template", CHART, "--set", f"{setting},replicaCount=0"))
 
     def test_without_the_wait_for_peers_a_pod_needs_no_shell(self):
         for values in ({"peerWaitSeconds": 0}, {"peerWaitSeconds": None}):  # the second as after --reuse-values

@@ -72,6 +72,12 @@ class StaticTerraform(unittest.TestCase):
         self.assertEqual(computed - managed, set())
         self.assertEqual(managed - options, set())
 
+    def test_systemd_and_the_launch_hook_outwait_a_node_that_lacks_members(self):
+        files = text(MODULE / "instance", "*") + text(MODULE, "timing.tf")
+        names = ("READY_S", "MEMBERS_S", "TimeoutStartSec", "boot_timeout")
+        times = [int(re.search(rf"\b{name} *= *(\d+)", files)[1]) for name in names]
+        self.assertEqual(times, sorted(set(times)))
+
     def test_the_manual_lists_variables_that_exist(self):
         section = (ROOT / "docs/aws.md").read_text().split("## Settings")[1].split("\n## ")[0]
         listed = set(re.findall(r"`(\w+)`", " ".join(re.findall(r"(?m)^\| (.*?) \|", section))))

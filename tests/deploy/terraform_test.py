@@ -348,6 +348,10 @@ class Example:
                                                 f"max_nodes={group['max_size']}"])
         self.assert_fits_a_new_account(template["instance_type"], group["max_size"])
 
+    def test_a_lone_node_is_unready_and_one_failure_leaves_enough_members(self):
+        self.assert_told("GOSSAMER_CLUSTER_MEMBERS_MIN", 2)
+        self.assertGreater(self.group["MinSize"], 2)
+
     def test_instances_are_hardened(self):
         self.assertEqual(self.template["ImageId"], DEBIAN["ami_id"])
         self.assertEqual(self.template["MetadataOptions"]["HttpTokens"], "required")

@@ -19,6 +19,7 @@ config:
   client_dir: /usr/share/gossamer/client
   cluster_legacy_links: false
   cluster_exit_when_unwell: true
+  # cluster_members_min: 2  # a pod that reaches no other one is unready; keep it below the number of pods
 
 # For options that are secret, such as GOSSAMER_REDIS. Variables win over `config`; those that the chart sets are refused.
 env: []

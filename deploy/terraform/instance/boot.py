@@ -23,6 +23,7 @@ UNITS = Path('/etc/systemd/system')
 NODE, SOCKET, AGENT = 'gossamer-node.service', 'gossamer-node.socket', 'gossamer-agent.service'
 RETRY_S = 90
 READY_S = 120
+MEMBERS_S = 420  # the other instances of a new group may launch late
 T = TypeVar('T')
 
 
@@ -133,13 +134,15 @@ def give_up(reason: str) -> NoReturn:
 
 def start_node(settings: dict[str, str]) -> None:
     run('systemctl', 'enable', '--now', '--no-block', NODE)
-    end, reason = time.monotonic() + READY_S, 'it has no /readyz'
-    while time.monotonic() < end:
+    began, limit_s, reason = time.monotonic(), READY_S, 'it has no /readyz'
+    while time.monotonic() < began + limit_s:
         try:
             if fetch(f'http://127.0.0.1:{settings["OPS_PORT"]}/readyz') is not None:
                 return
         except Failure as failure:
-            reason = f'it is not ready after {READY_S} s: {failure}'
+            if 'cluster_members_min' in str(failure):
+                limit_s = MEMBERS_S
+            reason = f'it is not ready after {limit_s} s: {failure}'
         state = run('systemctl', 'show', '--property=Result,NRestarts', NODE).split()
         if set(state) != {'Result=success', 'NRestarts=0'}:
             reason = 'it has exited'
@@ -149,7 +152,7 @@ def start_node(settings: dict[str, str]) -> None:
 
 
 def check_joined(aws: Aws) -> None:
-    """A node is ready even alone. Only healthy targets count: others are dead, or still booting and perhaps as cut off."""
+    """A node may be ready alone. Only healthy targets count: others are dead, or still booting and perhaps as cut off."""
     serving = set()
     for group in aws.settings['TARGET_GROUP_ARNS'].split():
         answer = aws.query('elasticloadbalancing', 'DescribeTargetHealth', {'TargetGroupArn': group})

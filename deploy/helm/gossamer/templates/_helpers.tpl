@@ -58,6 +58,15 @@ manifest. Once the autoscaler owns the field, a server-side apply must leave it 
 {{- end -}}
 {{- end }}
 
+{{/* A release may still be scaled to zero. */}}
+{{- define "gossamer.checkMembersMin" -}}
+{{- $wanted := get (.Values.config | default dict) "cluster_members_min" | int -}}
+{{- $pods := .Values.autoscaling.enabled | ternary .Values.autoscaling.minReplicas .Values.replicaCount | int -}}
+{{- if and $pods (gt $wanted $pods) -}}
+{{- fail (printf "config.cluster_members_min is %d, so none of %d pods would be ready: lower it, or run more pods" $wanted $pods) -}}
+{{- end -}}
+{{- end }}
+
 {{/* After its drain, a node needs up to 11 s to close connections and to leave the cluster. Then come its last hooks. */}}
 {{- define "gossamer.graceSeconds" -}}
 {{ add .Values.drain.delaySeconds .Values.drain.timeSeconds 15 (div (add (include "gossamer.hookTimeout" .) 999) 1000) }}

@@ -1,4 +1,5 @@
 {{- include "gossamer.checkBackend" . }}
+{{- include "gossamer.checkMembersMin" . }}
 {{- $name := include "gossamer.name" . }}
 {{- $backendKeys := include "gossamer.backendKeys" . | fromYaml }}
 {{- $grace := include "gossamer.graceSeconds" . | int }}

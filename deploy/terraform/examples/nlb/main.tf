@@ -27,6 +27,9 @@ module "gossamer" {
   min_nodes     = var.min_nodes
   max_nodes     = coalesce(var.max_nodes, max(4, var.min_nodes))
 
+  # A node that reaches no other one turns unready, and the group replaces it. Of only two nodes, each must be able to serve alone.
+  environment = { GOSSAMER_CLUSTER_MEMBERS_MIN = var.min_nodes >= 3 ? "2" : "1" }
+
   balancer     = "network"
   client_cidrs = var.client_cidrs
 
