@@ -5,6 +5,7 @@
 #include "actors/sending/broadcast.hpp"
 #include "actors/sending/broadcast_answers.hpp"
 #include "actors/sending/snapshot.hpp"
+#include "actors/sending/socket_commands.hpp"
 #include "actors/socketio/image.hpp"
 
 #include <atomic>
@@ -236,19 +237,23 @@ void node_messages::execute(const request& r, cluster::broadcast_ack& m) {
 // -- sockets --------------------------------------------------------------------------------------
 
 void node_messages::execute(const request& r, cluster::sockets_join& m) {
-  (void)sockets_join(r.nsp, on_this_node(std::move(m.which), r.held), std::move(m.rooms));
+  (void)sockets_join(r.nsp, on_this_node(std::move(m.which), r.held), std::move(m.rooms),
+                     {r.of.from, m.issued_at});
 }
 
 void node_messages::execute(const request& r, cluster::sockets_leave& m) {
-  (void)sockets_leave(r.nsp, on_this_node(std::move(m.which), r.held), std::move(m.rooms));
+  (void)sockets_leave(r.nsp, on_this_node(std::move(m.which), r.held), std::move(m.rooms),
+                      {r.of.from, m.issued_at});
 }
 
 void node_messages::execute(const request& r, cluster::sockets_disconnect& m) {
-  (void)disconnect_sockets(r.nsp, on_this_node(std::move(m.which), r.held), m.close);
+  (void)disconnect_sockets(r.nsp, on_this_node(std::move(m.which), r.held), m.close,
+                           {r.of.from, m.issued_at});
 }
 
 void node_messages::execute(const request& r, cluster::sockets_close& m) {
-  (void)close_connections(r.nsp, on_this_node(std::move(m.which), r.held));
+  (void)close_connections(r.nsp, on_this_node(std::move(m.which), r.held),
+                          {r.of.from, m.issued_at});
 }
 
 void node_messages::execute(const request& r, cluster::fetch_sockets& m) {

@@ -15,6 +15,11 @@ cluster::adapter* nodes_for(const nsp_core& nsp, const recipients& which) {
   return nodes == nullptr || which.local || nodes->is_alone() ? nullptr : nodes;
 }
 
+cluster::adapter* nodes_to_tell(const nsp_core& nsp, const recipients& which) {
+  auto* const nodes = nsp.server().nodes.get();
+  return nodes == nullptr || which.local || nodes->publishes_alone() ? nullptr : nodes;
+}
+
 cluster::selection by_names(const recipients& which) {
   auto names = which.sockets;
   if (which.sender) names.except.push_back(own_room_of(*which.sender, which.flags));

@@ -19,6 +19,8 @@ inline constexpr seconds node_answer_timeout{5};
 
 /// The adapter that reaches other nodes, or null if the operation is for this node alone.
 [[nodiscard]] cluster::adapter* nodes_for(const nsp_core& nsp, const recipients& which);
+/// The same for an event or a command, which nodes that are not known yet will have missed.
+[[nodiscard]] cluster::adapter* nodes_to_tell(const nsp_core& nsp, const recipients& which);
 /// The same sockets by names. The sender is excluded by its id.
 [[nodiscard]] cluster::selection by_names(const recipients& which);
 /// The event with the flags of the operation.

@@ -3,7 +3,9 @@
 #include "actors/handlers/user_call.hpp"
 #include "actors/table/callback_scope.hpp"
 #include "gossamer/actors.hpp"
-#include "runtime/base/field_codec.hpp"
+
+#include <algorithm>
+#include <string>
 
 namespace gossamer {
 namespace detail {
@@ -40,13 +42,14 @@ void entity_actor::on_timer(time_point) {
 
 // May destroy this.
 void entity_actor::proceed() {
+  if (must_reload_ && !is_busy_) forget_state();
   if (is_busy_) return;
   if (!waiting_.empty() && make_state()) {
     for (const waiting_call& one : std::exchange(waiting_, {})) held_.push_back(run(one));
     wants_stop_ = wants_stop_ || table_.is_closing();
   }
   if (is_busy_) return;
-  const bool must_save = is_unsaved_ && type().save;
+  const bool must_save = is_unsaved() && type().save;
   const bool waits_for_save = must_save && type().limits.saves_before_answer;
   if (!waits_for_save) answer_held();
   if (must_save && (waits_for_save || wants_stop_) && read_moved()) return save();
@@ -63,15 +66,15 @@ void entity_actor::proceed() {
 // False if the calls cannot run now.
 bool entity_actor::make_state() {
   if (!read_moved()) {
-    if (!type().load || is_unsaved_) return refuse_waiting(), false;
+    if (!type().load || is_unsaved()) return refuse_waiting(), false;
     moved_.reset();
-    fence_ = 0;
+    copy_.fence = 0;
   }
   if (state_ != nullptr) return true;
   const std::uint64_t term = waiting_.back().what.term;
   if (type().load) return load(term), false;
   state_ = type().make();
-  fence_ = term;
+  copy_ = {term, term};
   return true;
 }
 
@@ -100,11 +103,11 @@ entity_actor::held_answer entity_actor::run(const waiting_call& one) {
   try {
     const auto answer = handler->run(state_.get(), *this, request->values);
     if (!answer) return {one.ticket, call_status::bad_arguments, {}};
-    is_unsaved_ = is_unsaved_ || handler->changes_state;
+    if (handler->changes_state) ++copy_.unsaved_calls;
     return {one.ticket, call_status::done, write_request({}, *answer)};
   } catch (...) {
     warn("has a handler that threw", request->event + ": " + text_of(std::current_exception()));
-    is_unsaved_ = is_unsaved_ || handler->changes_state;
+    if (handler->changes_state) ++copy_.unsaved_calls;
     return {one.ticket, call_status::failed, {}};
   }
 }
@@ -119,6 +122,7 @@ bool entity_actor::in_pool(Work work) {
       const auto keeps_table = type_;
       set_busy(false);
       then();
+      for (moved_entity& one : std::exchange(arrived_, {})) merge(std::move(one));
       proceed();
       table_.settle(shard_);
     });
@@ -127,13 +131,13 @@ bool entity_actor::in_pool(Work work) {
 }
 
 void entity_actor::load(std::uint64_t fence) {
-  if (fence <= fence_) return refuse_waiting();  // a write with the old one may still arrive
+  if (fence <= copy_.fence) return refuse_waiting();  // a write with the old one may still arrive
   const auto work = [this, type = type_, fence]() -> std::function<void()> {
     try {
       const socketio::lossless_scope lossless;  // `to_json` in `save` has written NaN as null
       return [this, fence, loaded = type->definition().load(key_, fence)] {
         state_ = loaded;
-        fence_ = fence;
+        copy_.fence = fence;
       };
     } catch (...) {
       return [this, error = text_of(std::current_exception())] {
@@ -149,7 +153,7 @@ void entity_actor::load(std::uint64_t fence) {
 
 void entity_actor::save() {
   const auto work = [this, type = type_, state = state_,
-                     fence = fence_]() -> std::function<void()> {
+                     fence = copy_.fence]() -> std::function<void()> {
     try {
       const bool is_saved = type->definition().save(key_, state.get(), fence);
       return [this, is_saved] {
@@ -167,19 +171,21 @@ void entity_actor::save() {
 
 void entity_actor::saved(save_result how, const std::string& error) {
   if (how == save_result::saved) {
-    is_unsaved_ = false;
+    copy_.unsaved_calls = 0;
     return answer_held();
   }
   warn("was not saved", error);
   // Its calls are answered, so it keeps the state and tries again when it is idle.
   if (how == save_result::threw && !type().limits.saves_before_answer && !table_.is_closing()) {
-    wants_stop_ = false;
+    wants_stop_ = must_reload_ = false;
     return;
   }
   if (!type().limits.saves_before_answer && table_.is_closing()) ++type_->unsaved;
+  if (how == save_result::refused && !type().limits.saves_before_answer)
+    count_lost(copy_.unsaved_calls);
   state_.reset();
-  is_unsaved_ = false;
-  type_->renew(shard_, fence_);
+  copy_.unsaved_calls = 0;
+  type_->renew(shard_, copy_.fence);
   answer_held(how == save_result::refused ? call_status::unavailable : call_status::unknown);
 }
 
@@ -205,24 +211,56 @@ void entity_actor::warn(std::string_view what, std::string_view why) const {
   home().log().warn("entity {} {}: key={} reason={}", type().name, what, key_, why);
 }
 
-void entity_actor::adopt(moved_entity moved) {
-  if (is_busy_ || (has_state() && fence_ >= moved.fence)) return;
+void entity_actor::count_lost(std::uint64_t calls) {
+  if (calls == 0) return;
+  type_->lost_calls += calls;
+  warn("has lost calls",
+       "it ran on two nodes, and the copy that gives way had " + std::to_string(calls));
+}
+
+void entity_actor::merge(moved_entity moved) {
+  const bool has_store = static_cast<bool>(type().load);
+  if (has_state() && !handover::replaces(moved.copy, copy_, has_store)) {
+    copy_.fence = std::max(copy_.fence, moved.copy.fence);
+    return count_lost(moved.copy.unsaved_calls);
+  }
+  if (is_busy_) return arrived_.push_back(std::move(moved));
+  if (has_state()) moved.copy.fence = std::max(copy_.fence, moved.copy.fence);
+  count_lost(std::exchange(copy_, moved.copy).unsaved_calls);
   state_.reset();
-  fence_ = moved.fence;
-  is_unsaved_ = moved.is_unsaved;
   moved_ = std::make_unique<moved_entity>(std::move(moved));
   wants_stop_ = wants_stop_ || table_.is_closing();
+}
+
+void entity_actor::adopt(moved_entity moved) {
+  merge(std::move(moved));
   proceed();
+}
+
+void entity_actor::reload() {
+  must_reload_ = true;
+  proceed();
+}
+
+// No write of this entity is under way, so it may load with the same fence again.
+void entity_actor::forget_state() {
+  if (is_unsaved() && read_moved()) return save();
+  must_reload_ = false;
+  if (is_unsaved() || !has_state()) return;
+  state_.reset();
+  moved_.reset();
+  copy_ = {};
 }
 
 std::optional<moved_entity> entity_actor::leave() {
   std::optional<moved_entity> made;
   if (moved_ != nullptr) made = std::move(*moved_);
   if (state_ != nullptr) {
-    made = moved_entity{key_, fence_, is_unsaved_, {}, {}};
+    made = moved_entity{key_, {}, {}, {}};
     const socketio::lossless_scope lossless;
     made->json = type().write(state_.get(), made->attachments);
   }
+  if (made) made->copy = copy_;
   end();
   return made;
 }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/entities/entity_table.hpp"
+#include "runtime/handover/moved_entities.hpp"
 #include "runtime/lanes/actors_caf.hpp"
 #include "runtime/lanes/log_limiter.hpp"
 
@@ -11,19 +12,7 @@
 
 namespace gossamer::detail {
 
-/// An entity between two nodes, and until its first call on the second one.
-struct moved_entity {
-  std::string key;
-  std::uint64_t fence = 0;
-  bool is_unsaved = false;
-  std::string json;
-  std::vector<bytes> attachments;
-};
-
-template <class Io>
-void fields(Io& io, moved_entity& m) {
-  io(m.key, m.fence, m.is_unsaved, m.json, m.attachments);
-}
+using handover::moved_entity;
 
 /// The table of a lane, as its entities see it.
 class entity_home {
@@ -52,8 +41,10 @@ class entity_actor final : public lean_actor, public entity, private timer {
 
   [[nodiscard]] const char* name() const override { return "entity"; }
   void call(const handover::call_ticket& ticket, handover::entity_call what);
-  /// Unless this entity has a later state.
+  /// Takes the state of another node, unless its own one must stay.
   void adopt(moved_entity moved);
+  /// Saves what is unsaved, and forgets the state. May destroy this.
+  void reload();
   /// Empty if it has no state. Only while it is not busy.
   [[nodiscard]] std::optional<moved_entity> leave();
   void stop_when_idle();
@@ -75,6 +66,10 @@ class entity_actor final : public lean_actor, public entity, private timer {
 
   [[nodiscard]] const entity_definition& type() const { return type_->definition(); }
   void proceed();
+  void merge(moved_entity moved);
+  void forget_state();
+  void count_lost(std::uint64_t calls);
+  [[nodiscard]] bool is_unsaved() const { return copy_.unsaved_calls != 0; }
   [[nodiscard]] bool make_state();
   [[nodiscard]] bool read_moved();
   void load(std::uint64_t fence);
@@ -97,9 +92,10 @@ class entity_actor final : public lean_actor, public entity, private timer {
   const handover::shard_index shard_;
   std::shared_ptr<void> state_;
   std::unique_ptr<moved_entity> moved_;
-  std::uint64_t fence_ = 0;  // without a state: the one that has failed
-  bool is_unsaved_ = false;
-  bool is_busy_ = false;  // a hook runs, or waits for a thread
+  handover::entity_copy copy_;  // without a state, its fence is the one that has failed
+  bool must_reload_ = false;
+  bool is_busy_ = false;               // a hook runs, or waits for a thread
+  std::vector<moved_entity> arrived_;  // while it was busy
   std::vector<waiting_call> waiting_;
   std::vector<held_answer> held_;  // until the state is saved
 };

@@ -284,6 +284,10 @@ void entity_host::import(shard_index shard, bytes moved) {
            [shard, moved = std::move(moved)](entity_table& table) { table.import(shard, moved); });
 }
 
+void entity_host::reload(shard_index shard) {
+  if (type_.load) on_table(shard, 0, [shard](entity_table& table) { table.reload(shard); });
+}
+
 // -- for the tables -------------------------------------------------------------------------------
 
 error_code entity_host::run_blocking(std::function<void()> what) {

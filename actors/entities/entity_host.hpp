@@ -79,6 +79,7 @@ class entity_host final : public cluster::service,
                handover::entity_call call) override;
   void stop_shard(handover::shard_index shard) override;
   void import(handover::shard_index shard, bytes moved) override;
+  void reload(handover::shard_index shard) override;
   void finished(std::uint64_t number, handover::call_status status, bytes values) override;
   [[nodiscard]] std::uint64_t wall_microseconds() override;
 

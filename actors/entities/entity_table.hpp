@@ -49,14 +49,18 @@ class entity_table {
     std::atomic<std::size_t> entities{0};
     /// The entities that a closing table has ended with answered calls that the store lacks.
     std::atomic<std::size_t> unsaved{0};
+    /// The answered calls whose changes were given up because another node had run the entity too.
+    std::atomic<std::uint64_t> lost_calls{0};
   };
 
   virtual ~entity_table() = default;
   virtual void execute(const handover::call_ticket& ticket, handover::shard_index shard,
                        handover::entity_call call) = 0;
   virtual void stop_shard(handover::shard_index shard) = 0;
-  /// Of two entities with one key, that with the higher fence stays.
+  /// Of two entities with one key, one stays; see runtime/handover/entity_merge.hpp.
   virtual void import(handover::shard_index shard, const bytes& entities) = 0;
+  /// Only for a type with a store. See `shard_ownership::host`.
+  virtual void reload(handover::shard_index shard) = 0;
   /// Stops all entities, which saves them, and then calls `done`, unless `close` is called again.
   /// From now on an imported entity stops at once.
   virtual void close(std::function<void()> done) = 0;

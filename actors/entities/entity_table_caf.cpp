@@ -1,6 +1,5 @@
 #include "actors/entities/entity_actor_caf.hpp"
 #include "actors/entities/entity_table.hpp"
-#include "runtime/base/field_codec.hpp"
 
 #include <array>
 #include <unordered_map>
@@ -38,16 +37,16 @@ class lane_table final : public entity_table, public entity_home {
   }
 
   void import(shard_index shard, const bytes& entities) override {
-    auto all = wire::read_fields<std::vector<moved_entity>>(entities.view());
+    auto all = handover::read_entities(entities.view());
     if (!all || is_cleared_) return;
     for (moved_entity& moved : *all) {
       entity_actor& one = entity_of(shard, moved.key);
-      if (one.has_state() && limiter.lets("twice", home_->now())) {
-        home_->log().warn("entity {} ran on two nodes, and the later one stays: key={}",
-                          owner_.lock()->definition().name, moved.key);
-      }
       one.adopt(std::move(moved));
     }
+  }
+
+  void reload(shard_index shard) override {
+    each_in(shards_[shard], [](entity_actor& one) { one.reload(); });
   }
 
   void close(std::function<void()> done) override {
@@ -127,7 +126,7 @@ void lane_table::settle(shard_index shard) {
   std::vector<moved_entity> part;
   std::size_t part_bytes = 0;
   const auto end_part = [&] {
-    if (!part.empty()) parts.push_back(wire::write_fields(std::exchange(part, {})));
+    if (!part.empty()) parts.push_back(write_entities(std::exchange(part, {})));
     part_bytes = 0;
   };
   each_in(of, [&](entity_actor& one) {

@@ -117,7 +117,7 @@ void actor_router::announce(const named_actor& one) {
 
 /// Sends a frame that is not an envelope. After a gap both nodes tell each other everything again.
 void actor_router::tell(const node_id& to, const bytes& frame) {
-  if (peers_.contains(to)) (void)node_.send(to, frame, priority::control);
+  if (peers_.contains(to)) (void)node_.send(to, frame, priority::control, false);
 }
 
 void actor_router::tell_all(const node_id& to, bool asks) {
@@ -375,7 +375,8 @@ void actor_router::execute(const outgoing_frame& one) {
     tell(one.to, one.frame);
   } else if (!peers_.contains(one.to)) {
     refuse(caf::exit_reason::remote_link_unreachable, one.requester, one.id);
-  } else if (const auto failed = node_.send(one.to, one.frame, one.how)) {
+    node_.dropped_for(one.to);
+  } else if (const auto failed = node_.send(one.to, one.frame, one.how, true)) {
     refuse(error_with(errc::link_full, failed.message()), one.requester, one.id);
   } else {
     ++sent_;

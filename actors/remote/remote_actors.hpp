@@ -74,8 +74,10 @@ class remote_actors {
   // -- for the node. Runs on: the service lane ----------------------------------------------------
 
   struct node_side {
-    /// Sends a frame to a node.
-    std::function<error_code(const node_id& to, bytes frame, cluster::priority how)> send;
+    /// Sends a frame to a node. Only the loss of an envelope is a gap.
+    std::function<error_code(const node_id& to, bytes frame, cluster::priority how,
+                             bool is_envelope)>
+        send;
     /// A message for an actor of that node, or from that node for an actor here, was dropped.
     std::function<void(const node_id& to)> dropped_for = [](const node_id&) {};
     std::function<void(const node_id& from)> dropped_from = [](const node_id&) {};

@@ -140,7 +140,7 @@ struct send_result {
 /// `actor`: the room actor that sends it, and does not get it.
 send_result send_everywhere(nsp_core& nsp, const recipients& to, socketio::frame_set frames,
                             const void* actor = nullptr) {
-  auto* const nodes = nodes_for(nsp, to);
+  auto* const nodes = to.flags.is_volatile ? nodes_for(nsp, to) : nodes_to_tell(nsp, to);
   auto image = nodes == nullptr ? std::nullopt : image_for_nodes(nsp, to, frames);
   if (!to.flags.compress) frames.set_plain_only();
   const bool is_volatile = to.flags.is_volatile;

@@ -41,7 +41,7 @@ error_code emit_to_servers(const nsp_ref& nsp, std::string_view event, const arg
     nodes = nsp.core->server().nodes;
     name = nsp.core->name();
   }
-  if (nodes == nullptr || nodes->is_alone()) {
+  if (nodes == nullptr || (done ? nodes->is_alone() : nodes->publishes_alone())) {
     if (done) done({});
     return {};
   }

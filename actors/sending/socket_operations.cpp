@@ -1,5 +1,6 @@
 // Operations on one socket other than sending.
 #include "actors/handlers/room_events.hpp"
+#include "actors/sending/socket_commands.hpp"
 #include "actors/table/server_core.hpp"
 #include "gossamer/detail/operations.hpp"
 #include "gossamer/waiting.hpp"
@@ -90,22 +91,30 @@ task<std::vector<std::string>> join_synced(const socket_ref& who, std::vector<st
   return wait_until_published(who);
 }
 
+error_code remove_from_rooms(socket_core& socket, const std::vector<std::string>& names) {
+  if (socket.state == socket_state::closed) return errc::disconnected;
+  const turn_scope turn(room_turns(socket));
+  for (const auto& name : names) {
+    const auto room = socket.nsp.rooms().find(name);
+    if (!room) continue;
+    const auto change = room->leave(socket.home().index(), socket);
+    if (change) dispatch_room(socket, name, room_change::left);
+    if (change.edge) dispatch_room(socket, name, room_change::deleted);
+  }
+  return {};
+}
+
 error_code leave(const socket_ref& who, std::vector<std::string> names) {
   const nsp_use in(who);
   if (!in) return errc::disconnected;
   const auto cost = cost_of(names);
   return who.nsp->server().on_socket(
-      who, cost, post_kind::control, [names = std::move(names)](socket_core& socket) -> error_code {
-        if (socket.state == socket_state::closed) return errc::disconnected;
-        const turn_scope turn(room_turns(socket));
-        for (const auto& name : names) {
-          const auto room = socket.nsp.rooms().find(name);
-          if (!room) continue;
-          const auto change = room->leave(socket.home().index(), socket);
-          if (change) dispatch_room(socket, name, room_change::left);
-          if (change.edge) dispatch_room(socket, name, room_change::deleted);
+      who, cost, post_kind::control, [names = std::move(names)](socket_core& socket) {
+        if (socket.nsp.server().removals() != nullptr && !names.empty()) {
+          if (socket.left == nullptr) socket.left = std::make_unique<left_rooms>();
+          for (const auto& name : names) socket.left->add(name, socket.home().now());
         }
-        return {};
+        return remove_from_rooms(socket, names);
       });
 }
 

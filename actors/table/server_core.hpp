@@ -11,6 +11,7 @@
 #include "actors/table/counters.hpp"
 #include "actors/table/nsp_cell.hpp"
 #include "actors/table/nsp_core.hpp"
+#include "actors/table/removal_log.hpp"
 #include "gossamer/detail/operations.hpp"
 #include "gossamer/log.hpp"
 #include "gossamer/parser.hpp"
@@ -165,6 +166,8 @@ class server_core {
   /// Limits log lines that clients can provoke.
   [[nodiscard]] log_limiter& limiter() { return log_limiter_; }
   [[nodiscard]] turn_taking& turns() { return lanes_.turns(); }
+  /// Null without other nodes, because no command can then be late.
+  [[nodiscard]] removal_log* removals() { return nodes == nullptr ? nullptr : &removals_; }
 
   // -- set by higher layers before lanes run ----------------------------------------------------
 
@@ -219,6 +222,7 @@ class server_core {
   const std::size_t lane_count_;
   const socketio_options options_;
   const logger log_;
+  removal_log removals_;
   log_limiter log_limiter_;
   const std::unique_ptr<lane_slots[]> slots_;
   const std::unique_ptr<lane_counts[]> counts_;

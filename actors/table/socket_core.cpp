@@ -9,7 +9,8 @@ socket_core::socket_core(nsp_core& its_nsp, socket_owner& its_owner, engine_sess
       owner(&its_owner),
       session(&its_session),
       home_lane(its_session.home().index()),
-      nsp_serial(its_nsp.ref().serial) {}
+      nsp_serial(its_nsp.ref().serial),
+      created_at(its_session.home().now()) {}
 
 lane& socket_core::home() const {
   return nsp.server().lanes().at(home_lane);

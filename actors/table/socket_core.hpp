@@ -13,6 +13,7 @@
 
 #include "actors/rooms/room.hpp"
 #include "actors/socketio/ack_table.hpp"
+#include "actors/table/removal_log.hpp"
 #include "gossamer/detail/operations.hpp"
 #include "gossamer/engine_session.hpp"
 #include "runtime/lanes/lane.hpp"
@@ -154,6 +155,9 @@ class socket_core : public rooms::member {
   const lane_index home_lane;         // the id does not always name it
   const std::uint16_t nsp_serial;
   std::unique_ptr<socket_extras> extras;
+  // For commands that arrive late.
+  const time_point created_at;
+  std::unique_ptr<left_rooms> left;  // only in a cluster
 };
 
 }  // namespace gossamer::detail

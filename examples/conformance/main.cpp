@@ -128,6 +128,8 @@ gossamer::cluster_options cluster_of(unsigned offset) {
   if (const auto size = env("LINK_QUEUE_BYTES", ""); !size.empty()) {
     how.link_queue_bytes_max = std::stoul(size);
   }
+  how.hold_time = std::chrono::milliseconds(std::stol(env("HOLD_TIME", "60000")));
+  how.members_min = std::stoul(env("MEMBERS_MIN", "1"));
   how.scope = "app" + std::to_string(offset);
   return how;
 }

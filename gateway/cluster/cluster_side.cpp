@@ -36,6 +36,13 @@ member cluster_handle::self() const {
   return view == nullptr ? member{} : admin::public_member(view->members.front());
 }
 
+cluster_status cluster_handle::status() const {
+  const auto view = side_->view();
+  if (view == nullptr) return {};
+  return {view->is_joining, view->reached_count < view->members_min || !view->name_holder.empty(),
+          view->missing};
+}
+
 void cluster_handle::on_member(const plain_function<void(const member&)>& handler) {
   side_->on_member(handler.get());
 }

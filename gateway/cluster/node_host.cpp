@@ -42,6 +42,7 @@ std::optional<status> status_after(notice_kind kind) {
     case notice_kind::up:
     case notice_kind::recovered: return status::alive;
     case notice_kind::suspected: return status::suspect;
+    case notice_kind::found_down:
     case notice_kind::down: return status::dead;
     case notice_kind::left:
     case notice_kind::replaced: return status::left;
@@ -167,9 +168,9 @@ node::cluster_node::listeners node_host::listeners() {
 
 remote_actors::node_side node_host::side_for_actors() {
   remote_actors::node_side side;
-  side.send = [this](const node_id& to, bytes frame, cluster::priority how) {
+  side.send = [this](const node_id& to, bytes frame, cluster::priority how, bool is_envelope) {
     return node_->core().exchange().send(
-        to, cluster::layer_message{cluster::layer::actors, std::move(frame)}, how,
+        to, cluster::layer_message{cluster::layer::actors, std::move(frame), {}, is_envelope}, how,
         lanes_.service().now());
   };
   side.dropped_for = [this](const node_id& to) {
@@ -184,6 +185,7 @@ remote_actors::node_side node_host::side_for_actors() {
 }
 
 void node_host::connect(std::shared_ptr<node::node_port> port) {
+  port->set_alone(false);  // What the server sends from now on waits for the node's verdict.
   (void)lanes_.service().post([self = shared_from_this(), port = std::move(port)] {
     if (self->node_ == nullptr) return;
     self->node_->attach(port);
@@ -234,10 +236,7 @@ void node_host::leave(const std::string& scope) {
   const auto left = std::make_shared<std::promise<void>>();
   left_ = left->get_future();
   (void)lanes_.service().post([self = shared_from_this(), left](lane& here) {
-    // Nobody needs time to hear it if there is nobody.
-    if (self->node_ == nullptr || self->node_->state().swim().live().empty()) {
-      return left->set_value();
-    }
+    if (self->node_ == nullptr) return left->set_value();
     self->goodbye_ = {here.now() + last_messages_take, [left] { left->set_value(); }};
     self->is_member_ = false;
     self->flush();
@@ -255,7 +254,14 @@ void node_host::say_goodbye_when_idle() {
     }
     lanes_.options().log.warn("cluster: this node leaves before all its messages are confirmed");
   }
-  node_->leave(std::exchange(goodbye_, std::nullopt)->done);
+  for (const node_id& id : node_->state().exchange().unreached(0)) {
+    lanes_.options().log.warn(
+        "cluster: this node leaves, and the messages that it holds for {} are lost",
+        node_->state().name_of(id));
+  }
+  const auto done = std::exchange(goodbye_, std::nullopt)->done;
+  // Nobody needs time to hear it if there is nobody.
+  node_->state().swim().live().empty() ? done() : node_->leave(done);
 }
 
 void node_host::end(time_point until) {

@@ -61,6 +61,8 @@ std::optional<std::string> contradiction_in(const cluster_options& of) {
     return "cluster.key_files: needs cluster.secret or cluster.secret_file as well";
   }
   if (of.listen.empty()) {
+    if (of.members_min > 1)
+      return "cluster.members_min: needs cluster.listen, the address of this node";
     if (of.join.empty()) return std::nullopt;
     return "cluster.join: needs cluster.listen, the address of this node";
   }
@@ -77,6 +79,7 @@ std::optional<std::string> contradiction_in(const cluster_options& of) {
 cluster::link_settings link_settings_of(const cluster_options& of) {
   cluster::link_settings made;
   made.queue_bytes_max = of.link_queue_bytes_max;
+  made.hold_time = of.hold_time;
   return made;
 }
 
@@ -100,6 +103,8 @@ net::checked<node::cluster_settings> settings_of(const cluster_options& of) {
   made.state_dir = of.state_dir;
   made.timing = timing_of(of.profile);
   made.lane_dead = of.lane_dead;
+  made.join_time = of.join_time;
+  made.members_min = of.members_min;
   made.link = link_settings_of(of);
   made.legacy_links = of.legacy_links;
   return made;

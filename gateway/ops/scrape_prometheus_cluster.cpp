@@ -157,13 +157,14 @@ void collect_peers(scrape& to, const cluster_view& now) {
     const std::string& peer = m.record.name;
     const bool lives = m.state == status::alive || m.state == status::suspect;
     const bool is_other = &m != &now.members.front();
-    if (!is_other || (!lives && m.dropped == 0) || !shown.admits(peer)) continue;
+    if (!is_other || (!lives && m.dropped == 0 && m.queued_bytes == 0) || !shown.admits(peer))
+      continue;
     dropped.add(number(m.dropped), {{"peer", peer}});
+    if (lives || m.queued_bytes != 0) queued.add(number(m.queued_bytes), {{"peer", peer}});
     if (!lives) continue;
     open.add(m.linked ? 1 : 0, {{"peer", peer}});
     legacy.add(m.is_legacy ? 1 : 0, {{"peer", peer}});
     resent.add(number(m.resent), {{"peer", peer}});
-    queued.add(number(m.queued_bytes), {{"peer", peer}});
     credit.add(number(m.credit_bytes), {{"peer", peer}});
   }
 }

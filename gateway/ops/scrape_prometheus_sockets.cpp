@@ -109,8 +109,14 @@ void collect_recovery(scrape& to, const detail::server_core& from) {
 
 void collect_entities(scrape& to, const sources& from) {
   auto& entities = to.gauge("gossamer_entities", "Entities on this node, by type.");
+  auto& lost = to.counter(
+      "gossamer_entity_calls_lost_total",
+      "Answered calls whose changes were lost because two nodes ran their entity, by type.");
   if (!from.entities) return;
-  for (const auto& [type, count] : from.entities()) entities.add(number(count), {{"type", type}});
+  for (const auto& [type, counts] : from.entities()) {
+    entities.add(number(counts.running), {{"type", type}});
+    lost.add(number(counts.lost_calls), {{"type", type}});
+  }
 }
 
 void collect_namespaces(scrape& to, const detail::server_core& from, bounded_names& names) {

@@ -12,7 +12,8 @@ namespace gossamer::ops {
 std::string service_notices::next(const service_state& now) {
   std::string text;
   if (now.stopping && !std::exchange(was_stopping_, true)) text += "STOPPING=1\n";
-  if (now.not_ready.empty() && !std::exchange(was_ready_, true)) text += "READY=1\n";
+  if ((now.not_ready.empty() || now.awaits_members) && !std::exchange(was_ready_, true))
+    text += "READY=1\n";
   if (!now.hangs) text += "WATCHDOG=1\n";
   text += fmt::format("X_GOSSAMER={} {} {}\nSTATUS={} clients, {} rooms", now.clients, now.rooms,
                       now.members, now.clients, now.rooms);

@@ -1,7 +1,7 @@
 // What a server tells the process that watches over it, by the protocol of sd_notify(3): systemd,
 // or `gossamer cluster`.
 //
-//     READY=1                    new clients may come; once
+//     READY=1                    new clients may come, or only members are lacking; once
 //     STOPPING=1                 the server has begun to stop; once
 //     WATCHDOG=1                 the lanes turn
 //     STATUS=12 clients, ...     for people: `systemctl status` shows it
@@ -20,6 +20,8 @@ struct service_state {
   std::size_t clients = 0;
   std::size_t rooms = 0;
   std::size_t members = 0;  // of the cluster, with this node; 0 without one
+  /// It is unready only until other nodes start, which may in turn wait for this one.
+  bool awaits_members = false;
 };
 
 /// The next notice. Pure.

@@ -25,6 +25,11 @@ struct cluster_view;
 
 namespace gossamer::ops {
 
+struct entity_counts {
+  std::size_t running = 0;
+  std::uint64_t lost_calls = 0;
+};
+
 struct sources {
   lane_group& lanes;
   const detail::server_core& sockets;
@@ -38,7 +43,7 @@ struct sources {
   std::function<const redis::bridge_counters*()> bridge;  // to Redis; null without it
   std::function<detail::gap_reporter::counts()> gaps;
   milliseconds lane_hangs_after{5'000};
-  std::function<std::map<std::string, std::size_t>()> entities{};  // by type; may be empty
+  std::function<std::map<std::string, entity_counts>()> entities{};  // by type; may be empty
 };
 
 }  // namespace gossamer::ops

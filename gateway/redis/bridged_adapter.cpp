@@ -158,6 +158,10 @@ bool bridged_adapter::is_alone() const noexcept {
   return !is_open_ && (inner_ == nullptr || inner_->is_alone());
 }
 
+bool bridged_adapter::publishes_alone() noexcept {
+  return !is_open_ && (inner_ == nullptr || inner_->publishes_alone());
+}
+
 // -- to others ------------------------------------------------------------------------------------
 
 error_code bridged_adapter::send(cluster::message what, cluster::priority how) {

@@ -55,6 +55,7 @@ void client_assignment::report_load(bool withdraws) {
   if (port == nullptr || port->is_alone()) return;
   auto image = socketio::image_of(server_core::report_nsp, "load",
                                   args_builder(own.url, own.sessions, own.ready).view());
+  image.is_volatile = true;  // An old report is useless, so it is not held and its loss is no gap.
   (void)port->send(cluster::server_emit{std::move(image)}, cluster::priority::control);
 }
 

@@ -1,12 +1,27 @@
 #include "gateway/server/readiness.hpp"
 
-#include "runtime/node/join_rule.hpp"
+#include "runtime/node/node_metadata.hpp"
 
+#include <fmt/format.h>
 #include <future>
 
 namespace gossamer::detail {
 
 std::string readiness::not_ready() const {
+  std::string reason = own_obstacle();
+  const auto view = cluster_.view();
+  if (!reason.empty() || view == nullptr || view->reached_count >= view->members_min) return reason;
+  return fmt::format("the node reaches {} of the {} members that cluster_members_min requires",
+                     view->reached_count, view->members_min);
+}
+
+bool readiness::awaits_members() const {
+  const auto view = cluster_.view();
+  return view != nullptr && view->reached_count < view->members_min && own_obstacle().empty() &&
+         !node::is_replacement(view->members.front().record.metadata);
+}
+
+std::string readiness::own_obstacle() const {
   if (is_stopping()) return "the server stops";
   if (!serves_) return "the server does not listen yet";
   if (const auto view = cluster_.view()) {
@@ -21,10 +36,11 @@ std::string readiness::not_ready() const {
 void readiness::await_others() const {
   constexpr milliseconds step{10};
   constexpr seconds publication_max{2};
-  // A node whose name is taken does not join until the name is free.
-  const auto until = clock::now() + node::join_rule::search_max;
-  while (!cluster_.has_joined() && !draining_ && clock::now() < until)
-    lanes_.wait_until(clock::now() + step);
+  const auto is_joining = [this] {
+    const auto view = cluster_.view();
+    return view != nullptr && view->is_joining;
+  };
+  while (is_joining() && !draining_) lanes_.wait_until(clock::now() + step);
   if (cluster_.adapter() == nullptr || draining_) return;
   const auto known = std::make_shared<std::promise<void>>();
   cluster_.adapter()->when_published([known](const auto&) { known->set_value(); });

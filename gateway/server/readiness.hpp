@@ -37,13 +37,19 @@ class readiness {
   [[nodiscard]] bool is_stopping() const { return will_drain_ || draining_; }
   /// The reason why new clients should go to another server. Empty if this server is ready.
   [[nodiscard]] std::string not_ready() const;
+  /// True if `cluster_options::members_min` is the only reason, unless this node is a replacement:
+  /// a roll must not go on with a node that stays unready.
+  [[nodiscard]] bool awaits_members() const;
 
   /// Returns when the other nodes know this node, or when the server drains.
   /// Runs on: a thread that is not a lane.
-  /// Limits: it waits at most 7 s.
+  /// Limits: it waits at most 2 s longer than `cluster_options::join_time`.
   void await_others() const;
 
  private:
+  /// `not_ready` without the minimum of members.
+  [[nodiscard]] std::string own_obstacle() const;
+
   lane_group& lanes_;
   const cluster_side& cluster_;
   const std::shared_ptr<redis::bridged_adapter>& bridge_;

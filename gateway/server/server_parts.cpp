@@ -257,9 +257,9 @@ ops::sources server::parts::ops_sources() {
           [this] { return gaps->counted(); },
           settings.lane_hangs_after,
           [this] {
-            std::map<std::string, std::size_t> counts;
+            std::map<std::string, ops::entity_counts> counts;
             for (const auto& one : registry.entity_types())
-              counts[one->definition().name] = one->entities;
+              counts[one->definition().name] = {one->entities, one->lost_calls};
             return counts;
           }};
 }

@@ -28,6 +28,7 @@ ops::service_state supervisor_notifier::service_state() const {
   (void)table_.count_namespaces(0, all);
   now.rooms = all.rooms;
   if (const auto view = cluster_.view()) now.members = living_members(*view);
+  now.awaits_members = ready_.awaits_members();
   return now;
 }
 

@@ -49,10 +49,8 @@ class memory_network::endpoint final : public node::node_network {
     name_ = own.name;
     own.at = at_;
     own.wall_microseconds = wall_microseconds();
-    // Each node counts as booted a while ago, so that the next one has joined as soon as it knows
-    // this one. A later node still has a later epoch.
-    own.epoch = own.wall_microseconds - std::chrono::microseconds(seconds(10)).count() +
-                network_->last_number_;
+    // Time may stand still, and a later node must have a later epoch.
+    own.epoch = own.wall_microseconds + network_->last_number_;
     for (const auto& [at, other] : network_->endpoints_) own.seeds.push_back(at);
     // A test may join a room at one server and emit at another before the world has run.
     settings.filters_by_room = false;
@@ -133,6 +131,8 @@ cluster_options memory_network::adapted(cluster_options wanted) {
   made.link_queue_bytes_max = wanted.link_queue_bytes_max;
   made.on_gap = std::move(wanted.on_gap);
   made.handover_time = wanted.handover_time;
+  made.hold_time = wanted.hold_time;
+  made.members_min = wanted.members_min;
   return made;
 }
 

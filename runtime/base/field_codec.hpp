@@ -64,6 +64,7 @@ class field_reader {
     (get(values), ...);
   }
   [[nodiscard]] bool failed() const { return in_.failed(); }
+  [[nodiscard]] bool is_at_end() const { return in_.left() == 0; }
 
  private:
   template <class T>

@@ -98,14 +98,18 @@ bool ack_gatherer::refuse(request_id id, const node_id& from) {
   return true;
 }
 
-void ack_gatherer::member_gone(const node_id& who) {
-  open_.for_each([&](open_set::place at) {
+void ack_gatherer::member_gone(const node_id& who, std::optional<request_id> only) {
+  open_.for_each(only, [&](open_set::place at) {
     const auto found = at->second.nodes.find(who);
     if (found != at->second.nodes.end() && !found->second.done()) {
       found->second.gone = true;
       check_done(at, found->second);
     }
   });
+}
+
+void ack_gatherer::member_silent(const node_id& who) {
+  open_.for_each([&](open_set::place at) { (void)refuse(at->first, who); });
 }
 
 void ack_gatherer::expire(time_point now) {

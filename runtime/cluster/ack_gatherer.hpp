@@ -62,7 +62,10 @@ class ack_gatherer {
   /// Call it if the event could not be sent to the node, or if the node refuses it. False if this
   /// does not wait for the node.
   bool refuse(request_id id, const node_id& from);
-  void member_gone(const node_id& who);
+  /// With `only`, this concerns no other request.
+  void member_gone(const node_id& who, std::optional<request_id> only = {});
+  /// No request waits for this member any longer, and each names it as missing.
+  void member_silent(const node_id& who);
   void expire(time_point now);
   /// Ends the requests of this owner without an outcome.
   void abandon(const void* owner) { open_.abandon(owner); }

@@ -73,7 +73,8 @@ class adapter {
                             directory::joiner who, bool joined) = 0;
 
   /// Calls `done` on the first lane when all living members know this node's interest up to now,
-  /// at the latest after a second: with the names of those that have not confirmed it.
+  /// at the latest a second after the node has joined: with the names of those that have not
+  /// confirmed it.
   using published_handler = std::function<void(std::vector<std::string> missing)>;
   virtual void when_published(published_handler done) = 0;
 
@@ -91,6 +92,9 @@ class adapter {
 
   /// True if there are no other members, so that nobody needs to be told or asked.
   [[nodiscard]] virtual bool is_alone() const noexcept = 0;
+  /// The same for a caller that has a held message, and sends it unless this is true. The adapter
+  /// notes the time, because nodes that it meets later have missed the message.
+  [[nodiscard]] virtual bool publishes_alone() noexcept = 0;
 
   /// Sends to each node that may have sockets or actors for the message; a `server_emit` to all.
   /// Errors: link_full; unknown_peer after the node has ended.

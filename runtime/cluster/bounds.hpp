@@ -20,7 +20,10 @@ inline constexpr std::size_t attachments_max =
 inline constexpr std::size_t found_sockets_max = 65'536;  // in one part of an answer
 inline constexpr std::size_t relay_items_max = 65'536;    // of each list in a forward_frames
 inline constexpr std::size_t services_max = 65'536;
+inline constexpr std::size_t members_max = 4096;
 inline constexpr std::uint32_t parts_max = 65'536;
 inline constexpr milliseconds timeout_max{24 * 3600 * 1000};
+/// Limits the times of a steady clock, so that a sum of three cannot overflow.
+inline constexpr std::chrono::years time_max{70};
 
 }  // namespace gossamer::cluster::bounds

@@ -1,5 +1,7 @@
 #include "runtime/cluster/exchange.hpp"
 
+#include "runtime/cluster/message_routing.hpp"
+
 #include <algorithm>
 #include <array>
 #include <tuple>
@@ -46,10 +48,12 @@ void exchange::member_up(const member& who, time_point now, bool was_apart) {
     outgoing_link out(settings_.link, settings_.versions.newest, ++last_session_);
     at = peers_.emplace(who.id, peer{who, std::move(out), incoming_link(settings_.link)}).first;
     at->second.was_apart = was_apart;
-  } else {
-    open_gaps_[who.id] = gap_cause::partition;
   }
   peer& p = at->second;
+  absent_.erase(who.id);
+  if (std::exchange(p.is_given_up, false)) p.hold_until = now + settings_.link.hold_time;
+  // A member that has returned in time also gets the time to open its link.
+  if (p.hold_until) p.hold_until = std::max(*p.hold_until, now + settings_.link.reconnect_within);
   p.health.emplace(settings_.link, now);
   p.greet_at = time_point::min();
   touch(p);
@@ -63,12 +67,15 @@ bool exchange::can_read(const peer& p) const {
 error_code exchange::meet(peer& p, std::string_view hello_bytes) {
   const auto its = decode_hello(hello_bytes);
   if (!its) return its.error();
-  if (!p.its_hello && p.was_apart && its->was_apart) open_gaps_[p.who.id] = gap_cause::partition;
+  const bool is_first = !p.its_hello;
   p.its_hello = *its;
   if (its->asks) p.greet_at = time_point::min();
   const auto version = common_version(settings_.versions, its->versions);
   if (!version) return errc::no_common_version;
   p.out.open(*version, its->window_bytes);
+  if (!is_first || *version >= version_holding) return {};
+  if (p.was_apart && its->was_apart) report_gap(p, gap_cause::partition, true);
+  if (p.out.was_reset()) discard(p, gap_cause::partition);
   return {};
 }
 
@@ -84,49 +91,99 @@ std::string exchange::reason(const node_id& id, error_code why) const {
          at->second.who.name + " knows " + range(at->second.its_hello->versions);
 }
 
-void exchange::member_gone(const node_id& who, bool for_ever) {
+void exchange::member_down(const node_id& who, time_point since) {
+  peer* const p = living(who);
+  if (p == nullptr) return;
+  reset(*p, gap_cause::partition);
+  p->out.connection_lost();
+  p->health.reset();
+  begin_hold(*p, since);
+  absent_.insert(who);
+  touch(*p);
+  forget_surplus();
+}
+
+void exchange::member_gone(const node_id& who) {
   const auto at = peers_.find(who);
   if (at == peers_.end()) return;
-  peer& p = at->second;
-  if (p.health) discard(p, gap_cause::partition);
-  p.out.connection_lost();
-  p.health.reset();
-  open_gaps_.erase(who);
-  index(p, time_point::max(), 0, 0);
+  discard(at->second, gap_cause::partition);
+  set_ended(who, true);
+  index(at->second, time_point::max(), 0, 0);
+  absent_.erase(who);
+  peers_.erase(at);
+}
+
+void exchange::set_ended(const node_id& who, bool has_ended) {
+  const auto at = peers_.find(who);
+  if (at == peers_.end() || std::exchange(at->second.has_ended, has_ended) || !has_ended) return;
   requests_.member_gone(who);
   acks_.member_gone(who);
-  if (for_ever) {
-    peers_.erase(at);
-  } else {
-    forget_surplus();
-  }
 }
 
 void exchange::renewed(time_point now) {
   head_ = 0;
   for (auto& [id, p] : peers_) {
-    if (!p.health) continue;
     discard(p, gap_cause::partition);
-    open_gaps_[id] = gap_cause::partition;
     connection_lost(id, now);
   }
 }
 
 void exchange::forget_surplus() {
-  std::size_t gone = 0;
-  for (const auto& [id, p] : peers_) gone += p.health ? 0U : 1U;
-  for (auto at = peers_.begin(); gone > remembered_max && at != peers_.end();) {
-    if (at->second.health) {
-      ++at;
-    } else {
-      at = peers_.erase(at);
-      --gone;
-    }
+  std::size_t down = 0;
+  const peer* oldest = nullptr;
+  for (const auto& [id, p] : peers_) {
+    if (p.health) continue;
+    ++down;
+    if (oldest == nullptr || p.hold_until < oldest->hold_until) oldest = &p;
   }
+  if (down > remembered_max) member_gone(node_id(oldest->who.id));
 }
 
 bool exchange::is_up(const node_id& who) const {
   return living(who) != nullptr;
+}
+
+bool exchange::is_held(const node_id& who) const {
+  const auto at = peers_.find(who);
+  if (at == peers_.end()) return false;
+  const peer& p = at->second;
+  return p.health ? p.has_ended || p.health->state() >= link_state::missing : !p.is_given_up;
+}
+
+std::vector<node_id> exchange::unreached(std::size_t count_wanted) const {
+  std::vector<node_id> ids;
+  std::set<std::pair<time_point, node_id>, std::greater<>> given_up;
+  for (const auto& [id, p] : peers_) {
+    if (!p.hold_until || p.out.acknowledged() >= p.out.owed_end()) continue;
+    if (p.is_given_up) {
+      given_up.emplace(*p.hold_until, id);
+    } else {
+      ids.push_back(id);
+    }
+  }
+  for (const auto& [until, id] : given_up) {
+    if (ids.size() < count_wanted) ids.push_back(id);
+  }
+  std::ranges::sort(ids);
+  return ids;
+}
+
+const hello* exchange::hello_of(const node_id& id) const {
+  const auto at = peers_.find(id);
+  return at == peers_.end() || !at->second.its_hello ? nullptr : &*at->second.its_hello;
+}
+
+std::vector<node_id> exchange::silent_since(time_point since) const {
+  std::vector<node_id> ids;
+  for (const auto& [id, p] : peers_) {
+    if (p.health && p.heard_at < since) ids.push_back(id);
+  }
+  return ids;
+}
+
+std::size_t exchange::queued_bytes(const node_id& id) const {
+  const auto at = peers_.find(id);
+  return at == peers_.end() ? 0 : at->second.out.queued_bytes();
 }
 
 const outgoing_link* exchange::outgoing(const node_id& id) const {
@@ -188,43 +245,65 @@ std::vector<std::pair<node_id, error_code>> exchange::send(std::span<const node_
                                                            time_point now) {
   std::vector<std::pair<node_id, error_code>> failed;
   encoded_once once(m);
+  const retention kind = how == priority::optional ? retention::transient : retention_of(m);
   for (const node_id& id : to) {
-    peer* const p = living(id);
-    if (p == nullptr) {
+    const auto at = peers_.find(id);
+    if (at == peers_.end() || (!at->second.health && kind == retention::transient)) {
       failed.emplace_back(id, errc::unknown_peer);
       continue;
     }
-    const auto& record = once.as(p->out.version());
-    const error_code why = !can_read(*p) ? errc::no_common_version
-                           : !record     ? record.error()
-                                         : p->out.push(*record, head_, how, now);
+    peer& p = at->second;
+    const auto& record = once.as(p.out.version());
+    const error_code why = !can_read(p) ? errc::no_common_version
+                           : !record    ? record.error()
+                                        : push(p, *record, how, kind, now);
     if (why) failed.emplace_back(id, why);
-    touch(*p);
   }
   return failed;
 }
 
-std::vector<member> exchange::members_of(std::span<const node_id> ids) const {
+error_code exchange::push(peer& p, const bytes& record, priority how, retention kind,
+                          time_point now) {
+  touch(p);
+  // A member that is down drops messages for actors when it returns, so one is enough for its gap.
+  const bool is_dropped = !p.health && kind == retention::actor;
+  if (is_dropped && p.out.has_unsent_for_actor()) return {};
+  const error_code failed = p.out.push(record, head_, how, now, kind);
+  if (is_dropped) p.out.reset();
+  // An older release cannot tell a late command from a new one.
+  if (!p.health && (p.is_given_up || p.out.version() < version_holding))
+    discard(p, gap_cause::partition);
+  return failed;
+}
+
+std::vector<member> exchange::members_to_ask(std::span<const node_id> ids) const {
   std::vector<member> members;
   for (const node_id& id : ids) {
     const auto at = peers_.find(id);
     members.push_back(at == peers_.end() ? member{id, {}} : at->second.who);
   }
+  for (const node_id& id : absent_) {
+    if (is_held(id)) members.push_back(peers_.at(id).who);
+  }
   return members;
 }
 
-/// Call it when `waiting` has the request, so that a refused message can end the wait for its
-/// member.
+/// Call it when `waiting` has the request, so that this can end the wait for a member.
 template <class Table>
-void exchange::send_request(Table& waiting, request_id id, std::span<const node_id> to,
+void exchange::send_request(Table& waiting, request_id id, std::span<const member> asked,
                             const message& m, priority how, time_point now) {
-  for (const auto& [who, why] : send(to, m, how, now)) {
-    if (why == errc::unknown_peer) {
-      waiting.member_gone(who);
+  std::vector<node_id> to;
+  for (const member& one : asked) {
+    const auto at = peers_.find(one.id);
+    if (at == peers_.end() || at->second.has_ended || at->second.is_given_up) {
+      waiting.member_gone(one.id, id);
+    } else if (is_held(one.id)) {
+      (void)waiting.refuse(id, one.id);
     } else {
-      (void)waiting.refuse(id, who);
+      to.push_back(one.id);
     }
   }
+  for (const auto& [who, why] : send(to, m, how, now)) (void)waiting.refuse(id, who);
 }
 
 result<request_id> exchange::request(std::span<const node_id> of, message asked, duration timeout,
@@ -235,20 +314,22 @@ result<request_id> exchange::request(std::span<const node_id> of, message asked,
         if constexpr (requires { m.request; }) m.request = id;
       },
       asked);
-  if (const auto failed = requests_.start(id, members_of(of), timeout, now, std::move(by))) {
+  const auto members = members_to_ask(of);
+  if (const auto failed = requests_.start(id, members, timeout, now, std::move(by))) {
     return failed;
   }
-  send_request(requests_, id, of, asked, priority::control, now);
+  send_request(requests_, id, members, asked, priority::control, now);
   return id;
 }
 
 result<request_id> exchange::request_acks(std::span<const node_id> to, broadcast_ack m,
                                           time_point now, requester<ack_outcome> by) {
   const request_id id = m.request = next_request();
-  if (const auto failed = acks_.start(id, members_of(to), m.timeout, now, std::move(by))) {
+  const auto members = members_to_ask(to);
+  if (const auto failed = acks_.start(id, members, m.timeout, now, std::move(by))) {
     return failed;
   }
-  send_request(acks_, id, to, message(std::move(m)), priority::data, now);
+  send_request(acks_, id, members, message(std::move(m)), priority::data, now);
   return id;
 }
 
@@ -267,6 +348,7 @@ error_code exchange::receive(const node_id& from, std::string_view batch_bytes, 
   }
   touch(*p);
   p->health->heard(now);
+  p->heard_at = now;
   error_code failed;
   if (is_hello(batch_bytes)) {
     failed = meet(*p, batch_bytes);
@@ -283,13 +365,19 @@ error_code exchange::receive(const node_id& from, std::string_view batch_bytes, 
 
 error_code exchange::take_batch(peer& p, batch b, time_point now) {
   const std::uint64_t session_before = p.in.session();
+  const bool holds = b.head.version >= version_holding;
   std::optional<gap_cause> lost;
+  // An earlier version does not say what it has discarded.
+  retention worst = holds ? retention::transient : retention::held;
   for (const message& m : b.of_the_link) {
     if (const auto* granted = std::get_if<credit>(&m)) {
       const std::uint64_t dropped = p.out.granted(*granted, now);
       if (dropped != 0) effects_.notices.push_back({p.who.id, link_event::dropped, dropped});
     } else if (const auto* received = std::get_if<heartbeat>(&m)) {
-      if (p.in.heard(*received) != 0) lost = received->cause;
+      if (holds) p.its_clock.sample(received->sent_at, now);
+      const auto news = p.in.heard(*received);
+      if (news.lost != 0 || news.is_reset) lost = received->cause;
+      worst = std::max(worst, news.worst);
     }
   }
   // A sender of an earlier version begins a session with each connection, a later one only if it
@@ -297,7 +385,9 @@ error_code exchange::take_batch(peer& p, batch b, time_point now) {
   const auto unnamed = b.head.version < version_resuming ? gap_cause::reset : gap_cause::partition;
   auto arrived = p.in.accept(std::move(b), now);
   const bool restarted = session_before != 0 && p.in.session() != session_before;
-  if (lost || restarted || (arrived && arrived->lost != 0)) missed(p, lost.value_or(unnamed));
+  if (lost || restarted || (arrived && arrived->lost != 0)) {
+    missed(p, lost.value_or(unnamed), restarted ? retention::held : worst);
+  }
   if (!arrived) return arrived.error();
   if (p.out.is_working()) link_works(p);
   for (numbered_message& m : arrived->messages) dispatch(p, std::move(m), now);
@@ -306,6 +396,15 @@ error_code exchange::take_batch(peer& p, batch b, time_point now) {
 
 void exchange::dispatch(peer& p, numbered_message m, time_point now) {
   const message_place place{p.in.session(), m.sequence};
+  if (p.in.is_stale(m.sequence)) {
+    const retention kind = retention_of(m.what);
+    if (kind == retention::actor) report_gap(p, gap_cause::partition, false);
+    if (kind != retention::held) return p.in.consumed(place, now);
+  }
+  if (time_point* const at = issue_time_of(m.what)) *at = p.its_clock.to_local(*at, now);
+  if (auto* const skipped = std::get_if<rooms_skipped>(&m.what)) {
+    for (auto& one : skipped->rooms) one.issued_at = p.its_clock.to_local(one.issued_at, now);
+  }
   // Answers are consumed here. All other messages go to the owner, which reports when it has
   // consumed them.
   if (take_answer(p.who.id, m.what, m.size_bytes)) {
@@ -366,21 +465,34 @@ void exchange::consumed_through(const node_id& from, const message_place& place,
   at->second.in.consumed_through(place, lane, now);
 }
 
-// -- the end of a turn ----------------------------------------------------------------------------
+// -- holds and gaps
+// ----------------------------------------------------------------------------------
 
-// What an exchange does at the end of a turn, and when: heartbeats, deadlines and gaps.
+void exchange::begin_hold(peer& p, time_point since) {
+  if (!p.hold_until) p.hold_until = since + settings_.link.hold_time;
+  requests_.member_silent(p.who.id);
+  acks_.member_silent(p.who.id);
+}
 
-// -- gaps -----------------------------------------------------------------------------------------
+/// An older release knows no other reset than the loss of all messages.
+void exchange::reset(peer& p, gap_cause why) {
+  if (p.out.version() < version_holding) return discard(p, why);
+  p.out.reset();
+  effects_.notices.push_back({p.who.id, link_event::reset, 0, why});
+}
 
 void exchange::discard(peer& p, gap_cause why) {
   effects_.notices.push_back({p.who.id, link_event::discarded, p.out.discard(why), why});
 }
 
-/// An open gap covers this loss, and is reported when the link works.
-void exchange::missed(peer& p, gap_cause why) {
+void exchange::missed(peer& p, gap_cause why, retention worst) {
   effects_.notices.push_back({p.who.id, link_event::missed, 0, why});
-  if (open_gaps_.contains(p.who.id)) return;
-  effects_.notices.push_back({p.who.id, link_event::gap, 0, why});
+  if (worst != retention::transient) report_gap(p, why, worst == retention::held);
+}
+
+void exchange::report_gap(const peer& p, gap_cause why, bool affects_clients) {
+  const link_notice gap{p.who.id, link_event::gap, 0, why, affects_clients};
+  if (effects_.notices.empty() || effects_.notices.back() != gap) effects_.notices.push_back(gap);
 }
 
 void exchange::link_works(peer& p) {
@@ -389,13 +501,11 @@ void exchange::link_works(peer& p) {
     effects_.notices.push_back({p.who.id, link_event::restored});
   }
   p.health->works();
-  if (const auto open = open_gaps_.extract(p.who.id)) {
-    effects_.notices.push_back({p.who.id, link_event::gap, 0, open.mapped()});
-  }
+  p.hold_until.reset();
 }
 
 bool exchange::overflows(const peer& p, time_point now) const {
-  if (p.out.overflows(now)) return true;
+  if (p.health ? p.out.overflows(now) : p.out.is_full()) return true;
   const std::size_t all = settings_.link.all_links_bytes_max;
   return held_bytes_ > all && p.held_bytes > all / peers_.size() && p.out.is_stalled(now);
 }
@@ -403,16 +513,28 @@ bool exchange::overflows(const peer& p, time_point now) const {
 void exchange::watch(peer& p, time_point now) {
   if (p.health->times_out(now)) effects_.notices.push_back({p.who.id, link_event::timed_out});
   if (overflows(p, now)) discard(p, gap_cause::overflow);
-  const link_state before = p.health->state();
-  if (!p.health->worsens(now)) return;
-  if (before == link_state::connecting) {
-    return effects_.notices.push_back({p.who.id, link_event::missing});
+  if (p.hold_until && now >= *p.hold_until) {
+    // Again and again, so that no message arrives much later than it was sent.
+    discard(p, gap_cause::unreachable);
+    p.hold_until = now + std::max(settings_.link.hold_time, settings_.link.reconnect_within);
+    effects_.notices.push_back({p.who.id, link_event::hold_ended});
   }
-  // Again and again, so that no message arrives much later than it was sent.
-  discard(p, gap_cause::unreachable);
-  if (before == link_state::unreachable) return;
-  open_gaps_[p.who.id] = gap_cause::unreachable;
-  effects_.notices.push_back({p.who.id, link_event::gap, 0, gap_cause::unreachable});
+  if (!p.health->worsens(now)) return;
+  if (p.health->state() == link_state::unreachable) return reset(p, gap_cause::unreachable);
+  begin_hold(p, now);
+  effects_.notices.push_back({p.who.id, link_event::missing});
+}
+
+/// The queue of a member that is down slows no source.
+void exchange::serve_absent(peer& p, time_point now) {
+  if (overflows(p, now)) discard(p, gap_cause::overflow);
+  if (!p.is_given_up && now >= *p.hold_until) {
+    p.is_given_up = true;
+    discard(p, gap_cause::partition);
+    effects_.notices.push_back({p.who.id, link_event::hold_ended});
+  }
+  if (p.is_given_up && p.out.has_lost_held()) absent_.erase(p.who.id);
+  index(p, p.is_given_up ? time_point::max() : *p.hold_until, p.out.queued_bytes(), 0);
 }
 
 // -- turns ----------------------------------------------------------------------------------------
@@ -456,7 +578,7 @@ void exchange::greet(peer& p, time_point now) {
 
 void exchange::serve(peer& p, time_point now) {
   p.touched = false;
-  if (!p.health) return;
+  if (!p.health) return serve_absent(p, now);
   greet(p, now);
   if (const auto due = p.in.due(now)) p.out.attach(*due);
   p.in.handed_over();
@@ -464,8 +586,9 @@ void exchange::serve(peer& p, time_point now) {
   for (batch_parts& parts : p.out.flush(now)) {
     effects_.batches.push_back({p.who.id, std::move(parts)});
   }
-  const time_point due = std::min(
-      {p.greet_at, p.out.wake(), p.out.progress_deadline(now), p.in.wake(), p.health->wake()});
+  const time_point due =
+      std::min({p.greet_at, p.out.wake(), p.out.progress_deadline(now), p.in.wake(),
+                p.health->wake(), p.hold_until.value_or(time_point::max())});
   index(p, due, p.out.queued_bytes() + p.out.flying_bytes(), p.out.pressure(now));
 }
 

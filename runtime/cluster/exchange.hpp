@@ -1,9 +1,12 @@
 // The messages of one node with all others: links, gaps, requests, acks.
 //
 // Pure. The owner reports members, connections, bytes and time, and executes what `take`
-// returns. Two nodes that meet exchange a hello first: their versions and windows. A message that
-// `send` accepts arrives once and in order, or the peer gets a `gap` notice, or one of the two
-// nodes never returns. Requests wait for members, so a death ends the wait for that member.
+// returns. Two nodes that meet exchange a hello first: their versions and windows. A held message
+// (`retention_of`) that `send` accepts arrives once and in order, or the peer gets a `gap` notice,
+// or one of the two nodes never returns.
+//
+// A member that is down, or whose link is missing, is *held* for `hold_time`: such messages wait
+// for it, and requests name it without waiting.
 //
 //     send, request -> outgoing_link -> batches -> connection      (to each peer)
 //
@@ -26,6 +29,7 @@
 #include "runtime/cluster/link_settings.hpp"
 #include "runtime/cluster/member.hpp"
 #include "runtime/cluster/outgoing_link.hpp"
+#include "runtime/cluster/peer_clock.hpp"
 #include "runtime/cluster/pending_requests.hpp"
 
 #include <cstddef>
@@ -42,13 +46,15 @@
 namespace gossamer::cluster {
 
 enum class link_event : std::uint8_t {
-  timed_out,  // nothing arrives: close the connection, if there is one
-  missing,    // there has been no working link for `reconnect_within`
-  restored,   // a link works after `missing`
-  discarded,  // `count` of our messages were given up, because of `cause`
-  dropped,    // `count` of our messages did not reach all lanes of the peer, because one is held
-  missed,     // some of its messages will never arrive; the deliveries follow them
-  gap,        // the application must learn of a loss, because of `cause`
+  timed_out,   // nothing arrives: close the connection, if there is one
+  missing,     // there has been no working link for `reconnect_within`
+  restored,    // a link works after `missing`
+  discarded,   // `count` of our messages were given up, because of `cause`
+  dropped,     // `count` of our messages did not reach all lanes of the peer, because one is held
+  reset,       // our messages so far are void, except the held ones
+  hold_ended,  // the peer has been held for `hold_time`
+  missed,      // the peer has discarded messages or has reset; the deliveries follow that
+  gap,         // the application must learn of a loss, because of `cause`
 };
 
 struct link_notice {
@@ -56,6 +62,7 @@ struct link_notice {
   link_event what;
   std::uint64_t count = 0;
   gap_cause cause{};
+  bool affects_clients = true;  // of a gap
   bool operator==(const link_notice&) const = default;
 };
 
@@ -101,16 +108,27 @@ class exchange {
 
   // Members.
   /// `was_apart`: this node may have served clients without that member. If that is true for both
-  /// when they first meet, both get a gap.
+  /// when they first meet, and the member is older than `version_holding`, both get a gap.
   void member_up(const member& who, time_point now, bool was_apart = false);
-  /// The member is dead. `for_ever`: it has left, or a later boot has replaced it. Otherwise both
-  /// nodes get a gap if it returns.
-  void member_gone(const node_id& who, bool for_ever);
+  /// The member has been down from `since` on, and may return.
+  void member_down(const node_id& who, time_point since);
+  /// The member has left, or a later boot has replaced it.
+  void member_gone(const node_id& who);
+  /// While a member's process seems to have ended, requests name it as gone.
+  void set_ended(const node_id& who, bool has_ended);
   /// This node continues with another id, so for others it is a new member, and all links have a
   /// gap. Answers to its earlier requests go to the old id, so these requests end by timeout. Renew
   /// the directory too, before the next `take`.
   void renewed(time_point now);
   [[nodiscard]] bool is_up(const node_id& who) const;
+  /// True if requests do not wait for this member.
+  [[nodiscard]] bool is_held(const node_id& who) const;
+  /// The members that are down and must be given each held message: to keep it, or to note that
+  /// they have a gap.
+  [[nodiscard]] const std::set<node_id>& absent() const { return absent_; }
+  /// The peers that cannot be reached, and would have a gap if this node ended now. Those whose
+  /// hold is over only fill the list up to `count_wanted`, the latest first. O(peers).
+  [[nodiscard]] std::vector<node_id> unreached(std::size_t count_wanted) const;
 
   // Connections.
   void connection_opened(const node_id& peer, time_point now);
@@ -128,7 +146,8 @@ class exchange {
   std::vector<std::pair<node_id, error_code>> send(std::span<const node_id> to, const message& m,
                                                    priority how, time_point now);
   /// Sends a request to each node in `of`, and sets the request's id. The message is fetch_sockets,
-  /// fetch_rooms, count_sockets or server_emit_ack.
+  /// fetch_rooms, count_sockets or server_emit_ack. The outcome also names the held members that
+  /// are down.
   [[nodiscard]] result<request_id> request(std::span<const node_id> of, message asked,
                                            duration timeout, time_point now,
                                            requester<request_outcome> by = {});
@@ -156,8 +175,6 @@ class exchange {
   /// The lane has handled this message, and all earlier ones that it got from that node.
   void consumed_through(const node_id& from, const message_place& place, lane_index lane,
                         time_point now);
-  /// True while messages of a member are known to be missing, and its link does not work yet.
-  [[nodiscard]] bool has_open_gap() const { return !open_gaps_.empty(); }
 
   /// Returns what must be done now. Call it at the end of each turn.
   [[nodiscard]] exchange_effects take(time_point now);
@@ -171,6 +188,12 @@ class exchange {
   /// The receiving end of the link from a peer. It also exists for a member that is dead and may
   /// return.
   [[nodiscard]] const incoming_link* incoming(const node_id& peer) const;
+  /// The peer's hello, or null if it has sent none.
+  [[nodiscard]] const hello* hello_of(const node_id& peer) const;
+  /// The members from which no batch has arrived since that time. O(peers).
+  [[nodiscard]] std::vector<node_id> silent_since(time_point since) const;
+  /// The bytes that wait for a peer, also if it is down.
+  [[nodiscard]] std::size_t queued_bytes(const node_id& peer) const;
   [[nodiscard]] const outgoing_counters* sent_to(const node_id& peer) const;
   [[nodiscard]] const pending_requests& requests() const { return requests_; }
   [[nodiscard]] const ack_gatherer& acks() const { return acks_; }
@@ -191,15 +214,23 @@ class exchange {
     bool touched = false;
     time_point due = time_point::max();
     std::size_t held_bytes = 0;  // what waits for it, or is not confirmed by it
+    peer_clock its_clock{};
+    time_point heard_at{};
+    std::optional<time_point> hold_until{};  // from the begin of a hold until the link works
+    bool is_given_up = false;                // it is down, and its hold is over
+    bool has_ended = false;
   };
 
   /// The peer with this id, or null if that node is no member.
   [[nodiscard]] peer* living(const node_id& id);
   [[nodiscard]] const peer* living(const node_id& id) const;
-  [[nodiscard]] std::vector<member> members_of(std::span<const node_id> ids) const;
+  [[nodiscard]] error_code push(peer& p, const bytes& record, priority how, retention kind,
+                                time_point now);
+  /// These nodes, and the held members that are down.
+  [[nodiscard]] std::vector<member> members_to_ask(std::span<const node_id> ids) const;
   [[nodiscard]] request_id next_request() { return request_id{++last_request_}; }
   template <class Table>
-  void send_request(Table& waiting, request_id id, std::span<const node_id> to, const message& m,
+  void send_request(Table& waiting, request_id id, std::span<const member> asked, const message& m,
                     priority how, time_point now);
   [[nodiscard]] error_code meet(peer& p, std::string_view hello_bytes);
   [[nodiscard]] bool can_read(const peer& p) const;
@@ -214,14 +245,18 @@ class exchange {
   void greet(peer& p, time_point now);
   void watch(peer& p, time_point now);
   void link_works(peer& p);
-  void missed(peer& p, gap_cause why);
+  void missed(peer& p, gap_cause why, retention worst);
+  void report_gap(const peer& p, gap_cause why, bool affects_clients);
+  void begin_hold(peer& p, time_point since);
+  void serve_absent(peer& p, time_point now);
+  void reset(peer& p, gap_cause why);
   void discard(peer& p, gap_cause why);
   [[nodiscard]] bool overflows(const peer& p, time_point now) const;
   void index(peer& p, time_point due, std::size_t held_bytes, std::size_t pressure);
 
   exchange_settings settings_;
   std::map<node_id, peer> peers_;
-  std::map<node_id, gap_cause> open_gaps_;  // reported when the link works
+  std::set<node_id> absent_;
   // A turn costs nothing for peers that have nothing to do.
   std::vector<node_id> touched_;                   // since the last `take`
   std::set<std::pair<time_point, node_id>> dues_;  // of the others

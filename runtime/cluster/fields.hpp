@@ -81,21 +81,25 @@ void serialize(Archive& io, ack_left& m) {
 template <class Archive>
 void serialize(Archive& io, sockets_join& m) {
   io(name_field(m.nsp), m.which, rooms_field(m.rooms));
+  if (io.since(6)) io(time_field{m.issued_at});
 }
 
 template <class Archive>
 void serialize(Archive& io, sockets_leave& m) {
   io(name_field(m.nsp), m.which, rooms_field(m.rooms));
+  if (io.since(6)) io(time_field{m.issued_at});
 }
 
 template <class Archive>
 void serialize(Archive& io, sockets_disconnect& m) {
   io(name_field(m.nsp), m.which, m.close);
+  if (io.since(6)) io(time_field{m.issued_at});
 }
 
 template <class Archive>
 void serialize(Archive& io, sockets_close& m) {
   io(name_field(m.nsp), m.which);
+  if (io.since(6)) io(time_field{m.issued_at});
 }
 
 template <class Archive>
@@ -179,6 +183,7 @@ void serialize(Archive& io, forward_close& m) {
 template <class Archive>
 void serialize(Archive& io, layer_message& m) {
   io(m.whose, data_field(m.payload));
+  if (io.since(6)) io(time_field{m.issued_at}, m.is_for_actor);
 }
 
 template <class Archive>
@@ -243,6 +248,41 @@ void serialize(Archive& io, barrier& m) {
   io(name_field(m.nsp), m.number);
 }
 
+struct node_field {
+  node_id& id;
+};
+
+template <class Archive>
+void serialize(Archive& io, node_field& m) {
+  io(m.id.high, m.id.low);
+}
+
+template <class Archive>
+void serialize(Archive& io, member_list& m) {
+  const auto each = [](node_id& id) { return node_field{id}; };
+  io(m.has_joined, list_field<node_id, decltype(each)>{m.members, bounds::members_max, 16, each});
+}
+
+template <class Archive>
+void serialize(Archive& io, earlier_events& m) {
+  io(time_field{m.issued_at});
+}
+
+template <class Archive>
+void serialize(Archive& io, rooms_skipped::entry& m) {
+  io(m.room, time_field{m.issued_at});
+}
+
+template <class Archive>
+void serialize(Archive& io, rooms_skipped& m) {
+  io(list_of(m.rooms, bounds::rooms_max, 16));
+}
+
+template <class Archive>
+void serialize(Archive& io, source_ended& m) {
+  io(node_field{m.source}, m.is_certain);
+}
+
 template <class Archive>
 void serialize(Archive& io, credit& m) {
   io(m.session, m.position, m.lost, m.dropped, m.free_bytes);
@@ -252,6 +292,9 @@ template <class Archive>
 void serialize(Archive& io, heartbeat& m) {
   io(m.session, m.position, m.position_bytes);
   if (io.since(3)) io(m.cause);
+  if (io.since(6)) {
+    io(time_field{m.sent_at}, m.resets, m.stale_before, m.held_lost_before, m.actor_lost_before);
+  }
   // A later version may know more causes.
   if constexpr (Archive::is_loading::value) m.cause = std::min(m.cause, gap_cause::reset);
 }

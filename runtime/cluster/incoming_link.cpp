@@ -79,11 +79,19 @@ result<incoming_link::arrival> incoming_link::accept(batch b, time_point now) {
   return in;
 }
 
-std::uint64_t incoming_link::heard(const heartbeat& q) {
-  if (q.position >= position_max || q.position_bytes >= position_max || !adopt(q.session)) return 0;
+incoming_link::news incoming_link::heard(const heartbeat& q) {
+  if (q.position >= position_max || q.position_bytes >= position_max || !adopt(q.session))
+    return {};
   // The sender may wait, so answer at once. Its next message may need the whole window.
   report_at_ = forgive_at_ = time_point::min();
-  return advance_over(q.position, q.position_bytes);
+  news found;
+  if (expected_ < std::min(q.position, q.actor_lost_before)) found.worst = retention::actor;
+  if (expected_ < std::min(q.position, q.held_lost_before)) found.worst = retention::held;
+  found.is_reset = q.resets > resets_;
+  resets_ = std::max(resets_, q.resets);
+  stale_before_ = std::max(stale_before_, q.stale_before);
+  found.lost = advance_over(q.position, q.position_bytes);
+  return found;
 }
 
 bool incoming_link::is_stalled(std::size_t lane, time_point now) const {

@@ -63,9 +63,17 @@ class incoming_link {
     std::uint64_t lost = 0;  // missing messages before these
   };
   [[nodiscard]] result<arrival> accept(batch b, time_point now);
-  /// Handles a heartbeat; call it before `accept` for the same batch. Returns the number of newly
-  /// lost messages.
-  [[nodiscard]] std::uint64_t heard(const heartbeat& q);
+  /// What a heartbeat says that this end did not know.
+  struct news {
+    std::uint64_t lost = 0;  // messages of any kind
+    bool is_reset = false;
+    /// The most important kind among the lost messages. Only from `version_holding` on.
+    retention worst = retention::transient;
+  };
+  /// Handles a heartbeat; call it before `accept` for the same batch.
+  [[nodiscard]] news heard(const heartbeat& q);
+  /// True for a message from before the sender's last reset.
+  [[nodiscard]] bool is_stale(std::uint64_t sequence) const { return sequence < stale_before_; }
   /// The message is for these lanes. Returns those that may get it now. The others hold too much;
   /// for them it is dropped. Control messages are never dropped.
   [[nodiscard]] lane_set assign(const message_place& place, lane_set to, priority how,
@@ -116,6 +124,8 @@ class incoming_link {
   std::uint64_t dropped_ = 0;         // of this session
   std::uint64_t assigned_ = 0;        // the owner has all messages before this number
   std::uint64_t assigned_lost_ = 0;   // the lost ones of these
+  std::uint64_t resets_ = 0;
+  std::uint64_t stale_before_ = 0;
   outstanding_map outstanding_;
   std::size_t outstanding_bytes_ = 0;
   std::size_t held_bytes_ = 0;  // of messages that lanes have; each counts once

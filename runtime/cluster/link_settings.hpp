@@ -39,6 +39,8 @@ struct link_settings {
   duration reconnect_within = seconds(5);
   /// A member that has had no working link for this time is unreachable.
   duration unreachable_after = seconds(30);
+  /// Messages wait so long for a member that is down, or whose link is missing.
+  duration hold_time = seconds(60);
 };
 
 /// What happens to a message when others wait.
@@ -46,6 +48,13 @@ enum class priority : std::uint8_t {
   optional,  // dropped if anything waits for the window (`errc::dropped`)
   data,      // its source is slowed or refused, and a stalled lane may miss it
   control,   // always accepted
+};
+
+/// What happens to a message while its receiver cannot be reached.
+enum class retention : std::uint8_t {
+  transient,  // a reset drops it, and its protocol copes with that
+  actor,      // a reset drops it, which is a gap that does not affect clients
+  held,       // it waits for `hold_time`, and its loss is a gap
 };
 
 }  // namespace gossamer::cluster

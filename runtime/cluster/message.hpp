@@ -2,6 +2,9 @@
 //
 // A message with a `request` is a request or a part of an answer. The asking node chooses the id,
 // and the answers repeat it. All messages are sent in order on the one link between two nodes.
+//
+// A `time_point` is on the sender's steady clock, and the receiver's exchange converts it to its
+// own. All times are new in version 6. The clock's epoch means that the time is unknown.
 #pragma once
 
 #include "gossamer/bytes.hpp"
@@ -69,6 +72,7 @@ struct sockets_join {
   std::string nsp;
   selection which;
   std::vector<std::string> rooms;
+  time_point issued_at{};
   bool operator==(const sockets_join&) const = default;
 };
 
@@ -76,6 +80,7 @@ struct sockets_leave {
   std::string nsp;
   selection which;
   std::vector<std::string> rooms;
+  time_point issued_at{};
   bool operator==(const sockets_leave&) const = default;
 };
 
@@ -83,6 +88,7 @@ struct sockets_disconnect {
   std::string nsp;
   selection which;
   bool close = false;
+  time_point issued_at{};
   bool operator==(const sockets_disconnect&) const = default;
 };
 
@@ -91,6 +97,7 @@ struct sockets_disconnect {
 struct sockets_close {
   std::string nsp;
   selection which;
+  time_point issued_at{};
   bool operator==(const sockets_close&) const = default;
 };
 
@@ -235,6 +242,9 @@ enum class layer : std::uint8_t { membership = 1, directory = 2, actors = 3 };
 struct layer_message {
   layer whose = layer::directory;
   bytes payload;
+  time_point issued_at{};
+  /// Since version 6: a message of the program, not the actor layer's own names and views.
+  bool is_for_actor = false;
   bool operator==(const layer_message&) const = default;
 };
 
@@ -332,6 +342,38 @@ struct barrier {
   bool operator==(const barrier&) const = default;
 };
 
+/// The members that a new node must be linked to; see runtime/node/join_rule.hpp.
+struct member_list {
+  bool has_joined = false;  // the sender; if not, it lists nobody
+  std::vector<node_id> members;
+  bool operator==(const member_list&) const = default;
+};
+
+/// The sender has published events before it knew the receiver, the last one at `issued_at`.
+struct earlier_events {
+  time_point issued_at{};
+  bool operator==(const earlier_events&) const = default;
+};
+
+/// The sender has left the receiver out of events to these rooms, while it may not have heard of
+/// the receiver's joins.
+struct rooms_skipped {
+  struct entry {
+    std::uint64_t room = 0;  // its key in the directory; 0 stands for all rooms
+    time_point issued_at{};  // of the last such event
+    bool operator==(const entry&) const = default;
+  };
+  std::vector<entry> rooms;
+  bool operator==(const rooms_skipped&) const = default;
+};
+
+/// A third node has ended while it held messages for the receiver.
+struct source_ended {
+  node_id source;
+  bool is_certain = true;  // false: it has only been down for the whole hold time
+  bool operator==(const source_ended&) const = default;
+};
+
 /// A message of the link itself. All messages before number `position` of this link session have
 /// arrived or are lost. `lost` of them never arrived, and `dropped` did not reach all their lanes.
 /// `free_bytes` of all messages of the session no longer use the window. It always has the newest
@@ -353,6 +395,16 @@ struct heartbeat {
   std::uint64_t position = 0;
   std::uint64_t position_bytes = 0;
   gap_cause cause = gap_cause::reset;  // since version 3
+  // Since version 6.
+  time_point sent_at{};
+  /// How often the sender has reset its requests, streams and services. Of the messages before
+  /// `stale_before`, the receiver passes on only those that are held.
+  std::uint64_t resets = 0;
+  std::uint64_t stale_before = 0;
+  /// The numbers that follow the last discarded message of `retention::held` and
+  /// `retention::actor`.
+  std::uint64_t held_lost_before = 0;
+  std::uint64_t actor_lost_before = 0;
   bool operator==(const heartbeat&) const = default;
 };
 
@@ -369,7 +421,7 @@ using message =
                  server_emit_ack, server_answer, count_sockets, socket_count, request_refusal,
                  forward_request, forward_answer, forward_data, forward_credit, forward_close,
                  layer_message, fetch_rooms, rooms_found, room_watched, gap_marker, forward_frames,
-                 service_list, service_data, barrier_request, barrier, sockets_close, credit,
-                 heartbeat, directory_head>;
+                 service_list, service_data, barrier_request, barrier, sockets_close, member_list,
+                 earlier_events, rooms_skipped, source_ended, credit, heartbeat, directory_head>;
 
 }  // namespace gossamer::cluster

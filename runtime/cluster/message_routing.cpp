@@ -1,10 +1,24 @@
 #include "runtime/cluster/message_routing.hpp"
 
+#include <algorithm>
 #include <string>
 #include <type_traits>
 #include <variant>
 
 namespace gossamer::cluster {
+namespace {
+
+template <class T, class... Kinds>
+constexpr bool is_one_of = (std::is_same_v<T, Kinds> || ...);
+
+/// A node without members in the room may still get a late join for it, so it needs this command.
+bool empties_room(const sockets_leave& m) {
+  constexpr std::size_t comparisons_max = 4096;
+  return m.rooms.size() * m.which.rooms.size() > comparisons_max ||
+         std::ranges::find_first_of(m.rooms, m.which.rooms) != m.rooms.end();
+}
+
+}  // namespace
 
 std::string* scoped_name_of(message& m) {
   return std::visit(
@@ -57,6 +71,8 @@ std::optional<message> denial_of(const message& m) {
 }
 
 const selection* selection_of(const message& m) {
+  const auto* const leave = std::get_if<sockets_leave>(&m);
+  if (leave != nullptr && empties_room(*leave)) return nullptr;
   const auto* const count = std::get_if<count_sockets>(&m);
   if (count != nullptr && count->only_confirms() && count->which.rooms.empty()) {
     return nullptr;
@@ -73,6 +89,35 @@ const selection* selection_of(const message& m) {
         } else {
           return nullptr;
         }
+      },
+      m);
+}
+
+retention retention_of(const message& m) {
+  return std::visit(
+      []<class Kind>(const Kind& it) {
+        if constexpr (is_one_of<Kind, broadcast, server_emit>) {
+          return it.image.is_volatile ? retention::transient : retention::held;
+        } else if constexpr (is_one_of<Kind, layer_message>) {
+          return it.is_for_actor ? retention::actor : retention::transient;
+        } else if constexpr (is_one_of<Kind, gap_marker>) {
+          return it.affects_clients ? retention::held : retention::actor;
+        } else if constexpr (is_one_of<Kind, sockets_join, sockets_leave, sockets_disconnect,
+                                       sockets_close, earlier_events, rooms_skipped,
+                                       source_ended>) {
+          return retention::held;
+        } else {
+          return retention::transient;
+        }
+      },
+      m);
+}
+
+time_point* issue_time_of(message& m) {
+  return std::visit(
+      [](auto& it) -> time_point* {
+        if constexpr (requires { it.issued_at; }) return &it.issued_at;
+        return nullptr;
       },
       m);
 }

@@ -3,6 +3,7 @@
 // Pure.
 #pragma once
 
+#include "runtime/cluster/link_settings.hpp"
 #include "runtime/cluster/message.hpp"
 
 #include <optional>
@@ -24,5 +25,9 @@ namespace gossamer::cluster {
 [[nodiscard]] std::optional<message> denial_of(const message& m);
 /// Which sockets the message is for, or null if it is for the whole node.
 [[nodiscard]] const selection* selection_of(const message& m);
+/// Events that are not volatile, commands and reports of losses are held. Requests are not.
+[[nodiscard]] retention retention_of(const message& m);
+/// The time at which a message was issued. Null if its type has none.
+[[nodiscard]] time_point* issue_time_of(message& m);
 
 }  // namespace gossamer::cluster

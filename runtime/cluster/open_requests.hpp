@@ -108,6 +108,12 @@ class open_requests {
   void for_each(Visit&& visit) {
     for (auto at = open_.begin(); at != open_.end();) visit(std::exchange(at, std::next(at)));
   }
+  /// The same, but only for one request if `only` names it.
+  template <class Visit>
+  void for_each(std::optional<request_id> only, Visit&& visit) {
+    if (!only) return for_each(visit);
+    if (const auto at = find(*only)) visit(*at);
+  }
 
   [[nodiscard]] std::vector<finished_request<Outcome>> take_finished() {
     return std::exchange(finished_, {});

@@ -14,7 +14,8 @@ void outgoing_link::open(std::uint8_t version, std::uint64_t window_bytes) {
   heartbeat_at_ = time_point::min();
 }
 
-error_code outgoing_link::push(bytes record, std::uint64_t head, priority how, time_point now) {
+error_code outgoing_link::push(bytes record, std::uint64_t head, priority how, time_point now,
+                               retention kind) {
   const bool is_behind = resuming_ || flying_bytes() + queued_bytes() > window_bytes();
   if (how == priority::optional && queued_count() != 0 && is_behind) {
     ++counters_.dropped;
@@ -23,6 +24,8 @@ error_code outgoing_link::push(bytes record, std::uint64_t head, priority how, t
   if (kept_.empty() && !gap_is_unconfirmed_) progress_at_ = now;
   end_bytes_ += record.size();
   kept_.push_back({std::move(record), head});
+  if (kind == retention::held) held_end_ = end();
+  if (kind == retention::actor) actor_end_ = end();
   return {};
 }
 
@@ -44,7 +47,13 @@ bytes outgoing_link::record_of(const message& m) const {
 void outgoing_link::add_link_records(batch_parts& parts, time_point now) {
   // While the link resumes, any batch may be the first that the peer gets after a gap.
   if (now >= heartbeat_at_ || resuming_) {
-    parts.push_back(record_of(heartbeat{session_, confirmed_, confirmed_bytes_, discarded_for_}));
+    heartbeat next = losses_;
+    next.session = session_;
+    next.position = confirmed_;
+    next.position_bytes = confirmed_bytes_;
+    next.sent_at = now;
+    parts.push_back(record_of(next));
+    has_lost_held_ = false;  // the peer may know of it from here on
     heartbeat_at_ = now + settings_.heartbeat_interval;
   }
   if (attached_) parts.push_back(record_of(*std::exchange(attached_, std::nullopt)));
@@ -96,6 +105,7 @@ std::uint64_t outgoing_link::granted(const credit& c, time_point now) {
   }
   if (c.position > confirmed_ || c.free_bytes > free_bytes_) progress_at_ = now;
   if (c.position >= confirmed_ && std::exchange(gap_is_unconfirmed_, false)) progress_at_ = now;
+  acknowledged_ = std::max(acknowledged_, c.position);
   for (; confirmed_ < c.position; ++confirmed_) {
     confirmed_bytes_ += kept_.front().record.size();
     kept_.pop_front();
@@ -118,13 +128,22 @@ void outgoing_link::connection_lost() {
   next_bytes_ = confirmed_bytes_;
 }
 
+void outgoing_link::reset() {
+  ++losses_.resets;
+  losses_.stale_before = end();
+  heartbeat_at_ = time_point::min();
+}
+
 std::uint64_t outgoing_link::discard(gap_cause why) {
   const std::uint64_t count = kept_.size();
   counters_.discarded += count;
+  has_lost_held_ |= held_end_ > sent_;
+  if (owed_end() > confirmed_ || version_ < version_holding) losses_.cause = why;
+  losses_.held_lost_before = held_end_;
+  losses_.actor_lost_before = actor_end_;
   confirmed_ = next_ = sent_ = end() + 1;  // one number is never used
   confirmed_bytes_ = next_bytes_ = end_bytes_;
   kept_ = {};
-  discarded_for_ = why;
   gap_is_unconfirmed_ = true;
   heartbeat_at_ = time_point::min();
   return count;
@@ -142,14 +161,13 @@ std::size_t outgoing_link::pressure(time_point now) const {
 
 bool outgoing_link::overflows(time_point now) const {
   if (queue_cost() > settings_.queue_bytes_max + 2 * settings_.headroom_bytes) return true;
-  return queue_cost() > settings_.queue_bytes_max &&
-         now - progress_at_ >= settings_.reconnect_within;
+  return is_full() && now - progress_at_ >= settings_.reconnect_within;
 }
 
 time_point outgoing_link::progress_deadline(time_point now) const {
   if (queued_count() == 0) return time_point::max();
   if (!is_stalled(now)) return progress_at_ + settings_.stalled_after;
-  if (queue_cost() <= settings_.queue_bytes_max) return time_point::max();
+  if (!is_full()) return time_point::max();
   return progress_at_ + settings_.reconnect_within;
 }
 

@@ -18,6 +18,7 @@
 #include "runtime/cluster/link_settings.hpp"
 #include "runtime/cluster/message.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -49,7 +50,8 @@ class outgoing_link {
 
   /// Queues an encoded message, which depends on the change `head` of this node's directory.
   /// Errors: errc::dropped, for an optional message.
-  [[nodiscard]] error_code push(bytes record, std::uint64_t head, priority how, time_point now);
+  [[nodiscard]] error_code push(bytes record, std::uint64_t head, priority how, time_point now,
+                                retention kind = retention::held);
   /// Adds the newest credit for the other direction to the next batch.
   void attach(const credit& c) { attached_ = c; }
   /// The batches to send now, in order.
@@ -65,7 +67,12 @@ class outgoing_link {
   /// Messages that are not confirmed are sent again over the next connection.
   void connection_lost();
   void connection_opened() { heartbeat_at_ = time_point::min(); }
-  /// Gives up all messages, and returns their number. The peer sees a gap even if there are none.
+  /// Of the messages so far, the peer will pass on only the held ones. It learns of the reset
+  /// first.
+  void reset();
+  [[nodiscard]] bool was_reset() const { return losses_.resets != 0; }
+  /// Gives up all messages, and returns their number. The peer learns which kinds it lacks. A peer
+  /// before `version_holding` sees a gap even if there are none.
   std::uint64_t discard(gap_cause why);
 
   /// True if the peer has answered on this connection, and has confirmed one of the messages that
@@ -74,6 +81,7 @@ class outgoing_link {
   [[nodiscard]] bool is_stalled(time_point now) const;
   /// The bytes that should slow the sources: what waits, unless the peer is stalled.
   [[nodiscard]] std::size_t pressure(time_point now) const;
+  [[nodiscard]] bool is_full() const { return queue_cost() > settings_.queue_bytes_max; }
   /// True if the queue must be discarded.
   [[nodiscard]] bool overflows(time_point now) const;
   /// The time at which `is_stalled`, `pressure` or `overflows` may change without an event.
@@ -92,6 +100,13 @@ class outgoing_link {
   [[nodiscard]] std::uint64_t confirmed() const { return confirmed_; }
   [[nodiscard]] std::uint64_t next() const { return next_; }
   [[nodiscard]] std::uint64_t end() const { return confirmed_ + kept_.size(); }
+  /// The number that follows the last message whose loss would be a gap.
+  [[nodiscard]] std::uint64_t owed_end() const { return std::max(held_end_, actor_end_); }
+  /// The peer has all messages before this number, or knows that it lacks them.
+  [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }
+  /// True if the peer will learn of a gap for its clients, whatever else is discarded.
+  [[nodiscard]] bool has_lost_held() const { return has_lost_held_; }
+  [[nodiscard]] bool has_unsent_for_actor() const { return actor_end_ > sent_; }
   [[nodiscard]] std::uint64_t window_bytes() const { return window_bytes_.value_or(0); }
   [[nodiscard]] const outgoing_counters& counters() const { return counters_; }
 
@@ -127,10 +142,16 @@ class outgoing_link {
   std::uint64_t works_from_ = 0;  // see `is_working`
   std::uint64_t end_bytes_ = 0;
   std::uint64_t free_bytes_ = 0;  // no longer use the window
+  std::uint64_t acknowledged_ = 0;
+  std::uint64_t held_end_ = 0;  // follows the last message of `retention::held`
+  std::uint64_t actor_end_ = 0;
 
   bool resuming_ = true;
-  bool gap_is_unconfirmed_ = false;                 // the peer has made no progress since `discard`
-  gap_cause discarded_for_ = gap_cause::partition;  // also if the peer has forgotten this link
+  bool gap_is_unconfirmed_ = false;  // the peer has made no progress since `discard`
+  bool has_lost_held_ = false;
+  // What heartbeats say of resets and losses. The cause also applies if the peer has forgotten this
+  // link.
+  heartbeat losses_{.cause = gap_cause::partition};
   std::optional<credit> attached_;
   time_point heartbeat_at_ = time_point::min();
   time_point progress_at_{};

@@ -53,13 +53,17 @@ bool pending_requests::refuse(request_id id, const node_id& from) {
   return true;
 }
 
-void pending_requests::member_gone(const node_id& who) {
-  open_.for_each([&](open_set::place at) {
+void pending_requests::member_gone(const node_id& who, std::optional<request_id> only) {
+  open_.for_each(only, [&](open_set::place at) {
     const auto found = at->second.members.find(who);
     if (found != at->second.members.end() && found->second.now == state::waiting) {
       settle(at, found->second, state::gone);
     }
   });
+}
+
+void pending_requests::member_silent(const node_id& who) {
+  open_.for_each([&](open_set::place at) { (void)refuse(at->first, who); });
 }
 
 void pending_requests::expire(time_point now) {

@@ -39,6 +39,8 @@ struct roster {
   node_id self;
   bool has_joined = false;    // false while it may not have found the cluster, or lacks its name
   std::vector<peer> peers{};  // by id
+  /// Grows whenever other nodes may have served without this one, or this one without them.
+  std::uint64_t merges = 0;
 
   /// The peer with this id, or null if the roster does not have it.
   [[nodiscard]] const peer* find(const node_id& id) const {

@@ -124,6 +124,24 @@ inline void load(span_reader& in, timeout_field& field) {
   if (in.check(plain <= bounds::timeout_max.count())) field.value = milliseconds(plain);
 }
 
+/// Microseconds of a steady clock in eight bytes.
+struct time_field {
+  time_point& value;
+};
+
+inline void save(span_writer& out, const time_field& field) {
+  using std::chrono::microseconds;
+  out(std::int64_t{std::chrono::floor<microseconds>(field.value.time_since_epoch()).count()});
+}
+
+inline void load(span_reader& in, time_field& field) {
+  std::int64_t plain = 0;
+  in(plain);
+  const std::chrono::microseconds read(plain);
+  if (in.check(-bounds::time_max <= read && read <= bounds::time_max))
+    field.value = time_point(read);
+}
+
 template <std::derived_from<short_id> Id>
 void save(span_writer& out, const Id& id) {
   if (out.check(short_id::looks_like(id.text()))) out.put(id.text().data(), short_id::length);

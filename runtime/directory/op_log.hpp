@@ -5,6 +5,7 @@
 // instead.
 #pragma once
 
+#include "runtime/base/time.hpp"
 #include "runtime/directory/op.hpp"
 
 #include <cstddef>
@@ -24,10 +25,14 @@ class op_log {
   [[nodiscard]] bool reaches_back_to(std::uint64_t seq) const {
     return seq >= forgotten_ && seq <= head();
   }
-  [[nodiscard]] const op& at(std::uint64_t seq) const { return ops_[seq - forgotten_ - 1]; }
+  [[nodiscard]] const op& at(std::uint64_t seq) const { return ops_[seq - forgotten_ - 1].what; }
+  /// When the change was published.
+  [[nodiscard]] time_point time_of(std::uint64_t seq) const {
+    return ops_[seq - forgotten_ - 1].at;
+  }
 
-  void push(const op& o) {
-    ops_.push_back(o);
+  void push(const op& o, time_point now) {
+    ops_.push_back({o, now});
     if (ops_.size() <= window_) return;
     ops_.pop_front();
     ++forgotten_;
@@ -39,9 +44,14 @@ class op_log {
   }
 
  private:
+  struct entry {
+    op what;
+    time_point at;
+  };
+
   std::size_t window_;
   std::uint64_t forgotten_ = 0;
-  std::deque<op> ops_;
+  std::deque<entry> ops_;
 };
 
 }  // namespace gossamer::directory

@@ -67,6 +67,9 @@ struct peer {
   time_point digest_at;
   bool too_large = false;
   bool told_synced = false;
+  /// The peer filters by no older state of this node than this change. Unlike `writes.acked`, this
+  /// outlasts a link.
+  std::uint64_t confirmed = 0;
   read_state reads;
   write_state writes;
 };

@@ -77,11 +77,11 @@ void room_directory::plan_counts(time_point now) {
 /// Writes all changes to the stream, and sends it to all peers.
 void room_directory::publish(time_point now) {
   const std::uint64_t before = log_.head();
-  local_.flush(digests_, [this](const op& o) { log_.push(o); });
+  local_.flush(digests_, [this, now](const op& o) { log_.push(o, now); });
   if (now >= counts_at_) {
     std::vector<op> changes;
     counts_.flush(changes, digests_);
-    for (const op& o : changes) log_.push(o);
+    for (const op& o : changes) log_.push(o, now);
     counts_at_ = never;
   }
   counters_.changes += log_.head() - before;
@@ -227,6 +227,19 @@ bool room_directory::everybody_has(std::uint64_t seq) const {
 bool room_directory::has(const node_id& id, std::uint64_t seq) const {
   const peer* const p = find(id);
   return p == nullptr || !p->up || (p->writes.serving && !p->writes.sync && p->writes.acked >= seq);
+}
+
+std::optional<std::unordered_map<std::uint64_t, time_point>> room_directory::unconfirmed_joins(
+    const node_id& id, time_point until) const {
+  const peer* const p = find(id);
+  if (p == nullptr || !log_.reaches_back_to(p->confirmed)) return std::nullopt;
+  std::unordered_map<std::uint64_t, time_point> joins;
+  for (std::uint64_t seq = p->confirmed + 1; seq <= log_.head(); ++seq) {
+    const time_point at = log_.time_of(seq) - settings_.flush_delay;
+    if (at > until) break;
+    if (log_.at(seq).kind == op_kind::room_on) joins.try_emplace(log_.at(seq).key, at);
+  }
+  return joins;
 }
 
 const peer* room_directory::find(const node_id& id) const {

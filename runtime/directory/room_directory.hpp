@@ -34,6 +34,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <unordered_map>
@@ -108,6 +109,10 @@ class room_directory {
   [[nodiscard]] bool everybody_has(std::uint64_t seq) const;
   /// True if this member has, or if it is not alive.
   [[nodiscard]] bool has(const node_id& id, std::uint64_t seq) const;
+  /// The rooms that this node has joined before `until` without a confirmation of that peer, each
+  /// with the earliest possible time of the join. Empty if the log no longer has all of them.
+  [[nodiscard]] std::optional<std::unordered_map<std::uint64_t, time_point>> unconfirmed_joins(
+      const node_id& id, time_point until) const;
 
   [[nodiscard]] bool has_members(std::uint64_t hash) const { return local_.has_members(hash); }
   [[nodiscard]] bool published(std::uint64_t hash) const { return local_.published(hash); }

@@ -42,6 +42,7 @@ void room_directory::meet(time_point now, const member& about) {
   }
   peer& p = peers_[about.id];
   p.about = about;
+  p.confirmed = log_.head();
   p.digest_at = now + settings_.digest_interval;
   place(now, p);
   if (!p.reads.slot) {
@@ -202,6 +203,7 @@ actions room_directory::renew(time_point now, const node_id& id, std::uint64_t e
   last_update_bytes_ = {};
   for (auto& [other, p] : peers_) {
     p.writes = write_state{};
+    p.confirmed = log_.head();
     if (p.up) ask(p, now);
   }
   return finish(now);

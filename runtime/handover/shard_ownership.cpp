@@ -27,6 +27,11 @@ std::vector<node_id> shard_ownership::other_hosts() const {
 
 void shard_ownership::set_roster(const cluster::roster& now, time_point time) {
   const auto before = other_hosts();
+  for (std::size_t i = 0; i < shard_count && now.merges != roster_.merges; ++i) {
+    shard_state& one = shards_[i];
+    one.is_doubted = one.is_held || one.is_pulled;
+    if (one.is_held) host_.reload(static_cast<shard_index>(i));
+  }
   roster_ = now;
   for (const node_id& id : before) {
     if (!is_host(id)) forget(id);
@@ -169,9 +174,11 @@ void shard_ownership::advance(time_point now) {
       if (pulls >= pulls_max) continue;
       ++pulls;
       one.is_pulled = true;
+      one.is_doubted |= one.is_held || one.holders.size() > 1;
       host_.send(one.holders.front(), shard_pull{static_cast<shard_index>(i)});
     } else if (std::exchange(one.may_serve, false)) {
       if (served.shards.empty()) clock_ = std::max(clock_ + 1, host_.wall_microseconds());
+      if (std::exchange(one.is_doubted, false)) host_.reload(static_cast<shard_index>(i));
       one.is_held = one.is_settled = true;
       one.term = clock_;
       served.shards.push_back({static_cast<shard_index>(i), one.term});
@@ -211,6 +218,7 @@ void shard_ownership::on(const node_id& from, const shard_pull& m, time_point) {
   one.term = 0;
   one.is_stopping = true;
   one.target = from;
+  if (std::exchange(one.is_doubted, false)) host_.reload(m.shard);
   host_.stop_shard(m.shard);
 }
 

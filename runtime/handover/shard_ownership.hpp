@@ -13,6 +13,10 @@
 //
 // A term is higher than all terms that any node of the round has heard of, and than the wall clock.
 //
+// After a merge (`roster::merges`), and when a shard has had two holders, another node may have
+// changed the store. The shard is then *doubted*: its entities load again, at once and in the next
+// term, and none of them moves on with its old state.
+//
 // Pure. The host must not call it from its own functions.
 // Limits: `pulls_max` shards are on their way to this node.
 #pragma once
@@ -46,6 +50,9 @@ class shard_ownership {
     virtual void stop_shard(shard_index shard) = 0;
     /// Adds entities to a shard, before any later call.
     virtual void import(shard_index shard, bytes entities) = 0;
+    /// If the type has a store, makes the shard's entities save what is unsaved and forget their
+    /// states, before any later call or stop.
+    virtual void reload(shard_index shard) = 0;
     [[nodiscard]] virtual std::uint64_t wall_microseconds() = 0;
 
    protected:
@@ -97,6 +104,7 @@ class shard_ownership {
     bool is_pulled = false;
     bool may_serve = false;  // after these pulls
     bool is_stopping = false;
+    bool is_doubted = false;
     std::optional<node_id> target;  // of a shard that stops; empty if it has gone
     [[nodiscard]] bool is_busy() const { return is_claimed || !holders.empty() || is_stopping; }
   };

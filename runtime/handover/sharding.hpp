@@ -35,6 +35,7 @@ class sharding final : private shard_ownership::host, private entity_calls::host
     // See shard_ownership::host and entity_calls::host.
     virtual void stop_shard(shard_index shard) = 0;
     virtual void import(shard_index shard, bytes entities) = 0;
+    virtual void reload(shard_index shard) = 0;
     virtual void finished(std::uint64_t number, call_status status, bytes answer) = 0;
     [[nodiscard]] virtual std::uint64_t wall_microseconds() = 0;
 
@@ -73,6 +74,7 @@ class sharding final : private shard_ownership::host, private entity_calls::host
   void send(const node_id& to, const entity_message& message) override;
   void stop_shard(shard_index shard) override { host_.stop_shard(shard); }
   void import(shard_index shard, bytes entities) override;
+  void reload(shard_index shard) override { host_.reload(shard); }
   void finished(std::uint64_t number, call_status status, bytes answer) override;
   [[nodiscard]] std::uint64_t wall_microseconds() override { return host_.wall_microseconds(); }
 

@@ -56,9 +56,7 @@ struct lane_core {
   bool guarded(F&& f) noexcept;
 
   // -- any thread
-  [[nodiscard]] time_point read_clock() const noexcept {
-    return virtual_time == nullptr ? clock::now() : virtual_time->now();
-  }
+  [[nodiscard]] time_point read_clock() const noexcept { return time_on(virtual_time.get()); }
   void wake() noexcept {
     if (box.interrupt()) poke();
   }

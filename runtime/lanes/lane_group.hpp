@@ -9,6 +9,7 @@
 #include "runtime/base/time.hpp"
 #include "runtime/lanes/lane.hpp"
 #include "runtime/lanes/lane_options.hpp"
+#include "runtime/lanes/manual_clock.hpp"
 #include "runtime/lanes/turn_taking.hpp"
 
 #include <atomic>
@@ -98,6 +99,9 @@ class lane_group {
   /// The service lane: it runs no clients and no handlers.
   [[nodiscard]] lane& service() noexcept { return *lanes_.back(); }
   [[nodiscard]] const lane_options& options() const noexcept { return options_; }
+  /// Reads the clock of the lanes. Unlike `lane::now`, it is not the time at which a turn began.
+  /// Any thread.
+  [[nodiscard]] time_point now() const noexcept { return time_on(options_.time.get()); }
   /// The tag in new ids, which lets other nodes of a cluster find the node that made them. 0
   /// without a cluster. Any thread.
   [[nodiscard]] node_tag tag() const noexcept { return {tag_.load(std::memory_order_relaxed)}; }

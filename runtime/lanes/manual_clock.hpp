@@ -27,6 +27,11 @@ class manual_clock {
   std::atomic<duration::rep> now_;
 };
 
+/// The time of this clock, or of the steady clock if it is null.
+[[nodiscard]] inline time_point time_on(const manual_clock* manual) noexcept {
+  return manual == nullptr ? clock::now() : manual->now();
+}
+
 /// Port: something besides lanes that waits for times. CAF's clock in virtual time is one.
 /// Runs on: the thread that drives the lanes.
 class time_waiter {

@@ -11,6 +11,7 @@ std::string_view text_of(notice_kind kind) {
     case notice_kind::left: return "left";
     case notice_kind::replaced: return "replaced";
     case notice_kind::updated: return "updated";
+    case notice_kind::found_down: return "found_down";
     case notice_kind::joined: return "joined";
     case notice_kind::refuted: return "refuted";
     case notice_kind::tag_changed: return "tag_changed";

@@ -13,13 +13,14 @@ namespace gossamer::membership {
 
 enum class notice_kind : std::uint8_t {
   // About another member.
-  up,         // it is new, or it was dead and is alive again
-  suspected,  // it is still a member: keep sending to it
-  recovered,  // no longer suspected
-  down,       // dead; it may return with the same id
-  left,       // it announced its leave; it will not return with this id
-  replaced,   // a later boot has its address; it will not return
-  updated,    // tag, metadata or drain flag changed
+  up,          // it is new, or it was dead and is alive again
+  suspected,   // it is still a member: keep sending to it
+  recovered,   // no longer suspected
+  down,        // dead; it may return with the same id
+  left,        // it announced its leave; it will not return with this id
+  replaced,    // a later boot has its address; it will not return
+  updated,     // tag, metadata or drain flag changed
+  found_down,  // it was unknown here, and another node has lately declared it dead
   // About this node.
   joined,         // the first exchange with another member succeeded
   refuted,        // it was accused, and refuted

@@ -13,7 +13,8 @@
 
 namespace gossamer::membership {
 
-/// Asks `target` for an ack. Another boot at the same address must not answer.
+/// Asks `target` for an ack. Another boot at the same address must not answer. A ping
+/// whose target is its source asks whichever node has the address to get in touch.
 struct ping {
   std::uint32_t sequence = 0;
   node_id target;

@@ -50,6 +50,7 @@ actions swim::start(time_point now) {
   probe_at_ = now + drawn_phase(p.probe_interval);
   sync_at_ = now + drawn_phase(p.sync_interval);
   heal_at_ = now + drawn_phase(p.heal_interval);
+  if (settings_.hold_time > duration::zero()) absent_at_ = now + absent_interval;
   join_at_ = now;
   run_join(now);
   return finish(now);
@@ -68,6 +69,7 @@ actions swim::tick(time_point now, std::uint64_t wall_microseconds) {
   run_join(now);
   run_sync(now);
   run_heal(now);
+  probe_absent(now);
   return finish(now);
 }
 
@@ -109,7 +111,7 @@ actions swim::finish(time_point now) {
 
 time_point swim::next_wake() const {
   if (!running_) return name_wait_ ? name_wait_->ping_at : never;
-  time_point wake = std::min({probe_at_, sync_at_, heal_at_, join_at_, leave_at_});
+  time_point wake = std::min({probe_at_, sync_at_, heal_at_, absent_at_, join_at_, leave_at_});
   if (!rumours_.empty() && !table_.live().empty()) wake = std::min(wake, gossip_at_);
   if (probe_ && !probe_->acked && !probe_->indirect_sent) {
     wake = std::min(wake, probe_->indirect_at);

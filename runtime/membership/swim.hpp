@@ -59,6 +59,9 @@ struct settings {
   bool link_pings = true;
   /// This node replaces an earlier boot with its name and its IP address, so it keeps the name.
   bool is_replacement = false;
+  /// A member that has died is expected back for this time: it is probed every second, as absent
+  /// seeds are, and nodes that have never met it learn of it. 0 turns all of that off.
+  duration hold_time{};
 };
 
 /// How a packet arrived.
@@ -67,6 +70,8 @@ enum class channel : std::uint8_t { datagram, link };
 class swim {
  public:
   static constexpr std::size_t relays_max = 512;
+  static constexpr duration absent_interval = seconds(1);
+  static constexpr std::size_t absent_probes_max = 16;  // in one interval
   static constexpr std::size_t offers_per_second_max = 64;
   static constexpr std::uint64_t incarnation_jump_max = 1U << 20U;
   static constexpr std::chrono::microseconds clock_difference_max = std::chrono::hours(1);
@@ -109,6 +114,8 @@ class swim {
   /// After `name_taken`: where the node with this name is. This node has left and has no members.
   /// It pings that node, and joins again as a new boot when that has stopped answering.
   [[nodiscard]] std::optional<address> name_holder() const;
+  /// An earlier boot with this node's name, until it is known whether that boot lives.
+  [[nodiscard]] const std::optional<node_id>& twin() const { return twin_; }
 
   [[nodiscard]] const member_record& self() const { return self_; }
   /// `live` returns the other living members, in any order. `find` returns a member in any state.
@@ -237,6 +244,8 @@ class swim {
   void run_sync(time_point now);
   void unsettle(time_point now);
   void run_heal(time_point now);
+  void probe_absent(time_point now);
+  void learn_of_dead(const sync_entry& e, time_point now);
   void run_join(time_point now);
   void run_gossip(time_point now);
   void offer_to(const address& to, std::uint8_t version, time_point now);
@@ -301,6 +310,8 @@ class swim {
   time_point sync_at_ = never;
   time_point unsettled_until_;
   time_point heal_at_ = never;
+  time_point absent_at_ = never;
+  std::size_t absent_probes_ = 0;
   time_point join_at_ = never;
   std::vector<address> refusing_seeds_;  // in this round of joining
   bool follows_refusal_ = false;

@@ -111,6 +111,12 @@ void swim::run_relays(time_point now) {
 
 void swim::on(const ping& m, const arrival& in, time_point now) {
   if (m.source == self_.id || unwell_) return;
+  if (m.target == m.source) {
+    if (leaving_) return;
+    // A stranger must first pass the checks of a sync.
+    if (table_.find(m.source) != nullptr) reply(in, encode(alive{self_}));
+    return answer_stranger(m, in, now);
+  }
   if (m.target != self_.id) {
     ++counters_.wrong_target;
     if (joined_) {

@@ -123,7 +123,7 @@ void swim::begin_leave(time_point now) {
   self_.leaving = true;
   rumours_.replace(self_.id, encode(dead{self_.id, self_.incarnation, self_.id}));
   leave_at_ = now + settings_.timing.leave_linger;
-  probe_at_ = sync_at_ = heal_at_ = join_at_ = never;
+  probe_at_ = sync_at_ = heal_at_ = absent_at_ = join_at_ = never;
   probe_.reset();
 }
 

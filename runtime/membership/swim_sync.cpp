@@ -76,6 +76,34 @@ void swim::run_heal(time_point now) {
   offer_to_random_seed(now);
 }
 
+/// Sends a datagram to the seeds that are no members and to the members that have died lately, so
+/// that a restarted seed or the end of a partition is noticed within a second.
+void swim::probe_absent(time_point now) {
+  if (now < absent_at_) return;
+  absent_at_ = now + absent_interval;
+  if (unwell_) return;
+  std::vector<address> absent = settings_.seeds;
+  for (const node_id& id : table_.gone()) {
+    const member& m = *table_.find(id);
+    const bool is_expected = m.state == status::dead && now - m.since < settings_.hold_time;
+    if (is_expected && std::ranges::count(absent, m.record.at) == 0) absent.push_back(m.record.at);
+  }
+  std::erase_if(absent, [this](const address& at) {
+    const member* const holder = table_.holder(at);
+    return at == self_.at || (holder != nullptr && holder->is_live());
+  });
+  for (std::size_t left = std::min(absent.size(), absent_probes_max); left != 0; --left) {
+    const address& to = absent[absent_probes_++ % absent.size()];
+    const member* const m = table_.holder(to);
+    std::string packet = begin_packet(m == nullptr ? self_.versions.min : version_for(*m));
+    // The accusation comes first, so that the answer has its refutation.
+    if (m != nullptr && m->state == status::dead) {
+      packet += encode(suspect{m->record.id, m->record.incarnation, self_.id});
+    }
+    post(to, packet + encode(ping{0, self_.id, self_.id}));
+  }
+}
+
 void swim::offer_to_random_seed(time_point now) {
   std::vector<address> unknown;
   for (const address& seed : settings_.seeds) {
@@ -194,9 +222,25 @@ void swim::merge(const sync_entry& e, const node_id& source, const arrival& in, 
       hear_alive(r, in, now);
       on(suspect{r.id, r.incarnation, source}, in, now);
       return;
-    case status::dead: on(suspect{r.id, r.incarnation, source}, in, now); return;
+    case status::dead:
+      learn_of_dead(e, now);
+      on(suspect{r.id, r.incarnation, source}, in, now);
+      return;
     case status::left: on(dead{r.id, r.incarnation, r.id}, in, now); return;
   }
+}
+
+/// The offer finds out whether the member can be reached from here, or refuses connections.
+void swim::learn_of_dead(const sync_entry& e, time_point now) {
+  const member_record& r = e.record;
+  const bool is_known =
+      r.at == self_.at || table_.find(r.id) != nullptr || table_.holder(r.at) != nullptr;
+  if (e.age >= settings_.hold_time || is_known || r.id == self_.id || fault_of(r, now)) return;
+  member* const m = table_.insert(r, now);
+  if (m == nullptr) return;
+  table_.set_state(*m, status::dead, now - e.age);
+  tell(notice_kind::found_down, r);
+  offer_to(r.at, version_for(*m), now);
 }
 
 sync_state swim::whole_view(bool answer, time_point now) const {

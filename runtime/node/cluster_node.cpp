@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <chrono>
 #include <fmt/format.h>
+#include <set>
 #include <string_view>
 #include <tuple>
 #include <utility>
@@ -31,6 +32,7 @@ core_settings core_settings_of(const cluster_settings& from, node_network& netwo
   made.rooms = from.rooms;
   made.messages.link = from.link;
   made.messages.versions = from.message_versions;
+  made.join_time = from.join_time;
   network.complete(made);
   return made;
 }
@@ -71,9 +73,9 @@ void cluster_node::leave(std::function<void()> done) {
 // -- the servers ----------------------------------------------------------------------------------
 
 void cluster_node::attach(const std::shared_ptr<node_port>& port) {
+  port->set_alone(core_.is_alone());
   if (std::ranges::find(ports_, port) != ports_.end()) return;
   ports_.push_back(port);
-  port->set_alone(core_.swim().live().empty());
   port->set_tags(tags());
   port->open(*this);
 }
@@ -133,7 +135,7 @@ void cluster_node::catch_up() {
 
 void cluster_node::flush() {
   const time_point now = home_.now();
-  const bool had_joined = core_.has_joined();
+  const std::pair before(core_.has_joined(), core_.is_joining());
   if (tags_changed_) publish_tags();
   {
     const wake_batch together(lanes_);
@@ -145,7 +147,8 @@ void cluster_node::flush() {
   if (tags_changed_) publish_tags();
   signals_->pressure.settle(core_.exchange().pressure(), now);
   signals_->may_miss_messages = core_.may_miss_messages(now);
-  if (core_.has_joined() != had_joined) tell_.changed();
+  for (const auto& port : ports_) port->follow_node();
+  if (std::pair(core_.has_joined(), core_.is_joining()) != before) tell_.changed();
   if (!has_left_) home_.arm(*this, core_.wake());
 }
 
@@ -181,7 +184,8 @@ void cluster_node::on_member(const membership::notice& n) {
     default: break;
   }
   for (const auto& port : ports_) {
-    port->set_alone(core_.swim().live().empty());
+    port->follow_node();
+    core_.gaps().published(port->published_alone_at());
     if (n.kind == notice_kind::up) port->greet(n.about.id);
   }
   tell_.member(n);
@@ -199,7 +203,8 @@ void cluster_node::on_link(const cluster::link_notice& n) {
   count_dropped(n);
   log_link(n);
   if (n.what == link_event::missed) tell_.missed(n.peer);
-  if (n.what == link_event::gap) report_gap(n.peer, n.cause, true);
+  if (n.what == link_event::gap) report_gap(n.peer, n.cause, n.affects_clients);
+  if (n.what == link_event::missing || n.what == link_event::restored) tell_.changed();
 }
 
 void cluster_node::on_lost(const node_id& who) {
@@ -226,6 +231,24 @@ void cluster_node::on_message(cluster::exchange_effects::delivery d) {
 
 // -- the view and the log -------------------------------------------------------------------------
 
+member_view cluster_node::view_of(const membership::member& m) const {
+  member_view seen{m.record, m.state, m.since, m.round_trip};
+  seen.linked = core_.exchange().state_of(m.record.id) == cluster::link_state::working;
+  seen.queued_bytes = core_.exchange().queued_bytes(m.record.id);
+  if (const auto* const out = core_.exchange().outgoing(m.record.id)) {
+    seen.credit_bytes =
+        out->window_bytes() > out->flying_bytes() ? out->window_bytes() - out->flying_bytes() : 0;
+  }
+  if (const auto* const sent = core_.exchange().sent_to(m.record.id)) {
+    seen.dropped = sent->dropped;
+    seen.resent = sent->resent;
+  }
+  if (const auto lost = dropped_.find(m.record.name); lost != dropped_.end()) {
+    seen.dropped += lost->second;
+  }
+  return seen;
+}
+
 cluster_view cluster_node::view() const {
   cluster_view all;
   all.at = home_.now();
@@ -235,26 +258,18 @@ cluster_view cluster_node::view() const {
   all.refutations = core_.refutations();
   all.slowed = signals_->pressure.slowed();
   all.has_joined = core_.has_joined();
+  all.is_joining = core_.is_joining();
+  all.missing = core_.missing();
+  all.members_min = settings_.members_min;
   if (const auto holder = core_.swim().name_holder()) all.name_holder = holder->text();
-  const auto add = [&](const membership::member& m) {
-    member_view seen{m.record, m.state, m.since, m.round_trip};
-    seen.linked = core_.exchange().state_of(m.record.id) == cluster::link_state::working;
-    if (const auto* const out = core_.exchange().outgoing(m.record.id)) {
-      seen.queued_bytes = out->queued_bytes();
-      seen.credit_bytes =
-          out->window_bytes() > out->flying_bytes() ? out->window_bytes() - out->flying_bytes() : 0;
-    }
-    if (const auto* const sent = core_.exchange().sent_to(m.record.id)) {
-      seen.dropped = sent->dropped;
-      seen.resent = sent->resent;
-    }
-    if (const auto lost = dropped_.find(m.record.name); lost != dropped_.end()) {
-      seen.dropped += lost->second;
-    }
-    all.members.push_back(std::move(seen));
-  };
-  for (const auto* m : core_.swim().live()) add(*m);
-  for (const node_id& id : core_.swim().gone()) add(*core_.swim().find(id));
+  std::set<std::string_view> reached{self().name};  // A node and its replacement count once.
+  for (const auto* m : core_.swim().live()) {
+    all.members.push_back(view_of(*m));
+    if (!core_.exchange().is_held(m->record.id)) reached.insert(m->record.name);
+  }
+  all.reached_count = reached.size();
+  for (const node_id& id : core_.swim().gone())
+    all.members.push_back(view_of(*core_.swim().find(id)));
   // Of boots that have ended, only the newest one of its name says something, and only if no other
   // is alive.
   const auto has_ended = [](const member_view& one) {
@@ -302,7 +317,9 @@ void cluster_node::log_member(const membership::notice& n) {
 void cluster_node::log_link(const cluster::link_notice& n) {
   const auto* const m = core_.swim().find(n.peer);
   // Nobody waits for the last messages between nodes that part.
-  if (has_left_ || self().leaving || m == nullptr || m->record.leaving || !m->is_live()) return;
+  if (has_left_ || self().leaving || m == nullptr || m->record.leaving ||
+      m->state == membership::status::left)
+    return;
   const std::string& name = m->record.name;
   const auto& log = home_.log();
   // While a peer is overloaded, losses would be logged several times a second.
@@ -315,8 +332,8 @@ void cluster_node::log_link(const cluster::link_notice& n) {
   } else if (n.what == link_event::restored) {
     log.info("cluster: the link to {} works again", name);
   } else if (n.what == link_event::discarded && is_worth_logging("discarded")) {
-    log.warn("cluster: {} messages for {} were discarded ({}), and it gets a gap", n.count, name,
-             text(n.cause));
+    log.warn("cluster: {} messages for {} were discarded ({}); it gets a gap if it lacks an event",
+             n.count, name, text(n.cause));
   } else if (n.what == link_event::dropped && is_worth_logging("dropped")) {
     log.warn("cluster: {} events did not reach all clients of {}: a handler holds a lane", n.count,
              name);

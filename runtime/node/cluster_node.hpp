@@ -92,6 +92,7 @@ class cluster_node final : private node_core::listener, private flushable, priva
   void on_lost(const node_id& who) override;
   void on_message(cluster::exchange_effects::delivery d) override;
 
+  [[nodiscard]] member_view view_of(const membership::member& m) const;
   void log_member(const membership::notice& n);
   void log_link(const cluster::link_notice& n);
   void count_dropped(const cluster::link_notice& n);

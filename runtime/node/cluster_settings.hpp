@@ -50,6 +50,10 @@ struct cluster_settings {
   bool legacy_links = true;
   /// Of this build, for people.
   std::string version;
+  /// The longest search for the cluster; see join_rule.hpp.
+  duration join_time = seconds(5);
+  /// A node that reaches fewer members, including itself, is unready.
+  std::size_t members_min = 1;
   cluster::link_settings link;
   directory::settings rooms;
 };

@@ -41,6 +41,10 @@ struct cluster_view {
   std::uint64_t slowed = 0;       // see backpressure
   std::string name_holder{};      // the address of the node that has this node's name
   bool has_joined = false;        // see join_rule.hpp
+  bool is_joining = false;
+  std::vector<std::string> missing{};  // see node_core
+  std::size_t reached_count = 1;       // this node, and the members that are not held
+  std::size_t members_min = 1;
   // The node's owner adds these.
   bool is_member = true;     // false once this node has said goodbye, and while it lacks its name
   std::uint64_t number = 0;  // see directory::view_number

@@ -1,25 +1,57 @@
 #include "runtime/node/join_rule.hpp"
 
 #include <algorithm>
-#include <chrono>
+#include <utility>
 
 namespace gossamer::node {
 
-time_point join_rule::joined_at(const membership::swim& members, time_point now) const {
-  if (members.name_holder()) return time_point::max();
-  if (!has_seeds) return started_at;
-  time_point earliest = started_at + search_max;
-  if (now >= earliest) return earliest;  // so that the members need no look from then on
-  for (const auto* m : members.live()) {
-    // An epoch is the wall clock at the member's boot.
-    const auto older_by =
-        started_at_wall_microseconds - std::min(started_at_wall_microseconds, m->record.epoch);
-    const auto head_start =
-        std::min<std::uint64_t>(older_by, seeds_answer_in / std::chrono::microseconds(1));
-    earliest =
-        std::min(earliest, started_at + seeds_answer_in - std::chrono::microseconds(head_start));
+void join_rule::hear(const node_id& from, cluster::member_list list) {
+  if (!has_joined_) lists_[from] = std::move(list);
+}
+
+void join_rule::update(const membership::swim& members, const cluster::exchange& links,
+                       const std::set<node_id>& refusing, time_point now) {
+  const bool has_name = !members.name_holder();
+  if (has_name) {
+    if (has_joined_) return;
+    if (!search_until_) search_until_ = now + search_time_;
+    if (now < *search_until_ && !is_linked_to_all(members, links, refusing)) return;
   }
-  return earliest;
+  has_joined_ = has_name;
+  search_until_.reset();
+  lists_.clear();
+}
+
+bool join_rule::is_linked_to_all(const membership::swim& members, const cluster::exchange& links,
+                                 const std::set<node_id>& refusing) const {
+  const auto is_known = [&members](const node_id& id) {
+    return id == members.self().id || members.find(id) != nullptr;
+  };
+  bool has_joined_member = false;
+  for (const auto* m : members.live()) {
+    const node_id& id = m->record.id;
+    if (refusing.contains(id)) continue;
+    if (id == members.twin() || links.state_of(id) != cluster::link_state::working) return false;
+    if (links.outgoing(id)->version() < cluster::version_holding) {
+      has_joined_member = true;  // An older release sends no list.
+      continue;
+    }
+    const auto list = lists_.find(id);
+    if (list == lists_.end() || !std::ranges::all_of(list->second.members, is_known)) return false;
+    has_joined_member |= list->second.has_joined;
+  }
+  return has_joined_member;
+}
+
+// A member that leaves or is suspect may be gone before the receiver hears of it.
+cluster::member_list join_rule::own_list(const membership::swim& members) const {
+  cluster::member_list list{has_joined_, {}};
+  if (!has_joined_) return list;
+  for (const auto* m : members.live()) {
+    if (m->state == membership::status::alive && !m->record.leaving)
+      list.members.push_back(m->record.id);
+  }
+  return list;
 }
 
 }  // namespace gossamer::node

@@ -1,32 +1,55 @@
-// Decides whether a node has joined its cluster. Until then the node is not ready, owns no keys,
-// and serves no entities.
+// Decides whether a node has joined its cluster. Until then the node is not ready, publishes
+// nothing, owns no keys, and serves no entities.
 //
-// A node without seeds has joined at once. Any other node has joined when it knows a member, and it
-// or that member has run for `seeds_answer_in`: two new nodes may find each other before their
-// seeds answer, and must not take themselves for the whole cluster. A node that finds nobody serves
-// clients alone after `search_max`. A node whose name belongs to another one has not joined.
+// Each node sends a `member_list` to each new peer, so a list also shows that the link works. A
+// node with seeds has joined when each of its members has sent one, one of them has joined, and no
+// list names an unknown node. Of two nodes that join at the same time, a member names the first to
+// the second, so the two are linked before both serve. New nodes that only find each other have not
+// joined, because the cluster may be elsewhere.
+//
+// After `search_time` a node serves with the members that it has. A node without seeds has joined
+// at once. A node whose name belongs to another one has not joined, and begins anew when it is
+// free.
 //
 // Pure.
 #pragma once
 
 #include "runtime/base/time.hpp"
+#include "runtime/cluster/exchange.hpp"
 #include "runtime/membership/swim.hpp"
 
-#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
 
 namespace gossamer::node {
 
-struct join_rule {
-  static constexpr duration search_max = seconds(5);
-  static constexpr duration seeds_answer_in = seconds(2);
+class join_rule {
+ public:
+  join_rule(bool has_seeds, duration search_time, time_point now)
+      : search_time_(search_time), search_until_(has_seeds ? now + search_time : now) {}
 
-  time_point started_at;
-  std::uint64_t started_at_wall_microseconds = 0;
-  bool has_seeds = false;
+  void hear(const node_id& from, cluster::member_list list);
+  /// Members in `refusing` refuse connections, and are not awaited.
+  void update(const membership::swim& members, const cluster::exchange& links,
+              const std::set<node_id>& refusing, time_point now);
 
-  /// The time from which the node counts as joined, unless its members change. May be in the past,
-  /// or `time_point::max()`.
-  [[nodiscard]] time_point joined_at(const membership::swim& members, time_point now) const;
+  [[nodiscard]] bool has_joined() const { return has_joined_; }
+  /// True while the node searches, which ends by `wake`.
+  [[nodiscard]] bool is_joining() const { return search_until_.has_value(); }
+  [[nodiscard]] time_point wake() const { return search_until_.value_or(time_point::max()); }
+  /// The list that this node sends.
+  [[nodiscard]] cluster::member_list own_list(const membership::swim& members) const;
+
+ private:
+  [[nodiscard]] bool is_linked_to_all(const membership::swim& members,
+                                      const cluster::exchange& links,
+                                      const std::set<node_id>& refusing) const;
+
+  const duration search_time_;
+  std::optional<time_point> search_until_;
+  std::map<node_id, cluster::member_list> lists_;  // until the node has joined
+  bool has_joined_ = false;
 };
 
 }  // namespace gossamer::node

@@ -72,6 +72,8 @@ log_line log_line_of(const notice& n) {
     case notice_kind::down:
       return {log_level::warn,
               fmt::format("member {} is down: nobody could reach it, and it did not object", who)};
+    case notice_kind::found_down:
+      return {log_level::info, fmt::format("member {} is down, as another node reports", who)};
     case notice_kind::left: return {log_level::info, fmt::format("member {} has left", who)};
     case notice_kind::replaced:
       return {log_level::info, fmt::format("member {} was restarted", who)};

@@ -18,6 +18,23 @@ using membership::notice_kind;
 namespace {
 
 constexpr duration reconcile_interval = seconds(30);
+/// Checks that look at all peers run at most this often.
+constexpr duration scan_interval = milliseconds(100);
+
+membership::settings membership_settings(const core_settings& of) {
+  auto made = of.membership;
+  made.hold_time = of.messages.link.hold_time;
+  return made;
+}
+
+/// What the directory knows of a member must outlast the member's hold.
+directory::settings directory_settings(const core_settings& of) {
+  auto made = of.rooms;
+  const duration hold = of.messages.link.hold_time + 2 * of.messages.link.reconnect_within;
+  made.dead_hold = std::max(made.dead_hold, hold);
+  made.expected_for = std::max(made.expected_for, hold);
+  return made;
+}
 
 std::optional<member_change> change_of(notice_kind kind) {
   switch (kind) {
@@ -45,14 +62,15 @@ node_core::node_core(transport& network, listener& owner, const core_settings& s
     : transport_(network),
       listener_(owner),
       filters_by_room_(settings.filters_by_room),
-      join_rule_{now, settings.membership.wall_microseconds,
-                 settings.expects_seeds || !settings.membership.seeds.empty()},
+      join_rule_(settings.expects_seeds || !settings.membership.seeds.empty(), settings.join_time,
+                 now),
       version_(settings.membership.metadata),
       doubt_lasts_(settings.messages.link.unreachable_after),
       gossip_takes_(3 * settings.membership.timing.gossip_interval),
-      apart_from_(now + join_rule::search_max),
-      swim_(settings.membership, random, now),
-      directory_(settings.rooms, directory_member(swim_.self()), random, now),
+      silent_after_(settings.messages.link.heartbeat_interval * 3 / 2),
+      apart_from_(now + settings.join_time),
+      swim_(membership_settings(settings), random, now),
+      directory_(directory_settings(settings), directory_member(swim_.self()), random, now),
       exchange_(settings.messages) {}
 
 // -- membership -----------------------------------------------------------------------------------
@@ -75,30 +93,42 @@ void node_core::drain(time_point now) {
   execute(now, swim_.drain(now));
 }
 
-std::vector<node_id> node_core::unconfirming() {
-  if (!last_sent_) {
-    auto& ends = last_sent_.emplace();
-    for (const auto* m : swim_.live()) ends[m->record.id] = exchange_.outgoing(m->record.id)->end();
-  }
-  std::vector<node_id> ids;
-  for (const auto& [id, end] : *last_sent_) {
-    const auto* const out = exchange_.outgoing(id);
-    if (out != nullptr && out->confirmed() < end && !refusing_.contains(id)) ids.push_back(id);
-  }
-  return ids;
+bool node_core::has_flushed() {
+  if (!services_.is_idle()) return false;
+  if (!last_sent_) last_sent_ = link_ends();
+  return std::ranges::all_of(*last_sent_, [this](const auto& one) {
+    const auto* const out = exchange_.outgoing(one.first);
+    return out == nullptr || out->confirmed() >= one.second.all || refusing_.contains(one.first) ||
+           unlinked_.contains(one.first);
+  });
 }
 
-bool node_core::has_flushed() {
-  return services_.is_idle() && std::ranges::all_of(unconfirming(), [this](const auto& id) {
-           return unlinked_.contains(id);
-         });
+std::map<node_id, node_core::link_end> node_core::link_ends() const {
+  std::map<node_id, link_end> ends;
+  for (const node_id& id : others()) {
+    const auto* const out = exchange_.outgoing(id);
+    ends[id] = {out->end(), out->owed_end()};
+  }
+  return ends;
 }
 
 void node_core::leave(time_point now) {
-  unsent_ = unconfirming();
-  if (unsent_.empty()) return execute(now, swim_.leave(now));
-  publish_metadata(now);
-  leave_at_ = std::min(leave_at_, now + gossip_takes_);
+  unsent_check_at_ = time_point::max();
+  auto unsent = exchange_.unreached(unsent_named_max / 2);
+  for (const auto& [id, end] : last_sent_.value_or(link_ends())) {
+    const auto* const out = exchange_.outgoing(id);
+    if (out != nullptr && out->acknowledged() < end.owed && std::ranges::count(unsent, id) == 0)
+      unsent.push_back(id);
+  }
+  if (std::exchange(unsent_, unsent) != unsent) publish_metadata(now);
+  leave_at_ = std::min(leave_at_, metadata_known_at_);
+  say_goodbye_if_due(now);
+}
+
+void node_core::say_goodbye_if_due(time_point now) {
+  if (now < leave_at_) return;
+  leave_at_ = time_point::max();
+  execute(now, swim_.leave(now));
 }
 
 void node_core::receive_packet(time_point now, const address& from, std::string_view packet,
@@ -119,26 +149,24 @@ void node_core::execute(time_point now, const membership::actions& todo) {
 
 void node_core::on_member(time_point now, const membership::notice& n) {
   const member_record& r = n.about;
-  if (n.kind == notice_kind::up) exchange_.member_up({r.id, r.name}, now, now >= apart_from_);
+  const bool is_met = n.kind == notice_kind::up || n.kind == notice_kind::found_down;
+  if (is_met) exchange_.member_up({r.id, r.name}, now, now >= apart_from_);
   if (const auto change = change_of(n.kind)) {
     execute(now, directory_.member_changed(now, *change, directory_member(r)));
   }
   switch (n.kind) {
-    case notice_kind::down:
+    case notice_kind::up: refusing_.erase(r.id); [[fallthrough]];
+    case notice_kind::suspected:
+    case notice_kind::recovered: update_ended(r.id); break;
+    case notice_kind::found_down:
+    case notice_kind::down: on_down(now, r.id); break;
     case notice_kind::left:
-    case notice_kind::replaced:
-      exchange_.member_gone(r.id, n.kind != notice_kind::down);
-      unlinked_changed_ |= unlinked_.erase(r.id) != 0;
-      doubted_.erase(r.id);
-      if (n.kind == notice_kind::down) doubt(now, r.id);
-      refusing_.erase(r.id);
-      if (n.kind == notice_kind::left && has_unsent_for(r.metadata, self().id)) {
-        listener_.on_link({r.id, link_event::gap, 0, gap_cause::unreachable});
-      }
-      break;
+    case notice_kind::replaced: on_gone(now, n); break;
+    case notice_kind::paused: services_.merged(); break;
     case notice_kind::renewed:
       own_updates_ = 0;
       exchange_.renewed(now);
+      services_.merged();
       execute(now, directory_.renew(now, r.id, r.epoch));
       [[fallthrough]];
     case notice_kind::tag_changed: directory_.add_tag(r.tag); break;
@@ -146,8 +174,60 @@ void node_core::on_member(time_point now, const membership::notice& n) {
   }
   services_.members_changed();
   listener_.on_member(n);
+  // The listener may just have reported what was published while this node was alone.
+  if (is_met) gaps_.met(now, r.id);
+  if (n.kind == notice_kind::up) send_member_list(now, {&r.id, 1});
   if (n.kind == notice_kind::down || n.kind == notice_kind::left || n.kind == notice_kind::replaced)
     lose(r.id);
+}
+
+void node_core::on_down(time_point now, const node_id& who) {
+  const auto* const m = swim_.find(who);
+  const time_point since = m == nullptr ? now : m->since;
+  gaps_.report_skipped(now, who);
+  update_ended(who);
+  exchange_.member_down(who, since);
+  metadata_changed_ |= unlinked_.erase(who) != 0;
+  taken_over_.insert(who);
+  doubt(since, who);
+}
+
+void node_core::on_gone(time_point now, const membership::notice& n) {
+  const node_id& who = n.about.id;
+  const bool was_down = exchange_.incoming(who) != nullptr && !exchange_.is_up(who);
+  if (n.kind == notice_kind::replaced && (was_down || exchange_.is_held(who)))
+    gaps_.ended_silently(n.about);
+  // It may have served behind a partition until its end.
+  if (taken_over_.erase(who) != 0 || was_down) services_.merged();
+  exchange_.member_gone(who);
+  metadata_changed_ |= unlinked_.erase(who) != 0;
+  doubted_.erase(who);
+  refusing_.erase(who);
+  // A node without its name forgets the others, which have not ended.
+  if (!swim_.name_holder()) gaps_.abandoned_by(now, n.about);
+}
+
+void node_core::update_ended(const node_id& who) {
+  const auto* const m = swim_.find(who);
+  if (m == nullptr) return;
+  exchange_.set_ended(who, has_ended(*m));
+  services_.members_changed();
+  if (has_ended(*m)) {
+    taken_over_.insert(who);
+  } else if (m->is_live() && taken_over_.erase(who) != 0) {
+    services_.merged();
+  }
+}
+
+std::vector<std::string> node_core::missing() const {
+  std::vector<std::string> names;
+  for (const auto* const ids : {&unlinked_, &exchange_.absent()}) {
+    for (const node_id& id : *ids) {
+      const auto* const m = swim_.find(id);
+      if (m != nullptr && exchange_.is_held(id) && !has_ended(*m)) names.push_back(m->record.name);
+    }
+  }
+  return names;
 }
 
 void node_core::lose(const node_id& who) {
@@ -161,10 +241,14 @@ std::string node_core::name_of(const node_id& who) const {
 }
 
 void node_core::check_joined(time_point now) {
-  const time_point at = join_rule_.joined_at(swim_, now);
-  has_joined_ = now >= at;
-  join_wake_ = has_joined_ ? time_point::max() : at;
-  services_.set_joined(has_joined_);
+  const bool had_joined = has_joined();
+  join_rule_.update(swim_, exchange_, refusing_, now);
+  services_.set_joined(has_joined());
+  if (has_joined() && !had_joined) send_member_list(now, others());
+}
+
+void node_core::send_member_list(time_point now, std::span<const node_id> to) {
+  (void)exchange_.send(to, join_rule_.own_list(swim_), cluster::priority::control, now);
 }
 
 // -- links ----------------------------------------------------------------------------------------
@@ -175,7 +259,7 @@ void node_core::receive_batch(time_point now, const node_id& from, const node_id
   const error_code failed = exchange_.receive(from, batch, now);
   if (failed == cluster::errc::unknown_peer) return;
   doubted_.erase(from);
-  refusing_.erase(from);
+  if (refusing_.erase(from) != 0) update_ended(from);
   const auto* const m = failed ? swim_.find(from) : nullptr;
   if (m != nullptr) transport_.close_link(m->record, failed);
 }
@@ -198,6 +282,7 @@ void node_core::link_broken(time_point now, const address& at) {
   const node_id id = m->record.id;
   execute(now, swim_.link_broken(now, id));
   exchange_.connection_lost(id, now);
+  gaps_.report_skipped(now, id);
   execute(now, directory_.link_lost(now, id));
 }
 
@@ -206,8 +291,9 @@ void node_core::link_refused(time_point now, const address& at) {
   const auto* const m = swim_.holder(at);
   if (m == nullptr) return;
   doubted_.erase(m->record.id);
-  if (m->is_live()) refusing_.insert(m->record.id);
-  services_.members_changed();
+  if (!m->is_live() && !exchange_.is_held(m->record.id)) return;
+  refusing_.insert(m->record.id);
+  update_ended(m->record.id);
 }
 
 void node_core::doubt(time_point now, const node_id& who) {
@@ -216,8 +302,7 @@ void node_core::doubt(time_point now, const node_id& who) {
 }
 
 bool node_core::may_miss_messages(time_point now) const {
-  return exchange_.has_open_gap() ||
-         std::ranges::any_of(doubted_, [now](const auto& one) { return now < one.second; });
+  return std::ranges::any_of(doubted_, [now](const auto& one) { return now < one.second; });
 }
 
 void node_core::on_link(time_point now, const cluster::link_notice& n) {
@@ -229,22 +314,51 @@ void node_core::on_link(time_point now, const cluster::link_notice& n) {
       doubt(now, n.peer);
       transport_.close_link(m->record, {});
       break;
-    case link_event::missing: unlinked_changed_ |= lives && unlinked_.insert(n.peer).second; break;
-    case link_event::restored: unlinked_changed_ |= unlinked_.erase(n.peer) != 0; break;
-    case link_event::discarded: execute(now, directory_.link_lost(now, n.peer)); break;
-    case link_event::missed: execute(now, directory_.frames_lost(now, n.peer)); break;
+    case link_event::missing: metadata_changed_ |= lives && unlinked_.insert(n.peer).second; break;
+    case link_event::restored: metadata_changed_ |= unlinked_.erase(n.peer) != 0; break;
+    case link_event::hold_ended:
+      if (m != nullptr) gaps_.abandoned_by(now, m->record);
+      if (lives) break;
+      taken_over_.erase(n.peer);
+      refusing_.erase(n.peer);
+      services_.merged();  // It may have served behind a partition, and ended there.
+      break;
+    case link_event::reset:
+    case link_event::discarded:
+    case link_event::missed:
+      if (exchange_.is_up(n.peer)) restart_protocols(now, n);
+      break;
     case link_event::dropped:
     case link_event::gap: break;
   }
-  const bool is_lost = n.what == link_event::missed || n.what == link_event::discarded;
-  if (is_lost && exchange_.is_up(n.peer)) lose(n.peer);
   listener_.on_link(n);
+}
+
+/// Messages to or from a member are lost, so everything that runs over its link begins anew.
+void node_core::restart_protocols(time_point now, const cluster::link_notice& n) {
+  gaps_.report_skipped(now, n.peer);
+  if (n.what == link_event::missed) {
+    execute(now, directory_.frames_lost(now, n.peer));
+    services_.merged();  // The member may have taken this node for down.
+  } else {
+    execute(now, directory_.link_lost(now, n.peer));
+    send_member_list(now, {&n.peer, 1});
+  }
+  lose(n.peer);
+}
+
+void node_core::update_unsent(time_point now) {
+  if (now < unsent_check_at_) return;
+  unsent_check_at_ = now + scan_interval;
+  const auto unsent = exchange_.unreached(unsent_named_max / 2);
+  metadata_changed_ |= std::exchange(unsent_, unsent) != unsent;
 }
 
 void node_core::publish_metadata(time_point now) {
   const std::uint64_t before = self().incarnation;
   const auto todo = swim_.set_metadata(now, metadata_of(version_, unlinked_.size(), unsent_));
   own_updates_ += self().incarnation - before;
+  metadata_known_at_ = now + gossip_takes_;
   execute(now, todo);
 }
 
@@ -291,14 +405,17 @@ void node_core::when_published(time_point now, cluster::requester<std::vector<st
 void node_core::finish_publications(time_point now) {
   while (!publications_.empty()) {
     const auto& first = publications_.front();
-    if (!directory_.everybody_has(first.head) && now < first.until) return;
-    std::vector<std::string> missing;
+    const auto is_awaited = [&](const membership::member* m) {
+      return !directory_.has(m->record.id, first.head) && !exchange_.is_held(m->record.id);
+    };
+    if (now < first.until && std::ranges::any_of(swim_.live(), is_awaited)) return;
+    auto names = missing();
     for (const auto* m : swim_.live()) {
-      if (!directory_.has(m->record.id, first.head)) missing.push_back(m->record.name);
+      if (is_awaited(m)) names.push_back(m->record.name);
     }
     const auto done = std::move(publications_.front().by.done);
     publications_.pop_front();
-    done(std::move(missing));
+    done(std::move(names));
   }
 }
 
@@ -313,7 +430,7 @@ std::vector<node_id> node_core::others() const {
 std::vector<node_id> node_core::interested(time_point now,
                                            std::span<const directory::room_key> rooms) {
   flush_interest(now);
-  if (!filters_by_room_) return others();
+  if (!filters_by_room_ || rooms.empty()) return others();
   std::vector<node_id> ids;
   directory_.targets(rooms, ids);
   return ids;
@@ -332,6 +449,27 @@ error_code node_core::send(time_point now, std::span<const node_id> to, const cl
   return unsent;
 }
 
+result<std::vector<node_id>> node_core::publish(time_point now,
+                                                std::span<const directory::room_key> rooms,
+                                                const cluster::message& m, cluster::priority how) {
+  std::vector<node_id> to = interested(now, rooms);
+  if (how != cluster::priority::optional && retention_of(m) == cluster::retention::held) {
+    if (now >= silent_check_at_) {
+      silent_check_at_ = now + scan_interval;
+      silent_ = exchange_.silent_since(now - silent_after_);
+    }
+    for (const node_id& id : silent_) {
+      if (exchange_.is_up(id) && std::ranges::count(to, id) == 0) to.push_back(id);
+    }
+    const bool is_filtered = to.size() < swim_.live().size();
+    to.insert(to.end(), exchange_.absent().begin(), exchange_.absent().end());
+    gaps_.published(now);
+    if (is_filtered) gaps_.filtered(now, rooms, to);
+  }
+  if (const error_code unsent = send(now, to, m, how)) return unsent;
+  return to;
+}
+
 void node_core::decline(time_point now, const cluster::receipt& of, const cluster::message& what) {
   if (const auto no = denial_of(what)) send(now, {&of.from, 1}, *no, cluster::priority::control);
   exchange_.consumed(of.from, of.place, now);
@@ -348,7 +486,7 @@ void node_core::execute(time_point now, const directory::actions& todo) {
   directory_wake_ = todo.wake;
   exchange_.set_directory_head(directory_.head());
   for (const directory::send& s : todo.sends) {
-    const cluster::layer_message frame{cluster::layer::directory, s.frame};
+    const cluster::layer_message frame{cluster::layer::directory, s.frame, now};
     // It fails only for a node that is no member, or that can read nothing of this one.
     (void)exchange_.send(s.to, frame, cluster::priority::control, now);
   }
@@ -357,10 +495,7 @@ void node_core::execute(time_point now, const directory::actions& todo) {
 
 void node_core::tick(time_point now, std::uint64_t wall_microseconds, bool datagrams_read) {
   if (now >= swim_wake_ && datagrams_read) execute(now, swim_.tick(now, wall_microseconds));
-  if (now >= leave_at_) {
-    leave_at_ = time_point::max();
-    execute(now, swim_.leave(now));
-  }
+  say_goodbye_if_due(now);
   if (now >= directory_wake_) execute(now, directory_.tick(now));
   if (now >= reconcile_at_) {
     reconcile_at_ = now + reconcile_interval;
@@ -372,9 +507,10 @@ void node_core::tick(time_point now, std::uint64_t wall_microseconds, bool datag
 
 // What arrives may make the services send, and what the links confirm lets them send more.
 void node_core::settle(time_point now) {
-  check_joined(now);
+  update_unsent(now);
   do {
     settle_exchange(now);
+    check_joined(now);
     services_.settle(now);
   } while (exchange_.wake() <= now);
   finish_publications(now);
@@ -391,24 +527,36 @@ void node_core::settle_exchange(time_point now) {
       if (const auto* m = swim_.find(b.to)) transport_.transmit(m->record, b.parts);
     }
   }
-  if (std::exchange(unlinked_changed_, false)) publish_metadata(now);
+  report_gaps();
+  if (std::exchange(metadata_changed_, false)) publish_metadata(now);
+}
+
+void node_core::report_gaps() {
+  for (const cluster::link_notice& n : gaps_.take()) listener_.on_link(n);
 }
 
 void node_core::deliver(time_point now, cluster::exchange_effects::delivery d) {
   const auto* const frame = std::get_if<cluster::layer_message>(&d.what);
   if (frame != nullptr && frame->whose == cluster::layer::directory) {
+    gaps_.heard_interest(now, d.from, frame->issued_at);
     execute(now, directory_.receive(now, d.from, frame->payload.view()));
     return exchange_.consumed(d.from, d.place, now);
   }
   if (d.head != 0) execute(now, directory_.depends(now, d.from, d.head));
-  if (services_.receive(d.from, d.what, now)) return exchange_.consumed(d.from, d.place, now);
-  listener_.on_message(std::move(d));
+  if (auto* const list = std::get_if<cluster::member_list>(&d.what)) {
+    join_rule_.hear(d.from, std::move(*list));
+    gaps_.linked(d.from);
+  } else if (!gaps_.receive(now, d.from, d.what) && !services_.receive(d.from, d.what, now)) {
+    report_gaps();  // A gap comes before the events that follow it.
+    return listener_.on_message(std::move(d));
+  }
+  exchange_.consumed(d.from, d.place, now);
 }
 
 time_point node_core::wake() const {
   const auto published = publications_.empty() ? time_point::max() : publications_.front().until;
   return std::min({swim_wake_, directory_wake_, exchange_.wake(), leave_at_, reconcile_at_,
-                   join_wake_, published});
+                   join_rule_.wake(), published});
 }
 
 }  // namespace gossamer::node

@@ -19,6 +19,7 @@
 #include "runtime/cluster/exchange.hpp"
 #include "runtime/directory/room_directory.hpp"
 #include "runtime/membership/swim.hpp"
+#include "runtime/node/gap_detector.hpp"
 #include "runtime/node/join_rule.hpp"
 #include "runtime/node/service_hub.hpp"
 
@@ -42,6 +43,8 @@ struct core_settings {
   bool expects_seeds = false;
   /// If false, every member gets every broadcast, whatever rooms it has published.
   bool filters_by_room = true;
+  /// The longest search for the cluster; see join_rule.hpp.
+  duration join_time = seconds(5);
 };
 
 class node_core {
@@ -123,12 +126,13 @@ class node_core {
   /// Sends all changes ahead of the next message.
   void flush_interest(time_point now);
   /// Calls the requester when all living members have confirmed this node's rooms, or after a
-  /// second, with the names of those that have not.
+  /// second, with the names of those that have not. Held members are named without a wait.
   void when_published(time_point now, cluster::requester<std::vector<std::string>> by);
 
   // Messages to members.
   [[nodiscard]] std::vector<node_id> others() const;
-  /// The members that may have any of these rooms. Publishes this node's own rooms first.
+  /// The members that may have any of these rooms, or all if there are no rooms. Publishes this
+  /// node's own rooms first.
   [[nodiscard]] std::vector<node_id> interested(time_point now,
                                                 std::span<const directory::room_key> rooms);
   /// Sends after everything that was sent to these members before.
@@ -136,6 +140,11 @@ class node_core {
   /// belongs to a request.
   error_code send(time_point now, std::span<const node_id> to, const cluster::message& m,
                   cluster::priority how);
+  /// Sends an event or a command to the `interested` members. A held message also goes to the
+  /// members that are silent or down. Do not call it while the node `is_joining`. Returns the
+  /// receivers. Errors: those of `send`.
+  result<std::vector<node_id>> publish(time_point now, std::span<const directory::room_key> rooms,
+                                       const cluster::message& m, cluster::priority how);
   /// Consumes a message for which this node has no server. A request is refused.
   void decline(time_point now, const cluster::receipt& of, const cluster::message& what);
   /// Destroys the requesters of this owner, without calling them.
@@ -154,6 +163,7 @@ class node_core {
   [[nodiscard]] const directory::room_directory& directory() const { return directory_; }
   [[nodiscard]] cluster::exchange& exchange() { return exchange_; }
   [[nodiscard]] const cluster::exchange& exchange() const { return exchange_; }
+  [[nodiscard]] gap_detector& gaps() { return gaps_; }
   [[nodiscard]] service_hub& services() { return services_; }
   [[nodiscard]] const service_hub& services() const { return services_; }
   [[nodiscard]] const membership::swim& swim() const { return swim_; }
@@ -166,23 +176,46 @@ class node_core {
 
   /// The verdict of join_rule.hpp at the last `settle`. Readiness, key owners and services follow
   /// it.
-  [[nodiscard]] bool has_joined() const { return has_joined_; }
+  [[nodiscard]] bool has_joined() const { return join_rule_.has_joined(); }
+  [[nodiscard]] bool is_joining() const { return join_rule_.is_joining(); }
+  /// True if there is no node to which a message could go, now or later.
+  [[nodiscard]] bool is_alone() const {
+    return swim_.live().empty() && exchange_.absent().empty() && !is_joining();
+  }
+  /// The names of the held members whose process may be alive.
+  [[nodiscard]] std::vector<std::string> missing() const;
+  /// The held members that the services do without, because they are down or seem to have ended.
+  [[nodiscard]] const std::set<node_id>& taken_over() const { return taken_over_; }
   /// The unreachable member because of which this node must be unready, or null. See
   /// partial_partition.hpp.
   [[nodiscard]] const membership::member* yields() const;
-  /// True while a gap is open, or a node is silent that may be alive behind a partition. Such a
+  /// True while a node is silent that may be alive behind a partition. Such a
   /// node counts as dead after `link_settings::unreachable_after`.
   [[nodiscard]] bool may_miss_messages(time_point now) const;
   /// True for a member that answers no probes, and whose machine refuses connections.
   [[nodiscard]] bool has_ended(const membership::member& m) const {
-    return m.state == membership::status::suspect && refusing_.contains(m.record.id);
+    return m.state != membership::status::alive && refusing_.contains(m.record.id);
   }
   /// Grows when others may have taken this node for dead.
   [[nodiscard]] std::uint64_t refutations() const { return self().incarnation - own_updates_; }
 
  private:
+  struct link_end {
+    std::uint64_t all = 0;
+    std::uint64_t owed = 0;  // see `outgoing_link::owed_end`
+  };
+
+  [[nodiscard]] std::map<node_id, link_end> link_ends() const;
+  void say_goodbye_if_due(time_point now);
+  void restart_protocols(time_point now, const cluster::link_notice& n);
+  void report_gaps();
   void execute(time_point now, const membership::actions& todo);
   void on_member(time_point now, const membership::notice& n);
+  void on_down(time_point now, const node_id& who);
+  void on_gone(time_point now, const membership::notice& n);
+  void update_ended(const node_id& who);
+  void send_member_list(time_point now, std::span<const node_id> to);
+  void update_unsent(time_point now);
   void on_link(time_point now, const cluster::link_notice& n);
   void deliver(time_point now, cluster::exchange_effects::delivery d);
   void doubt(time_point now, const node_id& who);
@@ -191,20 +224,21 @@ class node_core {
   void check_joined(time_point now);
   void finish_publications(time_point now);
   void publish_metadata(time_point now);
-  [[nodiscard]] std::vector<node_id> unconfirming();
 
   transport& transport_;
   listener& listener_;
   const bool filters_by_room_;
-  const join_rule join_rule_;
+  join_rule join_rule_;
   const std::string version_;
   const duration doubt_lasts_;
   const duration gossip_takes_;
+  const duration silent_after_;
   const time_point apart_from_;
   membership::swim swim_;
   directory::room_directory directory_;
   cluster::exchange exchange_;
   service_hub services_{*this};
+  gap_detector gaps_{*this};
 
   struct publication {
     std::uint64_t head = 0;  // of the directory
@@ -215,15 +249,18 @@ class node_core {
   time_point publishing_since_ = time_point::min();
   int publications_since_ = 0;
   bool interest_changed_ = false;  // since it was last published
-  bool has_joined_ = false;
-  time_point join_wake_ = time_point::max();
+  std::vector<node_id> silent_;    // members that get every held message
+  time_point silent_check_at_ = time_point::min();
 
-  std::set<node_id> unlinked_;                                 // members whose link is missing
-  std::set<node_id> refusing_;                                 // members whose process has ended
-  std::map<node_id, time_point> doubted_;                      // silent nodes, until when
-  std::optional<std::map<node_id, std::uint64_t>> last_sent_;  // the ends of the links
-  std::vector<node_id> unsent_;
-  bool unlinked_changed_ = false;
+  std::set<node_id> unlinked_;             // members whose link is missing
+  std::set<node_id> refusing_;             // members whose process has ended
+  std::map<node_id, time_point> doubted_;  // silent nodes, until when
+  std::set<node_id> taken_over_;
+  std::optional<std::map<node_id, link_end>> last_sent_;  // of a node that will leave
+  std::vector<node_id> unsent_;                           // see node_metadata.hpp
+  time_point unsent_check_at_ = time_point::min();
+  time_point metadata_known_at_ = time_point::min();  // when gossip has spread its last change
+  bool metadata_changed_ = false;
   std::uint64_t own_updates_ = 0;  // incarnations that only brought new metadata
   time_point swim_wake_ = time_point::max();
   time_point directory_wake_ = time_point::max();

@@ -10,7 +10,6 @@ constexpr std::string_view unlinked_key = " unlinked=";
 constexpr std::string_view unsent_key = " unsent=";
 constexpr std::string_view replacement_key = " replacement";
 constexpr std::string_view all_members = "*";
-constexpr std::size_t unsent_named_max = 32;
 
 std::string short_id(const node_id& id) {
   return fmt::format("{:08x}", id.low & 0xffffffffU);

@@ -13,8 +13,10 @@
 
 namespace gossamer::node {
 
-/// `unlinked`: the number of members without a link. `unsent`: the members that have not confirmed
-/// the last messages of a node that leaves; more than 32 are written as all members.
+inline constexpr std::size_t unsent_named_max = 32;
+
+/// `unlinked`: the number of members without a link. `unsent`: the members that have a gap if this
+/// node ends now; more than `unsent_named_max` are written as all members.
 [[nodiscard]] std::string metadata_of(std::string_view version, std::size_t unlinked,
                                       std::span<const node_id> unsent = {});
 /// The `version` of a node that starts beside its predecessor.

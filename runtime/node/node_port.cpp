@@ -65,6 +65,7 @@ node_port::node_port(lane_group& lanes, std::string scope, std::string_view labe
     : service_(lanes.service().shared_from_this()),
       first_(lanes.at(std::size_t{0}).shared_from_this()),
       scope_(std::move(scope)),
+      virtual_time_(lanes.options().time),
       keys_(links::room_secret(label)),
       signals_(std::move(signals)),
       reports_(lanes.size()) {}
@@ -120,6 +121,15 @@ cluster::adapter::count node_port::watch(std::string_view nsp, std::string_view 
 
 void node_port::when_published(published_handler done) {
   push(publication{on_first_lane(std::move(done))});
+}
+
+// The node reads the time after it has cleared `alone_`. So it sees this time, or the second check
+// sees the new member. The time is rounded up, so that lanes seldom write it.
+bool node_port::publishes_alone() noexcept {
+  if (!alone_) return false;
+  const time_point now = time_on(virtual_time_.get());
+  if (published_alone_at_.load() < now) published_alone_at_ = std::chrono::ceil<milliseconds>(now);
+  return alone_;
 }
 
 error_code node_port::send(message what, priority how) {
@@ -219,6 +229,7 @@ bool node_port::serves(std::string_view scoped_nsp) const {
 
 void node_port::open(cluster_node& node) {
   node_ = &node;
+  published_alone_at_ = time_point::min();  // The server was in no cluster yet.
   run();
 }
 
@@ -228,6 +239,7 @@ void node_port::close() {
   while (node_ != nullptr && (next_ < commands_.size() || take_commands())) {
     execute_until(commands_.size());
   }
+  execute_deferred();
   queue_.take(commands_);
   commands_.clear();
   next_ = 0;
@@ -239,7 +251,14 @@ void node_port::close() {
 }
 
 bool node_port::is_idle() const {
-  return queue_.is_idle() && !has_backlog_;
+  return queue_.is_idle() && !has_backlog_ && !awaits_join();
+}
+
+void node_port::follow_node() {
+  const bool is_alone = node_->state().is_alone();
+  if (alone_ != is_alone) alone_ = is_alone;  // All lanes read it, so it is seldom written.
+  if (!awaits_join() || node_->state().is_joining()) return;
+  (void)service_->post([self = shared_from_this()] { self->execute_deferred(); });
 }
 
 void node_port::lose(const node_id& who) {
@@ -315,16 +334,40 @@ bool node_port::take_commands() {
   return !commands_.empty();
 }
 
+bool node_port::must_defer(const command& what) const {
+  if (!awaits_join() && !node_->state().is_joining()) return false;
+  // Volatile events and barriers only keep their place among the others.
+  if (const auto* const o = std::get_if<outgoing_message>(&what)) {
+    return awaits_join() || retention_of(o->what) == cluster::retention::held;
+  }
+  if (const auto* const r = std::get_if<reply>(&what)) {
+    return awaits_join() && std::holds_alternative<cluster::barrier>(r->what);
+  }
+  return std::holds_alternative<request>(what) || std::holds_alternative<request_with_acks>(what) ||
+         std::holds_alternative<publication>(what);
+}
+
+void node_port::execute_deferred() {
+  for (command& each : std::exchange(deferred_, {})) execute_in_order(each);
+}
+
+void node_port::execute_in_order(command& what) {
+  std::visit(
+      [this]<class Kind>(Kind& one) {
+        constexpr bool is_interest =
+            std::is_same_v<Kind, socket_change> || std::is_same_v<Kind, interest>;
+        if constexpr (!is_interest) execute(one);
+      },
+      what);
+}
+
 void node_port::execute_until(std::size_t end) {
   for (; next_ < end; ++next_) {
-    std::visit(
-        [this](auto& one) {
-          using kind = std::decay_t<decltype(one)>;
-          constexpr bool is_interest =
-              std::is_same_v<kind, socket_change> || std::is_same_v<kind, interest>;
-          if constexpr (!is_interest) execute(one);
-        },
-        commands_[next_]);
+    if (must_defer(commands_[next_])) {
+      deferred_.push_back(std::move(commands_[next_]));
+    } else {
+      execute_in_order(commands_[next_]);
+    }
   }
   send_backlogs();
   if (has_backlog_) arm_timer();
@@ -348,6 +391,7 @@ void node_port::run() {
 void node_port::execute(const socket_change& p) {
   node_->core().change_interest(service_->now(), {p.nsp, {}}, joiner::members, p.joined);
   change_count(p.nsp, p.joined ? 1 : -1);
+  if (p.joined) node_->core().gaps().client_arrived(service_->now());
 }
 
 void node_port::execute(const interest& i) {
@@ -374,10 +418,9 @@ std::vector<node_port::routing_reason> node_port::explain(
   return all;
 }
 
-std::vector<node_id> node_port::targets(message& m) {
+std::vector<room_key> node_port::keys_of(message& m) const {
   const cluster::selection* const which = selection_of(m);
-  if (which == nullptr) return node_->state().others();
-  return node_->core().interested(service_->now(), keys_of(*scoped_name_of(m), which->rooms));
+  return which == nullptr ? std::vector<room_key>() : keys_of(*scoped_name_of(m), which->rooms);
 }
 
 void node_port::execute(publication& p) {
@@ -386,6 +429,12 @@ void node_port::execute(publication& p) {
 
 void node_port::execute(server_ends) {
   has_ended_ = true;
+  std::erase_if(deferred_, [](const command& one) {
+    return std::holds_alternative<request>(one) || std::holds_alternative<publication>(one);
+  });
+  for (command& each : deferred_) {
+    if (auto* const r = std::get_if<request_with_acks>(&each)) r->by = {};
+  }
   node_->core().abandon(this);
   end_services();
 }
@@ -403,11 +452,14 @@ void node_port::execute(const service_message& m) {
   node_->core().services().send(m.name, m.to, m.payload);
 }
 
+void node_port::log_unsent(error_code why) {
+  if (!log_limiter_.lets("size", service_->now())) return;
+  service_->log().warn("cluster: a message was not sent to other nodes: {}", why.message());
+}
+
 bool node_port::transmit(std::span<const node_id> to, const message& m, priority how) {
   const error_code unsent = node_->core().send(service_->now(), to, m, how);
-  if (unsent && log_limiter_.lets("size", service_->now())) {
-    service_->log().warn("cluster: a message was not sent to other nodes: {}", unsent.message());
-  }
+  if (unsent) log_unsent(unsent);
   return !unsent;
 }
 
@@ -436,20 +488,19 @@ void node_port::execute(const search& s) {
 }
 
 void node_port::execute(outgoing_message& o) {
-  const std::vector<node_id> to = targets(o.what);
   signals_->pressure.passed_on(o.admitted_bytes);
-  transmit(to, o.what, o.how);
-  if (to.empty()) return;
-  if (const auto* joining = std::get_if<cluster::sockets_join>(&o.what)) {
-    node_core& core = node_->core();
-    core.execute(service_->now(), core.directory().expect(service_->now(), to,
-                                                          keys_of(joining->nsp, joining->rooms)));
-  }
+  node_core& core = node_->core();
+  const time_point now = service_->now();
+  const auto to = core.publish(now, keys_of(o.what), o.what, o.how);
+  if (!to) return log_unsent(to.error());
+  const auto* const joining = std::get_if<cluster::sockets_join>(&o.what);
+  if (joining == nullptr || to->empty()) return;
+  core.execute(now, core.directory().expect(now, *to, keys_of(joining->nsp, joining->rooms)));
 }
 
 void node_port::execute(request& r) {
   if (has_ended_) return;
-  const std::vector<node_id> of = targets(r.what);
+  const std::vector<node_id> of = node_->core().interested(service_->now(), keys_of(r.what));
   (void)node_->core().exchange().request(of, std::move(r.what), r.timeout, service_->now(),
                                          std::move(r.by));
 }
@@ -467,6 +518,8 @@ void node_port::execute(reply& r) {
   // A barrier is right only if its sender knows this node's rooms.
   if (std::holds_alternative<cluster::barrier_request>(r.what))
     node_->core().flush_interest(service_->now());
+  if (std::holds_alternative<cluster::barrier>(r.what))
+    node_->core().gaps().sessions_move(service_->now());
   if (r.to == node_->self().id) {
     if (is_for_sessions(r.what)) count_as_sent(r.to, stream_backlog::bytes_of(r.what));
     return deliver({r.to, {}}, std::move(r.what));

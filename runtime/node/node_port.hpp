@@ -4,7 +4,8 @@
 //     lanes -- commands, in order --> [ queue ] -- once per turn --> node_core
 //
 // It works from its construction on. Before the node has started, the commands wait; after it has
-// ended, they are dropped.
+// ended, they are dropped. While the node is joining, what the server publishes and asks waits too,
+// but its answers and services do not.
 //
 // Runs on: any thread, except where marked.
 // Limits: `backpressure` for data. Control messages, answers and interest are always accepted.
@@ -65,6 +66,10 @@ class node_port final : public cluster::adapter,
   void close();
   /// True if all that this server has said is with the node. Runs on: the service lane.
   [[nodiscard]] bool is_idle() const;
+  /// True while commands wait for the node to join. Runs on: the service lane.
+  [[nodiscard]] bool awaits_join() const { return !deferred_.empty(); }
+  /// The node's members, or whether it has joined, may have changed. Runs on: the service lane.
+  void follow_node();
   /// `what` is for this scope. Runs on: the service lane.
   void deliver(const cluster::receipt& of, cluster::message&& what);
 
@@ -103,6 +108,9 @@ class node_port final : public cluster::adapter,
   void seek(std::string_view nsp, std::string_view room, std::uint64_t number) override;
   [[nodiscard]] bool is_alone() const noexcept override { return alone_; }
   void set_alone(bool alone) noexcept { alone_ = alone; }
+  [[nodiscard]] bool publishes_alone() noexcept override;
+  /// The last time for which `publishes_alone` was true while the node ran.
+  [[nodiscard]] time_point published_alone_at() const { return published_alone_at_; }
   void socket_changed(std::string_view nsp, bool joined) override;
   void room_changed(std::string_view nsp, std::optional<std::string_view> room,
                     directory::joiner who, bool joined) override;
@@ -183,12 +191,17 @@ class node_port final : public cluster::adapter,
   template <class Outcome>
   [[nodiscard]] cluster::requester<Outcome> on_first_lane(std::function<void(Outcome)> done) const;
   [[nodiscard]] std::string scoped(std::string_view nsp) const;
-  [[nodiscard]] std::vector<node_id> targets(cluster::message& m);
+  /// Empty for a message to all nodes.
+  [[nodiscard]] std::vector<directory::room_key> keys_of(cluster::message& m) const;
   [[nodiscard]] std::vector<directory::room_key> keys_of(
       std::string_view nsp, const std::vector<std::string>& rooms) const;
   void run();
   [[nodiscard]] bool take_commands();
   void execute_until(std::size_t end);
+  [[nodiscard]] bool must_defer(const command& what) const;
+  void execute_deferred();
+  void execute_in_order(command& what);
+  void log_unsent(error_code why);
   void execute(const socket_change& p);
   void execute(const interest& i);
   void execute(publication& p);
@@ -219,10 +232,12 @@ class node_port final : public cluster::adapter,
   const std::shared_ptr<lane> service_;
   const std::shared_ptr<lane> first_;
   const std::string scope_;
+  const std::shared_ptr<const manual_clock> virtual_time_;  // null: the steady clock
   const directory::key_maker keys_;
   remote_counts counts_;
 
   std::atomic<bool> alone_{true};
+  std::atomic<time_point> published_alone_at_{time_point::min()};
   const std::shared_ptr<node_signals> signals_;
   handoff_queue<command> queue_;
   completion_reports reports_;
@@ -239,6 +254,7 @@ class node_port final : public cluster::adapter,
   cluster_node* node_ = nullptr;
   std::vector<command> commands_;  // that are executed
   std::size_t next_ = 0;
+  std::vector<command> deferred_;  // until the node has joined
   std::vector<std::string> services_;
   std::size_t unhandled_ = 0;                       // messages that the receiver has
   bool has_ended_ = false;                          // the server

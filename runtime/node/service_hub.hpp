@@ -39,6 +39,11 @@ class service_hub {
   void members_changed() { is_stale_ = true; }
   /// See `roster::has_joined`.
   void set_joined(bool has_joined);
+  /// See `roster::merges`.
+  void merged() {
+    ++merges_;
+    is_stale_ = true;
+  }
   /// Messages to or from this member are lost.
   void lost(const node_id& who);
   /// False if the message is not for the hub.
@@ -74,6 +79,7 @@ class service_hub {
   node_id self_;
   std::map<std::string, own_service> own_;
   std::map<node_id, peer> peers_;
+  std::uint64_t merges_ = 0;
   bool has_joined_ = false;
   bool is_stale_ = true;
   bool awaits_lists_ = false;  // a peer may turn out to know no services

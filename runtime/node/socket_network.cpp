@@ -82,7 +82,8 @@ void socket_network::complete(core_settings& settings) {
   own.wall_microseconds = wall_microseconds();
   own.epoch = store_ ? store_->begin_epoch(own.wall_microseconds)
                      : membership::next_epoch(0, own.wall_microseconds);
-  settings.expects_seeds = !settings_.join.empty() || settings_.predecessor.has_value();
+  settings.expects_seeds = !settings_.join.empty() || settings_.predecessor.has_value() ||
+                           (store_ && !store_->peers().empty());
 }
 
 void socket_network::start(cluster_node& owner) {

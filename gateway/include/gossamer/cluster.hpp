@@ -60,6 +60,18 @@ struct key_owner {
   std::uint64_t fence = 0;  // higher for each later owner; 0: not known yet
 };
 
+/// How much of its cluster a node reaches.
+struct cluster_status {
+  /// The node still looks for its cluster, for at most `cluster_options::join_time`. What it sends
+  /// to other nodes waits until then.
+  bool is_joining = false;
+  /// The node reaches fewer than `cluster_options::members_min` members, or another node has its
+  /// name.
+  bool lacks_members = false;
+  /// The names of the silent members for which this node holds messages.
+  std::vector<std::string> missing{};
+};
+
 namespace detail {
 class cluster_side;
 }
@@ -78,6 +90,8 @@ class cluster_handle {
   [[nodiscard]] std::vector<member> members() const;
   /// This node. Without a name before the node starts.
   [[nodiscard]] member self() const;
+  /// Up to a second old. Without a cluster, and before the node starts, it has its default values.
+  [[nodiscard]] cluster_status status() const;
   /// Calls `handler(member)` for each change of another node's state, in order. Runs on: the first
   /// lane.
   void on_member(const plain_function<void(const member&)>& handler);

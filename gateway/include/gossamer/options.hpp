@@ -111,6 +111,14 @@ struct cluster_options {
   /// nodes reach it at this address instead of `listen`. It shares its predecessor's name, and
   /// opens `listen`, for nodes that join, and all its other addresses as soon as they are free.
   std::string spare_listen{};
+  /// Events and commands wait so long for a member that cannot be reached, within
+  /// `link_queue_bytes_max`. If it returns by then, it has lost none of them.
+  std::chrono::milliseconds hold_time{60'000};
+  /// A node that reaches fewer members, including itself, is unready. It keeps its clients.
+  std::size_t members_min = 1;
+  /// A node with seeds waits at most so long for its cluster, and then serves with those it has
+  /// found.
+  std::chrono::milliseconds join_time{5'000};
 
   friend bool operator==(const cluster_options&, const cluster_options&) = default;
 };

@@ -5,6 +5,7 @@
 #include "gateway/program/backend/idempotency.hpp"
 #include "gateway/program/backend/removals.hpp"
 #include "gossamer/ascii.hpp"
+#include "gossamer/cluster.hpp"
 #include "runtime/base/plain_text.hpp"
 
 #include <algorithm>
@@ -50,6 +51,18 @@ http::error unavailable(const std::string& why) {
   return {503, "unavailable", why};
 }
 
+/// Waits while the node is joining, because its answer would speak only for itself.
+task<> require_cluster(context& app) {
+  constexpr std::chrono::milliseconds poll_interval{20};
+  while (app.io.cluster().status().is_joining) {
+    auto pausing = app.io.sleep(poll_interval);
+    co_await pausing;
+  }
+  if (app.io.cluster().status().lacks_members) {
+    throw unavailable("this node reaches too few members of its cluster, and has done nothing");
+  }
+}
+
 /// False for a repeat.
 bool is_granted(const result<claim_result>& claimed) {
   if (!claimed) throw unavailable("the node that remembers this Idempotency-Key does not answer");
@@ -79,6 +92,7 @@ class api {
   task<> answer(route of, const http::routed_request& request, http::responder& response) const {
     const auto commands = read_commands(of, request.body());
     if (!commands) throw http::error(commands.error());
+    co_await require_cluster(*app_);
     if (of > route::batch) {
       const std::string json = co_await answer_query(*app_, commands->front());
       co_return response.json(json);

@@ -2,6 +2,7 @@
 
 #include "gateway/program/backend/json_fields.hpp"
 #include "gateway/program/backend/removals.hpp"
+#include "gossamer/cluster.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -55,8 +56,14 @@ std::string answer_of(const found_sockets& found, std::size_t limit) {
 }
 
 std::string presence_of(const context& app, const std::string& room) {
-  if (matches(app.how.presence_rooms, room)) return json_of(app.online->list(room));
-  throw http::error(400, "bad_request", "room: is not among presence_rooms");
+  if (!matches(app.how.presence_rooms, room)) {
+    throw http::error(400, "bad_request", "room: is not among presence_rooms");
+  }
+  std::string list = json_of(app.online->list(room));
+  const auto missing = app.io.cluster().status().missing;
+  if (missing.empty()) return list;
+  list.back() = ',';  // The members of both objects become one.
+  return list + object_writer().add("complete", false).add("missing", missing).finish().substr(1);
 }
 
 std::string answer_for_nobody(route op) {

@@ -36,9 +36,10 @@ struct launch_options {
   std::vector<std::string> program;  // with its arguments
 
   // From the nodes' configuration, see launch_settings.hpp.
-  bool keeps_name = false;               // it gets no address, see `cluster_name_of`
-  bool serves_ops = true;                // false: no node has an operators' port
-  bool has_secret = false;               // without `secret_file`
+  bool keeps_name = false;  // it gets no address, see `cluster_name_of`
+  bool serves_ops = true;   // false: no node has an operators' port
+  bool has_secret = false;  // without `secret_file`
+  bool has_join_time = false;
   bool has_label = false;                // without `label`
   bool has_only_seeds_of_nodes = false;  // all of `join` came after --
   std::vector<std::string> warnings;

@@ -109,6 +109,7 @@ void adopt_cluster(launch_options& how, const effective_settings& nodes, const f
   if (!has("--name")) how.name = cluster.name;
   how.keeps_name = has("--name");
   how.has_label = nodes.is_given("cluster_label");
+  how.has_join_time = nodes.is_given("cluster_join_time");
   how.has_secret = !cluster.secret.empty() || !cluster.secret_file.empty();
   how.state_dir = cluster.state_dir;
   if (!has("--control-dir")) how.control_dir = cluster.control_dir;

@@ -108,6 +108,7 @@ supervisor::supervisor(const launch_options& how, const node_ports& ports, uniqu
       listening_(std::move(listening)),
       url_(std::move(url)),
       has_seeds_(!how.join.empty()),
+      has_join_time_(how.has_join_time),
       folder_(fmt::format("{}/supervisor-{}", folder, ::getpid())),
       processes_(2 * how.nodes) {
   if (::mkdir(folder_.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
@@ -258,6 +259,11 @@ void supervisor::become(const process& node, int output, pid_t parent) const {
   environment.push_back(fmt::format("LISTEN_PID={}", ::getpid()));
   if (node.is_beside)
     environment.push_back(node.spare_address.name + "=" + node.spare_address.value);
+  // The first nodes of a new cluster find no member that has joined. Members on other hosts, which
+  // may have these nodes as their seeds, probe them within this time.
+  if (!has_seeds_ && !was_whole_ && !has_join_time_) {
+    environment.emplace_back("GOSSAMER_CLUSTER_JOIN_TIME=2000");
+  }
   auto arguments = program_;
   (void)::execvpe(arguments.front().c_str(), pointers_to(arguments).data(),
                   pointers_to(environment).data());

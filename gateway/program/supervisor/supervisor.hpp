@@ -63,6 +63,7 @@ class supervisor {
   unique_fd listening_;
   const std::string url_;
   const bool has_seeds_;
+  const bool has_join_time_;
   std::string folder_;
   std::vector<process> processes_;  // two for each node
   unique_fd signals_;

@@ -53,7 +53,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     rest.remove_prefix(3 + body.size());
     const node_id& peer = others[action & 1U];
     switch (action >> 1U & 7U) {
-      case 0: node.member_gone(peer, (action & 0x80U) != 0); break;
+      case 0: (action & 0x80U) != 0 ? node.member_gone(peer) : node.member_down(peer, now); break;
       case 1: node.member_up({peer, "again"}, now); break;
       case 2: ask(node, now); break;
       case 3: now += milliseconds(action * 20); break;

@@ -3,6 +3,7 @@
 //
 // The input is a sequence of steps: passed time, kind of event and peer, number of bytes, bytes.
 #include "runtime/base/check.hpp"
+#include "runtime/handover/moved_entities.hpp"
 #include "runtime/handover/session_handover.hpp"
 #include "runtime/handover/sharding.hpp"
 #include "runtime/handover/view_agreement.hpp"
@@ -86,6 +87,7 @@ class entity_host final : public sharding::host {
   }
   void stop_shard(shard_index shard) override { GOSSAMER_CHECK(stopping.insert(shard).second); }
   void import(shard_index, bytes) override {}
+  void reload(shard_index) override {}
   void finished(std::uint64_t number, call_status status, bytes) override {
     GOSSAMER_CHECK(status != call_status::wrong_term && status <= call_status::unknown);
     GOSSAMER_CHECK(calls.erase(number) == 1);
@@ -200,6 +202,9 @@ class driver {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   driver d;
   std::string_view rest(reinterpret_cast<const char*>(data), size);
+  if (const auto moved = read_entities(rest)) {
+    GOSSAMER_CHECK(read_entities(write_entities(*moved).view()).value().size() == moved->size());
+  }
   while (rest.size() >= 3) {
     const auto wait = static_cast<std::uint8_t>(rest[0]);
     const auto what = static_cast<std::uint8_t>(rest[1]);

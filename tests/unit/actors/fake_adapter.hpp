@@ -52,6 +52,7 @@ class fake_adapter final : public cluster::adapter,
   [[nodiscard]] count sockets_elsewhere(std::string_view nsp) override;
   [[nodiscard]] count watch(std::string_view nsp, std::string_view room) override;
   [[nodiscard]] bool is_alone() const noexcept override { return all_.size() == 1; }
+  [[nodiscard]] bool publishes_alone() noexcept override { return is_alone(); }
   [[nodiscard]] error_code send(cluster::message what, cluster::priority how) override;
   [[nodiscard]] error_code ask(cluster::message query, duration timeout,
                                outcome_handler done) override;

@@ -1,3 +1,4 @@
+#include "runtime/cluster/message_routing.hpp"
 #include "tests/unit/base/hex.hpp"
 #include "tests/unit/cluster/fixture.hpp"
 
@@ -11,6 +12,11 @@ namespace {
 
 /// The messages that a node of that version can send.
 message as_of(std::uint8_t version, message m) {
+  if (version >= version_holding) return m;
+  if (auto* at = issue_time_of(m)) *at = {};
+  if (auto* frame = std::get_if<layer_message>(&m)) frame->is_for_actor = false;
+  if (auto* beat = std::get_if<heartbeat>(&m))
+    *beat = {beat->session, beat->position, beat->position_bytes, beat->cause};
   if (auto* beat = std::get_if<heartbeat>(&m); beat && version < 3) beat->cause = gap_cause::reset;
   if (auto* asking = std::get_if<count_sockets>(&m); asking && version < 5) asking->purpose = {};
   if (auto* count = std::get_if<socket_count>(&m); count && version < 5) count->unconfirmed.clear();
@@ -27,6 +33,7 @@ std::vector<message> known_in(std::uint8_t version) {
         std::holds_alternative<gap_marker>(m) || std::holds_alternative<forward_frames>(m);
     const bool is_of_services =
         type_of(m) >= type_of(service_list{}) && type_of(m) < link_types_begin;
+    if (is_of_services && type_of(m) >= type_of(member_list{})) return version < version_holding;
     return (is_new && version < 3) || (is_of_services && version < version_services);
   });
   return all;
@@ -72,15 +79,14 @@ std::map<int, std::string> read_golden(std::uint8_t version) {
 
 void write_golden(std::uint8_t version) {
   static const char* const names[] = {
-      "broadcast",       "broadcast_ack",   "ack_expect",     "ack_answer",
-      "ack_left",        "sockets_join",    "sockets_leave",  "sockets_disconnect",
-      "fetch_sockets",   "sockets_found",   "server_emit",    "server_emit_ack",
-      "server_answer",   "count_sockets",   "socket_count",   "refused",
-      "forward_request", "forward_answer",  "forward_data",   "forward_credit",
-      "forward_close",   "carried",         "fetch_rooms",    "rooms_found",
-      "room_watched",    "gap_marker",      "forward_frames", "service_list",
-      "service_data",    "barrier_request", "barrier",        "sockets_close",
-      "credit",          "heartbeat",       "directory_head"};
+      "broadcast",     "broadcast_ack",   "ack_expect",         "ack_answer",     "ack_left",
+      "sockets_join",  "sockets_leave",   "sockets_disconnect", "fetch_sockets",  "sockets_found",
+      "server_emit",   "server_emit_ack", "server_answer",      "count_sockets",  "socket_count",
+      "refused",       "forward_request", "forward_answer",     "forward_data",   "forward_credit",
+      "forward_close", "carried",         "fetch_rooms",        "rooms_found",    "room_watched",
+      "gap_marker",    "forward_frames",  "service_list",       "service_data",   "barrier_request",
+      "barrier",       "sockets_close",   "member_list",        "earlier_events", "rooms_skipped",
+      "source_ended",  "credit",          "heartbeat",          "directory_head"};
   std::ofstream out(path_of(version));
   for (const message& m : known_in(version)) {
     out << int{type_of(m)} << ' ' << names[m.index()] << ' ' << hex(record_of(m, version).view())

@@ -56,11 +56,11 @@ class Exchange : public ::testing::Test {
     }
   }
   error_code say(std::uint64_t from, std::uint64_t to, std::string_view text) {
-    return node(from).send(id(to), layer_message{layer::actors, bytes(text)}, priority::data, now_);
+    return node(from).send(id(to), server_emit{image_of(text)}, priority::data, now_);
   }
   std::string heard_by(std::uint64_t at) {
     std::string all;
-    for (const auto& d : delivered_[at]) all += std::get<layer_message>(d.what).payload.view();
+    for (const auto& d : delivered_[at]) all += std::get<server_emit>(d.what).image.json.view();
     return all;
   }
   std::vector<gap_cause> gaps_at(std::uint64_t at) {
@@ -72,6 +72,12 @@ class Exchange : public ::testing::Test {
   }
   std::ptrdiff_t count_at(std::uint64_t at, link_event what) {
     return std::ranges::count(notices_[at], what, &link_notice::what);
+  }
+  void take_down() { node(1).member_down(id(2), now_); }
+  void bring_back() {
+    node(1).member_up(node_named(2), now_);
+    reconnect(1, 2);
+    pass(1s);
   }
   void use_small_limits() {
     settings_.link.window_bytes = settings_.link.queue_bytes_max = 10'000;
@@ -142,10 +148,10 @@ TEST_F(Exchange, UsesTheNewestVersionThatBothKnow) {
 }
 
 TEST_F(Exchange, NamesBothRangesIfThereIsNoCommonVersion) {
-  const error_code why = node(1).receive(id(2), hello_of({6, 7}).view(), now_);
+  const error_code why = node(1).receive(id(2), hello_of({7, 8}).view(), now_);
   EXPECT_EQ(why, errc::no_common_version);
   EXPECT_EQ(node(1).reason(id(2), why),
-            "no common version: this node knows 1 to 5, and n2 knows 6 to 7");
+            "no common version: this node knows 1 to 6, and n2 knows 7 to 8");
   EXPECT_EQ(node(1).send(id(2), request_refusal{}, priority::data, now_), errc::no_common_version);
   EXPECT_EQ(node(1).reason(id(2), errc::malformed), "malformed message");
 }
@@ -254,13 +260,11 @@ TEST_F(Exchange, EndsTheWaitForAMemberThatDies) {
       node(2).send(id(1), sockets_found{request_id{1}, 0, true, {}}, priority::control, now_));
   run(3);
   EXPECT_TRUE(requests_.empty());
-  node(1).member_gone(id(3), false);
+  node(1).set_ended(id(3), true);
   run();
   ASSERT_EQ(requests_.size(), 1U);
   EXPECT_TRUE(requests_[0].complete);
   EXPECT_EQ(requests_[0].gone, std::vector{node_named(3)});
-  EXPECT_EQ(notices_[1].at(0),
-            (link_notice{id(3), link_event::discarded, 1, gap_cause::partition}));
 }
 
 TEST_F(Exchange, ReportsMembersThatDoNotAnswerInTime) {
@@ -340,56 +344,132 @@ TEST_F(Exchange, ReportsAMissingLinkAndLosesNothingIfItReturnsInTime) {
   EXPECT_TRUE(gaps_at(2).empty());
 }
 
-TEST_F(Exchange, ReportsAGapAtBothEndsWhenALinkIsUnreachableAndWhenItReturns) {
+TEST_F(Exchange, ReportsAGapOnlyAtTheReceiverWhenALinkIsMissingBeyondTheHold) {
   reconnect(1, 2);
   ASSERT_FALSE(say(1, 2, "a"));
   pass(100s, 2);
-  for (const std::uint64_t n : {1, 2}) {
-    EXPECT_EQ(gaps_at(n), std::vector{gap_cause::unreachable});
-    EXPECT_TRUE(node(n).has_open_gap());
-  }
   ASSERT_FALSE(say(1, 2, "b"));
   reconnect(1, 2);
   run();
   EXPECT_EQ(heard_by(2), "b");
-  for (const std::uint64_t n : {1, 2}) {
-    EXPECT_EQ(gaps_at(n), std::vector(2, gap_cause::unreachable));
-    EXPECT_FALSE(node(n).has_open_gap());
-  }
+  EXPECT_EQ(gaps_at(2), std::vector{gap_cause::unreachable});
+  EXPECT_TRUE(gaps_at(1).empty());
 }
 
-TEST_F(Exchange, ReportsAGapAtBothEndsOnlyWhenADeadNodeReturns) {
+TEST_F(Exchange, HoldsEventsForAMemberThatIsDownAndResetsTheRest) {
   ASSERT_FALSE(say(1, 2, "a"));
-  const auto first = node(1).take(now_).batches;
-  ASSERT_FALSE(node(2).receive(id(1), joined(first.at(0).parts), now_));
-  run();
-  node(2).member_gone(id(1), false);
-  pass(1s, 2);
-  EXPECT_TRUE(gaps_at(2).empty());
-  node(2).member_up(node_named(1), now_);
-  ASSERT_FALSE(node(2).receive(id(1), joined(first[0].parts), now_));  // a second time
+  run();  // It arrives, and is not confirmed.
+  ASSERT_FALSE(node(1).send(id(2), service_list{}, priority::control, now_));
   ASSERT_FALSE(say(1, 2, "b"));
-  pass(1s);
-  EXPECT_EQ(heard_by(2), "ab");
-  EXPECT_EQ(gaps_at(1), std::vector{gap_cause::partition});
+  take_down();
+  EXPECT_EQ(node(1).send(id(2), service_list{}, priority::control, now_), errc::unknown_peer);
+  ASSERT_FALSE(say(1, 2, "c"));
+  run(2);
+  EXPECT_EQ(node(1).pressure(), 0U);
+  pass(59s, 2);
+  bring_back();
+  EXPECT_EQ(heard_by(2), "abc");
+  EXPECT_EQ(count_at(2, link_event::missed), 1);
+  EXPECT_TRUE(gaps_at(1).empty());
+  EXPECT_TRUE(gaps_at(2).empty());
+}
+
+TEST_F(Exchange, ReportsNoGapIfAllThatWasDiscardedHadArrived) {
+  ASSERT_FALSE(say(1, 2, "a"));
+  run();
+  take_down();
+  pass(100s, 2);
+  bring_back();
+  EXPECT_TRUE(gaps_at(2).empty());
+}
+
+TEST_F(Exchange, KeepsOnlyANoteOfEventsAfterTheHold) {
+  for (std::size_t round = 1; round <= 2; ++round) {
+    take_down();
+    pass(61s, 2);
+    ASSERT_EQ(node(1).absent().size(), 1U);
+    ASSERT_FALSE(say(1, 2, "a"));
+    run(2);
+    EXPECT_TRUE(node(1).absent().empty());
+    EXPECT_EQ(node(1).queued_bytes(id(2)), 0U);
+    bring_back();
+    EXPECT_EQ(gaps_at(2), std::vector(round, gap_cause::partition));
+  }
+  EXPECT_EQ(heard_by(2), "");
+}
+
+TEST_F(Exchange, HoldsNoMoreThanItsQueueTakes) {
+  use_small_limits();
+  take_down();
+  ASSERT_FALSE(say(1, 2, std::string(10'000, 'x')));
+  run(2);
+  ASSERT_FALSE(say(1, 2, "b"));
+  bring_back();
+  EXPECT_EQ(heard_by(2), "b");
+  EXPECT_EQ(gaps_at(2), std::vector{gap_cause::overflow});
+}
+
+TEST_F(Exchange, ReportsDroppedActorMessagesAsAGapWithoutClients) {
+  take_down();
+  const layer_message letter{layer::actors, bytes(std::string(1000, 'x')), {}, true};
+  for (int i = 0; i < 3; ++i) ASSERT_FALSE(node(1).send(id(2), letter, priority::data, now_));
+  EXPECT_LT(node(1).queued_bytes(id(2)), 2000U);
+  bring_back();
+  EXPECT_TRUE(delivered_[2].empty());
+  ASSERT_EQ(gaps_at(2).size(), 1U);
+  EXPECT_FALSE(notices_[2].back().affects_clients);
+}
+
+TEST_F(Exchange, HoldsNothingForAnOlderRelease) {
+  settings_.versions.newest = version_holding - 1;
+  SetUp();
+  take_down();
+  ASSERT_FALSE(say(1, 2, "a"));
+  bring_back();
+  EXPECT_EQ(heard_by(2), "");
   EXPECT_EQ(gaps_at(2), std::vector{gap_cause::partition});
+}
+
+TEST_F(Exchange, NamesAHeldMemberWithoutWaitingForIt) {
+  const auto ask = [this] {
+    requests_.clear();
+    EXPECT_TRUE(node(1).request({}, count_sockets{{}, "/", {}}, 5s, now_).has_value());
+    run(2);
+    return requests_.at(0);
+  };
+  take_down();
+  EXPECT_EQ(ask().missing, std::vector{node_named(2)});
+  EXPECT_FALSE(ask().complete);
+  node(1).set_ended(id(2), true);
+  EXPECT_EQ(ask().gone, std::vector{node_named(2)});
+  EXPECT_TRUE(ask().complete);
+  pass(61s, 2);
+  EXPECT_TRUE(ask().gone.empty());
+}
+
+TEST(PeerClock, IgnoresDelayedHeartbeatsAndOneEarlySample) {
+  peer_clock its;
+  for (int i = 0; i < 20; ++i) its.sample(t0 + seconds(i), t0 + 5h + seconds(i));
+  its.sample(t0 + 20s, t0 + 5h + 19s);
+  for (int i = 21; i < 25; ++i) its.sample(t0 + seconds(i), t0 + 6h);
+  EXPECT_EQ(its.to_local(t0 + 22s, t0 + 6h), t0 + 5h + 22s);
+  EXPECT_EQ(its.to_local({}, t0 + 6h), time_point{});
 }
 
 TEST_F(Exchange, CountsALinkThatCarriesOnlyHeartbeatsAsMissing) {
   ASSERT_FALSE(say(1, 2, std::string(4000, 'x')));
   mtu_ = 1500;
-  for (int i = 0; i < 12; ++i) {
+  for (int i = 0; i < 24; ++i) {
     pass(500ms);
     pass(2500ms, 2);
     reconnect(1, 2);
   }
   EXPECT_EQ(count_at(1, link_event::missing), 1);
-  EXPECT_EQ(gaps_at(1).at(0), gap_cause::unreachable);
   EXPECT_EQ(gaps_at(2).at(0), gap_cause::unreachable);
 }
 
 TEST_F(Exchange, ReportsAGapIfThePeerHasForgottenThisNode) {
-  node(1).member_gone(id(2), true);
+  node(1).member_gone(id(2));
   node(1).member_up(node_named(2), now_);
   run();
   EXPECT_EQ(gaps_at(2), std::vector{gap_cause::partition});
@@ -422,10 +502,10 @@ TEST_F(Exchange, GivesAStalledPeerAGapAndServesTheOthers) {
 }
 
 TEST_F(Exchange, ForgetsTheStateOfAMemberThatLeft) {
-  node(1).member_gone(id(2), true);
+  node(1).member_gone(id(2));
   EXPECT_FALSE(node(1).is_up(id(2)));
   EXPECT_EQ(node(1).incoming(id(2)), nullptr);
-  node(1).member_gone(id(3), false);
+  node(1).member_down(id(3), now_);
   EXPECT_NE(node(1).incoming(id(3)), nullptr);
 }
 
@@ -435,7 +515,7 @@ TEST_F(Exchange, ContinuesWithAnotherIdAfterAGap) {
   nodes_.emplace(4, std::move(nodes_.at(1)));
   nodes_.erase(1);
   for (const std::uint64_t n : {2, 3}) {
-    node(n).member_gone(id(1), true);
+    node(n).member_gone(id(1));
     node(n).member_up(node_named(4), now_);
   }
   ASSERT_FALSE(say(4, 2, "new"));

@@ -57,7 +57,7 @@ class lossy_pair {
   }
   void arrive(const std::string& content) {
     auto b = decode(content).value();
-    for (const auto& m : b.of_the_link) gap_ |= in_.heard(std::get<heartbeat>(m)) != 0;
+    for (const auto& m : b.of_the_link) gap_ |= in_.heard(std::get<heartbeat>(m)).lost != 0;
     const std::uint64_t session = b.head.session;
     const auto in = in_.accept(std::move(b), now_);
     ASSERT_TRUE(in.has_value());

@@ -32,7 +32,7 @@ class Link : public ::testing::Test {
       auto b = decode(joined(parts)).value();
       for (const message& m : b.of_the_link) {
         const auto* const beat = std::get_if<heartbeat>(&m);
-        if (beat != nullptr && in_.heard(*beat) != 0) gaps_.push_back(beat->cause);
+        if (beat != nullptr && in_.heard(*beat).lost != 0) gaps_.push_back(beat->cause);
       }
       auto arrived = in_.accept(std::move(b), now);
       EXPECT_TRUE(arrived.has_value());

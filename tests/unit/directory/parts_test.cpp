@@ -117,7 +117,7 @@ TEST(DirectoryTable, NeedsAtMost45BytesForARemoteRoom) {
 TEST(DirectoryLog, KeepsTheNewestChanges) {
   op_log log(3);
   EXPECT_TRUE(log.reaches_back_to(0));
-  for (std::uint64_t key = 1; key <= 5; ++key) log.push({key, 0, op_kind::room_on});
+  for (std::uint64_t key = 1; key <= 5; ++key) log.push({key, 0, op_kind::room_on}, {});
   EXPECT_EQ(log.head(), 5U);
   EXPECT_EQ(log.at(3).key, 3U);
   EXPECT_TRUE(log.reaches_back_to(2));

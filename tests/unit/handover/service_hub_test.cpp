@@ -135,40 +135,9 @@ TEST_F(ServiceHub, TellsTheStateOfAPeersService) {
   EXPECT_EQ(state_of_b(), service_state::absent);
 }
 
-// Both nodes have booted together, and only `b` has a seed.
-TEST_F(ServiceHub, TellsOfAJoinOnlyWhenOtherSeedsHaveHadTimeToAnswer) {
+TEST_F(ServiceHub, TellsOfTheJoin) {
   EXPECT_TRUE(a.service->roster.has_joined);
-  ASSERT_EQ(b.service->roster.peers.size(), 1U);
-  while (b.now + milliseconds(10) < t0 + node::join_rule::seeds_answer_in) {
-    a.turn();
-    b.turn();
-    ASSERT_FALSE(b.core.has_joined() || b.service->roster.has_joined);
-  }
-  EXPECT_LE(b.core.wake(), t0 + node::join_rule::seeds_answer_in);
-
-  b.turn();
-
-  EXPECT_TRUE(b.core.has_joined());
   EXPECT_TRUE(b.service->roster.has_joined);
-}
-
-TEST(JoinRule, LetsANodeWithoutSeedsJoinAtItsStart) {
-  hub_node first(1, cluster::version_max);
-
-  first.core.start(t0);
-
-  EXPECT_TRUE(first.core.has_joined());
-}
-
-TEST(JoinRule, LetsANodeThatFindsNobodyServeAloneAfterItsSearch) {
-  hub_node silent_seed(1, cluster::version_max);
-  hub_node alone(2, cluster::version_max);
-  alone.other = &silent_seed;
-  alone.core.start(t0);
-
-  while (!alone.core.has_joined() && alone.now < t0 + seconds(10)) alone.turn();
-
-  EXPECT_EQ(alone.now, t0 + node::join_rule::search_max);
 }
 
 TEST_F(ServiceHubWithOldPeer, CallsItUnsupported) {

@@ -1,5 +1,7 @@
 #include "runtime/handover/sharding.hpp"
 
+#include "runtime/base/field_codec.hpp"
+#include "runtime/handover/moved_entities.hpp"
 #include "tests/unit/handover/fixture.hpp"
 
 #include <gtest/gtest.h>
@@ -25,6 +27,7 @@ class sharding_node : public ::testing::Test, public sharding::host {
   }
   void stop_shard(shard_index) override {}
   void import(shard_index, bytes) override { ++imports; }
+  void reload(shard_index) override { ++reloads; }
   void finished(std::uint64_t number, call_status status, bytes) override {
     EXPECT_TRUE(ended.emplace(number, status).second);
   }
@@ -61,8 +64,37 @@ class sharding_node : public ::testing::Test, public sharding::host {
   std::vector<call_ticket> running;
   statuses ended;
   std::size_t imports = 0;
+  std::size_t reloads = 0;
 };
 using Sharding = sharding_node;
+
+// The node that served meanwhile may have crashed, so no other holder shows up.
+TEST_F(Sharding, LoadsAgainAfterAMergeAtOnceAndInTheNextTerm) {
+  serve_here();
+  const std::size_t held = claim().shards.size();
+  EXPECT_EQ(reloads, 0U);
+  sent.clear();
+  auto merged = roster_with({{there, service_state::present}});
+  merged.merges = 1;
+
+  core.set_roster(merged, t0);
+  EXPECT_EQ(reloads, held);
+  serve_here();
+  EXPECT_EQ(reloads, 2 * held);
+}
+
+TEST(MovedEntities, AreReadByAndFromTheEarlierRelease) {
+  wire::field_writer earlier;
+  earlier(1, std::string("key"), 9, true, std::string("{}"), 0);
+  const bytes part = write_entities({{"key", {9, 4, 300}, "{}", {}}});
+
+  EXPECT_TRUE(part.view().starts_with(earlier.text));
+  EXPECT_EQ(read_entities(part.view()).value().at(0).copy.created_in, 4U);
+  EXPECT_EQ(read_entities(part.view()).value().at(0).copy.unsaved_calls, 300U);
+  EXPECT_EQ(read_entities(earlier.text).value().at(0).copy.created_in, 9U);
+  EXPECT_EQ(read_entities(earlier.text).value().at(0).copy.unsaved_calls, 1U);
+  EXPECT_FALSE(read_entities(part.view().substr(0, part.size() - 1)));
+}
 
 TEST_F(Sharding, RefusesCallsBeyondTheirNumberUntilOneEnds) {
   serve_there(7);

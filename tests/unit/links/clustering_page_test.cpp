@@ -28,6 +28,7 @@ const std::vector<row>& rows() {
   static const std::vector<row> all{
       {notice_kind::up, nothing},
       {notice_kind::joined, nothing},
+      {notice_kind::found_down, "the same; it was already down when this node learnt of it"},
       {notice_kind::left, nothing},
       {notice_kind::replaced, nothing},
       {notice_kind::left_cluster, nothing},

@@ -111,6 +111,7 @@ std::vector<call> calls_of_server_alone() {
       {"server::assign_url", [](view& v) { (void)v.io->assign_url(); }},
       {"server::cluster", [](view& v) { (void)v.io->cluster(); }},
       {"cluster_handle::members", [](view& v) { (void)v.io->cluster().members(); }},
+      {"cluster_handle::status", [](view& v) { (void)v.io->cluster().status(); }},
       {"cluster_handle::self", [](view& v) { (void)v.io->cluster().self(); }},
       {"cluster_handle::on_gap",
        rarely([](view& v) { v.io->cluster().on_gap([](const gap&) {}); })},

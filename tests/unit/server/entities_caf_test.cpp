@@ -392,5 +392,84 @@ TEST(EntitiesOfNodes, LiveOnlyOnNodesThatHaveTheirType) {
   EXPECT_EQ(tallies.count(), 32U);
 }
 
+/// Two nodes that each take themselves for the cluster, until a third one has both as its seeds.
+class merging_entities : public ::testing::Test {
+ protected:
+  static constexpr int key_count = 32;
+
+  void start(const entity_options<tally>& how) {
+    for (server* const io : {&earlier, &later}) {
+      types.push_back(tallies_of(*io, how));
+      ASSERT_TRUE(io->cluster().join());
+      ASSERT_TRUE(awaited(types.back().call("begins its term", end_it)));
+      ASSERT_TRUE(io->listen_ops({"127.0.0.1", 0}));
+    }
+  }
+  void add_to_all(std::size_t side, int item) {
+    for (int i = 0; i < key_count; ++i)
+      ASSERT_TRUE(awaited(types[side].call(std::to_string(i), add_item, item)));
+  }
+  bool all_have(std::size_t side, const std::vector<int>& items) {
+    for (int i = 0; i < key_count; ++i) {
+      const auto found = awaited(types[side].call(std::to_string(i), list_items));
+      if (!found || *found != items) return false;
+    }
+    return true;
+  }
+  void expect_after_merge(const std::vector<int>& items, std::uint64_t lost_calls) {
+    auto how = node_options("third", earlier.cluster().self().address);
+    how.cluster.join.push_back(later.cluster().self().address);
+    server third(how);
+    ASSERT_TRUE(third.cluster().join());
+    EXPECT_TRUE(eventually([&] { return all_have(0, items) && all_have(1, items); }));
+    EXPECT_TRUE(eventually([&] { return lost_at(earlier) + lost_at(later) == lost_calls; }));
+  }
+  static std::uint64_t lost_at(server& io) {
+    const std::string name = "gossamer_entity_calls_lost_total{type=\"tally\"} ";
+    const std::string all = test_client(io.ops_address().value().port).get("/metrics").body;
+    return std::stoull(all.substr(all.find(name) + name.size()));
+  }
+
+  fenced_store store;
+  server earlier{node_options("earlier")};
+  server later{node_options("later")};
+  std::vector<entity_type<tally>> types;
+};
+using MergingEntities = merging_entities;
+
+TEST_F(MergingEntities, KeepAChangedCopyOverOneThatWasOnlyRead) {
+  start({});
+  ASSERT_TRUE(all_have(0, {}));
+  add_to_all(1, 2);
+  expect_after_merge({2}, 0);
+}
+
+TEST_F(MergingEntities, KeepTheEarlierOfTwoChangedCopiesAndCountTheLostCalls) {
+  start({});
+  add_to_all(0, 1);
+  add_to_all(1, 2);
+  add_to_all(1, 3);
+  expect_after_merge({1}, std::uint64_t{2} * key_count);
+}
+
+TEST_F(MergingEntities, LoadWhatTheOtherSideHasSavedAndStopped) {
+  start(store.hooks());
+  add_to_all(0, 1);
+  add_to_all(1, 2);
+  for (int i = 0; i < key_count; ++i)
+    ASSERT_TRUE(awaited(types[1].call(std::to_string(i), end_it)));
+  expect_after_merge({1, 2}, 0);
+}
+
+TEST_F(MergingEntities, SaveTheUnsavedCallsThatTheFenceAllows) {
+  auto how = store.hooks();
+  how.saves_before_answer = false;
+  start(how);
+  add_to_all(0, 1);
+  add_to_all(1, 2);
+  expect_after_merge({2}, key_count);
+  EXPECT_TRUE(eventually([&] { return store.items("0") == std::vector{2}; }));
+}
+
 }  // namespace entities_test
 }  // namespace gossamer::test

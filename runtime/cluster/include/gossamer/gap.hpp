@@ -11,8 +11,8 @@ namespace gossamer {
 
 /// The numbers are those between nodes.
 enum class gap_cause : std::uint8_t {
-  partition,     // one of two nodes took the other for down, and it is back
-  unreachable,   // a member had no working link for 30 s, or left before its messages arrived
+  partition,     // two nodes were apart for longer than the hold time, or before they met
+  unreachable,   // a member had no working link, and has discarded or skipped messages, or ended
   overflow,      // this node took nothing while the sender's queue was full
   blocked_lane,  // a handler held a lane of this node while too much waited for it
   redis,         // the subscription to Redis was lost, and is back

@@ -1,0 +1,88 @@
+// The recent removals of sockets from rooms, so that a join that was held in a partition does not
+// give back what a later removal has taken.
+//
+// Pure.
+#pragma once
+
+#include "gossamer/detail/operations.hpp"
+#include "gossamer/ids.hpp"
+#include "runtime/base/time.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+namespace gossamer::detail {
+
+/// Where and when a command was issued, on this node's clock.
+struct command_source {
+  node_id node;  // empty for this node
+  time_point issued_at;
+};
+
+/// The `sockets_leave`, `disconnect_sockets` and `close_connections` of all nodes that have reached
+/// a server. They are kept with their selections, because these may apply only after the late join.
+///
+/// Runs on: any thread.
+/// Limits: `bytes_max` and `age_max`; the oldest commands are forgotten.
+class removal_log {
+ public:
+  static constexpr std::size_t bytes_max = std::size_t{8} << 20U;
+  static constexpr duration age_max = std::chrono::minutes(10);
+
+  void add(std::string_view nsp, std::shared_ptr<const socket_removal> what,
+           const command_source& from);
+  /// The rooms of `joined` that a socket in the rooms `present` would still have, had the join come
+  /// on time. No value if the socket would have been disconnected, or if a forgotten command may
+  /// matter. Commands of the join's own node do not count, because they arrive in order.
+  [[nodiscard]] std::optional<std::vector<std::string>> remaining(
+      std::string_view nsp, const command_source& join, const std::vector<std::string>& present,
+      std::vector<std::string> joined) const;
+
+ private:
+  struct entry {
+    std::shared_ptr<const socket_removal> what;
+    command_source from;
+    std::vector<std::size_t> keys;  // in `index_`
+    std::size_t size_bytes = 0;
+  };
+  /// The hash of a namespace and a selected room, the time of a command, and its number.
+  using index_key = std::tuple<std::size_t, time_point, std::uint64_t>;
+
+  mutable std::mutex mutex_;
+  std::deque<entry> entries_;
+  std::set<index_key> index_;
+  std::uint64_t forgotten_count_ = 0;
+  time_point forgotten_until_ = time_point::min();
+  std::size_t bytes_ = 0;
+};
+
+/// The last rooms that one socket has left by `socket::leave`. They are kept with the socket, so
+/// that no client can push the removals of others out of a log.
+///
+/// Limits: `rooms_max`.
+class left_rooms {
+ public:
+  static constexpr std::size_t rooms_max = 32;
+
+  void add(std::string_view room, time_point now);
+  /// The rooms of `joined` that the socket has not left after that time. No value if a forgotten
+  /// leave may matter.
+  [[nodiscard]] std::optional<std::vector<std::string>> remaining(
+      time_point since, std::vector<std::string> joined) const;
+
+ private:
+  std::vector<std::pair<std::size_t, time_point>> left_;  // hashes of rooms, the oldest first
+  time_point forgotten_until_ = time_point::min();
+};
+
+}  // namespace gossamer::detail

@@ -1,0 +1,26 @@
+// The entities in a `shard_part`, and their bytes. Pure.
+#pragma once
+
+#include "gossamer/bytes.hpp"
+#include "runtime/handover/entity_merge.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace gossamer::handover {
+
+/// An entity between two nodes, and until its first call on the second one.
+struct moved_entity {
+  std::string key;
+  entity_copy copy;
+  std::string json;
+  std::vector<bytes> attachments;
+};
+
+[[nodiscard]] bytes write_entities(const std::vector<moved_entity>& all);
+/// Also reads the parts of release 0.3. Empty if the input is malformed.
+[[nodiscard]] std::optional<std::vector<moved_entity>> read_entities(std::string_view part);
+
+}  // namespace gossamer::handover

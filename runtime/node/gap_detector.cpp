@@ -1,0 +1,151 @@
+#include "runtime/node/gap_detector.hpp"
+
+#include "runtime/node/node_core.hpp"
+#include "runtime/node/node_metadata.hpp"
+
+namespace gossamer::node {
+
+using cluster::priority;
+using membership::member_record;
+
+void gap_detector::report(const node_id& source, gap_cause why) {
+  found_.push_back({source, cluster::link_event::gap, 0, why});
+}
+
+bool gap_detector::receive(time_point now, const node_id& from, const cluster::message& what) {
+  if (moved_without_.contains(from) && retention_of(what) == cluster::retention::held) {
+    moved_without_.erase(from);
+    report(from, gap_cause::partition);
+  }
+  if (const auto* const earlier = std::get_if<cluster::earlier_events>(&what)) {
+    if (first_client_at_ <= earlier->issued_at) report(from, gap_cause::partition);
+  } else if (const auto* const skipped = std::get_if<cluster::rooms_skipped>(&what)) {
+    if (had_joined(now, from, *skipped)) report(from, gap_cause::unreachable);
+  } else if (const auto* const ended = std::get_if<cluster::source_ended>(&what)) {
+    // A source that is linked to this node reports its losses itself.
+    if (core_.exchange().state_of(ended->source) != cluster::link_state::working ||
+        ended->is_certain) {
+      report_ended(ended->source);
+    }
+  } else {
+    return false;
+  }
+  return true;
+}
+
+// -- meetings -------------------------------------------------------------------------------------
+
+void gap_detector::met(time_point now, const node_id& who) {
+  if (!known_until_.try_emplace(who, now).second || published_at_ == time_point::min()) return;
+  (void)core_.exchange().send(who, cluster::earlier_events{published_at_}, priority::control, now);
+}
+
+void gap_detector::sessions_move(time_point now) {
+  for (const node_id& id : core_.taken_over()) moved_without_[id] = now;
+}
+
+// -- filtered rooms -------------------------------------------------------------------------------
+
+void gap_detector::filtered(time_point now, std::span<const directory::room_key> rooms,
+                            std::span<const node_id> to) {
+  filtered_event next{0, now, {}};
+  for (const node_id& id : to) next.to.push_back(static_cast<std::uint32_t>(id.low));
+  for (const directory::room_key& room : rooms) {
+    next.room = room.hash;
+    if (!filtered_.empty() && filtered_.back().room == next.room &&
+        filtered_.back().to == next.to) {
+      filtered_.back().at = now;
+      continue;
+    }
+    filtered_.push_back(next);
+    if (filtered_.size() <= filtered_max) continue;
+    forgotten_until_ = filtered_.front().at;
+    filtered_.pop_front();
+  }
+}
+
+void gap_detector::heard_interest(time_point now, const node_id& from, time_point issued_at) {
+  // This covers the wait of a join for its publication, and the error of the converted time.
+  constexpr milliseconds margin{100};
+  // An older release sends no times, and holds no events.
+  if (issued_at == time_point{}) return (void)moved_without_.erase(from);
+  const auto moved = moved_without_.find(from);
+  if (moved != moved_without_.end() && moved->second < issued_at) moved_without_.erase(moved);
+  if (now - issued_at >= join_delay_max) return report_skipped(now, from);
+  time_point& until = known_until_[from];
+  until = std::max(until, issued_at - margin);
+}
+
+void gap_detector::report_skipped(time_point now, const node_id& to) {
+  const auto found = known_until_.find(to);
+  if (found == known_until_.end()) return;
+  const time_point since = std::exchange(found->second, now);
+  std::map<std::uint64_t, time_point> latest;
+  if (forgotten_until_ >= since) latest[0] = forgotten_until_;
+  for (auto one = filtered_.rbegin(); one != filtered_.rend() && one->at >= since; ++one) {
+    if (std::ranges::count(one->to, static_cast<std::uint32_t>(to.low)) == 0)
+      latest.try_emplace(one->room, one->at);
+  }
+  if (latest.empty()) return;
+  cluster::rooms_skipped skipped;
+  for (const auto& [room, at] : latest) skipped.rooms.push_back({room, at});
+  (void)core_.exchange().send(to, skipped, priority::control, now);
+}
+
+bool gap_detector::had_joined(time_point now, const node_id& from,
+                              const cluster::rooms_skipped& skipped) const {
+  const auto joins = core_.directory().unconfirmed_joins(from, now - join_delay_max);
+  if (!joins) return true;
+  time_point first = time_point::max();
+  for (const auto& [room, at] : *joins) first = std::min(first, at);
+  return std::ranges::any_of(skipped.rooms, [&](const auto& one) {
+    if (one.room == 0) return first <= one.issued_at;
+    const auto join = joins->find(one.room);
+    return join != joins->end() && join->second <= one.issued_at;
+  });
+}
+
+// -- sources that end -----------------------------------------------------------------------------
+
+/// Each member may pass on the same end.
+void gap_detector::report_ended(const node_id& source) {
+  if (std::ranges::count(ended_, source) != 0) return;
+  if (ended_.size() == ended_max) ended_.pop_front();
+  ended_.push_back(source);
+  report(source, gap_cause::unreachable);
+}
+
+void gap_detector::abandoned_by(time_point now, const member_record& source) {
+  if (has_unsent_for(source.metadata, core_.self().id)) report_ended(source.id);
+  if (core_.exchange().is_up(source.id)) return;
+  const cluster::source_ended notice{source.id, core_.exchange().incoming(source.id) == nullptr};
+  // The exchange remembers a limited number of members that are down.
+  const auto is_forgotten = [this](const auto& one) {
+    return core_.exchange().incoming(one.first) == nullptr;
+  };
+  std::erase_if(known_until_, is_forgotten);
+  std::erase_if(moved_without_, is_forgotten);
+  for (const auto& [id, until] : known_until_) {
+    if (id != source.id && has_unsent_for(source.metadata, id)) {
+      (void)core_.exchange().send(id, notice, priority::control, now);
+    }
+  }
+}
+
+void gap_detector::ended_silently(const member_record& who) {
+  if (silently_ended_.size() == ended_max) silently_ended_.pop_front();
+  silently_ended_.push_back(who.name);
+}
+
+// If the next boot has run apart from this node, then the silence was a partition and no crash. The
+// earlier boot may have held messages.
+void gap_detector::linked(const node_id& id) {
+  std::erase(ended_, id);
+  const auto* const greeting = core_.exchange().hello_of(id);
+  if (std::erase(silently_ended_, core_.name_of(id)) != 0 && greeting != nullptr &&
+      greeting->was_apart) {
+    report(id, gap_cause::partition);
+  }
+}
+
+}  // namespace gossamer::node

@@ -1,0 +1,103 @@
+// Finds the gaps that the numbers of a link cannot show, because the messages never entered the
+// link or their source has ended.
+//
+// - Two nodes meet late. Each says when it last published (`earlier_events`), which is a gap for a
+//   node that had clients by then.
+// - A source filters by rooms while a peer's join is delayed. It reports what it has skipped
+//   (`rooms_skipped`), which is a gap if the peer had joined such a room.
+// - A source ends while it holds messages. Its gossip names their targets, and each member passes
+//   that on to them (`source_ended`), since they may have been cut off from gossip too.
+// - Sessions move while a source is held, so its barrier is missing and its late events may go to
+//   the wrong node.
+//
+// Pure. `node_core` owns it.
+// Limits: the last `filtered_max` rooms of filtered events. Earlier events count for all rooms.
+#pragma once
+
+#include "runtime/cluster/exchange.hpp"
+#include "runtime/directory/key.hpp"
+#include "runtime/membership/record.hpp"
+
+#include <boost/container/small_vector.hpp>
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace gossamer::node {
+
+class node_core;
+
+class gap_detector {
+ public:
+  static constexpr std::size_t filtered_max = 32'768;
+  /// A join that takes longer to reach a source is late. This is just below the timeout of
+  /// `when_published`, so a caller who has waited for that misses nothing silently.
+  static constexpr duration join_delay_max = milliseconds(900);
+
+  /// `core` must outlive the detector.
+  explicit gap_detector(node_core& core) : core_(core) {}
+
+  // What happens on this node.
+  void client_arrived(time_point now) { first_client_at_ = std::min(first_client_at_, now); }
+  void published(time_point at) { published_at_ = std::max(published_at_, at); }
+  /// An event to these rooms has gone only to the nodes `to`.
+  void filtered(time_point now, std::span<const directory::room_key> rooms,
+                std::span<const node_id> to);
+  /// Sessions move from or to this node.
+  void sessions_move(time_point now);
+
+  // What happens to peers.
+  /// The peer is new, or was down.
+  void met(time_point now, const node_id& who);
+  /// A frame of the peer's directory has arrived. Call it before the directory answers.
+  void heard_interest(time_point now, const node_id& from, time_point issued_at);
+  /// Joins of the peer may be on their way. Call it before the directory asks for them.
+  void report_skipped(time_point now, const node_id& to);
+  /// The peer will not send what it holds: it has ended, or its hold is over.
+  void abandoned_by(time_point now, const membership::member_record& source);
+  /// The peer was replaced while it could not tell this node what it held.
+  void ended_silently(const membership::member_record& who);
+  /// Call it when the link to the peer has begun to work.
+  void linked(const node_id& id);
+  /// Call it for each message. False if the message is not for the detector.
+  bool receive(time_point now, const node_id& from, const cluster::message& what);
+
+  /// The gaps that were found since the last call.
+  [[nodiscard]] std::vector<cluster::link_notice> take() { return std::exchange(found_, {}); }
+
+ private:
+  static constexpr std::size_t ended_max = 1024;
+
+  struct filtered_event {
+    std::uint64_t room = 0;
+    time_point at;
+    boost::container::small_vector<std::uint32_t, 2> to;  // the low bits of the ids
+  };
+
+  void report(const node_id& source, gap_cause why);
+  void report_ended(const node_id& source);
+  [[nodiscard]] bool had_joined(time_point now, const node_id& from,
+                                const cluster::rooms_skipped& skipped) const;
+
+  node_core& core_;
+  time_point first_client_at_ = time_point::max();
+  time_point published_at_ = time_point::min();
+  std::deque<filtered_event> filtered_;
+  time_point forgotten_until_ = time_point::min();
+  // A peer's joins up to this time have arrived, or the skipped rooms are reported.
+  std::map<node_id, time_point> known_until_;
+  // When sessions last moved without a peer's barrier, until a later frame of that peer arrives.
+  std::map<node_id, time_point> moved_without_;
+  std::deque<node_id> ended_;               // sources whose gap is reported
+  std::deque<std::string> silently_ended_;  // names, until their next boot is linked
+  std::vector<cluster::link_notice> found_;
+};
+
+}  // namespace gossamer::node

@@ -1,0 +1,1 @@
+gossamer_test(node_test partition_test.cpp LIBS gossamer_node_core)

@@ -1,0 +1,129 @@
+// Node cores in virtual time, on a network in which a test can cut nodes off.
+#pragma once
+
+#include "runtime/node/node_core.hpp"
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace gossamer::node {
+
+/// Nodes are numbered, and the number is also the port and the name.
+class core_network {
+ public:
+  struct host final : node_core::transport, node_core::listener {
+    host(core_network& in, const core_settings& settings)
+        : network(in), core(*this, *this, settings, in.random_, in.now) {}
+
+    void emit(std::uint64_t room, std::string_view text) {
+      const directory::room_key key{room, {}};
+      const cluster::server_emit event{{"/", bytes(text), {}, false, true}};
+      (void)core.publish(network.now, {&key, 1}, event, cluster::priority::data).value();
+    }
+    void join(std::uint64_t room) {
+      core.gaps().client_arrived(network.now);
+      core.change_interest(network.now, {room, {}}, directory::joiner::members, true);
+    }
+
+    void transmit(const membership::actions& todo) override {
+      for (const auto& one : todo.datagrams)
+        send(one.to, one.payload, membership::channel::datagram);
+      for (const auto& one : todo.reliables) send(one.to, one.payload, membership::channel::link);
+    }
+    void transmit(const membership::member_record& to, const cluster::batch_parts& parts) override {
+      std::string batch;
+      for (const bytes& part : parts) batch += part.view();
+      post(to.at, [from = core.self().id, id = to.id, batch](node_core& other, time_point now) {
+        other.receive_batch(now, from, id, batch);
+      });
+    }
+    void close_link(const membership::member_record& to, error_code) override {
+      post(core.self().at,
+           [at = to.at](node_core& own, time_point now) { own.link_broken(now, at); });
+      post(to.at,
+           [at = core.self().at](node_core& other, time_point now) { other.link_broken(now, at); });
+    }
+    void on_member(const membership::notice&) override {}
+    void on_directory(const directory::actions&) override {}
+    void on_lost(const node_id&) override {}
+    void on_link(const cluster::link_notice& n) override {
+      if (n.what == cluster::link_event::gap) gaps.push_back(n.cause);
+    }
+    void on_message(cluster::exchange_effects::delivery d) override {
+      heard += std::get<cluster::server_emit>(d.what).image.json.view();
+      core.exchange().consumed(d.from, d.place, network.now);
+    }
+    void send(const membership::address& to, const std::string& packet, membership::channel via) {
+      post(to, [from = core.self().at, packet, via](node_core& other, time_point now) {
+        other.receive_packet(now, from, packet, via);
+      });
+    }
+    void post(const membership::address& to, std::function<void(node_core&, time_point)> what) {
+      const auto found = network.hosts_.find(to.port);
+      const bool is_cut =
+          network.cut_off.contains(to.port) != network.cut_off.contains(core.self().at.port);
+      if (found != network.hosts_.end() && !is_cut)
+        found->second->arrived.push_back(std::move(what));
+    }
+
+    core_network& network;
+    node_core core;
+    std::deque<std::function<void(node_core&, time_point)>> arrived;
+    std::string heard;
+    std::vector<gap_cause> gaps;
+  };
+
+  /// Replaces a running node with that number, which is a crash.
+  host& start(int number, const std::vector<int>& seeds, const std::string& name = {}) {
+    core_settings settings;
+    settings.membership.name = name.empty() ? std::to_string(number) : name;
+    settings.membership.at = address_of(number);
+    settings.membership.epoch = settings.membership.wall_microseconds = wall();
+    for (const int seed : seeds) settings.membership.seeds.push_back(address_of(seed));
+    host& made = *(hosts_[number] = std::make_unique<host>(*this, settings));
+    made.core.start(now);
+    return made;
+  }
+  void stop(int number) {
+    pass(seconds(5), [&] { return node(number).core.has_flushed(); });
+    node(number).core.leave(now);
+    pass(seconds(2));
+    hosts_.erase(number);
+  }
+  [[nodiscard]] host& node(int number) { return *hosts_.at(number); }
+
+  /// Returns whether the condition came true within that time.
+  bool pass(
+      duration time, const std::function<bool()>& until = [] { return false; }) {
+    for (const time_point end = now + time; now < end && !until();) {
+      now += milliseconds(10);
+      for (const auto& [number, one] : hosts_) {
+        for (const auto& each : std::exchange(one->arrived, {})) each(one->core, now);
+        one->core.tick(now, wall());
+        one->core.settle(now);
+      }
+    }
+    return until();
+  }
+
+  time_point now{std::chrono::hours(1)};
+  std::set<int> cut_off;  // one side of a partition
+
+ private:
+  static membership::address address_of(int number) {
+    return membership::address::v4(0x7f000001U, static_cast<std::uint16_t>(number));
+  }
+  [[nodiscard]] std::uint64_t wall() const {
+    return static_cast<std::uint64_t>(now.time_since_epoch() / std::chrono::microseconds(1));
+  }
+
+  seeded_random random_{1};
+  std::map<int, std::unique_ptr<host>> hosts_;
+};
+
+}  // namespace gossamer::node

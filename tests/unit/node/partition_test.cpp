@@ -1,0 +1,173 @@
+// The rules of joins and partitions, one case each. The simulator and the nemesis mix them.
+#include "tests/unit/node/core_network.hpp"
+
+#include <gtest/gtest.h>
+
+namespace gossamer::node {
+namespace {
+
+using namespace std::chrono_literals;
+using causes = std::vector<gap_cause>;
+using names = std::vector<std::string>;
+
+constexpr std::uint64_t lobby = 1;
+constexpr std::uint64_t attic = 2;
+
+TEST(Joining, EndsAtTheStartWithoutSeeds) {
+  core_network all;
+  EXPECT_TRUE(all.start(1, {}).core.has_joined());
+}
+
+TEST(Joining, TakesTheWholeSearchForNewNodesThatFindOnlyEachOther) {
+  core_network all;
+  const auto& first = all.start(1, {2}).core;
+  const auto& second = all.start(2, {1}).core;
+  const auto& alone = all.start(3, {9}).core;
+  EXPECT_FALSE(all.pass(
+      4990ms, [&] { return first.has_joined() || second.has_joined() || alone.has_joined(); }));
+  EXPECT_EQ(first.others().size(), 1U);
+  all.pass(10ms);
+  EXPECT_TRUE(first.has_joined() && second.has_joined() && alone.has_joined());
+}
+
+/// Three nodes with clients in the lobby. The first two are the seeds.
+class three_nodes : public ::testing::Test, public core_network {
+ public:
+  three_nodes() {
+    for (const int number : {1, 2, 3}) start(number, {1, 2}).join(lobby);
+    pass(10s);
+  }
+  void cut_off_third(duration time) {
+    cut_off = {3};
+    pass(time);
+  }
+  void heal() {
+    cut_off.clear();
+    pass(5s);
+  }
+  bool joins(int number, duration within) {
+    return pass(within, [&] { return node(number).core.has_joined(); });
+  }
+};
+using ThreeNodes = three_nodes;
+
+TEST_F(ThreeNodes, FindTheirRestartedSeedsBeforeTheseServe) {
+  for (const int seed : {1, 2}) stop(seed);
+  for (const int seed : {1, 2}) start(seed, {1, 2});
+  ASSERT_TRUE(joins(1, 2s));
+  node(1).emit(lobby, "a");
+  pass(1s);
+  EXPECT_EQ(node(3).heard, "a");
+  EXPECT_EQ(node(3).gaps, causes{});
+}
+
+TEST_F(ThreeNodes, LinkTwoNewNodesBeforeBothHaveJoined) {
+  start(4, {1});
+  start(5, {2});
+  ASSERT_TRUE(joins(4, 2s) && joins(5, 2s));
+  EXPECT_EQ(node(4).core.others().size(), 4U);
+  EXPECT_EQ(node(5).core.others().size(), 4U);
+}
+
+TEST_F(ThreeNodes, NeverLetANodeWithATakenNameJoin) {
+  start(4, {1}, "3");
+  EXPECT_FALSE(joins(4, 20s));
+}
+
+TEST_F(ThreeNodes, ReportALateMeetingOnlyWhereClientsHaveMissedEvents) {
+  node(1).emit(lobby, "before its first client");
+  cut_off = {4};
+  start(4, {1});
+  ASSERT_TRUE(joins(4, 5s));
+  node(4).join(lobby);
+  node(4).emit(lobby, "a");
+  heal();
+  EXPECT_EQ(node(2).gaps, causes{gap_cause::partition});
+  EXPECT_EQ(node(4).gaps, causes{});
+}
+
+TEST_F(ThreeNodes, LoseNothingInAPartitionWithinTheHold) {
+  cut_off_third(2s);
+  node(3).join(attic);
+  for (const char* text : {"a", "b", "c"}) {
+    node(1).emit(attic, text);
+    node(3).emit(lobby, text);
+    pass(19s);
+  }
+  EXPECT_EQ(node(1).core.missing(), names{"3"});
+  heal();
+  for (const int number : {1, 2, 3}) {
+    EXPECT_EQ(node(number).heard, "abc");
+    EXPECT_EQ(node(number).gaps, causes{});
+    EXPECT_EQ(node(number).core.missing(), names{});
+  }
+}
+
+TEST_F(ThreeNodes, ReportARoomThatWasFilteredAfterAnUnheardJoin) {
+  node(3).join(attic);
+  cut_off_third(100ms);
+  node(1).emit(attic, "a");
+  pass(20s);
+  heal();
+  EXPECT_EQ(node(3).gaps, causes{gap_cause::unreachable});
+  EXPECT_EQ(node(2).gaps, causes{});
+}
+
+TEST_F(ThreeNodes, ReportNoRoomThatWasFilteredBeforeTheJoin) {
+  cut_off_third(100ms);
+  node(1).emit(attic, "a");
+  pass(100ms);
+  node(3).join(attic);
+  pass(20s);
+  heal();
+  EXPECT_EQ(node(3).heard, "");
+  EXPECT_EQ(node(3).gaps, causes{});
+}
+
+TEST_F(ThreeNodes, LetANewNodeHoldEventsForAMemberThatItHasNeverMet) {
+  cut_off_third(20s);
+  start(4, {1});
+  ASSERT_TRUE(joins(4, 2s));
+  EXPECT_EQ(node(4).core.missing(), names{"3"});
+  node(4).emit(lobby, "a");
+  heal();
+  EXPECT_EQ(node(3).heard, "a");
+  EXPECT_EQ(node(3).gaps, causes{});
+}
+
+TEST_F(ThreeNodes, ReportLateEventsWhereSessionsHaveMovedWithoutTheirSource) {
+  cut_off_third(20s);
+  node(3).emit(lobby, "a");
+  node(1).core.gaps().sessions_move(now);
+  heal();
+  EXPECT_EQ(node(1).gaps, causes{gap_cause::partition});
+  EXPECT_EQ(node(2).gaps, causes{});
+}
+
+TEST_F(ThreeNodes, PassOnTheGapOfANodeThatStopsWhileItHoldsEvents) {
+  cut_off_third(20s);
+  node(1).emit(lobby, "a");
+  stop(1);
+  heal();
+  EXPECT_EQ(node(3).gaps, causes{gap_cause::unreachable});
+  EXPECT_EQ(node(2).gaps, causes{});
+}
+
+TEST_F(ThreeNodes, ReportNoGapIfANodeStopsWithoutHeldEvents) {
+  cut_off_third(20s);
+  stop(1);
+  heal();
+  EXPECT_EQ(node(3).gaps, causes{});
+}
+
+TEST_F(ThreeNodes, ReportAGapIfANodeRestartsWhileItIsCutOff) {
+  cut_off_third(20s);
+  node(3).emit(lobby, "a");
+  start(3, {1, 2});
+  pass(10s);
+  heal();
+  EXPECT_EQ(node(1).gaps, causes{gap_cause::partition});
+}
+
+}  // namespace
+}  // namespace gossamer::node
