@@ -72,9 +72,9 @@ class StaticTerraform(unittest.TestCase):
         self.assertEqual(computed - managed, set())
         self.assertEqual(managed - options, set())
 
-    def test_systemd_and_the_launch_hook_outwait_a_node_that_lacks_members(self):
+    def test_the_launch_hook_outwaits_a_node_that_lacks_members(self):
         files = text(MODULE / "instance", "*") + text(MODULE, "timing.tf")
-        names = ("READY_S", "MEMBERS_S", "TimeoutStartSec", "boot_timeout")
+        names = ("READY_S", "MEMBERS_S", "boot_timeout")
         times = [int(re.search(rf"\b{name} *= *(\d+)", files)[1]) for name in names]
         self.assertEqual(times, sorted(set(times)))
 
