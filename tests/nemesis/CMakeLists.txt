@@ -1,0 +1,12 @@
+# Clusters of real programs under overlapping faults.
+gossamer_suite(nemesis_checker COMMAND ${node_test} checker.test.mjs)
+
+if(NOT TARGET documents)
+  gossamer_skipped(nemesis "a library of examples/documents is missing" TIER extended)
+  return()
+endif()
+set(programs GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer> DOCUMENTS_BIN=$<TARGET_FILE:documents>)
+# The three rounds of this seed have pauses, all kinds of cuts, a dead host, a restart of both seeds and a new host.
+gossamer_suite(nemesis COMMAND node nemesis.mjs seed_7 --rounds 3 ENVIRONMENT ${programs}
+  TIER extended LABEL cluster PROCESSORS 2 COST 100 TIMEOUT 1000)
+gossamer_long(nemesis COMMAND node nemesis.mjs {filter} ENVIRONMENT ${programs})

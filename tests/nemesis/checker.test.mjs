@@ -1,0 +1,171 @@
+// Each case changes a made-up history that keeps all promises, and names the rules that must then object.
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { violationsOf } from './checker/checker.mjs';
+import { emptyHistory } from './checker/history.mjs';
+
+const complete = { complete: true, missing: [], gone: [] };
+const without = (host) => ({ complete: false, missing: [host], gone: [] });
+const at = (sentAt) => ({ boot: 'n0.1', sender: 1, sentAt, answeredAt: sentAt + 10 });
+
+/** In one round on three hosts, n0 sends three events to Ada on n2, counts her, and appends two lines to each document. */
+function flawless() {
+  const copies = () => ({ 'n1.1': { doc: [] }, 'n2.1': { doc: [] } });
+  const usage = { boot: 'n2.1', app: 'backend', descriptors: 20, memory_bytes: 1 << 20, queued_bytes: 0, sockets: 0 };
+  const events = [10_000, 11_000, 12_000].map((time, id) => ({ id, room: 'team', ...at(time), answer: { ok: true } }));
+  const history = {
+    ...emptyHistory(),
+    boots: ['n0', 'n1', 'n2'].map((host) => ({ id: `${host}.1`, host, isSeed: host !== 'n2', startedAt: 0, readyAt: 100 })),
+    rounds: [{
+      from: 1000, loadedAt: 2000, healedAt: 30_000, flushedAt: 31_000, entities: {}, lostBefore: {}, lostAfter: {},
+      documents: { memory: copies(), store: copies() }, presence: { lists: { 'n1.1': ['ada'] }, at: 32_000 },
+    }, { from: 40_000 }],
+    events,
+    sessions: [{
+      user: 'ada', rooms: ['team'], received: events.map(({ id, answeredAt }) => ({ id, at: answeredAt })),
+      connections: [{ boot: 'n2.1', askedAt: 1100, from: 1200, presence: [{ count: 1, users: ['ada'], at: 1300 }] }],
+    }],
+    queries: [{ op: 'count', room: 'team', ...at(10_000), answer: { count: 1, ...complete } }],
+    calls: ['memory', 'store'].flatMap((app) =>
+      [1500, 10_000].map((time, i) => ({ app, key: 'doc', line: `${app} ${i + 1}`, position: i + 1, ...at(time) }))),
+    baseline: [usage],
+    usage: [{ ...usage }],
+  };
+  for (const app of ['memory', 'store']) keeps(app, 1, 2)(history);
+  return history;
+}
+
+const connectionOf = (history) => history.sessions[0].connections[0];
+const fault = (kind, side, others) => (history) => history.faults.push({ kind, side, others, from: 5000, to: 20_000 });
+const cut = fault('cut', ['n2'], ['n0', 'n1']);
+const ends = (killed) => (history) => Object.assign(history.boots[0], { endingAt: 13_000, endedAt: 14_000, killed });
+const [crash, stop] = [ends(true), ends(false)];
+const lateStart = (history) => Object.assign(history.boots[0], { startedAt: 6000, readyAt: 9000 });
+const shortHold = (history) => { history.hold_ms = 3000; };
+const gets = (...ids) => (history) => { history.sessions[0].received = ids.map((id) => ({ id, at: 21_000 })); };
+const gap = (more) => (history) => history.gaps.push({ boot: 'n2.1', peer: 'n0', cause: 'partition', at: 21_000, ...more });
+const flood = (bytes) => (history) => history.floods.push({ boot: 'n0.1', bytes, at: 9000 });
+const outside = (history) => { history.sessions[0].rooms = []; };
+const command = (op, time, more) => (history) =>
+  history.commands.push({ op, user: 'ada', room: 'team', ...at(time), answer: without('n2'), ...more });
+const elsewhere = { boot: 'n1.1', sender: 2 };
+const lastAfterHealing = (history) => Object.assign(history.events[2], at(30_500));
+const answers = (answer) => (history) => Object.assign(history.queries[0].answer, answer);
+const keeps = (app, ...numbers) => (history) => {
+  for (const copy of Object.values(history.rounds[0].documents[app])) copy.doc = numbers.map((number) => `${app} ${number}`);
+};
+const fails = (error) => (history) => Object.assign(history.calls[1], { position: undefined, error });
+const readsNothing = (history) => history.calls.push({ app: 'store', key: 'doc', lines: [], ...at(15_000) });
+const round = (fields) => (history) => Object.assign(history.rounds[0], fields);
+const counted = round({ lostAfter: { 'n1.1': 2 } });
+const difference = (count, joined, left) => (history) => connectionOf(history).presence.push({ count, joined, left, at: 9000 });
+const flickers = [difference(0, [], ['ada']), difference(1, ['ada'], [])];
+const exit = (status, report) => (history) => history.exits.push({ boot: 'n0.1', app: 'store', status, report, at: 14_000 });
+const uses = (fields) => (history) => Object.assign(history.usage[0], fields);
+
+const accepted = {
+  'a flawless history': [],
+  'a partition that loses nothing': [cut],
+  'a loss with a gap after the hold': [cut, shortHold, gets(0, 2), gap()],
+  'a loss with a gap after an overflow': [cut, flood(20 << 20), gets(2), gap({ cause: 'overflow' })],
+  'a gap for a node that started in a partition': [cut, lateStart, gets(), gap()],
+  'a gap for a node that stopped in a partition': [cut, stop, gets(), gap({ cause: 'unreachable' })],
+  'the loss of the last events of a crashed node': [crash, gets(0)],
+  'the loss of the last events of a node that stopped alone': [fault('cut', ['n0'], ['n1', 'n2']), stop, gets(0)],
+  'the loss of a refused event': [gets(0, 2), (history) => { history.events[1].answer = undefined; }],
+  'a leave that is applied in order': [cut, command('leave', 10_500), gets(0)],
+  'events that overtake the incomplete leave of another sender': [cut, command('leave', 10_500, elsewhere)],
+  'an answer that names the silent node': [cut, answers({ count: 0, ...without('n2') })],
+  'a node that is gone behind a rejecting firewall': [fault('reject', ['n2'], ['n0']), answers({ count: 0, gone: ['n2'] })],
+  'counted calls that a merge drops': [cut, keeps('memory', 1), counted],
+  'an entity that ends with its node': [crash, keeps('memory'), round({ entities: { 'n0.1': 1 } })],
+  'an applied call with an unknown outcome': [fails('outcome_unknown')],
+  'an old read in a partition': [cut, readsNothing],
+  'a user who leaves the list in a partition': [cut, ...flickers],
+  'an unclean stop in a partition': [cut, stop, exit(1)],
+};
+
+const refused = {
+  disorders: {
+    'an event that comes twice': [gets(0, 1, 1, 2)],
+    'swapped events': [gets(0, 2, 1)],
+    'events of a foreign room': [outside],
+  },
+  losses: {
+    'a lost first event': [lateStart, gets(1, 2)],
+    'a lost last event': [cut, gets(0, 1)],
+    'a hole in the events of a crashed node': [crash, gets(0, 2)],
+    'a silent loss by a stop that had a witness': [cut, stop, gets(0)],
+    'a loss after the gap': [cut, shortHold, gets(0, 2), gap({ at: 10_500 })],
+    'a loss with a gap for another peer': [cut, shortHold, gets(0, 2), gap({ peer: 'n1' })],
+    'a join that is never applied': [cut, outside, command('join', 10_500), gets()],
+    'a leave that overtakes an event of its sender': [cut, command('leave', 10_500), gets()],
+  },
+  falseGaps: {
+    'a gap after a short pause': [fault('pause', ['n2'], ['n0', 'n1']), gap()],
+    'a gap at a bystander': [cut, shortHold, gap({ boot: 'n1.1' })],
+    'a gap after an orderly start': [lateStart, gap()],
+    'a gap after a crash': [crash, gap()],
+    'a gap for the fault of an earlier round': [cut, shortHold, gap({ at: 50_000 })],
+    'an overflow within the bound': [cut, flood(12 << 20), gap({ cause: 'overflow' })],
+  },
+  ignoredRemovals: {
+    'an event after the disconnect of its sender': [cut, command('disconnect', 10_500)],
+    'an event after a complete leave': [cut, command('leave', 10_500, { ...elsewhere, answer: complete })],
+    'a join that overrides a leave': [cut, outside, command('join', 6000), command('leave', 9000, elsewhere), lastAfterHealing],
+  },
+  closedBystanders: {
+    'a client that a healthy node closes': [(history) => { connectionOf(history).to = 35_000; }],
+  },
+  dishonestAnswers: {
+    'a complete count without the silent node': [cut, answers({ count: 0 })],
+    'a list without a connected user': [answers({ sockets: ['bob'] })],
+    'a complete answer with a missing node': [cut, answers({ missing: ['n2'] })],
+    'a silent node that is called gone': [cut, answers({ count: 0, gone: ['n2'] })],
+  },
+  misappliedCalls: {
+    'a call that is applied twice': [keeps('store', 1, 2, 2)],
+    'a refused call that is applied': [fails('entity_unavailable')],
+    'swapped calls': [(history) => { history.calls[2].sentAt = 11_000; }],
+  },
+  staleCopies: {
+    'old state of a store after a merge': [cut, keeps('store', 1)],
+    'two copies after a merge': [cut, (history) => history.rounds[0].documents.memory['n2.1'].doc.pop()],
+  },
+  staleReads: { 'an old read in a whole cluster': [readsNothing] },
+  destroyedEntities: {
+    'a call that an orderly stop loses': [stop, keeps('memory', 1), round({ entities: { 'n0.1': 1 } })],
+    'an entity that a merge empties': [cut, keeps('memory'), counted],
+    'an entity that ends with another node': [crash, keeps('memory')],
+  },
+  uncountedCalls: { 'calls that a merge drops silently': [cut, keeps('memory', 1)] },
+  wrongLists: {
+    'a node that lists an absent user': [(history) => history.rounds[0].presence.lists['n1.1'].push('bob')],
+    'a client that lacks a user': [cut, flickers[0]],
+  },
+  wrongDifferences: {
+    'a user who joins twice': [difference(2, ['ada'], [])],
+    'a connected user who leaves the list': flickers,
+  },
+  crashes: {
+    'an exit that nobody asked for': [exit(0)],
+    'an unclean stop without a fault': [stop, exit(1)],
+    'the report of a sanitizer': [cut, stop, exit(1, 'ERROR: LeakSanitizer')],
+  },
+  leaks: {
+    'a further descriptor': [uses({ descriptors: 21 })],
+    'the memory of a held queue': [uses({ memory_bytes: 13 << 20 })],
+    'a queue that stays': [uses({ queued_bytes: 1 })],
+  },
+};
+
+function brokenRules(changes) {
+  const history = flawless();
+  for (const change of changes) change(history);
+  return Object.keys(violationsOf(history));
+}
+
+for (const [name, changes] of Object.entries(accepted)) it(`accepts ${name}`, () => assert.deepEqual(brokenRules(changes), []));
+for (const [rule, cases] of Object.entries(refused)) {
+  for (const [name, changes] of Object.entries(cases)) it(`finds ${name}`, () => assert.deepEqual(brokenRules(changes), [rule]));
+}

@@ -1,0 +1,101 @@
+// What a trial has done and seen, and what its faults may have caused.
+//
+// All times are milliseconds on the clock of the test. A time that has not come is undefined, so comparisons with it are false.
+
+export function emptyHistory(slowness = 1) {
+  return {
+    hold_ms: 60_000 * slowness,
+    /** This stands for the second that a join may take to reach all nodes, and that a gap may take to be reported. */
+    grace_ms: 2000 * slowness,
+    queue_bytes: 16 << 20,
+    /** A node may keep this much more memory than it had before its first client. Sanitizers keep more than allocators do. */
+    growth_bytes: (slowness > 1 ? 64 : 8) << 20,
+    rounds: [], // { from, loadedAt, healedAt, flushedAt, entities, lostBefore, lostAfter, documents, presence }
+    boots: [], // { id, host, isSeed, startedAt, readyAt, endingAt, endedAt, killed }
+    faults: [], // { kind, side, others, from, to }
+    floods: [], // { boot, bytes, at }
+    sessions: [], // { user, transport, rooms, received, connections: [{ boot, askedAt, from, to, closedByClient, presence }] }
+    events: [], // { id, room, boot, sender, sentAt, answeredAt, answer }
+    commands: [], // { op, user, room, boot, sender, sentAt, answeredAt, answer }
+    queries: [], // { op, room, boot, sentAt, answeredAt, answer }
+    calls: [], // { app, key, line, boot, sender, sentAt, answeredAt, position, lines, error }
+    gaps: [], // { boot, peer, cause, at }
+    exits: [], // { boot, app, status, report, at }
+    baseline: [], // { boot, app, descriptors, memory_bytes, queued_bytes, sockets }
+    usage: [], // The same is measured again when all clients have gone.
+  };
+}
+
+export const seconds = (time) => `${(time / 1000).toFixed(3)} s`;
+
+/** Whether the fault is between these two boots. */
+export function separates({ side, others }, one, other) {
+  return (side.includes(one.host) && others.includes(other.host)) || (side.includes(other.host) && others.includes(one.host));
+}
+
+/** A history with the questions that several rules ask. A fault excuses nothing beyond its round. */
+export class Timeline {
+  constructor(history) {
+    Object.assign(this, history);
+    this.rounds = history.rounds.map((round, i) => {
+      const to = history.rounds[i + 1]?.from ?? Infinity;
+      const has = (time) => time >= round.from && time < to;
+      return {
+        ...round, to, has,
+        name: `round ${i + 1}`,
+        faults: history.faults.filter((fault) => has(fault.from)),
+        started: history.boots.filter((boot) => has(boot.startedAt)),
+        ended: history.boots.filter((boot) => has(boot.endingAt)),
+      };
+    });
+  }
+
+  boot(id) { return this.boots.find((boot) => boot.id === id); }
+
+  roundAt(time) { return this.rounds.find((round) => round.has(time)); }
+
+  /** Whether a cut or pause of this round has begun. Gossip spreads its effects to all nodes, and they outlast the fault. */
+  isShaken(time) { return this.roundAt(time)?.faults.some((fault) => fault.from <= time) ?? false; }
+
+  /** Whether the boot may have given up its search for the others in this round. The members find a seed by themselves. */
+  startedApart(boot, round) {
+    if (!round.started.includes(boot)) return false;
+    const guides = (seed) => seed.isSeed && seed.readyAt < boot.startedAt && !(seed.endingAt < boot.readyAt);
+    return round.faults.some((fault) => !(fault.from > boot.readyAt)) || !(boot.isSeed || this.boots.some(guides));
+  }
+
+  mayBeStrangers(one, other, round) {
+    return one !== other && (this.startedApart(one, round) || this.startedApart(other, round));
+  }
+
+  /** Whether two parts of the cluster may have served without each other. */
+  maySplit(round) { return round.faults.length > 0 || round.started.some((boot) => this.startedApart(boot, round)); }
+
+  holdMayHaveEnded(one, other, round, time) {
+    return round.faults.some((fault) => separates(fault, one, other) && time - fault.from > this.hold_ms);
+  }
+
+  /** Admission waits a second for the other nodes, so a quicker one in a calm cluster has reached them all. */
+  isConfirmed({ askedAt, from }) { return from - askedAt < 1000 && !this.isShaken(from); }
+
+  /** From when all nodes must know the rooms of this connection. */
+  knownAt(connection) { return connection.from + (this.isConfirmed(connection) ? 0 : this.grace_ms); }
+
+  /** Whether a node of the session has reported a gap for the node of `message`, between its sending and `until`. */
+  hasGap(session, message, until = Infinity) {
+    const { host } = this.boot(message.boot);
+    return this.gaps.some(({ boot, peer, at }) =>
+      peer === host && at > message.sentAt && at < until && session.connections.some((connection) => connection.boot === boot));
+  }
+
+  /** Whether the message's node has crashed in its round, or has stopped when it could tell no lasting member what it held. */
+  mayHaveDiedWith(message) {
+    const [sender, round] = [this.boot(message.boot), this.roundAt(message.sentAt)];
+    if (!round.ended.includes(sender)) return false;
+    const isWitness = (boot) => boot.startedAt < round.from && !(boot.endingAt < round.to) &&
+      !round.faults.some((fault) => fault.from < sender.endedAt && separates(fault, sender, boot));
+    return sender.killed || !this.boots.some(isWitness);
+  }
+
+  commandsFor(session) { return this.commands.filter((command) => command.user === session.user); }
+}

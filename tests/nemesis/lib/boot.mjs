@@ -1,0 +1,164 @@
+// One life of a host, from its start to its end. A host runs one node of each of three clusters, and a fault hits all three.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, readdirSync } from 'node:fs';
+import { readlink } from 'node:fs/promises';
+import path from 'node:path';
+import { createInterface } from 'node:readline';
+import { within } from '../../clients/lib/server.mjs';
+import { patience_ms, slowness, waitFor } from '../../cluster/lib/wait.mjs';
+import { request } from './http.mjs';
+
+export const secret = 'the-secret-of-the-tokens-the-api-and-the-cluster';
+export const seeds = ['n0', 'n1'];
+
+const apps = ['backend', 'memory', 'store'];
+const numberOf = (host) => Number(host.slice(1));
+export const addressOf = (host) => `127.0.0.${10 + numberOf(host)}`;
+
+const running = new Set();
+process.once('exit', () => running.forEach((child) => child.kill('SIGKILL')));
+
+/** Two of the CPUs that this process may use. examples/documents has no option for its lanes, and starts one for each CPU. */
+function twoCpus() {
+  const allowed = /Cpus_allowed_list:\s*(.*)/.exec(readFileSync('/proc/self/status', 'utf8'))[1].split(',').flatMap((range) => {
+    const [first, last = first] = range.split('-').map(Number);
+    return Array.from({ length: last - first + 1 }, (_, i) => first + i);
+  });
+  return [0, 1].map((i) => allowed[(process.pid + i) % allowed.length]).join(',');
+}
+
+function commandOf(app, port) {
+  if (app !== 'backend') return ['taskset', '--cpu-list', twoCpus(), process.env.DOCUMENTS_BIN];
+  return [
+    process.env.GOSSAMER_PROGRAM, '--app=backend', '--host=127.0.0.1', `--port=${port}`, '--lanes=2',
+    '--connection-state-recovery', '--connection-state-recovery-bytes-max=524288',
+    '--presence-rooms=team:*', '--presence-linger=500', `--ping-timeout=${10 * patience_ms}`,
+  ];
+}
+
+class Node {
+  constructor(app, boot, { history, folder, log }) {
+    // The network namespace belongs to one trial, so fixed ports are free.
+    const clusterPort = 7000 + apps.indexOf(app);
+    this.port = 3000 + 100 * apps.indexOf(app) + numberOf(boot.host);
+    this.opsPort = this.port + 1000;
+    this.name = `${boot.id} ${app}`;
+    const env = {
+      PATH: process.env.PATH,
+      ...Object.fromEntries(Object.entries(process.env).filter(([name]) => /^(LD_|[A-Z]+SAN_)/.test(name))),
+      // The sanitizer's quarantine and its stacks on the heap would look like a leak.
+      ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:quarantine_size_mb=4:max_uar_stack_size_log=16`,
+      PORT: this.port,
+      GOSSAMER_OPS_LISTEN: `127.0.0.1:${this.opsPort}`,
+      GOSSAMER_CLUSTER_NAME: boot.host,
+      GOSSAMER_CLUSTER_LISTEN: `${addressOf(boot.host)}:${clusterPort}`,
+      GOSSAMER_CLUSTER_JOIN: seeds.map((seed) => `${addressOf(seed)}:${clusterPort}`).join(','),
+      GOSSAMER_CLUSTER_SECRET: secret,
+      GOSSAMER_CLUSTER_CONTROL_DIR: path.join(folder, app),
+      GOSSAMER_CLUSTER_HOLD_TIME: history.hold_ms,
+      GOSSAMER_CLUSTER_JOIN_TIME: 5000 * slowness,
+      ...app === 'backend' && { GOSSAMER_AUTH_SECRET: secret, GOSSAMER_API_KEY: secret },
+      ...app === 'store' && { DATABASE: path.join(folder, 'documents.sqlite') },
+    };
+    const [program, ...args] = commandOf(app, this.port);
+    // The child is detached, because the kernel wakes the stopped processes of a process group that loses its shell.
+    this.child = spawn(program, args, { env, detached: true, stdio: ['ignore', 'ignore', 'pipe'] });
+    running.add(this.child);
+    let report;
+    createInterface(this.child.stderr).on('line', (line) => {
+      log(`${this.name}: ${line}`);
+      if (/ERROR: \w+Sanitizer|runtime error:/.test(line)) report ??= line;
+      const [, cause, peer] = /gap \((\w+)\): messages from (\S+) for clients/.exec(line) ?? [];
+      if (cause && app === 'backend') history.gaps.push({ boot: boot.id, peer, cause, at: performance.now() });
+    });
+    this.ended = once(this.child, 'close').then(([code, signal]) => {
+      running.delete(this.child);
+      history.exits.push({ boot: boot.id, app, status: code ?? signal, report, at: performance.now() });
+    });
+  }
+
+  /** The status of /readyz, or 0 if the node does not listen. */
+  async readiness() {
+    if (!running.has(this.child)) throw new Error(`${this.name} has ended`);
+    return (await request(this.opsPort, '/readyz')).status;
+  }
+
+  /** Returns a function that sums the series of `gossamer_NAME` whose labels contain a text. */
+  async metrics() {
+    const { status, body } = await request(this.opsPort, '/metrics');
+    if (status !== 200) throw new Error(`${this.name} serves no metrics`);
+    const lines = body.split('\n');
+    return (name, label = '') => lines.filter((line) => line.split(/[{ ]/, 1)[0] === `gossamer_${name}` && line.includes(label))
+      .reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
+  }
+
+  #read(file) { return readFileSync(`/proc/${this.child.pid}/${file}`, 'utf8'); }
+
+  /** The files of the database are not counted, because each thread of the store opens them at its first call. */
+  async usage() {
+    const folder = `/proc/${this.child.pid}/fd`;
+    const targets = await Promise.all(readdirSync(folder).map((fd) => readlink(path.join(folder, fd)).catch(() => null)));
+    const metric = await this.metrics();
+    return {
+      descriptors: targets.filter((target) => target && !target.includes('.sqlite')).length - metric('link_open'),
+      memory_bytes: 1024 * Number(/RssAnon:\s*(\d+)/.exec(this.#read('status'))[1]),
+      queued_bytes: metric('link_queued_bytes'),
+      sockets: metric('sockets'),
+    };
+  }
+
+  /** Stops the process at a moment when it does not lock the database, which stands for a store on another host. */
+  async pause() {
+    const { pid } = this.child;
+    const stands = () => readdirSync(`/proc/${pid}/task`).every((task) => /State:\s*T/.test(this.#read(`task/${task}/status`)));
+    await waitFor(async () => {
+      this.child.kill('SIGSTOP');
+      await waitFor(stands, `the pause of ${this.name}`);
+      const locks = readdirSync(`/proc/${pid}/fdinfo`).some((fd) => /POSIX +ADVISORY +WRITE/.test(this.#read(`fdinfo/${fd}`)));
+      if (locks) this.child.kill('SIGCONT');
+      return !locks;
+    }, `${this.name} to unlock the database`);
+  }
+}
+
+export class Boot {
+  paused = false;
+
+  constructor(host, trial) {
+    const { boots } = trial.history;
+    this.host = host;
+    this.id = `${host}.${boots.filter((boot) => boot.host === host).length + 1}`;
+    this.record = { id: this.id, host, isSeed: seeds.includes(host), startedAt: performance.now() };
+    boots.push(this.record);
+    this.nodes = apps.map((app) => new Node(app, this, trial));
+    [this.backend, this.memory, this.store] = this.nodes;
+  }
+
+  get lives() { return this.record.endingAt === undefined; }
+
+  /** Whether a load balancer would send clients here. */
+  get serves() { return this.lives && !this.paused && this.record.readyAt !== undefined; }
+
+  async ready() {
+    for (const node of this.nodes) await waitFor(async () => await node.readiness() === 200, `${node.name} to be ready`);
+    this.record.readyAt = performance.now();
+  }
+
+  async pause() {
+    this.paused = true;
+    await Promise.all(this.nodes.map((node) => node.pause()));
+  }
+
+  resume() {
+    for (const node of this.nodes) node.child.kill('SIGCONT');
+    this.paused = false;
+  }
+
+  async end(signal) {
+    Object.assign(this.record, { endingAt: performance.now(), killed: signal === 'SIGKILL' });
+    for (const node of this.nodes) node.child.kill(signal);
+    await within(patience_ms, Promise.all(this.nodes.map((node) => node.ended)), `the end of ${this.id}`);
+    this.record.endedAt = performance.now();
+  }
+}

@@ -1,0 +1,90 @@
+// An official client of the backend's cluster, which writes its sessions into the history.
+import { createHmac } from 'node:crypto';
+import { releases } from '../../clients/lib/deps.mjs';
+import { patience_ms } from '../../cluster/lib/wait.mjs';
+import { secret } from './boot.mjs';
+
+const retry_ms = 100;
+const urlOf = (boot) => `http://127.0.0.1:${boot.backend.port}`;
+
+function tokenOf(claims) {
+  const parts = [{ alg: 'HS256' }, { ...claims, exp: Math.floor(Date.now() / 1000) + 86_400 }];
+  const signed = parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
+  return `${signed}.${createHmac('sha256', secret).update(signed).digest('base64url')}`;
+}
+
+export class Client {
+  /** The open connection as the history has it, or null. */
+  connection = null;
+  /** The client will not connect again. */
+  ended = false;
+  barriers = new Set();
+  #askedAt;
+  #retry;
+
+  /** `nextBoot` chooses where the client reconnects. Without it, the client has only one connection. */
+  constructor(history, boot, { user, rooms, transport = 'websocket', nextBoot }) {
+    Object.assign(this, { history, user, rooms, transport, nextBoot });
+    this.socket = releases[0].io(urlOf(boot), {
+      auth: { token: tokenOf({ sub: user, rooms }) },
+      transports: [transport], forceNew: true, autoConnect: false, reconnection: false, timeout: patience_ms,
+    });
+    // The client hands out the events that it has recovered before it reports the connection.
+    this.socket.onAny(() => this.#opened());
+    this.socket.on('connect', () => this.#opened());
+    this.socket.on('numbered', (id) => this.session.received.push({ id, at: performance.now() }));
+    this.socket.on('barrier', (name) => this.barriers.add(name));
+    this.socket.on('gossamer:presence', ({ count, users }) => {
+      this.connection.presence.push({ count, users: users.map((one) => one.user), at: performance.now() });
+    });
+    this.socket.on('gossamer:presence_diff', ({ count, joined, left }) => {
+      const names = (users) => users.map((one) => one.user ?? one);
+      this.connection.presence.push({ count, joined: names(joined), left: names(left), at: performance.now() });
+    });
+    this.socket.on('disconnect', (reason) => this.#closed(reason));
+    this.socket.on('connect_error', (error) => this.#closed(error.message));
+    this.#connect(boot);
+  }
+
+  #connect(boot) {
+    if (!boot) return this.#closed();
+    this.boot = boot;
+    this.#askedAt = performance.now();
+    this.socket.io.uri = urlOf(boot);
+    this.socket.receiveBuffer.length = 0; // docs/recovery.md explains why the client would repeat these events.
+    this.socket.connect();
+  }
+
+  #opened() {
+    if (this.connection) return;
+    if (!this.socket.recovered) {
+      const { user, transport } = this;
+      this.session = { user, transport, rooms: [...this.rooms, `user:${user}`], connections: [], received: [] };
+      this.history.sessions.push(this.session);
+    }
+    this.connection = { boot: this.boot.id, askedAt: this.#askedAt, from: performance.now(), presence: [] };
+    this.session.connections.push(this.connection);
+  }
+
+  #closed(reason) {
+    if (this.connection) Object.assign(this.connection, { to: performance.now(), reason });
+    this.connection = null;
+    this.ended ||= !this.nextBoot;
+    clearTimeout(this.#retry);
+    if (!this.ended) this.#retry = setTimeout(() => this.#connect(this.nextBoot()), retry_ms);
+  }
+
+  /** Closes the transport, as a change of network does. */
+  drop() {
+    if (!this.connection) return;
+    this.connection.closedByClient = true;
+    this.socket.io.engine.close();
+  }
+
+  close() {
+    this.ended = true;
+    clearTimeout(this.#retry);
+    if (this.connection) this.connection.closedByClient = true;
+    this.socket.disconnect();
+  }
+}

@@ -1,0 +1,85 @@
+// Plans that each aim at one situation. The checker judges them by the same rules as the seeded plans.
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { seeds } from './boot.mjs';
+import { allBut } from './trial.mjs';
+import { allKeys, keys } from './workload.mjs';
+
+const three = ['n0', 'n1', 'n2'];
+
+/** A round in which n2 is cut off or paused for at least `least_ms`. `meanwhile` runs once the sides have given each other up. */
+function withoutThird(trial, kind, { least_ms = 0, meanwhile = () => {}, empty }) {
+  return trial.round(() => trial.disturb(kind, ['n2'], allBut('n2'), async () => {
+    const held = sleep(least_ms);
+    await trial.together(seeds);
+    if (kind !== 'pause') await trial.together(['n2']);
+    await meanwhile();
+    await held;
+  }), { empty });
+}
+
+/** Whom a starting node meets first is a matter of chance, so the restart is repeated. */
+async function restarts(trial, hosts) {
+  for (let i = 0; i < 5; i++) {
+    await trial.round(async () => {
+      await trial.stop(...hosts);
+      await trial.start(...hosts);
+    });
+  }
+}
+
+export const scripted = {
+  async seeds_restart(trial) {
+    await trial.begin();
+    await restarts(trial, seeds);
+  },
+
+  async dead_seed(trial) {
+    await trial.begin();
+    await trial.round(() => trial.unplug('n0'));
+    await restarts(trial, ['n3']);
+    await trial.round(() => trial.start('n0'));
+  },
+
+  async cut_off(trial) {
+    await trial.begin(three);
+    const meanwhile = () => Promise.all(three.map((host) => trial.workload.command(host)));
+    await withoutThird(trial, 'cut', { least_ms: 20_000, meanwhile });
+    const { queries, grace_ms } = trial.history;
+    const isPrompt = ({ answer, sentAt, answeredAt }) => answer.missing.includes('n2') && answeredAt - sentAt < grace_ms;
+    assert.ok(queries.some(isPrompt), 'no query has named the silent member without waiting for it');
+  },
+
+  async cut_off_reader(trial) {
+    await trial.begin(three);
+    await withoutThird(trial, 'cut', { meanwhile: () => trial.workload.touch(trial.boot('n2'), 'read', allKeys) });
+  },
+
+  async paused_owner(trial) {
+    await trial.begin(three);
+    await withoutThird(trial, 'pause', { meanwhile: () => trial.workload.touch(trial.boot('n0'), 'append', keys.split) });
+  },
+
+  async paused_empty(trial) {
+    await trial.begin(three);
+    await withoutThird(trial, 'pause', { least_ms: 10_000, empty: ['n2'] });
+  },
+
+  async hold_ends(trial) {
+    await trial.begin(three, { hold_ms: 3000 });
+    await withoutThird(trial, 'cut', { meanwhile: () => sleep(3 * trial.history.hold_ms) });
+    assert.notEqual(trial.history.gaps.length, 0, 'the end of the hold has caused no gap');
+  },
+
+  async full_queue(trial) {
+    await trial.begin(three);
+    await withoutThird(trial, 'cut', { meanwhile: () => trial.flood('n0', 12 << 20) });
+    await withoutThird(trial, 'cut', { meanwhile: () => trial.flood('n0', 24 << 20) });
+    assert.ok(trial.history.gaps.some(({ cause }) => cause === 'overflow'), 'the queue has not overflowed');
+  },
+
+  async holder_stops(trial) {
+    await trial.begin(three);
+    await withoutThird(trial, 'cut', { meanwhile: () => trial.stop('n0') });
+  },
+};

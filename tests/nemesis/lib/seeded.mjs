@@ -1,0 +1,88 @@
+// Plans that a seed chooses. A plan is a list of rounds, and a round is a list of steps that run side by side.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { seeds } from './boot.mjs';
+import { Random } from './random.mjs';
+import { allBut, firstHosts } from './trial.mjs';
+
+/** This host never ends. So the cluster always has a joined member, and one process shows the leaks of all rounds. */
+const anchor = 'n2';
+
+// A crash excuses losses that a partition does not, and the other way round. If every round had all faults, the checker could
+// demand little. So each theme draws one step from each of its lists.
+const cuts = ['cut', 'one_way', 'reject'];
+const themes = {
+  network: [['cut', 'pause'], cuts, [...cuts, 'pause']],
+  orderly: [['restart_seeds', 'restart'], ['scale', 'restart'], ['scatter'], ['newcomer']],
+  mixed: [
+    cuts, [...cuts, 'pause'], ['restart', 'restart_seeds', 'scale'], ['kill', 'unplug', 'restart'], ['scatter'], ['newcomer'],
+  ],
+  crashes: [['unplug_seed', 'kill'], ['restart'], ['kill', 'scale', 'scatter']],
+  visitors: [cuts, [...cuts, 'pause'], ['newcomer'], ['newcomer'], ['scatter'], ['scale', 'newcomer']],
+};
+
+/** `present` is the set of running hosts, which the round changes if it scales. */
+function roundOf(theme, present, random) {
+  const hosts = [...present];
+  const free = new Set(hosts);
+  // Only one step of a round signals the processes of a host. A step that finds no host is left out.
+  const take = (wanted, count = 1) => random.shuffled(wanted.filter((host) => free.has(host))).slice(0, count)
+    .filter((host) => free.delete(host));
+  const stepOf = (kind) => {
+    if (cuts.includes(kind)) {
+      const [first, second] = random.shuffled(hosts);
+      const alone = [[first], allBut(first)];
+      const sides = random.pick([alone, alone, [[first, second], allBut(first, second)], [[first], [second]]]);
+      const [side, others] = random.shuffled(sides);
+      return { kind, hosts: side, others, for_ms: random.between(1000, 15_000) };
+    }
+    switch (kind) {
+      case 'pause': return { kind, hosts: take(hosts), for_ms: random.between(1000, 13_000) };
+      case 'restart': return { kind, hosts: take(allBut(anchor)), for_ms: random.between(0, 1000) };
+      case 'restart_seeds': return { kind: 'restart', hosts: take(seeds, seeds.length), for_ms: random.between(0, 1000) };
+      case 'kill': case 'unplug': return { kind, hosts: take(allBut(anchor)), for_ms: random.between(0, 9000) };
+      case 'unplug_seed': return { kind: 'unplug', hosts: take(seeds), for_ms: random.between(8000, 14_000) };
+      case 'scale': {
+        const host = random.pick(allBut(anchor, ...seeds));
+        if (present.has(host)) return { kind: 'remove', hosts: take([host]).filter((one) => present.delete(one)) };
+        present.add(host);
+        return { kind: 'add', hosts: [host] };
+      }
+      default: return { kind, hosts: [random.pick(hosts)] };
+    }
+  };
+  const span_ms = theme === 'orderly' ? 3000 : 6000;
+  const faults = themes[theme].map((kinds) => ({ at_ms: random.between(0, span_ms), ...stepOf(random.pick(kinds)) }));
+  const end_ms = Math.max(...faults.map(({ at_ms, for_ms = 0 }) => at_ms + for_ms));
+  const commands = hosts.map((host) => ({ at_ms: random.between(0, end_ms), kind: 'command', hosts: [host] }));
+  return [...faults, ...commands].filter((step) => step.hosts.length > 0).sort((one, other) => one.at_ms - other.at_ms);
+}
+
+export function planOf(seed, roundCount) {
+  const random = new Random(seed);
+  const present = new Set(firstHosts);
+  const names = Object.keys(themes);
+  const chosen = Array.from({ length: roundCount }, (_, i) => names[i % names.length]);
+  return random.shuffled(chosen).map((theme) => ({ theme, steps: roundOf(theme, present, random) }));
+}
+
+async function perform(trial, { at_ms, kind, hosts, others = allBut(...hosts), for_ms }) {
+  const [host] = hosts;
+  await sleep(at_ms);
+  switch (kind) {
+    case 'add': return trial.start(host);
+    case 'remove': return trial.stop(host);
+    case 'command': return trial.workload.command(host);
+    case 'scatter': return trial.workload.scatter(host);
+    case 'newcomer': return trial.workload.newcomer(trial.boot(trial.boot(host).serves ? host : anchor));
+    case 'restart': case 'kill': case 'unplug':
+      await (kind === 'restart' ? trial.stop(...hosts) : trial[kind](host));
+      await sleep(for_ms);
+      return trial.start(...hosts);
+    default: return trial.disturb(kind, hosts, others, () => sleep(for_ms));
+  }
+}
+
+export async function runPlan(trial, plan) {
+  await trial.begin();
+  for (const { steps } of plan) await trial.round(() => Promise.all(steps.map((step) => perform(trial, step))));
+}

@@ -1,0 +1,218 @@
+// One run of a plan: its hosts, the faults that a plan can cause, and the observations at the end of each round.
+import { appendFileSync } from 'node:fs';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { poll } from '../../clients/lib/poll.mjs';
+import { patience_ms, slowness, waitFor } from '../../cluster/lib/wait.mjs';
+import { losses } from '../checker/delivery.mjs';
+import { staleCopies, uncountedCalls } from '../checker/entities.mjs';
+import { Timeline, emptyHistory } from '../checker/history.mjs';
+import { wrongLists } from '../checker/presence.mjs';
+import { leaks } from '../checker/processes.mjs';
+import { Boot, addressOf } from './boot.mjs';
+import { Firewall } from './firewall.mjs';
+import { Random } from './random.mjs';
+import { Workload, allKeys, rooms } from './workload.mjs';
+
+export const allHosts = ['n0', 'n1', 'n2', 'n3', 'n4'];
+export const firstHosts = allHosts.slice(0, 4);
+export const allBut = (...hosts) => allHosts.filter((host) => !hosts.includes(host));
+
+const pairsOf = (side, others) => side.flatMap((one) => others.map((other) => [one, other]));
+const bothWays = (pairs) => pairs.flatMap(([one, other]) => [[one, other], [other, one]]);
+
+export class Trial {
+  #firewall = new Firewall();
+  #boots = new Map();
+  /** For each host that has lost power, the function that connects it again. */
+  #unplugged = new Map();
+
+  constructor(name, folder) {
+    this.folder = folder;
+    this.random = new Random(`workload of ${name}`);
+    this.history = emptyHistory(slowness);
+    this.workload = new Workload(this);
+  }
+
+  log = (line) => appendFileSync(path.join(this.folder, 'log.txt'), `${(performance.now() / 1000).toFixed(3)} ${line}\n`);
+
+  #tell(line) { this.log(`nemesis: ${line}`); }
+
+  get living() { return [...this.#boots.values()].filter((boot) => boot.lives); }
+
+  get isSplit() { return this.history.faults.some((fault) => fault.to === undefined); }
+
+  boot(host) { return this.#boots.get(host); }
+
+  #launch(host) {
+    this.#tell(`start ${host}`);
+    this.#unplugged.get(host)?.();
+    this.#unplugged.delete(host);
+    this.#boots.set(host, new Boot(host, this));
+    return this.boot(host);
+  }
+
+  async start(...hosts) {
+    const boots = hosts.map((host) => this.#launch(host));
+    for (const boot of boots) this.workload.attach(boot);
+    await Promise.all(boots.map((boot) => boot.ready()));
+  }
+
+  async #end(host, signal) {
+    this.#tell(`${signal} ${host}`);
+    await this.boot(host).end(signal);
+    this.workload.detach(this.boot(host));
+  }
+
+  stop(...hosts) { return Promise.all(hosts.map((host) => this.#end(host, 'SIGTERM'))); }
+
+  kill(host) { return this.#end(host, 'SIGKILL'); }
+
+  #block(routes, rejects) { return this.#firewall.block(routes.map((route) => route.map(addressOf)), rejects); }
+
+  /** Kills the host's nodes, and refuses no connection until the host starts again. */
+  unplug(host) {
+    this.#tell(`unplug ${host}`);
+    this.#unplugged.set(host, this.#block(bothWays(pairsOf([host], allBut(host))), false));
+    return this.kill(host);
+  }
+
+  /** Keeps a fault between the hosts of `side` and `others` while `during` runs. `kind` is cut, one_way, reject or pause. */
+  async disturb(kind, side, others, during) {
+    const pairs = pairsOf(side, others);
+    const fault = { kind, side, others, from: performance.now() };
+    this.history.faults.push(fault);
+    this.#tell(`${kind} ${side} | ${others}`);
+    if (kind === 'pause') {
+      await Promise.all(side.map((host) => this.boot(host).pause()));
+      await during();
+      for (const host of side) this.boot(host).resume();
+    } else {
+      const heal = this.#block(kind === 'one_way' ? pairs : bothWays(pairs), kind === 'reject');
+      await during();
+      heal();
+    }
+    fault.to = performance.now();
+    this.#tell(`end of ${kind} ${side} | ${others}`);
+  }
+
+  /** Sends large events to a room without members. Only the queues for silent members keep them. */
+  async flood(host, bytes) {
+    const ballast = 'x'.repeat(256 << 10);
+    const boot = this.boot(host);
+    this.history.floods.push({ boot: boot.id, bytes, at: performance.now() });
+    const { publisher } = this.workload.callers.get(boot);
+    for (let sent = 0; sent < bytes; sent += ballast.length) {
+      await waitFor(() => publisher.call('emit', { to: ['nobody:1'], event: 'ballast', args: [ballast] }), 'a large event');
+    }
+  }
+
+  /** Waits until the nodes of these hosts are ready and linked, and take no other node for alive. */
+  async together(hosts = this.living.map((boot) => boot.host)) {
+    let state;
+    await poll(async () => {
+      for (const node of hosts.flatMap((host) => this.boot(host).nodes)) {
+        const [readiness, metric] = [await node.readiness(), await node.metrics()];
+        const [up, suspect] = ['"up"', '"suspect"'].map((label) => metric('cluster_members', label));
+        const links = hosts.filter((host) => metric('link_open', `"${host}"`) > 0);
+        state = `${node.name} has ${up} up, ${suspect} suspect, links to ${links}, and /readyz ${readiness}`;
+        if (readiness !== 200 || up !== hosts.length || suspect > 0 || links.length !== hosts.length - 1) return false;
+      }
+      return true;
+    }, () => `a cluster of ${hosts}: ${state}`, { patience_ms, pause_ms: 300 });
+  }
+
+  /** Repeats `observe` until `rule` finds nothing. If the time runs out, the last observation stays for the checker. */
+  async #converge(rule, observe, limit_ms = patience_ms) {
+    const end = performance.now() + limit_ms;
+    for (let pause_ms = 100; performance.now() < end; pause_ms = Math.min(2 * pause_ms, 1000)) {
+      await observe();
+      if (rule(new Timeline(this.history)).next().done) return;
+      await sleep(pause_ms);
+    }
+    throw new Error(`not in time: the end of ${rule.name}`);
+  }
+
+  /** An object with the result of `observe` for the id of each living boot. */
+  async #ofEach(observe) {
+    const entryOf = async (boot) => [boot.id, await observe(boot, this.workload.callers.get(boot))];
+    return Object.fromEntries(await Promise.all(this.living.map(entryOf)));
+  }
+
+  #entityMetric(name) { return this.#ofEach(async (boot) => (await boot.memory.metrics())(name)); }
+
+  async #audit(round) {
+    const read = async (editor) =>
+      Object.fromEntries(await Promise.all(allKeys.map(async (key) => [key, await editor.read(key)])));
+    await this.#converge(staleCopies, async () => {
+      round.documents = {
+        memory: await this.#ofEach((_, { memory }) => read(memory)),
+        store: await this.#ofEach((_, { store }) => read(store)),
+      };
+    });
+    await this.#converge(wrongLists, async () => {
+      const list = async (_, { inquirer }) =>
+        (await inquirer.call('presence', { room: rooms.team }))?.users.map(({ user }) => user);
+      round.presence = { lists: await this.#ofEach(list), at: performance.now() };
+    });
+    for (const [boot, { inquirer }] of this.workload.callers) {
+      const isWhole = async () =>
+        (await inquirer.query('sockets', rooms.team))?.missing.every((host) => this.#unplugged.has(host));
+      await waitFor(isWhole, `a complete answer of ${boot.id}`);
+    }
+    await this.#converge(uncountedCalls, async () => { round.lostAfter = await this.#entityMetric('entity_calls_lost_total'); });
+  }
+
+  /** Runs `faults` under load, and waits until the cluster has healed. The hosts in `empty` get no clients of the backend. */
+  async round(faults, { empty = [] } = {}) {
+    const { workload, history } = this;
+    const round = { from: performance.now() };
+    this.#tell(`round ${history.rounds.push(round)}`);
+    await workload.populate(this.living.filter((boot) => !empty.includes(boot.host)));
+    await workload.touch(this.living[0], 'append', allKeys);
+    round.entities = await this.#entityMetric('entities');
+    round.lostBefore = await this.#entityMetric('entity_calls_lost_total');
+    round.loadedAt = performance.now();
+    workload.start();
+    await faults();
+    await this.together();
+    await workload.connected();
+    await workload.stop();
+    await workload.barrier('healed');
+    round.healedAt = performance.now();
+    this.#tell('healed');
+    // These events show who is in which room now that all late commands have arrived.
+    await this.#ofEach((_, { publisher }) => Promise.all(Object.values(rooms).map((room) => publisher.emit(room))));
+    await workload.barrier('flushed');
+    round.flushedAt = performance.now();
+    await this.#audit(round);
+  }
+
+  async #usage() {
+    const nodes = this.living.flatMap((boot) => ['backend', 'memory', 'store'].map((app) => ({ boot, app })));
+    return Promise.all(nodes.map(async ({ boot, app }) => ({ boot: boot.id, app, ...await boot[app].usage() })));
+  }
+
+  /** Starts a new cluster, and measures what its nodes use without clients. */
+  async begin(hosts = firstHosts, { hold_ms = this.history.hold_ms } = {}) {
+    this.history.hold_ms = hold_ms;
+    // SQLite does not wait for a lock while another process creates the database.
+    const { store } = this.#launch(hosts[0]);
+    await waitFor(() => store.readiness(), 'the database');
+    for (const host of hosts.slice(1)) this.#launch(host);
+    await Promise.all(this.living.map((boot) => boot.ready()));
+    await this.together();
+    this.history.baseline = await this.#usage();
+    for (const boot of this.living) this.workload.attach(boot);
+  }
+
+  /** A gap for a node that has ended, and the release of its queue, may take the whole hold time. */
+  async finish() {
+    const limit_ms = this.history.hold_ms + patience_ms;
+    await this.#converge(losses, () => {}, limit_ms);
+    this.workload.close();
+    await this.#converge(leaks, async () => { this.history.usage = await this.#usage(); }, limit_ms);
+    this.history.rounds.push({ from: performance.now() });
+    await this.stop(...this.living.map((boot) => boot.host));
+  }
+}

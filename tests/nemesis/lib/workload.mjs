@@ -1,0 +1,156 @@
+// The clients, API calls and edits that run while the faults happen.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { waitFor } from '../../cluster/lib/wait.mjs';
+import { Caller } from './caller.mjs';
+import { Client } from './client.mjs';
+import { Editor } from './editor.mjs';
+
+/** Every client is in `team`, which has presence. Commands give and take `secret`. Only newcomers are in `news`. */
+export const rooms = { team: 'team:1', secret: 'secret:1', news: 'news:1' };
+
+// An edit would repair a stale copy, or turn a copy that was only read into a changed one. So during a round nobody edits the
+// still documents, and the split ones are edited only while the network has a fault.
+const keysOf = (kind) => Array.from({ length: 16 }, (_, i) => `${kind}${i}`);
+export const keys = { still: keysOf('still'), split: keysOf('split'), busy: keysOf('busy') };
+export const allKeys = Object.values(keys).flat();
+
+/** Each host has one guest for each of these sequences of commands. */
+const fates = [['leave'], ['disconnect'], ['join'], ['join', 'leave']];
+
+export class Workload {
+  /** What calls each boot: { publisher, inquirer, memory, store }. */
+  callers = new Map();
+  #clients = [];
+  #guests = [];
+  #runs = false;
+  #pending = new Set();
+
+  constructor(trial) { Object.assign(this, { trial, history: trial.history, random: trial.random }); }
+
+  get clients() { return this.#clients.filter((client) => !client.ended); }
+
+  /** The calls begin as soon as the ports are open, because a backend need not ask /readyz. */
+  attach(boot) {
+    const [publisher, inquirer] = [new Caller(this.history, boot), new Caller(this.history, boot)];
+    const [memory, store] = ['memory', 'store'].map((app) => new Editor(this.history, boot, app));
+    this.callers.set(boot, { publisher, inquirer, memory, store });
+    if (this.#runs) this.#load(boot);
+  }
+
+  detach(boot) {
+    for (const caller of Object.values(this.callers.get(boot) ?? {})) caller.close();
+    this.callers.delete(boot);
+  }
+
+  #track(promise) {
+    this.#pending.add(promise);
+    promise.then(() => this.#pending.delete(promise));
+  }
+
+  async #repeat(boot, pace_ms, step) {
+    while (this.#runs && this.callers.has(boot)) {
+      if (!boot.paused) await step();
+      await sleep(pace_ms);
+    }
+  }
+
+  #load(boot) {
+    const { publisher, inquirer, memory, store } = this.callers.get(boot);
+    const { random, trial } = this;
+    const anyRoom = () => random.pick([rooms.team, ...Object.values(rooms), `user:${random.pick(this.clients).user}`]);
+    this.#track(this.#repeat(boot, 100, () => publisher.emit(anyRoom())));
+    this.#track(this.#repeat(boot, 700, () => inquirer.query(random.pick(['count', 'sockets']), rooms.team)));
+    for (const editor of [memory, store]) {
+      // The calls overlap, so that one shard without an owner does not hold up the others.
+      this.#track(this.#repeat(boot, 300, () => {
+        this.#track(editor.read(random.pick(allKeys)));
+        this.#track(editor.append(random.pick(trial.isSplit ? [...keys.busy, ...keys.split] : keys.busy)));
+      }));
+    }
+  }
+
+  #client(boot, kind, options) {
+    const client = new Client(this.history, boot, { user: `${kind}${this.#clients.length}`, ...options });
+    this.#clients.push(client);
+    return client;
+  }
+
+  /** Gives each of `boots` two residents, which reconnect and stay for later rounds, and new guests. */
+  async populate(boots) {
+    const nextBoot = () => this.random.pick(this.trial.living.filter((boot) => boot.serves));
+    for (const client of this.clients.filter((one) => !one.nextBoot)) client.close();
+    for (const boot of boots) {
+      const residents = this.clients.filter((client) => client.boot === boot);
+      for (const surplus of residents.slice(3)) surplus.close();
+      for (let count = residents.length; count < 2; count++) {
+        const transport = this.clients.some((client) => client.transport === 'polling') ? 'websocket' : 'polling';
+        this.#client(boot, 'resident', { rooms: [rooms.team], transport, nextBoot });
+      }
+    }
+    this.#guests = boots.flatMap((boot) => fates.map((fate) => ({
+      fate, client: this.#client(boot, 'guest', { rooms: fate[0] === 'join' ? [rooms.team] : [rooms.team, rooms.secret] }),
+    })));
+    await this.connected();
+  }
+
+  connected() {
+    const absent = () => this.clients.filter((client) => !client.connection).map((client) => client.user);
+    return waitFor(() => absent().length === 0, () => `the connections of ${absent()}`);
+  }
+
+  /** Connects the first member of a room on this node. */
+  newcomer(boot) { this.#client(boot, 'newcomer', { rooms: [rooms.team, rooms.news] }); }
+
+  /** Makes the residents of `host` reconnect to any node. */
+  scatter(host) {
+    for (const client of this.clients.filter((one) => one.nextBoot && one.boot.host === host)) client.drop();
+  }
+
+  /** Sends the commands for the guests of `host`. A guest's first command comes from another host, and its second from any. */
+  async command(host) {
+    await Promise.all(this.#guests.filter(({ client }) => client.boot.host === host).map(async ({ client, fate }) => {
+      for (const [i, op] of fate.entries()) {
+        // Nodes compare the times of commands by estimated clocks, so the second one keeps a distance.
+        if (i > 0) await sleep(this.history.grace_ms);
+        const from = this.random.pick(this.trial.living.filter((boot) => boot.serves && (i > 0 || boot.host !== host)));
+        const room = op === 'disconnect' ? undefined : rooms.secret;
+        if (!await this.callers.get(from)?.publisher.command(op, client.user, room)) return;
+      }
+    }));
+  }
+
+  /** Repeats `op`, which is read or append, for each of the documents in both clusters until it succeeds. */
+  async touch(boot, op, documents) {
+    const { memory, store } = this.callers.get(boot);
+    await Promise.all([memory, store].flatMap((editor) =>
+      documents.map((key) => waitFor(() => editor[op](key), `${op} of ${key} at ${boot.id} ${editor.app}`))));
+  }
+
+  /** Waits until every client has got an event that each node has sent after all its numbered ones. */
+  async barrier(stage) {
+    const names = [...this.callers.keys()].map((boot) => `${boot.id}, ${stage} in round ${this.history.rounds.length}`);
+    const lacking = () => this.clients.flatMap((client) =>
+      names.filter((name) => !client.barriers.has(name)).map((name) => `${client.user} from ${name}`));
+    await waitFor(async () => {
+      await Promise.all([...this.callers.values()].map(({ publisher }, i) =>
+        publisher.call('emit', { to: [rooms.team], event: 'barrier', args: [names[i]] })));
+      return lacking().length === 0;
+    }, () => `events for ${lacking().join(', ')}`);
+  }
+
+  start() {
+    this.#runs = true;
+    for (const boot of this.callers.keys()) this.#load(boot);
+  }
+
+  async stop() {
+    this.#runs = false;
+    await Promise.all(this.#pending);
+  }
+
+  close() {
+    this.#runs = false;
+    for (const client of this.clients) client.close();
+    for (const boot of [...this.callers.keys()]) this.detach(boot);
+  }
+}

@@ -1,0 +1,100 @@
+// Disturbs clusters of real processes, each plan in a network namespace of its own, and checks what their clients have seen.
+//
+//   node nemesis.mjs [PLAN...] [--seeds N] [--rounds N] [--repeat N] [--jobs N] [--keep]
+//
+// GOSSAMER_PROGRAM is the `gossamer` program, and DOCUMENTS_BIN is examples/documents. Exits with 77 if it can make no namespace.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { text } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+import { within } from '../clients/lib/server.mjs';
+import { unshare, whyUnavailable } from '../cluster/lib/network.mjs';
+import { select } from '../cluster/lib/select.mjs';
+import { patience_ms } from '../cluster/lib/wait.mjs';
+import { violationsOf } from './checker/checker.mjs';
+import { scripted } from './lib/scripted.mjs';
+import { planOf, runPlan } from './lib/seeded.mjs';
+import { Trial } from './lib/trial.mjs';
+
+const number = (value) => ({ type: 'string', default: String(value) });
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    seeds: number(20), rounds: number(5), repeat: number(1), jobs: number(3),
+    keep: { type: 'boolean' }, inside: { type: 'string' },
+  },
+});
+const plans = { ...scripted };
+for (let seed = 1; seed <= Number(values.seeds); seed++) {
+  plans[`seed_${seed}`] = (trial) => runPlan(trial, planOf(seed, Number(values.rounds)));
+}
+const plan_ms = (4 + Number(values.rounds)) * patience_ms;
+
+function summaryOf({ faults, boots, sessions, commands, queries, calls, gaps }) {
+  const deliveries = sessions.flatMap((session) => session.received);
+  const lists = { 'cuts and pauses': faults, boots, deliveries, commands, queries, 'entity calls': calls, gaps };
+  return Object.entries(lists).map(([name, list]) => `${list.length} ${name}`).join(', ');
+}
+
+async function runHere(name) {
+  const folder = mkdtempSync(path.join(tmpdir(), `gossamer-nemesis-${name}-`));
+  const trial = new Trial(name, folder);
+  const problems = [];
+  await within(plan_ms, plans[name](trial).then(() => trial.finish()), name).catch((error) => problems.push(error.message));
+  for (const [rule, found] of Object.entries(violationsOf(trial.history))) {
+    problems.push(`${found.length} ${rule}:`, ...found.slice(0, 4).map((line) => `  ${line}`));
+  }
+  const passed = problems.length === 0;
+  console.log(`${passed ? 'ok  ' : 'FAIL'} ${name}: ${summaryOf(trial.history)}, ${(performance.now() / 1000).toFixed(1)} s`);
+  if (!passed) {
+    const steps = readFileSync(path.join(folder, 'log.txt'), 'utf8').match(/^\S+ nemesis: .*|^.*: +(#\d+ 0x|SUMMARY: ).*/gm);
+    console.log([...problems, ...steps].map((line) => `  ${line}`).join('\n'));
+  }
+  if (passed && !values.keep) {
+    rmSync(folder, { recursive: true });
+  } else {
+    writeFileSync(path.join(folder, 'history.json'), JSON.stringify(trial.history));
+    console.log(`  The log and the history are in ${folder}`);
+  }
+  return passed;
+}
+
+const children = new Set();
+process.once('exit', () => children.forEach((child) => child.kill('SIGTERM')));
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(1));
+
+async function runInNamespace(name) {
+  const [program, ...args] = [...unshare, process.execPath, fileURLToPath(import.meta.url), ...process.argv.slice(2)];
+  const options = { stdio: ['ignore', 'pipe', 'inherit'], timeout: plan_ms + patience_ms };
+  const child = spawn(program, [...args, '--inside', name], options);
+  children.add(child);
+  const [report, [code, signal]] = await Promise.all([text(child.stdout), once(child, 'close')]);
+  children.delete(child);
+  console.log(report.trimEnd() || `FAIL ${name}: no result, exit ${code ?? signal}`);
+  return code === 0;
+}
+
+async function runAll() {
+  const queue = Array(Number(values.repeat)).fill(select(plans, positionals)).flat();
+  const obstacle = whyUnavailable();
+  if (obstacle) {
+    console.log(obstacle);
+    process.exit(77);
+  }
+  const failed = [];
+  await Promise.all(Array.from({ length: Number(values.jobs) }, async () => {
+    while (queue.length > 0) {
+      const name = queue.shift();
+      if (!await runInNamespace(name)) failed.push(name);
+    }
+  }));
+  if (failed.length > 0) console.log(`${failed.length} failed: ${failed.join(', ')}`);
+  return failed.length === 0;
+}
+
+const passed = await (values.inside ? runHere(values.inside) : runAll());
+process.stdout.write('', () => process.exit(passed ? 0 : 1));
