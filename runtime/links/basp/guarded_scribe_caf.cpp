@@ -8,6 +8,19 @@
 #include <vector>
 
 namespace gossamer::links {
+namespace {
+
+constexpr std::size_t idle_capacity_max = std::size_t{1} << 20U;
+constexpr std::size_t quiet_write_bytes_max = 1024;
+
+/// A burst, such as the end of a hold, leaves buffers as large as a window. The next heartbeats
+/// free them.
+void shrink_if_quiet(std::vector<char>& buffer) {
+  if (buffer.capacity() > idle_capacity_max && buffer.size() <= quiet_write_bytes_max)
+    buffer.shrink_to_fit();
+}
+
+}  // namespace
 
 guarded_scribe::guarded_scribe(lane_multiplexer& network, int fd, guard_limits limits,
                                std::shared_ptr<tls_stream> tls)
@@ -66,9 +79,15 @@ void guarded_scribe::write_now() {
   write_is_due_ = false;
   std::vector<char>& waiting = stream_.wr_buf();
   if (!plain_.empty() && !state_.tls->write({plain_.data(), plain_.size()}, waiting)) cut();
+  shrink_if_quiet(plain_);
+  shrink_if_quiet(waiting);
   plain_.clear();
   written_ += waiting.size() - counted_;
-  if (unsent_bytes() == 0 && !state_.is_cut) offer_to_kernel(waiting);
+  if (unsent_bytes() == 0 && !state_.is_cut && !waiting.empty()) {
+    // CAF's second buffer only comes here again if CAF gets something to write.
+    if (!std::exchange(gave_large_buffer_, false)) offer_to_kernel(waiting);
+  }
+  gave_large_buffer_ |= !waiting.empty() && waiting.capacity() > idle_capacity_max;
   const std::size_t unsent = unsent_bytes() + waiting.size() - counted_;
   if (unsent > limits_.unsent_bytes_max) exceed();
   if (state_.is_cut) {

@@ -75,6 +75,7 @@ class guarded_scribe final : public caf::io::scribe, public late_writer {
   std::atomic<std::size_t> unsent_{0};
   std::size_t counted_ = 0;  // the part of the stream's wr_buf() that is in `unsent_`
   bool write_is_due_ = false;
+  bool gave_large_buffer_ = false;  // to CAF, for writing
   std::atomic<bool> exceeded_{false};
 };
 
