@@ -174,7 +174,7 @@ actions room_directory::link_lost(time_point now, const node_id& id) {
   const auto found = peers_.find(id);
   if (found == peers_.end() || !found->second.up) return finish(now);
   peer& p = found->second;
-  p.writes = write_state{};
+  show_gap(p);  // The peer may not have noticed the break, and would wait for changes in vain.
   ask(p, now);
   return finish(now);
 }
