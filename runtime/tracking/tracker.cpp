@@ -157,7 +157,7 @@ time_point tracker::publication_due(time_point now) {
 }
 
 tracker::effects tracker::tick(time_point now) {
-  if (!met_at_ && (roster_.has_joined || !roster_.peers.empty())) met_at_ = now;
+  if (!met_at_ && roster_.has_joined) met_at_ = now;
   if (is_new_ && met_at_) is_new_ = awaits_users() && now < *met_at_ + first_sync_max;
   effects todo;
   if (publication_due(now) <= now) {
