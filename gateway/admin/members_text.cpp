@@ -53,7 +53,7 @@ std::vector<std::string> row_of_member(const member& m, std::chrono::system_cloc
           links::printable(m.version),
           round_trip_text(m.round_trip),
           link,
-          is_self || !lives ? "-" : bytes_text(m.queued_bytes)};
+          is_self || (!lives && m.queued_bytes == 0) ? "-" : bytes_text(m.queued_bytes)};
 }
 
 member_state state_of(membership::status s) {

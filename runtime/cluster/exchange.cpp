@@ -465,8 +465,7 @@ void exchange::consumed_through(const node_id& from, const message_place& place,
   at->second.in.consumed_through(place, lane, now);
 }
 
-// -- holds and gaps
-// ----------------------------------------------------------------------------------
+// -- holds and gaps -------------------------------------------------------------------------------
 
 void exchange::begin_hold(peer& p, time_point since) {
   if (!p.hold_until) p.hold_until = since + settings_.link.hold_time;

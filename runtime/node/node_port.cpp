@@ -123,8 +123,9 @@ void node_port::when_published(published_handler done) {
   push(publication{on_first_lane(std::move(done))});
 }
 
-// The node reads the time after it has cleared `alone_`. So it sees this time, or the second check
-// sees the new member. The time is rounded up, so that lanes seldom write it.
+// The node reads `published_alone_at_` after it has cleared `alone_`. So either it sees the time
+// stored here, or the second read of `alone_` is false and the caller sends its message. The time
+// is rounded up, so that lanes seldom write it.
 bool node_port::publishes_alone() noexcept {
   if (!alone_) return false;
   const time_point now = time_on(virtual_time_.get());
