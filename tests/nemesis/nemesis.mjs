@@ -32,7 +32,7 @@ const plans = { ...scripted };
 for (let seed = 1; seed <= Number(values.seeds); seed++) {
   plans[`seed_${seed}`] = (trial) => runPlan(trial, planOf(seed, Number(values.rounds)));
 }
-const plan_ms = (4 + Number(values.rounds)) * patience_ms;
+const plan_ms = (5 + 2 * Number(values.rounds)) * patience_ms;
 
 function summaryOf({ faults, boots, sessions, commands, queries, calls, gaps }) {
   const deliveries = sessions.flatMap((session) => session.received);
@@ -69,7 +69,9 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () =>
 
 async function runInNamespace(name) {
   const [program, ...args] = [...unshare, process.execPath, fileURLToPath(import.meta.url), ...process.argv.slice(2)];
-  const options = { stdio: ['ignore', 'pipe', 'inherit'], timeout: plan_ms + patience_ms };
+  // The plan is detached, because the kernel wakes the stopped processes of a process group that loses its shell. Its nodes are
+  // not, because Linux may share the CPU equally among sessions, and so many would starve the other suites.
+  const options = { detached: true, stdio: ['ignore', 'pipe', 'inherit'], timeout: plan_ms + patience_ms };
   const child = spawn(program, [...args, '--inside', name], options);
   children.add(child);
   const [report, [code, signal]] = await Promise.all([text(child.stdout), once(child, 'close')]);

@@ -30,7 +30,8 @@ function precedes(timeline, session, command, event) {
   const [source, home] = [timeline.boot(command.boot), timeline.boot(session.connections[0].boot)];
   const knowsHome = !timeline.mayBeStrangers(source, home, round) &&
     !timeline.holdMayHaveEnded(source, home, round, command.answeredAt);
-  if (command.answer.complete && command.answer.gone.length === 0 && knowsHome) return true;
+  const { complete = true, gone = [] } = command.answer; // A bare `ok` claims that the command is done.
+  if (complete && gone.length === 0 && knowsHome) return true;
   if (timeline.hasGap(session, command)) return false;
   return command.sender === event.sender || (event.sentAt > round.healedAt && !timeline.mayHaveDiedWith(command));
 }

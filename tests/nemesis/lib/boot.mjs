@@ -62,8 +62,7 @@ class Node {
       ...app === 'store' && { DATABASE: path.join(folder, 'documents.sqlite') },
     };
     const [program, ...args] = commandOf(app, this.port);
-    // The child is detached, because the kernel wakes the stopped processes of a process group that loses its shell.
-    this.child = spawn(program, args, { env, detached: true, stdio: ['ignore', 'ignore', 'pipe'] });
+    this.child = spawn(program, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
     running.add(this.child);
     let report;
     createInterface(this.child.stderr).on('line', (line) => {

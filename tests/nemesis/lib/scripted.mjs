@@ -57,7 +57,9 @@ export const scripted = {
 
   async paused_owner(trial) {
     await trial.begin(three);
-    await withoutThird(trial, 'pause', { meanwhile: () => trial.workload.touch(trial.boot('n0'), 'append', keys.split) });
+    const edit = () => trial.workload.touch(trial.boot('n0'), 'append', keys.still);
+    // The newer copies of n1 end with it, so only the store can tell the returning node that its own are old.
+    await withoutThird(trial, 'pause', { meanwhile: () => edit().then(() => trial.kill('n1')) });
   },
 
   async paused_empty(trial) {

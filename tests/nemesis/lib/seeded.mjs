@@ -17,7 +17,9 @@ const themes = {
     cuts, [...cuts, 'pause'], ['restart', 'restart_seeds', 'scale'], ['kill', 'unplug', 'restart'], ['scatter'], ['newcomer'],
   ],
   crashes: [['unplug_seed', 'kill'], ['restart'], ['kill', 'scale', 'scatter']],
-  visitors: [cuts, [...cuts, 'pause'], ['newcomer'], ['newcomer'], ['scatter'], ['scale', 'newcomer']],
+  visitors: [
+    ['long_cut', 'long_cut', ...cuts], [...cuts, 'pause'], ['newcomer'], ['newcomer'], ['scatter'], ['scale', 'newcomer'],
+  ],
 };
 
 /** `present` is the set of running hosts, which the round changes if it scales. */
@@ -36,6 +38,8 @@ function roundOf(theme, present, random) {
       return { kind, hosts: side, others, for_ms: random.between(1000, 15_000) };
     }
     switch (kind) {
+      // A node that reaches nobody doubts itself, and takes about 25 s to declare the others down.
+      case 'long_cut': return { ...stepOf(random.pick(cuts)), for_ms: random.between(28_000, 38_000) };
       case 'pause': return { kind, hosts: take(hosts), for_ms: random.between(1000, 13_000) };
       case 'restart': return { kind, hosts: take(allBut(anchor)), for_ms: random.between(0, 1000) };
       case 'restart_seeds': return { kind: 'restart', hosts: take(seeds, seeds.length), for_ms: random.between(0, 1000) };

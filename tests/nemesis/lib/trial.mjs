@@ -109,17 +109,20 @@ export class Trial {
 
   /** Waits until the nodes of these hosts are ready and linked, and take no other node for alive. */
   async together(hosts = this.living.map((boot) => boot.host)) {
-    let state;
-    await poll(async () => {
-      for (const node of hosts.flatMap((host) => this.boot(host).nodes)) {
-        const [readiness, metric] = [await node.readiness(), await node.metrics()];
-        const [up, suspect] = ['"up"', '"suspect"'].map((label) => metric('cluster_members', label));
-        const links = hosts.filter((host) => metric('link_open', `"${host}"`) > 0);
-        state = `${node.name} has ${up} up, ${suspect} suspect, links to ${links}, and /readyz ${readiness}`;
-        if (readiness !== 200 || up !== hosts.length || suspect > 0 || links.length !== hosts.length - 1) return false;
-      }
-      return true;
-    }, () => `a cluster of ${hosts}: ${state}`, { patience_ms, pause_ms: 300 });
+    const nodes = hosts.flatMap((host) => this.boot(host).nodes);
+    let laggard;
+    const agrees = async (node) => {
+      const [readiness, metric] = await Promise.all([node.readiness(), node.metrics()]);
+      const [up, suspect] = ['"up"', '"suspect"'].map((label) => metric('cluster_members', label));
+      const links = hosts.filter((host) => metric('link_open', `"${host}"`) > 0);
+      if (readiness === 200 && up === hosts.length && suspect === 0 && links.length === hosts.length - 1) return true;
+      laggard = { node, state: `${up} up, ${suspect} suspect, links to ${links}, and /readyz ${readiness}` };
+      return false;
+    };
+    // Metrics are expensive, so the other nodes are asked again only when the last laggard has caught up.
+    const allAgree = async () =>
+      (!laggard || await agrees(laggard.node)) && (await Promise.all(nodes.map(agrees))).every(Boolean);
+    await poll(allAgree, () => `${hosts} together: ${laggard.node.name} has ${laggard.state}`, { patience_ms, pause_ms: 300 });
   }
 
   /** Repeats `observe` until `rule` finds nothing. If the time runs out, the last observation stays for the checker. */
@@ -206,10 +209,10 @@ export class Trial {
     for (const boot of this.living) this.workload.attach(boot);
   }
 
-  /** A gap for a node that has ended, and the release of its queue, may take the whole hold time. */
+  /** A gap for a node that has ended in a partition, and the release of its queue, may take the whole hold time. */
   async finish() {
     const limit_ms = this.history.hold_ms + patience_ms;
-    await this.#converge(losses, () => {}, limit_ms);
+    if (this.history.faults.length > 0) await this.#converge(losses, () => {}, limit_ms);
     this.workload.close();
     await this.#converge(leaks, async () => { this.history.usage = await this.#usage(); }, limit_ms);
     this.history.rounds.push({ from: performance.now() });

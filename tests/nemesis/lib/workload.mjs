@@ -1,6 +1,6 @@
 // The clients, API calls and edits that run while the faults happen.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { slowness, waitFor } from '../../cluster/lib/wait.mjs';
 import { Caller } from './caller.mjs';
 import { Client } from './client.mjs';
 import { Editor } from './editor.mjs';
@@ -8,8 +8,8 @@ import { Editor } from './editor.mjs';
 /** Every client is in `team`, which has presence. Commands give and take `secret`. Only newcomers are in `news`. */
 export const rooms = { team: 'team:1', secret: 'secret:1', news: 'news:1' };
 
-// An edit would repair a stale copy, or turn a copy that was only read into a changed one. So during a round nobody edits the
-// still documents, and the split ones are edited only while the network has a fault.
+// An edit would repair a stale copy, or turn a copy that was only read into a changed one. So the load never edits the
+// still documents, and edits the split ones only while the network has a fault.
 const keysOf = (kind) => Array.from({ length: 16 }, (_, i) => `${kind}${i}`);
 export const keys = { still: keysOf('still'), split: keysOf('split'), busy: keysOf('busy') };
 export const allKeys = Object.values(keys).flat();
@@ -50,7 +50,7 @@ export class Workload {
   async #repeat(boot, pace_ms, step) {
     while (this.#runs && this.callers.has(boot)) {
       if (!boot.paused) await step();
-      await sleep(pace_ms);
+      await sleep(pace_ms * slowness);
     }
   }
 
