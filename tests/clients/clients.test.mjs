@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { engine, releases } from './lib/deps.mjs';
+import { barrier } from './lib/nodes.mjs';
 import { event, nodes, patience_ms, startServer, unique, within } from './lib/server.mjs';
 
 let server;
@@ -34,7 +35,7 @@ function recorded(socket, name) {
 
 /** Waits until everything that these sockets have asked of the server, on all its nodes, has reached them. */
 async function settled(...sockets) {
-  if (nodes > 1) await Promise.all(sockets.map((socket) => ask(socket, 'sse', 'sse-ping', ['settled'], true)));
+  if (nodes > 1) await Promise.all(sockets.map(barrier));
   await Promise.all(sockets.map((socket) => ask(socket, 'message-with-ack', 'settled')));
 }
 

@@ -30,9 +30,10 @@ gossamer_split_suite(cluster_traffic EXTENDED stop pause held faint resets
 gossamer_suite(cluster_balanced_traffic COMMAND ${traffic} order kill --balanced --clients 40 --rooms 20
   ENVIRONMENT ${server} TIER extended ${several_nodes})
 gossamer_split_suite(cluster_links EXTENDED pair_cut isolated_node burst_direct blocked_lane overflow stopped_peer reconnect_policy
+  silent_join holder_stops held_partition late_commands seeds_restart members_min taken_name
   LONG burst_relayed burst_polling COMMAND node links.mjs ENVIRONMENT ${server} ${program} LABEL cluster COST 200)
 gossamer_suite(cluster_vanished_host COMMAND node vanished_host.mjs {filter} ENVIRONMENT ${server} TIER extended ${several_nodes})
-gossamer_split_suite(cluster_launch EXTENDED roll killed hangs
+gossamer_split_suite(cluster_launch EXTENDED roll killed hangs members_min
   COMMAND node launch.mjs ENVIRONMENT ${program} ${examples} ${several_nodes})
 set(moving ${program} MOVING_NODE=$<TARGET_FILE:moving_node>)
 gossamer_split_suite(cluster_handover EXTENDED round_robin tour roll roll_in_place kill kill_in_roll rebalance

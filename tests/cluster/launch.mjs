@@ -264,6 +264,19 @@ const cases = {
     }
   },
 
+  /** Hosts start one after the other. So the first one completes its start, unready, although it needs the members of the second. */
+  async members_min() {
+    const env = { GOSSAMER_CLUSTER_MEMBERS_MIN: 2, GOSSAMER_CLUSTER_SECRET: 'the secret that both hosts of this test share' };
+    const fleets = [await Fleet.start(1, ['--name=first'], [], env)];
+    try {
+      assert.deepEqual(await fleets[0].ready(), [503]);
+      fleets.push(await Fleet.start(1, ['--name=second', `--cluster-join=127.0.0.1:${fleets[0].cluster_port}`], [], env));
+      for (const fleet of fleets) await fleet.whole();
+    } finally {
+      await Promise.all(fleets.map((fleet) => fleet.stop()));
+    }
+  },
+
   /** What cannot start says why, and leaves nothing behind. */
   async refusals() {
     const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'gossamer-launch-'));

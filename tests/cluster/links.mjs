@@ -9,10 +9,11 @@ import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { lateCommands, membersMin, seedsRestart, takenName } from './lib/backend_cases.mjs';
 import { Cluster } from './lib/cluster.mjs';
-import { blockedLane, isolatedNode, overflow, pairCut, stoppedPeer } from './lib/gap_cases.mjs';
+import { blockedLane, holderStops, isolatedNode, overflow, pairCut, silentJoin, stoppedPeer } from './lib/gap_cases.mjs';
 import { Network, unshare, whyUnavailable } from './lib/network.mjs';
-import { death, partition, reconnectPolicy } from './lib/recovery_cases.mjs';
+import { death, heldPartition, partition, reconnectPolicy } from './lib/recovery_cases.mjs';
 import { oneCopy } from './lib/relay_cases.mjs';
 import { burst, forgottenFlow, keyring, resets } from './lib/resume_cases.mjs';
 import { runCase } from './lib/run_case.mjs';
@@ -29,6 +30,9 @@ const cases = {
   blocked_lane: blockedLane,
   overflow,
   stopped_peer: stoppedPeer,
+  silent_join: silentJoin,
+  holder_stops: holderStops,
+  held_partition: heldPartition,
   partition,
   reconnect_policy: reconnectPolicy,
   death,
@@ -36,6 +40,10 @@ const cases = {
   resets,
   one_copy: oneCopy,
   keyring,
+  late_commands: lateCommands,
+  seeds_restart: seedsRestart,
+  members_min: membersMin,
+  taken_name: takenName,
 };
 
 function runHere(name) {

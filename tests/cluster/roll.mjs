@@ -47,6 +47,7 @@ const roll = (order, more = {}) => async ({ cluster, traffic }, oldProgram, rele
     await traffic.flowing();
 
     const fresh = await cluster.startNode(index);
+    await fresh.ready(); // a client that came earlier would miss events, which is a gap
     await traffic.talker(fresh);
     await traffic.flowing();
     await linksFit(fresh, peersOf(fresh), legacyProgram);

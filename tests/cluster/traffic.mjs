@@ -4,7 +4,7 @@
 //   1. no event twice, and the events of one sender in order;
 //   2. nothing from a room that the client had left before the event was sent;
 //   3. everything from a room in which the client was from a second before it was sent until a second after the server had taken it,
-//      unless one of both nodes was down or their link was cut in that time, or the client left while its lane was held.
+//      unless one of both nodes ended in that time, the client joined while one was silent, or it left while its lane was held.
 //
 //   node traffic.mjs [CASE...] [--nodes 3,5] [--clients N] [--rooms N] [--seconds N] [--seed N] [--repeat N]
 //                    [--balanced] [--upgrades no|yes]
@@ -16,8 +16,7 @@ import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { startNginx } from '../clients/lib/nginx.mjs';
-import { ask, connect, formed, startNodes } from '../clients/lib/nodes.mjs';
-import { poll } from '../clients/lib/poll.mjs';
+import { ask, barrier, connect, formed, startNodes } from '../clients/lib/nodes.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { until, within } from '../clients/lib/server.mjs';
 import { select } from './lib/select.mjs';
@@ -31,13 +30,6 @@ const emit = [
   (socket, room, event, done) => socket.emit('thread-emit', room, 'n', event, done),
   (socket, room, event, done) => socket.emit('actor-emit', room, 'n', event, done),
 ];
-
-/**
- * A round trip to all other nodes. Their answers follow the events that they have sent to this client's node. A link can be down
- * for longer than the request waits, so an incomplete request is repeated.
- */
-const barrier = (socket) => poll(async () => (await ask(socket, 'sse', 'sse-ping', ['barrier'], true)).ok,
-  'an answer from all nodes', { patience_ms: 50_000, pause_ms: 10 });
 
 /** Numbers that follow from a seed (mulberry32). */
 function chanceOf(seed) {
@@ -66,9 +58,9 @@ class Crowd {
     if (this.wrong.length < 20) this.wrong.push(text);
   }
 
-  /** From `from` until `to`, events to and from this node may be lost; without a node, those between any two nodes. */
-  cut(node, from, to = Infinity) {
-    const made = { node, from, to };
+  /** From `from` until the result's `to`, events to and from this node may be lost. With `newRoomsOnly`, only in rooms joined meanwhile. */
+  cut(node, from, { newRoomsOnly = false } = {}) {
+    const made = { node, from, to: Infinity, newRoomsOnly };
     this.cuts.push(made);
     return made;
   }
@@ -157,10 +149,9 @@ class Crowd {
     return held?.node === client.node && stay.to > held.from && stay.to < held.to ? held.from : stay.to;
   }
 
-  mayBeLost(from, to, at, done) {
-    // While a node stands still, requests of its own clients wait too, and lose their order.
-    return this.cuts.some((cut) => (from !== to || cut.node === from) &&
-      (cut.node === undefined || cut.node === from || cut.node === to) && done > cut.from - margin && at < cut.to + margin);
+  mayBeLost(from, to, at, done, stay) {
+    return this.cuts.some((cut) => (cut.node === from || cut.node === to) && done > cut.from - margin && at < cut.to + margin &&
+      (!cut.newRoomsOnly || stay.from > cut.from));
   }
 
   async end() {
@@ -171,10 +162,11 @@ class Crowd {
     let expected = 0;
     for (const { client: from, number, room, at, done } of this.sent) {
       for (const client of this.clients) {
-        if (client === from || this.mayBeLost(from.node, client.node, at, done)) continue;
+        if (client === from) continue;
         // The last events of a connection may be lost with it, but none before one that arrived.
         if ((from.until ?? client.until) !== undefined && number > (client.last.get(from.number) ?? -1)) continue;
-        if (!client.stays.some((stay) => stay.room === room && stay.from + margin < at && this.leftAt(client, stay) - margin > done)) continue;
+        const stay = client.stays.find((one) => one.room === room && one.from + margin < at && this.leftAt(client, one) - margin > done);
+        if (!stay || this.mayBeLost(from.node, client.node, at, done, stay)) continue;
         expected++;
         if (!client.got.has(from.number * 1e6 + number)) {
           this.fail(`client ${client.number} on node ${client.node} missed event ${number} of ${from.number} on node ${from.node}`);
@@ -259,11 +251,11 @@ const cases = {
     await sleep(3000 + 2 * margin + seconds * 300);
   },
 
-  /** A node stands still until the others take it for dead, and returns. */
+  /** A node stands still until the others take it for dead, and returns. The events of that time arrive late. */
   async faint(crowd, seconds) {
     const { pid, nodePort } = crowd.nodes.at(-1);
     await sleep(seconds * 500);
-    const outage = crowd.cut(last(crowd), performance.now());
+    const outage = crowd.cut(last(crowd), performance.now(), { newRoomsOnly: true });
     process.kill(pid, 'SIGSTOP');
     const down = `:${nodePort} is down`;
     await until(() => crowd.nodes.slice(0, -1).every((node) => node.errors().includes(down)), `"${down}" in all logs`);

@@ -483,8 +483,8 @@ scene('a command names the node that stays paused', async (stage) => {
   const took = Date.now() - began;
   b.signal('SIGCONT');
   assert.deepEqual(
-    answers.map(({ status, ok, complete, missing = [], gone = [] }) => [status, ok, complete, [...missing, ...gone]]),
-    answers.map(() => [200, true, false, [b.name]]),
+    answers.map(({ status, ok, complete, missing, gone }) => [status, ok, complete, missing, gone]),
+    answers.map(() => [200, true, false, [b.name], []]),
   );
   assert.ok(took < 5000 + 5000 * slowness, `${took} ms`);
   await until(() => near.ends.length > 0, 'the disconnect on the node that runs');

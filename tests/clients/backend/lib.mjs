@@ -202,19 +202,21 @@ class Scene extends Stage {
   }
 }
 
-/** A case whose nodes must end cleanly, and must have logged no secret. */
-export const scene = (name, run) =>
-  it(name, async () => {
-    const stage = new Scene(process.env.GOSSAMER_PROGRAM);
-    try {
-      await run(stage);
-    } catch (error) {
-      stage.failed = true;
-      console.log(stage.logs().slice(-4000));
-      throw error;
-    } finally {
-      await stage.end();
-    }
-    for (const secret of [...Object.values(secrets), secrets.hook.slice(6), 'eyJ'])
-      assert.ok(!stage.logs().includes(secret), stage.logs());
-  });
+/** Calls `run(stage)`. The nodes must end cleanly, and must have logged no secret. */
+export async function runScene(run) {
+  const stage = new Scene(process.env.GOSSAMER_PROGRAM);
+  try {
+    await run(stage);
+  } catch (error) {
+    stage.failed = true;
+    console.log(stage.logs().slice(-4000));
+    throw error;
+  } finally {
+    await stage.end();
+  }
+  for (const secret of [...Object.values(secrets), secrets.hook.slice(6), 'eyJ'])
+    assert.ok(!stage.logs().includes(secret), stage.logs());
+}
+
+/** The same as a case of the test runner. */
+export const scene = (name, run) => it(name, () => runScene(run));

@@ -1,5 +1,6 @@
 // Starts conformance servers that are nodes of one cluster.
 import { releases } from './deps.mjs';
+import { poll } from './poll.mjs';
 import { freePorts } from './ports.mjs';
 import { event, startServer, within } from './server.mjs';
 
@@ -8,6 +9,13 @@ const secret = 'the secret of all nodes of a test';
 /** The answer of the app to an event. */
 export const ask = (socket, ...args) =>
   within(20_000, new Promise((resolve) => { socket.emit(...args, resolve); }), `ack of ${args[0]}`);
+
+/**
+ * A round trip to all other nodes. Their answers follow the events that they have sent to this client's node. A node can be silent
+ * for longer than the request waits, so an incomplete request is repeated.
+ */
+export const barrier = (socket) => poll(async () => (await ask(socket, 'sse', 'sse-ping', ['barrier'], true)).ok,
+  'an answer from all nodes', { patience_ms: 50_000, pause_ms: 10, pause_max_ms: 250 });
 
 /** A connected client of the newest release. */
 export async function connect(server, nsp = '/', more = {}) {
@@ -38,19 +46,20 @@ export async function formed(servers, others = 0) {
 export async function startNodes(count, profile = 'matrix', env = {}, others = 0) {
   const first = await freePorts(count);
   const ports = Array.from({ length: count }, (_, i) => first + i);
-  const start = async (port, i, same = {}) => {
+  const start = async (port, i, more = {}) => {
     const server = await startServer(profile, {
       INSTANCE: String.fromCharCode(97 + i),
       ...typeof env === 'function' ? env(i) : env,
-      ...same,
       NODE_NAME: String.fromCharCode(97 + i),
       NODE_PORT: String(port),
       JOIN: ports.map((one) => `127.0.0.1:${one}`).join(','),
       CLUSTER_SECRET: secret,
+      ...more,
     });
     return Object.assign(server, { nodePort: port, again: () => start(port, i, { PORT: server.port }) });
   };
-  const servers = await Promise.all(ports.map((port, i) => start(port, i)));
+  // The first node founds the cluster. If all had seeds, they would wait for the whole join time.
+  const servers = await Promise.all(ports.map((port, i) => start(port, i, i === 0 ? { JOIN: '' } : {})));
   await formed(servers, others);
   return servers;
 }

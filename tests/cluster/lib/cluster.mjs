@@ -27,8 +27,11 @@ export class Cluster {
     folders.push(this.folder);
   }
 
-  /** Starts one node for each of `programs`, named a, b and so on. They may not have found each other yet. */
-  async launch(programs, env = {}) {
+  /**
+   * Starts one node for each of `programs`, named a, b and so on. They may not have found each other yet. `ofFirst` has further
+   * variables for the first process.
+   */
+  async launch(programs, env = {}, ofFirst = {}) {
     const first = await freePorts(programs.length * ports_per_node);
     this.places = programs.map((_, i) => {
       const port = first + i * ports_per_node;
@@ -39,19 +42,20 @@ export class Cluster {
     // The profile `default` does not take a node on a busy machine for dead as soon as `fast` does.
     const defaults = { PROFILE: 'load', CLUSTER_PROFILE: 'default', LANES: 1, LOG: 'info' };
     this.env = { ...defaults, JOIN: seeds, CLUSTER_SECRET: secret, ...env };
-    return Promise.all(programs.map((program, i) => this.startNode(i, program)));
+    return Promise.all(programs.map((program, i) => this.startNode(i, program, i === 0 ? ofFirst : {})));
   }
 
   /** Starts `count` nodes of SERVER_BIN and waits for their links. */
   async start(count, env = {}) {
-    const nodes = await this.launch(Array(count).fill(process.env.SERVER_BIN), env);
+    // The first node founds the cluster. If all had seeds, they would wait for the whole join time.
+    const nodes = await this.launch(Array(count).fill(process.env.SERVER_BIN), env, { JOIN: '' });
     await this.healthy();
     return nodes;
   }
 
   /** Starts the node with this index, for the first time or after its process has ended. */
-  async startNode(index, program = process.env.SERVER_BIN) {
-    const node = new Node(program, this.places[index], this.env);
+  async startNode(index, program = process.env.SERVER_BIN, env = {}) {
+    const node = new Node(program, this.places[index], { ...this.env, ...env });
     this.nodes[index] = node;
     this.history.push(node);
     await node.start();
@@ -62,7 +66,7 @@ export class Cluster {
   async healthy() {
     for (const node of this.nodes) {
       await waitFor(async () => await node.metric('link_open') === this.nodes.length - 1, `all links of ${node.name}`);
-      await waitFor(async () => await node.unreadyReason() === null, `readiness of ${node.name}`);
+      await node.ready();
     }
   }
 

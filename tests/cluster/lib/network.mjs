@@ -33,13 +33,11 @@ export class Network {
     run('nft', ['-f', '-'], `${table}\ndelete ${table}\n${table} {\n${chain}\n}\n`);
   }
 
-  /** Drops the packets between `node` and each of `others`. With `tcpOnly`, membership still works. */
-  cut(node, others, { tcpOnly = false } = {}) {
+  /** Drops the packets between `side`, a node or several, and each of `others`. With `tcpOnly`, membership still works. */
+  cut(side, others, { tcpOnly = false } = {}) {
     const verdict = tcpOnly ? 'meta l4proto tcp drop' : 'drop';
-    this.#setRules('input', others.flatMap((other) => [
-      `ip saddr ${node.host} ip daddr ${other.host} ${verdict}`,
-      `ip saddr ${other.host} ip daddr ${node.host} ${verdict}`,
-    ]));
+    const [here, there] = [[side].flat(), others].map((nodes) => `{ ${nodes.map(({ host }) => host).join(', ')} }`);
+    this.#setRules('input', [`ip saddr ${here} ip daddr ${there} ${verdict}`, `ip saddr ${there} ip daddr ${here} ${verdict}`]);
   }
 
   /** Drops all packets from and to `node`, also those of clients and operators, as if its host had lost power. */

@@ -91,6 +91,10 @@ export class Node {
     return JSON.parse(body).reason;
   }
 
+  ready() {
+    return waitFor(async () => await this.unreadyReason() === null, `readiness of ${this.name}`);
+  }
+
   /** Runs a command of the `gossamer` program for this node. Returns { code, output }. */
   async command(args, input = '') {
     const target = ['--node', this.name, '--dir', this.folder];
@@ -113,6 +117,14 @@ export class Node {
 
   seesDown(peer) {
     return this.logs(`${peer.host}:${peer.nodePort} is down`);
+  }
+
+  missesLinkTo(peer) {
+    return this.logs(`cluster: no working link to ${peer.name}`);
+  }
+
+  discardsFor(peer, cause) {
+    return this.logs(`messages for ${peer.name} were discarded (${cause})`);
   }
 
   /** The gaps of one app, each as "cause peer". */

@@ -1,16 +1,24 @@
-// Cases of links.mjs about what a gap means for sessions.
+// Cases of links.mjs about what a partition or a gap means for sessions.
 import assert from 'node:assert/strict';
 import { recovery_app as app } from './client.mjs';
-import { waitFor } from './wait.mjs';
+import { endless_ms, waitFor } from './wait.mjs';
 
 // Sessions are kept for longer than any case takes, so only a gap can prevent their recovery.
 const env = { PROFILE: 'matrix', CLUSTER_PROFILE: 'fast', RECOVERY_MS: 3_600_000 };
+const short_hold = { ...env, HOLD_TIME: 1000 };
 
-/** Parts two nodes until each takes the other for dead. Returns when both have reported the gap. */
-async function partitionAndHeal(network, a, b) {
+/** Parts two nodes until each takes the other for dead. */
+async function part(network, a, b) {
   network.cut(a, [b]);
   await a.seesDown(b);
   await b.seesDown(a);
+}
+
+/** Parts two nodes for longer than the hold. Returns when both have reported the gap. */
+async function partitionAndHeal(network, a, b) {
+  await part(network, a, b);
+  await a.discardsFor(b, 'partition');
+  await b.discardsFor(a, 'partition');
   network.heal();
   await a.reportsGap('partition', b, { app });
   await b.reportsGap('partition', a, { app });
@@ -25,9 +33,23 @@ async function recoversAfterAbsence(traffic, client) {
   return client.comeBack();
 }
 
-/** Clients on both sides are away during a partition. */
+/** A partition within the hold closes no transport, even with the policy `reconnect`. Absent clients recover every event. */
+export async function heldPartition({ cluster, traffic, network }) {
+  const [a, b] = await cluster.start(2, { ...env, ON_GAP: 'reconnect', HOLD_TIME: endless_ms });
+  await traffic.talkers([a, b], { app });
+  const away = await Promise.all([a, b].map((node) => traffic.listener(node, { app })));
+  await traffic.flowing();
+  for (const client of away) await client.goAway();
+  await part(network, a, b);
+  network.heal();
+  await traffic.flowing();
+  for (const client of away) assert.equal(await client.comeBack(), true, `${client.name} did not recover`);
+  return () => [0, 1, app].forEach((each) => cluster.assertGaps({}, each));
+}
+
+/** Clients on both sides are away during a partition that outlasts the hold. */
 export async function partition({ cluster, traffic, network }) {
-  const [a, b] = await cluster.start(2, env);
+  const [a, b] = await cluster.start(2, short_hold);
   await traffic.talkers([a, b], { app });
   const [awayA, awayB, present] = await Promise.all([a, b, b].map((node) => traffic.listener(node, { app })));
   assert.equal(await recoversAfterAbsence(traffic, awayB), true, 'no recovery before the partition');
@@ -44,7 +66,7 @@ export async function partition({ cluster, traffic, network }) {
 
 /** With the policy `reconnect`, a gap closes the transports. After that kind of disconnect, clients return by themselves. */
 export async function reconnectPolicy({ cluster, traffic, network }) {
-  const [a, b] = await cluster.start(2, { ...env, ON_GAP: 'reconnect' });
+  const [a, b] = await cluster.start(2, { ...short_hold, ON_GAP: 'reconnect' });
   const clients = [...await traffic.talkers([a, b], { app }), await traffic.listener(b, { app, polling: true })];
   await traffic.flowing();
   for (const client of clients) client.mayDisconnect = true;

@@ -13,7 +13,7 @@ export async function runCase(name, cluster, body) {
     const deliveries = await traffic.finish();
     await afterwards?.();
     await cluster.stop();
-    console.log(`ok   ${name}: ${deliveries} deliveries checked, ${seconds()}`);
+    console.log(`ok   ${name}: ${deliveries > 0 ? `${deliveries} deliveries checked, ` : ''}${seconds()}`);
     return true;
   } catch (error) {
     console.log(`FAIL ${name} after ${seconds()}: ${error.stack}\n${traffic.describe()}${cluster.describe()}`);

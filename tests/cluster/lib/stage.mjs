@@ -26,8 +26,15 @@ export class Stage {
 
   /** A ready node without a supervisor. It joins the earlier ones, or `seed`. */
   async node(env = {}, seed = undefined) {
+    const node = await this.launch(env, seed);
+    await node.ready();
+    return node;
+  }
+
+  /** The same, but it may not listen yet. */
+  async launch(env = {}, seed = undefined) {
     const port = await freePorts(3);
-    const name = `n${this.nodes.length}`;
+    const name = env.GOSSAMER_CLUSTER_NAME ?? `n${this.nodes.length}`;
     const seeds = seed ? [seed] : this.nodes.map((one) => one.cluster_port);
     const child = spawn(this.program, {
       stdio: ['ignore', 'ignore', 'pipe'],
@@ -47,6 +54,9 @@ export class Stage {
     const node = {
       name, port, alive, pid: child.pid, cluster_port: port + 2, url: `http://127.0.0.1:${port}`, log: '',
       metric: (what) => metric(port + 1, what),
+      /** The answer of /readyz. Its status is 0 if there is none. */
+      readiness: () => get(port + 1, '/readyz').catch(() => ({ status: 0, body: '' })),
+      ready: () => until(async () => (await node.readiness()).status === 200, () => `${name}: ${node.log}`),
       signal: (how) => child.kill(how),
       async stop(how = 'SIGTERM') {
         child.kill(how);
@@ -57,7 +67,6 @@ export class Stage {
     child.stderr.on('data', (part) => { node.log = (node.log + part).slice(-20_000); });
     this.nodes.push(node);
     this.after(() => alive() && node.stop(this.failed ? 'SIGKILL' : 'SIGTERM'));
-    await until(() => get(port + 1, '/readyz').then(({ status }) => status === 200, () => false), () => `${name}: ${node.log}`);
     return node;
   }
 

@@ -1,0 +1,169 @@
+// Cases of links.mjs in backend mode: what the API of a node says and does while the node joins or is cut off.
+import assert from 'node:assert/strict';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { api, argumentsOf, heard, roomsOf, runScene, variables } from '../../clients/backend/lib.mjs';
+import { until } from './launcher.mjs';
+import { endless_ms, slowness, waitFor } from './wait.mjs';
+
+const hosts = { a: '127.0.0.11', b: '127.0.0.12', c: '127.0.0.13', d: '127.0.0.14' };
+const defaults = { cluster_profile: 'fast', cluster_hold_time: endless_ms, cluster_join_time: endless_ms };
+
+const inScene = (run) => ({ network }) => runScene((stage) => run(stage, network));
+
+/** Starts the node of this name on its own address. It may not listen yet. */
+async function launch(stage, name, seeds, options = {}) {
+  const place = { cluster_name: name, cluster_listen: hosts[name], cluster_join: seeds.map((seed) => hosts[seed]).join() };
+  return Object.assign(await stage.launch(variables({ ...defaults, ...place, ...options })), { host: hosts[name] });
+}
+
+async function whole(stage, nodes) {
+  for (const node of nodes) await node.ready();
+  await stage.linked();
+}
+
+/** Node a founds a cluster. The seeds of the others are a and b. */
+async function start(stage, names, options) {
+  const nodes = [];
+  for (const name of names) nodes.push(await launch(stage, name, name === 'a' ? [] : ['a', 'b'], options));
+  await whole(stage, nodes);
+  return nodes;
+}
+
+const isUnready = (node, reason) => waitFor(async () => {
+  const { status, body } = await node.readiness();
+  return status === 503 && body.includes(reason);
+}, `"${reason}" as the reason why ${node.name} is unready`);
+
+const seesDown = (node, count) =>
+  waitFor(async () => await node.metric('cluster_members{state="down"}') === count, `${count} members down at ${node.name}`);
+
+async function assertNoGaps(nodes) {
+  for (const node of nodes) assert.equal(await node.metric('gaps_total'), 0, `the gaps of ${node.name}`);
+}
+
+async function assertRefuses(node, route, body) {
+  const { status, error } = await api(node, route, body);
+  assert.deepEqual([status, error?.code], [503, 'unavailable'], `${route} at ${node.name}`);
+}
+
+/** Makes a request whose answer must name exactly these nodes as missing. */
+async function callWithout(absent, node, route, body) {
+  const { status, complete, missing = [], gone = [] } = await api(node, route, body);
+  const names = absent.map(({ name }) => name);
+  assert.deepEqual([status, complete, missing.sort(), gone], [200, false, names, []], `${route} at ${node.name}`);
+}
+
+/** Node c is cut off within the hold, while the backend gives commands for its clients. */
+export const lateCommands = inScene(async (stage, network) => {
+  const [a, b, c] = await start(stage, ['a', 'b', 'c'], { presence_rooms: 'team' });
+  const [stays, removed, banned, revoked] = await Promise.all(['stays', 'removed', 'banned', 'revoked'].map((sub) =>
+    stage.connect(c, { sub, rooms: ['team'] })));
+  await waitFor(async () => (await api(a, 'count', { to: ['team'] })).count === 4, 'the members of the room at a');
+  network.cut(c, [a, b]);
+  await Promise.all([seesDown(a, 1), seesDown(b, 1), seesDown(c, 2)]);
+
+  const say = (room, text) => api(a, 'emit', { to: [room], event: 'news', args: [text] });
+  await say('team', 'before');
+  await callWithout([c], a, 'leave', { to: ['user:removed'], rooms: ['team'] });
+  await callWithout([c], a, 'disconnect', { to: ['user:banned'] });
+  await callWithout([c], a, 'join', { to: ['user:stays', 'user:revoked'], rooms: ['vault'] });
+  await say('team', 'after');
+  await say('vault', 'secret');
+  for (const route of ['count', 'sockets']) await callWithout([c], b, route, { to: ['team'] });
+  await callWithout([c], b, 'ask', { to: ['team'], event: 'question', timeout: 60_000 });
+  await callWithout([c], b, 'presence', { room: 'team' });
+
+  // Nodes compare the times of commands only as exactly as a heartbeat travels.
+  await sleep(500 * slowness);
+  await callWithout([a, b], c, 'leave', { to: ['user:revoked'], rooms: ['vault'] });
+  const newer = await stage.connect(c, { sub: 'banned', rooms: ['team'] });
+  network.heal();
+
+  const news = (...texts) => texts.map((text) => ['news', text]);
+  assert.deepEqual(await heard(a, [stays, removed, revoked]),
+    [news('before', 'after', 'secret'), news('before'), news('before', 'after')]);
+  assert.ok(!(await roomsOf(c, revoked)).includes('vault'));
+  await waitFor(() => !banned.connected && !newer.connected, 'the disconnects');
+  assert.deepEqual([banned.ends, argumentsOf(banned, 'news')], [['io server disconnect'], ['before']]);
+  assert.deepEqual([newer.ends, argumentsOf(newer, 'news').includes('after')], [['transport close'], false]);
+  assert.deepEqual(await heard(b, [stays]), [[]], 'a request was held');
+  await waitFor(async () => (await api(a, 'count', { all: true })).complete, 'a complete answer');
+  await assertNoGaps([a, b, c]);
+
+  await c.stop('SIGKILL');
+  await waitFor(async () => {
+    const { complete, gone } = await api(a, 'leave', { all: true, rooms: ['team'] });
+    return complete && gone.join() === 'c';
+  }, 'a complete answer that names c as gone');
+});
+
+/** Both seeds restart in good order. A cut makes sure that they meet each other before they meet a member. */
+export const seedsRestart = inScene(async (stage, network) => {
+  const options = { cluster_profile: 'default', lanes: 1 };
+  const [a, b, ...members] = await start(stage, ['a', 'b', 'c', 'd'], options);
+  const clients = await Promise.all(members.map((node) => stage.connect(node, { sub: node.name, rooms: ['team'] })));
+  await Promise.all([a.stop(), b.stop()]);
+  network.cut([a, b], members);
+  const seeds = await Promise.all(['a', 'b'].map((name) => launch(stage, name, ['a', 'b'], options)));
+  for (const seed of seeds) await isUnready(seed, 'looks for others');
+
+  let isCut = true;
+  const emit = async (seed) => {
+    const { status } = await api(seed, 'emit', { to: ['team'], event: 'news', args: [seed.name] });
+    assert.deepEqual({ status, isCut }, { status: 200, isCut: false });
+  };
+  const meetAndHeal = async () => {
+    for (const seed of seeds) await waitFor(async () => await seed.metric('link_open') === 1, 'the link between the seeds');
+    for (const seed of seeds) assert.equal((await seed.readiness()).status, 503, `${seed.name} is ready without the members`);
+    isCut = false;
+    network.heal();
+  };
+  await Promise.all([...seeds.map(emit), meetAndHeal()]);
+  await whole(stage, seeds);
+  await waitFor(() => clients.every((one) => argumentsOf(one, 'news').sort().join() === 'a,b'), 'the events of both seeds');
+  await assertNoGaps([...seeds, ...members]);
+});
+
+/** Each node needs one other. Node a has none at its start, and none while it is cut off. */
+export const membersMin = inScene(async (stage, network) => {
+  const options = { cluster_members_min: 2, lanes: 1 };
+  const a = await launch(stage, 'a', [], options);
+  await isUnready(a, 'cluster_members_min');
+  await assertRefuses(a, 'count', { all: true });
+  const [b, c] = await Promise.all(['b', 'c'].map((name) => launch(stage, name, ['a'], options)));
+  await whole(stage, [a, b, c]);
+  const clients = await Promise.all([a, b].map((node) => stage.connect(node, { sub: node.name })));
+
+  network.cut(a, [b, c]);
+  await isUnready(a, 'cluster_members_min');
+  await assertRefuses(a, 'emit', { all: true, event: 'refused' });
+  await seesDown(b, 1);
+  assert.equal((await b.readiness()).status, 200);
+  assert.equal((await api(b, 'emit', { all: true, event: 'accepted' })).status, 200);
+
+  network.heal();
+  await whole(stage, [a, b, c]);
+  assert.deepEqual(await heard(b, clients), [[['accepted']], [['accepted']]]);
+  assert.deepEqual(await heard(a, clients), [[], []]);
+  await assertNoGaps([a, b, c]);
+});
+
+/** A second node with the name b is not ready before it learns of the first, and not when its join time has run out. */
+export const takenName = inScene(async (stage) => {
+  const join_ms = 5000 * slowness;
+  const options = { cluster_profile: 'default', lanes: 1 };
+  const members = await start(stage, ['a', 'b'], options);
+  const twin = await launch(stage, 'c', ['a'],
+    { ...options, cluster_name: 'b', cluster_join_time: join_ms, cluster_control_dir: path.join(stage.folder, 'twin') });
+  let knownAt;
+  await until(async () => {
+    const { status, body } = await twin.readiness();
+    assert.notEqual(status, 200, 'the twin is ready');
+    if (body.includes('its name belongs to')) knownAt ??= performance.now();
+    return performance.now() - knownAt > join_ms + 1000; // readiness follows a view that is up to 1 s old
+  }, 'the end of the join time');
+  await assertRefuses(twin, 'emit', { all: true, event: 'refused' });
+  for (const node of members) assert.equal((await node.readiness()).status, 200);
+  await assertNoGaps(members);
+});
