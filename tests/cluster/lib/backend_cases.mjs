@@ -109,10 +109,13 @@ export const seedsRestart = inScene(async (stage, network) => {
   for (const seed of seeds) await isUnready(seed, 'looks for others');
 
   let isCut = true;
-  const emit = async (seed) => {
+  // A refused call has no effect, so its repetition doubles no event.
+  const emit = (seed) => waitFor(async () => {
     const { status } = await api(seed, 'emit', { to: ['team'], event: 'news', args: [seed.name] });
+    if (status === 503) return false;
     assert.deepEqual({ status, isCut }, { status: 200, isCut: false });
-  };
+    return true;
+  }, `an accepted emit at ${seed.name}`);
   const meetAndHeal = async () => {
     for (const seed of seeds) await waitFor(async () => await seed.metric('link_open') === 1, 'the link between the seeds');
     for (const seed of seeds) assert.equal((await seed.readiness()).status, 503, `${seed.name} is ready without the members`);
