@@ -51,12 +51,17 @@ http::error unavailable(const std::string& why) {
   return {503, "unavailable", why};
 }
 
-/// Waits while the node is joining, because its answer would speak only for itself.
+/// A joining node would answer only for itself. The wait is short, because a caller who has given
+/// up may repeat the call elsewhere, and this one must not run after the commands that follow
+/// there.
 task<> require_cluster(context& app) {
   constexpr std::chrono::milliseconds poll_interval{20};
+  const time_point until = clock::now() + std::chrono::milliseconds(500);
   while (app.io.cluster().status().is_joining) {
     auto pausing = app.io.sleep(poll_interval);
     co_await pausing;
+    if (clock::now() >= until)
+      throw unavailable("this node is still joining, and has done nothing");
   }
   if (app.io.cluster().status().lacks_members) {
     throw unavailable("this node reaches too few members of its cluster, and has done nothing");
