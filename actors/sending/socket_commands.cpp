@@ -11,6 +11,11 @@ namespace {
 struct dated_command {
   command_source from;
   bool is_late = false;
+
+  /// A session that has recovered may be older than the command.
+  [[nodiscard]] bool precedes(const socket_core& socket) const {
+    return is_late && !socket.recovered && socket.created_at > from.issued_at;
+  }
 };
 
 /// A command without a time counts as issued now.
@@ -119,19 +124,21 @@ error_code sockets_join(const nsp_ref& nsp, const recipients& which, std::vector
 
 error_code sockets_leave(const nsp_ref& nsp, const recipients& which,
                          std::vector<std::string> names, const command_source& from) {
-  return remove_access(nsp, which, from, cluster::sockets_leave{{}, {}, std::move(names)},
-                       [](auto& socket, const auto& what, const auto&) {
-                         (void)remove_from_rooms(socket, *what.rooms);
-                       });
+  const auto act = [](socket_core& socket, const socket_removal& what, const dated_command& when) {
+    const std::size_t rooms_before = socket.memberships().size();
+    (void)remove_from_rooms(socket, *what.rooms);
+    // The room may have been granted again, so the client must not lose it unnoticed.
+    if (when.precedes(socket) && socket.memberships().size() < rooms_before)
+      (void)close_connection(socket.ref());
+  };
+  return remove_access(nsp, which, from, cluster::sockets_leave{{}, {}, std::move(names)}, act);
 }
 
 error_code disconnect_sockets(const nsp_ref& nsp, const recipients& which, bool close,
                               const command_source& from) {
   const auto act = [close](socket_core& socket, const auto&, const dated_command& when) {
-    // A session that has recovered may be older than the command.
-    const bool is_newer =
-        when.is_late && !socket.recovered && socket.created_at > when.from.issued_at;
-    (void)(is_newer ? close_connection(socket.ref()) : disconnect(socket.ref(), close));
+    (void)(when.precedes(socket) ? close_connection(socket.ref())
+                                 : disconnect(socket.ref(), close));
   };
   return remove_access(nsp, which, from, cluster::sockets_disconnect{{}, {}, close}, act);
 }

@@ -1,6 +1,5 @@
 #include "runtime/cluster/message_routing.hpp"
 
-#include <algorithm>
 #include <string>
 #include <type_traits>
 #include <variant>
@@ -10,13 +9,6 @@ namespace {
 
 template <class T, class... Kinds>
 constexpr bool is_one_of = (std::is_same_v<T, Kinds> || ...);
-
-/// A node without members in the room may still get a late join for it, so it needs this command.
-bool empties_room(const sockets_leave& m) {
-  constexpr std::size_t comparisons_max = 4096;
-  return m.rooms.size() * m.which.rooms.size() > comparisons_max ||
-         std::ranges::find_first_of(m.rooms, m.which.rooms) != m.rooms.end();
-}
 
 }  // namespace
 
@@ -71,17 +63,19 @@ std::optional<message> denial_of(const message& m) {
 }
 
 const selection* selection_of(const message& m) {
-  const auto* const leave = std::get_if<sockets_leave>(&m);
-  if (leave != nullptr && empties_room(*leave)) return nullptr;
   const auto* const count = std::get_if<count_sockets>(&m);
   if (count != nullptr && count->only_confirms() && count->which.rooms.empty()) {
     return nullptr;
   }
   return std::visit(
       [](const auto& it) -> const selection* {
+        // A node without members in the rooms needs a removal too, because a late join may add
+        // some.
+        constexpr bool is_removal =
+            is_one_of<std::decay_t<decltype(it)>, sockets_leave, sockets_disconnect, sockets_close>;
         if constexpr (requires { it.to.rooms; }) {
           return &it.to;
-        } else if constexpr (requires { it.which.rooms; }) {
+        } else if constexpr (!is_removal && requires { it.which.rooms; }) {
           return &it.which;
         } else if constexpr (std::is_same_v<std::decay_t<decltype(it)>, fetch_rooms>) {
           static const selection all;

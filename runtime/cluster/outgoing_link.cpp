@@ -4,9 +4,19 @@
 #include "runtime/cluster/codec.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace gossamer::cluster {
+namespace {
+
+bool is_command(const bytes& record) {
+  static const std::array types{type_of(sockets_join{}), type_of(sockets_leave{}),
+                                type_of(sockets_disconnect{}), type_of(sockets_close{})};
+  return std::ranges::count(types, static_cast<std::uint8_t>(record.view().front())) != 0;
+}
+
+}  // namespace
 
 void outgoing_link::open(std::uint8_t version, std::uint64_t window_bytes) {
   version_ = version;
@@ -134,8 +144,21 @@ void outgoing_link::reset() {
   heartbeat_at_ = time_point::min();
 }
 
+// Events must not push a removal out of the queue, or its sockets would get the later events. So
+// after an overflow the commands are queued again, if they fill at most half of the queue. A
+// command that was sent may have arrived, and must not run twice.
 std::uint64_t outgoing_link::discard(gap_cause why) {
-  const std::uint64_t count = kept_.size();
+  std::deque<entry> commands;
+  std::size_t command_bytes = 0;
+  if (why == gap_cause::overflow && is_full() && version_ >= version_holding) {
+    for (auto i = sent_ - confirmed_; i < kept_.size(); ++i) {
+      const entry& one = kept_[i];
+      if (is_command(one.record)) command_bytes += commands.emplace_back(one).record.size();
+    }
+  }
+  if (command_bytes + commands.size() * entry_bytes > settings_.queue_bytes_max / 2)
+    commands.clear();
+  const std::uint64_t count = kept_.size() - commands.size();
   counters_.discarded += count;
   has_lost_held_ |= held_end_ > sent_;
   if (owed_end() > confirmed_ || version_ < version_holding) losses_.cause = why;
@@ -143,7 +166,11 @@ std::uint64_t outgoing_link::discard(gap_cause why) {
   losses_.actor_lost_before = actor_end_;
   confirmed_ = next_ = sent_ = end() + 1;  // one number is never used
   confirmed_bytes_ = next_bytes_ = end_bytes_;
-  kept_ = {};
+  kept_ = std::move(commands);
+  if (!kept_.empty()) {
+    end_bytes_ += command_bytes;
+    held_end_ = end();
+  }
   gap_is_unconfirmed_ = true;
   heartbeat_at_ = time_point::min();
   return count;

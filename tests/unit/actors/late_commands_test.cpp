@@ -84,6 +84,14 @@ TEST_F(LateCommands, CloseTheTransportIfALaterLeaveIsForgotten) {
   EXPECT_EQ(ends, std::vector{disconnect_reason::forced_close});
 }
 
+TEST_F(LateCommands, CloseTheTransportOfANewerSocketThatLosesARoom) {
+  nodes[0].open(1).joins();
+  deliver(cluster::sockets_leave{"/", {{"user"}, {}}, {"user"}, issued_at});
+  EXPECT_EQ(all.room_size("user"), 0U);
+  EXPECT_EQ(ends, std::vector{disconnect_reason::forced_close});
+  EXPECT_FALSE(client->closed());
+}
+
 TEST_F(LateCommands, DisconnectOnlyTheTransportOfANewerSocket) {
   nodes[0].open(1).joins();
   deliver(cluster::sockets_disconnect{"/", {{"user"}, {}}, false, issued_at});

@@ -1,3 +1,4 @@
+#include "runtime/cluster/message_routing.hpp"
 #include "tests/unit/cluster/fixture.hpp"
 
 #include <map>
@@ -407,6 +408,30 @@ TEST_F(Exchange, HoldsNoMoreThanItsQueueTakes) {
   bring_back();
   EXPECT_EQ(heard_by(2), "b");
   EXPECT_EQ(gaps_at(2), std::vector{gap_cause::overflow});
+}
+
+TEST_F(Exchange, KeepsARemovalWhenEventsOverflowTheQueue) {
+  use_small_limits();
+  take_down();
+  const sockets_leave removal{"/", {{"user"}, {}}, {"room"}};
+  ASSERT_FALSE(node(1).send(id(2), removal, priority::control, now_));
+  for (int overflow = 0; overflow < 2; ++overflow) {
+    ASSERT_FALSE(say(1, 2, std::string(10'000, 'x')));
+    run(2);
+  }
+  ASSERT_FALSE(say(1, 2, "later"));
+  bring_back();
+  ASSERT_EQ(delivered_[2].size(), 2U);
+  EXPECT_EQ(delivered_[2][0].what, message(removal));
+  EXPECT_EQ(gaps_at(2), std::vector{gap_cause::overflow});
+}
+
+TEST(MessageRouting, SendsRemovalsToAllNodesAndJoinsByTheirRooms) {
+  const selection room{{"room"}, {}};
+  EXPECT_EQ(selection_of(sockets_leave{"/", room, {"other"}}), nullptr);
+  EXPECT_EQ(selection_of(sockets_disconnect{"/", room}), nullptr);
+  EXPECT_EQ(selection_of(sockets_close{"/", room}), nullptr);
+  EXPECT_NE(selection_of(sockets_join{"/", room, {"other"}}), nullptr);
 }
 
 TEST_F(Exchange, ReportsDroppedActorMessagesAsAGapWithoutClients) {
