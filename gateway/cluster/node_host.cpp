@@ -50,6 +50,20 @@ std::optional<status> status_after(notice_kind kind) {
   }
 }
 
+void log_reach(const logger& log, const node::cluster_view* before, const node::cluster_view& now) {
+  const auto lacks_members = [](const auto& view) {
+    return view.has_joined && view.reached_count < view.members_min;
+  };
+  if (before != nullptr && before->is_joining && now.has_joined) {
+    log.info("cluster: this node begins to serve, with members={}", now.reached_count);
+  }
+  if (!now.is_member || lacks_members(now) == (before != nullptr && lacks_members(*before))) return;
+  log.write(lacks_members(now) ? log_level::warn : log_level::info,
+            "cluster: this node is {}: members={} cluster_members_min={}",
+            lacks_members(now) ? "below its minimum, and unready" : "at its minimum again",
+            now.reached_count, now.members_min);
+}
+
 }  // namespace
 
 net::checked<std::shared_ptr<node_host>> node_host::enter(
@@ -246,6 +260,12 @@ void node_host::leave(const std::string& scope) {
 /// The goodbye is a datagram. It would overtake what waits for the links, and the others would drop
 /// that.
 void node_host::say_goodbye_when_idle() {
+  // A node that is still joining gives its events to the members that it has, while there is time.
+  if (lanes_.service().now() + seconds(1) >= goodbye_->at_last) {
+    for (const auto& port : std::vector(node_->ports())) {
+      if (port->awaits_join()) node_->detach(port);
+    }
+  }
   const auto is_idle = [](const auto& port) { return port->is_idle(); };
   if (!actors_->is_idle() || !std::ranges::all_of(node_->ports(), is_idle) ||
       !node_->core().has_flushed()) {
@@ -299,6 +319,7 @@ void node_host::flush() {
   view.number = actors_->view();
   const auto actor_messages = actors_->counted();
   view.actor_messages = {actor_messages.sent, actor_messages.received, actor_messages.refused};
+  log_reach(lanes_.options().log, latest().get(), view);
   auto now = std::make_shared<const node::cluster_view>(std::move(view));
   lanes_.service().arm(*this, publish_interval);
   std::vector<std::function<void()>> all;
