@@ -35,7 +35,9 @@ TEST_F(Metrics, AreValidForPrometheus) {
   for (const auto& [name, one] : read.families) {
     EXPECT_FALSE(one.help.empty()) << name;
     EXPECT_FALSE(one.type.empty()) << name;
-    EXPECT_EQ(one.samples == 0, name == "gossamer_entities") << name;  // this server has no type
+    EXPECT_EQ(one.samples == 0,
+              name == "gossamer_entities" || name == "gossamer_entity_calls_lost_total")
+        << name;  // this server has no type
     EXPECT_TRUE(name.starts_with("gossamer_") || name.starts_with("process_")) << name;
   }
   EXPECT_THAT(answer.body, HasSubstr("gossamer_build_info{version=\"0."));

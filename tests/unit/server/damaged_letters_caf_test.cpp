@@ -20,7 +20,8 @@ namespace {
 /// A node with no network: its frames go where `tell` puts them.
 struct lone_node {
   lone_node(node_id self, std::function<void(std::string)> tell) : id(self) {
-    actors->open(id, {.send = [tell = std::move(tell)](const node_id&, const bytes& frame, auto) {
+    actors->open(id,
+                 {.send = [tell = std::move(tell)](const node_id&, const bytes& frame, auto, bool) {
                    tell(std::string(frame.view()));
                    return error_code();
                  }});
