@@ -121,7 +121,7 @@ TEST(DirectoryStream, IsNotTrustedBeforeTheLastOfSeveralUpdates) {
   };
   c.break_link(0, 1);
   c.pass(50ms);
-  EXPECT_EQ(updates, 5U);
+  EXPECT_EQ(updates, 6U);  // One announces the break, and five have the changes.
   EXPECT_EQ(c.targets(0, {room("none")}), list{});
   EXPECT_EQ(c.targets(0, {room(name(8))}), list{1});
 }
