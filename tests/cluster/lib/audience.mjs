@@ -14,6 +14,11 @@ export class Listener {
 
   constructor(url, options = {}) {
     this.socket = releases[0].io(url, { forceNew: true, timeout: patience_ms, ...options });
+    // The client itself doubles an event that it has read together with a close; see docs/recovery.md.
+    let hint = '';
+    this.socket.io.on('reconnect_attempt', () => {
+      if (this.socket.receiveBuffer.length !== 0) hint = ', and the client had buffered an event';
+    });
     this.socket.on('welcome', () => { this.is_welcome = true; });
     this.socket.on('disconnect', () => { this.drops++; });
     this.socket.on('connect', () => {
@@ -23,7 +28,7 @@ export class Listener {
     });
     this.socket.on('numbered', (stream, number) => {
       const before = this.last.get(stream);
-      if (before !== undefined && number !== before + 1) this.faults.push(`${stream}: ${number} after ${before}`);
+      if (before !== undefined && number !== before + 1) this.faults.push(`${stream}: ${number} after ${before}${hint}`);
       this.last.set(stream, number);
     });
   }
