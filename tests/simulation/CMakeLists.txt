@@ -2,7 +2,7 @@ set(simulation_sources
   cluster_node.cpp cluster_scenario.cpp figures.cpp ledger.cpp links.cpp membership_node.cpp membership_scenario.cpp
   message_load.cpp message_talk.cpp network.cpp plan.cpp room_load.cpp scenario.cpp tables.cpp wired_node.cpp
   world.cpp entity_ledger.cpp entity_load.cpp handover_node.cpp handover_scenario.cpp session_ledger.cpp session_load.cpp
-  presence_node.cpp presence_scenario.cpp)
+  gap_audit.cpp presence_node.cpp presence_scenario.cpp)
 list(TRANSFORM simulation_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 
 # gossamer_unity(TARGET): compiles several sources together, because their headers take most of the time.

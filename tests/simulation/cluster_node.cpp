@@ -27,7 +27,9 @@ cluster_node::cluster_node(environment& env, const boot_info& boot, const cluste
       options_(options),
       heard_(std::move(heard)),
       rooms_(*this, [this](const std::string& what) { wrong(what); }),
-      talk_(*this, messages, options.work_max, [this](const std::string& what) { wrong(what); }) {}
+      talk_(*this, messages, options.work_max, [this](const std::string& what) { wrong(what); }) {
+  talk_.published = [this](auto room, const auto& to) { heard_.routed(*this, room, to); };
+}
 
 void cluster_node::start(time_point now) {
   work_at_ = now + milliseconds(50);
@@ -44,9 +46,7 @@ void cluster_node::leave(time_point now) {
 void cluster_node::on_member(const membership::notice& n) {
   heard_.member(*this, n);
   if (n.kind == notice_kind::renewed) rooms_.renewed();
-  if (n.kind == notice_kind::down) talk_.member_gone(n.about.id, false);
-  const bool for_ever = n.kind == notice_kind::left || n.kind == notice_kind::replaced;
-  if (for_ever) talk_.member_gone(n.about.id, true);
+  talk_.member_changed(n);
 }
 
 void cluster_node::on_link(const link_notice& n) {
@@ -74,6 +74,9 @@ void cluster_node::work() {
     return;
   }
   work_at_ = now() + milliseconds(10 + random().below(1000));
+  if (core().is_joining()) return;
+  first_client_at_ = std::min(first_client_at_, now());
+  gaps().client_arrived(now());
   if (exchange().pressure() > options().link.queue_bytes_max) return;
   // Rarely, because every node that joins or leaves such a room tells all others.
   if (random().below(24) == 0) return summon();
@@ -90,27 +93,34 @@ void cluster_node::work() {
 // -- broadcasts to rooms --------------------------------------------------------------------------
 
 void cluster_node::say_in(std::uint64_t room, bool last) {
-  const directory::room_key key{room, {}};
-  std::vector<node_id> to;
-  std::as_const(*this).directory().targets({&key, 1}, to);
-  heard_.routed(*this, room, to);
+  broadcast m{{"/", bytes(fmt::format("[\"n\",{}]", talk_.next_number())), {}, false, true},
+              {{fmt::to_string(room)}, {}},
+              {}};
+  if (last) m.to.rooms.emplace_back(last_mark);
+  const auto to = talk_.publish_numbered(room, m, priority::data);
   for (summons& s : summoned_in_) {
     if (s.room != room) continue;
     for (const node_id& id : peers()) {
       if (std::find(to.begin(), to.end(), id) == to.end()) s.passed_over.insert(id);
     }
   }
-  broadcast m{{"/", bytes(fmt::format("[\"n\",{}]", talk_.next_number())), {}, false, true},
-              {{fmt::to_string(room)}, {}},
-              {}};
-  if (last) m.to.rooms.emplace_back(last_mark);
-  talk_.send_numbered(to, m, priority::data);
 }
 
 bool cluster_node::passed_over(std::uint64_t room, const node_id& who) const {
   return std::any_of(summoned_in_.begin(), summoned_in_.end(), [&](const summons& s) {
     return s.room == room && s.passed_over.contains(who);
   });
+}
+
+void cluster_node::use_room(time_point now, std::uint64_t room, bool joins) {
+  if (core().is_joining() || work_at_ == time_point::max()) return;
+  begin_turn(now);
+  if (joins) {
+    rooms_.visit(room);
+  } else {
+    say_in(room, false);
+  }
+  settle();
 }
 
 void cluster_node::say_last(time_point now, std::uint64_t room) {

@@ -10,6 +10,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -30,8 +31,9 @@ class cluster_node final : public wired_node {
     std::function<void(const cluster_node&, const membership::notice&)> member;
     std::function<void(const cluster_node&, const cluster::link_notice&)> link;
     std::function<void(const cluster_node&, const directory::notice&)> peer;
-    /// A broadcast to a room goes to these nodes.
-    std::function<void(const cluster_node&, std::uint64_t room, const std::vector<node_id>&)>
+    /// A held message to a room, or to all clients, goes to these nodes.
+    std::function<void(const cluster_node&, std::optional<std::uint64_t> room,
+                       const std::vector<node_id>&)>
         routed;
     /// The node was asked to join a room, and joins it.
     std::function<void(const cluster_node&, const node_id& by, std::uint64_t room)> summoned;
@@ -44,6 +46,8 @@ class cluster_node final : public wired_node {
   void start(time_point now) override;
   void leave(time_point now) override;
 
+  /// Joins the room for a while, or else broadcasts to it.
+  void use_room(time_point now, std::uint64_t room, bool joins);
   /// Sends a broadcast after the load has ended.
   void say_last(time_point now, std::uint64_t room);
   /// How many of these final broadcasts it received, by room.
@@ -55,6 +59,7 @@ class cluster_node final : public wired_node {
   /// node.
   [[nodiscard]] bool passed_over(std::uint64_t room, const node_id& who) const;
 
+  [[nodiscard]] time_point first_client_at() const { return first_client_at_; }
   [[nodiscard]] const room_load& rooms() const { return rooms_; }
   [[nodiscard]] message_load& talk() { return talk_; }
   [[nodiscard]] const message_load& talk() const { return talk_; }
@@ -82,6 +87,7 @@ class cluster_node final : public wired_node {
   room_load rooms_;
   message_load talk_;
   time_point work_at_ = time_point::max();
+  time_point first_client_at_ = time_point::max();
   struct summons {
     std::uint64_t room;
     std::set<node_id> passed_over;

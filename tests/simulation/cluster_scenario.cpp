@@ -33,8 +33,14 @@ void tighten(cluster::link_settings& link, random_source& random) {
 
 }  // namespace
 
+plan draw_cluster_plan(std::uint64_t seed, std::size_t machines, double minutes) {
+  if (seed % 4 != 2) return draw_plan(seed, machines, minutes);
+  return draw_churn(seed, machines != 0 ? machines : 3 + seed % 5, minutes);
+}
+
 void cluster_scenario::begin(world& w, const plan& p) {
   world_ = &w;
+  audit_.emplace(w, ledger_);
   seeded_random random(p.seed ^ 0x636cU);
   wired_options& wired = options_.wired;
   for (std::size_t i = 0; i < std::min<std::size_t>(3, p.machines); ++i) {
@@ -44,10 +50,25 @@ void cluster_scenario::begin(world& w, const plan& p) {
   options_.load_until = w.now() + p.faults_end + seconds(20);
   if (p.seed == 0) return;
   vary(random);
+  if (p.seed % 8 == 6 || p.seed % 16 == 4) {
+    for (const fault& f : p.faults) join_during(f);
+  }
   if (p.links_only) {
     wired.link = {};
     one_version_ = 0;
-    gaps_are_wrong_ = true;
+    deaths_are_wrong_ = true;
+  }
+}
+
+/// Just after the fault has begun, its machine joins a new room, and all others broadcast to it.
+/// The random load seldom hits this moment.
+void cluster_scenario::join_during(const fault& f) {
+  const std::uint64_t room = room_load::keys().room("/", f.text()).hash;
+  for (std::size_t i = 0; i < world_->size(); ++i) {
+    const bool joins = i == f.machine;
+    world_->at(world_->now() + f.begins + milliseconds(joins ? 10 : 100), [this, i, room, joins] {
+      world_->visit(i, [&](node&) { running(i)->use_room(world_->now(), room, joins); });
+    });
   }
 }
 
@@ -64,6 +85,7 @@ void cluster_scenario::vary(random_source& random) {
   if (random.below(2) == 0) the_version_ = cluster::version_max;
   own_windows_ = random.below(2) == 0;
   few_tags_ = random.below(4) == 0;
+  if (random.below(3) == 0) wired.link.hold_time = seconds(3 + random.below(12));
 }
 
 std::unique_ptr<node> cluster_scenario::make(environment& env, const boot_info& boot) {
@@ -77,9 +99,7 @@ std::unique_ptr<node> cluster_scenario::make(environment& env, const boot_info& 
   heard.member = [this](const auto& who, const auto& n) { heard_member(who, n); };
   heard.link = [this](const auto& who, const auto& n) { heard_link(who, n); };
   heard.peer = [this](const auto& who, const auto& n) { heard_peer(who, n); };
-  heard.routed = [this](const auto& who, std::uint64_t room, const auto& to) {
-    routed(who, room, to);
-  };
+  heard.routed = [this](const auto& who, auto room, const auto& to) { routed(who, room, to); };
   heard.summoned = [this](const auto& who, const node_id& by, std::uint64_t room) {
     summoned(who, by, room);
   };
@@ -120,8 +140,9 @@ void cluster_scenario::heard_member(const cluster_node& who, const membership::n
   const std::size_t machine = who.boot().machine;
   world_->trace(fmt::format("n{} says {} {}#{:04x}", machine, text_of(n.kind), n.about.name,
                             n.about.id.low & 0xffffU));
+  audit_->member_changed(who, n);
   if (n.kind == membership::notice_kind::renewed) world_->persist_epoch(machine, n.about.epoch);
-  if (n.kind == membership::notice_kind::down && gaps_are_wrong_) {
+  if (n.kind == membership::notice_kind::down && deaths_are_wrong_) {
     wrong(who, "takes a node for dead because of its link");
   }
   if (n.kind != membership::notice_kind::up) return;
@@ -136,10 +157,11 @@ void cluster_scenario::heard_link(const cluster_node& who, const cluster::link_n
   const std::size_t machine = who.boot().machine;
   world_->trace(fmt::format("n{} link to {:04x}: event {}, {}", machine, n.peer.low & 0xffffU,
                             static_cast<int>(n.what), text(n.cause)));
+  if (const auto what = audit_->noticed(who, n); !what.empty()) wrong(who, what);
   if (n.what != cluster::link_event::gap) return;
   ++gaps_[machine];
-  // Gossip may take so long that two nodes have served apart when they first meet.
-  const bool is_needless = calm_ || (gaps_are_wrong_ && n.cause != gap_cause::partition);
+  // The hold of a node that has crashed may end at any time.
+  const bool is_needless = calm_ && running(n.peer) != nullptr;
   if (is_needless) wrong(who, fmt::format("has a needless gap: {}", text(n.cause)));
 }
 
@@ -169,14 +191,15 @@ void cluster_scenario::check_synced(const cluster_node& who, const node_id& abou
 }
 
 /// A join that all nodes have acknowledged is known to each of them as long as it lasts.
-void cluster_scenario::routed(const cluster_node& who, std::uint64_t room,
+void cluster_scenario::routed(const cluster_node& who, std::optional<std::uint64_t> room,
                               const std::vector<node_id>& to) {
-  if (options_.wired.damaged_of_1000 > 0) return;
   for (const cluster_node* other : all()) {
-    const auto joined = other->rooms().rooms().find(room);
+    if (other == &who || std::ranges::count(to, other->self()) != 0) continue;
+    audit_->skipped(who, *other, room);
+    if (!room || options_.wired.damaged_of_1000 > 0) continue;
+    const auto joined = other->rooms().rooms().find(*room);
     if (joined == other->rooms().rooms().end()) continue;
-    const bool known = joined->second.known_to.contains(who.self()) && who.lives(other->self());
-    if (known && std::find(to.begin(), to.end(), other->self()) == to.end()) {
+    if (joined->second.known_to.contains(who.self()) && who.lives(other->self())) {
       wrong(who, fmt::format("forgot that n{} is in a room", other->boot().machine));
     }
   }
@@ -193,7 +216,9 @@ void cluster_scenario::summoned(const cluster_node& who, const node_id& by, std:
 
 void cluster_scenario::sample(world& w) {
   for (const cluster_node* who : all()) {
-    if (!w.is_paused(who->boot().machine)) who->audit(w.now());
+    if (w.is_paused(who->boot().machine)) continue;
+    who->audit(w.now());
+    audit_->sample(*who);
   }
 }
 

@@ -3,16 +3,16 @@
 // At any time:
 // - no message of a sender arrives twice or before an earlier one (invariants 1 and 2); messages
 //   after a join or leave find it done (3);
-// - a message that is not volatile is never skipped without a gap (4), and faults of links alone
-//   cause no gap;
+// - a message that is not volatile is never skipped without a gap (4), and each gap has a reason
+//   that gap_audit.hpp allows;
 // - if a node tells another that it is in a room, it is among the room's targets there. A join that
 //   all nodes acknowledged is known to each of them, and a join that a node requested is known to
 //   that node from then on. A trusted table lacks no old entry. Nothing is sent to a node that is
 //   not alive;
-// - a request ends by its timeout, or at once when only dead nodes have not answered. Its result
-//   has an entry for every asked node. Limits hold;
+// - a request ends by its timeout, or at once when only silent nodes have not answered. Its result
+//   has an entry for every asked or held node. Limits hold;
 // - a held lane uses at most half of the window of a link;
-// - there is no table of a node that left, and none of a dead node for longer than 60 s (5). Two
+// - there is no table of a node that left, and none of a dead node for longer than 70 s (5). Two
 //   boots of one address are never alive at once (6).
 // 40 s after the faults (30 for membership, 10 for the directory; the load ends after 20): each
 // view has exactly the running nodes (6). Every node knows exactly what every other node published,
@@ -23,15 +23,20 @@
 #pragma once
 
 #include "tests/simulation/cluster_node.hpp"
+#include "tests/simulation/gap_audit.hpp"
 #include "tests/simulation/scenario.hpp"
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 namespace gossamer::simulation {
+
+/// `draw_churn` for one of four seeds, or else `draw_plan`. 0 machines: a random number.
+[[nodiscard]] plan draw_cluster_plan(std::uint64_t seed, std::size_t machines, double minutes);
 
 class cluster_scenario final : public scenario {
  public:
@@ -54,6 +59,7 @@ class cluster_scenario final : public scenario {
 
  private:
   void vary(random_source& random);
+  void join_during(const fault& f);
   [[nodiscard]] const cluster_node* running(const node_id& id) const;
   [[nodiscard]] std::vector<cluster_node*> all() const;
   void heard_member(const cluster_node& who, const membership::notice& n);
@@ -61,7 +67,8 @@ class cluster_scenario final : public scenario {
   void heard_peer(const cluster_node& who, const directory::notice& n);
   void check_synced(const cluster_node& who, const node_id& about);
   void summoned(const cluster_node& who, const node_id& by, std::uint64_t room);
-  void routed(const cluster_node& who, std::uint64_t room, const std::vector<node_id>& to);
+  void routed(const cluster_node& who, std::optional<std::uint64_t> room,
+              const std::vector<node_id>& to);
   void check_view(const cluster_node& who);
   void check_own(const cluster_node& who);
   void check_pair(const cluster_node& reader, const cluster_node& writer);
@@ -78,8 +85,9 @@ class cluster_scenario final : public scenario {
   bool own_windows_ = false;  // each machine has another window
   bool few_tags_ = false;
   bool calm_ = false;
-  bool gaps_are_wrong_ = false;
+  bool deaths_are_wrong_ = false;
   ledger ledger_;
+  std::optional<gap_audit> audit_;
   std::map<std::size_t, std::size_t> gaps_;
   std::set<std::uint64_t> last_rooms_;
   std::uint64_t broadcasts_heard_ = 0;

@@ -16,8 +16,8 @@ void entity_ledger::split(const std::string& why) {
   if (!std::exchange(is_split_, true) && !may_lose_) wrong_(why);
 }
 
-std::uint64_t entity_ledger::called(std::uint64_t boot, const std::string& key) {
-  calls_.push_back({boot, key});
+std::uint64_t entity_ledger::called(std::uint64_t boot, const std::string& key, bool only_reads) {
+  calls_.push_back({boot, key, only_reads});
   return calls_.size() - 1;
 }
 
@@ -25,6 +25,7 @@ void entity_ledger::applied(std::uint64_t number, const state& before) {
   call& one = calls_.at(number);
   if (std::exchange(one.is_applied, true)) wrong_(fmt::format("call {} is applied twice", number));
   check_refusal(number);
+  one.precedes_split = !is_split_;
   const auto is_later = [&](std::uint64_t n) { return n > number && calls_[n].boot == one.boot; };
   const std::uint64_t last = std::exchange(last_applied_[{one.boot, one.key}], number);
   if (std::ranges::any_of(before, is_later) || (last > number && !is_split_)) {
@@ -66,14 +67,28 @@ void entity_ledger::serves(handover::shard_index shard, std::size_t machine, std
   terms_[shard] = term;
 }
 
+void entity_ledger::place(std::span<const std::uint64_t> unsaved, fate now) {
+  for (const std::uint64_t number : unsaved) calls_.at(number).is = now;
+  if (now == fate::given_way && !unsaved.empty() && !is_split_)
+    wrong_(fmt::format("call {} gives way without a split", unsaved.front()));
+}
+
+void entity_ledger::merged(const state& kept, const state& dropped) {
+  if (dropped.empty()) return;
+  if (kept.empty() || (has_true_clocks_ && calls_.at(dropped.front()).precedes_split))
+    wrong_(fmt::format("a merge destroys the real state of {}", calls_.at(dropped.front()).key));
+}
+
 void entity_ledger::audit_calm(const std::multiset<std::uint64_t>& kept) {
   for (std::size_t shard = 0; shard < servers_.size(); ++shard) {
     const std::size_t count = servers_[shard].size();
     if (count != 1) wrong_(fmt::format("{} nodes serve shard {} at the end", count, shard));
   }
   for (std::size_t number = 1; number < calls_.size(); ++number) {
-    const bool must_be_kept =
-        !is_split_ && number >= kept_from_ && calls_[number].status == call_status::done;
+    const call& one = calls_[number];
+    const bool may_be_lost =
+        one.is == fate::moving ? is_split_ || number < kept_from_ : one.is != fate::on_a_node;
+    const bool must_be_kept = !may_be_lost && !one.only_reads && one.status == call_status::done;
     counted.kept += must_be_kept ? 1 : 0;
     if (const auto count = kept.count(number); count > 1 || (must_be_kept && count == 0)) {
       wrong_(fmt::format("call {} is {} times in the final state", number, count));

@@ -1,6 +1,7 @@
 // The calls to entities in a run, and who serves each shard, as only the simulator can know it.
 //
-// Calls have numbers from 1 for the whole run. The state of an entity is the list of its calls.
+// Calls have numbers from 1 for the whole run. The state of an entity is the list of the calls that
+// have changed it.
 #pragma once
 
 #include "runtime/handover/entity_codec.hpp"
@@ -12,6 +13,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,6 +29,7 @@ class entity_ledger {
     std::uint64_t moved = 0;  // entities
     std::uint64_t large = 0;  // moved entities above one part of a service's message
   };
+  enum class fate : std::uint8_t { on_a_node, moving, ended_with_node, given_way };
   using report = std::function<void(const std::string&)>;
 
   explicit entity_ledger(report wrong) : wrong_(std::move(wrong)) {}
@@ -37,19 +40,25 @@ class entity_ledger {
   void expect_done() { may_fail_ = false; }
   /// Clocks differ, so a term that no living node has heard of may be used again.
   void distrust_clocks() { has_true_clocks_ = false; }
-  /// The calls so far may be missing from the final state.
+  /// Entities that are on their way between two nodes may never arrive.
   void lose_state(const std::string& why);
   /// Nodes work without knowing of each other, so a shard may have two servers from now on.
   void split(const std::string& why);
 
-  [[nodiscard]] std::uint64_t called(std::uint64_t boot, const std::string& key);
+  [[nodiscard]] std::uint64_t called(std::uint64_t boot, const std::string& key, bool only_reads);
+  [[nodiscard]] bool only_reads(std::uint64_t number) const { return calls_.at(number).only_reads; }
   /// `before` is the state of the entity that applies it.
   void applied(std::uint64_t number, const state& before);
   void finished(std::uint64_t number, handover::call_status status);
   /// The node serves the shard in this term from now on; with 0 no longer.
   void serves(handover::shard_index shard, std::size_t machine, std::uint64_t term);
 
-  /// `kept` has the calls in the states of all running nodes.
+  /// Notes what has become of calls that are in no store.
+  void place(std::span<const std::uint64_t> unsaved, fate now);
+  /// Of two copies without a store, `dropped` gives way.
+  void merged(const state& kept, const state& dropped);
+
+  /// `kept` has the calls in the final states of all entities.
   void audit_calm(const std::multiset<std::uint64_t>& kept);
 
   totals counted;
@@ -58,7 +67,10 @@ class entity_ledger {
   struct call {
     std::uint64_t boot = 0;
     std::string key;
+    bool only_reads = false;
     bool is_applied = false;
+    bool precedes_split = false;
+    fate is = fate::on_a_node;
     std::optional<handover::call_status> status{};
   };
   void check_refusal(std::uint64_t number) const;

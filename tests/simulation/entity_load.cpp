@@ -2,26 +2,18 @@
 
 #include "runtime/base/check.hpp"
 #include "runtime/base/field_codec.hpp"
+#include "runtime/handover/moved_entities.hpp"
 
 #include <algorithm>
 #include <vector>
 
 namespace gossamer::simulation {
 
+using handover::call_status;
 using handover::shard_index;
+using fate = entity_ledger::fate;
 
 namespace {
-
-struct moved_entity {
-  std::string key;
-  entity_ledger::state calls;
-  std::string padding;
-};
-
-template <class Io>
-void fields(Io& io, moved_entity& m) {
-  io(m.key, m.calls, m.padding);
-}
 
 /// Differs between the parts of a message, so that their order matters.
 std::string padding_of(const std::string& key) {
@@ -33,11 +25,13 @@ std::string padding_of(const std::string& key) {
 }  // namespace
 
 entity_load::entity_load(wired_node& owner, environment& env, gossamer::node::service_hub& hub,
-                         entity_ledger& calls, const handover::call_limits& limits)
+                         entity_ledger& calls, const handover::call_limits& limits,
+                         entity_store* store)
     : node_(owner),
       env_(env),
       hub_(hub),
       calls_(calls),
+      store_(store),
       machine_(owner.boot().machine),
       core_(*this, limits) {}
 
@@ -47,13 +41,16 @@ entity_load::~entity_load() {
 
 void entity_load::end_service() {
   is_closed_ = true;
+  for (const auto& [shard, entities] : std::exchange(shards_, {})) {
+    for (const auto& [key, one] : entities) calls_.place(one.unsaved(), fate::ended_with_node);
+  }
   for (std::size_t i = 0; i < terms_.size(); ++i) {
     calls_.serves(static_cast<shard_index>(i), machine_, 0);
   }
 }
 
 void entity_load::call(const std::string& key) {
-  const std::uint64_t number = calls_.called(node_.boot().boot, key);
+  const std::uint64_t number = calls_.called(node_.boot().boot, key, node_.random().below(3) == 0);
   ++open_count_;
   core_.call(number, key, wire::write_fields(number), node_.now());
 }
@@ -67,9 +64,10 @@ void entity_load::leave() {
 void entity_load::close() {
   core_.close(node_.now());
   hub_.remove(name);
-  if (!shards_.empty() || !tasks_.empty()) calls_.lose_state("a node leaves with entities");
-  tasks_.clear();
-  shards_.clear();
+  if (!shards_.empty() || !lanes_.is_idle()) calls_.lose_state("a node leaves with entities");
+  if (store_ != nullptr) {
+    for (const auto& [shard, entities] : shards_) unload(shard);
+  }
   end_service();
 }
 
@@ -77,25 +75,26 @@ bool entity_load::has_shards() const {
   return !shards_.empty() || std::ranges::any_of(terms_, [](auto term) { return term != 0; });
 }
 
-void entity_load::collect(std::multiset<std::uint64_t>& kept) const {
+std::map<std::string, entity_load::entity> entity_load::served() const {
+  std::map<std::string, entity> all;
   for (const auto& [shard, entities] : shards_) {
     if (terms_[shard] == 0) continue;
-    for (const auto& [key, state] : entities) kept.insert(state.begin(), state.end());
+    for (const auto& [key, one] : entities) {
+      if (one.has_state) all.emplace(key, one);
+    }
   }
+  return all;
 }
 
 // -- turns ----------------------------------------------------------------------------------------
 
-void entity_load::add_task(std::function<void()> what) {
-  const time_point due = node_.now() + std::chrono::microseconds(node_.random().below(2000));
-  tasks_.emplace_back(due, std::move(what));
+void entity_load::add_task(shard_index shard, std::function<void()> what) {
+  lanes_.post(shard % model_lanes::count, std::move(what));
 }
 
 void entity_load::keep_up() {
   if (is_closed_) return;
-  for (; !tasks_.empty() && tasks_.front().first <= node_.now(); tasks_.pop_front()) {
-    tasks_.front().second();
-  }
+  for (std::size_t i = 0; i < model_lanes::count; ++i) lanes_.run_due(i);
   if (core_.wake() > node_.now()) return;
   core_.tick(node_.now());
   report_terms();
@@ -103,7 +102,7 @@ void entity_load::keep_up() {
 
 time_point entity_load::wake() const {
   if (is_closed_) return time_point::max();
-  return tasks_.empty() ? core_.wake() : std::min(core_.wake(), tasks_.front().first);
+  return std::min(core_.wake(), lanes_.wake());
 }
 
 void entity_load::report_terms() {
@@ -140,6 +139,61 @@ void entity_load::on_lost(const node_id& who) {
   report_terms();
 }
 
+// -- entities -------------------------------------------------------------------------------------
+
+call_status entity_load::run(shard_index shard, const handover::entity_call& call) {
+  const auto number = wire::read_fields<std::uint64_t>(call.request.view()).value();
+  entity& one = shards_[shard][call.key];
+  if (!one.has_state) {
+    if (call.term <= one.copy.fence) return call_status::unavailable;
+    one = {{}, {call.term, call.term}, true};
+    if (store_ != nullptr) one.calls = store_->load(call.key, call.term, node_.self());
+  }
+  if (!calls_.only_reads(number)) {
+    one.calls.push_back(number);
+    ++one.copy.unsaved_calls;
+    if (store_ != nullptr && store_->saves_before_answer && !save(shard, call.key, one))
+      return call_status::unavailable;
+  }
+  // After a pause, a former owner may run an old call on a newer state, which it can never save.
+  const bool is_fenced_out = store_ != nullptr && one.copy.fence < store_->rows.at(call.key).fence;
+  calls_.applied(number, is_fenced_out ? entity_ledger::state{} : one.calls);
+  const bool falls_idle = store_ != nullptr && node_.random().below(16) == 0;
+  if (falls_idle && save(shard, call.key, one)) one = {};
+  return call_status::done;
+}
+
+bool entity_load::save(shard_index shard, const std::string& key, entity& one) {
+  if (one.copy.unsaved_calls == 0 || store_->save(key, one.calls, one.copy.fence)) {
+    one.copy.unsaved_calls = 0;
+    return true;
+  }
+  calls_.place(one.unsaved(), fate::given_way);
+  one = {{}, {one.copy.fence}, false};
+  core_.renew(shard, one.copy.fence, node_.now());
+  report_terms();
+  return false;
+}
+
+void entity_load::unload(shard_index shard) {
+  const auto found = shards_.find(shard);
+  if (found == shards_.end()) return;
+  for (auto& [key, one] : found->second) {
+    if (one.has_state && save(shard, key, one)) one = {};
+  }
+}
+
+void entity_load::merge(entity& present, entity arrived) {
+  calls_.place(arrived.unsaved(), fate::on_a_node);
+  if (!present.has_state || replaces(arrived.copy, present.copy, store_ != nullptr))
+    std::swap(present, arrived);
+  const entity& dropped = arrived;
+  if (!dropped.has_state) return;
+  present.copy.fence = std::max(present.copy.fence, dropped.copy.fence);
+  calls_.place(dropped.unsaved(), fate::given_way);
+  if (store_ == nullptr) calls_.merged(present.calls, dropped.calls);
+}
+
 // -- the host -------------------------------------------------------------------------------------
 
 void entity_load::send(const node_id& to, const handover::entity_message& message) {
@@ -148,20 +202,19 @@ void entity_load::send(const node_id& to, const handover::entity_message& messag
 
 void entity_load::execute(const handover::call_ticket& ticket, shard_index shard,
                           handover::entity_call call) {
-  add_task([this, ticket, shard, call = std::move(call)] {
-    const auto number = wire::read_fields<std::uint64_t>(call.request.view()).value();
-    auto& state = shards_[shard][call.key];
-    calls_.applied(number, state);
-    state.push_back(number);
-    core_.executed(ticket, handover::call_status::done, call.request, node_.now());
+  add_task(shard, [this, ticket, shard, call = std::move(call)] {
+    core_.executed(ticket, run(shard, call), call.request, node_.now());
   });
 }
 
 void entity_load::stop_shard(shard_index shard) {
-  add_task([this, shard] {
+  add_task(shard, [this, shard] {
     std::vector<bytes> parts;
-    for (auto& [key, state] : shards_[shard]) {
-      parts.push_back(wire::write_fields(moved_entity{key, std::move(state), padding_of(key)}));
+    for (const auto& [key, one] : shards_[shard]) {
+      if (!one.has_state) continue;
+      calls_.place(one.unsaved(), fate::moving);
+      parts.push_back(handover::write_entities(
+          {{key, one.copy, padding_of(key), {wire::write_fields(one.calls)}}}));
     }
     shards_.erase(shard);
     core_.stopped(shard, parts, node_.now());
@@ -169,15 +222,19 @@ void entity_load::stop_shard(shard_index shard) {
   });
 }
 
-// Of two copies of an entity, which only a split makes, the one that is here stays.
 void entity_load::import(shard_index shard, bytes entities) {
-  add_task([this, shard, entities = std::move(entities)] {
-    auto read = wire::read_fields<moved_entity>(entities.view());
-    GOSSAMER_CHECK(read && read->padding == padding_of(read->key));
+  add_task(shard, [this, shard, entities = std::move(entities)] {
+    const auto read = handover::read_entities(entities.view()).value().at(0);
+    GOSSAMER_CHECK(read.json == padding_of(read.key));
     ++calls_.counted.moved;
-    calls_.counted.large += read->padding.empty() ? 0 : 1;
-    shards_[shard].try_emplace(read->key, std::move(read->calls));
+    calls_.counted.large += read.json.empty() ? 0 : 1;
+    auto calls = wire::read_fields<entity_ledger::state>(read.attachments.at(0).view());
+    merge(shards_[shard][read.key], {std::move(calls.value()), read.copy, true});
   });
+}
+
+void entity_load::reload(shard_index shard) {
+  if (store_ != nullptr) add_task(shard, [this, shard] { unload(shard); });
 }
 
 void entity_load::finished(std::uint64_t number, handover::call_status status, bytes answer) {

@@ -1,19 +1,21 @@
 // The entities of a simulated node: the production `sharding` with a model of its host, which
-// follows actors/entities/entity_host.hpp. The model works through its tasks in order, and each
-// takes some time, as on another lane.
+// follows actors/entities/entity_actor_caf.hpp. Each shard belongs to one of two lanes. A load or
+// save takes no time.
 #pragma once
 
+#include "runtime/handover/entity_merge.hpp"
 #include "runtime/handover/sharding.hpp"
 #include "runtime/node/service_hub.hpp"
 #include "tests/simulation/entity_ledger.hpp"
+#include "tests/simulation/entity_store.hpp"
+#include "tests/simulation/model_lanes.hpp"
 #include "tests/simulation/wired_node.hpp"
 
 #include <array>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
-#include <set>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -25,8 +27,18 @@ class entity_load final : public cluster::service, private handover::sharding::h
   /// The state of this entity needs several parts of a service's message.
   static constexpr const char* large_key = "large";
 
+  struct entity {
+    entity_ledger::state calls;
+    handover::entity_copy copy;
+    bool has_state = false;  // If not, it only remembers the fence that has failed.
+    [[nodiscard]] std::span<const std::uint64_t> unsaved() const {
+      return std::span(calls).last(copy.unsaved_calls);
+    }
+  };
+
+  /// `store` may be null.
   entity_load(wired_node& owner, environment& env, gossamer::node::service_hub& hub,
-              entity_ledger& calls, const handover::call_limits& limits);
+              entity_ledger& calls, const handover::call_limits& limits, entity_store* store);
   ~entity_load() override;
 
   void call(const std::string& key);
@@ -45,8 +57,8 @@ class entity_load final : public cluster::service, private handover::sharding::h
   /// True if it serves a shard or has entities.
   [[nodiscard]] bool has_shards() const;
   [[nodiscard]] const cluster::roster& roster() const { return roster_; }
-  /// Adds the calls in the entities of the shards that it serves.
-  void collect(std::multiset<std::uint64_t>& kept) const;
+  /// The entities with a state in the shards that it serves.
+  [[nodiscard]] std::map<std::string, entity> served() const;
 
   /// Called before the ledger hears of new terms.
   std::function<void()> before_serving;
@@ -61,10 +73,17 @@ class entity_load final : public cluster::service, private handover::sharding::h
                handover::entity_call call) override;
   void stop_shard(handover::shard_index shard) override;
   void import(handover::shard_index shard, bytes entities) override;
+  void reload(handover::shard_index shard) override;
   void finished(std::uint64_t number, handover::call_status status, bytes answer) override;
   std::uint64_t wall_microseconds() override { return env_.wall_microseconds(); }
 
-  void add_task(std::function<void()> what);
+  void add_task(handover::shard_index shard, std::function<void()> what);
+  [[nodiscard]] handover::call_status run(handover::shard_index shard,
+                                          const handover::entity_call& call);
+  /// If the store refuses, the entity loses its state and the shard gets a new term.
+  bool save(handover::shard_index shard, const std::string& key, entity& one);
+  void unload(handover::shard_index shard);
+  void merge(entity& present, entity arrived);
   void report_terms();
   void end_service();
 
@@ -72,12 +91,13 @@ class entity_load final : public cluster::service, private handover::sharding::h
   environment& env_;
   gossamer::node::service_hub& hub_;
   entity_ledger& calls_;
+  entity_store* const store_;
   const std::size_t machine_;
   handover::sharding core_;
   cluster::roster roster_;
-  std::map<handover::shard_index, std::map<std::string, entity_ledger::state>> shards_;
+  std::map<handover::shard_index, std::map<std::string, entity>> shards_;
   std::array<std::uint64_t, handover::shard_count> terms_{};  // as the ledger knows them
-  std::deque<std::pair<time_point, std::function<void()>>> tasks_;
+  model_lanes lanes_{node_, 1};
   std::size_t open_count_ = 0;
   bool is_closed_ = false;
 };

@@ -11,7 +11,8 @@ handover_node::handover_node(environment& env, const boot_info& boot,
     : service_node(env, boot, options.wired, now),
       heard_(std::move(heard)),
       sessions_(std::make_shared<session_load>(*this, hub(), clients)),
-      entities_(std::make_shared<entity_load>(*this, env, hub(), calls, options.calls)) {
+      entities_(
+          std::make_shared<entity_load>(*this, env, hub(), calls, options.calls, options.store)) {
   entities_->before_serving = [this] { heard_.serves(*this); };
 }
 
@@ -80,7 +81,9 @@ void handover_node::on_member(const membership::notice& n) {
 
 void handover_node::on_link(const cluster::link_notice& n) {
   heard_.link(*this, n);
-  if (n.what == cluster::link_event::gap) sessions_->missed();
+  if (n.what == cluster::link_event::gap && n.affects_clients) {
+    sessions_->missed(n.cause == gap_cause::unreachable && lives(n.peer) && was_late_for(n.peer));
+  }
 }
 
 void handover_node::on_message(cluster::exchange_effects::delivery d) {

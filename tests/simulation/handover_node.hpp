@@ -15,6 +15,7 @@ namespace gossamer::simulation {
 struct handover_options {
   wired_options wired;
   handover::call_limits calls;
+  entity_store* store = nullptr;
 };
 
 class handover_node final : public service_node {

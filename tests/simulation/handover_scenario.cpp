@@ -11,7 +11,7 @@ namespace {
 constexpr std::size_t clients_count = 24;
 constexpr std::size_t client_rooms_count = 12;
 constexpr std::size_t entity_keys_count = 40;
-/// The first nodes have found each other by then.
+/// The first nodes are still joining then.
 constexpr duration load_begins = seconds(3);
 /// About as long as a transfer takes.
 constexpr duration burst_time = milliseconds(8);
@@ -27,7 +27,8 @@ bool sets_a_clock(const fault& f) {
 
 plan draw_handover_plan(std::uint64_t seed, std::size_t machines, double minutes) {
   if (machines == 0) machines = 3 + static_cast<std::size_t>(seed / 10 % 4);
-  return (seed % 5 < 3 ? draw_roll : draw_plan)(seed, machines, minutes);
+  if (seed % 5 == 3) return draw_plan(seed, machines, minutes);
+  return (seed % 5 < 2 ? draw_roll : draw_churn)(seed, machines, minutes);
 }
 
 handover_scenario::handover_scenario()
@@ -39,9 +40,7 @@ void handover_scenario::begin(world& w, const plan& p) {
   random_ = seeded_random(p.seed ^ 0x686fU);
   is_rolling_ = p.rolling;
   has_large_entity_ = p.seed % 7 == 3;
-  for (std::size_t i = 0; i < p.machines; ++i) {
-    options_.wired.membership.seeds.push_back(world::address_of(i));
-  }
+  options_.wired.membership.seeds = draw_seeds(random_, p.machines);
   if (random_.below(2) == 0) options_.wired.membership.greeting = milliseconds(500);
   if (is_rolling_) {
     clients_.expect_no_loss();
@@ -49,14 +48,19 @@ void handover_scenario::begin(world& w, const plan& p) {
   } else {
     if (random_.below(2) == 0) options_.calls = {.calls_max = 8, .timeout = milliseconds(500)};
     if (random_.below(2) == 0) options_.wired.link.unreachable_after = seconds(6);
+    if (random_.below(3) == 0) options_.wired.link.hold_time = seconds(8);
   }
-  if (std::ranges::any_of(p.faults, sets_a_clock)) calls_.distrust_clocks();
+  if (std::ranges::any_of(p.faults, sets_a_clock)) {
+    calls_.distrust_clocks();  // A store would refuse the terms of a clock that is behind.
+  } else if (p.seed % 2 == 0) {
+    store_.saves_before_answer = random_.below(2) == 0;
+    options_.store = &store_;
+  }
   load_until_ = w.now() + p.faults_end + seconds(is_rolling_ ? 1 : 10);
   w.at(w.now() + load_begins, [this] { work(); });
 }
 
 std::unique_ptr<node> handover_scenario::make(environment& env, const boot_info& boot) {
-  if (is_rolling_) options_.wired.membership.seeds = ready_seeds(all());
   handover_node::listener heard;
   heard.member = [this](const auto& who, const auto& n) { heard_member(who, n); };
   heard.link = [this](const auto& who, const auto& n) { heard_link(who, n); };
@@ -152,15 +156,9 @@ void handover_scenario::come_back(const session_id& pid) {
   });
 }
 
-/// Also tells the nodes of machines that refuse connections, which the world's links do not.
 void handover_scenario::sample(world& w) {
   for (std::size_t i = 0; i < w.size(); ++i) {
-    act(i, [&](handover_node& n) {
-      n.sessions().expire();
-      for (std::size_t other = 0; other < w.size(); ++other) {
-        if (!w.is_up(other) && w.net().connects(i, other)) n.refused(world::address_of(other));
-      }
-    });
+    act(i, [](handover_node& n) { n.sessions().expire(); });
   }
 }
 
@@ -177,6 +175,7 @@ void handover_scenario::heard_member(const handover_node& who, const membership:
     calls_.split("a node has a new id");
   }
   if (n.kind != kind::down && n.kind != kind::left && n.kind != kind::replaced) return;
+  if (n.kind != kind::down) known_ends_.emplace(who.self(), n.about.id);
   for (const handover_node* other : all()) {
     if (other->self() == n.about.id && other->is_open()) calls_.split("a node is taken for dead");
   }
@@ -186,7 +185,9 @@ void handover_scenario::heard_link(const handover_node& who, const cluster::link
   using cluster::link_event;
   world_->trace(fmt::format("n{} link to {:04x}: event {}, {}", who.boot().machine,
                             n.peer.low & 0xffffU, static_cast<int>(n.what), text(n.cause)));
-  const bool is_lost = n.what == link_event::missed || n.what == link_event::discarded;
+  if (n.what == link_event::hold_ended) known_ends_.emplace(who.self(), n.peer);
+  const bool is_lost = n.what == link_event::reset || n.what == link_event::missed ||
+                       n.what == link_event::discarded;
   if (is_lost && !is_rolling_) calls_.lose_state("messages are lost");
 }
 
@@ -212,6 +213,28 @@ void handover_scenario::ends(const handover_node& who) {
 
 // -- when faults and load are over ----------------------------------------------------------------
 
+/// A node may have loaded the entity behind a partition and ended there. The others cannot know
+/// that if they have never met it, and still expect it back during its hold.
+bool handover_scenario::may_be_stale(const std::string& key) const {
+  const auto row = store_.rows.find(key);
+  if (row == store_.rows.end() || is_rolling_) return false;
+  const node_id& last = row->second.fenced_by;
+  const auto nodes = all();
+  const auto knows_end = [&](const auto* who) { return known_ends_.contains({who->self(), last}); };
+  return std::ranges::count(nodes, last, &handover_node::self) == 0 &&
+         !std::ranges::all_of(nodes, knows_end);
+}
+
+void handover_scenario::check_stored(const handover_node& who) {
+  for (const auto& [key, one] : who.entities().served()) {
+    const entity_store::row& row = store_.rows.at(key);
+    const auto saved = std::span(one.calls).first(one.calls.size() - one.copy.unsaved_calls);
+    if ((one.copy.fence == row.fence && std::ranges::equal(saved, row.calls)) || may_be_stale(key))
+      continue;
+    wrong(fmt::format("n{} serves a stale state of {}", who.boot().machine, key));
+  }
+}
+
 void handover_scenario::settled(world&) {
   const auto nodes = all();
   if (nodes.empty()) return;
@@ -223,8 +246,10 @@ void handover_scenario::settled(world&) {
   // A calm cluster answers each call, whatever it has been through.
   calls_.expect_done();
   for (const handover_node* who : nodes) {
+    if (options_.store != nullptr) check_stored(*who);
     for (std::size_t i = 0; i < 4; ++i) {
       const auto key = fmt::format("k{}", random_.below(entity_keys_count));
+      if (may_be_stale(key)) continue;
       act(who->boot().machine, [&](handover_node& n) { n.entities().call(key); });
     }
   }
@@ -232,12 +257,14 @@ void handover_scenario::settled(world&) {
 
 void handover_scenario::end(world&) {
   std::multiset<std::uint64_t> kept;
+  for (const auto& [key, row] : store_.rows) kept.insert(row.calls.begin(), row.calls.end());
   std::set<node_id> whole = left_;
   for (const handover_node* who : all()) {
     const std::size_t machine = who->boot().machine;
     if (!who->is_idle()) wrong(fmt::format("n{} has open transfers or fetches", machine));
     if (!who->entities().is_idle()) wrong(fmt::format("n{} has open calls or claims", machine));
-    who->entities().collect(kept);
+    for (const auto& [key, one] : who->entities().served())
+      kept.insert(one.unsaved().begin(), one.unsaved().end());
     whole.insert(who->self());
   }
   clients_.audit_calm([&](const node_id& origin) { return !whole.contains(origin); });

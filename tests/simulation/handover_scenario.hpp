@@ -9,11 +9,14 @@
 //   entity are applied in order;
 // - no two nodes serve one shard, and its terms rise, until a running node is taken for dead or
 //   serves without knowing of another. Terms need not rise in plans that set clocks.
-// At the end: no fetch, transfer, call or claim is open. Each client has the last events of each
-// origin that has not died. Exactly one node serves each shard. A call that is done is in the final
-// state, unless a node crashed or lost messages after it began, or the cluster was split.
+// At the end: no fetch, transfer, call or claim is open. Each client has all events since it
+// connected of each origin that has not died. Exactly one node serves each shard, and no entity is
+// older than its store. A call that is done is in the final state, unless it was in no store and
+// its node ended, its move was cut off, or its copy gave way after a split. A copy from before the
+// split never gives way, nor does a changed one to one that was only read.
+//
 // In a rolling plan none of these exceptions may occur: each client recovers, and each call is
-// done.
+// done. The only allowed gap is that of a join which a stalled link has delayed by about a second.
 #pragma once
 
 #include "tests/simulation/handover_node.hpp"
@@ -29,7 +32,7 @@
 
 namespace gossamer::simulation {
 
-/// A rolling plan for three of five seeds, or else one with all faults. 0 machines: 3 to 6.
+/// Of five seeds, two have `draw_roll`, two `draw_churn`, and one `draw_plan`. 0 machines: 3 to 6.
 [[nodiscard]] plan draw_handover_plan(std::uint64_t seed, std::size_t machines, double minutes);
 
 class handover_scenario final : public scenario {
@@ -67,6 +70,8 @@ class handover_scenario final : public scenario {
   void heard_link(const handover_node& who, const cluster::link_notice& n);
   void serves(const handover_node& who);
   void ends(const handover_node& who);
+  [[nodiscard]] bool may_be_stale(const std::string& key) const;
+  void check_stored(const handover_node& who);
   void wrong(const std::string& what);
 
   world* world_ = nullptr;
@@ -79,7 +84,9 @@ class handover_scenario final : public scenario {
   bool has_ended_ = false;
   session_ledger clients_;
   entity_ledger calls_;
-  std::set<node_id> left_;  // in order, in a rolling plan
+  entity_store store_;
+  std::set<std::pair<node_id, node_id>> known_ends_;  // who has given up whom
+  std::set<node_id> left_;                            // in order, in a rolling plan
 };
 
 }  // namespace gossamer::simulation

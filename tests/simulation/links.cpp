@@ -31,9 +31,10 @@ void world::pump(std::size_t from, std::size_t to) {
   s.busy = false;
   while (!s.queue.empty()) {
     // A machine without a process refuses connections at once.
-    const bool refused = network_.connects(from, to) && !is_up(to);
+    const bool refused = network_.rejects(from, to) || (network_.connects(from, to) && !is_up(to));
     if (refused || now_ - s.head_since > link_patience) {
       break_link(from, to, true);
+      if (refused) lose(from, to, parcel_kind::link_refused);
       return;
     }
     // Both the segment and its acknowledgement can be lost.
@@ -124,9 +125,9 @@ void world::break_links_of(std::size_t index) {
 }
 
 /// Happens at the same time, but not within the call that broke the link.
-void world::lose(std::size_t at_machine, std::size_t peer) {
-  at(now_, [this, at_machine, peer, boot = boot_of(at_machine)] {
-    if (boot_of(at_machine) == boot) arrive(at_machine, {peer, parcel_kind::link_lost, {}});
+void world::lose(std::size_t at_machine, std::size_t peer, parcel_kind how) {
+  at(now_, [this, at_machine, peer, how, boot = boot_of(at_machine)] {
+    if (boot_of(at_machine) == boot) arrive(at_machine, {peer, how, {}});
   });
 }
 

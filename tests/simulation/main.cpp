@@ -26,6 +26,7 @@ struct options {
   std::size_t nodes = 0;
   double minutes = 1;
   bool trace = false;
+  bool keeps_plans = false;
   std::string figures;
   bool quick = false;
   unsigned threads = 1;
@@ -39,6 +40,11 @@ scenario_factory factory_of(const options& o) {
   return [] { return std::make_unique<cluster_scenario>(); };
 }
 
+plan plan_of(const options& o, std::uint64_t seed) {
+  if (o.of == "membership") return draw_plan(seed, o.nodes, o.minutes);
+  return (o.of == "node" ? draw_cluster_plan : draw_handover_plan)(seed, o.nodes, o.minutes);
+}
+
 /// Runs all seeds on a few threads, and prints failures as they occur. Returns the number of
 /// failures.
 std::uint64_t run_all(const options& o) {
@@ -48,15 +54,14 @@ std::uint64_t run_all(const options& o) {
   const scenario_factory make = factory_of(o);
   const auto work = [&] {
     for (std::uint64_t i = next++; i < o.count; i = next++) {
-      const auto draw = o.of == "handover" || o.of == "presence" ? draw_handover_plan : draw_plan;
-      const plan p = draw(o.seed + i, o.nodes, o.minutes);
+      const plan p = plan_of(o, o.seed + i);
       outcome got = run(p, make, o.trace);
       if (!got.ok()) {
         ++failed;
         std::fputs(
             fmt::format("seed {} failed: {}\n", p.seed, fmt::join(got.violations, "; ")).c_str(),
             stderr);
-        if (failed <= 5) got = minimise(p, make);
+        if (failed <= 5 && !o.keeps_plans) got = minimise(p, make);
       }
       const std::scoped_lock lock(printing);
       if (!got.ok() || o.trace) std::fputs(report(got).c_str(), stdout);
@@ -78,13 +83,14 @@ int main(int argc, char** argv) {
   app.add_option("--seed", o.seed, "the first seed");
   app.add_option("--count", o.count, "how many seeds");
   app.add_option("--nodes", o.nodes,
-                 "machines in each run; 0: 5 to 15 (handover, presence: 3 to 6), drawn");
+                 "machines in each run; 0: 3 to 15 (handover, presence: 3 to 6), drawn");
   app.add_option("--minutes", o.minutes, "virtual minutes with faults");
   app.add_option("--threads", o.threads, "runs at the same time; 0: as many as there are cores");
   app.add_option("--of", o.of,
                  "what runs on each machine: a whole node under a load, its membership only, a "
                  "node that hands over sessions and entities, or one with presence")
       ->check(CLI::IsMember({"node", "membership", "handover", "presence"}));
+  app.add_flag("--no-reduce", o.keeps_plans, "print failures without making them smaller");
   app.add_flag("--trace", o.trace, "print the transcript of every run");
   app.add_option("--figures", o.figures,
                  "measure and print a table of docs/internals/membership.md: crash, kill, join, "

@@ -143,15 +143,13 @@ template <class Outcome>
 void message_load::check_asked(const Outcome& r, const asked& a,
                                const std::vector<member>& missing) {
   for (const member& m : r.gone) {
-    if (!a.died.contains(m.id)) wrong_("reports a member as gone that is not: " + m.name);
+    if (!a.left.contains(m.id) && !node_.was_refused_by(m.id))
+      wrong_("reports a member as gone that is not: " + m.name);
   }
-  for (const member& m : missing) {
-    if (a.died.contains(m.id)) {
-      wrong_("waits for a member that is dead: " + m.name);
-    }
-  }
+  const auto is_silent = [&a](const member& m) { return a.silent.contains(m.id); };
   if (r.timed_out != (node_.now() >= a.deadline) && r.timed_out) wrong_("a request ends too early");
-  if (r.timed_out && missing.empty()) wrong_("a request waits although no answer is missing");
+  if (r.timed_out && std::ranges::all_of(missing, is_silent))
+    wrong_("a request waits although no answer can come");
   if (r.complete != missing.empty()) wrong_("a request is complete without an answer");
 }
 

@@ -14,6 +14,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -36,10 +37,13 @@ class message_load {
   /// Sends a message that has the last result of `next_number`.
   void send_numbered(const std::vector<node_id>& to, const cluster::message& m,
                      cluster::priority how);
+  /// The same for the nodes in `room`, or for all. Returns the receivers.
+  std::vector<node_id> publish_numbered(std::optional<std::uint64_t> room,
+                                        const cluster::message& m, cluster::priority how);
   [[nodiscard]] std::int64_t next_number() { return number_++; }
 
   // Events of the node.
-  void member_gone(const node_id& who, bool for_ever);
+  void member_changed(const membership::notice& n);
   void link(const cluster::link_notice& n);
   /// Checks the message, and handles it after a while.
   void heard(cluster::exchange_effects::delivery d);
@@ -49,6 +53,9 @@ class message_load {
   /// directories still send.
   void audit(time_point now) const;
   void audit_calm(time_point now) const;
+
+  /// Called with the receivers of each held message that is published.
+  std::function<void(std::optional<std::uint64_t> room, const std::vector<node_id>&)> published;
 
  private:
   static constexpr int sockets_of_a_node = 3;
@@ -62,7 +69,8 @@ class message_load {
   struct asked {
     time_point deadline;
     std::set<node_id> members;
-    std::set<node_id> died;
+    std::set<node_id> silent;  // must not be awaited
+    std::set<node_id> left;
   };
   struct from_peer {
     bool inside = false;  // its room has sockets of this node
@@ -80,6 +88,7 @@ class message_load {
   void ended(const cluster::ack_outcome& r);
   void give_to_lanes(const cluster::exchange_effects::delivery& d);
   void hold_a_lane();
+  void stop_awaiting(const node_id& who, bool has_left);
   void hear(const node_id& from, const cluster::message& m);
   void heard_number(const node_id& from, std::int64_t number);
   void heard_broadcast(const node_id& from, const cluster::broadcast& m);
@@ -107,6 +116,8 @@ class message_load {
   std::array<time_point, lanes> held_until_{};
   std::vector<late_answer> late_;
   std::map<node_id, from_peer> from_;
+  std::set<node_id> down_;  // until their hold ends
+  std::set<node_id> unlinked_;
   std::map<cluster::request_id, asked> open_;
   std::uint64_t broadcasts_heard_ = 0;
 };

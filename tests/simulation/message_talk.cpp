@@ -30,7 +30,17 @@ void message_load::send_numbered(const std::vector<node_id>& to, const message& 
     if (why != errc::dropped) wrong_("cannot send to a member: " + why.message());
   }
   if (how == priority::optional) return;
-  for (const node_id& id : to) ledger_.owe(node_.self(), id, number_ - 1);
+  for (const node_id& id : to) ledger_.owe(node_.self(), id, {number_ - 1, node_.now()});
+}
+
+std::vector<node_id> message_load::publish_numbered(std::optional<std::uint64_t> room,
+                                                    const message& m, priority how) {
+  const directory::room_key key{room.value_or(0), {}};
+  auto to = node_.publish({&key, room ? 1U : 0U}, m, how);
+  if (how == priority::optional) return to;
+  for (const node_id& id : to) ledger_.owe(node_.self(), id, {number_ - 1, node_.now()});
+  published(room, to);
+  return to;
 }
 
 void message_load::work() {
@@ -49,7 +59,7 @@ void message_load::move_sockets() {
   inside_ = !inside_;
   message m = sockets_leave{"/", {}, {number}};
   if (inside_) m = sockets_join{"/", {}, {number}};
-  send_numbered(node_.peers(), m, priority::control);
+  publish_numbered({}, m, priority::control);
 }
 
 /// Sends a broadcast to this node's room.
@@ -58,12 +68,18 @@ void message_load::say() {
               {{inside_ ? "inside" : "outside"}, {}},
               {}};
   m.image.is_volatile = node_.random().below(5) == 0;
-  send_numbered(node_.peers(), m, m.image.is_volatile ? priority::optional : priority::data);
+  publish_numbered({}, m, m.image.is_volatile ? priority::optional : priority::data);
 }
 
 message_load::asked message_load::new_request(const std::vector<node_id>& to, duration timeout) {
-  for (const node_id& id : to) ledger_.owe(node_.self(), id, number_ - 1);
-  return {node_.now() + timeout, {to.begin(), to.end()}, {}};
+  asked made{node_.now() + timeout, down_, down_, {}};
+  for (const node_id& id : to) {
+    made.members.insert(id);
+    if (unlinked_.contains(id)) made.silent.insert(id);
+    if (!node_.exchange().is_held(id))
+      ledger_.owe(node_.self(), id, {number_ - 1, node_.now(), false});
+  }
+  return made;
 }
 
 void message_load::ask_count() {
@@ -105,17 +121,34 @@ time_point message_load::wake() const {
   return first;
 }
 
-void message_load::member_gone(const node_id& who, bool for_ever) {
-  if (!for_ever) ledger_.owe(node_.self(), who, next_number());
+void message_load::stop_awaiting(const node_id& who, bool has_left) {
   for (auto& [id, a] : open_) {
-    if (a.members.contains(who)) a.died.insert(who);
+    if (node_.now() < a.deadline) a.silent.insert(who);
+    if (has_left) a.left.insert(who);
   }
-  if (for_ever) from_.erase(who);
+}
+
+void message_load::member_changed(const membership::notice& n) {
+  using kind = membership::notice_kind;
+  const node_id& who = n.about.id;
+  const bool is_down = n.kind == kind::down || n.kind == kind::found_down;
+  const bool has_left = n.kind == kind::left || n.kind == kind::replaced;
+  if (is_down) down_.insert(who);
+  if (has_left || n.kind == kind::up) down_.erase(who);
+  if (has_left) from_.erase(who);
+  if (!is_down && !has_left) return;
+  unlinked_.erase(who);
+  stop_awaiting(who, has_left);
 }
 
 void message_load::link(const link_notice& n) {
-  ledger_.noticed(node_.self(), n);
-  if (n.what == link_event::missed) from_[n.peer].gap = true;
+  ledger_.noticed(node_.self(), n, node_.now());
+  if (n.what == link_event::gap) from_[n.peer].gap = true;
+  if (n.what == link_event::hold_ended) down_.erase(n.peer);
+  if (n.what == link_event::restored) unlinked_.erase(n.peer);
+  if (n.what != link_event::missing) return;
+  unlinked_.insert(n.peer);
+  stop_awaiting(n.peer, false);
 }
 
 // -- audits ---------------------------------------------------------------------------------------
@@ -123,9 +156,7 @@ void message_load::link(const link_notice& n) {
 void message_load::audit(time_point now) const {
   for (const auto& [id, a] : open_) {
     if (now > a.deadline + seconds(1)) wrong_("a request has not ended");
-    const bool nobody =
-        std::includes(a.died.begin(), a.died.end(), a.members.begin(), a.members.end());
-    if (nobody) wrong_("a request waits for dead nodes only");
+    if (std::ranges::includes(a.silent, a.members)) wrong_("a request waits for silent nodes only");
   }
   const link_settings& bounds = node_.options().link;
   for (const node_id& id : node_.peers()) {
@@ -147,8 +178,7 @@ void message_load::audit_calm(time_point now) const {
   if (talk.requests().kept_bytes() + talk.acks().kept_bytes() != 0) {
     wrong_("keeps bytes of ended requests");
   }
-  if (talk.has_open_gap() || talk.pressure() > node_.options().link.queue_bytes_max ||
-      node_.core().yields() != nullptr) {
+  if (talk.pressure() > node_.options().link.queue_bytes_max || node_.core().yields() != nullptr) {
     wrong_("has not recovered from a fault of its links");
   }
   for (const node_id& id : node_.peers()) {

@@ -20,6 +20,14 @@ void network::block_links(std::size_t a, std::size_t b, bool blocked) {
   }
 }
 
+void network::reject_links(std::size_t machine, bool rejected) {
+  if (rejected) {
+    rejecting_.insert(machine);
+  } else {
+    rejecting_.erase(machine);
+  }
+}
+
 bool network::connects(std::size_t a, std::size_t b) const {
   return reaches(a, b) && reaches(b, a) && !without_links_.contains(std::minmax(a, b));
 }
@@ -28,6 +36,7 @@ void network::heal() {
   without_links_.clear();
   now = conditions{};
   cuts_.clear();
+  rejecting_.clear();
   without_datagrams_.clear();
   groups_.clear();
 }

@@ -34,12 +34,17 @@ class network {
   void block_datagrams(std::size_t machine, bool blocked);
   /// Blocks links between the two machines. Datagrams still arrive.
   void block_links(std::size_t a, std::size_t b, bool blocked);
+  /// A firewall refuses the connections from and to this machine. Datagrams still arrive.
+  void reject_links(std::size_t machine, bool rejected);
   /// Machines with different numbers cannot reach each other. Empty: all can.
   void set_groups(std::vector<std::size_t> groups) { groups_ = std::move(groups); }
   void heal();
 
   [[nodiscard]] bool reaches(std::size_t from, std::size_t to) const;
   [[nodiscard]] bool connects(std::size_t a, std::size_t b) const;
+  [[nodiscard]] bool rejects(std::size_t a, std::size_t b) const {
+    return rejecting_.contains(a) || rejecting_.contains(b);
+  }
   [[nodiscard]] bool datagram_reaches(std::size_t from, std::size_t to) const;
   [[nodiscard]] bool chance(double probability);
   /// The time that a message takes from one machine to another.
@@ -54,6 +59,7 @@ class network {
   std::set<std::pair<std::size_t, std::size_t>> cuts_;
   std::set<std::pair<std::size_t, std::size_t>> without_links_;
   std::set<std::size_t> without_datagrams_;
+  std::set<std::size_t> rejecting_;
   std::vector<std::size_t> groups_;
 };
 

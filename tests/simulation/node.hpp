@@ -43,6 +43,9 @@ class node {
   virtual void datagram(time_point now, const address& from, std::string_view bytes) = 0;
   virtual void link_message(time_point now, const address& from, std::string_view bytes) = 0;
   virtual void link_lost(time_point now, const address& peer) = 0;
+  /// Follows `link_lost` if the peer's machine has no process, or a firewall rejects the
+  /// connection.
+  virtual void link_refused(time_point, const address&) {}
   /// Called at or after `wake()`.
   virtual void tick(time_point now) = 0;
   [[nodiscard]] virtual time_point wake() const = 0;

@@ -15,13 +15,19 @@ constexpr std::array<std::string_view, fault_kinds> names{
     "crash",       "restart",        "leave",         "clock step",        "slow",
     "full buffer", "junk",           "mass restart",  "reinstall",         "wrong clock",
     "unwell",      "half-open link", "crossed links", "forgotten link",    "links blocked",
-    "roll"};
+    "roll",        "rejection"};
 
 /// Faults that a healthy protocol survives without declaring any node dead.
 constexpr std::array gentle_kinds{
     fault_kind::loss,  fault_kind::delay,      fault_kind::duplication, fault_kind::reordering,
     fault_kind::pause, fault_kind::clock_step, fault_kind::junk,        fault_kind::slow,
     fault_kind::leave, fault_kind::unwell};
+
+/// The last three end a process.
+constexpr std::array churn_kinds{
+    fault_kind::isolation, fault_kind::halves,    fault_kind::one_way_cut,
+    fault_kind::pause,     fault_kind::rejection, fault_kind::links_blocked,
+    fault_kind::restart,   fault_kind::roll,      fault_kind::crash};
 
 duration drawn(random_source& random, duration low, duration high) {
   return low + duration(static_cast<duration::rep>(
@@ -114,6 +120,11 @@ void isolate(world& w, std::size_t machine, bool on) {
   }
 }
 
+void reject(world& w, const fault& f, bool on) {
+  w.net().reject_links(f.machine, on);
+  if (f.pattern % 4 != 0) w.net().block_datagrams(f.machine, on);
+}
+
 void send_junk(world& w, const fault& f) {
   seeded_random random(f.pattern);
   for (std::size_t i = 0; i < 50; ++i) {
@@ -187,6 +198,7 @@ void begin(const fault& f, world& w) {
     case fault_kind::crossed_links: w.cross(f.machine, f.other); return;
     case fault_kind::forgotten_link: w.forget_link(f.machine, f.other, f.lasts); return;
     case fault_kind::links_blocked: w.net().block_links(f.machine, f.other, true); return;
+    case fault_kind::rejection: reject(w, f, true); return;
   }
 }
 
@@ -213,6 +225,7 @@ void end(const fault& f, world& w) {
     case fault_kind::wrong_clock: w.correct_clock(f.machine); return;
     case fault_kind::unwell: w.set_unwell(f.machine, false); return;
     case fault_kind::links_blocked: w.net().block_links(f.machine, f.other, false); return;
+    case fault_kind::rejection: reject(w, f, false); return;
     case fault_kind::forgotten_link:
     case fault_kind::pause:
     case fault_kind::clock_step:
@@ -298,7 +311,7 @@ plan draw_plan(std::uint64_t seed, std::size_t machines, double minutes) {
 
 plan draw_roll(std::uint64_t seed, std::size_t machines, double minutes) {
   seeded_random random(seed);
-  const duration first = seconds(4);
+  const duration first = seconds(7);  // A new cluster has ended its search by then.
   const auto lasts = std::chrono::duration<double>(minutes * 60);
   plan p{.seed = seed, .machines = machines, .rolling = true, .faults = {}};
   p.faults_end = first + std::chrono::duration_cast<duration>(lasts);
@@ -321,6 +334,26 @@ plan draw_roll(std::uint64_t seed, std::size_t machines, double minutes) {
     at += drawn(random, {}, random.below(3) == 0 ? milliseconds(30) : milliseconds(3000));
   }
   add_link_faults(p, random, fault_kind::crossed_links, first, milliseconds(200));
+  std::ranges::stable_sort(p.faults, {}, &fault::begins);
+  return p;
+}
+
+plan draw_churn(std::uint64_t seed, std::size_t machines, double minutes) {
+  seeded_random random(seed);
+  plan p{.seed = seed, .machines = machines, .faults = {}};
+  if (random.below(3) == 0) p.boots_within = seconds(10);
+  const auto lasts = std::chrono::duration<double>(minutes * 60);
+  p.faults_end = seconds(15) + std::chrono::duration_cast<duration>(lasts);
+  const std::size_t kinds = churn_kinds.size() - (random.below(3) == 0 ? 3 : 0);
+  const duration first = seconds(random.below(3) == 0 ? 0 : 8);
+  for (std::uint64_t n = machines < 2 ? 0 : 2 + random.below(7); n > 0; --n) {
+    fault f = draw_fault(random, p);
+    f.kind = churn_kinds[random.below(kinds)];
+    f.begins = drawn(random, first, p.faults_end - seconds(5));
+    if (f.kind == fault_kind::restart || f.kind == fault_kind::roll) f.lasts /= 4;
+    f.lasts = std::min(f.lasts, p.faults_end - f.begins);
+    p.faults.push_back(f);
+  }
   std::ranges::stable_sort(p.faults, {}, &fault::begins);
   return p;
 }

@@ -37,11 +37,12 @@ enum class fault_kind : std::uint8_t {
   crossed_links,
   forgotten_link,
   links_blocked,
-  roll,  // an orderly leave, and a boot at its end
+  roll,       // an orderly leave, and a boot at its end
+  rejection,  // a firewall refuses connections, and in most faults drops datagrams too
 };
-inline constexpr std::size_t fault_kinds = 26;
-/// The last kinds, faults of links and rolls, are drawn separately.
-inline constexpr std::size_t separate_fault_kinds = 5;
+inline constexpr std::size_t fault_kinds = 27;
+/// The last kinds, faults of links, rolls and rejections, are drawn separately.
+inline constexpr std::size_t separate_fault_kinds = 6;
 [[nodiscard]] std::string_view text_of(fault_kind kind);
 
 struct fault {
@@ -80,6 +81,10 @@ struct plan {
 
 /// A rolling plan for at least three machines. Leaves may overlap, but two machines always stay.
 [[nodiscard]] plan draw_roll(std::uint64_t seed, std::size_t machines, double minutes);
+
+/// A plan in which starts, restarts, pauses and partitions overlap, from the first boot on. In a
+/// third of these plans no process ends.
+[[nodiscard]] plan draw_churn(std::uint64_t seed, std::size_t machines, double minutes);
 
 /// Schedules the faults in the world. At `faults_end` everything is healed, and each crashed
 /// machine boots again with a probability of 2/3, which the plan's seed decides.

@@ -11,9 +11,7 @@ void presence_scenario::begin(world& w, const plan& p) {
   is_rolling_ = p.rolling;
   info_bytes_ = p.seed % 4 == 1 ? 20'000 : 0;  // so that all users take several updates
   faults_end_ = w.now() + p.faults_end;
-  for (std::size_t i = 0; i < p.machines; ++i) {
-    options_.membership.seeds.push_back(world::address_of(i));
-  }
+  options_.membership.seeds = draw_seeds(random_, p.machines);
   if (!is_rolling_ && random_.below(2) == 0) options_.link.unreachable_after = seconds(6);
   for (int i = 0; i < 40; ++i) {
     clients_.push_back(
@@ -24,7 +22,6 @@ void presence_scenario::begin(world& w, const plan& p) {
 }
 
 std::unique_ptr<node> presence_scenario::make(environment& env, const boot_info& boot) {
-  if (is_rolling_) options_.membership.seeds = ready_seeds(all());
   presence_node::listener heard;
   heard.wrong = [this](const auto& who, const auto& what) { wrong(who, what); };
   heard.closes = [this](const presence_node& who) {
@@ -113,16 +110,9 @@ void presence_scenario::goes(client& who) {
   changed_at_[who.key] = world_->now();
 }
 
-/// Tells the nodes of machines that refuse connections, which the world's links do not.
 void presence_scenario::sample(world& w) {
-  for (presence_node* who : all()) {
-    const std::size_t machine = who->boot().machine;
-    w.persist_epoch(machine, who->swim().self().epoch);
-    for (std::size_t other = 0; other < w.size() && !w.is_paused(machine); ++other) {
-      if (!w.is_up(other) && w.net().connects(machine, other))
-        who->refused(world::address_of(other));
-    }
-  }
+  for (const presence_node* who : all())
+    w.persist_epoch(who->boot().machine, who->swim().self().epoch);
 }
 
 // -- the checks -----------------------------------------------------------------------------------

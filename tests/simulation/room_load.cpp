@@ -72,7 +72,10 @@ void room_load::renewed() {
 
 void room_load::join(const room_key& room) {
   const bool first = ++rooms_[room.hash].members == 1;
-  if (first) rooms_[room.hash].at = node_.now();
+  if (first) {
+    rooms_[room.hash].at = node_.now();
+    joins_.emplace(room.hash, node_.now());
+  }
   left_at_.erase(room.hash);
   node_.execute(node_.directory().join(node_.now(), room, joiner::members));
   if (!first || node_.random().below(3) != 0) return;
@@ -115,12 +118,15 @@ room_key room_load::new_room() {
   return keys().room("/", fmt::format("p{}.{}", node_.boot().boot, made_++));
 }
 
-/// The request to join may arrive twice or late. The node stays in the room for a while.
+void room_load::visit(std::uint64_t hash) {
+  if (rooms_.contains(hash)) return;
+  join({hash, {}});
+  fresh_.emplace_back(node_.now() + fresh_for, hash);
+}
+
+/// The request to join may arrive twice or late.
 void room_load::summoned(const node_id& by, std::uint64_t hash) {
-  if (!rooms_.contains(hash)) {
-    join({hash, {}});
-    fresh_.emplace_back(node_.now() + fresh_for, hash);
-  }
+  visit(hash);
   rooms_[hash].known_to.insert(by);
 }
 
@@ -179,12 +185,14 @@ void room_load::audit(time_point now) const {
 void room_load::audit_peers(time_point now) const {
   const auto& swim = node_.swim();
   const auto& table = node_.directory();
+  const duration kept_for = std::max<duration>(node_.options().timing.dead_hold,
+                                               node_.options().link.hold_time + seconds(10));
   for (const auto& [id, p] : table.peers()) {
     const auto* m = swim.find(id);
     const bool dead = m != nullptr && m->state == membership::status::dead;
     if (p.up != node_.lives(id)) wrong_("directory and membership disagree about a living node");
     if (!p.up && !dead) wrong_("keeps the table of a node that left");
-    if (!p.up && p.purge_at > now + node_.options().timing.dead_hold) {
+    if (!p.up && p.purge_at > now + kept_for) {
       wrong_("keeps the table of a dead node too long");
     }
   }

@@ -49,11 +49,18 @@ class room_load {
   /// A room without members. `summoned` lets this node join it when another node requests that.
   [[nodiscard]] directory::room_key new_room();
   void summoned(const node_id& by, std::uint64_t hash);
+  /// Stays in a room for a few seconds, unless it is there already.
+  void visit(std::uint64_t hash);
 
   [[nodiscard]] directory::room_key some_room();
   [[nodiscard]] const std::map<std::uint64_t, joined_room>& rooms() const { return rooms_; }
   [[nodiscard]] const std::vector<directory::room_key>& own_rooms() const { return own_rooms_; }
   [[nodiscard]] std::uint32_t sockets() const { return sockets_; }
+  /// True if the room has got its first member between these times.
+  [[nodiscard]] bool has_joined(std::uint64_t hash, time_point from, time_point until) const {
+    const auto first = joins_.lower_bound({hash, from});
+    return first != joins_.end() && *first <= std::pair(hash, until);
+  }
   /// This node has a new id.
   void renewed();
   /// Checks what must be true at any time.
@@ -72,6 +79,7 @@ class room_load {
   wired_node& node_;
   report wrong_;
   std::map<std::uint64_t, joined_room> rooms_;
+  std::set<std::pair<std::uint64_t, time_point>> joins_;
   std::map<std::uint64_t, time_point> left_at_;  // of published rooms without members
   std::vector<std::uint64_t> unacknowledged_;
   std::vector<directory::room_key> own_rooms_;

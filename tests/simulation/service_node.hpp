@@ -20,16 +20,10 @@ class service_node : public wired_node {
   void on_tick() override {}
 };
 
-/// Two new nodes that find only each other are a cluster of their own after the join rule's wait,
-/// which is a split. So the seeds of a roll are the nodes that take clients, or else the first
-/// ones.
-template <class Node>
-[[nodiscard]] std::vector<address> ready_seeds(const std::vector<Node*>& running) {
-  std::vector<address> seeds;
-  for (const Node* who : running) {
-    const bool is_first = who->boot().boot == 1 && !who->has_joined();
-    if (who->takes_clients() || is_first) seeds.push_back(who->boot().at);
-  }
+/// All nodes of a run have the same seeds, whether these run or not: two machines, or all.
+[[nodiscard]] inline std::vector<address> draw_seeds(random_source& random, std::size_t machines) {
+  std::vector<address> seeds(random.below(2) == 0 ? 2 : machines);
+  for (std::size_t i = 0; i < seeds.size(); ++i) seeds[i] = world::address_of(i);
   return seeds;
 }
 

@@ -6,7 +6,11 @@ namespace gossamer::simulation {
 
 void session_ledger::connected(const session_id& pid, const std::string& room,
                                std::size_t machine) {
-  clients_.emplace(pid, client{.room = room, .machine = machine});
+  client made{.room = room, .machine = machine};
+  for (const auto& [stream, count] : sent_) {
+    if (stream.second == room) made.sent_before[stream.first] = count;
+  }
+  clients_.emplace(pid, std::move(made));
   installed(pid, machine);
 }
 
@@ -17,7 +21,14 @@ void session_ledger::disconnected(const session_id& pid) {
 }
 
 void session_ledger::lose(const session_id& pid, const std::string& why) {
-  if (clients_.erase(pid) != 0 && !may_lose_) wrong_(fmt::format("{} {}", pid.text(), why));
+  const auto lost = clients_.extract(pid);
+  if (lost && !may_lose_ && !lost.mapped().is_excused)
+    wrong_(fmt::format("{} {}", pid.text(), why));
+}
+
+void session_ledger::excuse(const session_id& pid) {
+  if (const auto found = clients_.find(pid); found != clients_.end())
+    found->second.is_excused = true;
 }
 
 void session_ledger::claim_begins(const session_id& pid) {
@@ -54,6 +65,7 @@ void session_ledger::received(const session_id& pid, const node_id& origin, std:
   const auto found = clients_.find(pid);
   if (found == clients_.end()) return;
   const std::uint64_t last = std::exchange(found->second.last[origin], number);
+  if (last == 0) found->second.first[origin] = number;
   if (last == 0 || number == last + 1) return;
   wrong_(fmt::format("{} gets event {} of {:04x} after {}", pid.text(), number,
                      origin.low & 0xffffU, last));
@@ -62,11 +74,17 @@ void session_ledger::received(const session_id& pid, const node_id& origin, std:
 void session_ledger::audit_calm(const std::function<bool(const node_id&)>& is_dead) const {
   for (const auto& [pid, one] : clients_) {
     if (!one.is_connected) wrong_(fmt::format("{} is still away", pid.text()));
-    for (const auto& [origin, last] : one.last) {
-      const std::uint64_t sent = sent_.at({origin, one.room});
-      if (last == sent || is_dead(origin)) continue;
-      wrong_(fmt::format("{} has {} of the {} events of {:04x}", pid.text(), last, sent,
-                         origin.low & 0xffffU));
+    for (const auto& [stream, sent] : sent_) {
+      const node_id& origin = stream.first;
+      if (stream.second != one.room || is_dead(origin)) continue;
+      const auto in = [&origin](const auto& all) {
+        return all.contains(origin) ? all.at(origin) : 0;
+      };
+      const std::uint64_t before = in(one.sent_before);
+      if (in(one.first) <= before + 1 && (in(one.last) == 0 ? before : in(one.last)) == sent)
+        continue;
+      wrong_(fmt::format("{} has the events {} to {} of {:04x}, not {} to {}", pid.text(),
+                         in(one.first), in(one.last), origin.low & 0xffffU, before + 1, sent));
     }
   }
 }

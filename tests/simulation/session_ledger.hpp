@@ -23,7 +23,11 @@ class session_ledger {
     std::size_t machine = 0;       // of its connection
     std::size_t claims_count = 0;  // that are open
     bool has_chance = false;       // not all claims of this return were refused
+    bool is_excused = false;
     std::map<node_id, std::uint64_t> last{};
+    /// By origin: the last event before it connected, and the first that it has received.
+    std::map<node_id, std::uint64_t> sent_before{};
+    std::map<node_id, std::uint64_t> first{};
   };
   enum class claim_end : std::uint8_t { recovered, refused, sent_away };
   struct totals {
@@ -44,6 +48,8 @@ class session_ledger {
   void disconnected(const session_id& pid);
   /// The client begins anew, and the ledger forgets it.
   void lose(const session_id& pid, const std::string& why);
+  /// This session may end despite `expect_no_loss`.
+  void excuse(const session_id& pid);
   void claim_begins(const session_id& pid);
   /// A client gives up when all its claims are refused.
   void claim_ends(const session_id& pid, claim_end how, std::size_t machine);
@@ -56,7 +62,8 @@ class session_ledger {
     return ++sent_[{origin, room}];
   }
   void received(const session_id& pid, const node_id& origin, std::uint64_t number);
-  /// Checks that connected clients have the last broadcasts of all origins but the `dead` ones.
+  /// Checks that connected clients have all broadcasts since they came, except those of dead
+  /// origins.
   void audit_calm(const std::function<bool(const node_id&)>& is_dead) const;
 
   [[nodiscard]] const std::map<session_id, client>& clients() const { return clients_; }

@@ -25,14 +25,19 @@ directory::room_key key_of_room(const std::string& room) {
   return room_load::keys().room("/", room);
 }
 
+std::size_t lane_in(std::uint64_t number) {
+  return number % model_lanes::count;
+}
+
 }  // namespace
 
 session_load::session_load(wired_node& owner, gossamer::node::service_hub& hub,
                            session_ledger& clients)
-    : node_(owner),
-      hub_(hub),
-      clients_(clients),
-      core_(*this, lane_index{0}, owner.random().next() >> 8U) {}
+    : node_(owner), hub_(hub), clients_(clients), lanes_(owner, 8) {
+  handover::session_handover::host& host = *this;
+  for (std::size_t i = 0; i < model_lanes::count; ++i)
+    cores_.emplace_back(host, static_cast<lane_index>(i), owner.random().next() >> 8U);
+}
 
 session_load::~session_load() {
   send_clients_away();
@@ -58,6 +63,7 @@ void session_load::drop(const session_id& pid) {
 
 void session_load::connect(const std::string& room) {
   if (joining_) return;
+  node_.gaps().client_arrived(node_.now());
   auto& rooms = node_.directory();
   node_.execute(rooms.join(node_.now(), key_of_room(room), directory::joiner::members));
   node_.execute(rooms.flush(node_.now(), true));
@@ -69,7 +75,7 @@ void session_load::finish_connect() {
   if (!joining_ || !node_.directory().everybody_has(joining_->second)) return;
   const std::string room = std::exchange(joining_, std::nullopt)->first;
   const session_id pid(node_.random(), node_tag{1}, lane_index{0});
-  sessions_.emplace(pid, session{room});
+  sessions_.emplace(pid, session{room, lane_in(node_.random().next())});
   clients_.connected(pid, room, node_.boot().machine);
 }
 
@@ -88,24 +94,23 @@ void session_load::expire() {
 void session_load::broadcast(const std::string& room) {
   const std::uint64_t number = clients_.next_number(node_.self(), room);
   const directory::room_key key = key_of_room(room);
-  std::vector<node_id> to;
-  node_.directory().targets({&key, 1}, to);
   const cluster::broadcast m{
       {"/", bytes("[" + std::to_string(number) + "]"), {}, false, true}, {{room}, {}}, {}};
-  (void)node_.exchange().send(to, m, cluster::priority::data, node_.now());
+  node_.publish({&key, 1}, m, cluster::priority::data);
   record(node_.self(), room, number);
 }
 
 void session_load::record(const node_id& origin, const std::string& room, std::uint64_t number) {
-  ++stamp_;
-  for (auto& [pid, one] : sessions_) {
-    if (one.room != room) continue;
-    if (one.is == stage::connected) {
-      clients_.received(pid, origin, number);
-    } else {
-      one.tail.push_back({origin, number, stamp_});
+  post_to_all([this, origin, room, number, stamp = ++stamp_] {
+    for (auto& [pid, one] : sessions_) {
+      if (one.lane != lane_ || one.room != room) continue;
+      if (one.is == stage::connected) {
+        clients_.received(pid, origin, number);
+      } else {
+        one.tail.push_back({origin, number, stamp});
+      }
     }
-  }
+  });
 }
 
 void session_load::heard(const node_id& from, const cluster::message& what) {
@@ -113,13 +118,16 @@ void session_load::heard(const node_id& from, const cluster::message& what) {
   if (const auto* const b = std::get_if<cluster::broadcast>(&what)) {
     record(from, b->to.rooms.at(0), std::stoull(std::string(b->image.json.view().substr(1))));
   } else if (const auto* const mark = std::get_if<cluster::barrier>(&what)) {
-    core_.barrier(from, mark->number, ++stamp_, node_.now());
+    lanes_.post(lane_in(mark->number), [this, from, number = mark->number, stamp = ++stamp_] {
+      core().barrier(from, number, stamp, node_.now());
+    });
   }
 }
 
-void session_load::missed() {
+void session_load::missed(bool follows_late_join) {
   for (auto& [pid, one] : sessions_) {
     one.is_whole = false;
+    if (follows_late_join) clients_.excuse(pid);
     if (one.is != stage::connected) continue;
     one.is = stage::away;
     clients_.lose(pid, "has a gap");
@@ -140,7 +148,9 @@ void session_load::try_claim(std::uint64_t waiter) {
   const auto found = sessions_.find(pid);
   if (found == sessions_.end()) {
     ++fetches_count_;
-    return core_.fetch({"/", pid, 0}, waiter, node_.now());
+    return lanes_.post(lane_in(waiter), [this, pid, waiter] {
+      core().fetch({"/", pid, 0}, waiter, node_.now());
+    });
   }
   session& one = found->second;
   if (one.is_moving) {
@@ -152,6 +162,7 @@ void session_load::try_claim(std::uint64_t waiter) {
     return end_claim(waiter, claim_end::refused);
   }
   one.is = stage::connected;
+  node_.gaps().client_arrived(node_.now());
   end_claim(waiter, claim_end::recovered);
   clients_.counted.replayed += one.tail.size();
   for (const event& e : std::exchange(one.tail, {})) clients_.received(pid, e.origin, e.number);
@@ -174,11 +185,18 @@ void session_load::fetched(std::uint64_t waiter, fetch_result how) {
 
 // -- turns ----------------------------------------------------------------------------------------
 
+void session_load::post_to_all(const std::function<void()>& task) {
+  for (std::size_t i = 0; i < model_lanes::count; ++i) lanes_.post(i, task);
+}
+
 void session_load::keep_up() {
   if (is_closed_) return;
   const time_point now = node_.now();
   finish_connect();
-  if (core_.wake() <= now) core_.tick(now);
+  for (lane_ = 0; lane_ < model_lanes::count; ++lane_) {
+    lanes_.run_due(lane_);
+    if (core().wake() <= now) core().tick(now);
+  }
   for (auto& [waiter, one] : waiting_) {
     if (one.until <= now) {
       later_.emplace_back([this, waiter = waiter] { end_claim(waiter, claim_end::refused); });
@@ -190,20 +208,25 @@ void session_load::keep_up() {
   for (; !later_.empty(); later_.pop_front()) later_.front()();
   if (!waiting_.empty() || !std::exchange(must_give_all_, false)) return;
   send_clients_away();
-  core_.leave(now);
+  post_to_all([this] { core().leave(node_.now()); });
 }
 
 time_point session_load::wake() const {
   if (is_closed_) return time_point::max();
-  time_point first = later_.empty() ? core_.wake() : node_.now();
+  time_point first = later_.empty() ? lanes_.wake() : node_.now();
+  for (const auto& one : cores_) first = std::min(first, one.wake());
   for (const auto& [waiter, one] : waiting_) first = std::min({first, one.until, one.again_at});
   return first;
 }
 
+bool session_load::has_left() const {
+  return std::ranges::all_of(cores_, &handover::session_handover::has_left);
+}
+
 bool session_load::is_idle() const {
   const auto rests = [](const auto& one) { return one.second.is <= stage::away; };
-  return core_.is_idle() && fetches_count_ == 0 && waiting_.empty() &&
-         std::ranges::all_of(sessions_, rests);
+  return std::ranges::all_of(cores_, &handover::session_handover::is_idle) && fetches_count_ == 0 &&
+         waiting_.empty() && std::ranges::all_of(sessions_, rests);
 }
 
 void session_load::send_clients_away() {
@@ -215,7 +238,7 @@ void session_load::send_clients_away() {
 
 void session_load::leave() {
   hub_.set_leaving(name);
-  core_.stop_taking();
+  post_to_all([this] { core().stop_taking(); });
   must_give_all_ = true;
   joining_.reset();
 }
@@ -229,17 +252,24 @@ void session_load::close() {
 // -- the service ----------------------------------------------------------------------------------
 
 void session_load::on_roster(const cluster::roster& now) {
-  core_.set_roster(now, node_.now());
+  post_to_all([this, now] { core().set_roster(now, node_.now()); });
 }
 
 void session_load::on_message(const node_id& from, bytes message) {
   auto read = handover::decode_session_message(message.view());
   GOSSAMER_CHECK(read.has_value());
-  core_.receive(from, std::move(*read), node_.now());
+  std::size_t lane = lane_in(handover::number_in(message.view()).value_or(0));
+  if (const auto* const asked = std::get_if<handover::find_session>(&*read)) {
+    if (const auto found = sessions_.find(asked->claim.pid); found != sessions_.end())
+      lane = found->second.lane;
+  }
+  lanes_.post(lane, [this, from, m = std::move(*read)]() mutable {
+    core().receive(from, std::move(m), node_.now());
+  });
 }
 
 void session_load::on_lost(const node_id& who) {
-  core_.lost(who, node_.now());
+  post_to_all([this, who] { core().lost(who, node_.now()); });
 }
 
 void session_load::flush_interest() {
@@ -258,10 +288,11 @@ void session_load::request_barrier(const node_id& origin, const cluster::barrier
 
 void session_load::send_barrier(const node_id& to, const std::string& nsp, std::uint64_t its_number,
                                 std::uint64_t own_number) {
+  node_.gaps().sessions_move(node_.now());
   (void)node_.exchange().send(to, cluster::barrier{nsp, its_number}, cluster::priority::control,
                               node_.now());
-  later_.emplace_back([this, own_number, self = node_.self(), stamp = ++stamp_] {
-    core_.barrier(self, own_number, stamp, node_.now());
+  lanes_.post(lane_, [this, own_number, self = node_.self(), stamp = ++stamp_] {
+    core().barrier(self, own_number, stamp, node_.now());
   });
 }
 
@@ -277,7 +308,7 @@ offered_session session_load::offer(const session_id& pid, bool is_moving) {
 std::variant<offered_session, fetch_result> session_load::reserve(
     const handover::session_claim& claim) {
   const auto found = sessions_.find(claim.pid);
-  if (found == sessions_.end()) return fetch_result::absent;
+  if (found == sessions_.end() || found->second.lane != lane_) return fetch_result::absent;
   if (found->second.is_moving) return fetch_result::try_later;
   if (found->second.is != stage::away || !found->second.is_whole) return fetch_result::absent;
   return offer(claim.pid, false);
@@ -287,7 +318,8 @@ session_batch session_load::reserve_batch(std::size_t count) {
   session_batch batch{"/", {}};
   for (const auto& [pid, one] : sessions_) {
     if (batch.sessions.size() == std::min(count, model_batch_max)) break;
-    if (one.is == stage::away && one.is_whole) batch.sessions.push_back(offer(pid, true));
+    if (one.lane == lane_ && one.is == stage::away && one.is_whole)
+      batch.sessions.push_back(offer(pid, true));
   }
   return batch;
 }
@@ -325,7 +357,7 @@ fetch_result session_load::prepare(const session_batch& batch, bool is_asked_for
   const auto is_here = [this](const auto& one) { return sessions_.contains(one.pid); };
   if (std::ranges::any_of(batch.sessions, is_here)) return fetch_result::try_later;
   for (const auto& one : batch.sessions) {
-    add(one.pid, {one.rooms.at(0), stage::prepared, !is_asked_for});
+    add(one.pid, {one.rooms.at(0), lane_, stage::prepared, !is_asked_for});
   }
   return fetch_result::arrived;
 }
@@ -345,7 +377,7 @@ void session_load::install(const session_batch& batch, session_states states,
       if (!stamps.contains(e.origin) || e.stamp >= stamps.at(e.origin)) tail.push_back(e);
     }
     ++(one.is_moving ? clients_.counted.given : clients_.counted.fetched);
-    one = {one.room, stage::away, false, one.is_whole && states.sessions[i].is_whole,
+    one = {one.room,       lane_, stage::away, false, one.is_whole && states.sessions[i].is_whole,
            std::move(tail)};
     clients_.installed(batch.sessions[i].pid, node_.boot().machine);
   }

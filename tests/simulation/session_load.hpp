@@ -1,9 +1,11 @@
 // The sessions of a simulated node: the production `session_handover` with a model of its host,
-// which follows actors/recovery/recovery_nodes.hpp for one lane and one namespace.
+// which follows actors/recovery/recovery_nodes.hpp for two lanes and one namespace. A session stays
+// on its lane until it leaves the node.
 #pragma once
 
 #include "runtime/handover/session_handover.hpp"
 #include "runtime/node/service_hub.hpp"
+#include "tests/simulation/model_lanes.hpp"
 #include "tests/simulation/session_ledger.hpp"
 #include "tests/simulation/wired_node.hpp"
 
@@ -43,12 +45,12 @@ class session_load final : public cluster::service, private handover::session_ha
 
   void heard(const node_id& from, const cluster::message& what);
   /// Events may be lost, so no present session is whole.
-  void missed();
+  void missed(bool follows_late_join);
   /// Does what is due, and what the core may not be told during its own calls.
   void keep_up();
   [[nodiscard]] time_point wake() const;
 
-  [[nodiscard]] bool has_left() const { return core_.has_left(); }
+  [[nodiscard]] bool has_left() const;
   [[nodiscard]] bool is_idle() const;
 
  private:
@@ -60,6 +62,7 @@ class session_load final : public cluster::service, private handover::session_ha
   };
   struct session {
     std::string room;
+    std::size_t lane = 0;
     stage is = stage::connected;
     bool is_moving = false;  // unasked
     bool is_whole = true;
@@ -91,6 +94,9 @@ class session_load final : public cluster::service, private handover::session_ha
   void send_barrier(const node_id& to, const std::string& nsp, std::uint64_t its_number,
                     std::uint64_t own_number) override;
 
+  /// The core of the lane that runs.
+  [[nodiscard]] handover::session_handover& core() { return cores_[lane_]; }
+  void post_to_all(const std::function<void()>& task);
   void finish_connect();
   void add(const session_id& pid, session made);
   void drop(const session_id& pid);
@@ -104,7 +110,9 @@ class session_load final : public cluster::service, private handover::session_ha
   wired_node& node_;
   gossamer::node::service_hub& hub_;
   session_ledger& clients_;
-  handover::session_handover core_;
+  model_lanes lanes_;
+  std::deque<handover::session_handover> cores_;
+  std::size_t lane_ = 0;  // the one that runs
   std::map<session_id, session> sessions_;
   std::map<std::uint64_t, waiting_client> waiting_;
   std::optional<std::pair<std::string, std::uint64_t>> joining_;  // a room, and its change

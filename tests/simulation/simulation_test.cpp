@@ -131,17 +131,17 @@ TEST_F(FaultyLinks, AForgottenConnectionIsReplacedWithinFiveSeconds) {
   EXPECT_TRUE(nodes_.gaps().empty());
 }
 
-TEST_F(FaultyLinks, OneOfTwoNodesWithoutALinkTurnsUnreadyAndBothHaveAGap) {
+TEST_F(FaultyLinks, OneOfTwoNodesWithoutALinkTurnsUnreadyAndNeitherHasAGap) {
   world_.net().block_links(0, 1, true);
   world_.run_for(seconds(29));
   EXPECT_TRUE(unready().empty());
   EXPECT_TRUE(nodes_.gaps().empty());
   world_.run_for(seconds(6));
   EXPECT_EQ(unready(), std::vector<std::size_t>{1});
-  EXPECT_EQ(nodes_.gaps(), (std::map<std::size_t, std::size_t>{{0, 1}, {1, 1}}));
   world_.net().block_links(0, 1, false);
   world_.run_for(seconds(10));
   EXPECT_TRUE(unready().empty());
+  EXPECT_TRUE(nodes_.gaps().empty());
 }
 
 TEST_F(FaultyLinks, ANodeThatStartsInAPartitionCausesAGapAndOneThatFindsTheOthersNone) {
@@ -156,7 +156,8 @@ TEST_F(FaultyLinks, ANodeThatStartsInAPartitionCausesAGapAndOneThatFindsTheOther
   world_.run_for(seconds(20));
   world_.net().heal();
   world_.run_for(seconds(30));
-  EXPECT_EQ(nodes_.gaps(), (std::map<std::size_t, std::size_t>{{0, 1}, {1, 1}, {2, 1}, {3, 3}}));
+  // The others get one gap for its events, and one for what its earlier boot may have held.
+  EXPECT_EQ(nodes_.gaps(), (std::map<std::size_t, std::size_t>{{0, 2}, {1, 2}, {2, 2}, {3, 3}}));
 }
 
 TEST_F(FaultyLinks, ANodeThatLeavesGivesAGapOnlyToThoseThatLackItsMessages) {
@@ -173,6 +174,16 @@ TEST_F(FaultyLinks, ANodeThatLeavesGivesAGapOnlyToThoseThatLackItsMessages) {
   world_.leave(0);
   world_.run_for(seconds(5));
   EXPECT_EQ(nodes_.gaps(), (std::map<std::size_t, std::size_t>{{1, 1}}));
+}
+
+TEST_F(FaultyLinks, ANodeThatLeavesWhileItHoldsMessagesCausesAGapBehindThePartition) {
+  world_.net().set_groups({0, 0, 0, 1});
+  world_.run_for(seconds(15));
+  world_.leave(0);
+  world_.run_for(seconds(3));
+  world_.net().heal();
+  world_.run_for(seconds(6));
+  EXPECT_EQ(nodes_.gaps(), (std::map<std::size_t, std::size_t>{{3, 1}}));
 }
 
 TEST_F(FaultyLinks, OneBadNodeMakesNoOtherUnready) {

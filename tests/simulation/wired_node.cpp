@@ -1,5 +1,6 @@
 #include "tests/simulation/wired_node.hpp"
 
+#include "runtime/base/check.hpp"
 #include "runtime/base/wire.hpp"
 
 #include <algorithm>
@@ -14,6 +15,7 @@ namespace {
 constexpr char batch_mark = 'c';
 constexpr char packet_mark = 'm';
 constexpr std::size_t header_bytes = 41;
+constexpr duration late_after = milliseconds(850);
 
 void put_id(std::string& out, const node_id& id) {
   wire::put_fixed(out, id.high, 8);
@@ -62,6 +64,12 @@ bool wired_node::murmured(const node_id& peer, time_point since) const {
   return at != murmurs_.end() && at->second >= since;
 }
 
+std::vector<node_id> wired_node::publish(std::span<const directory::room_key> rooms,
+                                         const cluster::message& m, cluster::priority how) {
+  GOSSAMER_CHECK(!core_.is_joining());
+  return core_.publish(now_, rooms, m, how).value();
+}
+
 // -- events ---------------------------------------------------------------------------------------
 
 void wired_node::start(time_point now) {
@@ -101,6 +109,13 @@ void wired_node::link_lost(time_point now, const address& peer) {
   closing_.erase(peer);
   connected_.erase(peer);
   core_.link_broken(now, peer);
+  settle();
+}
+
+void wired_node::link_refused(time_point now, const address& peer) {
+  begin_turn(now);
+  if (const auto* const m = swim().holder(peer)) refusers_.insert(m->record.id);
+  core_.link_refused(now, peer);
   settle();
 }
 
@@ -166,8 +181,18 @@ time_point wired_node::oldest_unconfirmed(const node_id& peer) {
   auto& written = written_[peer];
   const auto* const out = exchange().outgoing(peer);
   const std::uint64_t confirmed = out == nullptr ? 0 : out->confirmed();
-  while (!written.empty() && written.front().first <= confirmed) written.pop_front();
+  while (!written.empty() && written.front().first <= confirmed) {
+    if (now_ - written.front().second >= late_after) late_at_[peer] = now_;
+    written.pop_front();
+  }
   return written.empty() ? now_ : written.front().second;
+}
+
+bool wired_node::was_late_for(const node_id& peer) const {
+  if (late_at_.contains(peer) && now_ - late_at_.at(peer) < seconds(1)) return true;
+  const auto open = written_.find(peer);
+  return open != written_.end() && !open->second.empty() &&
+         now_ - open->second.front().second >= late_after;
 }
 
 bool wired_node::chance_of_1000(std::uint32_t share) {

@@ -13,6 +13,7 @@
 #include <deque>
 #include <map>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -42,12 +43,11 @@ class wired_node : public node,
   void datagram(time_point now, const address& from, std::string_view bytes) final;
   void link_message(time_point now, const address& from, std::string_view bytes) final;
   void link_lost(time_point now, const address& peer) final;
+  void link_refused(time_point now, const address& peer) final;
   void tick(time_point now) final;
   [[nodiscard]] time_point wake() const final { return std::min(core_.wake(), load_wake()); }
   void unwell(time_point now, bool is_unwell) final;
   void leave(time_point now) override;
-  /// The machine at this address refuses connections.
-  void refused(const address& at) { core_.link_refused(now_, at); }
   [[nodiscard]] bool has_joined() const { return core_.has_joined(); }
   [[nodiscard]] bool stopped() const final { return stopped_; }
 
@@ -69,6 +69,14 @@ class wired_node : public node,
   void execute(const directory::actions& todo) { core_.execute(now_, todo); }
   [[nodiscard]] directory::room_directory& directory() { return core_.directory(); }
   [[nodiscard]] cluster::exchange& exchange() { return core_.exchange(); }
+  [[nodiscard]] gossamer::node::gap_detector& gaps() { return core_.gaps(); }
+  /// See `node_core::publish`.
+  std::vector<node_id> publish(std::span<const directory::room_key> rooms,
+                               const cluster::message& m, cluster::priority how);
+  /// True if a frame of the directory has lately waited about a second for this peer.
+  [[nodiscard]] bool was_late_for(const node_id& peer) const;
+  /// True if a connection to this boot was ever refused.
+  [[nodiscard]] bool was_refused_by(const node_id& peer) const { return refusers_.contains(peer); }
   /// True if the directory has sent something to this peer since then.
   [[nodiscard]] bool murmured(const node_id& peer, time_point since) const;
 
@@ -110,6 +118,8 @@ class wired_node : public node,
   /// By peer: the end of the link after frames of the directory, and when they were written.
   std::map<node_id, std::deque<std::pair<std::uint64_t, time_point>>> written_;
   std::map<node_id, time_point> murmurs_;
+  std::map<node_id, time_point> late_at_;  // when a late frame was last confirmed
+  std::set<node_id> refusers_;
   bool unwell_ = false;
   bool stopped_ = false;
 };

@@ -268,6 +268,7 @@ void world::deliver(machine& m, const parcel& p) {
     case parcel_kind::datagram: return m.process->datagram(now_, from, p.bytes);
     case parcel_kind::over_link: return m.process->link_message(now_, from, p.bytes);
     case parcel_kind::link_lost: return m.process->link_lost(now_, from);
+    case parcel_kind::link_refused: return m.process->link_refused(now_, from);
   }
 }
 

@@ -112,7 +112,7 @@ class world {
   struct machine;
   struct event;
   struct later;
-  enum class parcel_kind : std::uint8_t { datagram, over_link, link_lost };
+  enum class parcel_kind : std::uint8_t { datagram, over_link, link_lost, link_refused };
   struct parcel {
     std::size_t from = 0;
     parcel_kind kind = parcel_kind::datagram;
@@ -136,7 +136,7 @@ class world {
   void reset(std::size_t from, std::size_t to);
   void find_dead(std::size_t from, std::size_t to);
   void break_links_of(std::size_t machine);
-  void lose(std::size_t at, std::size_t peer);
+  void lose(std::size_t at, std::size_t peer, parcel_kind how = parcel_kind::link_lost);
   void arrive(std::size_t at, parcel&& p);
   void deliver(machine& m, const parcel& p);
   void resume(std::size_t index, std::uint64_t boot);

@@ -26,3 +26,7 @@ plant(entity_calls.cpp "    freed.insert(one.shard);\n"
 plant(entity_calls.cpp "if (!to.sent.empty() && to.used != to.served)" "if (!planted(307) && !to.sent.empty() && to.used != to.served)")
 # 308: a call that was sent ends as not applied
 plant(entity_calls.cpp "is_sent ? call_status::unknown" "is_sent && !planted(308) ? call_status::unknown")
+# 309: stored entities do not load again after a merge
+plant(shard_ownership.cpp "host_.reload(" "if (!planted(309)) host_.reload(")
+# 310: a copy that moves forgets when it was created
+plant(moved_entities.cpp "out(one.copy.created_in," "out(planted(310) ? 0 : one.copy.created_in,")

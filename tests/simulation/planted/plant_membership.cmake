@@ -25,8 +25,8 @@ plant(swim_rules.cpp "if (holder != nullptr && holder->state != status::left) re
 # 7: dead members are never offered a sync
 plant(swim_sync.cpp "if (m->state == status::dead && table_.holder(m->record.at) == m) dead_ones.push_back(m);"
   "if (!planted(7) && m->state == status::dead && table_.holder(m->record.at) == m) dead_ones.push_back(m);")
-plant(swim_sync.cpp "  offer_to_random_seed(now);\n}\n\nvoid swim::offer_to_random_seed"
-  "  if (!planted(7)) offer_to_random_seed(now);\n}\n\nvoid swim::offer_to_random_seed")
+plant(swim_sync.cpp "  offer_to_random_seed(now);\n}\n\n/// Sends"
+  "  if (!planted(7)) offer_to_random_seed(now);\n}\n\n/// Sends")
 # 8: a sync is offered but its answer is not merged, except while joining
 plant(swim_sync.cpp "for (const sync_entry& e : m.entries) merge("
   "for (const sync_entry& e : m.entries) if (!planted(8) || !joined_) merge(")
@@ -50,8 +50,8 @@ plant(swim_rules.cpp "  table_.update(m, r);"
 # 15: a digest always counts as equal
 plant(swim_sync.cpp "m.digest == digest()" "(planted(15) || m.digest == digest())")
 # 16: a member that is dead for others counts as left
-plant(swim_sync.cpp "case status::dead: on(suspect{r.id, r.incarnation, source}, in, now); return;"
-  "case status::dead: if (planted(16)) on(dead{r.id, r.incarnation, r.id}, in, now); else on(suspect{r.id, r.incarnation, source}, in, now); return;")
+plant(swim_sync.cpp "learn_of_dead(e, now);\n"
+  "learn_of_dead(e, now);\n      if (planted(16)) return on(dead{r.id, r.incarnation, r.id}, in, now);\n")
 # 17: a node does not notice that its clock was corrected
 plant(swim_join.cpp "  const bool corrected = " "  if (planted(17)) return;\n  const bool corrected = ")
 # 18: a node accepts strangers with a wrong clock

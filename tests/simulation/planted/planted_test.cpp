@@ -26,8 +26,8 @@ TEST_P(PlantedDefect, IsFoundWithin500Seeds) {
   if (GetParam().defect > 300) {
     return expect_found(GetParam(), handing_over, 0, 0.25, draw_handover_plan);
   }
-  const bool by_membership = GetParam().defect < 100;
-  expect_found(GetParam(), by_membership ? membership : whole_nodes, 0, by_membership ? 1 : 0.5);
+  if (GetParam().defect < 100) return expect_found(GetParam(), membership, 0, 1);
+  expect_found(GetParam(), whole_nodes, 0, 0.5, draw_cluster_plan);
 }
 
 INSTANTIATE_TEST_SUITE_P(Membership, PlantedDefect,
@@ -36,38 +36,44 @@ INSTANTIATE_TEST_SUITE_P(Membership, PlantedDefect,
                                            planting{7, 3}, planting{8, 1}, planting{9, 1},
                                            planting{10, 5}, planting{11, 27}, planting{12, 1},
                                            planting{13, 170}, planting{14, 5}, planting{15, 1},
-                                           planting{16, 1}, planting{17, 8}, planting{18, 8},
+                                           planting{16, 1}, planting{17, 9}, planting{18, 9},
                                            planting{19, 14}),
                          name_of);
 
 INSTANTIATE_TEST_SUITE_P(Directory, PlantedDefect,
-                         ::testing::Values(planting{101, 1}, planting{102, 16}, planting{103, 1},
-                                           planting{104, 33}, planting{106, 1}, planting{107, 1},
-                                           planting{108, 1}, planting{109, 1}, planting{110, 1},
-                                           planting{111, 91}, planting{112, 1}, planting{113, 1},
-                                           planting{114, 16}, planting{115, 1}, planting{116, 1},
-                                           planting{117, 3}),
+                         ::testing::Values(planting{101, 2}, planting{102, 16}, planting{103, 2},
+                                           planting{104, 33}, planting{106, 2}, planting{107, 2},
+                                           planting{108, 2}, planting{109, 2}, planting{110, 3},
+                                           planting{111, 103}, planting{112, 2}, planting{113, 2},
+                                           planting{114, 16}, planting{115, 2}, planting{116, 2},
+                                           planting{117, 35}),
                          name_of);
 
 INSTANTIATE_TEST_SUITE_P(Cluster, PlantedDefect,
-                         ::testing::Values(planting{201, 2}, planting{202, 1}, planting{203, 1},
-                                           planting{204, 1}, planting{205, 2}, planting{206, 5},
-                                           planting{207, 1}, planting{208, 8}, planting{209, 1},
-                                           planting{210, 15}, planting{211, 1}, planting{212, 1},
-                                           planting{213, 9}, planting{214, 1}, planting{215, 2},
-                                           planting{219, 1}),
+                         ::testing::Values(planting{201, 2}, planting{202, 9}, planting{203, 2},
+                                           planting{204, 2}, planting{205, 2}, planting{206, 5},
+                                           planting{207, 2}, planting{208, 8}, planting{209, 2},
+                                           planting{210, 15}, planting{211, 3}, planting{212, 2},
+                                           planting{213, 12}, planting{214, 3}, planting{215, 2},
+                                           planting{216, 12}, planting{217, 2}, planting{219, 2}),
                          name_of);
 
 INSTANTIATE_TEST_SUITE_P(Handover, PlantedDefect,
                          ::testing::Values(planting{301, 3}, planting{302, 1}, planting{303, 1},
-                                           planting{304, 92}, planting{305, 1}, planting{306, 13},
-                                           planting{307, 1}, planting{308, 13}),
+                                           planting{304, 131}, planting{305, 1}, planting{306, 14},
+                                           planting{307, 4}, planting{308, 14}, planting{309, 4},
+                                           planting{310, 19}),
+                         name_of);
+
+INSTANTIATE_TEST_SUITE_P(Node, PlantedDefect,
+                         ::testing::Values(planting{251, 15}, planting{252, 14}, planting{253, 12},
+                                           planting{351, 21}),
                          name_of);
 
 TEST(PlantedDefects, AreInactiveUntilEnabled) {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     EXPECT_TRUE(run(draw_plan(seed, 0, 1), membership, false).ok()) << seed;
-    EXPECT_TRUE(run(draw_plan(seed, 0, 0.5), whole_nodes, false).ok()) << seed;
+    EXPECT_TRUE(run(draw_cluster_plan(seed, 0, 0.5), whole_nodes, false).ok()) << seed;
   }
 }
 
