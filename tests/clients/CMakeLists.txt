@@ -11,7 +11,7 @@ foreach(name engine_io_v4 socket_io_v5 golden_table clients abuse msgpack compre
     recovery_golden nodes balancers proxies relays oracle)
   gossamer_client_test(${name} ${name} ${server})
 endforeach()
-set_tests_properties(clients_abuse PROPERTIES PROCESSORS 2)
+set_tests_properties(clients_abuse clients_nodes PROPERTIES PROCESSORS 2)
 # Some of our tests run against that server too.
 foreach(name socket_io_v5 golden_table old_protocol)
   gossamer_client_test(${name}_of_node ${name} "SERVER_CMD=node ${CMAKE_CURRENT_SOURCE_DIR}/oracle/app.mjs" STRICTER=0)
