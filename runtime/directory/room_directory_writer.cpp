@@ -9,7 +9,7 @@ namespace gossamer::directory {
 void room_directory::on(const change_request& m, peer& p, time_point now) {
   // So that the answer contains everything up to now.
   if (flush_at_ != never) publish(now);
-  p.confirmed = log_.head();  // The peer filters nothing until it has the answer.
+  if (m.seq <= log_.head()) p.confirmed = std::max(p.confirmed, m.seq);
   p.writes = write_state{};
   write_state& w = p.writes;
   w.serving = true;
