@@ -29,6 +29,8 @@ x-options: &options
   GOSSAMER_CLUSTER_EXIT_WHEN_UNWELL: "true"  # Docker restarts a container that exits, but not one that is unhealthy
   GOSSAMER_TRUSTED_PROXIES: ${NETWORK:-172.29.87}.10
   GOSSAMER_DRAIN_TIME: "5000"
+  GOSSAMER_CONNECTION_STATE_RECOVERY: "true"
+  GOSSAMER_CONNECTION_STATE_RECOVERY_SESSIONS_MAX: "65536"  # as nofile: when nginx restarts, all clients are away at once
 
 services:
   # Generates the cluster's secret once. It lasts as long as the volume.

@@ -2,15 +2,17 @@
 # From a fresh clone to a running chat: installs what is missing, builds the gossamer program, fetches
 # the browser client, and serves the chat page on three nodes of one cluster. Ctrl-C ends them.
 #
-#   deploy/quickstart.sh [--port N] [--nodes N] [--build-only]
+#   deploy/quickstart.sh [--port N] [--nodes N] [--build-only] [--connection-state-recovery=false]
 #
 #   --port N       where clients connect; each node also has a port of its own after it (default: 3000)
 #   --nodes N      how many nodes, 1 to 9 (default: 3)
 #   --build-only   everything but the start
+#   --connection-state-recovery=false
+#                  a client that reconnects gets a new session (default: it continues its old one)
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-usage() { sed -n '2,9s/^# \{0,1\}//p' deploy/quickstart.sh; }
+usage() { sed -n '2,11s/^# \{0,1\}//p' deploy/quickstart.sh; }
 say() { echo "quickstart: $*"; }
 die() {
   echo "quickstart: $*" >&2
@@ -20,6 +22,7 @@ die() {
 port=3000
 nodes=3
 start=yes
+recovery=${GOSSAMER_CONNECTION_STATE_RECOVERY:-true}
 while [[ $# -gt 0 ]]; do
   case $1 in
     --port) port=${2:-}; [[ $# -eq 1 ]] || shift ;;
@@ -27,6 +30,8 @@ while [[ $# -gt 0 ]]; do
     --nodes) nodes=${2:-}; [[ $# -eq 1 ]] || shift ;;
     --nodes=*) nodes=${1#*=} ;;
     --build-only) start=no ;;
+    --connection-state-recovery) recovery=true ;;
+    --connection-state-recovery=true | --connection-state-recovery=false) recovery=${1#*=} ;;
     -h | --help) usage; exit 0 ;;
     *) usage >&2; die "unknown option $1" ;;
   esac
@@ -62,4 +67,4 @@ say "the chat is at http://localhost:$port (open it in two tabs; Ctrl-C ends the
 say "it has $nodes nodes behind that port; each also has its own, from $((port + 1)) to $last"
 say "see them with: $program members"
 exec "$program" cluster --nodes "$nodes" --port "$port" --node-ports $((port + 1)) -- \
-  --client-dir "$client" --web-dir "$web" --log-level warn
+  --client-dir "$client" --web-dir "$web" --log-level warn --connection-state-recovery="$recovery"

@@ -95,8 +95,9 @@ function postHook(event, args, secret, time = new Date()) {
 }
 
 /** Opens a tab that connects to the given node, and logs in. `replaceToken` may change each token of the backend. */
-async function logIn(name, node, replaceToken = (token) => token) {
+async function logIn(name, node, replaceToken = (token) => token, prepare = () => {}) {
   const page = await context.newPage();
+  await prepare(page);
   await page.route('**/token', async (route) => {
     const { status, body } = await post(`${site}/token`, route.request().postDataJSON());
     await route.fulfill({ status, json: { token: await replaceToken(body.token), url: local(nodePorts + node) } });
@@ -226,6 +227,38 @@ describe('examples/backend', () => {
         assert.equal((await send('old', secrets.GOSSAMER_HOOK_SECRET, new Date(Date.now() - 3_600_000))).status, 401);
         assert.deepEqual(await send('signed', secrets.GOSSAMER_HOOK_SECRET), { status: 200, body: { ack: [{ ok: true }] } });
         await shows(ada, '#inbox .text', ['signed', 'later']);
+      });
+
+      it('a tab recovers the notifications that it missed, and warns if some may be lost', async () => {
+        let hold;
+        let link;
+        const page = await logIn('Joan', 1, (token) => hold?.then(() => token) ?? token, (tab) =>
+          tab.routeWebSocket(/socket\.io/, (client) => { link = { client, server: client.connectToServer() }; }));
+        const api = (call, body) => post(`${local(nodePorts + 1)}/api/v1/${call}`, { to: ['user:Joan'], ...body },
+          { authorization: `Bearer ${secrets.GOSSAMER_API_KEY}` });
+        const send = (text) => api('emit', { event: 'notification', args: [{ from: 'Ada', text }] });
+        async function away(meanwhile) {
+          let release;
+          hold = new Promise((resolve) => { release = resolve; });
+          await link.server.close();
+          await shows(page, '#state', ['connecting']);
+          await until(async () => (await socketsOf('Joan'))?.length === 0, 'no socket of Joan');
+          assert.equal((await meanwhile()).status, 200);
+          release();
+          await shows(page, '#state', ['online']);
+        }
+        await send('seen');
+        await shows(page, '#inbox .text', ['seen']);
+        await away(() => send('missed'));
+        await shows(page, '#inbox .text', ['missed', 'seen']);
+        await lists(page, [markup, 'Ada', 'Grace', 'Joan']);
+        await shows(page, '#missed', ['']);
+
+        for (const lose of [() => link.client.send('42["gossamer:gap"]'), () => away(() => api('disconnect'))]) {
+          await lose();
+          await page.locator('#missed', { hasText: 'may be missing' }).evaluate((node) => node.replaceChildren());
+        }
+        await page.close();
       });
 
       it('a user leaves the list with their last tab', async () => {

@@ -2,6 +2,7 @@
 //
 // GOSSAMER_BIN is the server program (or GOSSAMER_CMD a command line), GOSSAMER_CLIENT_DIR the folder of the browser
 // client it serves. With SCREENSHOT_DIR set, chat.png and chat-phone.png are written there.
+/* global socket -- the page's */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import path from 'node:path';
@@ -24,7 +25,7 @@ function startServer(port) {
   const [program, ...first] = serverCommand();
   const clientDir = process.env.GOSSAMER_CLIENT_DIR ?? path.join(root, 'tests/clients/node_modules/socket.io/client-dist');
   const args = [...first, '--port', String(port), '--ops-listen=', '--client-dir', clientDir,
-    '--web-dir', path.join(root, 'examples/chat/web')];
+    '--web-dir', path.join(root, 'examples/chat/web'), '--connection-state-recovery'];
   const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
   let output = '';
   child.stderr.on('data', (chunk) => { output = (output + chunk).slice(-20_000); });
@@ -175,6 +176,66 @@ describe('chat page', () => {
     await grace.reload();
     await shows(grace, 'remember this');
     await people(ada, ['Ada', 'Grace']);
+  });
+
+  /** Breaks the page's connection while `meanwhile` runs. From then on, the page's `sent` lists the events that it emits. */
+  async function away(page, meanwhile) {
+    await page.waitForFunction(() => socket._lastOffset && !socket.io.engine.upgrading);
+    await page.evaluate(() => {
+      window.sent = [];
+      socket.onAnyOutgoing((event) => window.sent.push(event));
+      socket.io.reconnection(false).engine.close();
+    });
+    await page.waitForSelector('#offline:not([hidden])');
+    await meanwhile();
+    await page.evaluate(() => { socket.connect(); });
+    await page.waitForFunction(() => socket.connected);
+    assert.equal(await page.evaluate(() => socket.recovered), true);
+  }
+
+  it('recovers missed messages without a second hello or join', async () => {
+    const [ada, grace] = [await enter('Ada'), await enter('Grace')];
+    await away(ada, () => say(grace, 'in the tunnel'));
+    await say(ada, 'out again');
+    await shows(grace, 'out again');
+    assert.equal(await ada.locator('#log .bubble', { hasText: 'in the tunnel' }).count(), 1);
+    assert.deepEqual(await ada.evaluate(() => window.sent.filter((event) => event !== 'typing')), ['message']);
+    for (const page of [ada, grace]) await people(page, ['Ada', 'Grace']);
+  });
+
+  it('shows a message whose id a room repeats after all were away', async () => {
+    const [ada, grace] = [await enter('Ada'), await enter('Grace')];
+    for (const page of [ada, grace]) await joinRoom(page, 'train');
+    await say(grace, 'before');
+    await away(ada, async () => {
+      await people(grace, ['Grace']);
+      await away(grace, () => {});
+    });
+    await say(grace, 'after');
+    await shows(ada, 'after');
+    assert.deepEqual(await ada.locator('#log .bubble').allTextContents(), ['before', 'after']);
+  });
+
+  it('waits for its name if somebody took it before the recovery', async () => {
+    const ada = await enter('Ada');
+    let other;
+    await away(ada, async () => { other = await enter('Ada'); });
+    await ada.waitForFunction(() => window.sent.includes('hello'));
+    await other.close();
+    await say(ada, 'mine again');
+    assert.equal(await ada.locator('#log .failed').count(), 0);
+  });
+
+  it('learns after a recovery that a message without an ack has arrived', async () => {
+    const [ada, grace] = [await enter('Ada'), await enter('Grace')];
+    await ada.evaluate(() => { socket.onack = () => {}; });
+    await ada.fill('#text', 'no ack');
+    await ada.click('#say button');
+    await shows(grace, 'no ack');
+    await away(ada, () => ada.evaluate(() => { delete socket.onack; }));
+    await ada.waitForSelector('#state[data-state=online]');
+    assert.equal(await ada.locator('#log .failed').count(), 0);
+    assert.equal(await ada.locator('#log .bubble', { hasText: 'no ack' }).count(), 1);
   });
 
   it('reconnects after a restart of the server', async () => {

@@ -63,6 +63,11 @@ class Containers(unittest.TestCase):
         servers = find(r"^ +server (\S+) max_fails", re.sub(old, new, read(f"deploy/{source}")))
         self.assertEqual(servers, [f"{host}:{OPTIONS['port']}" for host in find(r"GOSSAMER_HOST: (.*)", COMPOSE)])
 
+    def test_compose_can_recover_every_client_of_a_node(self):
+        self.assertIn('GOSSAMER_CONNECTION_STATE_RECOVERY: "true"', COMPOSE)
+        (sessions,) = find(r'RECOVERY_SESSIONS_MAX: "(\d+)"', COMPOSE)
+        self.assertGreaterEqual(int(sessions), max(map(int, find(r"nofile: (\d+)", COMPOSE))))
+
     def test_compose_outwaits_the_drain(self):
         (drain,), (grace,) = find(r'GOSSAMER_DRAIN_TIME: "(\d+)"', COMPOSE), find(r"stop_grace_period: (\d+)s", COMPOSE)
         self.assertGreaterEqual(int(grace), int(drain) / 1000 + 15)

@@ -352,6 +352,10 @@ class Example:
         self.assert_told("GOSSAMER_CLUSTER_MEMBERS_MIN", 2)
         self.assertGreater(self.group["MinSize"], 2)
 
+    def test_clients_recover(self):
+        self.assert_told("GOSSAMER_CONNECTION_STATE_RECOVERY", "true")
+        self.assert_told("GOSSAMER_CONNECTION_STATE_RECOVERY_SESSIONS_MAX", 40000)
+
     def test_instances_are_hardened(self):
         self.assertEqual(self.template["ImageId"], DEBIAN["ami_id"])
         self.assertEqual(self.template["MetadataOptions"]["HttpTokens"], "required")

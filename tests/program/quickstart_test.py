@@ -10,6 +10,7 @@ import shutil
 import stat
 import subprocess
 import unittest
+from unittest import mock
 
 from ports import free_ports
 from program import PATIENCE_S, Case
@@ -76,7 +77,8 @@ class Quickstart(Case):
         steps = self.steps()
         self.assertEqual([line.split()[0] for line in steps], ['install-deps', 'fetch', 'cmake', 'cmake', 'cmake', 'gossamer'])
         self.assertEqual(steps[-1], f'gossamer cluster --nodes 3 --port {port} --node-ports {port + 1} -- '
-                                    '--client-dir build/client --web-dir examples/chat/web --log-level warn')
+                                    '--client-dir build/client --web-dir examples/chat/web --log-level warn '
+                                    '--connection-state-recovery=true')
 
     def until_it_serves(self, *arguments):
         started = self.start(*arguments)
@@ -93,6 +95,14 @@ class Quickstart(Case):
         self.until_it_serves('--port', str(free_ports(2)), '--nodes', '1')
         self.assertIn(' cluster --nodes 1 ', self.steps()[-1])
 
+    def test_a_flag_or_the_environment_decides_about_recovery(self):
+        flag = '--connection-state-recovery'
+        for variable, arguments, value in (('false', [], 'false'), ('false', [flag], 'true'), ('', [f'{flag}=true'], 'true'),
+                                           ('true', [f'{flag}=false'], 'false')):
+            with mock.patch.dict(os.environ, GOSSAMER_CONNECTION_STATE_RECOVERY=variable):
+                self.until_it_serves('--port', str(free_ports(4)), *arguments)
+            self.assertEqual([word for word in self.steps()[-1].split() if flag in word], [f'{flag}={value}'])
+
     def test_builds_without_starting_if_asked(self):
         code, output, _ = self.run_to_end('--build-only')
         self.assertEqual(code, 0)
@@ -107,7 +117,8 @@ class Quickstart(Case):
         self.assertIn('quickstart: the build failed', errors)
 
     def test_refuses_wrong_options_before_any_step(self):
-        for arguments in (['--prot', '1'], ['--port'], ['--port', '0'], ['--port', '65536'], ['--port=x'], ['--nodes', '0'], ['--nodes=ten']):
+        for arguments in (['--prot', '1'], ['--port'], ['--port', '0'], ['--port', '65536'], ['--port=x'], ['--nodes', '0'], ['--nodes=ten'],
+                          ['--connection-state-recovery=maybe']):
             code, _, errors = self.run_to_end(*arguments)
             self.assertEqual(code, 1, arguments)
             self.assertTrue(re.search(r'^quickstart: ', errors, re.M), errors)

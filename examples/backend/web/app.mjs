@@ -53,6 +53,12 @@ function showNotification({ from, text }) {
   $('inbox').children[inboxMax]?.remove();
 }
 
+/** A real page reloads its state from the backend here. This backend stores nothing, and gossamer repairs the online list. */
+function showGap() {
+  const time = new Date().toLocaleTimeString([], { timeStyle: 'short' });
+  $('missed').textContent = `Notifications from before ${time} may be missing.`;
+}
+
 /** @param {string} state */
 function showState(state) {
   $('state').textContent = state;
@@ -114,7 +120,15 @@ async function connect(name) {
     },
   });
 
-  socket.on('connect', () => showState('online'));
+  let wasConnected = false;
+  socket.on('connect', () => {
+    if (wasConnected && !socket.recovered) showGap();
+    wasConnected = true;
+    showState('online');
+  });
+  socket.on('gossamer:gap', showGap);
+  // The client keeps an event that arrives as the connection breaks, although recovery sends it again.
+  socket.io.on('reconnect_attempt', () => { socket.receiveBuffer.length = 0; });
   socket.on('disconnect', () => showState(socket.active ? 'connecting' : 'disconnected'));
   socket.on('connect_error', (/** @type {Error} */ error) => {
     showState(socket.active ? 'connecting' : `refused: ${error.message}`);

@@ -9,6 +9,7 @@ const historyMax = 500; // messages kept on the page for one room
 const socket = io({ autoConnect: false, reconnectionDelay: 500, reconnectionDelayMax: 4000 });
 
 let me = null; // {id, name} once hello was said
+let answerLost = false; // since the last hello; recovery repeats events, but no acks
 let here = null; // the room on screen
 let open = []; // [{room, online}] as the server tells
 const rooms = new Map(); // room -> {people, items, last, unread, typing: Map(id -> {name, timer}), draft}
@@ -66,6 +67,7 @@ function ask(event, ...args) {
   return new Promise((resolve, reject) => {
     socket.timeout(8000).emit(event, ...args, (late, answer) => {
       if (!late && answer?.ok) return resolve(answer);
+      if (late && event !== 'typing') answerLost = true;
       const { code = 'no_answer', message = 'the server does not answer' } = answer?.error ?? {};
       reject(Object.assign(new Error(message), { code }));
     });
@@ -98,8 +100,9 @@ function append(name, item) {
   }
 }
 
-/** Whether the page has this message. Nodes of a cluster may give one id to two messages of the same moment. */
-const knows = (room, message) => room.items.some((item) => item.id === message.id && item.from.id === message.from.id);
+/** Whether the page has this message. Two nodes may give out the same id, and a room that was empty begins again at 1. */
+const knows = (room, message) => room.items.some((item) =>
+  item.id === message.id && item.from.id === message.from.id && item.time === message.time);
 
 /** What the server remembers of a room, into what the page has: after a gap only the missing part is added. */
 function merge(name, answer) {
@@ -334,6 +337,7 @@ function drawAll() {
 let returning;
 async function enter(name) {
   const before = recall();
+  answerLost = false;
   const answer = await ask('hello', name);
   me = answer.me;
   open = answer.rooms;
@@ -369,7 +373,23 @@ async function comeBack() {
   }
 }
 
-socket.on('connect', () => { if (me) comeBack(); });
+/** A recovered socket has its name and rooms, unless somebody took the name meanwhile. `typing` tells, and changes nothing. */
+async function resume() {
+  try {
+    await Promise.all([...rooms.keys()].map((room) => ask('typing', room, false)));
+    state('online');
+  } catch {
+    if (socket.connected) comeBack();
+  }
+}
+
+socket.on('connect', () => {
+  if (!me) return;
+  if (socket.recovered && !answerLost) resume();
+  else comeBack();
+});
+// The client keeps an event that arrives as the connection breaks, although recovery sends it again.
+socket.io.on('reconnect_attempt', () => { socket.receiveBuffer.length = 0; });
 socket.on('disconnect', (reason) => {
   clearTimeout(returning);
   state('reconnecting');
@@ -387,14 +407,14 @@ socket.on('message', (message) => {
   append(message.room, message);
 });
 socket.on('person-joined', (name, person) => {
-  if (!rooms.has(name)) return;
+  if (!rooms.has(name) || person.id === me.id) return;
   const room = roomOf(name);
   room.people = [...room.people.filter((one) => one.id !== person.id), person].sort((a, b) => (a.name < b.name ? -1 : 1));
   append(name, { note: `${person.name} came in`, time: Date.now() });
   if (name === here) drawPeople();
 });
 socket.on('person-left', (name, person) => {
-  if (!rooms.has(name)) return;
+  if (!rooms.has(name) || person.id === me.id) return; // the missed events may tell of this page's own absence
   const room = roomOf(name);
   room.people = room.people.filter((one) => one.id !== person.id);
   theyType(name, person, false);

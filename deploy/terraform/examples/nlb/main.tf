@@ -27,8 +27,14 @@ module "gossamer" {
   min_nodes     = var.min_nodes
   max_nodes     = coalesce(var.max_nodes, max(4, var.min_nodes))
 
-  # A node that reaches no other one turns unready, and the group replaces it. Of only two nodes, each must be able to serve alone.
-  environment = { GOSSAMER_CLUSTER_MEMBERS_MIN = var.min_nodes >= 3 ? "2" : "1" }
+  environment = {
+    # A node that reaches no other one turns unready, and the group replaces it. Of only two nodes, each must be able to serve alone.
+    GOSSAMER_CLUSTER_MEMBERS_MIN = var.min_nodes >= 3 ? "2" : "1"
+
+    # Clients keep their sessions through an update. A node has room for 20,000 of its own, and as many of a node that stops.
+    GOSSAMER_CONNECTION_STATE_RECOVERY              = "true"
+    GOSSAMER_CONNECTION_STATE_RECOVERY_SESSIONS_MAX = "40000"
+  }
 
   balancer     = "network"
   client_cidrs = var.client_cidrs
