@@ -33,7 +33,7 @@ class Place {
     this.open.add(socket);
     return socket;
   }
-  /** A client that has joined and received one event, without which it could not be recovered. */
+  /** A client that has joined, and has got the event with which the app greets it. */
   async joined(nsp, more) {
     const socket = this.client(nsp, more);
     await heard(socket, 'auth');

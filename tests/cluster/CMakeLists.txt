@@ -38,11 +38,14 @@ gossamer_suite(cluster_vanished_host COMMAND node vanished_host.mjs {filter} ENV
 gossamer_split_suite(cluster_launch EXTENDED roll killed hangs members_min
   COMMAND node launch.mjs ENVIRONMENT ${program} ${examples} ${several_nodes})
 set(moving ${program} MOVING_NODE=$<TARGET_FILE:moving_node>)
-gossamer_split_suite(cluster_handover EXTENDED round_robin tour roll roll_in_place kill kill_in_roll rebalance
+gossamer_split_suite(cluster_handover EXTENDED round_robin tour roll roll_in_place kill kill_in_roll rebalance silent_member
   COMMAND node handover.mjs ENVIRONMENT ${moving} ${several_nodes})
 # With sanitizers its nodes fill two cores. Beside another suite, moves would run into their timeout.
 set_tests_properties(cluster_handover_extended PROPERTIES PROCESSORS 4)
 gossamer_long(handover COMMAND node handover.mjs round_robin roll kill --clients 3000 ENVIRONMENT ${moving})
+gossamer_suite(cluster_recovery COMMAND node recovery.mjs quiet_roll shared_events --scale 20
+  ENVIRONMENT ${program} TIER extended LABEL cluster PROCESSORS 4)
+gossamer_long(cluster_recovery COMMAND node recovery.mjs {filter} ENVIRONMENT ${program})
 if(TARGET documents)
   set(documents ${program} DOCUMENTS_BIN=$<TARGET_FILE:documents>)
   gossamer_split_suite(cluster_documents EXTENDED roll kill COMMAND node documents.mjs --documents 300

@@ -120,16 +120,21 @@ const cases = {
     // A claim after the first one has ended takes the session over, as on one node.
     await until(() => [first, second].filter((one) => one.socket.id === id).length === 1, 'one socket with the id');
 
-    const waiting = await listener(stage, a.url);
-    await waiting.goAway();
-    c.signal('SIGSTOP');
-    assert.equal(await waiting.returnTo(b.url), false, 'a third node sends no barrier');
-    c.signal('SIGCONT');
-
     const orphan = await listener(stage, a.url);
     await a.stop('SIGKILL');
     await until(() => !orphan.socket.connected, 'the disconnect');
     assert.equal(await orphan.returnTo(b.url), false, 'its node is dead');
+  },
+
+  /** A session moves although a third node sends no barrier, and gets that node's later events. */
+  async silent_member(stage) {
+    const [a, b, c] = await stage.cluster(3);
+    const one = await listener(stage, a.url);
+    await one.goAway();
+    c.signal('SIGSTOP');
+    assert.equal(await one.returnTo(b.url), true);
+    c.signal('SIGCONT');
+    await hears(one, await speaker(stage, c));
   },
 
   /** The sessions of clients that are away survive two stops, also in a namespace that the next node does not have yet. */
@@ -248,7 +253,6 @@ const cases = {
     }
     bob.socket.on('message', ({ from, text }) => seen.push(`${from.name}: ${text}`));
     await ada.socket.emitWithAck('join', 'bob');
-    await until(() => ada.socket._lastOffset, 'an event with an offset');
     for (const node of [nodes[0], nodes[1], nodes[0]]) {
       await ada.goAway();
       assert.equal(await ada.returnTo(node.url), true);

@@ -14,7 +14,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { releases } from '../clients/lib/deps.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
-import { Fleet, environment, get, isAlive, patience_ms, program, until } from './lib/launcher.mjs';
+import { Fleet, environment, get, isAlive, nameOf, patience_ms, program, until } from './lib/launcher.mjs';
 import { select } from './lib/select.mjs';
 
 /** Official clients that return by themselves, as in a browser. */
@@ -62,15 +62,6 @@ function knock(port, rate) {
     await Promise.all(open);
   })();
   return state;
-}
-
-/** The name that the supervisor has given to this node. Nothing if it has just ended. */
-function nameOf(pid) {
-  try {
-    return /GOSSAMER_CLUSTER_NAME=([^\0]+)/.exec(fs.readFileSync(`/proc/${pid}/environ`, 'latin1'))?.[1];
-  } catch {
-    return undefined;
-  }
 }
 
 /** How many returned in each tenth of the time. */

@@ -22,7 +22,7 @@ function flawless() {
     }, { from: 40_000 }],
     events,
     sessions: [{
-      user: 'ada', rooms: ['team'], received: events.map(({ id, answeredAt }) => ({ id, at: answeredAt })),
+      user: 'ada', rooms: ['team'], notices: [], received: events.map(({ id, answeredAt }) => ({ id, at: answeredAt })),
       connections: [{ boot: 'n2.1', askedAt: 1100, from: 1200, presence: [{ count: 1, users: ['ada'], at: 1300 }] }],
     }],
     queries: [{ op: 'count', room: 'team', ...at(10_000), answer: { count: 1, ...complete } }],
@@ -43,7 +43,21 @@ const [crash, stop] = [ends(true), ends(false)];
 const lateStart = (history) => Object.assign(history.boots[0], { startedAt: 6000, readyAt: 9000 });
 const shortHold = (history) => { history.hold_ms = 3000; };
 const gets = (...ids) => (history) => { history.sessions[0].received = ids.map((id) => ({ id, at: 21_000 })); };
-const gap = (more) => (history) => history.gaps.push({ boot: 'n2.1', peer: 'n0', cause: 'partition', at: 21_000, ...more });
+const gap = (more) => (history) => {
+  history.gaps.push({ boot: 'n2.1', peer: 'n0', cause: 'partition', at: 21_000, ...more });
+  history.sessions[0].notices.push(history.gaps.at(-1).at);
+};
+const told = (...times) => (history) => { history.sessions[0].notices = times; };
+const returns = (recovers, boot, time = 15_000, closedByClient = true) => (history) => {
+  const [session] = history.sessions;
+  Object.assign(session.connections.at(-1), { to: time, closedByClient });
+  const next = { boot, askedAt: time + 100, from: time + 200, presence: [{ count: 1, users: ['ada'], at: time + 300 }] };
+  if (recovers) session.connections.push(next);
+  else history.sessions.push({ ...session, received: [], notices: [], connections: [next] });
+};
+const [moves, startsAnew] = [returns(true, 'n1.1'), returns(false, 'n1.1')];
+const isClosed = returns(false, 'n1.1', 21_000, false);
+const silentSender = fault('cut', ['n0'], ['n1', 'n2']);
 const flood = (bytes) => (history) => history.floods.push({ boot: 'n0.1', bytes, at: 9000 });
 const outside = (history) => { history.sessions[0].rooms = []; };
 const command = (op, time, more) => (history) =>
@@ -71,8 +85,13 @@ const accepted = {
   'a gap for a node that started in a partition': [cut, lateStart, gets(), gap()],
   'a gap for a node that stopped in a partition': [cut, stop, gets(), gap({ cause: 'unreachable' })],
   'the loss of the last events of a crashed node': [crash, gets(0)],
-  'the loss of the last events of a node that stopped alone': [fault('cut', ['n0'], ['n1', 'n2']), stop, gets(0)],
+  'the loss of the last events of a node that stopped alone': [silentSender, stop, gets(0)],
   'the loss of a refused event': [gets(0, 2), (history) => { history.events[1].answer = undefined; }],
+  'a hole after a move, with a notice': [silentSender, moves, gets(0, 2), gap({ boot: 'n1.1' })],
+  'a gap for the rooms of sessions that a stop hands over': [cut, stop, gap({ boot: 'n1.1', peer: 'n2', cause: 'unreachable' })],
+  'a new session behind a cut': [cut, startsAnew],
+  'a new session after an absence during a gap': [silentSender, shortHold, startsAnew, gap({ at: 15_050 }), told()],
+  'the end of a moved session that may lack a removal': [silentSender, command('leave', 9000, { user: 'bob' }), moves, isClosed],
   'a leave that is applied in order': [cut, command('leave', 10_500), gets(0)],
   'events that overtake the incomplete leave of another sender': [cut, command('leave', 10_500, elsewhere)],
   'an answer that names the silent node': [cut, answers({ count: 0, ...without('n2') })],
@@ -98,10 +117,21 @@ const refused = {
     'a silent loss by a stop that had a witness': [cut, stop, gets(0)],
     'a loss after the gap': [cut, shortHold, gets(0, 2), gap({ at: 10_500 })],
     'a loss with a gap for another peer': [cut, shortHold, gets(0, 2), gap({ peer: 'n1' })],
+    'a gap of which the client is not told': [cut, shortHold, gets(0, 2), gap(), told()],
+    'a notice for an earlier gap': [cut, shortHold, gets(0, 2), gap(), told(12_000)],
+    'a gap at the node that a session has left': [silentSender, shortHold, moves, gets(0, 2), gap(), told()],
     'a join that is never applied': [cut, outside, command('join', 10_500), gets()],
     'a leave that overtakes an event of its sender': [cut, command('leave', 10_500), gets()],
   },
+  failedRecoveries: {
+    'a new session in a whole cluster': [startsAnew],
+    'a new session because a third node is silent': [silentSender, startsAnew],
+    'a new session at the same node, which is cut off': [cut, returns(false, 'n2.1')],
+    'a new session after a gap of which the client was told': [silentSender, shortHold, gap({ at: 9000 }), startsAnew],
+  },
   falseGaps: {
+    'a gap because a session has left': [silentSender, moves, gap()],
+    'a gap for a member that has sent nothing': [silentSender, moves, gap({ boot: 'n1.1', peer: 'n2' })],
     'a gap after a short pause': [fault('pause', ['n2'], ['n0', 'n1']), gap()],
     'a gap at a bystander': [cut, shortHold, gap({ boot: 'n1.1' })],
     'a gap after an orderly start': [lateStart, gap()],
@@ -115,6 +145,7 @@ const refused = {
     'a join that overrides a leave': [cut, outside, command('join', 6000), command('leave', 9000, elsewhere), lastAfterHealing],
   },
   closedBystanders: {
+    'the end of a moved session without any removal': [silentSender, moves, isClosed],
     'a client that a healthy node closes': [(history) => { connectionOf(history).to = 35_000; }],
   },
   dishonestAnswers: {

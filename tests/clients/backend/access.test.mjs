@@ -32,7 +32,6 @@ async function rejoin(client, room) {
 
 /** Closes the client's transport, and lets it recover its session at this node. */
 async function recover(client, node) {
-  await heard(node, [client]); // A client recovers only if it has had an event.
   const { id } = client;
   client.io.engine.close();
   await isAway(node, id);

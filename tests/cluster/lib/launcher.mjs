@@ -45,6 +45,15 @@ export const isAlive = (pid) => {
   }
 };
 
+/** The name that the supervisor has given to this node. Nothing if it has just ended. */
+export function nameOf(pid) {
+  try {
+    return /GOSSAMER_CLUSTER_NAME=([^\0]+)/.exec(fs.readFileSync(`/proc/${pid}/environ`, 'latin1'))?.[1];
+  } catch {
+    return undefined;
+  }
+}
+
 /** `gossamer cluster`, in a folder of its own. */
 export class Fleet {
   static async start(count, flags = [], after = [], env = {}) {

@@ -59,7 +59,7 @@ export async function partition({ cluster, traffic, network }) {
   await partitionAndHeal(network, a, b);
   for (const client of [awayA, awayB]) assert.equal(await client.comeBack(), false, `${client.name} recovered across the gap`);
   assert.deepEqual(present.disconnects, []);
-  assert.equal(await recoversAfterAbsence(traffic, present), false, 'a session that was connected at the gap recovered');
+  assert.equal(await recoversAfterAbsence(traffic, present), true, 'a session that was connected at the gap did not recover');
   assert.equal(await recoversAfterAbsence(traffic, await traffic.listener(b, { app })), true, 'no recovery after the partition');
   return () => [0, 1, app].forEach((each) => cluster.assertGaps(partition_gaps, each));
 }

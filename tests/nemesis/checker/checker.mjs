@@ -5,8 +5,9 @@ import * as entities from './entities.mjs';
 import { Timeline } from './history.mjs';
 import * as presence from './presence.mjs';
 import * as processes from './processes.mjs';
+import * as recovery from './recovery.mjs';
 
-const rules = { ...processes, ...delivery, ...answers, ...entities, ...presence };
+const rules = { ...processes, ...delivery, ...recovery, ...answers, ...entities, ...presence };
 
 /** The sentences of each rule that is broken, by the rule's name. */
 export function violationsOf(history) {

@@ -32,7 +32,7 @@ function precedes(timeline, session, command, event) {
     !timeline.holdMayHaveEnded(source, home, round, command.answeredAt);
   const { complete = true, gone = [] } = command.answer; // A bare `ok` claims that the command is done.
   if (complete && gone.length === 0 && knowsHome) return true;
-  if (timeline.hasGap(session, command)) return false;
+  if (timeline.gapsFor(session, command).length > 0) return false;
   return command.sender === event.sender || (event.sentAt > round.healedAt && !timeline.mayHaveDiedWith(command));
 }
 
@@ -45,7 +45,18 @@ function isMember(timeline, session, commands, event) {
     command.op === 'join' && command.room === event.room && precedes(timeline, session, command, event));
 }
 
-/** An accepted event reaches each member of its room, or that member's node reports a gap. */
+/** Whether the client itself has got the notice of a gap that explains the loss, or its session has ended before it could. */
+function wasTold(timeline, session, event, skippedAt) {
+  const { grace_ms } = timeline;
+  const { to: end } = session.connections.at(-1);
+  const round = timeline.roundAt(event.sentAt);
+  if (end < skippedAt + grace_ms && end < round.flushedAt && timeline.mayLackRemoval(session, end)) return true;
+  // The log and the notice reach the test on different ways, so either may come first.
+  return timeline.gapsFor(session, event, Math.max(skippedAt, round.to) + grace_ms).some((gap) =>
+    end < gap.at + grace_ms || session.notices.some((at) => at > Math.max(event.sentAt, gap.at - grace_ms)));
+}
+
+/** An accepted event reaches each member of its room, however often that has recovered, or the member gets `gossamer:gap`. */
 export function* losses(timeline) {
   for (const session of timeline.sessions) {
     const commands = timeline.commandsFor(session);
@@ -59,9 +70,8 @@ export function* losses(timeline) {
       if (arrivals.has(event.id) || !event.answer || !isMember(timeline, session, commands, event)) continue;
       const skippedAt = nextArrival.get(event.sender) ?? Infinity;
       const isDue = skippedAt < Infinity || (end > timeline.roundAt(event.sentAt).flushedAt && !timeline.mayHaveDiedWith(event));
-      const reportedBy = Math.max(skippedAt, timeline.roundAt(event.sentAt).to) + timeline.grace_ms;
-      if (!isDue || timeline.hasGap(session, event, reportedBy)) continue;
-      yield `${nameOf(session)} missed ${describe(event)} without a gap`;
+      if (!isDue || wasTold(timeline, session, event, skippedAt)) continue;
+      yield `${nameOf(session)} missed ${describe(event)} without the notice of a gap`;
     }
   }
 }
@@ -77,6 +87,9 @@ export function* ignoredRemovals(timeline) {
   }
 }
 
+/** Whether a node has stopped while a member was silent. It hands its sessions, with their rooms, to any other. */
+const mayHaveHandedOver = (timeline, round) => round.ended.some((boot) => !boot.killed && timeline.isShaken(boot.endedAt));
+
 /** Whether a client has joined a room at `receiver` while `sender` may have filtered that room out. */
 function mayHaveFiltered(timeline, receiver, round) {
   return timeline.sessions.some((session) => session.connections.some((connection) => {
@@ -87,11 +100,11 @@ function mayHaveFiltered(timeline, receiver, round) {
   }));
 }
 
-/** Whether a session may have moved to or from `receiver` while a member was silent. A stopping node hands sessions to anyone. */
-function mayHaveMoved(timeline, receiver, round) {
-  return round.ended.some((boot) => !boot.killed && timeline.isShaken(boot.endedAt)) ||
-    timeline.sessions.some(({ connections }) => connections.slice(1).some(({ boot, from }, i) =>
-      round.has(from) && timeline.isShaken(from) && [boot, connections[i].boot].includes(receiver.id)));
+/** Whether a session may have come to `receiver` without events of `sender`. */
+function mayHaveMoved(timeline, sender, receiver, round) {
+  if (!timeline.events.some(({ boot, sentAt }) => boot === sender.id && round.has(sentAt))) return false;
+  return mayHaveHandedOver(timeline, round) ||
+    timeline.sessions.some((session) => timeline.blindMoves(session, round).some(({ boot }) => boot === receiver.id));
 }
 
 function mayHaveDiscarded(timeline, sender, round, { boot, cause, at }) {
@@ -101,8 +114,9 @@ function mayHaveDiscarded(timeline, sender, round, { boot, cause, at }) {
   if (at < round.from || at > round.to + timeline.grace_ms || sender.startedAt > at || sender.endedAt < round.from) return false;
   if (timeline.holdMayHaveEnded(sender, receiver, round, at)) return true;
   switch (cause) {
-    case 'partition': return timeline.mayBeStrangers(sender, receiver, round) || mayHaveMoved(timeline, receiver, round);
-    case 'unreachable': return mayHaveFiltered(timeline, receiver, round);
+    case 'partition':
+      return timeline.mayBeStrangers(sender, receiver, round) || mayHaveMoved(timeline, sender, receiver, round);
+    case 'unreachable': return mayHaveFiltered(timeline, receiver, round) || mayHaveHandedOver(timeline, round);
     case 'overflow': return round.faults.some((fault) => separates(fault, sender, receiver)) &&
       timeline.floods.some((flood) => flood.boot === sender.id && round.has(flood.at) && flood.bytes >= timeline.queue_bytes);
     default: return false;
@@ -128,6 +142,7 @@ export function* closedBystanders(timeline) {
       const wasPaused = timeline.roundAt(to).faults.some(({ kind, side }) => kind === 'pause' && side.includes(host));
       const wasRemoved = timeline.commandsFor(session).some(({ op, sentAt }) => op === 'disconnect' && sentAt < to);
       if (wasRemoved || (wasPaused && session.transport === 'polling')) continue;
+      if (to === session.connections.at(-1).to && timeline.mayLackRemoval(session, to)) continue;
       yield `${session.user} lost its connection to ${boot} at ${seconds(to)}: ${reason}`;
     }
   }

@@ -10,11 +10,14 @@ export function emptyHistory(slowness = 1) {
     queue_bytes: 16 << 20,
     /** A node may keep this much more memory than it had before its first client. Sanitizers keep more than allocators do. */
     growth_bytes: (slowness > 1 ? 64 : 8) << 20,
+    /** Other programs may take the CPU for so long that the move of a session runs into a timeout. */
+    isBusy: false,
     rounds: [], // { from, loadedAt, healedAt, flushedAt, entities, lostBefore, lostAfter, documents, presence }
     boots: [], // { id, host, isSeed, startedAt, readyAt, endingAt, endedAt, killed }
     faults: [], // { kind, side, others, from, to }
     floods: [], // { boot, bytes, at }
-    sessions: [], // { user, transport, rooms, received, connections: [{ boot, askedAt, from, to, closedByClient, presence }] }
+    // `notices` has the times of `gossamer:gap`. A connection is { boot, askedAt, from, to, reason, closedByClient, presence }.
+    sessions: [], // { user, transport, isQuiet, rooms, received, notices, connections }
     events: [], // { id, room, boot, sender, sentAt, answeredAt, answer }
     commands: [], // { op, user, room, boot, sender, sentAt, answeredAt, answer }
     queries: [], // { op, room, boot, sentAt, answeredAt, answer }
@@ -25,6 +28,9 @@ export function emptyHistory(slowness = 1) {
     usage: [], // The same is measured again when all clients have gone.
   };
 }
+
+/** A move waits this long for a silent member. */
+const barrier_ms = 1500;
 
 export const seconds = (time) => `${(time / 1000).toFixed(3)} s`;
 
@@ -81,11 +87,29 @@ export class Timeline {
   /** From when all nodes must know the rooms of this connection. */
   knownAt(connection) { return connection.from + (this.isConfirmed(connection) ? 0 : this.grace_ms); }
 
-  /** Whether a node of the session has reported a gap for the node of `message`, between its sending and `until`. */
-  hasGap(session, message, until = Infinity) {
+  /**
+   * The gaps that nodes of the session have reported for the node of `message`, between its sending and `until`. A node that
+   * stops may hand the session to any other.
+   */
+  gapsFor(session, message, until = Infinity) {
     const { host } = this.boot(message.boot);
-    return this.gaps.some(({ boot, peer, at }) =>
-      peer === host && at > message.sentAt && at < until && session.connections.some((connection) => connection.boot === boot));
+    const mayHaveHad = ({ boot, at }) => session.connections.some((connection, i) =>
+      connection.boot === boot || (this.boot(connection.boot).endingAt < at && at < session.connections[i + 1]?.from));
+    return this.gaps.filter((gap) => gap.peer === host && gap.at > message.sentAt && gap.at < until && mayHaveHad(gap));
+  }
+
+  /** The connections with which the session has come to another node in this round, while a member may have been silent. */
+  blindMoves({ connections }, round) {
+    const wasSlow = ({ askedAt, from }) => this.isBusy && from - askedAt > barrier_ms;
+    return connections.filter((one, i) =>
+      i > 0 && one.boot !== connections[i - 1].boot && round.has(one.from) && (this.isShaken(one.from) || wasSlow(one)));
+  }
+
+  /** Whether such a move may have kept a removal from the session. Its sender does not remember whom a removal has selected. */
+  mayLackRemoval(session, time) {
+    const round = this.roundAt(time);
+    return this.blindMoves(session, round).some(({ from }) =>
+      from <= time && this.commands.some(({ op, sentAt }) => op !== 'join' && round.has(sentAt) && sentAt < from));
   }
 
   /** Whether the message's node has crashed in its round, or has stopped when it could tell no lasting member what it held. */
@@ -97,5 +121,7 @@ export class Timeline {
     return sender.killed || !this.boots.some(isWitness);
   }
 
-  commandsFor(session) { return this.commands.filter((command) => command.user === session.user); }
+  commandsFor({ user, connections }) {
+    return this.commands.filter((command) => command.user === user && command.sentAt > connections[0].askedAt);
+  }
 }

@@ -1,7 +1,8 @@
-// The promises of docs/presence.md. Every client is in the one room that has presence.
+// The promises of docs/presence.md. All but the quiet clients are in the one room that has presence.
 import { seconds } from './history.mjs';
 
-const connectionsOf = ({ sessions }) => sessions.flatMap(({ user, connections }) => connections.map((one) => ({ ...one, user })));
+const connectionsOf = ({ sessions }) => sessions.filter(({ isQuiet }) => !isQuiet)
+  .flatMap(({ user, connections }) => connections.map((one) => ({ ...one, user })));
 
 /** What a client lists after a further message, which is a whole list or a difference. */
 const apply = (listed, { users, joined, left }) => users ?? [...listed.filter((user) => !left.includes(user)), ...joined];

@@ -1,7 +1,7 @@
 // An official client of the backend's cluster, which writes its sessions into the history.
 import { createHmac } from 'node:crypto';
 import { releases } from '../../clients/lib/deps.mjs';
-import { patience_ms } from '../../cluster/lib/wait.mjs';
+import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
 import { secret } from './boot.mjs';
 
 const retry_ms = 100;
@@ -21,10 +21,11 @@ export class Client {
   barriers = new Set();
   #askedAt;
   #retry;
+  #staysAway = false;
 
   /** `nextBoot` chooses where the client reconnects. Without it, the client has only one connection. */
-  constructor(history, boot, { user, rooms, transport = 'websocket', nextBoot }) {
-    Object.assign(this, { history, user, rooms, transport, nextBoot });
+  constructor(history, boot, { user, rooms, transport = 'websocket', isQuiet = false, nextBoot }) {
+    Object.assign(this, { history, user, rooms, transport, isQuiet, nextBoot });
     this.socket = releases[0].io(urlOf(boot), {
       auth: { token: tokenOf({ sub: user, rooms }) },
       transports: [transport], forceNew: true, autoConnect: false, reconnection: false, timeout: patience_ms,
@@ -33,6 +34,7 @@ export class Client {
     this.socket.onAny(() => this.#opened());
     this.socket.on('connect', () => this.#opened());
     this.socket.on('numbered', (id) => this.session.received.push({ id, at: performance.now() }));
+    this.socket.on('gossamer:gap', () => this.session.notices.push(performance.now()));
     this.socket.on('barrier', (name) => this.barriers.add(name));
     this.socket.on('gossamer:presence', ({ count, users }) => {
       this.connection.presence.push({ count, users: users.map((one) => one.user), at: performance.now() });
@@ -58,8 +60,9 @@ export class Client {
   #opened() {
     if (this.connection) return;
     if (!this.socket.recovered) {
-      const { user, transport } = this;
-      this.session = { user, transport, rooms: [...this.rooms, `user:${user}`], connections: [], received: [] };
+      const { user, transport, isQuiet } = this;
+      const rooms = [...this.rooms, `user:${user}`];
+      this.session = { user, transport, isQuiet, rooms, connections: [], received: [], notices: [] };
       this.history.sessions.push(this.session);
     }
     this.connection = { boot: this.boot.id, askedAt: this.#askedAt, from: performance.now(), presence: [] };
@@ -71,7 +74,7 @@ export class Client {
     this.connection = null;
     this.ended ||= !this.nextBoot;
     clearTimeout(this.#retry);
-    if (!this.ended) this.#retry = setTimeout(() => this.#connect(this.nextBoot()), retry_ms);
+    if (!this.ended && !this.#staysAway) this.#retry = setTimeout(() => this.#connect(this.nextBoot()), retry_ms);
   }
 
   /** Closes the transport, as a change of network does. */
@@ -79,6 +82,23 @@ export class Client {
     if (!this.connection) return;
     this.connection.closedByClient = true;
     this.socket.io.engine.close();
+  }
+
+  /** Drops the connection, and stays away until `returnTo`. */
+  async goAway() {
+    this.#staysAway = true;
+    this.drop();
+    await waitFor(() => !this.connection, `the disconnect of ${this.user}`);
+  }
+
+  /** Returns whether the session has recovered. */
+  async returnTo(boot) {
+    const { session } = this;
+    const count = session.connections.length;
+    this.#staysAway = false;
+    this.#connect(boot);
+    await waitFor(() => this.session !== session || session.connections.length > count, `the return of ${this.user}`);
+    return session.connections.length > count;
   }
 
   close() {

@@ -61,12 +61,20 @@ function roundOf(theme, present, random) {
   return [...faults, ...commands].filter((step) => step.hosts.length > 0).sort((one, other) => one.at_ms - other.at_ms);
 }
 
+/** Adds a step in which the clients of one host reconnect during each fault that lasts. */
+function withReconnects({ theme, steps }, random) {
+  const reconnects = steps.filter(({ for_ms }) => for_ms > 1000).map(({ at_ms, for_ms }) =>
+    ({ at_ms: at_ms + random.between(0, for_ms), kind: 'scatter', hosts: [random.pick(firstHosts)] }));
+  return { theme, steps: [...steps, ...reconnects] };
+}
+
 export function planOf(seed, roundCount) {
   const random = new Random(seed);
   const present = new Set(firstHosts);
   const names = Object.keys(themes);
   const chosen = Array.from({ length: roundCount }, (_, i) => names[i % names.length]);
-  return random.shuffled(chosen).map((theme) => ({ theme, steps: roundOf(theme, present, random) }));
+  const rounds = random.shuffled(chosen).map((theme) => ({ theme, steps: roundOf(theme, present, random) }));
+  return rounds.map((round) => withReconnects(round, random));
 }
 
 async function perform(trial, { at_ms, kind, hosts, others = allBut(...hosts), for_ms }) {

@@ -70,10 +70,10 @@ export class Trial {
 
   #block(routes, rejects) { return this.#firewall.block(routes.map((route) => route.map(addressOf)), rejects); }
 
-  /** Kills the host's nodes, and refuses no connection until the host starts again. */
-  unplug(host) {
+  /** Kills the host's nodes, and drops or rejects its packets until it starts again. */
+  unplug(host, { rejects = false } = {}) {
     this.#tell(`unplug ${host}`);
-    this.#unplugged.set(host, this.#block(bothWays(pairsOf([host], allBut(host))), false));
+    this.#unplugged.set(host, this.#block(bothWays(pairsOf([host], allBut(host))), rejects));
     return this.kill(host);
   }
 
@@ -166,8 +166,11 @@ export class Trial {
     await this.#converge(uncountedCalls, async () => { round.lostAfter = await this.#entityMetric('entity_calls_lost_total'); });
   }
 
-  /** Runs `faults` under load, and waits until the cluster has healed. The hosts in `empty` get no clients of the backend. */
-  async round(faults, { empty = [] } = {}) {
+  /**
+   * Runs `faults` under load, and waits until the cluster has healed. The hosts in `empty` get no clients of the backend. In a
+   * round that begins `idle`, `faults` starts the load.
+   */
+  async round(faults, { empty = [], idle = false } = {}) {
     const { workload, history } = this;
     const round = { from: performance.now() };
     this.#tell(`round ${history.rounds.push(round)}`);
@@ -176,7 +179,7 @@ export class Trial {
     round.entities = await this.#entityMetric('entities');
     round.lostBefore = await this.#entityMetric('entity_calls_lost_total');
     round.loadedAt = performance.now();
-    workload.start();
+    if (!idle) workload.start();
     await faults();
     await this.together();
     await workload.connected();

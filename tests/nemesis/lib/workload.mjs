@@ -5,7 +5,7 @@ import { Caller } from './caller.mjs';
 import { Client } from './client.mjs';
 import { Editor } from './editor.mjs';
 
-/** Every client is in `team`, which has presence. Commands give and take `secret`. Only newcomers are in `news`. */
+/** All but the quiet clients are in `team`, which has presence. Commands give and take `secret`. Newcomers are in `news`. */
 export const rooms = { team: 'team:1', secret: 'secret:1', news: 'news:1' };
 
 // An edit would repair a stale copy, or turn a copy that was only read into a changed one. So the load never edits the
@@ -57,7 +57,8 @@ export class Workload {
   #load(boot) {
     const { publisher, inquirer, memory, store } = this.callers.get(boot);
     const { random, trial } = this;
-    const anyRoom = () => random.pick([rooms.team, ...Object.values(rooms), `user:${random.pick(this.clients).user}`]);
+    const anyUser = () => random.pick(this.clients.filter((client) => !client.isQuiet)).user;
+    const anyRoom = () => random.pick([rooms.team, ...Object.values(rooms), `user:${anyUser()}`]);
     this.#track(this.#repeat(boot, 100, () => publisher.emit(anyRoom())));
     this.#track(this.#repeat(boot, 700, () => inquirer.query(random.pick(['count', 'sockets']), rooms.team)));
     for (const editor of [memory, store]) {
@@ -75,17 +76,32 @@ export class Workload {
     return client;
   }
 
-  /** Gives each of `boots` two residents, which reconnect and stay for later rounds, and new guests. */
+  #anyBoot = () => this.random.pick(this.trial.living.filter((boot) => boot.serves));
+
+  /** A client that reconnects. */
+  resident(boot, options) { return this.#client(boot, 'resident', { rooms: [rooms.team], nextBoot: this.#anyBoot, ...options }); }
+
+  /** A client that reconnects, and gets events only while it is away. So it has no offset at its first return. */
+  quiet(boot) {
+    const client = this.#client(boot, 'quiet', { rooms: [], isQuiet: true, nextBoot: this.#anyBoot });
+    client.socket.on('disconnect', () => {
+      const publisher = this.callers.get(this.#anyBoot())?.publisher;
+      if (this.#runs && publisher) this.#track(publisher.emit(`user:${client.user}`));
+    });
+    return client;
+  }
+
+  /** Gives each of `boots` two residents, which stay for later rounds, a new quiet client and new guests. */
   async populate(boots) {
-    const nextBoot = () => this.random.pick(this.trial.living.filter((boot) => boot.serves));
-    for (const client of this.clients.filter((one) => !one.nextBoot)) client.close();
+    for (const client of this.clients.filter((one) => !one.nextBoot || one.isQuiet)) client.close();
     for (const boot of boots) {
       const residents = this.clients.filter((client) => client.boot === boot);
       for (const surplus of residents.slice(3)) surplus.close();
       for (let count = residents.length; count < 2; count++) {
         const transport = this.clients.some((client) => client.transport === 'polling') ? 'websocket' : 'polling';
-        this.#client(boot, 'resident', { rooms: [rooms.team], transport, nextBoot });
+        this.resident(boot, { transport });
       }
+      this.quiet(boot);
     }
     this.#guests = boots.flatMap((boot) => fates.map((fate) => ({
       fate, client: this.#client(boot, 'guest', { rooms: fate[0] === 'join' ? [rooms.team] : [rooms.team, rooms.secret] }),
@@ -101,9 +117,12 @@ export class Workload {
   /** Connects the first member of a room on this node. */
   newcomer(boot) { this.#client(boot, 'newcomer', { rooms: [rooms.team, rooms.news] }); }
 
-  /** Makes the residents of `host` reconnect to any node. */
+  /** The clients of `host` that reconnect. */
+  travellers(host) { return this.clients.filter((one) => one.nextBoot && one.boot.host === host); }
+
+  /** Makes them reconnect to any node. */
   scatter(host) {
-    for (const client of this.clients.filter((one) => one.nextBoot && one.boot.host === host)) client.drop();
+    for (const client of this.travellers(host)) client.drop();
   }
 
   /** Sends the commands for the guests of `host`. A guest's first command comes from another host, and its second from any. */
@@ -129,11 +148,12 @@ export class Workload {
   /** Waits until every client has got an event that each node has sent after all its numbered ones. */
   async barrier(stage) {
     const names = [...this.callers.keys()].map((boot) => `${boot.id}, ${stage} in round ${this.history.rounds.length}`);
+    const to = [rooms.team, ...this.clients.filter((client) => client.isQuiet).map(({ user }) => `user:${user}`)];
     const lacking = () => this.clients.flatMap((client) =>
       names.filter((name) => !client.barriers.has(name)).map((name) => `${client.user} from ${name}`));
     await waitFor(async () => {
       await Promise.all([...this.callers.values()].map(({ publisher }, i) =>
-        publisher.call('emit', { to: [rooms.team], event: 'barrier', args: [names[i]] })));
+        publisher.call('emit', { to, event: 'barrier', args: [names[i]] })));
       return lacking().length === 0;
     }, () => `events for ${lacking().join(', ')}`);
   }
