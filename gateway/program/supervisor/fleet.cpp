@@ -20,6 +20,10 @@ constexpr std::string_view hint =
     "server(how), then "
     "listen(where)?";
 
+std::string why_unready(const std::string& obstacle) {
+  return obstacle.empty() ? std::string(hint) : "It says: " + obstacle;
+}
+
 /// Reads numbers with blanks between them. What is missing stays as it is.
 void read_numbers(std::string_view text, std::initializer_list<std::size_t*> to) {
   const char* at = text.data();
@@ -92,6 +96,10 @@ command_list supervision::heard(std::size_t number, std::string_view notice, tim
     constexpr std::string_view numbers = "X_GOSSAMER=";
     if (one.starts_with(numbers)) {
       read_numbers(one.substr(numbers.size()), {&from.clients, &from.rooms, &from.members});
+    } else if (one.starts_with("STATUS=")) {
+      constexpr std::string_view mark = "; not ready: ";
+      const auto at = one.find(mark);
+      from.obstacle = at == std::string_view::npos ? "" : one.substr(at + mark.size());
     } else if (one == "WATCHDOG=1") {  // a node with a hanging lane still sends the rest
       from.heard_at = now;
     } else if (one == "READY=1" && from.state == phase::starting) {
@@ -134,7 +142,8 @@ command_list supervision::roll(time_point now) {
   } else if (is_rolling()) {
     roll_again_ = true;
   } else {
-    begin_roll(now);
+    checks_health_ = true;
+    roll_began_ = last_tick_ = now;
   }
   return finish(now);
 }
@@ -156,7 +165,7 @@ command_list supervision::stop(time_point now) {
 
 command_list supervision::tick(time_point now) {
   // After a pause of this process, the nodes may have been paused too.
-  if (now - last_tick_ > settings_.watchdog / 2) {
+  if (now - last_tick_ > watchdog() / 2) {
     for (std::size_t i = 0; i < 2 * nodes_.size(); ++i) process(i).heard_at = now;
   }
   last_tick_ = now;
@@ -178,6 +187,7 @@ void supervision::start(supervised_node& which, time_point now) {
   which.warn_at = now + slow_start;
   which.act_at = now + settings_.start_time;
   which.clients = which.rooms = which.members = 0;
+  which.obstacle.clear();
   which.restarts = which.starts++;
   const supervised_node& sibling = (is_other(which) ? nodes_ : others_)[index_of(which)];
   out_.todo.push_back({command::kind::start, which.process, sibling.runs()});
@@ -198,6 +208,7 @@ void supervision::ready(supervised_node& which, time_point now) {
   change(which, phase::up, now);
   which.heard_at = now;
   which.pause = first_pause;
+  which.has_hung = false;
   say(log_level::info, (is_other(which) ? "the replacement of " : "") + which.name + " is up");
   const auto is_up = [](const supervised_node& each) { return each.state == phase::up; };
   if (!was_whole_ && std::all_of(nodes_.begin(), nodes_.end(), is_up)) was_whole_ = true;
@@ -224,6 +235,8 @@ void supervision::died(supervised_node& which, const exit_status& how, time_poin
 
 void supervision::check(supervised_node& which, time_point now) {
   const bool is_due = which.act_at <= now;
+  const time_point silent_since =
+      std::max(which.heard_at, checks_health_ ? roll_began_ : time_point{});
   if (which.state == phase::waiting && is_due) {
     start(which, now);
   } else if (which.state == phase::leaving && is_due) {
@@ -231,19 +244,21 @@ void supervision::check(supervised_node& which, time_point now) {
                                      rough(settings_.leave_time)));
     kill(which);
   } else if (which.state == phase::starting && is_due) {
-    const auto why =
-        fmt::format("{} is not ready after {}. {}", which.name, rough(settings_.start_time), hint);
+    const auto why = fmt::format("{} is not ready after {}. {}", which.name,
+                                 rough(settings_.start_time), why_unready(which.obstacle));
     if (!was_whole_) return fail(why, now);
     say(log_level::error, why);
     kill(which);
   } else if (which.state == phase::starting && which.warn_at <= now) {
     which.warn_at = time_point::max();
-    say(log_level::warn, fmt::format("{} has not said yet that it is ready. {}", which.name, hint));
+    say(log_level::warn, fmt::format("{} has not said yet that it is ready. {}", which.name,
+                                     why_unready(which.obstacle)));
   } else if (which.state == phase::up && settings_.watchdog != duration::zero() &&
-             now - which.heard_at >= settings_.watchdog) {
+             now - silent_since >= watchdog()) {
     say(log_level::error, fmt::format("{} hangs: it has sent no heartbeat for {}. It is killed",
                                       which.name, rough(now - which.heard_at)));
     which.heard_at = now;  // said once
+    which.has_hung = true;
     kill(which);
   }
 }
@@ -258,6 +273,7 @@ void supervision::fail(std::string why, time_point now) {
 
 void supervision::end_all(time_point now) {
   stopping_ = true;
+  checks_health_ = false;
   rolling_.reset();
   surge_ = surge::none;
   for (std::size_t i = 0; i < 2 * nodes_.size(); ++i) {
@@ -272,6 +288,7 @@ void supervision::end_all(time_point now) {
 }
 
 command_list supervision::finish(time_point now) {
+  if (checks_health_) check_health(now);
   if (surge_ != surge::none) continue_surge(now);
   if (rolling_) continue_roll(now);
   const auto is_left = [](const supervised_node& each) { return each.runs(); };
@@ -290,7 +307,7 @@ command_list supervision::finish(time_point now) {
   }
   if (rolling_ || surge_ == surge::starting) out_.wake = std::min(out_.wake, roll_until_);
   if (settings_.watchdog != duration::zero()) {
-    out_.wake = std::min(out_.wake, now + settings_.watchdog / 4);
+    out_.wake = std::min(out_.wake, now + watchdog() / 4);
   }
   return std::exchange(out_, {});
 }
@@ -298,6 +315,22 @@ command_list supervision::finish(time_point now) {
 // -- rolls ----------------------------------------------------------------------------------------
 
 // How a supervision replaces its nodes.
+
+duration supervision::watchdog() const {
+  return checks_health_ ? std::min(settings_.watchdog, watchdog_before_roll) : settings_.watchdog;
+}
+
+void supervision::check_health(time_point now) {
+  const auto is_awaited = [this](const supervised_node& one) {
+    if (one.has_hung) return one.state != phase::given_up;
+    return one.state == phase::up && one.heard_at < roll_began_;
+  };
+  const bool may_wait =
+      settings_.watchdog != duration::zero() && now < roll_began_ + settings_.start_time;
+  if (may_wait && std::ranges::any_of(nodes_, is_awaited)) return;
+  checks_health_ = false;
+  begin_roll(now);
+}
 
 void supervision::begin_roll(time_point now) {
   roll_began_ = now;

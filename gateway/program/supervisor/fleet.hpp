@@ -7,6 +7,9 @@
 //
 // The first start is all or nothing: if a node ends before all were ready once, the others end too.
 //
+// A roll begins when each node that is up has sent a heartbeat since the request. A node that hangs
+// is killed and started again first, because it can neither give nor take sessions.
+//
 // A roll starts a replacement beside each node. When all are ready and see equally many members, it
 // ends the old nodes together, so that each client moves once, and to a new node. If a replacement
 // ends before that, its program may be unable to run beside its predecessor: the others end too,
@@ -106,6 +109,8 @@ class supervision {
   static constexpr duration longest_pause = seconds(10);
   static constexpr std::size_t deaths_max = 10;       // in a minute
   static constexpr duration slow_start = seconds(5);  // a longer one is mentioned
+  /// Replaces a longer `watchdog` before a roll. Nodes send a heartbeat every second.
+  static constexpr duration watchdog_before_roll = seconds(5);
 
   explicit supervision(settings how);
 
@@ -121,7 +126,9 @@ class supervision {
   [[nodiscard]] std::vector<node> nodes() const;
   /// All nodes have been ready once.
   [[nodiscard]] bool has_been_whole() const { return was_whole_; }
-  [[nodiscard]] bool is_rolling() const { return rolling_.has_value() || surge_ != surge::none; }
+  [[nodiscard]] bool is_rolling() const {
+    return checks_health_ || rolling_.has_value() || surge_ != surge::none;
+  }
   [[nodiscard]] bool is_stopping() const { return stopping_; }
 
  private:
@@ -132,6 +139,8 @@ class supervision {
     duration pause = first_pause;
     std::deque<time_point> deaths;
     std::size_t starts = 0;
+    bool has_hung = false;  // until it is ready again
+    std::string obstacle;   // why it is not ready, in its own words
     bool replaced = false;  // by the present roll
     [[nodiscard]] bool runs() const {
       return state == phase::starting || state == phase::up || state == phase::leaving;
@@ -169,6 +178,8 @@ class supervision {
   void check(supervised_node& which, time_point now);
   void continue_roll(time_point now);
   void stop_roll(const std::string& why);
+  [[nodiscard]] duration watchdog() const;
+  void check_health(time_point now);
   void begin_roll(time_point now);
   /// Why these nodes are not one whole cluster with all that are up, or empty. Leaves out one that
   /// the roll replaces next.
@@ -189,6 +200,7 @@ class supervision {
   time_point stop_began_{};
   bool failed_ = false;
   std::optional<std::size_t> rolling_;  // in place: the node whose turn it is
+  bool checks_health_ = false;          // before a roll
   bool roll_again_ = false;             // asked for while one was under way
   time_point roll_began_{};
   time_point roll_until_{};  // deadline of its present step

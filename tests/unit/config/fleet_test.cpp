@@ -306,6 +306,27 @@ TEST_F(Fleet, KillsANodeThatIsSilent) {
   EXPECT_THAT(said, HasSubstr("b hangs: it has sent no heartbeat for 30 s"));
 }
 
+TEST_F(Fleet, ReplacesAHungNodeBeforeItRollsTheOthers) {
+  begin();
+  silent = 2;
+  pass(milliseconds(10));
+  take(core.roll(now));
+  pass(supervision::watchdog_before_roll + seconds(1));
+  EXPECT_THAT(orders_so_far(), ElementsAre("kill c"));
+  end(2, killed);
+  pass(seconds(1));
+  EXPECT_THAT(orders_so_far(), ElementsAre("start c"));
+  ready(2);
+  EXPECT_THAT(orders_so_far(), ElementsAre("terminate a"));
+}
+
+TEST_F(Fleet, RepeatsWhyANodeIsNotReady) {
+  take(core.begin(now));
+  take(core.heard(0, "STATUS=0 clients, 0 rooms; not ready: too few members\n", now));
+  pass(supervision::slow_start);
+  EXPECT_THAT(said, HasSubstr("a has not said yet that it is ready. It says: too few members\n"));
+}
+
 TEST_F(Fleet, KillsANodeThatSendsOnlyItsNumbers) {
   begin();
   silent = 1;
