@@ -307,23 +307,35 @@ void lane_sessions::close_in_turn(duration time, std::size_t count) {
   home_.arm(*this, next_close_);
 }
 
+// Each close runs handlers, so a turn has only some of them, unless the time of a stop is over.
 void lane_sessions::close_some(time_point now) {
-  for (; !to_close_.empty() && next_close_ <= now; next_close_ += between_closes_) {
+  constexpr std::size_t closes_per_turn = 200;
+  std::size_t left = now < cut_off_at_ ? closes_per_turn : to_close_.size();
+  for (; left != 0 && !to_close_.empty() && next_close_ <= now;
+       --left, next_close_ += between_closes_) {
     session_driver* session = sessions_.find(to_close_.back());
     to_close_.pop_back();
     if (session != nullptr) session->close(close_as_);
   }
-  if (!to_close_.empty()) home_.arm(*this, next_close_);
+  if (left == 0 && !to_close_.empty()) {
+    return (void)home_.post(
+        [alive = engine_.shared_from_this(), this] { close_some(home_.now()); });
+  }
+  if (!to_close_.empty()) return home_.arm(*this, next_close_);
+  if (all_closed_ && sessions_.size() != 0) home_.arm(*this, cut_off_at_);
 }
 
 void lane_sessions::close_all(time_point until, std::function<void()> done) {
   timer::cancel();
   to_close_.clear();
   all_closed_ = std::move(done);
-  for (session_driver* session : sessions_.all()) {
-    session->close(disconnect_reason::server_shutting_down);
-  }
-  if (sessions_.size() != 0) home_.arm(*this, until);
+  cut_off_at_ = until;
+  close_as_ = disconnect_reason::server_shutting_down;
+  for (const session_driver* session : sessions_.all()) to_close_.push_back(session->id());
+  std::ranges::reverse(to_close_);
+  between_closes_ = duration::zero();
+  next_close_ = home_.now();
+  close_some(next_close_);
   home_.mark_dirty(*this);
 }
 

@@ -127,6 +127,7 @@ class lane_sessions final : private flushable, private timer {
   disconnect_reason close_as_ = disconnect_reason::forced_close;
   std::vector<session_id> to_close_;  // in turn, by `close_over`
   bool closes_all_ = false;
+  time_point cut_off_at_ = time_point::max();  // the end of `close_all`
   time_point next_close_{};
   duration between_closes_{};
   std::function<void()> all_closed_;
