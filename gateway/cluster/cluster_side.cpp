@@ -39,8 +39,7 @@ member cluster_handle::self() const {
 cluster_status cluster_handle::status() const {
   const auto view = side_->view();
   if (view == nullptr) return {};
-  return {view->is_joining, view->reached_count < view->members_min || !view->name_holder.empty(),
-          view->missing};
+  return {view->is_joining, view->is_below_minimum() || !view->name_holder.empty(), view->missing};
 }
 
 void cluster_handle::on_member(const plain_function<void(const member&)>& handler) {

@@ -52,7 +52,7 @@ std::optional<status> status_after(notice_kind kind) {
 
 void log_reach(const logger& log, const node::cluster_view* before, const node::cluster_view& now) {
   const auto lacks_members = [](const auto& view) {
-    return view.has_joined && view.reached_count < view.members_min;
+    return view.has_joined && view.is_below_minimum();
   };
   if (before != nullptr && before->is_joining && now.has_joined) {
     log.info("cluster: this node begins to serve, with members={}", now.reached_count);

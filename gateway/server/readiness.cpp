@@ -10,14 +10,14 @@ namespace gossamer::detail {
 std::string readiness::not_ready() const {
   std::string reason = own_obstacle();
   const auto view = cluster_.view();
-  if (!reason.empty() || view == nullptr || view->reached_count >= view->members_min) return reason;
+  if (!reason.empty() || view == nullptr || !view->is_below_minimum()) return reason;
   return fmt::format("the node reaches {} of the {} members that cluster_members_min requires",
                      view->reached_count, view->members_min);
 }
 
 bool readiness::awaits_members() const {
   const auto view = cluster_.view();
-  return view != nullptr && view->reached_count < view->members_min && own_obstacle().empty() &&
+  return view != nullptr && view->is_below_minimum() && own_obstacle().empty() &&
          !node::is_replacement(view->members.front().record.metadata);
 }
 

@@ -53,6 +53,8 @@ struct cluster_view {
     std::uint64_t received = 0;
     std::uint64_t refused = 0;
   } actor_messages{};  // between actors of two nodes
+
+  [[nodiscard]] bool is_below_minimum() const { return reached_count < members_min; }
 };
 
 }  // namespace gossamer::node

@@ -38,7 +38,7 @@ class join_rule {
   /// True while the node searches, which ends by `wake`.
   [[nodiscard]] bool is_joining() const { return search_until_.has_value(); }
   [[nodiscard]] time_point wake() const { return search_until_.value_or(time_point::max()); }
-  /// The list that this node sends.
+  /// What this node tells each new peer: whether it has joined and, if so, the members to await.
   [[nodiscard]] cluster::member_list own_list(const membership::swim& members) const;
 
  private:
