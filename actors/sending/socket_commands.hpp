@@ -3,6 +3,7 @@
 // A command of another node is late if it was held in a partition or a pause:
 // - A late join skips the sockets that came after it, and the rooms that a later removal has taken.
 //   If that cannot be told, it closes the transport, so that the client is admitted anew.
+// - A late leave applies to all sockets, and closes the transport of a later one that loses a room.
 // - A late disconnect only closes the transport of a socket that came after it, because that client
 //   may have been admitted again on purpose.
 //

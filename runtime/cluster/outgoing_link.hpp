@@ -72,7 +72,8 @@ class outgoing_link {
   void reset();
   [[nodiscard]] bool was_reset() const { return losses_.resets != 0; }
   /// Gives up all messages, and returns their number. The peer learns which kinds it lacks. A peer
-  /// before `version_holding` sees a gap even if there are none.
+  /// before `version_holding` sees a gap even if there are none. After an overflow, the commands
+  /// that were never sent stay, if they fill at most half of the queue.
   std::uint64_t discard(gap_cause why);
 
   /// True if the peer has answered on this connection, and has confirmed one of the messages that

@@ -182,6 +182,8 @@ struct pending_disconnect {
   disconnect_reason why;
   std::optional<std::size_t> user_sockets{};
 
+  // The step only builds a text and queues it, so only a lack of memory throws.
+  // NOLINTNEXTLINE(bugprone-exception-escape)
   ~pending_disconnect() {
     events->push(
         [app = app, why = why, count = user_sockets](const std::string* gone, const turn&) {

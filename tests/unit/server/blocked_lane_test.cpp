@@ -50,7 +50,7 @@ class BlockedLane : public ::testing::Test {
   void block_while_pongs_are_due() {
     for (auto& each : on_blocked_) ASSERT_EQ(each->wire.frame(), "text:2");
     on_blocked_.front()->emit(R"(["order"])", "7");
-    entered_.get_future().wait();
+    ASSERT_EQ(entered_.get_future().wait_for(std::chrono::minutes(1)), std::future_status::ready);
     for (auto& each : on_blocked_) each->wire.text("3");
   }
   void round_trips() {
