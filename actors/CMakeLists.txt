@@ -7,7 +7,7 @@ add_library(gossamer_actors STATIC
   handlers/nsp_handlers.cpp handlers/room_events.cpp
   presence/presence_host.cpp presence/subscribers.cpp
   recovery/moved_data.cpp recovery/recovery.cpp recovery/recovery_log.cpp recovery/recovery_nodes.cpp
-  recovery/tail_transfer.cpp
+  recovery/away_sessions.cpp recovery/return_ticket.cpp recovery/tail_transfer.cpp
   remote/actor_names.cpp remote/named_actors_caf.cpp remote/actor_router_caf.cpp
   remote/remote_proxy_caf.cpp
   sending/acks.cpp sending/broadcast.cpp sending/broadcast_answers.cpp sending/emit.cpp sending/operators.cpp

@@ -126,6 +126,8 @@ void node_messages::receive(const cluster::receipt& of, cluster::message&& what)
   const auto held = std::make_shared<const receipt_guard>(adapter_, of);
   const std::string* const name = scoped_name_of(what);
   const request r{name == nullptr ? nsp_ref() : server_.find_ref(*name), of, held};
+  std::unique_lock<std::mutex> in_order;
+  if (server_.recovering != nullptr) in_order = server_.recovering->hear(of.from, what);
   std::visit(
       [&](auto& m) {
         if constexpr (requires { execute(r, m); }) execute(r, m);
@@ -183,12 +185,12 @@ void node_messages::execute(const request& r, cluster::broadcast& m) {
   // The link's window limits what waits for the lanes, so their queues accept all of it. The job
   // keeps `all`.
   (void)on_receivers(server_, recovery, cost, post_kind::control, choose,
-                     [&event = all->event, &held = all->held, recovery](
+                     [&event = all->event, &held = all->held, recovery, serial = m.serial](
                          const selection_job& job, lane_index here, std::uint64_t stamp) {
                        if (event.open(job) == nullptr) {
                        } else if (recovery != nullptr || job.has_sockets(here)) {
                          lane_event now(recovery, job.nsp, here, event.frames(job.nsp), stamp,
-                                        held.of.from);
+                                        held.of.from, serial);
                          fan_out(job, here, now);
                        } else {
                          tell_actors(job, here, {});
@@ -198,7 +200,11 @@ void node_messages::execute(const request& r, cluster::broadcast& m) {
 }
 
 void node_messages::execute(const request& r, cluster::barrier& m) {
-  if (server_.recovering != nullptr) server_.recovering->barrier(r.of.from, m.number);
+  if (server_.recovering != nullptr) server_.recovering->receive(r.of.from, m);
+}
+
+void node_messages::execute(const request& r, cluster::cursor_answer& m) {
+  if (server_.recovering != nullptr) server_.recovering->receive(r.of.from, m);
 }
 
 void node_messages::execute(const request& r, cluster::broadcast_ack& m) {

@@ -40,6 +40,7 @@ class node_messages final : public cluster::adapter::receiver {
   };
   void execute(const request& r, cluster::broadcast& m);
   void execute(const request& r, cluster::barrier& m);
+  void execute(const request& r, cluster::cursor_answer& m);
   void execute(const request& r, cluster::broadcast_ack& m);
   void execute(const request& r, cluster::sockets_join& m);
   void execute(const request& r, cluster::sockets_leave& m);

@@ -110,6 +110,23 @@ void client_core::on_binary(bytes message) {
   take(std::move(packet));
 }
 
+void client_core::on_ping() {
+  tell_recovery(&recovery::pinged);
+}
+
+void client_core::on_pong() {
+  tell_recovery(&recovery::ponged);
+}
+
+void client_core::tell_recovery(void (recovery::*what)(const socket_core&)) {
+  if (server().recovering == nullptr) return;
+  const auto tell = [&](const entry& one) {
+    if (one.socket != nullptr) (server().recovering->*what)(*one.socket);
+  };
+  tell(first_);
+  if (more_ != nullptr) std::ranges::for_each(more_->entries, tell);
+}
+
 void client_core::hold_unfinished(std::size_t before) {
   const auto now = decoder_.held_bytes();
   if (now != before) acceptor_.hold_unfinished(session_.home().index(), *this, now);
@@ -289,8 +306,11 @@ void client_core::handle_connect(std::string_view name, args auth) {
   join->restarts = restarts;
   join->found = server().enter(name);
   if (join->found == nullptr) join->parents = server().parents();
-  if (server().recovering != nullptr && session_.revision() != 3)
-    join->ticket = ticket_of(join->auth);
+  if (server().recovering != nullptr && session_.revision() != 3) {
+    const auto [pid, offset] = ticket_of(join->auth.items());
+    join->offset = offset;
+    if (pid) join->ticket = {*pid, offset};
+  }
   join->state.emplace(join->found != nullptr, join->parents.size(), join->ticket.has_value());
   if (join->state->is_refused()) return send_refusal(name, {"Invalid namespace", {}});
 
@@ -466,7 +486,7 @@ void client_core::admit(entry& one) {
   }
   if (join->ticket) return join_anew(one, join->nsp);  // it has ended while middleware decided
   if (server().recovering != nullptr && session_.revision() != 3)
-    server().recovering->begin(socket);
+    server().recovering->begin(socket, join->offset);
   socket.state = socket_state::connected;
   socket.nsp.add(socket);
   const auto ref = socket.ref();
@@ -491,7 +511,7 @@ bool client_core::resume(socket_core& socket, const pending_join& join) {
   }
   for (const auto& event : back->missed) {
     server().counts(socket.home_lane).events_sent.add();
-    send(event.frames);
+    send(event->frames);
   }
   send_connect(socket);
   const auto ref = socket.ref();

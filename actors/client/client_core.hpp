@@ -17,6 +17,7 @@
 #pragma once
 
 #include "actors/client/acceptor.hpp"
+#include "actors/ports/heartbeat_listener.hpp"
 #include "actors/socketio/decoder.hpp"
 #include "actors/socketio/encode.hpp"
 #include "actors/table/socket_core.hpp"
@@ -29,7 +30,7 @@
 
 namespace gossamer::detail {
 
-class client_core final : public gossamer::client, public socket_owner {
+class client_core final : public gossamer::client, public socket_owner, public heartbeat_listener {
  public:
   client_core(acceptor& from, engine_session& session);
   ~client_core() override;
@@ -39,6 +40,8 @@ class client_core final : public gossamer::client, public socket_owner {
   void on_text(std::string_view message) override;
   void on_binary(bytes message) override;
   void on_close(disconnect_reason reason) override;
+  void on_ping() override;
+  void on_pong() override;
 
   void disconnect(socket_core& socket, bool close) override;
   void replace() override;
@@ -66,6 +69,7 @@ class client_core final : public gossamer::client, public socket_owner {
   void hold_unfinished(std::size_t before);
   [[nodiscard]] socketio::decoder_options decoding() const;
   void handle(socketio::packet& packet);
+  void tell_recovery(void (recovery::*what)(const socket_core&));
   void fail(const error_code& why);
   void send(const socketio::frame_set& frames);
 

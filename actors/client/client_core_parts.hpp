@@ -28,6 +28,7 @@ struct client_core::pending_join final : timer {
   std::vector<nsp_core*> parents;
   nsp_core* found = nullptr;
   std::optional<return_ticket> ticket;  // names the session to continue
+  recovery_offset offset = no_offset;   // as presented, even without a session
   std::uint64_t request_number = 0;     // number of the open request
   std::size_t restarts = 0;             // attempts before this one that were given up
   refusal why;                          // the refusal of a middleware

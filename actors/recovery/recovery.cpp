@@ -6,21 +6,16 @@
 #include "actors/socketio/read_back.hpp"
 #include "runtime/base/random.hpp"
 
-#include <boost/json/parse.hpp>
-
 #include <algorithm>
 #include <utility>
 
 namespace gossamer::detail {
 namespace {
 
-recovery_limits share_of(const connection_state_recovery_options& all, std::size_t lanes) {
-  recovery_limits one;
-  one.age_max = all.max_disconnection_duration;
-  one.bytes_max = std::max<std::size_t>(1, all.bytes_max / lanes);
-  one.sessions_max = std::max<std::size_t>(1, all.sessions_max / lanes);
-  one.tail_max = all.session_events_max;
-  return one;
+// Only tests have a seed.
+seeded_random random_for(const lane_group& lanes) {
+  const auto seed = lanes.options().seed;
+  return seeded_random(seed ? *seed : kernel_random().next());
 }
 
 // `["a",1]` becomes `["a",1,"offset"]`.
@@ -72,22 +67,20 @@ bool is_recoverable(disconnect_reason reason) {
 recovery::recovery(server_core& server, const connection_state_recovery_options& options,
                    std::size_t lanes)
     : server_(server), options_(options) {
-  const auto share = share_of(options, lanes);
+  // Clients keep their offsets across nodes and restarts, so those of all processes must differ.
+  constexpr unsigned spare_bits = 8;
+  auto random = random_for(server.lanes());
+  const recovery_limits limits{options.max_disconnection_duration, options.session_events_max};
   for (std::size_t i = 0; i < lanes; ++i) {
-    parts_.push_back(
-        std::make_unique<lane_part>(*this, share, lane_index{static_cast<std::uint8_t>(i)}, 0));
+    parts_.push_back(std::make_unique<lane_part>(
+        *this, limits, lane_index{static_cast<std::uint8_t>(i)}, random.next() >> spare_bits));
   }
 }
 
-// A tail may then have events of several nodes, so their offsets must differ.
 void recovery::enter_cluster() {
   if (server_.services == nullptr) return;
-  constexpr unsigned spare_bits = 8;
-  const auto seed = server_.lanes().options().seed;  // only tests have one
-  seeded_random random(seed ? *seed : kernel_random().next());
-  for (auto& one : parts_) {
-    one = std::make_unique<lane_part>(*this, share_of(options_, parts_.size()), one->index,
-                                      random.next() >> spare_bits);
+  auto random = random_for(server_.lanes());
+  for (const auto& one : parts_) {
     node_sides_.push_back(std::make_unique<node_side>(*this, one->index, random.next()));
   }
   service_ = std::make_shared<node_service>(*this);
@@ -101,8 +94,7 @@ void recovery::clear_lane(lane_index lane) {
   its_part.cancel();
   its_part.arrivals.clear();
   if (!node_sides_.empty()) node_sides_[static_cast<std::size_t>(lane)]->clear();
-  (void)its_part.log.clear();
-  its_part.show();
+  while (const auto* const session = its_part.away.oldest()) (void)its_part.take(session->pid);
 }
 
 void recovery::close() {
@@ -111,15 +103,13 @@ void recovery::close() {
 
 recovery_totals recovery::totals() const {
   const auto now = [](const auto& of) { return of.load(std::memory_order_relaxed); };
-  recovery_totals sum{now(counts_.recovered),      now(counts_.unknown),
-                      now(counts_.gaps),           now(counts_.sessions_dropped),
-                      now(counts_.events_dropped), now(counts_.given),
+  recovery_totals sum{now(counts_.recovered), now(counts_.unknown),
+                      now(counts_.gaps),      now(counts_.sessions_dropped),
+                      now(stored_.dropped),   now(counts_.given),
                       now(counts_.taken)};
-  for (const auto& one : parts_) {
-    sum.sessions += now(one->shown_sessions);
-    sum.events += now(one->shown_events);
-    sum.bytes += now(one->shown_bytes);
-  }
+  for (const auto& one : parts_) sum.sessions += now(one->shown_sessions);
+  sum.events = now(stored_.events);
+  sum.bytes = now(stored_.bytes);
   return sum;
 }
 
@@ -127,35 +117,76 @@ recovery::lane_part& recovery::part(lane_index lane) const {
   return *parts_[static_cast<std::size_t>(lane)];
 }
 
+// -- making room ----------------------------------------------------------------------------------
+
+void recovery::lane_part::on_timer(time_point) {
+  armed_for = time_point::max();
+  discard_due();
+  sweep();
+}
+
+void recovery::lane_part::discard_due() {
+  constexpr std::size_t steps_per_session = 100;
+  for (std::size_t steps = 0; steps < steps_per_turn; steps += steps_per_session) {
+    const auto* const session = revoked.empty() ? away.oldest() : away.find(revoked.back());
+    if (revoked.empty() && (session == nullptr || session->until > now())) return;
+    if (!revoked.empty()) revoked.pop_back();
+    if (session == nullptr) continue;
+    steps += session->tail.size();
+    owner.discard(index, session->pid);
+  }
+}
+
+void recovery::lane_part::sweep() {
+  log().sweep(now(), steps_per_turn);
+  if (!events.is_shrinking() && std::exchange(shrinks, false)) --owner.shrinking_lanes_;
+  arm();
+}
+
+void recovery::lane_part::arm() {
+  time_point due = revoked.empty() ? events.wake() : now();
+  if (const auto* const oldest = away.oldest()) due = std::min(due, oldest->until);
+  due = std::max(due, now() + milliseconds(1));
+  if (due < armed_for) home().arm(*this, armed_for = due);
+}
+
+// An event is freed when all lanes have dropped it. So near the limit, they all shrink by the same
+// part, in small steps. A lane that finds the node over the limit cannot wait for the others, and
+// falls back to an equal share at once.
+void recovery::make_room(lane_part& here) {
+  const std::size_t total = stored_.bytes;
+  if (total <= options_.bytes_max / 16 * 15) return here.arm();
+  const std::size_t target = options_.bytes_max / 8 * 7;
+  const std::size_t share = target / parts_.size();
+  const auto shrink = [share, ratio = static_cast<double>(target) /
+                                      static_cast<double>(total)](lane_part& one) {
+    one.shrinks = true;
+    one.log().shrink_to(
+        std::max(share, static_cast<std::size_t>(static_cast<double>(one.events.bytes()) * ratio)));
+    one.sweep();
+  };
+  if (std::size_t none = 0; shrinking_lanes_.compare_exchange_strong(none, parts_.size())) {
+    for (const auto& one : parts_) {
+      if (one.get() != &here) (void)one->home().post([shrink, &other = *one] { shrink(other); });
+    }
+    return shrink(here);
+  }
+  if (total > options_.bytes_max && here.events.bytes() > options_.bytes_max / parts_.size()) {
+    here.log().shrink_to(share);
+    here.events.sweep(here.now());
+  }
+  here.sweep();
+}
+
 // -- sending --------------------------------------------------------------------------------------
 
 void recovery::missed(lane_index lane) {
-  part(lane).missed.fetch_add(1, std::memory_order_relaxed);
-}
-
-recovery::stored_frames recovery::store(const nsp_core& nsp, lane_index here,
-                                        const socketio::frame_set& frames,
-                                        const event_stamp& stamp) {
-  auto& mine = part(here);
-  const auto offset = mine.log.next_offset();
-  auto longer = with_offset(nsp, frames, offset);
-  const auto before = mine.log.events_dropped();
-  const auto position = mine.log.add({offset, stamp.number, longer, stamp.origin}, mine.now());
-  counts_.events_dropped.fetch_add(mine.log.events_dropped() - before, std::memory_order_relaxed);
-  mine.show();
-  mine.arm();
-  return {std::move(longer), position};
-}
-
-void recovery::record(const socket_core& socket, std::uint64_t position) {
-  auto& mine = part(socket.home_lane);
-  auto& one = mine.of(socket);
-  if (one.used) mine.log.record(one.tail, position);
+  part(lane).missed.fetch_add(1);
 }
 
 namespace {
 
-// A selection in the form that recovery_log takes.
+// A selection in the form that away_sessions takes.
 struct resolved_selection {
   std::vector<const void*> rooms, except;
   std::vector<socket_id> ids, except_ids;
@@ -177,45 +208,96 @@ struct resolved_selection {
 
 }  // namespace
 
-std::optional<recovery::stored_frames> recovery::store_away(const selection_job& job,
-                                                            lane_index here,
-                                                            const socketio::frame_set& frames,
-                                                            const event_stamp& stamp) {
-  auto& log = part(here).log;
-  if (log.session_count() == 0) return std::nullopt;
-  const resolved_selection who(job);
-  if (!log.concerns_away(who.to)) return std::nullopt;
-  auto made = store(job.nsp, here, frames, stamp);
-  log.record_away(who.to, made.position);
-  return made;
+recovery::recorder::recorder(recovery& owner, const nsp_core& nsp, lane_index here,
+                             const socketio::frame_set& frames, const event_stamp& stamp)
+    : part_(owner.part(here)), nsp_(nsp), frames_(frames), stamp_(stamp) {}
+
+recovery::recorder::~recorder() {
+  if (stored_ == nullptr) return;
+  part_.events.finish(added_);
+  part_.owner.make_room(part_);
 }
 
-bool recovery::store_away(const nsp_core& nsp, const socket_id& id, lane_index here,
-                          const socketio::frame_set& frames, const event_stamp& stamp) {
-  auto& log = part(here).log;
-  const recovery_selection who{.nsp = &nsp, .ids = {&id, 1}};
-  if (!log.concerns_away(who)) return false;
-  log.record_away(who, store(nsp, here, frames, stamp).position);
+void recovery::recorder::store() {
+  const auto make = [this] {
+    const auto offset = part_.events.next_offset();
+    return std::make_shared<const stored_event>(offset, stamp_, with_offset(nsp_, frames_, offset));
+  };
+  if (job_ != nullptr) job_->stored_once([&] { job_->stored = make(); });
+  event_ptr event = job_ != nullptr ? job_->stored : make();
+  stored_ = event.get();
+  added_ = part_.log().add(std::move(event), part_.now());
+}
+
+bool recovery::recorder::record(recovery_session& session) {
+  if (!session.cursors.empty() && skips(session.cursors, stamp_.origin, stamp_.serial))
+    return false;
+  if (stored_ == nullptr) store();
+  part_.events.record(session.tail, added_);
   return true;
 }
 
-void recovery::discard(lane_index here, const session_id& pid) {
-  if (const auto gone = part(here).log.take(pid)) forget(gone->pid, gone->id);
-  part(here).show();
+bool recovery::recorder::record(const socket_core& socket) {
+  if (stored_ == nullptr) store();
+  recovery_session* const session = part_.of(socket).session.get();
+  return session == nullptr || record(*session);
 }
 
+void recovery::recorder::record_away(const selection_job& job) {
+  job_ = &job;
+  if (part_.away.size() == 0) return;
+  part_.away.select(resolved_selection(job).to, [this](recovery_session& one) { record(one); });
+}
+
+bool recovery::recorder::record_away(const socket_id& id) {
+  part_.away.select({.nsp = &nsp_, .ids = {&id, 1}},
+                    [this](recovery_session& one) { record(one); });
+  return stored_ != nullptr;
+}
+
+// -- ending sessions ------------------------------------------------------------------------------
+
+void recovery::discard(lane_index here, const session_id& pid) {
+  if (const auto gone = part(here).take(pid)) forget(gone->pid, gone->id);
+}
+
+// Many sessions take long to destroy. So all are marked at once, and end in several turns.
 void recovery::discard(lane_index here, const selection_job& job) {
-  if (part(here).log.session_count() == 0) return;
-  for (const auto& pid : part(here).log.select(resolved_selection(job).to)) discard(here, pid);
+  auto& mine = part(here);
+  if (mine.away.size() == 0) return;
+  mine.away.select(resolved_selection(job).to, [&](recovery_session& one) {
+    if (!std::exchange(one.is_revoked, true)) mine.revoked.push_back(one.pid);
+  });
+  mine.discard_due();
+  mine.arm();
+}
+
+bool recovery::has_ended(const recovery_session& session) const {
+  using handover::cursor_state;
+  const auto from =
+      server_.gaps_end_sessions ? cursor_state::lacks_events : cursor_state::lacks_removals;
+  return session.is_revoked || std::ranges::any_of(session.cursors, [from](const auto& one) {
+           return one->state >= from;
+         });
+}
+
+// Sessions that are away fail when they are claimed or offered.
+void recovery::close_ended(lane_index here) {
+  auto& mine = part(here);
+  mine.will_close_ended = false;
+  std::vector<socket_ref> ended;
+  for (const auto& [pid, socket] : mine.connected) {
+    if (has_ended(*mine.of(*socket).session)) ended.push_back(socket->ref());
+  }
+  for (const socket_ref& one : ended) (void)close_connection(one);
 }
 
 // -- sockets --------------------------------------------------------------------------------------
 
-void recovery::begin(socket_core& socket) {
-  auto& lane = server_.lanes().at(socket.home_lane);
+void recovery::begin(socket_core& socket, recovery_offset start) {
   auto& mine = part(socket.home_lane);
-  const session_id pid(lane.random(), server_.lanes().tag(), lane.index());
-  mine.of(socket) = {true, pid, {}, mine.missed.load(std::memory_order_relaxed)};
+  const session_id pid(mine.home().random(), server_.lanes().tag(), mine.index);
+  mine.of(socket) = {pid, std::make_unique<recovery_session>(mine.log(), pid, socket.id, start)};
   mine.connected[pid] = &socket;
 }
 
@@ -223,60 +305,57 @@ const session_id& recovery::pid_of(const socket_core& socket) const {
   return part(socket.home_lane).of(socket).pid;
 }
 
+void recovery::pinged(const socket_core& socket) {
+  auto& mine = part(socket.home_lane);
+  if (const auto& session = mine.of(socket).session) mine.log().pinged(session->tail);
+}
+
+void recovery::ponged(const socket_core& socket) {
+  auto& mine = part(socket.home_lane);
+  if (const auto& session = mine.of(socket).session) mine.log().ponged(session->tail);
+}
+
 bool recovery::leave(const socket_core& socket, disconnect_reason reason) {
   auto& mine = part(socket.home_lane);
-  auto ended = std::exchange(mine.of(socket), {});
-  if (!ended.used) return false;
-  mine.connected.erase(ended.pid);
+  session_ptr session = std::exchange(mine.of(socket), {}).session;
+  if (session == nullptr) return false;
+  mine.connected.erase(session->pid);
   if (!is_recoverable(reason)) {
-    forget(ended.pid, socket.id);
+    forget(session->pid, socket.id);
     return false;
   }
-  away_session session;
-  session.pid = ended.pid;
-  session.nsp = &socket.nsp;
-  session.id = socket.id;
-  session.tail = std::move(ended.tail);
-  session.until = mine.now() + options_.max_disconnection_duration;
+  session->until = mine.now() + options_.max_disconnection_duration;
   std::vector<rooms::room_ptr> rooms;
   for (const auto& one : socket.memberships()) rooms.push_back(one.where);
-  for (const auto& room : rooms) session.rooms.push_back(room.get());
-  auto held = hold(socket.nsp, socket.home_lane, socket.id, std::move(rooms));
-  held->missed_before = ended.missed_before;
-  session.holds = std::move(held);
+  session->holds =
+      std::make_shared<away_state>(socket.nsp, socket.home_lane, socket.id, std::move(rooms));
   put(socket.home_lane, std::move(session));
   return true;
 }
 
-std::shared_ptr<recovery::away_state> recovery::hold(nsp_core& nsp, lane_index here,
-                                                     const socket_id& id,
-                                                     std::vector<rooms::room_ptr> rooms) {
-  auto held = std::make_shared<away_state>(nsp, here, id, std::move(rooms));
-  held->missed_before = part(here).missed.load(std::memory_order_relaxed);
-  return held;
-}
-
 void recovery::store_data(socket_core& socket, const session_id& pid) {
   if (socket.extras == nullptr) return;
-  const auto* session = part(socket.home_lane).log.find(pid);
+  const auto* session = part(socket.home_lane).away.find(pid);
   if (session == nullptr) return;
   auto& held = away_state::of(*session);
   held.data = {socket.extras->data, socket.extras->typed_data};
 }
 
-void recovery::put(lane_index here, away_session session) {
+void recovery::put(lane_index here, session_ptr session) {
   auto& mine = part(here);
-  const auto before = mine.log.sessions_dropped();
-  auto gone = mine.log.put(std::move(session), mine.now());
-  counts_.sessions_dropped.fetch_add(mine.log.sessions_dropped() - before,
-                                     std::memory_order_relaxed);
-  drop(gone);
-  mine.show();
+  (void)mine.take(session->pid);
+  if (mine.away.size() >= std::max<std::size_t>(1, options_.sessions_max / parts_.size())) {
+    discard(here, mine.away.oldest()->pid);
+    counts_.sessions_dropped.fetch_add(1, std::memory_order_relaxed);
+  }
+  recovery_log::disconnected(session->tail);
+  const auto& held = away_state::of(*session);
+  std::vector<const void*> rooms;
+  rooms.reserve(held.rooms.size());
+  for (const auto& room : held.rooms) rooms.push_back(room.get());
+  mine.away.put(std::move(session), &held.nsp, rooms);
+  mine.shown_sessions.store(mine.away.size(), std::memory_order_relaxed);
   mine.arm();
-}
-
-void recovery::drop(const std::vector<away_session>& gone) {
-  for (const auto& one : gone) forget(one.pid, one.id);
 }
 
 // The session has ended. Without the lock as long as no session has ever moved.
@@ -289,50 +368,27 @@ void recovery::forget(const session_id& pid, const socket_id& id) {
 
 // -- returning clients ----------------------------------------------------------------------------
 
-// How a client comes back: its ticket, the move of its session to the client's lane, and the last
+// How a client comes back: the move of its session to the client's lane, and the last
 // step.
 
 namespace {
 
-constexpr std::size_t ticket_bytes_max = 4096;
 // The turns that a lane runs before it closes an old connection.
 constexpr int looks_max = 4;
 
-std::string_view text_at(const boost::json::object& in, std::string_view key) {
-  const auto* found = in.if_contains(key);
-  const auto* text = found == nullptr ? nullptr : found->if_string();
-  return text == nullptr ? std::string_view() : std::string_view(*text);
-}
-
 }  // namespace
-
-std::optional<return_ticket> ticket_of(const args& auth) {
-  const auto json = auth.items();
-  if (json.find("\"pid\"") == std::string_view::npos || json.size() > ticket_bytes_max) return {};
-  boost::json::error_code failed;
-  const auto value = boost::json::parse(json, failed);
-  const auto* object = failed ? nullptr : value.if_object();
-  if (object == nullptr) return {};
-  const auto pid = session_id::parse(text_at(*object, "pid"));
-  const auto offset = offset_of(text_at(*object, "offset"));
-  if (!pid || !offset) return {};
-  return return_ticket{*pid, *offset};
-}
 
 bool recovery::is_whole(lane_index here, const return_ticket& ticket) {
   auto& mine = part(here);
-  const auto* session = mine.log.find(ticket.pid);
-  if (session == nullptr || session->until <= mine.now()) return false;
-  const auto& held = away_state::of(*session);
-  if (held.missed_before != mine.missed.load(std::memory_order_relaxed)) return false;
+  auto* const session = mine.away.find(ticket.pid);
+  if (session == nullptr || session->until <= mine.now() || has_ended(*session)) return false;
   if (server_.nodes != nullptr && server_.nodes->may_miss_messages()) return false;
-  return mine.log.has_since(session->tail, ticket.offset);
+  return mine.log().confirm(session->tail, ticket.offset);
 }
 
 bool recovery::finish_claim(lane_index here, const return_ticket& ticket) {
   if (is_whole(here, ticket)) return true;
-  const auto lost = part(here).log.take(ticket.pid);
-  part(here).show();
+  const auto lost = part(here).take(ticket.pid);
   if (lost) forget(lost->pid, lost->id);
   auto& counter = lost ? counts_.gaps : counts_.unknown;
   counter.fetch_add(1, std::memory_order_relaxed);
@@ -352,7 +408,8 @@ struct recovery::move {
   socket_id id;
   time_point until;
   std::uint64_t end = 0;
-  carried_tail tail;
+  handover::cursor_list cursors;
+  std::optional<carried_tail> tail;  // empty if the session is gone or incomplete
   session_data data;
   claim_result result = claim_result::no;
   [[nodiscard]] bool found() const { return result == claim_result::yes; }
@@ -367,11 +424,11 @@ lane_index recovery::place_of(const session_id& pid) const {
 // Claims the session for one client. Counts a claim that fails for good.
 recovery::claim_result recovery::reserve(lane_index here, const nsp_core& nsp,
                                          const session_id& pid) {
-  const auto* session = part(here).log.find(pid);
+  const auto* session = part(here).away.find(pid);
   if (session == nullptr) return claim_result::elsewhere;
   auto& held = away_state::of(*session);
   if (held.is_moving) return claim_result::moving;
-  if (session->nsp == &nsp && !std::exchange(held.claimed, true)) return claim_result::yes;
+  if (&held.nsp == &nsp && !std::exchange(held.claimed, true)) return claim_result::yes;
   counts_.unknown.fetch_add(1, std::memory_order_relaxed);
   return claim_result::no;
 }
@@ -447,9 +504,10 @@ void recovery::look(const std::shared_ptr<move>& moving) {
 // Runs on: the lane that the session leaves.
 void recovery::describe(const std::shared_ptr<move>& moving) {
   if (moving->found()) {
-    const auto* session = part(moving->from).log.find(moving->ticket.pid);
+    const auto* session = part(moving->from).away.find(moving->ticket.pid);
     moving->rooms = away_state::of(*session).rooms;
     moving->id = session->id;
+    moving->cursors = session->cursors;
     moving->until = session->until;
   }
   to_lane(moving->to, moving, &recovery::receive);
@@ -461,19 +519,18 @@ void recovery::receive(const std::shared_ptr<move>& moving) {
   if (!part(moving->to).arrivals.contains(moving->number)) {
     return to_lane(moving->from, moving, &recovery::stay);
   }
-  away_session session;
-  session.pid = moving->ticket.pid;
-  session.nsp = moving->nsp;
-  session.id = moving->id;
-  session.until = moving->until;
-  for (const auto& room : moving->rooms) session.rooms.push_back(room.get());
+  auto session =
+      std::make_unique<recovery_session>(part(moving->to).log(), moving->ticket.pid, moving->id);
+  session->until = moving->until;
+  session->cursors = std::move(moving->cursors);
   {
     const std::lock_guard lock(mutex_);
-    auto held = hold(*moving->nsp, moving->to, moving->id, std::move(moving->rooms));
+    auto held = std::make_shared<away_state>(*moving->nsp, moving->to, moving->id,
+                                             std::move(moving->rooms));
     held->claimed = true;
-    session.holds = std::move(held);
+    session->holds = std::move(held);
     moving->end = ++stamp_;
-    moved_[session.pid] = moved_[session.id] = moving->to;
+    moved_[session->pid] = moved_[session->id] = moving->to;
     any_moved_.store(true, std::memory_order_relaxed);
   }
   put(moving->to, std::move(session));
@@ -483,17 +540,12 @@ void recovery::receive(const std::shared_ptr<move>& moving) {
 // Runs on: the lane that the session leaves.
 void recovery::hand_over(const std::shared_ptr<move>& moving) {
   auto& mine = part(moving->from);
-  auto session = mine.log.take(moving->ticket.pid);
-  mine.show();
-  // Stays true if the session is gone or this lane has missed an event: the tail then has a gap.
-  moving->tail.cut = true;
-  if (session) {
-    auto& held = away_state::of(*session);
-    if (held.missed_before == mine.missed.load(std::memory_order_relaxed)) {
-      mine.log.has_until(session->tail, moving->ticket.offset);
-      moving->tail = mine.log.leave(session->tail, moving->end);
-    }
-    moving->data = std::move(held.data);
+  const auto session = mine.take(moving->ticket.pid);
+  if (session != nullptr && !has_ended(*session) &&
+      mine.log().confirm(session->tail, moving->ticket.offset)) {
+    moving->tail = mine.log().carry(session->tail,
+                                    [&](const event_stamp& of) { return of.number < moving->end; });
+    moving->data = std::move(away_state::of(*session).data);
   }
   to_lane(moving->to, moving, &recovery::complete);
 }
@@ -501,11 +553,11 @@ void recovery::hand_over(const std::shared_ptr<move>& moving) {
 // Runs on: the lane to which the session goes.
 void recovery::complete(const std::shared_ptr<move>& moving) {
   auto& mine = part(moving->to);
-  if (auto session = mine.log.take(moving->ticket.pid)) {
-    auto& held = away_state::of(*session);
-    held.data = std::move(moving->data);
-    mine.log.arrive(std::move(moving->tail), session->tail, moving->end, mine.now());
-    put(moving->to, std::move(*session));
+  if (auto* const session = mine.away.find(moving->ticket.pid)) {
+    away_state::of(*session).data = std::move(moving->data);
+    const auto is_later = [&](const event_stamp& of) { return of.number >= moving->end; };
+    mine.log().prepend(session->tail, std::move(moving->tail), is_later, mine.now());
+    make_room(mine);
   }
   settle(moving);
 }
@@ -526,12 +578,12 @@ void recovery::settle(const std::shared_ptr<move>& moving) {
 }
 
 void recovery::give_up(lane_index here, const session_id& pid) {
-  const auto* session = part(here).log.find(pid);
+  const auto* session = part(here).away.find(pid);
   if (session != nullptr) away_state::of(*session).claimed = false;
 }
 
 void recovery::prepare(socket_core& socket, const session_id& pid) {
-  const auto* session = part(socket.home_lane).log.find(pid);
+  const auto* session = part(socket.home_lane).away.find(pid);
   if (session == nullptr) return;
   const auto& held = away_state::of(*session);
   socket.id = session->id;
@@ -546,14 +598,12 @@ std::optional<recovery::resumed_session> recovery::resume(socket_core& socket,
                                                           const return_ticket& ticket) {
   if (!finish_claim(socket.home_lane, ticket)) return std::nullopt;
   auto& mine = part(socket.home_lane);
-  auto session = std::move(*mine.log.take(ticket.pid));
-  mine.show();
+  session_ptr session = mine.take(ticket.pid);
   resumed_session back;
-  back.missed = std::move(*mine.log.since(session.tail, ticket.offset));
-  const auto& held = away_state::of(session);
-  back.rooms = held.rooms;
-  back.holds = std::move(session.holds);
-  mine.of(socket) = {true, ticket.pid, std::move(session.tail), held.missed_before};
+  back.missed = mine.events.resume(session->tail);
+  back.rooms = away_state::of(*session).rooms;
+  back.holds = std::move(session->holds);
+  mine.of(socket) = {ticket.pid, std::move(session)};
   mine.connected[ticket.pid] = &socket;
   counts_.recovered.fetch_add(1, std::memory_order_relaxed);
   return back;

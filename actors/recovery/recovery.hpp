@@ -29,11 +29,10 @@
 //
 // Runs on: the lane that is named, unless said otherwise.
 // Owns: the sessions that are away.
-// Limits: connection_state_recovery_options. A client waits `answer_max` for another lane and
-// `fetch_max` for other nodes, then begins anew.
+// Limits: connection_state_recovery_options, and the waits below. After these a client begins anew.
 #pragma once
 
-#include "actors/recovery/recovery_log.hpp"
+#include "actors/recovery/away_sessions.hpp"
 #include "actors/sending/selection_job.hpp"
 #include "gossamer/session.hpp"
 
@@ -53,21 +52,9 @@ namespace gossamer::detail {
 
 /// How long a client that comes back waits for the lane that has its session.
 inline constexpr milliseconds answer_max{1000};
-inline constexpr milliseconds fetch_max{3000};
-
-/// What a client sends in CONNECT to get its session back.
-struct return_ticket {
-  session_id pid;
-  recovery_offset offset = 0;
-};
-/// The ticket in the auth of a CONNECT: `{"pid":"...","offset":"..."}`.
-[[nodiscard]] std::optional<return_ticket> ticket_of(const args& auth);
-
-/// When an event was sent or has arrived, and from which node; empty for this one.
-struct event_stamp {
-  std::uint64_t number = 0;
-  node_id origin{};
-};
+/// How long it waits for nodes that do not answer, and for a session that may be on its way.
+inline constexpr milliseconds search_max{2900};
+inline constexpr milliseconds fetch_max{8000};
 
 /// What recovery has counted since the server started. Any thread may read the counters.
 struct recovery_counts {
@@ -75,7 +62,6 @@ struct recovery_counts {
   std::atomic<std::uint64_t> unknown{0};           // no such session, or its lane did not answer
   std::atomic<std::uint64_t> gaps{0};              // the session was there, some event was not
   std::atomic<std::uint64_t> sessions_dropped{0};  // to make room
-  std::atomic<std::uint64_t> events_dropped{0};    // to make room
   std::atomic<std::uint64_t> given{0};             // sessions, to other nodes
   std::atomic<std::uint64_t> taken{0};
 };
@@ -90,6 +76,8 @@ struct recovery_totals {
 };
 
 class recovery {
+  struct lane_part;
+
  public:
   recovery(server_core& server, const connection_state_recovery_options& options,
            std::size_t lanes);
@@ -119,8 +107,12 @@ class recovery {
   void hand_over_all(std::function<void()> done);
   /// Nothing reaches the lanes from other nodes when this has returned.
   void leave_cluster();
-  /// Runs on: the service lane, in order with the broadcasts of `origin`.
-  void barrier(const node_id& origin, std::uint64_t number);
+  /// Notes the serial of another node's message. Keep the lock until the lanes have the message, so
+  /// that this node's barriers know exactly what has come before them. Runs on: the service lane.
+  [[nodiscard]] std::unique_lock<std::mutex> hear(const node_id& origin, cluster::message& what);
+  /// Runs on: the service lane, with the lock of `hear`.
+  void receive(const node_id& origin, const cluster::barrier& what);
+  void receive(const node_id& origin, const cluster::cursor_answer& what);
 
   // -- sending; events without ack that are not volatile ----------------------------------------
 
@@ -138,31 +130,54 @@ class recovery {
   }
   /// True if the socket's session may be on another node. Call within `stamped`.
   [[nodiscard]] bool may_be_elsewhere(const socket_id& id) const { return offered_.contains(id); }
-  /// A lane has missed an event. None of its present sessions will recover, whether its client is
-  /// away or connected. Any thread.
+  /// A lane has missed an event. Its sessions recover only if their clients are connected after
+  /// that. Any thread.
   void missed(lane_index lane);
 
-  struct stored_frames {
-    socketio::frame_set frames;  // with the offset
-    std::uint64_t position = 0;
+  /// Stores one event on one lane, as soon as it has a receiver. No other event may be stored on
+  /// that lane between two of its receivers.
+  class recorder {
+   public:
+    /// The arguments must outlive this.
+    recorder(recovery& owner, const nsp_core& nsp, lane_index here,
+             const socketio::frame_set& frames, const event_stamp& stamp);
+    recorder(const recorder&) = delete;
+    recorder& operator=(const recorder&) = delete;
+    ~recorder();
+
+    /// Records the event for the selected sessions that are away. Call it first. The lanes of a job
+    /// share one stored event.
+    void record_away(const selection_job& job);
+    /// False if the session of this socket is not away.
+    [[nodiscard]] bool record_away(const socket_id& id);
+    /// False if the socket's session has had the event on another node.
+    [[nodiscard]] bool record(const socket_core& socket);
+    /// With the offset, once there is a receiver.
+    [[nodiscard]] const socketio::frame_set& frames() const {
+      return stored_ != nullptr ? stored_->frames : frames_;
+    }
+
+   private:
+    void store();
+    bool record(recovery_session& session);
+
+    lane_part& part_;
+    const nsp_core& nsp_;
+    const socketio::frame_set& frames_;
+    const event_stamp stamp_;
+    const selection_job* job_ = nullptr;
+    const stored_event* stored_ = nullptr;
+    recovery_log::added_event added_;
   };
-  [[nodiscard]] stored_frames store(const nsp_core& nsp, lane_index here,
-                                    const socketio::frame_set& frames, const event_stamp& stamp);
-  /// Records the event for the session of `socket`, which is sent it or is closing.
-  void record(const socket_core& socket, std::uint64_t position);
-  /// Stores an event for the selected sessions that are away. Empty if there are none.
-  [[nodiscard]] std::optional<stored_frames> store_away(const selection_job& job, lane_index here,
-                                                        const socketio::frame_set& frames,
-                                                        const event_stamp& stamp);
-  /// Stores an event for the session of one socket. False if that session is not away.
-  [[nodiscard]] bool store_away(const nsp_core& nsp, const socket_id& id, lane_index here,
-                                const socketio::frame_set& frames, const event_stamp& stamp);
 
   // -- sockets ----------------------------------------------------------------------------------
 
-  /// Begins a session, with a private id.
-  void begin(socket_core& socket);
+  /// Begins a session, with a private id. `start` is the offset that its CONNECT has presented.
+  void begin(socket_core& socket, recovery_offset start);
   [[nodiscard]] const session_id& pid_of(const socket_core& socket) const;
+  /// See heartbeat_listener.hpp.
+  void pinged(const socket_core& socket);
+  void ponged(const socket_core& socket);
   /// Ends a socket that is still in its rooms. True if its session is away from now on;
   /// `store_data` must follow.
   bool leave(const socket_core& socket, disconnect_reason reason);
@@ -186,7 +201,7 @@ class recovery {
   /// Gives the socket the session's id and data.
   void prepare(socket_core& socket, const session_id& pid);
   struct resumed_session {
-    std::vector<stored_event> missed;
+    std::vector<event_ptr> missed;
     std::vector<rooms::room_ptr> rooms;
     std::shared_ptr<void> holds;  // destroy when the rooms are joined
   };
@@ -196,9 +211,7 @@ class recovery {
                                                       const return_ticket& ticket);
 
  private:
-  struct live_session;
   struct away_state;
-  struct lane_part;
   struct arrival;
   struct move;
   class node_side;
@@ -207,8 +220,12 @@ class recovery {
   enum class claim_result : std::uint8_t { yes, no, elsewhere, moving };
 
   [[nodiscard]] lane_part& part(lane_index lane) const;
-  void put(lane_index here, away_session session);
-  void drop(const std::vector<away_session>& gone);
+  /// The session has its `until` and its `away_state`.
+  void put(lane_index here, session_ptr session);
+  void make_room(lane_part& here);
+  /// True if a cursor of the session has shown a loss that ends it.
+  [[nodiscard]] bool has_ended(const recovery_session& session) const;
+  void close_ended(lane_index here);
   void forget(const session_id& pid, const socket_id& id);
   [[nodiscard]] lane_index place_of(const session_id& pid) const;
   void claim_on_lanes(nsp_core& nsp, lane_index here, const return_ticket& ticket,
@@ -219,9 +236,6 @@ class recovery {
                                     int& looks);
   [[nodiscard]] bool is_whole(lane_index here, const return_ticket& ticket);
   [[nodiscard]] bool finish_claim(lane_index here, const return_ticket& ticket);
-  [[nodiscard]] std::shared_ptr<away_state> hold(nsp_core& nsp, lane_index here,
-                                                 const socket_id& id,
-                                                 std::vector<rooms::room_ptr> rooms);
   void look(const std::shared_ptr<move>& moving);
   void describe(const std::shared_ptr<move>& moving);
   void receive(const std::shared_ptr<move>& moving);
@@ -235,6 +249,8 @@ class recovery {
 
   server_core& server_;
   const connection_state_recovery_options options_;
+  stored_totals stored_;
+  std::atomic<std::size_t> shrinking_lanes_{0};
   std::vector<std::unique_ptr<lane_part>> parts_;
   mutable std::shared_mutex mutex_;
   std::uint64_t stamp_ = 1;

@@ -1,239 +1,240 @@
-// Connection state recovery on one lane: what its sockets were sent, and the sessions of clients
-// that are away.
+// The events that the sessions of one lane may still need.
 //
-// Pure: state and time in, what to do out. Everything belongs to one lane. Lanes agree only through
-// `stamp`s, see `recovery_log::leave`.
+//     stored_event      one for the node, shared by the logs of its lanes
+//       └ recovery_log  gives it a position, and keeps it as long as a tail has that position
+//           └ recovery_tail, one for each session:  base | confirmed ... | sent ... | unsent ...
 //
-//     event for sockets of this lane ──> recovery_log::add ──> position
-//        ├── each receiver's recovery_tail: + position
-//        └── the journal of each room that has members who are away: + position
-//     client returns with (pid, offset) ──> take(pid): its tail, with the events that the journals
-//        of its rooms have since it left ──> since(tail, offset) ──> what it missed
+// A tail loses events only at its front, and remembers the offset of the last one as its *base*. So
+// a client that has missed nothing can return however old its last event is. A tail that loses an
+// event which was never sent is *broken*, and stores nothing more.
 //
-// An event is stored once, whatever the number of receivers. Each connected receiver costs one
-// position; receivers that are away cost nothing.
-//
-// Limits: `age_max`, `bytes_max` of events (the oldest go first), `tail_max` events of one session,
-// `sessions_max` (the one that has been away for longest goes first). If a client has missed an
-// event that was dropped, `since` returns nothing instead of events with a gap.
+// Pure. A log and its tails belong to one lane.
+// Limits: `age_max` and `tail_max`. The owner limits the bytes with `shrink_to`.
 #pragma once
 
+#include "actors/recovery/return_ticket.hpp"
 #include "actors/socketio/frame_set.hpp"
 #include "gossamer/ids.hpp"
 #include "runtime/base/time.hpp"
 
+#include <boost/unordered/unordered_flat_map.hpp>
+
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
-#include <span>
-#include <string>
-#include <string_view>
-#include <unordered_map>
+#include <utility>
 #include <vector>
 
 namespace gossamer::detail {
 
 struct recovery_limits {
   duration age_max = seconds(120);
-  std::size_t bytes_max = std::size_t{64} << 20U;
-  std::size_t sessions_max = 10'000;
   std::size_t tail_max = 10'000;
 };
 
-/// The last argument of an event, which a returning client sends back. Unique on a server, and
-/// in a cluster by `first_offset`.
-using recovery_offset = std::uint64_t;
-[[nodiscard]] std::string to_text(recovery_offset offset);
-/// Empty if `to_text` does not make this text.
-[[nodiscard]] std::optional<recovery_offset> offset_of(std::string_view text);
-
-/// What one session was sent, oldest first. Events that the log has dropped since may still be in
-/// it. The positions ascend, except after a move to this node.
-struct recovery_tail {
-  std::vector<std::uint64_t> positions;
-  std::size_t begin = 0;  // positions before it are dropped
-  /// The offset of the event before the first one. A client that has that event has missed only
-  /// this tail. Empty if unknown.
-  std::optional<recovery_offset> base;
-  bool cut = false;  // earlier events were dropped
-
-  [[nodiscard]] std::size_t size() const { return positions.size() - begin; }
+/// When an event was sent or has arrived, counted alike by all lanes, and where it comes from.
+struct event_stamp {
+  std::uint64_t number = 0;
+  node_id origin{};          // empty for this node
+  std::uint64_t serial = 0;  // at the origin
 };
 
-/// An event as it is stored.
-struct stored_event {
-  recovery_offset offset = 0;
-  std::uint64_t stamp = 0;
-  socketio::frame_set frames;
-  node_id origin{};  // the node whose broadcast it is; empty for this one
+class stored_event {
+ public:
+  /// The bytes that an event takes besides its frames.
+  static constexpr std::size_t overhead = 192;
+
+  stored_event(recovery_offset its_offset, const event_stamp& its_stamp,
+               socketio::frame_set its_frames)
+      : offset(its_offset),
+        stamp(its_stamp),
+        frames(std::move(its_frames)),
+        cost(frames.size_bytes() + overhead) {}
+
+  const recovery_offset offset;
+  const event_stamp stamp;
+  const socketio::frame_set frames;  // with the offset
+  const std::size_t cost;            // in bytes
+
+ private:
+  friend class recovery_log;
+  mutable std::atomic<std::uint32_t> positions_{0};  // in all logs
+};
+using event_ptr = std::shared_ptr<const stored_event>;
+
+/// What all logs of a node store, with each event counted once. Any thread.
+struct stored_totals {
+  std::atomic<std::size_t> events{0};
+  std::atomic<std::size_t> bytes{0};
+  std::atomic<std::uint64_t> dropped{0};  // unconfirmed events, to make room
 };
 
-/// A tail on its way to another lane.
+/// A tail on its way to another lane or node.
 struct carried_tail {
-  std::vector<stored_event> events;
   std::optional<recovery_offset> base;
-  bool cut = false;
+  bool is_from_start = false;
+  std::vector<event_ptr> events{};
+  std::size_t unsent_count = 0;
 };
 
-/// A session without a client. Rooms and namespaces are opaque here.
-struct away_session {
-  session_id pid{};
-  const void* nsp = nullptr;
-  socket_id id{};
-  std::vector<const void*> rooms{};
-  recovery_tail tail{};
-  time_point until{};
-  /// What the lane holds for the session; destroyed with it.
-  std::shared_ptr<void> holds{};
-};
+class recovery_log;
 
-/// The receivers of an event: the union of `rooms` and `ids`, or the whole namespace; without those
-/// in `except` and `except_ids`.
-struct recovery_selection {
-  const void* nsp = nullptr;
-  bool whole_nsp = false;
-  std::span<const void* const> rooms{};
-  std::span<const socket_id> ids{};
-  std::span<const void* const> except{};
-  std::span<const socket_id> except_ids{};
+/// The events of one session, oldest first. Its log reads and changes it, and must outlive it.
+class recovery_tail {
+ public:
+  /// `start` is the offset that the client had before this session.
+  explicit recovery_tail(recovery_log& log, recovery_offset start = no_offset);
+  recovery_tail(const recovery_tail&) = delete;
+  recovery_tail& operator=(const recovery_tail&) = delete;
+  ~recovery_tail();
+
+  [[nodiscard]] std::size_t size() const { return end_ - begin_; }
+
+ private:
+  friend class recovery_log;
+  /// Consecutive positions.
+  struct run {
+    static constexpr std::uint64_t count_max = 0xffff;
+    std::uint64_t first : 48 = 0;
+    std::uint64_t count : 16 = 0;
+  };
+  static constexpr std::uint64_t all_sent = ~std::uint64_t{0};
+
+  run last_;
+  std::size_t bytes_ = 0;
+  // `begin_`, `end_`, `confirmed_`, `pinged_` and `sent_` count the events of the session.
+  std::uint64_t begin_ = 0;
+  std::uint64_t end_ = 0;
+  bool is_broken_ = false;
+  bool is_from_start_ = true;
+  std::uint32_t place_ = 0;  // among the tails of the log
+  std::vector<run> earlier_;
+  std::size_t first_run_ = 0;  // The runs before it are empty.
+  std::uint64_t confirmed_ = 0;
+  std::uint64_t pinged_ = 0;
+  std::uint64_t sent_ = all_sent;
+  std::optional<recovery_offset> base_;
+  // The lane's gaps after which the client has been connected, and those before the last ping.
+  std::uint64_t gaps_passed_;
+  std::uint64_t gaps_pinged_ = 0;
+  recovery_log& log_;
 };
 
 class recovery_log {
+  struct entry;
+
  public:
-  /// Offsets count from `first_offset` on, which is below 2^57.
-  recovery_log(const recovery_limits& limits, lane_index lane, std::uint64_t first_offset = 0);
+  /// Offsets count from `first_offset` on, which is below 2^56. `totals` must outlive the log.
+  recovery_log(const recovery_limits& limits, stored_totals& totals, lane_index lane,
+               std::uint64_t first_offset = 0)
+      : limits_(limits), totals_(totals), lane_(lane), last_offset_(first_offset) {}
   recovery_log(const recovery_log&) = delete;
   recovery_log& operator=(const recovery_log&) = delete;
-  ~recovery_log();
 
   // -- events -----------------------------------------------------------------------------------
 
+  /// An event that can be recorded until the next `add`.
+  struct added_event {
+    std::uint64_t position = 0;
+    entry* at = nullptr;
+  };
   [[nodiscard]] recovery_offset next_offset();
-  /// Stores an event and returns its position. `event.stamp` is the time of the emit, counted alike
-  /// by all lanes.
-  std::uint64_t add(stored_event event, time_point now);
-  /// Adds an event to the tail of a session.
-  void record(recovery_tail& tail, std::uint64_t position);
-  /// The events after `offset`, in order. Empty if that offset is unknown or any of them was
-  /// dropped.
-  [[nodiscard]] std::optional<std::vector<stored_event>> since(const recovery_tail& tail,
-                                                               recovery_offset offset) const;
-  /// Drops everything up to `offset` from the tail, because the client has it.
-  void has_until(recovery_tail& tail, recovery_offset offset) const;
-  /// Drops everything up to `offset` from the tail of a session that is away.
-  void has_until(const session_id& pid, recovery_offset offset);
-  /// True if `since` would return a list. Copies nothing.
-  [[nodiscard]] bool has_since(const recovery_tail& tail, recovery_offset offset) const;
+  /// Call `finish` when all receivers are recorded.
+  [[nodiscard]] added_event add(event_ptr event, time_point now);
+  void record(recovery_tail& tail, const added_event& event);
+  void finish(const added_event& event) { (void)release(event.position); }
+  /// Sets the number of gaps that the lane has had. With `end_all`, they break even the tails of
+  /// clients that were connected.
+  void set_gaps(std::uint64_t count, bool end_all = false);
 
-  // -- sessions ---------------------------------------------------------------------------------
+  // -- clients ----------------------------------------------------------------------------------
 
-  /// Adds the session of a client that has gone. Returns the sessions that were dropped for it, for
-  /// the caller to destroy.
-  [[nodiscard]] std::vector<away_session> put(away_session session, time_point now);
-  /// A session with all its events until now; null if it is not here. Valid until the next call.
-  [[nodiscard]] const away_session* find(const session_id& pid);
-  /// Removes the session, and returns it with all its events until now. Empty if it is not here.
-  [[nodiscard]] std::optional<away_session> take(const session_id& pid);
-  /// Records the event for all selected sessions that are away. O(rooms and ids), however many
-  /// sessions are away.
-  void record_away(const recovery_selection& to, std::uint64_t position);
-  /// True if a session that may be selected is away. Ignores exclusions.
-  [[nodiscard]] bool concerns_away(const recovery_selection& to) const;
-  /// The selected sessions. O(sessions that are away) if there is one.
-  [[nodiscard]] std::vector<session_id> select(const recovery_selection& to) const;
-  /// Drops what is too old. Returns the sessions, for the caller to destroy.
-  [[nodiscard]] std::vector<away_session> expire(time_point now);
-  /// Drops everything, because the lane ends. Returns the sessions.
-  [[nodiscard]] std::vector<away_session> clear();
-  /// When `expire` has something to do again; empty if never.
-  [[nodiscard]] std::optional<time_point> next_expiry() const;
+  /// See heartbeat_listener.hpp.
+  void pinged(recovery_tail& tail) const;
+  void ponged(recovery_tail& tail) const;
+  /// Later events are not sent.
+  static void disconnected(recovery_tail& tail) { tail.sent_ = tail.end_; }
+  /// False if no offset recovers this tail, whose client is away. After a gap, only offsets of
+  /// later events do, unless the client has answered a later ping.
+  [[nodiscard]] bool is_usable(recovery_tail& tail);
+  /// Notes that the client is back with this offset. False if it would miss an event.
+  [[nodiscard]] bool confirm(recovery_tail& tail, recovery_offset offset);
+  /// Returns the events after the offset of `confirm`. Later events are sent again.
+  [[nodiscard]] std::vector<event_ptr> resume(recovery_tail& tail) const;
 
-  // -- to another lane --------------------------------------------------------------------------
+  // -- to another lane or node ------------------------------------------------------------------
 
-  /// The events of `tail` with a stamp below `end`. The other lane gets those from `end` on.
-  [[nodiscard]] carried_tail leave(recovery_tail& tail, std::uint64_t end) const;
-  /// Puts `first` in front of the events of `tail` whose stamp is `end` or more.
-  void arrive(carried_tail first, recovery_tail& tail, std::uint64_t end, time_point now);
+  using event_filter = std::function<bool(const event_stamp&)>;
+  /// The unconfirmed events that `keep` accepts. Empty unless the tail `is_usable`.
+  [[nodiscard]] std::optional<carried_tail> carry(recovery_tail& tail, const event_filter& keep);
+  /// Puts `first` in front of the events that `keep` accepts. None of these may have been sent.
+  /// Without `first`, the tail breaks.
+  void prepend(recovery_tail& tail, std::optional<carried_tail> first, const event_filter& keep,
+               time_point now);
 
-  // -- to another node --------------------------------------------------------------------------
+  // -- making room ------------------------------------------------------------------------------
 
-  /// Stores an event of another node, unless it has that already. Returns its position.
-  std::uint64_t import(stored_event event, time_point now);
-  /// Drops the front of the tail, up to the last event that the log no longer stores.
-  void keep_stored(recovery_tail& tail) const;
-  /// The event at this position, or null if the log has dropped it.
-  [[nodiscard]] const stored_event* event_at(std::uint64_t position) const;
-  /// Calls `visit` for the sessions, longest away first, until it returns false. It must not change
-  /// the log. The tails may lack events.
-  void each_session(const std::function<bool(const away_session&)>& visit) const;
-
+  /// Lets `sweep` drop confirmed events, and then the oldest events of the largest tails, until the
+  /// log has at most `bytes`.
+  void shrink_to(std::size_t bytes);
+  [[nodiscard]] bool is_shrinking() const { return target_bytes_.has_value(); }
+  /// Drops what is too old or too much. Each tail and each event of a tail is one step.
+  void sweep(time_point now, std::size_t steps_max = ~std::size_t{0});
+  /// When `sweep` has something to do.
+  [[nodiscard]] time_point wake() const { return is_sweeping_ ? time_point::min() : expire_at_; }
+  /// Includes the events that other logs have too.
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
-  [[nodiscard]] std::size_t event_count() const { return events_.size(); }
-  [[nodiscard]] std::size_t session_count() const { return sessions_.size(); }
-  /// Events dropped because of `bytes_max`, not of age.
-  [[nodiscard]] std::uint64_t events_dropped() const { return dropped_; }
-  [[nodiscard]] std::uint64_t sessions_dropped() const { return evicted_; }
 
  private:
-  // The rooms and sessions that do not get an event.
-  struct exclusion {
-    std::vector<const void*> rooms;
-    std::vector<socket_id> ids;
-  };
+  friend class recovery_tail;
   struct entry {
-    stored_event event;
+    event_ptr event;
     time_point at;
-    std::size_t cost = 0;
-    std::unique_ptr<const exclusion> except{};
+    std::uint32_t users = 0;
+    bool is_imported = false;
   };
-  struct session {
-    away_session it;
-    std::uint64_t order = 0;
-    std::uint64_t seen = 0;  // its tail has all its events before this position
-  };
-  // The positions of the events for a room or a whole namespace, while members of it are away.
-  struct journal {
-    std::size_t readers = 0;
-    std::vector<std::uint64_t> positions;
-    std::size_t begin = 0;   // positions before it are dropped
-    std::uint64_t lost = 0;  // one past the last position whose event is gone
-  };
-  using journals = std::unordered_map<const void*, journal>;
+  static constexpr std::size_t any_size = ~std::size_t{0};
 
-  [[nodiscard]] std::uint64_t end() const { return first_ + events_.size(); }
-  [[nodiscard]] entry* at(std::uint64_t position);
-  [[nodiscard]] const entry* at(std::uint64_t position) const;
-  void pop_event();
-  void trim();
-  [[nodiscard]] std::optional<std::size_t> place_after(const recovery_tail& tail,
-                                                       recovery_offset offset) const;
-  void prune(recovery_tail& tail) const;
-  void cut_front(recovery_tail& tail) const;
-  void note(journals& in, const void* key, std::uint64_t position);
-  [[nodiscard]] bool is_excluded(const away_session& who, std::uint64_t position) const;
-  void exclude(const recovery_selection& to, std::uint64_t position);
-  void catch_up(session& one);
-  [[nodiscard]] away_session remove(session& gone);
+  /// True if the event has left the node's last log.
+  bool release(std::uint64_t position);
+  [[nodiscard]] added_event import(const event_ptr& event, time_point now);
+  [[nodiscard]] static recovery_tail::run& front_of(recovery_tail& tail);
+  /// These return the number of events that have left the node.
+  std::size_t pop(recovery_tail& tail);
+  std::size_t drop_front(recovery_tail& tail);
+  std::size_t clear(recovery_tail& tail);
+  /// Calls `visit(event_ptr)` from the newest event on, until it returns false.
+  template <class Visit>
+  void each_newest_first(const recovery_tail& tail, Visit visit) const;
+  void begin_pass(std::size_t tail_bytes_max);
+  void end_pass(time_point now);
+  /// False if the front of the tail may stay.
+  [[nodiscard]] bool sweep_front(recovery_tail& tail, time_point now);
 
   const recovery_limits limits_;
+  stored_totals& totals_;
   const lane_index lane_;
   std::uint64_t last_offset_;
-  std::unordered_map<recovery_offset, std::uint64_t> imported_;  // their positions
-  std::deque<entry> events_;
-  std::uint64_t first_ = 0;  // position of events_.front()
+  boost::unordered_flat_map<std::uint64_t, entry> entries_;             // by position
+  boost::unordered_flat_map<recovery_offset, std::uint64_t> imported_;  // their positions
+  std::uint64_t end_ = 0;                                               // the next position
   std::size_t bytes_ = 0;
-  std::uint64_t dropped_ = 0;
-  std::uint64_t evicted_ = 0;
-  std::unordered_map<session_id, std::unique_ptr<session>, short_id_hash> sessions_;
-  std::map<std::uint64_t, session*> by_age_;  // longest away first
-  journals by_room_;
-  journals by_nsp_;
-  std::unordered_multimap<socket_id, session*, short_id_hash> by_id_;
-  std::uint64_t last_order_ = 0;
+  std::vector<recovery_tail*> tails_;
+  std::uint64_t gaps_ = 0;
+  bool gaps_end_all_ = false;
+  std::uint64_t after_gap_ = 0;  // the first position after the last gap
+
+  // A pass of `sweep` visits the tails from the last one to the first.
+  bool is_sweeping_ = false;
+  std::size_t tails_left_ = 0;
+  std::size_t steps_ = 0;
+  std::size_t tail_bytes_max_ = any_size;
+  std::size_t largest_bytes_ = 0;
+  std::optional<std::size_t> target_bytes_;
+  time_point expire_at_ = time_point::max();
 };
 
 }  // namespace gossamer::detail

@@ -2,7 +2,6 @@
 #include "actors/recovery/recovery_nodes.hpp"
 
 #include "actors/handlers/user_call.hpp"
-#include "actors/recovery/tail_transfer.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -43,13 +42,34 @@ void recovery::leave_cluster() {
   if (service_ != nullptr) service_->close();
 }
 
-void recovery::barrier(const node_id& origin, std::uint64_t number) {
+std::unique_lock<std::mutex> recovery::hear(const node_id& origin, cluster::message& what) {
+  const std::uint64_t* const serial = serial_of(what);
+  if (service_ == nullptr || serial == nullptr) return {};
+  std::unique_lock lock(service_->cursors_mutex);
+  const bool is_published = retention_of(what) == cluster::retention::held;
+  if (*serial != 0) {
+    service_->cursors.hear(origin, *serial,
+                           is_published && !std::holds_alternative<cluster::broadcast>(what));
+  } else if (is_published) {
+    service_->cursors.hear_uncounted(origin);
+    service_->settle_cursors(*this);
+  }
+  return lock;
+}
+
+void recovery::receive(const node_id& origin, const cluster::barrier& what) {
   if (node_sides_.empty()) return;
   const std::lock_guard lock(mutex_);
-  node_sides_[lane_in(number, node_sides_.size())]->post(
-      [origin, number, stamp = ++stamp_](session_handover& core, time_point now) {
-        core.barrier(origin, number, stamp, now);
+  node_sides_[lane_in(what.number, node_sides_.size())]->post(
+      [origin, what, stamp = ++stamp_](session_handover& core, time_point now) {
+        core.barrier(origin, what.number, stamp, now, {{origin, what.serial}});
       });
+}
+
+void recovery::receive(const node_id& origin, const cluster::cursor_answer& what) {
+  if (service_ == nullptr) return;
+  service_->cursors.receive(origin, what);
+  service_->settle_cursors(*this);
 }
 
 // -- the service lane -----------------------------------------------------------------------------
@@ -59,9 +79,31 @@ void recovery::node_service::close() {
   owner_ = nullptr;
 }
 
+// Only calls on the service lane find losses. These concern no other sessions, so no lane counts
+// them as a gap.
+void recovery::node_service::settle_cursors(recovery& owner) {
+  auto& server = owner.server_;
+  auto todo = cursors.take();
+  for (auto& [origin, query] : todo.queries) server.nodes->send_to(origin, std::move(query));
+  for (const node_id& origin : todo.gaps) {
+    if (server.on_gap) server.on_gap({gap_cause::partition, server.nodes->name_of(origin)}, 0);
+  }
+  if (!todo.lacks_removals && (todo.gaps.empty() || !server.gaps_end_sessions)) return;
+  for (std::size_t i = 0; i < owner.parts_.size(); ++i) {
+    lane_part& part = *owner.parts_[i];
+    if (part.will_close_ended.exchange(true)) continue;
+    owner.node_sides_[i]->post([&part](auto&, auto) { part.owner.close_ended(part.index); });
+  }
+}
+
 void recovery::node_service::on_roster(const cluster::roster& now) {
   const std::lock_guard lock(mutex_);
   if (owner_ == nullptr) return;
+  {
+    const std::lock_guard cursors_lock(cursors_mutex);
+    cursors.set_roster(now, owner_->server_.lanes().now());
+    settle_cursors(*owner_);
+  }
   auto origins = now;
   if (const auto other = owner_->server_.nodes->other_origin()) {
     const auto at = std::ranges::lower_bound(origins.peers, *other, {}, &cluster::roster::peer::id);
@@ -78,6 +120,12 @@ void recovery::node_service::on_roster(const cluster::roster& now) {
 void recovery::node_service::on_lost(const node_id& who) {
   const std::lock_guard lock(mutex_);
   if (owner_ == nullptr) return;
+  {
+    const std::scoped_lock both(cursors_mutex, sent_mutex);
+    sent.lost(who);
+    cursors.lost(who);
+    settle_cursors(*owner_);
+  }
   for (const auto& side : owner_->node_sides_) {
     side->post([who](session_handover& core, time_point now) { core.lost(who, now); });
   }
@@ -97,6 +145,13 @@ void recovery::node_service::on_message(const node_id& from, bytes message) {
         cost);
   }
   auto read = handover::decode_session_message(message.view());
+  if (const auto* const ahead = read ? std::get_if<handover::session_events>(&*read) : nullptr) {
+    const std::lock_guard received_lock(received_mutex);
+    const time_point now = owner_->server_.lanes().now();
+    for (const auto& event : ahead->events) (void)received.read(event, now);
+    return sides.front()->post(
+        [&side = *sides.front()](auto&, time_point time) { side.expire_received(time); });
+  }
   auto* const asked = read ? std::get_if<handover::find_session>(&*read) : nullptr;
   if (asked == nullptr) return;
   const auto place = static_cast<std::size_t>(owner_->place_of(asked->claim.pid));
@@ -109,7 +164,14 @@ recovery::node_side::node_side(recovery& owner, lane_index here, std::uint64_t f
     : owner_(owner),
       part_(owner.part(here)),
       home_(owner.server_.lanes().at(here)),
-      core_(*this, here, first_number >> (session_handover::lane_bits + 1)) {}
+      core_(*this, here, first_number >> (session_handover::lane_bits + 1)) {
+  if (const auto other = owner.server_.nodes->other_origin()) core_.require_barriers_of(*other);
+}
+
+void recovery::node_side::expire_received(time_point now) {
+  const std::lock_guard lock(owner_.service_->received_mutex);
+  expire_received_at_ = owner_.service_->received.expire(now);
+}
 
 void recovery::node_side::post_search(const node_id& from, handover::find_session asked,
                                       int looks) {
@@ -147,10 +209,12 @@ void recovery::node_side::request_barrier(const node_id& origin,
 // Earlier broadcasts of other threads may still be in the lane's queue, so the report follows them.
 void recovery::node_side::send_barrier(const node_id& to, const std::string& nsp,
                                        std::uint64_t its_number, std::uint64_t own_number) {
+  const std::lock_guard cursors_lock(owner_.service_->cursors_mutex);
   const std::lock_guard lock(owner_.mutex_);
   owner_.server_.nodes->send_to(to, cluster::barrier{nsp, its_number});
-  post([self = self_, own_number, stamp = ++owner_.stamp_](session_handover& core, time_point now) {
-    core.barrier(self, own_number, stamp, now);
+  post([self = self_, own_number, stamp = ++owner_.stamp_,
+        heard = owner_.service_->cursors.heard()](session_handover& core, time_point now) {
+    core.barrier(self, own_number, stamp, now, heard);
   });
 }
 
@@ -159,7 +223,7 @@ void recovery::node_side::send_barrier(const node_id& to, const std::string& nsp
 void recovery::node_side::claim(nsp_core& nsp, const return_ticket& ticket,
                                 std::function<void(bool)> done) {
   const auto number = ++last_client_;
-  clients_.emplace(number, waiting_client{&nsp, ticket, std::move(done), home_.now() + fetch_max});
+  clients_.emplace(number, waiting_client{&nsp, ticket, std::move(done), home_.now()});
   try_claim(number);
   finish_turn();
 }
@@ -190,6 +254,10 @@ void recovery::node_side::end_claim(std::uint64_t number, bool yes) {
 
 // The client's handlers run in `finish_turn`, when the core has returned.
 void recovery::node_side::fetched(std::uint64_t waiter, fetch_result how) {
+  const auto client = clients_.find(waiter);
+  if (client == clients_.end()) return;
+  if (how == fetch_result::unanswered && home_.now() < client->second.since + search_max)
+    how = fetch_result::try_later;
   if (how != fetch_result::try_later) return void(fetched_.emplace_back(waiter, how));
   to_try_again_.push_back(waiter);
   try_again_at_ = std::min(try_again_at_, home_.now() + 2 * session_handover::retry_pause);
@@ -205,20 +273,21 @@ void recovery::node_side::finish_turn() {
     }
   }
   if (when_left_ && core_.has_left()) std::exchange(when_left_, nullptr)();
-  auto due = std::min(core_.wake(), try_again_at_);
-  if (!clients_.empty()) due = std::min(due, clients_.begin()->second.until);
+  auto due = std::min({core_.wake(), try_again_at_, expire_received_at_});
+  if (!clients_.empty()) due = std::min(due, clients_.begin()->second.since + fetch_max);
   if (due != time_point::max()) home_.arm(*this, due);
 }
 
 void recovery::node_side::on_timer(time_point now) {
   const callback_scope scope(home_);
   core_.tick(now);
+  if (now >= expire_received_at_) expire_received(now);
   if (now >= try_again_at_) {
     try_again_at_ = time_point::max();
     for (const auto number : std::exchange(to_try_again_, {})) try_claim(number);
   }
   for (const auto& [number, client] : clients_) {
-    if (client.until > now) break;
+    if (client.since + fetch_max > now) break;
     if (!client.is_on_lanes) fetched_.emplace_back(number, fetch_result::absent);
   }
   finish_turn();
@@ -243,15 +312,18 @@ handover::barrier_stamps recovery::node_side::as_in_log(handover::barrier_stamps
   return stamps;
 }
 
-bool recovery::node_side::has_all_events(const away_session& session) const {
-  return away_state::of(session).missed_before == part_.missed.load(std::memory_order_relaxed);
-}
-
 // -- giving ---------------------------------------------------------------------------------------
 
-offered_session recovery::node_side::offer(const away_session& session) {
+offered_session recovery::node_side::offer(recovery_session& session) {
   auto& held = away_state::of(session);
   held.claimed = true;
+  {
+    // A cursor is closed and its gap reported under this lock. So the session takes along either
+    // the cursor or the application's notice.
+    const std::lock_guard lock(owner_.service_->cursors_mutex);
+    if (!owner_.has_ended(session)) keep_open(session.cursors);
+    held.awaits_notice = owner_.server_.has_untold_gaps && owner_.server_.has_untold_gaps();
+  }
   const auto left = std::chrono::ceil<milliseconds>(session.until - part_.now()).count();
   offered_session made{session.pid,
                        session.id,
@@ -273,7 +345,7 @@ void recovery::node_side::note_offered(const std::vector<offered_session>& sessi
 
 std::variant<offered_session, fetch_result> recovery::node_side::reserve(
     const handover::session_claim& claim) {
-  const auto* const session = part_.log.find(claim.pid);
+  auto* const session = part_.away.find(claim.pid);
   if (session == nullptr) return fetch_result::absent;
   const auto& held = away_state::of(*session);
   if (held.is_moving) return fetch_result::try_later;
@@ -281,7 +353,6 @@ std::variant<offered_session, fetch_result> recovery::node_side::reserve(
     return fetch_result::absent;
   }
   if (!owner_.finish_claim(part_.index, {claim.pid, claim.offset})) return fetch_result::absent;
-  part_.log.has_until(claim.pid, claim.offset);
   auto offered = offer(*session);
   note_offered({offered});
   return offered;
@@ -292,18 +363,21 @@ session_batch recovery::node_side::reserve_batch(std::size_t count) {
   std::vector<session_id> useless;
   const void* nsp = nullptr;
   std::size_t passed = 0;  // of other namespaces
-  part_.log.each_session([&](const away_session& session) {
+  std::size_t events = 0;
+  part_.away.each([&](recovery_session& session) {
     auto& held = away_state::of(session);
     if (held.claimed) return true;
-    if (nsp != nullptr && session.nsp != nsp) return ++passed < count;
-    if (!has_all_events(session) || !can_move(held.data, home_.log())) {
+    if (nsp != nullptr && &held.nsp != nsp) return ++passed < count;
+    if (owner_.has_ended(session) || !part_.log().is_usable(session.tail) ||
+        !can_move(held.data, home_.log())) {
       useless.push_back(session.pid);
       return true;
     }
-    if (std::exchange(nsp, session.nsp) == nullptr) batch.nsp = held.nsp.name();
+    if (std::exchange(nsp, &held.nsp) == nullptr) batch.nsp = held.nsp.name();
     held.is_moving = true;
     batch.sessions.push_back(offer(session));
-    return batch.sessions.size() < count;
+    events += session.tail.size();
+    return batch.sessions.size() < count && events < lane_part::steps_per_turn;
   });
   for (const auto& pid : useless) owner_.discard(part_.index, pid);
   if (!batch.sessions.empty()) note_offered(batch.sessions);
@@ -313,7 +387,7 @@ session_batch recovery::node_side::reserve_batch(std::size_t count) {
 void recovery::node_side::release(const session_batch& batch, bool for_good) {
   if (for_good) return discard(batch);
   for (const auto& one : batch.sessions) {
-    const auto* const session = part_.log.find(one.pid);
+    const auto* const session = part_.away.find(one.pid);
     if (session == nullptr) continue;
     auto& held = away_state::of(*session);
     held.claimed = held.is_moving = false;
@@ -321,24 +395,50 @@ void recovery::node_side::release(const session_batch& batch, bool for_good) {
 }
 
 std::optional<handover::session_states> recovery::node_side::take(
-    const session_batch& batch, const handover::barrier_stamps& stamps) {
-  if (owner_.server_.nodes->may_miss_messages()) return std::nullopt;
+    const session_batch& batch, const handover::barrier_stamps& stamps, const node_id& target,
+    bool knows_cursors) {
+  const auto awaits_notice = [this](const offered_session& one) {
+    const auto* const session = part_.away.find(one.pid);
+    return session != nullptr && away_state::of(*session).awaits_notice;
+  };
+  if (owner_.server_.nodes->may_miss_messages() ||
+      std::ranges::any_of(batch.sessions, awaits_notice))
+    return std::nullopt;
+  const recovery_log::event_filter is_earlier = [barriers =
+                                                     as_in_log(stamps)](const event_stamp& of) {
+    const auto barrier = barriers.find(of.origin);
+    return barrier == barriers.end() || of.number < barrier->second;
+  };
   handover::session_states states;
-  const auto barriers = as_in_log(stamps);
-  tail_writer writer(part_.log, barriers, states);
+  tail_writer writer;
   for (const auto& one : batch.sessions) {
     auto& state = states.sessions.emplace_back();
-    auto session = part_.log.take(one.pid);
-    if (!session) continue;
+    const auto session = part_.take(one.pid);
+    if (session == nullptr) continue;
     owner_.forget(one.pid, one.id);
-    state.is_whole = has_all_events(*session);
-    if (!state.is_whole) continue;
-    writer.write(session->tail, state);
+    const auto tail = part_.log().carry(session->tail, is_earlier);
+    if (!tail || owner_.has_ended(*session)) continue;
+    state.is_whole = true;
+    writer.write(*tail, state);
+    state.cursors = places_of(session->cursors);
     state.data = write_data(away_state::of(*session).data);
     owner_.counts_.given.fetch_add(1, std::memory_order_relaxed);
   }
-  part_.show();
+  write_events(writer, states, target, knows_cursors);
   return states;
+}
+
+void recovery::node_side::write_events(const tail_writer& writer, handover::session_states& to,
+                                       const node_id& target, bool sends_ahead) {
+  for (const event_ptr& event : writer.events()) {
+    to.events.push_back(sends_ahead ? handover::session_states::event{event->offset, true, {}}
+                                    : write_event(*event));
+  }
+  if (!sends_ahead) return;
+  // The lock keeps the commit of another lane from overtaking these events.
+  const std::lock_guard lock(owner_.service_->sent_mutex);
+  for (auto& part : owner_.service_->sent.send(target, writer.events(), part_.now()))
+    send(target, std::move(part));
 }
 
 // -- taking ---------------------------------------------------------------------------------------
@@ -367,16 +467,15 @@ fetch_result recovery::node_side::prepare(const session_batch& batch, bool is_as
   nsp_core* const nsp = enter_nsp(batch.nsp);
   if (nsp == nullptr) return fetch_result::absent;
   for (const auto& one : batch.sessions) {
-    away_session session{one.pid, nsp, one.id};
-    session.until = part_.now() + std::min<duration>(milliseconds(one.left_ms),
-                                                     owner_.options_.max_disconnection_duration);
+    auto session = std::make_unique<recovery_session>(part_.log(), one.pid, one.id);
+    session->until = part_.now() + std::min<duration>(milliseconds(one.left_ms),
+                                                      owner_.options_.max_disconnection_duration);
     std::vector<rooms::room_ptr> rooms;
     for (const auto& name : one.rooms) rooms.push_back(nsp->rooms().find_or_create(name));
-    for (const auto& room : rooms) session.rooms.push_back(room.get());
-    auto held = owner_.hold(*nsp, part_.index, one.id, std::move(rooms));
+    auto held = std::make_shared<away_state>(*nsp, part_.index, one.id, std::move(rooms));
     held->claimed = true;
     held->is_moving = !is_asked_for;
-    session.holds = std::move(held);
+    session->holds = std::move(held);
     {
       const std::lock_guard lock(owner_.mutex_);
       owner_.moved_[one.pid] = owner_.moved_[one.id] = part_.index;
@@ -389,31 +488,43 @@ fetch_result recovery::node_side::prepare(const session_batch& batch, bool is_as
 }
 
 void recovery::node_side::install(const session_batch& batch, handover::session_states states,
-                                  const handover::barrier_stamps& stamps) {
+                                  const handover::barrier_stamps& stamps,
+                                  const handover::transfer_cuts& cuts) {
+  node_service& shared = *owner_.service_;
+  std::vector<event_ptr> events;
+  {
+    const std::lock_guard lock(shared.received_mutex);
+    for (const auto& one : states.events) events.push_back(shared.received.read(one, part_.now()));
+  }
+  expire_received(part_.now());
   const auto barriers = as_in_log(stamps);
-  const auto dropped_before = part_.log.events_dropped();
-  tail_reader reader(part_.log, barriers, states.events, part_.now());
-  owner_.counts_.events_dropped.fetch_add(part_.log.events_dropped() - dropped_before,
-                                          std::memory_order_relaxed);
   for (std::size_t i = 0; i < batch.sessions.size(); ++i) {
     const auto& state = states.sessions[i];
-    auto session = part_.log.take(batch.sessions[i].pid);
-    if (!session) continue;
-    auto tail = state.is_whole ? reader.read(state, session->tail) : std::nullopt;
-    auto data = tail ? read_data(state.data, home_.log()) : std::nullopt;
-    if (!tail || !data) {
-      owner_.forget(session->pid, session->id);
+    auto* const session = part_.away.find(batch.sessions[i].pid);
+    if (session == nullptr) continue;
+    auto data = state.is_whole ? read_data(state.data, home_.log()) : std::nullopt;
+    if (!data) {
+      owner_.discard(part_.index, session->pid);
       continue;
     }
+    {
+      const std::lock_guard lock(shared.cursors_mutex);
+      session->cursors = shared.cursors.open(batch.nsp, batch.sessions[i], state.cursors, cuts);
+    }
+    const auto is_later = [&](const event_stamp& of) {
+      const auto barrier = barriers.find(of.origin);
+      return (barrier == barriers.end() || of.number >= barrier->second) &&
+             !skips(session->cursors, of.origin, of.serial);
+    };
+    part_.log().prepend(session->tail, read_tail(state, states, events), is_later, part_.now());
     auto& held = away_state::of(*session);
     held.claimed = held.is_moving = false;
     held.data = std::move(*data);
-    session->tail = std::move(*tail);
-    owner_.put(part_.index, std::move(*session));
     owner_.counts_.taken.fetch_add(1, std::memory_order_relaxed);
   }
-  part_.show();
-  part_.arm();
+  owner_.make_room(part_);
+  const std::lock_guard lock(shared.cursors_mutex);
+  shared.settle_cursors(owner_);
 }
 
 void recovery::node_side::discard(const session_batch& batch) {

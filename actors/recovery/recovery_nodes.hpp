@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/recovery/recovery_parts.hpp"
+#include "actors/recovery/tail_transfer.hpp"
 #include "runtime/cluster/service.hpp"
 #include "runtime/handover/session_handover.hpp"
 
@@ -42,6 +43,8 @@ class recovery::node_side final : private handover::session_handover::host, priv
   /// again while the session is moving.
   void claim(nsp_core& nsp, const return_ticket& ticket, std::function<void(bool)> done);
   void set_self(const node_id& self) { self_ = self; }
+  /// Lets this lane's timer drop the events that other nodes have sent ahead.
+  void expire_received(time_point now);
   /// Forgets the clients that wait.
   void clear();
 
@@ -50,7 +53,7 @@ class recovery::node_side final : private handover::session_handover::host, priv
     nsp_core* nsp;
     return_ticket ticket;
     std::function<void(bool)> done;
-    time_point until;
+    time_point since;
     bool is_on_lanes = false;  // which have their own deadline
   };
   void try_claim(std::uint64_t number);
@@ -64,16 +67,20 @@ class recovery::node_side final : private handover::session_handover::host, priv
       const handover::session_claim& claim) override;
   [[nodiscard]] handover::session_batch reserve_batch(std::size_t count) override;
   void release(const handover::session_batch& batch, bool for_good) override;
-  [[nodiscard]] std::optional<handover::session_states> take(
-      const handover::session_batch& batch, const handover::barrier_stamps& stamps) override;
+  [[nodiscard]] std::optional<handover::session_states> take(const handover::session_batch& batch,
+                                                             const handover::barrier_stamps& stamps,
+                                                             const node_id& target,
+                                                             bool knows_cursors) override;
   [[nodiscard]] handover::fetch_result prepare(const handover::session_batch& batch,
                                                bool is_asked_for) override;
   void install(const handover::session_batch& batch, handover::session_states states,
-               const handover::barrier_stamps& stamps) override;
+               const handover::barrier_stamps& stamps,
+               const handover::transfer_cuts& cuts) override;
   void discard(const handover::session_batch& batch) override;
-  [[nodiscard]] handover::offered_session offer(const away_session& session);
+  [[nodiscard]] handover::offered_session offer(recovery_session& session);
   void note_offered(const std::vector<handover::offered_session>& sessions);
-  [[nodiscard]] bool has_all_events(const away_session& session) const;
+  void write_events(const tail_writer& writer, handover::session_states& to, const node_id& target,
+                    bool sends_ahead);
   [[nodiscard]] nsp_core* enter_nsp(const std::string& name);
   [[nodiscard]] handover::barrier_stamps as_in_log(handover::barrier_stamps stamps) const;
 
@@ -93,6 +100,7 @@ class recovery::node_side final : private handover::session_handover::host, priv
   std::vector<std::pair<std::uint64_t, handover::fetch_result>> fetched_;
   std::vector<std::uint64_t> to_try_again_;
   time_point try_again_at_ = time_point::max();
+  time_point expire_received_at_ = time_point::max();
   std::function<void()> when_left_;
 };
 
@@ -100,13 +108,24 @@ class recovery::node_service final : public cluster::service {
  public:
   static constexpr std::string_view name = "sessions";
 
-  explicit node_service(recovery& owner) : owner_(&owner) {}
+  explicit node_service(recovery& owner) : received(owner.options_.bytes_max), owner_(&owner) {}
   /// Detaches the service: no call reaches `recovery` after this has returned. Any thread.
   void close();
 
   void on_roster(const cluster::roster& now) override;
   void on_message(const node_id& from, bytes message) override;
   void on_lost(const node_id& who) override;
+
+  /// Does what `cursors` asks for. Call it with `cursors_mutex`.
+  void settle_cursors(recovery& owner);
+
+  // The lanes share these. `cursors_mutex` is locked before the mutex of `recovery`.
+  std::mutex cursors_mutex;
+  handover::cursor_table cursors;
+  std::mutex sent_mutex;
+  sent_events sent;
+  std::mutex received_mutex;
+  received_events received;
 
  private:
   std::mutex mutex_;

@@ -18,22 +18,15 @@
 
 namespace gossamer::detail {
 
-struct recovery::live_session {
-  bool used = false;
-  session_id pid;
-  recovery_tail tail;
-  std::uint64_t missed_before = 0;  // by its lane, when the session began there
-};
-
 // What a lane holds for a session that is away.
 struct recovery::away_state {
   nsp_core& nsp;
   const lane_index here;
   std::vector<rooms::room_ptr> rooms;
   session_data data;
-  std::uint64_t missed_before = 0;
-  bool claimed = false;    // a client is coming back to it, or it goes to another node
-  bool is_moving = false;  // between two nodes, without a client that waits for it
+  bool claimed = false;        // a client is coming back to it, or it goes to another node
+  bool is_moving = false;      // between two nodes, without a client that waits for it
+  bool awaits_notice = false;  // It was offered before the application was told of a gap.
 
   away_state(nsp_core& its_nsp, lane_index lane, const socket_id& its_id,
              std::vector<rooms::room_ptr> its_rooms)
@@ -43,7 +36,7 @@ struct recovery::away_state {
     for (const auto& room : rooms) room->promise(here);
     tell_nodes(true);
   }
-  [[nodiscard]] static away_state& of(const away_session& session) {
+  [[nodiscard]] static away_state& of(const recovery_session& session) {
     return *static_cast<away_state*>(session.holds.get());
   }
   away_state(const away_state&) = delete;
@@ -87,44 +80,55 @@ struct recovery::arrival final : timer {
 };
 
 struct recovery::lane_part final : timer {
+  /// About so many events of tails are dropped or moved in one turn of the lane.
+  static constexpr std::size_t steps_per_turn = 100'000;
+
+  struct socket_slot {
+    session_id pid;       // also while middleware decides about a returning client
+    session_ptr session;  // while it is connected
+  };
+
   lane_part(recovery& its_owner, const recovery_limits& limits, lane_index lane,
             std::uint64_t first_offset)
-      : owner(its_owner), index(lane), log(limits, lane, first_offset) {}
-  void on_timer(time_point now) override {
-    armed = false;
-    owner.drop(log.expire(now));
-    show();
-    arm();
+      : owner(its_owner), index(lane), events(limits, owner.stored_, lane, first_offset) {}
+  void on_timer(time_point now) override;
+  /// Discards some of the sessions that are revoked or have expired.
+  void discard_due();
+  /// Drops some of the events that must go, and sets the timer for the rest.
+  void sweep();
+  void arm();
+  /// The events, with all gaps that other threads have reported.
+  [[nodiscard]] recovery_log& log() {
+    events.set_gaps(missed.load(), owner.server_.gaps_end_sessions);
+    return events;
   }
-  void arm() {
-    if (armed) return;
-    const auto when = log.next_expiry();
-    if (!when) return;
-    armed = true;
-    owner.server_.lanes().at(index).arm(*this, *when);
-  }
-  [[nodiscard]] live_session& of(const socket_core& socket) {
+  [[nodiscard]] socket_slot& of(const socket_core& socket) {
     if (socket.slot >= sockets.size()) sockets.resize(socket.slot + 1);
     return sockets[socket.slot];
   }
-  [[nodiscard]] time_point now() const { return owner.server_.lanes().at(index).now(); }
-  /// Publishes the numbers of `log` for other threads. Call after each change of it.
-  void show() {
-    shown_sessions.store(log.session_count(), std::memory_order_relaxed);
-    shown_events.store(log.event_count(), std::memory_order_relaxed);
-    shown_bytes.store(log.bytes(), std::memory_order_relaxed);
+  [[nodiscard]] lane& home() const { return owner.server_.lanes().at(index); }
+  [[nodiscard]] time_point now() const { return home().now(); }
+  /// Null if the session is not away on this lane.
+  [[nodiscard]] session_ptr take(const session_id& pid) {
+    auto session = away.take(pid);
+    shown_sessions.store(away.size(), std::memory_order_relaxed);
+    return session;
   }
 
   recovery& owner;
   const lane_index index;
-  recovery_log log;
-  std::vector<live_session> sockets;  // by slot
+  recovery_log events;
+  away_sessions away;
+  std::vector<session_id> revoked;
+  std::vector<socket_slot> sockets;
   boost::unordered_flat_map<session_id, socket_core*, short_id_hash> connected;
   std::unordered_map<std::uint64_t, std::unique_ptr<arrival>> arrivals;
   std::uint64_t last_arrival = 0;
   std::atomic<std::uint64_t> missed{0};
-  std::atomic<std::size_t> shown_sessions{0}, shown_events{0}, shown_bytes{0};
-  bool armed = false;
+  std::atomic<std::size_t> shown_sessions{0};
+  std::atomic<bool> will_close_ended{false};
+  bool shrinks = false;  // It counts among the owner's `shrinking_lanes_`.
+  time_point armed_for = time_point::max();
 };
 
 }  // namespace gossamer::detail

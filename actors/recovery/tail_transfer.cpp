@@ -6,66 +6,107 @@ namespace gossamer::detail {
 
 using handover::session_states;
 
-std::uint32_t tail_writer::index_of(std::uint64_t position) {
-  const auto [known, is_new] = indexes_.try_emplace(position, left_out);
-  if (!is_new) return known->second;
-  const stored_event& event = *log_.event_at(position);
-  const auto barrier = stamps_.find(event.origin);
-  if (barrier != stamps_.end() && event.stamp >= barrier->second) return left_out;
-  auto& made = to_.events.emplace_back();
-  made.offset = event.offset;
-  for (const auto& frame : event.frames.frames()) {
-    made.may_compress = made.may_compress && !frame.plain_only();
-    made.frames.push_back({frame.kind() == frame_kind::binary, bytes(frame.payload())});
-  }
-  return known->second = static_cast<std::uint32_t>(to_.events.size() - 1);
-}
+// -- the source -----------------------------------------------------------------------------------
 
-void tail_writer::write(recovery_tail& tail, session_states::session& session) {
-  log_.keep_stored(tail);
-  session.has_base = tail.base.has_value();
-  session.base = tail.base.value_or(0);
-  auto& runs = session.events;
-  for (auto i = tail.begin; i < tail.positions.size(); ++i) {
-    const auto index = index_of(tail.positions[i]);
-    if (index == left_out) continue;
+void tail_writer::write(const carried_tail& tail, session_states::session& to) {
+  to.has_base = tail.base.has_value();
+  to.base = tail.base.value_or(no_offset);
+  to.is_from_start = tail.is_from_start;
+  to.unsent_count = tail.unsent_count;
+  auto& runs = to.events;
+  for (const event_ptr& event : tail.events) {
+    const auto [known, is_new] =
+        indexes_.try_emplace(event->offset, static_cast<std::uint32_t>(events_.size()));
+    if (is_new) events_.push_back(event);
+    const std::uint32_t index = known->second;
     if (runs.empty() || runs.back().first + runs.back().count != index) runs.push_back({index, 0});
     ++runs.back().count;
   }
 }
 
-tail_reader::tail_reader(recovery_log& log, const handover::barrier_stamps& stamps,
-                         const std::vector<session_states::event>& events, time_point now)
-    : log_(log), stamps_(stamps) {
-  for (const auto& event : events) {
-    std::vector<shared_frame> frames;
-    for (const auto& one : event.frames) {
-      const auto kind = one.is_binary ? frame_kind::binary : frame_kind::text;
-      frames.push_back(shared_frame::make(kind, {one.payload.view()}));
-    }
-    auto set = frames.size() == 1 ? socketio::frame_set(std::move(frames.front()))
-                                  : socketio::frame_set(std::move(frames));
-    if (!event.may_compress) set.set_plain_only();
-    positions_.push_back(log_.import({event.offset, 0, std::move(set)}, now));
+session_states::event write_event(const stored_event& event) {
+  session_states::event made;
+  made.offset = event.offset;
+  for (const auto& frame : event.frames.frames()) {
+    made.may_compress = made.may_compress && !frame.plain_only();
+    made.frames.push_back({frame.kind() == frame_kind::binary, bytes(frame.payload())});
   }
+  return made;
 }
 
-std::optional<recovery_tail> tail_reader::read(const session_states::session& session,
-                                               const recovery_tail& recorded) {
-  if (recorded.cut) return std::nullopt;
-  recovery_tail both;
-  if (session.has_base) both.base = session.base;
+std::vector<handover::session_events> sent_events::send(const node_id& target,
+                                                        std::span<const event_ptr> events,
+                                                        time_point now) {
+  std::erase_if(targets_, [now](const auto& one) { return one.second.until <= now; });
+  auto& known = targets_.try_emplace(target, known_offsets{now + remember_for}).first->second;
+  std::vector<handover::session_events> messages;
+  std::size_t last_bytes = message_bytes;
+  for (const event_ptr& event : events) {
+    if (!known.offsets.insert(event->offset).second) continue;
+    if (last_bytes >= message_bytes) {
+      messages.emplace_back();
+      last_bytes = 0;
+    }
+    messages.back().events.push_back(write_event(*event));
+    last_bytes += event->cost;
+  }
+  return messages;
+}
+
+// -- the target -----------------------------------------------------------------------------------
+
+namespace {
+
+event_ptr read_event(const session_states::event& event) {
+  std::vector<shared_frame> frames;
+  for (const auto& one : event.frames) {
+    const auto kind = one.is_binary ? frame_kind::binary : frame_kind::text;
+    frames.push_back(shared_frame::make(kind, {one.payload.view()}));
+  }
+  auto set = frames.size() == 1 ? socketio::frame_set(std::move(frames.front()))
+                                : socketio::frame_set(std::move(frames));
+  if (!event.may_compress) set.set_plain_only();
+  return std::make_shared<const stored_event>(event.offset, event_stamp{}, std::move(set));
+}
+
+}  // namespace
+
+carried_tail read_tail(const session_states::session& session, const session_states& states,
+                       std::span<const event_ptr> events) {
+  carried_tail tail{std::nullopt, session.is_from_start};
+  if (session.has_base) tail.base = session.base;
   for (const auto& [first, count] : session.events) {
-    for (std::size_t i = 0; i < count; ++i) log_.record(both, positions_[first + i]);
+    for (std::size_t i = first; i < std::size_t{first} + count; ++i) {
+      tail.events.push_back(events[i]);
+      if (events[i] == nullptr) tail = {states.events[i].offset};
+    }
   }
-  for (auto i = recorded.begin; i < recorded.positions.size(); ++i) {
-    const stored_event* const event = log_.event_at(recorded.positions[i]);
-    if (event == nullptr) return std::nullopt;
-    const auto barrier = stamps_.find(event->origin);
-    if (barrier != stamps_.end() && event->stamp < barrier->second) continue;
-    log_.record(both, recorded.positions[i]);
+  tail.unsent_count = session.unsent_count;
+  return tail;
+}
+
+event_ptr received_events::read(const session_states::event& event, time_point now) {
+  if (const auto known = by_offset_.find(event.offset); known != by_offset_.end()) {
+    by_use_.splice(by_use_.end(), by_use_, known->second);
+    known->second->until = now + keep_for;
+    return known->second->event;
   }
-  return both;
+  if (event.frames.empty()) return nullptr;
+  event_ptr made = read_event(event);
+  by_offset_[event.offset] = by_use_.insert(by_use_.end(), {made, now + keep_for});
+  bytes_ += made->cost;
+  (void)expire(now);
+  return made;
+}
+
+time_point received_events::expire(time_point now) {
+  for (; !by_use_.empty(); by_use_.pop_front()) {
+    const entry& first = by_use_.front();
+    if (bytes_ <= bytes_max_ && now < first.until) return first.until;
+    bytes_ -= first.event->cost;
+    by_offset_.erase(first.event->offset);
+  }
+  return time_point::max();
 }
 
 }  // namespace gossamer::detail

@@ -1,52 +1,90 @@
-// Copies the events of sessions from the recovery_log of one node to that of another. Pure.
+// Copies the events of sessions from one node to another. Pure.
 //
-// An event travels and is stored once, however many sessions have it.
+// An event travels once, however many transfers have it. The source sends it ahead of the first
+// commit, the target keeps it for a while, and commits name it by its offset.
 #pragma once
 
 #include "actors/recovery/recovery_log.hpp"
 #include "runtime/handover/session_handover.hpp"
 
 #include <boost/unordered/unordered_flat_map.hpp>
+#include <boost/unordered/unordered_flat_set.hpp>
 
+#include <cstddef>
 #include <cstdint>
+#include <list>
+#include <map>
+#include <optional>
+#include <span>
 #include <vector>
 
 namespace gossamer::detail {
 
-/// In both classes, `stamps` names this node by an empty id, as `stored_event::origin` does.
+/// Writes the tails of one transfer.
 class tail_writer {
  public:
-  /// The arguments must outlive this, and the log must not change meanwhile.
-  tail_writer(const recovery_log& log, const handover::barrier_stamps& stamps,
-              handover::session_states& to)
-      : log_(log), stamps_(stamps), to_(to) {}
-  /// Sets the events of `session`: those of `tail` before the barriers.
-  void write(recovery_tail& tail, handover::session_states::session& session);
+  void write(const carried_tail& tail, handover::session_states::session& to);
+  /// The events to which the runs of the written sessions refer.
+  [[nodiscard]] const std::vector<event_ptr>& events() const { return events_; }
 
  private:
-  static constexpr std::uint32_t left_out = ~std::uint32_t{0};
-  [[nodiscard]] std::uint32_t index_of(std::uint64_t position);
-
-  const recovery_log& log_;
-  const handover::barrier_stamps& stamps_;
-  handover::session_states& to_;
-  boost::unordered_flat_map<std::uint64_t, std::uint32_t> indexes_;  // by position
+  std::vector<event_ptr> events_;
+  boost::unordered_flat_map<recovery_offset, std::uint32_t> indexes_;
 };
 
-class tail_reader {
+[[nodiscard]] handover::session_states::event write_event(const stored_event& event);
+
+/// `events` are those of `states`, and null where this node lacks one. The tail begins after the
+/// last such event.
+[[nodiscard]] carried_tail read_tail(const handover::session_states::session& session,
+                                     const handover::session_states& states,
+                                     std::span<const event_ptr> events);
+
+/// The events that this node has lately sent to each target.
+class sent_events {
  public:
-  /// Stores the events. `log` and `stamps` must outlive this.
-  tail_reader(recovery_log& log, const handover::barrier_stamps& stamps,
-              const std::vector<handover::session_states::event>& events, time_point now);
-  /// Builds a tail from the events of `session`, followed by the events of `recorded` that came
-  /// after the barriers. Empty if some events of `recorded` are gone.
-  [[nodiscard]] std::optional<recovery_tail> read(const handover::session_states::session& session,
-                                                  const recovery_tail& recorded);
+  static constexpr duration remember_for = seconds(15);
+  /// Larger messages would hold up the target's service lane.
+  static constexpr std::size_t message_bytes = std::size_t{256} << 10U;
+
+  /// The messages with those of `events` that the target lacks.
+  [[nodiscard]] std::vector<handover::session_events> send(const node_id& target,
+                                                           std::span<const event_ptr> events,
+                                                           time_point now);
+  /// Messages for this node are lost.
+  void lost(const node_id& target) { targets_.erase(target); }
 
  private:
-  recovery_log& log_;
-  const handover::barrier_stamps& stamps_;
-  std::vector<std::uint64_t> positions_;
+  struct known_offsets {
+    time_point until;
+    boost::unordered_flat_set<recovery_offset> offsets{};
+  };
+  std::map<node_id, known_offsets> targets_;
+};
+
+/// The events that other nodes have lately sent. Beyond `bytes_max`, the least recently used go.
+class received_events {
+ public:
+  static constexpr duration keep_for =
+      sent_events::remember_for + handover::session_handover::transfer_time_max;
+
+  explicit received_events(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+
+  /// Keeps and returns the event. Null if it has no frames and is unknown.
+  event_ptr read(const handover::session_states::event& event, time_point now);
+  /// Returns when to call it again.
+  time_point expire(time_point now);
+
+ private:
+  struct entry {
+    event_ptr event;
+    time_point until;
+  };
+
+  const std::size_t bytes_max_;
+  std::size_t bytes_ = 0;
+  std::list<entry> by_use_;
+  boost::unordered_flat_map<recovery_offset, std::list<entry>::iterator> by_offset_;
 };
 
 }  // namespace gossamer::detail

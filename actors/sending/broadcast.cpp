@@ -81,11 +81,8 @@ void fan_out_as(const selection_job& job, lane_index here, lane_event& event) {
   // Copies of what never changes save a look-up for each receiver.
   auto send = [&, is_volatile, frames = as_sent](socket_core& socket) mutable {
     if constexpr (is_stored) {
-      if (frames.empty()) {
-        frames = event.frames_for(socket);
-      } else {
-        event.record(socket);
-      }
+      if (!event.record(socket)) return;
+      if (frames.empty()) frames = event.frames().frames();
       if (socket.state != socket_state::connected) return;  // sent when its client comes back
     }
     if (socket.watches_outgoing) {

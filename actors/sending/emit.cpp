@@ -72,8 +72,8 @@ error_code send_now(socket_core& socket, lane_event& event, bool is_volatile) {
     const bool ended = event.is_stored() ? socket.state == socket_state::closed : !is_open();
     if (ended) return errc::disconnected;  // by a handler
   }
-  const auto frames = event.frames_for(socket);
-  if (!is_open()) return {};  // its session will be away
+  if (!event.record(socket) || !is_open()) return {};  // A closing socket's session will be away.
+  const auto frames = event.frames().frames();
   if (socket.send(frames) == send_status::closed && !event.is_stored()) return errc::disconnected;
   counts.events_sent.add();
   return {};

@@ -22,14 +22,16 @@
 
 namespace gossamer::detail {
 
+class stored_event;
+
 /// A number that no earlier fan-out on this lane has used.
 [[nodiscard]] inline std::uint64_t next_mark() {
   static thread_local std::uint64_t last = 0;
   return ++last;
 }
 
-/// The lanes share a job and only read it, except that the first lane that needs `notification`
-/// makes it.
+/// The lanes share a job and only read it, except that the first lane that needs `notification` or
+/// `stored` makes it.
 struct selection_job {
   nsp_core& nsp;
   bool whole_nsp = false;
@@ -49,6 +51,9 @@ struct selection_job {
   // The event as actors in the rooms get it.
   mutable once notification_once;
   mutable std::optional<room_notification> notification;
+  // The event as recovery stores it.
+  mutable once stored_once;
+  mutable std::shared_ptr<const stored_event> stored;
 
   selection_job(nsp_core& in, const recipients& which, const void* actor = nullptr)
       : nsp(in),

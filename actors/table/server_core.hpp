@@ -182,6 +182,10 @@ class server_core {
   std::shared_ptr<cluster::service_channel> services;
   /// Gets each gap, with the lanes whose clients may be affected. Runs on: the service lane.
   std::function<void(const gap&, cluster::lane_set)> on_gap;
+  /// True from a call of `on_gap` until the application's handlers have run. Any thread.
+  std::function<bool()> has_untold_gaps;
+  /// True if no session recovers after a gap, even if its client was connected.
+  bool gaps_end_sessions = false;
   /// Servers report their load in server-side events of this name, which no namespace can have. So
   /// older releases ignore them.
   static constexpr std::string_view report_nsp = "#report";

@@ -9,6 +9,7 @@ void gap_reporter::report(const gap& what, cluster::lane_set lanes) {
   const auto [known, is_new] = waiting_.try_emplace({what.cause, what.node, what.affects_clients});
   known->second |= lanes;
   if (!is_new) return;
+  ++untold_;
   ++counts_.at(static_cast<std::size_t>(what.cause));
   const bool is_first = !std::exchange(is_scheduled_, true);
   lock.unlock();
@@ -39,6 +40,10 @@ void gap_reporter::tell_all() {
     const auto& [cause, node, affects_clients] = which;
     tell_({cause, node, affects_clients}, lanes);
   }
+  // Timers run in the order of their times, so this follows the handlers.
+  constexpr milliseconds after_handlers{10};
+  call_later_(after_handlers,
+              [self = shared_from_this(), told = all.size()] { self->untold_ -= told; });
 }
 
 }  // namespace gossamer::detail

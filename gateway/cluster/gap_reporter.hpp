@@ -12,6 +12,7 @@
 #include "runtime/cluster/incoming_link.hpp"
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -37,6 +38,8 @@ class gap_reporter final : public std::enable_shared_from_this<gap_reporter> {
       : log_(std::move(log)), call_later_(std::move(call_later)), tell_(std::move(tell)) {}
 
   void report(const gap& what, cluster::lane_set lanes);
+  /// True from `report` until the calls that the listener has scheduled for it have run.
+  [[nodiscard]] bool has_untold() const { return untold_ != 0; }
   /// By cause.
   [[nodiscard]] counts counted() const;
 
@@ -52,6 +55,7 @@ class gap_reporter final : public std::enable_shared_from_this<gap_reporter> {
   mutable std::mutex mutex_;
   std::map<key, cluster::lane_set> waiting_;
   counts counts_{};
+  std::atomic<std::size_t> untold_{0};
   bool is_scheduled_ = false;
 };
 

@@ -247,8 +247,7 @@ std::string bridged_adapter::name_of(const node_id& who) const {
 }
 
 bool bridged_adapter::may_miss_messages() const {
-  const bool is_away = is_open_ && counters_.has_tried && !counters_.up;
-  return is_away || (inner_ != nullptr && inner_->may_miss_messages());
+  return is_open_ && counters_.has_tried && !counters_.up;
 }
 
 void bridged_adapter::deliver(const cluster::receipt& of, cluster::message what) {

@@ -128,6 +128,8 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given)
       metrics(std::make_shared<ops::metrics>(ops_sources())),
       wake_fd(::eventfd(0, EFD_CLOEXEC)) {
   core.table().on_gap = [to = gaps](const gap& what, auto lanes) { to->report(what, lanes); };
+  core.table().has_untold_gaps = [of = gaps] { return of->has_untold(); };
+  core.table().gaps_end_sessions = settings.cluster.on_gap == "reconnect";
   core.table().own_count = [this] {
     return ready.is_stopping() ? 0 : port_share.count_clients().here;
   };

@@ -1,5 +1,6 @@
 #include "gateway/transport/session_driver.hpp"
 
+#include "actors/ports/heartbeat_listener.hpp"
 #include "gateway/engineio/base64.hpp"
 #include "gateway/engineio/jsonp.hpp"
 #include "gateway/engineio/payload.hpp"
@@ -183,6 +184,10 @@ void session_driver::give_outbox_back() {
 void session_driver::receive(channel from, const packet& in, const request_key& request) {
   owner_.counters().packets_received.add();
   if (from == channel::transport) count_packet();
+  const bool is_pong = in.type == engineio::packet_type::pong && from == channel::transport;
+  if (is_pong && open_pings_ != 0 && --open_pings_ == 0) {
+    if (auto* const to = dynamic_cast<detail::heartbeat_listener*>(client_.get())) to->on_pong();
+  }
   const effects todo = session_.receive(from, in, home().now());
   if (todo.contains(effect::deliver)) {
     if (!deliver(in)) execute(session_.receive_garbage(from), request);
@@ -282,7 +287,11 @@ void session_driver::execute(effect what, const request_key& request) {
     case effect::deliver:
     case effect::accept_probe:
     case effect::refuse_websocket: return;  // handled by the callers
-    case effect::send_ping: put(owner_.ping_frame()); return;
+    case effect::send_ping:
+      put(owner_.ping_frame());
+      ++open_pings_;
+      if (auto* const to = dynamic_cast<detail::heartbeat_listener*>(client_.get())) to->on_ping();
+      return;
     case effect::send_pong: put(owner_.pong_frame()); return;
     case effect::answer_poll:
     case effect::answer_poll_noop:

@@ -155,6 +155,7 @@ class session_driver final : public websocket_session, private timer, private fl
   time_point armed_for_{};
   time_point rate_state_{};  // see rate_limit
   disconnect_reason close_as_ = disconnect_reason::forced_close;
+  std::uint16_t open_pings_ = 0;       // more than one only while its packets are held back
   bool drained_ = false;               // on_drain is due
   bool started_ = false;               // on_session has returned
   const bool jsonp_ : 1;               // polls are answered with scripts

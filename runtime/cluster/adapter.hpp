@@ -112,7 +112,7 @@ class adapter {
   virtual void send_to(const node_id& to, message what) = 0;
   /// The name of another node. Runs on: the service lane, within `receive`.
   [[nodiscard]] virtual std::string name_of(const node_id& who) const = 0;
-  /// True while messages of other servers may be lost, and the gap is not reported yet.
+  /// True while messages of the `other_origin` may be lost, and the gap is not reported yet.
   [[nodiscard]] virtual bool may_miss_messages() const = 0;
   /// A source of broadcasts that is no member, and answers a `barrier_request` like one.
   [[nodiscard]] virtual std::optional<node_id> other_origin() const = 0;

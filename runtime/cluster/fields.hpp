@@ -55,6 +55,7 @@ template <class Archive>
 void serialize(Archive& io, broadcast& m) {
   io(m.image, m.to);
   if (io.since(2)) io(name_field(m.from));
+  if (io.since(6)) io(m.serial);
 }
 
 template <class Archive>
@@ -87,19 +88,19 @@ void serialize(Archive& io, sockets_join& m) {
 template <class Archive>
 void serialize(Archive& io, sockets_leave& m) {
   io(name_field(m.nsp), m.which, rooms_field(m.rooms));
-  if (io.since(6)) io(time_field{m.issued_at});
+  if (io.since(6)) io(time_field{m.issued_at}, m.serial);
 }
 
 template <class Archive>
 void serialize(Archive& io, sockets_disconnect& m) {
   io(name_field(m.nsp), m.which, m.close);
-  if (io.since(6)) io(time_field{m.issued_at});
+  if (io.since(6)) io(time_field{m.issued_at}, m.serial);
 }
 
 template <class Archive>
 void serialize(Archive& io, sockets_close& m) {
   io(name_field(m.nsp), m.which);
-  if (io.since(6)) io(time_field{m.issued_at});
+  if (io.since(6)) io(time_field{m.issued_at}, m.serial);
 }
 
 template <class Archive>
@@ -231,6 +232,7 @@ void serialize(Archive& io, service_list::entry& m) {
 template <class Archive>
 void serialize(Archive& io, service_list& m) {
   io(m.asks, list_of(m.services, bounds::services_max, 5));
+  if (io.since(6)) io(m.serial);
 }
 
 template <class Archive>
@@ -246,6 +248,7 @@ void serialize(Archive& io, barrier_request& m) {
 template <class Archive>
 void serialize(Archive& io, barrier& m) {
   io(name_field(m.nsp), m.number);
+  if (io.since(6)) io(m.serial);
 }
 
 struct node_field {
@@ -281,6 +284,17 @@ void serialize(Archive& io, rooms_skipped& m) {
 template <class Archive>
 void serialize(Archive& io, source_ended& m) {
   io(node_field{m.source}, m.is_certain);
+}
+
+template <class Archive>
+void serialize(Archive& io, cursor_query& m) {
+  io(name_field(m.nsp), m.number, m.after, m.through,
+     list_of(m.room_keys, bounds::message_bytes_max / 8, 8));
+}
+
+template <class Archive>
+void serialize(Archive& io, cursor_answer& m) {
+  io(name_field(m.nsp), m.number, m.lacks_events, m.lacks_removals, m.serial);
 }
 
 template <class Archive>

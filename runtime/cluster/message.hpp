@@ -5,6 +5,9 @@
 //
 // A `time_point` is on the sender's steady clock, and the receiver's exchange converts it to its
 // own. All times are new in version 6. The clock's epoch means that the time is unknown.
+//
+// Since version 6, a node counts its removals and its broadcasts that are not volatile. A `serial`
+// is that count, including the message itself. 0 means that the message is not counted.
 #pragma once
 
 #include "gossamer/bytes.hpp"
@@ -30,6 +33,7 @@ struct broadcast {
   event_image image;
   selection to;
   std::string from;  // since version 2
+  std::uint64_t serial = 0;
   bool operator==(const broadcast&) const = default;
 };
 
@@ -81,6 +85,7 @@ struct sockets_leave {
   selection which;
   std::vector<std::string> rooms;
   time_point issued_at{};
+  std::uint64_t serial = 0;
   bool operator==(const sockets_leave&) const = default;
 };
 
@@ -89,6 +94,7 @@ struct sockets_disconnect {
   selection which;
   bool close = false;
   time_point issued_at{};
+  std::uint64_t serial = 0;
   bool operator==(const sockets_disconnect&) const = default;
 };
 
@@ -98,6 +104,7 @@ struct sockets_close {
   std::string nsp;
   selection which;
   time_point issued_at{};
+  std::uint64_t serial = 0;
   bool operator==(const sockets_close&) const = default;
 };
 
@@ -313,6 +320,7 @@ struct service_list {
   };
   bool asks = false;
   std::vector<entry> services;
+  std::uint64_t serial = 0;
   bool operator==(const service_list&) const = default;
 };
 
@@ -339,6 +347,7 @@ struct barrier_request {
 struct barrier {
   std::string nsp;
   std::uint64_t number = 0;
+  std::uint64_t serial = 0;
   bool operator==(const barrier&) const = default;
 };
 
@@ -372,6 +381,29 @@ struct source_ended {
   node_id source;
   bool is_certain = true;  // false: it has only been down for the whole hold time
   bool operator==(const source_ended&) const = default;
+};
+
+/// Sessions have come to the sender without the receiver's barrier; see
+/// runtime/handover/cursor_table.hpp. They have the receiver's messages up to the serial `after`,
+/// and get those beyond `through` that reach the sender. The query asks whether that is all.
+struct cursor_query {
+  std::string nsp;
+  std::uint64_t number = 0;
+  std::uint64_t after = 0;
+  std::uint64_t through = 0;
+  std::vector<std::uint64_t> room_keys{};  // in the directory
+  std::vector<std::string> rooms{};        // The port converts them, and links do not carry them.
+  bool operator==(const cursor_query&) const = default;
+};
+
+/// What the sessions of a cursor_query may have missed.
+struct cursor_answer {
+  std::string nsp;
+  std::uint64_t number = 0;
+  bool lacks_events = false;
+  bool lacks_removals = false;
+  std::uint64_t serial = 0;
+  bool operator==(const cursor_answer&) const = default;
 };
 
 /// A message of the link itself. All messages before number `position` of this link session have
@@ -422,6 +454,7 @@ using message =
                  forward_request, forward_answer, forward_data, forward_credit, forward_close,
                  layer_message, fetch_rooms, rooms_found, room_watched, gap_marker, forward_frames,
                  service_list, service_data, barrier_request, barrier, sockets_close, member_list,
-                 earlier_events, rooms_skipped, source_ended, credit, heartbeat, directory_head>;
+                 earlier_events, rooms_skipped, source_ended, cursor_query, cursor_answer, credit,
+                 heartbeat, directory_head>;
 
 }  // namespace gossamer::cluster

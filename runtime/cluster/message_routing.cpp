@@ -116,4 +116,15 @@ time_point* issue_time_of(message& m) {
       m);
 }
 
+std::uint64_t* serial_of(message& m) {
+  const auto* const event = std::get_if<broadcast>(&m);
+  if (event != nullptr && event->image.is_volatile) return nullptr;
+  return std::visit(
+      [](auto& it) -> std::uint64_t* {
+        if constexpr (requires { it.serial; }) return &it.serial;
+        return nullptr;
+      },
+      m);
+}
+
 }  // namespace gossamer::cluster

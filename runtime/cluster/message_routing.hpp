@@ -30,4 +30,7 @@ namespace gossamer::cluster {
 /// The time at which a message was issued. Null if its type has none.
 [[nodiscard]] time_point* issue_time_of(message& m);
 
+/// The `serial` of a message, or null if it has none or is volatile.
+[[nodiscard]] std::uint64_t* serial_of(message& m);
+
 }  // namespace gossamer::cluster

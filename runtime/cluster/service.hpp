@@ -33,6 +33,7 @@ struct roster {
   struct peer {
     node_id id;
     service_state state = service_state::unknown;
+    std::uint64_t first_serial = 0;  // its serial when it met this node; see message.hpp
     [[nodiscard]] bool serves() const { return state >= service_state::present; }
     bool operator==(const peer&) const = default;
   };
@@ -41,6 +42,8 @@ struct roster {
   std::vector<peer> peers{};  // by id
   /// Grows whenever other nodes may have served without this one, or this one without them.
   std::uint64_t merges = 0;
+  /// The other members, which are down or seem to have ended, but may return. Ascending.
+  std::vector<node_id> absent{};
 
   /// The peer with this id, or null if the roster does not have it.
   [[nodiscard]] const peer* find(const node_id& id) const {

@@ -3,6 +3,27 @@
 #include "runtime/base/field_codec.hpp"
 
 namespace gossamer::handover {
+namespace {
+
+/// Whether a message has the fields that release 0.3 lacks.
+bool has_later_fields(const wire::field_writer&, bool are_set) {
+  return are_set;
+}
+bool has_later_fields(const wire::field_reader& in, bool) {
+  return !in.is_at_end();
+}
+
+}  // namespace
+
+template <class Io>
+void fields(Io& io, cursor_place& m) {
+  io(m.origin, m.after, m.through, m.had_later);
+}
+
+template <class Io>
+void fields(Io& io, origin_cut& m) {
+  io(m.origin, m.serial, m.has_barrier);
+}
 
 template <class Io>
 void fields(Io& io, session_claim& m) {
@@ -62,6 +83,7 @@ void fields(Io& io, session_offer& m) {
 template <class Io>
 void fields(Io& io, offer_accepted& m) {
   io(m.number, m.target_number, m.origins);
+  if (has_later_fields(io, m.knows_cursors)) io(m.knows_cursors);
 }
 
 template <class Io>
@@ -72,11 +94,24 @@ void fields(Io& io, transfer_cancelled& m) {
 template <class Io>
 void fields(Io& io, transfer_committed& m) {
   io(m.number, m.states.events, m.states.sessions);
+  if (!has_later_fields(io, m.cuts.has_value())) return;
+  io(m.cuts ? *m.cuts : m.cuts.emplace());
+  for (auto& one : m.states.sessions) io(one.is_from_start, one.unsent_count, one.cursors);
+}
+
+template <class Io>
+void fields(Io& io, session_events& m) {
+  io(m.events);
 }
 
 template <class Io>
 void fields(Io& io, transfer_done& m) {
   io(m.number);
+}
+
+template <class Io>
+void fields(Io& io, barriers_seen& m) {
+  io(m.number, m.origins);
 }
 
 bytes encode(const session_message& message) {
@@ -96,7 +131,10 @@ std::optional<session_message> decode_session_message(std::string_view input) {
 }
 
 std::optional<std::uint64_t> number_in(std::string_view input) {
-  if (input.empty() || input.front() == 0) return std::nullopt;
+  constexpr char find_kind = 0;
+  constexpr char events_kind = 7;
+  if (input.empty() || input.front() == find_kind || input.front() == events_kind)
+    return std::nullopt;
   return wire::read_fields<std::uint64_t>(input.substr(1));
 }
 

@@ -39,6 +39,23 @@ struct session_batch {
   bool operator==(const session_batch&) const = default;
 };
 
+/// A session has all messages of `origin` up to the serial `after`, and takes none up to `through`.
+struct cursor_place {
+  node_id origin;
+  std::uint64_t after = 0;
+  std::uint64_t through = 0;
+  bool had_later = false;  // An earlier node has given it messages beyond `after`.
+  bool operator==(const cursor_place&) const = default;
+};
+
+/// The source has given the events of `origin` up to `serial`.
+struct origin_cut {
+  node_id origin;
+  std::uint64_t serial = 0;
+  bool has_barrier = false;
+  bool operator==(const origin_cut&) const = default;
+};
+
 /// The events and data of a batch's sessions, in the order of the batch. Each event appears once.
 struct session_states {
   struct frame {
@@ -49,7 +66,7 @@ struct session_states {
   struct event {
     std::uint64_t offset = 0;
     bool may_compress = true;
-    std::vector<frame> frames;
+    std::vector<frame> frames;  // empty if a `session_events` has brought them
     bool operator==(const event&) const = default;
   };
   /// Consecutive items of `events`.
@@ -71,6 +88,10 @@ struct session_states {
     std::uint64_t base = 0;  // the offset of the event before its first one
     std::vector<run> events{};
     std::vector<value> data{};
+    // Release 0.3 knows none of the rest.
+    bool is_from_start = false;      // it has had no events before these
+    std::uint64_t unsent_count = 0;  // the last events, which its client cannot have
+    std::vector<cursor_place> cursors{};
     bool operator==(const session&) const = default;
   };
   std::vector<event> events;
@@ -105,6 +126,7 @@ struct offer_accepted {
   std::uint64_t number = 0;
   std::uint64_t target_number = 0;
   std::vector<node_id> origins;  // ascending
+  bool knows_cursors = false;    // and `session_events`; release 0.3 does not
   bool operator==(const offer_accepted&) const = default;
 };
 /// The sessions stay with the source. Either side may send it. `try_later` is false if the target
@@ -118,6 +140,8 @@ struct transfer_cancelled {
 struct transfer_committed {
   std::uint64_t number = 0;
   session_states states;
+  /// Only if both nodes know cursors.
+  std::optional<std::vector<origin_cut>> cuts{};
   bool operator==(const transfer_committed&) const = default;
 };
 /// The sender, which is the target, now has the sessions.
@@ -125,15 +149,29 @@ struct transfer_done {
   std::uint64_t number = 0;
   bool operator==(const transfer_done&) const = default;
 };
+/// Events that later commits name by their offsets. It is for the whole node.
+struct session_events {
+  std::vector<session_states::event> events;
+  bool operator==(const session_events&) const = default;
+};
 
-using session_message = std::variant<find_session, no_session, session_offer, offer_accepted,
-                                     transfer_cancelled, transfer_committed, transfer_done>;
+/// The target has the barriers of these origins, so they live, and the source should wait for its
+/// own.
+struct barriers_seen {
+  std::uint64_t number = 0;
+  std::vector<node_id> origins;
+  bool operator==(const barriers_seen&) const = default;
+};
+
+using session_message =
+    std::variant<find_session, no_session, session_offer, offer_accepted, transfer_cancelled,
+                 transfer_committed, transfer_done, session_events, barriers_seen>;
 
 [[nodiscard]] bytes encode(const session_message& message);
 /// Empty if the message is malformed or of an unknown kind. The runs of a decoded
 /// `transfer_committed` lie within its events.
 [[nodiscard]] std::optional<session_message> decode_session_message(std::string_view input);
-/// The `number` of an encoded message, without reading the rest. Empty for a `find_session`.
+/// The `number` of an encoded message, without reading the rest. Empty if it has none.
 [[nodiscard]] std::optional<std::uint64_t> number_in(std::string_view input);
 
 }  // namespace gossamer::handover

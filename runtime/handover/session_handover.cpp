@@ -30,9 +30,29 @@ std::vector<node_id> session_handover::origins() const {
   return all;
 }
 
-bool session_handover::transfer::has_all_barriers() const {
-  return !origins.empty() &&
-         std::ranges::all_of(origins, [this](const node_id& id) { return stamps.contains(id); });
+time_point session_handover::wake_by(time_point due) {
+  due_ = std::min(due_, due);
+  return due;
+}
+
+bool session_handover::needs_barrier(const transfer& one, const node_id& origin) const {
+  return !one.knows_cursors || origin == roster_.self || origin == one.peer || origin == uncounted_;
+}
+
+bool session_handover::awaits_barriers(const transfer& one, time_point now) {
+  return one.origins.empty() || std::ranges::any_of(one.origins, [&](const node_id& id) {
+           if (one.stamps.contains(id)) return false;
+           // If the source has committed, it had all that an origin sent before it has gone.
+           if (id != roster_.self && roster_.find(id) == nullptr)
+             return !one.is_committed && needs_barrier(one, id);
+           if (needs_barrier(one, id)) return true;
+           const bool lives = alive_at_[id] >= one.accepted_at;
+           const time_point until = one.accepted_at + (silent_.contains(id) ? short_answer_time
+                                                       : lives              ? living_answer_time
+                                                                            : answer_time_max);
+           if (now < until) wake_by(until);
+           return now < until;
+         });
 }
 
 session_handover::transfers::iterator session_handover::find(transfers& in, std::uint64_t number,
@@ -54,14 +74,10 @@ void session_handover::set_roster(const cluster::roster& now, time_point time) {
     each_erasable(given_, [&](auto at) {
       if (!at->second.is_committed) cancel_given(at, time);
     });
-    // If the source has committed, it had all that such an origin sent before its barrier.
-    each_erasable(taken_, [&](auto at) {
-      for (const node_id& id : at->second.origins) {
-        if (id == now.self || now.find(id) != nullptr) continue;
-        at->second.stamps.try_emplace(id, ~std::uint64_t{0});
-      }
-      install_if_ready(at);
-    });
+    each_erasable(taken_, [&](auto at) { install_if_ready(at, time); });
+    std::erase_if(alive_at_, [&](const auto& one) { return now.find(one.first) == nullptr; });
+    differs_since_.clear();
+    std::erase_if(silent_, [&](const node_id& id) { return now.find(id) == nullptr; });
   }
   give_more(time);
 }
@@ -79,56 +95,97 @@ void session_handover::lost(const node_id& who, time_point now) {
 }
 
 void session_handover::receive(const node_id& from, session_message message, time_point now) {
+  silent_.erase(from);
   std::visit([&](auto& m) { on(from, m, now); }, message);
   give_more(now);
 }
 
 void session_handover::barrier(const node_id& origin, std::uint64_t number, std::uint64_t stamp,
-                               time_point now) {
+                               time_point now, const origin_serials& heard) {
+  silent_.erase(origin);
+  alive_at_[origin] = now;
   if (const auto given = given_.find(number); given != given_.end()) {
-    given->second.stamps.try_emplace(origin, stamp);
+    transfer& one = given->second;
+    for (const auto& [id, serial] : heard) {
+      if (!one.stamps.contains(id)) one.heard[id] = serial;
+    }
+    one.stamps.try_emplace(origin, stamp);
     commit_if_ready(given, now);
   } else if (const auto taken = taken_.find(number); taken != taken_.end()) {
     taken->second.stamps.try_emplace(origin, stamp);
-    install_if_ready(taken);
+    if (origin == roster_.self) taken->second.heard = heard;
+    install_if_ready(taken, now);
   }
   give_more(now);
 }
 
 void session_handover::tick(time_point now) {
+  if (now < due_) return give_more(now);
+  due_ = time_point::max();
+  probe_origins(now);
   each_erasable(fetches_, [&](auto at) {
-    if (at->second.until <= now) end_fetch(at->first, fetch_result::try_later);
+    const pending_fetch& open = at->second;
+    if (now < open.until) return (void)wake_by(open.until);
+    end_fetch(at->first,
+              open.result == fetch_result::absent ? fetch_result::unanswered : open.result);
   });
+  each_erasable(given_, [&](auto at) { commit_if_ready(at, now); });
   each_erasable(given_, [&](auto at) {
-    if (at->second.until <= now) cancel_given(at, now);
+    if (now < at->second.until) return (void)wake_by(at->second.until);
+    if (!at->second.its_number) silent_.insert(at->second.peer);
+    cancel_given(at, now);
   });
+  each_erasable(taken_, [&](auto at) { install_if_ready(at, now); });
   each_erasable(taken_, [&](auto at) {
-    if (at->second.until <= now) cancel_taken(at);
+    if (now < at->second.until) return (void)wake_by(at->second.until);
+    cancel_taken(at);
   });
+  // Each tick looks at all that is under way, so close deadlines share one.
+  due_ = std::max(due_, now + retry_pause);
   give_more(now);
 }
 
-// Numbers ascend with time, so the first of each is the oldest. Later ones may end a little late.
-time_point session_handover::wake() const {
-  auto first = give_at_.value_or(time_point::max());
-  if (!fetches_.empty()) first = std::min(first, fetches_.begin()->second.until);
-  for (const auto& [number, one] : given_) {
-    first = std::min(first, one.until);
-    if (!one.is_committed) break;
+// The source asks for barriers that belong to no transfer, and the target says which ones it has.
+void session_handover::probe_origins(time_point now) {
+  const auto is_due = [&](transfer& one) {
+    if (one.is_committed) return false;
+    const bool due = now >= one.probe_at;
+    if (due) one.probe_at = now + probe_after;
+    wake_by(one.probe_at);
+    return due;
+  };
+  std::set<node_id> asked;
+  for (auto& [number, one] : given_) {
+    if (!is_due(one)) continue;
+    for (const node_id& id : one.origins) {
+      if (one.stamps.contains(id) || needs_barrier(one, id) || !asked.insert(id).second) continue;
+      host_.request_barrier(id, {one.batch.nsp, roster_.self, lane_, lane_});
+    }
   }
-  return taken_.empty() ? first : std::min(first, taken_.begin()->second.until);
+  for (auto& [number, one] : taken_) {
+    if (!is_due(one) || now > one.accepted_at + answer_time_max) continue;
+    barriers_seen seen{*one.its_number, {}};
+    for (const auto& [id, stamp] : one.stamps) seen.origins.push_back(id);
+    host_.send(one.peer, seen);
+  }
+}
+
+time_point session_handover::wake() const {
+  return std::min(give_at_.value_or(time_point::max()), is_idle() ? time_point::max() : due_);
 }
 
 // -- looking for a session ------------------------------------------------------------------------
 
 void session_handover::fetch(const session_claim& claim, std::uint64_t waiter, time_point now) {
-  if (roster_.any(service_state::unsupported) || fetches_.size() >= fetches_max) {
-    return host_.fetched(waiter, fetch_result::absent);
-  }
+  if (roster_.any(service_state::unsupported)) return host_.fetched(waiter, fetch_result::absent);
+  if (fetches_.size() >= fetches_max) return host_.fetched(waiter, fetch_result::try_later);
   const auto number = next_number();
   auto& open = fetches_[number];
-  open = {
-      waiter, {}, !roster_.has_joined || roster_.any(service_state::unknown), now + step_time_max};
+  const bool knows_all = roster_.has_joined && !roster_.any(service_state::unknown);
+  open = {waiter,
+          {},
+          knows_all ? fetch_result::absent : fetch_result::unanswered,
+          wake_by(now + answer_time_max)};
   for (const auto& one : roster_.peers) {
     if (!one.serves()) continue;
     open.unanswered.insert(one.id);
@@ -141,14 +198,16 @@ void session_handover::end_fetch(std::uint64_t number, fetch_result how) {
   host_.fetched(fetches_.extract(number).mapped().waiter, how);
 }
 
-void session_handover::on(const node_id& from, const no_session& m, time_point) {
+void session_handover::on(const node_id& from, const no_session& m, time_point now) {
   const auto found = fetches_.find(m.number);
   if (found == fetches_.end()) return;
   pending_fetch& open = found->second;
   open.unanswered.erase(from);
-  open.try_later |= m.try_later || m.number < repeat_below_;
-  if (!open.unanswered.empty()) return;
-  end_fetch(m.number, open.try_later ? fetch_result::try_later : fetch_result::absent);
+  if (m.try_later || m.number < repeat_below_) {
+    open.result = fetch_result::try_later;
+    open.until = wake_by(std::min(open.until, now + short_answer_time));
+  }
+  if (open.unanswered.empty()) end_fetch(m.number, open.result);
 }
 
 void session_handover::on(const node_id& from, const find_session& m, time_point now) {
@@ -167,7 +226,27 @@ void session_handover::offer(const node_id& to, std::uint64_t number, bool is_as
                              session_batch batch, time_point now) {
   const auto own = next_number();
   host_.send(to, session_offer{number, own, is_asked_for, batch});
-  given_.emplace(own, transfer{to, std::move(batch), now + step_time_max, is_asked_for});
+  given_.emplace(own, transfer{to, std::move(batch), wake_by(now + step_time_max), is_asked_for});
+}
+
+// Gossip soon makes the origins of two nodes equal, and barriers are better than cursors.
+bool session_handover::may_begin(const transfer& one, time_point now) {
+  const auto own = origins();
+  if (one.origins == own) {
+    differs_since_.erase(one.peer);
+    return true;
+  }
+  const auto is_left_out = [&](const node_id& id) {
+    return needs_barrier(one, id) && std::ranges::count(one.origins, id) == 0;
+  };
+  return one.knows_cursors && std::ranges::none_of(own, is_left_out) &&
+         now >= differs_since_.try_emplace(one.peer, now).first->second + answer_time_max;
+}
+
+void session_handover::on(const node_id&, const barriers_seen& m, time_point now) {
+  for (const node_id& id : m.origins) {
+    if (roster_.find(id) != nullptr) alive_at_[id] = now;
+  }
 }
 
 void session_handover::on(const node_id& from, offer_accepted& m, time_point now) {
@@ -176,17 +255,40 @@ void session_handover::on(const node_id& from, offer_accepted& m, time_point now
   transfer& one = given->second;
   if (one.its_number) return;
   one.its_number = m.target_number;
-  if (m.origins != origins()) return cancel_given(given, now);
+  one.knows_cursors = m.knows_cursors;
   one.origins = std::move(m.origins);
+  if (!may_begin(one, now)) return cancel_given(given, now);
+  one.accepted_at = now;
+  one.until = now + step_time_max;
+  if (one.knows_cursors) {
+    one.until += living_answer_time;
+    one.probe_at = wake_by(now + probe_after);
+  }
   host_.send_barrier(from, one.batch.nsp, m.target_number, m.number);
+}
+
+// The events of an origin without a barrier are divided at this node's own barrier.
+std::vector<origin_cut> session_handover::cut_at_source(transfer& one) {
+  std::set<node_id> all(one.origins.begin(), one.origins.end());
+  all.insert(roster_.absent.begin(), roster_.absent.end());
+  for (const auto& peer : roster_.peers) all.insert(peer.id);
+  std::vector<origin_cut> cuts;
+  for (const node_id& id : all) {
+    const bool is_missing = one.stamps.try_emplace(id, one.stamps.at(roster_.self)).second;
+    cuts.push_back({id, one.heard[id], !is_missing});
+    if (is_missing && roster_.find(id) != nullptr && std::ranges::count(one.origins, id) != 0)
+      silent_.insert(id);
+  }
+  return cuts;
 }
 
 void session_handover::commit_if_ready(transfers::iterator given, time_point now) {
   transfer& one = given->second;
-  if (one.is_committed || !one.has_all_barriers()) return;
-  auto states = host_.take(one.batch, one.stamps);
+  if (one.is_committed || awaits_barriers(one, now)) return;
+  auto cuts = one.knows_cursors ? std::optional(cut_at_source(one)) : std::nullopt;
+  auto states = host_.take(one.batch, one.stamps, one.peer, one.knows_cursors);
   if (!states) return cancel_given(given, now);
-  host_.send(one.peer, transfer_committed{*one.its_number, std::move(*states)});
+  host_.send(one.peer, transfer_committed{*one.its_number, std::move(*states), std::move(cuts)});
   one.is_committed = true;
   one.until = now + transfer_time_max;
 }
@@ -230,6 +332,8 @@ std::optional<node_id> session_handover::next_target(const std::string& nsp) {
     }
   }
   if (willing.empty() || roster_.any(service_state::unsupported)) return std::nullopt;
+  const auto is_silent = [this](const node_id& id) { return silent_.contains(id); };
+  if (!std::ranges::all_of(willing, is_silent)) std::erase_if(willing, is_silent);
   return willing[(lane_ + ++batches_given_) % willing.size()];
 }
 
@@ -251,7 +355,7 @@ void session_handover::give_more(time_point now) {
     is_exhausted_ = batch.sessions.empty();
     if (is_exhausted_) return;
     if (const auto to = next_target(batch.nsp)) {
-      offer(*to, lane_ + batches_given_, false, std::move(batch), now);
+      offer(*to, lane_ + batches_to_[*to]++, false, std::move(batch), now);
       continue;
     }
     const bool may_find_target = roster_.any(service_state::unknown);
@@ -265,10 +369,15 @@ void session_handover::give_more(time_point now) {
 void session_handover::on(const node_id& from, session_offer& m, time_point now) {
   const auto asked = m.is_asked_for ? fetches_.find(m.number) : fetches_.end();
   auto answer = fetch_result::absent;
-  if (roster_.find(from) == nullptr || (m.is_asked_for && asked == fetches_.end())) {
+  const bool is_late = m.is_asked_for && asked == fetches_.end();
+  if (is_late) {
+    // The source denies the session to a repeated search, because it has reserved it for this
+    // offer. So the session comes as if unasked, and the search after that finds it here.
+    repeat_below_ = next_number();
+    m.is_asked_for = false;
+  }
+  if (roster_.find(from) == nullptr || (is_late && !takes_)) {
     answer = fetch_result::try_later;
-    // The source has reserved the session for this offer, so it denies it to a repeated search.
-    if (m.is_asked_for) repeat_below_ = next_number();
   } else if (m.is_asked_for || takes_) {
     answer = host_.prepare(m.batch, m.is_asked_for);
   }
@@ -276,8 +385,10 @@ void session_handover::on(const node_id& from, session_offer& m, time_point now)
     if (asked != fetches_.end()) end_fetch(m.number, answer);
     return host_.send(from, transfer_cancelled{m.source_number, answer == fetch_result::try_later});
   }
-  transfer taken{from,           std::move(m.batch), now + transfer_time_max,
+  transfer taken{from,           std::move(m.batch), wake_by(now + transfer_time_max),
                  m.is_asked_for, m.source_number,    origins()};
+  taken.accepted_at = now;
+  taken.probe_at = wake_by(now + probe_after);
   if (m.is_asked_for) taken.waiter = fetches_.extract(asked).mapped().waiter;
   accept(next_number(), std::move(taken));
 }
@@ -288,23 +399,47 @@ void session_handover::accept(std::uint64_t number, transfer taken) {
     if (one.id != taken.peer) host_.request_barrier(one.id, request);
   }
   host_.send_barrier(taken.peer, request.nsp, request.source_number, number);
-  host_.send(taken.peer, offer_accepted{request.source_number, number, taken.origins});
+  host_.send(taken.peer, offer_accepted{request.source_number, number, taken.origins, true});
   taken_.emplace(number, std::move(taken));
 }
 
-void session_handover::on(const node_id& from, transfer_committed& m, time_point) {
+void session_handover::on(const node_id& from, transfer_committed& m, time_point now) {
   const auto taken = find(taken_, m.number, from);
   if (taken == taken_.end()) return;
   if (m.states.sessions.size() != taken->second.batch.sessions.size()) return cancel_taken(taken);
-  taken->second.is_committed = true;
-  taken->second.states = std::move(m.states);
-  install_if_ready(taken);
+  transfer& one = taken->second;
+  one.is_committed = true;
+  one.states = std::move(m.states);
+  one.knows_cursors = m.cuts.has_value();
+  if (m.cuts) {
+    one.cuts = std::move(*m.cuts);
+  } else {
+    // Release 0.3 does not say what it has had from absent members.
+    for (const node_id& id : roster_.absent)
+      one.cuts.push_back({id, 0, std::ranges::count(one.origins, id) != 0});
+  }
+  for (const origin_cut& cut : one.cuts) {
+    if (!cut.has_barrier && !needs_barrier(one, cut.origin)) std::erase(one.origins, cut.origin);
+  }
+  install_if_ready(taken, now);
 }
 
-void session_handover::install_if_ready(transfers::iterator taken) {
-  if (!taken->second.is_committed || !taken->second.has_all_barriers()) return;
+void session_handover::install_if_ready(transfers::iterator taken, time_point now) {
+  if (!taken->second.is_committed || awaits_barriers(taken->second, now)) return;
   transfer one = std::move(taken_.extract(taken).mapped());
-  host_.install(one.batch, std::move(one.states), one.stamps);
+  for (const node_id& id : one.origins) {
+    if (needs_barrier(one, id)) one.stamps.try_emplace(id, ~std::uint64_t{0});
+  }
+  for (origin_cut& cut : one.cuts) {
+    const bool has_come = one.stamps.contains(cut.origin);
+    if (!has_come && roster_.find(cut.origin) != nullptr &&
+        now >= one.accepted_at + short_answer_time)
+      silent_.insert(cut.origin);
+    cut.has_barrier = cut.has_barrier && has_come;
+    if (!cut.has_barrier) one.stamps.erase(cut.origin);
+  }
+  host_.install(one.batch, std::move(one.states), one.stamps,
+                {std::move(one.cuts), std::move(one.heard)});
   host_.send(one.peer, transfer_done{*one.its_number});
   if (one.is_asked_for) host_.fetched(one.waiter, fetch_result::arrived);
 }

@@ -9,11 +9,14 @@
 //     target: appends its own events after each origin's barrier ── transfer_done ──> source
 //
 // An origin knows the target's rooms before its barrier, and the source's until then. So each event
-// counts at exactly one of the two, and events need no numbers (Chandy and Lamport's markers).
+// counts at exactly one of the two (Chandy and Lamport's markers). Neither node waits long for the
+// barrier of a third member. Its events are then divided by their serials; see cursor_table.hpp.
+// That is impossible if one of the two runs release 0.3, so these need the same origins, and all
+// barriers.
 //
-// The source has the sessions until it commits. It cancels if the members change before that, or
-// differ from the target's, and the transfer is tried again. After the commit a failure of the
-// target ends the sessions. So they are never on two nodes.
+// The source has the sessions until it commits. It cancels if the members change before that, and
+// the transfer is tried again. After the commit a failure of the target ends the sessions. So they
+// are never on two nodes.
 //
 // Pure: one for each lane. The host must not call it from its own functions.
 // Limits: `fetches_max` clients wait; a leaving lane has `batches_max` batches, or about
@@ -23,6 +26,7 @@
 #include "runtime/base/time.hpp"
 #include "runtime/cluster/message.hpp"
 #include "runtime/cluster/service.hpp"
+#include "runtime/handover/cursor_table.hpp"
 #include "runtime/handover/session_codec.hpp"
 
 #include <cstddef>
@@ -39,17 +43,32 @@ namespace gossamer::handover {
 /// For each origin, the host's stamp of its first event after the barrier.
 using barrier_stamps = std::map<node_id, std::uint64_t>;
 
-enum class fetch_result : std::uint8_t { arrived, try_later, absent };
+enum class fetch_result : std::uint8_t {
+  arrived,
+  try_later,  // the session may be on its way
+  absent,
+  unanswered,  // some node has not answered, and no other has a sign of the session
+};
 
 class session_handover {
  public:
   /// The lowest bits of each number name the lane.
   static constexpr unsigned lane_bits = 6;
   static constexpr std::size_t fetches_max = 4096;
-  static constexpr std::size_t batch_sessions_max = 1000;
+  static constexpr std::size_t batch_sessions_max = 250;
   static constexpr std::size_t batches_max = 64;
-  static constexpr std::size_t given_sessions_max = 2 * batch_sessions_max;
-  /// The timeout for an answer to `find_session`, and for the step from the offer to the commit.
+  static constexpr std::size_t given_sessions_max = 8 * batch_sessions_max;
+  /// The timeout for an answer to `find_session`, and for a barrier.
+  static constexpr duration answer_time_max = milliseconds(1500);
+  /// The same for a node that has let one pass before, and for a search that will be repeated.
+  static constexpr duration short_answer_time = milliseconds(200);
+  /// The timeout for the barrier of an origin that one of the two nodes still hears. Its link to
+  /// the other may only be reconnecting, and a move without its barrier would probably cause a gap.
+  static constexpr duration living_answer_time = seconds(4);
+  /// After so long, the two nodes find out which of the awaited origins live.
+  static constexpr duration probe_after = milliseconds(500);
+  /// The timeout from the offer to its acceptance, and for the steps of the two nodes from there to
+  /// the commit.
   static constexpr duration step_time_max = seconds(2);
   /// The timeout of a transfer whose end the other node decides.
   static constexpr duration transfer_time_max = seconds(10);
@@ -67,17 +86,19 @@ class session_handover {
     /// Ends the reservation. With `for_good` no node takes the sessions, and they end.
     virtual void release(const session_batch& batch, bool for_good) = 0;
     /// Removes the sessions, and returns them without the events after the barriers. Empty, and
-    /// removes nothing, while events may be missing.
+    /// removes nothing, if they cannot move yet. `knows_cursors` is that of the `target`.
     [[nodiscard]] virtual std::optional<session_states> take(const session_batch& batch,
-                                                             const barrier_stamps& stamps) = 0;
+                                                             const barrier_stamps& stamps,
+                                                             const node_id& target,
+                                                             bool knows_cursors) = 0;
 
     /// Begins to record events for the sessions, and tells the other nodes their rooms. Returns
     /// `arrived` on success.
     [[nodiscard]] virtual fetch_result prepare(const session_batch& batch, bool is_asked_for) = 0;
     /// Drops the events that were recorded before the barriers, and puts `states` in front of the
-    /// rest.
+    /// rest. The sessions get cursors for the origins without a barrier.
     virtual void install(const session_batch& batch, session_states states,
-                         const barrier_stamps& stamps) = 0;
+                         const barrier_stamps& stamps, const transfer_cuts& cuts) = 0;
     virtual void discard(const session_batch& batch) = 0;
     /// Reports the result of one `fetch`.
     virtual void fetched(std::uint64_t waiter, fetch_result how) = 0;
@@ -98,11 +119,15 @@ class session_handover {
 
   /// The peers are all origins of broadcasts, whether they have the service or not.
   void set_roster(const cluster::roster& now, time_point time);
+  /// This origin gives its events no serials, so each transfer needs its barrier.
+  void require_barriers_of(const node_id& origin) { uncounted_ = origin; }
   void lost(const node_id& who, time_point now);
   void receive(const node_id& from, session_message message, time_point now);
   /// Reports that the lane has recorded all events that `origin` sent before its barrier. Their
-  /// stamps are below `stamp`.
-  void barrier(const node_id& origin, std::uint64_t number, std::uint64_t stamp, time_point now);
+  /// stamps are below `stamp`. `heard` has the origin's serial at that point; for this node's own
+  /// barrier, those of all origins.
+  void barrier(const node_id& origin, std::uint64_t number, std::uint64_t stamp, time_point now,
+               const origin_serials& heard = {});
 
   /// Looks for the session on the other nodes. The result goes to `host::fetched` with `waiter`,
   /// perhaps at once.
@@ -125,7 +150,7 @@ class session_handover {
   struct pending_fetch {
     std::uint64_t waiter = 0;
     std::set<node_id> unanswered;
-    bool try_later = false;
+    fetch_result result = fetch_result::absent;  // if no offer comes
     time_point until;
   };
   struct transfer {
@@ -139,7 +164,11 @@ class session_handover {
     bool is_committed = false;
     std::uint64_t waiter = 0;  // of the target, if it has asked
     session_states states{};   // of the target, once committed
-    [[nodiscard]] bool has_all_barriers() const;
+    origin_serials heard{};
+    bool knows_cursors = false;      // the peer
+    std::vector<origin_cut> cuts{};  // of the target, once committed
+    time_point accepted_at{};
+    time_point probe_at = time_point::max();
   };
   using transfers = std::map<std::uint64_t, transfer>;
 
@@ -150,6 +179,8 @@ class session_handover {
   void on(const node_id& from, const transfer_cancelled& m, time_point now);
   void on(const node_id& from, transfer_committed& m, time_point now);
   void on(const node_id& from, const transfer_done& m, time_point now);
+  void on(const node_id& from, const barriers_seen& m, time_point now);
+  void on(const node_id&, const session_events&, time_point) {}  // The host takes these.
 
   [[nodiscard]] std::uint64_t next_number();
   [[nodiscard]] std::vector<node_id> origins() const;
@@ -159,8 +190,15 @@ class session_handover {
   void offer(const node_id& to, std::uint64_t number, bool is_asked_for, session_batch batch,
              time_point now);
   void accept(std::uint64_t number, transfer taken);
+  /// Makes `wake` no later than `due`, and returns `due`.
+  time_point wake_by(time_point due);
+  [[nodiscard]] bool needs_barrier(const transfer& one, const node_id& origin) const;
+  [[nodiscard]] bool awaits_barriers(const transfer& one, time_point now);
+  [[nodiscard]] bool may_begin(const transfer& one, time_point now);
+  void probe_origins(time_point now);
+  [[nodiscard]] std::vector<origin_cut> cut_at_source(transfer& one);
   void commit_if_ready(transfers::iterator given, time_point now);
-  void install_if_ready(transfers::iterator taken);
+  void install_if_ready(transfers::iterator taken, time_point now);
   void cancel_given(transfers::iterator given, time_point now);
   void cancel_taken(transfers::iterator taken);
   [[nodiscard]] bool may_give_more() const;
@@ -175,12 +213,19 @@ class session_handover {
   std::uint64_t repeat_below_ = 0;  // fetches that were open when an offer came too late
   transfers given_;
   transfers taken_;
+  std::optional<node_id> uncounted_;
+  std::set<node_id> silent_;  // peers that have let a timeout pass, until they are heard
+  std::map<node_id, time_point> alive_at_;
+  // By target: since when its origins have differed from this node's.
+  std::map<node_id, time_point> differs_since_;
+  time_point due_ = time_point::max();
 
   bool takes_ = true;
   bool is_leaving_ = false;
   bool is_exhausted_ = false;
   std::optional<time_point> give_at_;  // after a failure
   std::size_t batches_given_ = 0;
+  std::map<node_id, std::size_t> batches_to_;           // so that each target's lanes take turns
   std::set<std::pair<node_id, std::string>> refusals_;  // of namespaces
 };
 

@@ -62,7 +62,6 @@ cluster_node::~cluster_node() {
   for (const auto& port : std::exchange(ports_, {})) port->close();
   network_.reset();  // It may report to the core until it has ended.
   signals_->pressure.settle(0, home_.now());
-  signals_->may_miss_messages = false;
 }
 
 void cluster_node::leave(std::function<void()> done) {
@@ -146,7 +145,6 @@ void cluster_node::flush() {
   }
   if (tags_changed_) publish_tags();
   signals_->pressure.settle(core_.exchange().pressure(), now);
-  signals_->may_miss_messages = core_.may_miss_messages(now);
   for (const auto& port : ports_) port->follow_node();
   if (std::pair(core_.has_joined(), core_.is_joining()) != before) tell_.changed();
   if (!has_left_) home_.arm(*this, core_.wake());

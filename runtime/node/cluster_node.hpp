@@ -34,7 +34,6 @@ struct node_signals {
   explicit node_signals(const cluster::link_settings& limits) : pressure(limits) {}
 
   backpressure pressure;
-  std::atomic<bool> may_miss_messages{false};  // see node_core
 };
 
 class cluster_node final : private node_core::listener, private flushable, private timer {

@@ -13,10 +13,6 @@ void gap_detector::report(const node_id& source, gap_cause why) {
 }
 
 bool gap_detector::receive(time_point now, const node_id& from, const cluster::message& what) {
-  if (moved_without_.contains(from) && retention_of(what) == cluster::retention::held) {
-    moved_without_.erase(from);
-    report(from, gap_cause::partition);
-  }
   if (const auto* const earlier = std::get_if<cluster::earlier_events>(&what)) {
     if (first_client_at_ <= earlier->issued_at) report(from, gap_cause::partition);
   } else if (const auto* const skipped = std::get_if<cluster::rooms_skipped>(&what)) {
@@ -27,6 +23,8 @@ bool gap_detector::receive(time_point now, const node_id& from, const cluster::m
         ended->is_certain) {
       report_ended(ended->source);
     }
+  } else if (const auto* const query = std::get_if<cluster::cursor_query>(&what)) {
+    (void)core_.exchange().send(from, answer(from, *query), priority::control, now);
   } else {
     return false;
   }
@@ -36,30 +34,64 @@ bool gap_detector::receive(time_point now, const node_id& from, const cluster::m
 // -- meetings -------------------------------------------------------------------------------------
 
 void gap_detector::met(time_point now, const node_id& who) {
+  complete_after_.try_emplace(who, serial_);
   if (!known_until_.try_emplace(who, now).second || published_at_ == time_point::min()) return;
   (void)core_.exchange().send(who, cluster::earlier_events{published_at_}, priority::control, now);
 }
 
-void gap_detector::sessions_move(time_point now) {
-  for (const node_id& id : core_.taken_over()) moved_without_[id] = now;
+// -- sessions that have moved ---------------------------------------------------------------------
+
+void gap_detector::count(cluster::message& m, bool is_filtered) {
+  std::uint64_t* const serial = serial_of(m);
+  if (serial == nullptr) return;
+  *serial = ++serial_;
+  if (!std::holds_alternative<cluster::broadcast>(m)) {
+    removals_.add(serial_);
+  } else if (!is_filtered) {
+    unfiltered_.add(serial_);
+  }
+}
+
+// A peer that is down may get nothing more until it is met again.
+void gap_detector::discarded(const node_id& to) {
+  complete_after_.erase(to);
+  if (core_.exchange().is_up(to)) complete_after_[to] = serial_;
+}
+
+cluster::cursor_answer gap_detector::answer(const node_id& from,
+                                            const cluster::cursor_query& query) const {
+  const auto complete = complete_after_.find(from);
+  const std::uint64_t through =
+      std::max(query.through, complete == complete_after_.end() ? serial_ : complete->second);
+  bool lacks_events = forgotten_serial_ > query.after || unfiltered_.has_any(query.after, through);
+  const std::set<std::uint64_t> rooms(query.room_keys.begin(), query.room_keys.end());
+  for (auto one = filtered_.rbegin(); !lacks_events && one != filtered_.rend(); ++one) {
+    if (one->last_serial <= query.after) break;
+    const bool was_early = std::max(one->first_serial, query.after + 1) <= through;
+    const bool was_sent = std::ranges::count(one->to, static_cast<std::uint32_t>(from.low)) != 0;
+    lacks_events = (was_early || !was_sent) && rooms.contains(one->room);
+  }
+  return {query.nsp, query.number, lacks_events, removals_.has_any(query.after, through), serial_};
 }
 
 // -- filtered rooms -------------------------------------------------------------------------------
 
 void gap_detector::filtered(time_point now, std::span<const directory::room_key> rooms,
                             std::span<const node_id> to) {
-  filtered_event next{0, now, {}};
+  filtered_event next{0, now, {}, serial_, serial_};
   for (const node_id& id : to) next.to.push_back(static_cast<std::uint32_t>(id.low));
   for (const directory::room_key& room : rooms) {
     next.room = room.hash;
     if (!filtered_.empty() && filtered_.back().room == next.room &&
         filtered_.back().to == next.to) {
       filtered_.back().at = now;
+      filtered_.back().last_serial = serial_;
       continue;
     }
     filtered_.push_back(next);
     if (filtered_.size() <= filtered_max) continue;
     forgotten_until_ = filtered_.front().at;
+    forgotten_serial_ = filtered_.front().last_serial;
     filtered_.pop_front();
   }
 }
@@ -68,9 +100,7 @@ void gap_detector::heard_interest(time_point now, const node_id& from, time_poin
   // This covers the wait of a join for its publication, and the error of the converted time.
   constexpr milliseconds margin{100};
   // An older release sends no times, and holds no events.
-  if (issued_at == time_point{}) return (void)moved_without_.erase(from);
-  const auto moved = moved_without_.find(from);
-  if (moved != moved_without_.end() && moved->second < issued_at) moved_without_.erase(moved);
+  if (issued_at == time_point{}) return;
   if (now - issued_at >= join_delay_max) return report_skipped(now, from);
   time_point& until = known_until_[from];
   until = std::max(until, issued_at - margin);
@@ -124,7 +154,7 @@ void gap_detector::abandoned_by(time_point now, const member_record& source) {
     return core_.exchange().incoming(one.first) == nullptr;
   };
   std::erase_if(known_until_, is_forgotten);
-  std::erase_if(moved_without_, is_forgotten);
+  std::erase_if(complete_after_, is_forgotten);
   for (const auto& [id, until] : known_until_) {
     if (id != source.id && has_unsent_for(source.metadata, id)) {
       (void)core_.exchange().send(id, notice, priority::control, now);

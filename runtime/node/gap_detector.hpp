@@ -7,8 +7,8 @@
 //   (`rooms_skipped`), which is a gap if the peer had joined such a room.
 // - A source ends while it holds messages. Its gossip names their targets, and each member passes
 //   that on to them (`source_ended`), since they may have been cut off from gossip too.
-// - Sessions move while a source is held, so its barrier is missing and its late events may go to
-//   the wrong node.
+// - Sessions move while a source is silent. Their new node asks it later whether they have missed
+//   a message (`cursor_query`).
 //
 // Pure. `node_core` owns it.
 // Limits: the last `filtered_max` rooms of filtered events. Earlier events count for all rooms.
@@ -17,6 +17,7 @@
 #include "runtime/cluster/exchange.hpp"
 #include "runtime/directory/key.hpp"
 #include "runtime/membership/record.hpp"
+#include "runtime/node/serial_set.hpp"
 
 #include <boost/container/small_vector.hpp>
 
@@ -47,15 +48,18 @@ class gap_detector {
   // What happens on this node.
   void client_arrived(time_point now) { first_client_at_ = std::min(first_client_at_, now); }
   void published(time_point at) { published_at_ = std::max(published_at_, at); }
-  /// An event to these rooms has gone only to the nodes `to`.
+  /// Gives a held message its serial, if it has one.
+  void count(cluster::message& m, bool is_filtered);
+  [[nodiscard]] std::uint64_t serial() const { return serial_; }
+  /// The last counted message, which is for these rooms, has gone only to the nodes `to`.
   void filtered(time_point now, std::span<const directory::room_key> rooms,
                 std::span<const node_id> to);
-  /// Sessions move from or to this node.
-  void sessions_move(time_point now);
 
   // What happens to peers.
   /// The peer is new, or was down.
   void met(time_point now, const node_id& who);
+  /// Messages for the peer were given up.
+  void discarded(const node_id& to);
   /// A frame of the peer's directory has arrived. Call it before the directory answers.
   void heard_interest(time_point now, const node_id& from, time_point issued_at);
   /// Joins of the peer may be on their way. Call it before the directory asks for them.
@@ -68,6 +72,9 @@ class gap_detector {
   void linked(const node_id& id);
   /// Call it for each message. False if the message is not for the detector.
   bool receive(time_point now, const node_id& from, const cluster::message& what);
+  /// `from` may be this node. Its sessions then count as lacking all messages so far.
+  [[nodiscard]] cluster::cursor_answer answer(const node_id& from,
+                                              const cluster::cursor_query& query) const;
 
   /// The gaps that were found since the last call.
   [[nodiscard]] std::vector<cluster::link_notice> take() { return std::exchange(found_, {}); }
@@ -79,6 +86,8 @@ class gap_detector {
     std::uint64_t room = 0;
     time_point at;
     boost::container::small_vector<std::uint32_t, 2> to;  // the low bits of the ids
+    std::uint64_t first_serial = 0;
+    std::uint64_t last_serial = 0;
   };
 
   void report(const node_id& source, gap_cause why);
@@ -93,8 +102,12 @@ class gap_detector {
   time_point forgotten_until_ = time_point::min();
   // A peer's joins up to this time have arrived, or the skipped rooms are reported.
   std::map<node_id, time_point> known_until_;
-  // When sessions last moved without a peer's barrier, until a later frame of that peer arrives.
-  std::map<node_id, time_point> moved_without_;
+  std::uint64_t serial_ = 0;
+  std::uint64_t forgotten_serial_ = 0;  // the last one that has left `filtered_`
+  serial_set unfiltered_;               // broadcasts that went to all peers
+  serial_set removals_;
+  // A peer gets all that was sent to it after this serial.
+  std::map<node_id, std::uint64_t> complete_after_;
   std::deque<node_id> ended_;               // sources whose gap is reported
   std::deque<std::string> silently_ended_;  // names, until their next boot is linked
   std::vector<cluster::link_notice> found_;

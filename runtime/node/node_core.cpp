@@ -65,7 +65,6 @@ node_core::node_core(transport& network, listener& owner, const core_settings& s
       join_rule_(settings.expects_seeds || !settings.membership.seeds.empty(), settings.join_time,
                  now),
       version_(settings.membership.metadata),
-      doubt_lasts_(settings.messages.link.unreachable_after),
       gossip_takes_(3 * settings.membership.timing.gossip_interval),
       silent_after_(settings.messages.link.heartbeat_interval * 3 / 2),
       apart_from_(now + settings.join_time),
@@ -115,7 +114,8 @@ std::map<node_id, node_core::link_end> node_core::link_ends() const {
 void node_core::leave(time_point now) {
   unsent_check_at_ = time_point::max();
   auto unsent = exchange_.unreached(unsent_named_max / 2);
-  for (const auto& [id, end] : last_sent_.value_or(link_ends())) {
+  if (!last_sent_) last_sent_ = link_ends();
+  for (const auto& [id, end] : *last_sent_) {
     const auto* const out = exchange_.outgoing(id);
     if (out != nullptr && out->acknowledged() < end.owed && std::ranges::count(unsent, id) == 0)
       unsent.push_back(id);
@@ -189,7 +189,6 @@ void node_core::on_down(time_point now, const node_id& who) {
   exchange_.member_down(who, since);
   metadata_changed_ |= unlinked_.erase(who) != 0;
   taken_over_.insert(who);
-  doubt(since, who);
 }
 
 void node_core::on_gone(time_point now, const membership::notice& n) {
@@ -201,7 +200,6 @@ void node_core::on_gone(time_point now, const membership::notice& n) {
   if (taken_over_.erase(who) != 0 || was_down) services_.merged();
   exchange_.member_gone(who);
   metadata_changed_ |= unlinked_.erase(who) != 0;
-  doubted_.erase(who);
   refusing_.erase(who);
   // A node without its name forgets the others, which have not ended.
   if (!swim_.name_holder()) gaps_.abandoned_by(now, n.about);
@@ -258,7 +256,6 @@ void node_core::receive_batch(time_point now, const node_id& from, const node_id
   if (to != self().id) return;  // for an earlier boot
   const error_code failed = exchange_.receive(from, batch, now);
   if (failed == cluster::errc::unknown_peer) return;
-  doubted_.erase(from);
   if (refusing_.erase(from) != 0) update_ended(from);
   const auto* const m = failed ? swim_.find(from) : nullptr;
   if (m != nullptr) transport_.close_link(m->record, failed);
@@ -290,19 +287,9 @@ void node_core::link_refused(time_point now, const address& at) {
   if (swim_.live().empty()) execute(now, swim_.connection_refused(now, at));
   const auto* const m = swim_.holder(at);
   if (m == nullptr) return;
-  doubted_.erase(m->record.id);
   if (!m->is_live() && !exchange_.is_held(m->record.id)) return;
   refusing_.insert(m->record.id);
   update_ended(m->record.id);
-}
-
-void node_core::doubt(time_point now, const node_id& who) {
-  std::erase_if(doubted_, [now](const auto& one) { return one.second <= now; });
-  if (!refusing_.contains(who)) doubted_[who] = now + doubt_lasts_;
-}
-
-bool node_core::may_miss_messages(time_point now) const {
-  return std::ranges::any_of(doubted_, [now](const auto& one) { return now < one.second; });
 }
 
 void node_core::on_link(time_point now, const cluster::link_notice& n) {
@@ -311,7 +298,6 @@ void node_core::on_link(time_point now, const cluster::link_notice& n) {
   switch (n.what) {
     case link_event::timed_out:
       if (!lives) break;
-      doubt(now, n.peer);
       transport_.close_link(m->record, {});
       break;
     case link_event::missing: metadata_changed_ |= lives && unlinked_.insert(n.peer).second; break;
@@ -323,8 +309,8 @@ void node_core::on_link(time_point now, const cluster::link_notice& n) {
       refusing_.erase(n.peer);
       services_.merged();  // It may have served behind a partition, and ended there.
       break;
+    case link_event::discarded: gaps_.discarded(n.peer); [[fallthrough]];
     case link_event::reset:
-    case link_event::discarded:
     case link_event::missed:
       if (exchange_.is_up(n.peer)) restart_protocols(now, n);
       break;
@@ -451,7 +437,7 @@ error_code node_core::send(time_point now, std::span<const node_id> to, const cl
 
 result<std::vector<node_id>> node_core::publish(time_point now,
                                                 std::span<const directory::room_key> rooms,
-                                                const cluster::message& m, cluster::priority how) {
+                                                cluster::message& m, cluster::priority how) {
   std::vector<node_id> to = interested(now, rooms);
   if (how != cluster::priority::optional && retention_of(m) == cluster::retention::held) {
     if (now >= silent_check_at_) {
@@ -464,6 +450,7 @@ result<std::vector<node_id>> node_core::publish(time_point now,
     const bool is_filtered = to.size() < swim_.live().size();
     to.insert(to.end(), exchange_.absent().begin(), exchange_.absent().end());
     gaps_.published(now);
+    gaps_.count(m, is_filtered);
     if (is_filtered) gaps_.filtered(now, rooms, to);
   }
   if (const error_code unsent = send(now, to, m, how)) return unsent;

@@ -141,10 +141,10 @@ class node_core {
   error_code send(time_point now, std::span<const node_id> to, const cluster::message& m,
                   cluster::priority how);
   /// Sends an event or a command to the `interested` members. A held message also goes to the
-  /// members that are silent or down. Do not call it while the node `is_joining`. Returns the
-  /// receivers. Errors: those of `send`.
+  /// members that are silent or down, and gets its serial. Do not call it while the node
+  /// `is_joining`. Returns the receivers. Errors: those of `send`.
   result<std::vector<node_id>> publish(time_point now, std::span<const directory::room_key> rooms,
-                                       const cluster::message& m, cluster::priority how);
+                                       cluster::message& m, cluster::priority how);
   /// Consumes a message for which this node has no server. A request is refused.
   void decline(time_point now, const cluster::receipt& of, const cluster::message& what);
   /// Destroys the requesters of this owner, without calling them.
@@ -189,9 +189,6 @@ class node_core {
   /// The unreachable member because of which this node must be unready, or null. See
   /// partial_partition.hpp.
   [[nodiscard]] const membership::member* yields() const;
-  /// True while a node is silent that may be alive behind a partition. Such a
-  /// node counts as dead after `link_settings::unreachable_after`.
-  [[nodiscard]] bool may_miss_messages(time_point now) const;
   /// True for a member that answers no probes, and whose machine refuses connections.
   [[nodiscard]] bool has_ended(const membership::member& m) const {
     return m.state != membership::status::alive && refusing_.contains(m.record.id);
@@ -218,7 +215,6 @@ class node_core {
   void update_unsent(time_point now);
   void on_link(time_point now, const cluster::link_notice& n);
   void deliver(time_point now, cluster::exchange_effects::delivery d);
-  void doubt(time_point now, const node_id& who);
   void lose(const node_id& who);
   void settle_exchange(time_point now);
   void check_joined(time_point now);
@@ -230,7 +226,6 @@ class node_core {
   const bool filters_by_room_;
   join_rule join_rule_;
   const std::string version_;
-  const duration doubt_lasts_;
   const duration gossip_takes_;
   const duration silent_after_;
   const time_point apart_from_;
@@ -252,9 +247,8 @@ class node_core {
   std::vector<node_id> silent_;    // members that get every held message
   time_point silent_check_at_ = time_point::min();
 
-  std::set<node_id> unlinked_;             // members whose link is missing
-  std::set<node_id> refusing_;             // members whose process has ended
-  std::map<node_id, time_point> doubted_;  // silent nodes, until when
+  std::set<node_id> unlinked_;  // members whose link is missing
+  std::set<node_id> refusing_;  // members whose process has ended
   std::set<node_id> taken_over_;
   std::optional<std::map<node_id, link_end>> last_sent_;  // of a node that will leave
   std::vector<node_id> unsent_;                           // see node_metadata.hpp

@@ -162,6 +162,11 @@ error_code node_port::ask(cluster::broadcast_ack what, acks_handler done) {
 
 void node_port::send_to(const node_id& to, message what) {
   if (std::string* const name = scoped_name_of(what)) *name = scoped(*name);
+  if (auto* const query = std::get_if<cluster::cursor_query>(&what)) {
+    query->room_keys = {keys_.nsp(query->nsp)};
+    for (const auto& room : query->rooms)
+      query->room_keys.push_back(keys_.room(query->nsp, room).hash);
+  }
   if (is_for_sessions(what)) {
     const std::size_t size = stream_backlog::bytes_of(what);
     const std::lock_guard lock(backlog_mutex_);
@@ -174,10 +179,6 @@ void node_port::handled(const cluster::receipt& of, cluster::lane_set by) {
   if (std::has_single_bit(by)) return reports_.add(lane_index(std::countr_zero(by)), of);
   if (!reports_.add_whole(of)) return;
   (void)service_->post([self = shared_from_this()] { self->collect_reports(); });
-}
-
-bool node_port::may_miss_messages() const {
-  return signals_->may_miss_messages;
 }
 
 void node_port::set_receiver(adapter::receiver* to) {
@@ -516,12 +517,16 @@ void node_port::execute(request_with_acks& r) {
 }
 
 void node_port::execute(reply& r) {
-  // A barrier is right only if its sender knows this node's rooms.
-  if (std::holds_alternative<cluster::barrier_request>(r.what))
+  // The answers to these are right only if their sender knows this node's rooms.
+  if (std::holds_alternative<cluster::barrier_request>(r.what) ||
+      std::holds_alternative<cluster::cursor_query>(r.what)) {
     node_->core().flush_interest(service_->now());
-  if (std::holds_alternative<cluster::barrier>(r.what))
-    node_->core().gaps().sessions_move(service_->now());
+  }
+  if (auto* const own = std::get_if<cluster::barrier>(&r.what))
+    own->serial = node_->core().gaps().serial();
   if (r.to == node_->self().id) {
+    if (const auto* const query = std::get_if<cluster::cursor_query>(&r.what))
+      r.what = node_->core().gaps().answer(r.to, *query);
     if (is_for_sessions(r.what)) count_as_sent(r.to, stream_backlog::bytes_of(r.what));
     return deliver({r.to, {}}, std::move(r.what));
   }

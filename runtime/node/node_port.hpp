@@ -126,7 +126,7 @@ class node_port final : public cluster::adapter,
                                          cluster::priority how) override;
   void handled(const cluster::receipt& of, cluster::lane_set by) override;
   [[nodiscard]] std::string name_of(const node_id& who) const override;
-  [[nodiscard]] bool may_miss_messages() const override;
+  [[nodiscard]] bool may_miss_messages() const override { return false; }
   [[nodiscard]] std::optional<node_id> other_origin() const override { return std::nullopt; }
   void serve(std::string_view name, const std::shared_ptr<cluster::service>& what) override;
   void set_leaving(std::string_view name) override;

@@ -44,10 +44,19 @@ void service_hub::follow_members() {
     if (is_new || is_renewed) announce(one, true);
     awaits_lists_ |= one.is_supported && !one.services;
   }
+  std::set<node_id> absent = core_.taken_over();
+  // An absent member costs every session that moves a cursor, and few return after their hold.
+  constexpr std::size_t given_up_max = 4;
+  const std::size_t count_max = absent.size() + given_up_max;
+  const auto& gone = core_.swim().gone();
+  for (auto id = gone.rbegin(); id != gone.rend() && absent.size() < count_max; ++id) {
+    if (!peers_.contains(*id) && core_.exchange().incoming(*id) != nullptr) absent.insert(*id);
+  }
+  absent_.assign(absent.begin(), absent.end());
 }
 
 cluster::roster service_hub::roster_for(const std::string& name) const {
-  cluster::roster made{self_, has_joined_, {}, merges_};
+  cluster::roster made{self_, has_joined_, {}, merges_, absent_};
   for (const auto& [id, one] : peers_) {
     const auto* const member = core_.swim().find(id);
     if (member == nullptr || core_.has_ended(*member)) continue;
@@ -58,7 +67,7 @@ cluster::roster service_hub::roster_for(const std::string& name) const {
               : found->second              ? service_state::leaving
                                            : service_state::present;
     }
-    made.peers.push_back({id, state});
+    made.peers.push_back({id, state, one.first_serial});
   }
   return made;
 }
@@ -86,7 +95,7 @@ void service_hub::lost(const node_id& who) {
 
 void service_hub::announce(peer& to, bool asks) {
   if (!to.is_supported) return;
-  cluster::service_list list{asks, {}};
+  cluster::service_list list{asks, {}, core_.gaps().serial()};
   for (const auto& [name, one] : own_) list.services.push_back({name, one.leaving});
   to.backlog.push(std::move(list));
   has_backlog_ = true;
@@ -126,10 +135,11 @@ void service_hub::settle(time_point now) {
 bool service_hub::receive(const node_id& from, const cluster::message& what, time_point now) {
   if (const auto* const asked = std::get_if<cluster::barrier_request>(&what)) {
     auto& links = core_.exchange();
-    (void)links.send(asked->source, cluster::barrier{asked->nsp, asked->source_number},
+    const std::uint64_t serial = core_.gaps().serial();
+    (void)links.send(asked->source, cluster::barrier{asked->nsp, asked->source_number, serial},
                      priority::control, now);
-    (void)links.send(from, cluster::barrier{asked->nsp, asked->target_number}, priority::control,
-                     now);
+    (void)links.send(from, cluster::barrier{asked->nsp, asked->target_number, serial},
+                     priority::control, now);
     return true;
   }
   const auto* const list = std::get_if<cluster::service_list>(&what);
@@ -144,6 +154,7 @@ bool service_hub::receive(const node_id& from, const cluster::message& what, tim
 }
 
 void service_hub::hear(peer& from, const cluster::service_list& list) {
+  if (!from.services) from.first_serial = list.serial;
   auto& services = from.services.emplace();
   for (const auto& one : list.services) services[one.name] = one.leaving;
   if (list.asks) announce(from, false);

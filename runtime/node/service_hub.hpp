@@ -17,6 +17,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace gossamer::node {
 
@@ -63,6 +64,7 @@ class service_hub {
   struct peer {
     std::optional<std::map<std::string, bool>> services;  // whether each one is leaving
     bool is_supported = true;
+    std::uint64_t first_serial = 0;
     stream_backlog backlog;
     std::string unfinished;  // the parts of a message so far
   };
@@ -79,6 +81,7 @@ class service_hub {
   node_id self_;
   std::map<std::string, own_service> own_;
   std::map<node_id, peer> peers_;
+  std::vector<node_id> absent_;
   std::uint64_t merges_ = 0;
   bool has_joined_ = false;
   bool is_stale_ = true;

@@ -61,18 +61,24 @@ void session_ledger::installed(const session_id& pid, std::size_t machine) {
   if (!is_new) wrong_(fmt::format("{} is on n{} and on n{}", pid.text(), at->second, machine));
 }
 
-void session_ledger::received(const session_id& pid, const node_id& origin, std::uint64_t number) {
+void session_ledger::received(const session_id& pid, const node_id& origin, std::uint64_t number,
+                              bool has_cursor) {
   const auto found = clients_.find(pid);
   if (found == clients_.end()) return;
   const std::uint64_t last = std::exchange(found->second.last[origin], number);
   if (last == 0) found->second.first[origin] = number;
   if (last == 0 || number == last + 1) return;
-  wrong_(fmt::format("{} gets event {} of {:04x} after {}", pid.text(), number,
-                     origin.low & 0xffffU, last));
+  // Held events may be older than the client, which need not get all of those.
+  if (number > last && number <= found->second.sent_before[origin] + 1) return;
+  auto what = fmt::format("{} gets event {} of {:04x} after {}", pid.text(), number,
+                          origin.low & 0xffffU, last);
+  if (number <= last || !has_cursor) return wrong_(what);
+  found->second.untold_hole = std::move(what);
 }
 
 void session_ledger::audit_calm(const std::function<bool(const node_id&)>& is_dead) const {
   for (const auto& [pid, one] : clients_) {
+    if (!one.untold_hole.empty()) wrong_(one.untold_hole);
     if (!one.is_connected) wrong_(fmt::format("{} is still away", pid.text()));
     for (const auto& [stream, sent] : sent_) {
       const node_id& origin = stream.first;

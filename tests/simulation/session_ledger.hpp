@@ -28,6 +28,7 @@ class session_ledger {
     /// By origin: the last event before it connected, and the first that it has received.
     std::map<node_id, std::uint64_t> sent_before{};
     std::map<node_id, std::uint64_t> first{};
+    std::string untold_hole{};  // A gap must follow.
   };
   enum class claim_end : std::uint8_t { recovered, refused, sent_away };
   struct totals {
@@ -61,7 +62,9 @@ class session_ledger {
   [[nodiscard]] std::uint64_t next_number(const node_id& origin, const std::string& room) {
     return ++sent_[{origin, room}];
   }
-  void received(const session_id& pid, const node_id& origin, std::uint64_t number);
+  /// A session with a cursor may learn of a hole after the next event.
+  void received(const session_id& pid, const node_id& origin, std::uint64_t number,
+                bool has_cursor);
   /// Checks that connected clients have all broadcasts since they came, except those of dead
   /// origins.
   void audit_calm(const std::function<bool(const node_id&)>& is_dead) const;

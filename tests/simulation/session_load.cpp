@@ -97,40 +97,70 @@ void session_load::broadcast(const std::string& room) {
   const cluster::broadcast m{
       {"/", bytes("[" + std::to_string(number) + "]"), {}, false, true}, {{room}, {}}, {}};
   node_.publish({&key, 1}, m, cluster::priority::data);
-  record(node_.self(), room, number);
+  record(node_.self(), room, number, 0);
 }
 
-void session_load::record(const node_id& origin, const std::string& room, std::uint64_t number) {
-  post_to_all([this, origin, room, number, stamp = ++stamp_] {
+void session_load::record(const node_id& origin, const std::string& room, std::uint64_t number,
+                          std::uint64_t serial) {
+  post_to_all([this, origin, room, number, serial, stamp = ++stamp_] {
     for (auto& [pid, one] : sessions_) {
-      if (one.lane != lane_ || one.room != room) continue;
+      if (one.lane != lane_ || one.room != room || skips(one.cursors, origin, serial)) continue;
       if (one.is == stage::connected) {
-        clients_.received(pid, origin, number);
+        clients_.received(pid, origin, number, !one.cursors.empty());
       } else {
-        one.tail.push_back({origin, number, stamp});
+        one.tail.push_back({origin, number, stamp, serial});
       }
     }
   });
 }
 
-void session_load::heard(const node_id& from, const cluster::message& what) {
+void session_load::heard(const node_id& from, cluster::message& what) {
   if (is_closed_) return;
+  if (const auto* const serial = serial_of(what)) cursors_.hear(from, *serial);
   if (const auto* const b = std::get_if<cluster::broadcast>(&what)) {
-    record(from, b->to.rooms.at(0), std::stoull(std::string(b->image.json.view().substr(1))));
+    record(from, b->to.rooms.at(0), std::stoull(std::string(b->image.json.view().substr(1))),
+           b->serial);
   } else if (const auto* const mark = std::get_if<cluster::barrier>(&what)) {
-    lanes_.post(lane_in(mark->number), [this, from, number = mark->number, stamp = ++stamp_] {
-      core().barrier(from, number, stamp, node_.now());
+    lanes_.post(lane_in(mark->number), [this, from, mark = *mark, stamp = ++stamp_] {
+      core().barrier(from, mark.number, stamp, node_.now(), {{from, mark.serial}});
     });
+  } else if (const auto* const answer = std::get_if<cluster::cursor_answer>(&what)) {
+    cursors_.receive(from, *answer);
   }
+}
+
+void session_load::settle_cursors() {
+  auto todo = cursors_.take();
+  for (auto& [origin, query] : todo.queries) {
+    for (const auto& room : query.rooms) query.room_keys.push_back(key_of_room(room).hash);
+    if (origin == node_.self()) {
+      cursors_.receive(origin, node_.gaps().answer(origin, query));
+      settle_cursors();
+    } else {
+      flush_interest();
+      (void)node_.exchange().send(origin, query, cluster::priority::control, node_.now());
+    }
+  }
+  if (todo.gaps.empty()) return;
+  const auto lacks_events = [](const auto& one) {
+    return one->state == handover::cursor_state::lacks_events;
+  };
+  for (auto& [pid, one] : sessions_) {
+    if (std::ranges::any_of(one.cursors, lacks_events)) end_with_gap(pid, one);
+  }
+}
+
+void session_load::end_with_gap(const session_id& pid, session& one) {
+  one.is_whole = false;
+  if (one.is != stage::connected) return;
+  one.is = stage::away;
+  clients_.lose(pid, "has a gap");
 }
 
 void session_load::missed(bool follows_late_join) {
   for (auto& [pid, one] : sessions_) {
-    one.is_whole = false;
     if (follows_late_join) clients_.excuse(pid);
-    if (one.is != stage::connected) continue;
-    one.is = stage::away;
-    clients_.lose(pid, "has a gap");
+    end_with_gap(pid, one);
   }
 }
 
@@ -157,15 +187,15 @@ void session_load::try_claim(std::uint64_t waiter) {
     waiting_.at(waiter).again_at = node_.now() + 2 * handover::session_handover::retry_pause;
     return;
   }
-  if (one.is != stage::away || !one.is_whole || !clients_.clients().contains(pid) ||
-      node_.core().may_miss_messages(node_.now())) {
+  if (one.is != stage::away || !one.is_whole || !clients_.clients().contains(pid)) {
     return end_claim(waiter, claim_end::refused);
   }
   one.is = stage::connected;
   node_.gaps().client_arrived(node_.now());
   end_claim(waiter, claim_end::recovered);
   clients_.counted.replayed += one.tail.size();
-  for (const event& e : std::exchange(one.tail, {})) clients_.received(pid, e.origin, e.number);
+  for (const event& e : std::exchange(one.tail, {}))
+    clients_.received(pid, e.origin, e.number, !one.cursors.empty());
 }
 
 void session_load::end_claim(std::uint64_t waiter, claim_end how) {
@@ -193,10 +223,12 @@ void session_load::keep_up() {
   if (is_closed_) return;
   const time_point now = node_.now();
   finish_connect();
+  settle_cursors();
   for (lane_ = 0; lane_ < model_lanes::count; ++lane_) {
     lanes_.run_due(lane_);
     if (core().wake() <= now) core().tick(now);
   }
+  settle_cursors();
   for (auto& [waiter, one] : waiting_) {
     if (one.until <= now) {
       later_.emplace_back([this, waiter = waiter] { end_claim(waiter, claim_end::refused); });
@@ -252,6 +284,7 @@ void session_load::close() {
 // -- the service ----------------------------------------------------------------------------------
 
 void session_load::on_roster(const cluster::roster& now) {
+  cursors_.set_roster(now, node_.now());
   post_to_all([this, now] { core().set_roster(now, node_.now()); });
 }
 
@@ -269,6 +302,7 @@ void session_load::on_message(const node_id& from, bytes message) {
 }
 
 void session_load::on_lost(const node_id& who) {
+  cursors_.lost(who);
   post_to_all([this, who] { core().lost(who, node_.now()); });
 }
 
@@ -288,12 +322,12 @@ void session_load::request_barrier(const node_id& origin, const cluster::barrier
 
 void session_load::send_barrier(const node_id& to, const std::string& nsp, std::uint64_t its_number,
                                 std::uint64_t own_number) {
-  node_.gaps().sessions_move(node_.now());
-  (void)node_.exchange().send(to, cluster::barrier{nsp, its_number}, cluster::priority::control,
-                              node_.now());
-  lanes_.post(lane_, [this, own_number, self = node_.self(), stamp = ++stamp_] {
-    core().barrier(self, own_number, stamp, node_.now());
-  });
+  (void)node_.exchange().send(to, cluster::barrier{nsp, its_number, node_.gaps().serial()},
+                              cluster::priority::control, node_.now());
+  lanes_.post(lane_,
+              [this, own_number, self = node_.self(), stamp = ++stamp_, heard = cursors_.heard()] {
+                core().barrier(self, own_number, stamp, node_.now(), heard);
+              });
 }
 
 // -- giving ---------------------------------------------------------------------------------------
@@ -302,6 +336,7 @@ offered_session session_load::offer(const session_id& pid, bool is_moving) {
   session& one = sessions_.at(pid);
   one.is = stage::reserved;
   one.is_moving = is_moving;
+  keep_open(one.cursors);
   return {pid, socket_id::parse(pid.text()).value(), {one.room}, 0};
 }
 
@@ -334,8 +369,8 @@ void session_load::release(const session_batch& batch, bool for_good) {
 }
 
 std::optional<session_states> session_load::take(const session_batch& batch,
-                                                 const barrier_stamps& stamps) {
-  if (node_.core().may_miss_messages(node_.now())) return std::nullopt;
+                                                 const barrier_stamps& stamps, const node_id&,
+                                                 bool) {
   session_states states;
   for (const auto& offered : batch.sessions) {
     const session& one = sessions_.at(offered.pid);
@@ -345,7 +380,8 @@ std::optional<session_states> session_load::take(const session_batch& batch,
       states.events.push_back({e.number, true, {{true, wire::write_fields(e.origin)}}});
     }
     const auto count = static_cast<std::uint32_t>(states.events.size()) - first;
-    states.sessions.push_back({.is_whole = one.is_whole, .events = {{first, count}}});
+    states.sessions.push_back(
+        {.is_whole = one.is_whole, .events = {{first, count}}, .cursors = places_of(one.cursors)});
     drop(offered.pid);
   }
   return states;
@@ -363,7 +399,7 @@ fetch_result session_load::prepare(const session_batch& batch, bool is_asked_for
 }
 
 void session_load::install(const session_batch& batch, session_states states,
-                           const barrier_stamps& stamps) {
+                           const barrier_stamps& stamps, const handover::transfer_cuts& cuts) {
   for (std::size_t i = 0; i < batch.sessions.size(); ++i) {
     session& one = sessions_.at(batch.sessions[i].pid);
     std::vector<event> tail;
@@ -373,12 +409,19 @@ void session_load::install(const session_batch& batch, session_states states,
       const auto origin = wire::read_fields<node_id>(e.frames.at(0).payload.view());
       tail.push_back({origin.value(), e.offset, 0});
     }
+    auto cursors = cursors_.open(batch.nsp, batch.sessions[i], states.sessions[i].cursors, cuts);
     for (const event& e : one.tail) {
+      if (skips(cursors, e.origin, e.serial)) continue;
       if (!stamps.contains(e.origin) || e.stamp >= stamps.at(e.origin)) tail.push_back(e);
     }
     ++(one.is_moving ? clients_.counted.given : clients_.counted.fetched);
-    one = {one.room,       lane_, stage::away, false, one.is_whole && states.sessions[i].is_whole,
-           std::move(tail)};
+    one = {one.room,
+           lane_,
+           stage::away,
+           false,
+           one.is_whole && states.sessions[i].is_whole,
+           std::move(tail),
+           std::move(cursors)};
     clients_.installed(batch.sessions[i].pid, node_.boot().machine);
   }
 }

@@ -1,6 +1,6 @@
-// The sessions of a simulated node: the production `session_handover` with a model of its host,
-// which follows actors/recovery/recovery_nodes.hpp for two lanes and one namespace. A session stays
-// on its lane until it leaves the node.
+// The sessions of a simulated node: the production `session_handover` and `cursor_table` with a
+// model of their host, which follows actors/recovery/recovery_nodes.hpp for two lanes and one
+// namespace. A session stays on its lane until it leaves the node.
 #pragma once
 
 #include "runtime/handover/session_handover.hpp"
@@ -43,7 +43,7 @@ class session_load final : public cluster::service, private handover::session_ha
   /// The service has ended, and with it the sessions that are left.
   void close();
 
-  void heard(const node_id& from, const cluster::message& what);
+  void heard(const node_id& from, cluster::message& what);
   /// Events may be lost, so no present session is whole.
   void missed(bool follows_late_join);
   /// Does what is due, and what the core may not be told during its own calls.
@@ -59,6 +59,7 @@ class session_load final : public cluster::service, private handover::session_ha
     node_id origin;
     std::uint64_t number = 0;
     std::uint64_t stamp = 0;
+    std::uint64_t serial = 0;
   };
   struct session {
     std::string room;
@@ -67,6 +68,7 @@ class session_load final : public cluster::service, private handover::session_ha
     bool is_moving = false;  // unasked
     bool is_whole = true;
     std::vector<event> tail{};
+    handover::cursor_list cursors{};
   };
   struct waiting_client {
     session_id pid;
@@ -83,10 +85,12 @@ class session_load final : public cluster::service, private handover::session_ha
   handover::session_batch reserve_batch(std::size_t count) override;
   void release(const handover::session_batch& batch, bool for_good) override;
   std::optional<handover::session_states> take(const handover::session_batch& batch,
-                                               const handover::barrier_stamps& stamps) override;
+                                               const handover::barrier_stamps& stamps,
+                                               const node_id& target, bool knows_cursors) override;
   handover::fetch_result prepare(const handover::session_batch& batch, bool is_asked_for) override;
   void install(const handover::session_batch& batch, handover::session_states states,
-               const handover::barrier_stamps& stamps) override;
+               const handover::barrier_stamps& stamps,
+               const handover::transfer_cuts& cuts) override;
   void discard(const handover::session_batch& batch) override;
   void fetched(std::uint64_t waiter, handover::fetch_result how) override;
   void send(const node_id& to, const handover::session_message& message) override;
@@ -100,7 +104,10 @@ class session_load final : public cluster::service, private handover::session_ha
   void finish_connect();
   void add(const session_id& pid, session made);
   void drop(const session_id& pid);
-  void record(const node_id& origin, const std::string& room, std::uint64_t number);
+  void record(const node_id& origin, const std::string& room, std::uint64_t number,
+              std::uint64_t serial);
+  void settle_cursors();
+  void end_with_gap(const session_id& pid, session& one);
   [[nodiscard]] handover::offered_session offer(const session_id& pid, bool is_moving);
   void try_claim(std::uint64_t waiter);
   void end_claim(std::uint64_t waiter, session_ledger::claim_end how);
@@ -112,6 +119,7 @@ class session_load final : public cluster::service, private handover::session_ha
   session_ledger& clients_;
   model_lanes lanes_;
   std::deque<handover::session_handover> cores_;
+  handover::cursor_table cursors_;
   std::size_t lane_ = 0;  // the one that runs
   std::map<session_id, session> sessions_;
   std::map<std::uint64_t, waiting_client> waiting_;

@@ -67,7 +67,8 @@ bool wired_node::murmured(const node_id& peer, time_point since) const {
 std::vector<node_id> wired_node::publish(std::span<const directory::room_key> rooms,
                                          const cluster::message& m, cluster::priority how) {
   GOSSAMER_CHECK(!core_.is_joining());
-  return core_.publish(now_, rooms, m, how).value();
+  cluster::message counted = m;
+  return core_.publish(now_, rooms, counted, how).value();
 }
 
 // -- events ---------------------------------------------------------------------------------------

@@ -32,6 +32,26 @@ void serve_presence(const context_ptr& app) {
       [app](std::string_view room, const socket& who) { app->online->leave(who, room); });
 }
 
+// The notice has no arguments, so clients learn nothing about the nodes. If the queue of a lane is
+// full, the notice is repeated.
+void tell_of_gap(const context_ptr& app, const std::shared_ptr<bool>& will_repeat) {
+  if (app->io.local().emit("gossamer:gap") != gossamer::errc::lane_full ||
+      std::exchange(*will_repeat, true))
+    return;
+  (void)app->io.after(seconds(1), [app, will_repeat] {
+    *will_repeat = false;
+    tell_of_gap(app, will_repeat);
+  });
+}
+
+void serve_gaps(const context_ptr& app) {
+  app->io.cluster().on_gap(
+      [weak = std::weak_ptr(app), will_repeat = std::make_shared<bool>(false)](const gap& lost) {
+        const auto alive = weak.lock();
+        if (alive != nullptr && lost.affects_clients) tell_of_gap(alive, will_repeat);
+      });
+}
+
 }  // namespace
 
 void prepare(options& how) {
@@ -47,6 +67,7 @@ application::application(server& io, const settings& how, const server_facts& fa
   serve_admission(context_);
   serve_removals(context_);
   serve_client_events(context_);
+  serve_gaps(context_);
   if (context_->online) serve_presence(context_);
   serve_api(context_, all.api_keys);
 }

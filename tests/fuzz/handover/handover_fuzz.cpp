@@ -44,7 +44,8 @@ class session_host final : public session_handover::host {
     return {"/", {std::get<offered_session>(reserve(some_claim()))}};
   }
   void release(const session_batch&, bool) override { GOSSAMER_CHECK(reserved_count-- != 0); }
-  std::optional<session_states> take(const session_batch&, const barrier_stamps&) override {
+  std::optional<session_states> take(const session_batch&, const barrier_stamps&, const node_id&,
+                                     bool) override {
     GOSSAMER_CHECK(reserved_count-- != 0);
     return session_states{{}, {{}}};
   }
@@ -52,7 +53,8 @@ class session_host final : public session_handover::host {
     ++prepared_count;
     return fetch_result::arrived;
   }
-  void install(const session_batch& batch, session_states states, const barrier_stamps&) override {
+  void install(const session_batch& batch, session_states states, const barrier_stamps&,
+               const transfer_cuts&) override {
     GOSSAMER_CHECK(states.sessions.size() == batch.sessions.size());
     discard(batch);
   }

@@ -6,13 +6,13 @@ cmake_minimum_required(VERSION 3.25)
 
 include(${CMAKE_CURRENT_LIST_DIR}/planting.cmake)
 
-# 301: a taker does not wait for barriers
-plant(session_handover.cpp "|| !taken->second.has_all_barriers())" "|| (!planted(301) && !taken->second.has_all_barriers()))")
-# 302: a giver waits only for its own barrier
-plant(session_handover.cpp "|| !one.has_all_barriers())"
-  "|| !(planted(302) ? one.stamps.contains(roster_.self) : one.has_all_barriers()))")
-# 303: a taker keeps the events before the barriers
-plant(session_handover.cpp "std::move(one.states), one.stamps)" "std::move(one.states), planted(303) ? barrier_stamps{} : one.stamps)")
+# 301: a session that moves without a barrier gets no cursor
+plant(cursor_table.cpp "} else if (!cut.has_barrier) {" "} else if (!cut.has_barrier && !planted(301)) {")
+# 302: a source waits only for its own barrier
+plant(session_handover.cpp "|| awaits_barriers(one, now))"
+  "|| (planted(302) ? !one.stamps.contains(roster_.self) : awaits_barriers(one, now)))")
+# 303: a target keeps the events before the barriers
+plant(session_handover.cpp "std::move(one.states), one.stamps," "std::move(one.states), planted(303) ? barrier_stamps{} : one.stamps,")
 # 304: no node answers that a shard is busy
 plant(shard_ownership.cpp "if (m.digest != digest_ || shards_[i].is_busy())"
   "if (!planted(304) && (m.digest != digest_ || shards_[i].is_busy()))")

@@ -1,9 +1,7 @@
-// What a session takes to another node: its data and its events.
+// The data that a session takes to another node.
 #include "actors/recovery/moved_data.hpp"
 
-#include "actors/recovery/tail_transfer.hpp"
 #include "gossamer/detail/data_types.hpp"
-#include "tests/unit/actors/stored_event.hpp"
 
 #include <boost/describe/class.hpp>
 #include <boost/describe/enum.hpp>
@@ -101,50 +99,6 @@ TEST(MovedData, NamesATypeThatCannotMove) {
   EXPECT_FALSE(can_move(data, log));
   ASSERT_EQ(lines.size(), 1U);
   EXPECT_THAT(lines[0], ::testing::HasSubstr("moved_data_test::with_plain>"));
-}
-
-TEST(TailTransfer, StoresASharedEventOnceAndCutsAtTheBarrier) {
-  const time_point now{};
-  const node_id origin{1, 1};
-  const handover::barrier_stamps stamps{{origin, 3}};
-  recovery_log giver({}, lane0, 1000);
-  recovery_log taker({}, lane0, 2000);
-  recovery_tail sent;
-  recovery_tail recorded;
-  std::vector<recovery_offset> wanted;
-  for (std::uint64_t stamp = 1; stamp <= 4; ++stamp) {
-    const auto there = giver.next_offset();
-    const auto here = taker.next_offset();
-    giver.record(sent, giver.add({there, stamp, event_of(stamp), origin}, now));
-    if (stamp > 1) taker.record(recorded, taker.add({here, stamp, event_of(stamp), origin}, now));
-    wanted.push_back(stamp < 3 ? there : here);
-  }
-  for (int transfer = 0; transfer < 2; ++transfer) {
-    handover::session_states states;
-    tail_writer(giver, stamps, states).write(sent, states.sessions.emplace_back());
-    const auto tail =
-        tail_reader(taker, stamps, states.events, now).read(states.sessions[0], recorded);
-    ASSERT_TRUE(tail);
-    const auto missed = taker.since(*tail, wanted[0]);
-    ASSERT_TRUE(missed);
-    std::vector<recovery_offset> got{wanted[0]};
-    for (const auto& event : *missed) got.push_back(event.offset);
-    EXPECT_EQ(got, wanted);
-    EXPECT_EQ(taker.event_count(), 5U);
-  }
-}
-
-TEST(TailTransfer, FindsAGapWhereALaterEventIsDroppedFirst) {
-  const time_point now{};
-  recovery_log log({.bytes_max = 2500}, lane0);
-  const auto later = log.add({2, 0, event_of(1000)}, now);
-  recovery_tail tail;
-  log.record(tail, log.import({1, 0, event_of(1000)}, now));
-  log.record(tail, later);
-  EXPECT_TRUE(log.has_since(tail, 1));
-  (void)log.add({3, 0, event_of(1000)}, now);
-  EXPECT_FALSE(log.has_since(tail, 1));
-  EXPECT_TRUE(log.leave(tail, 1).events.empty());
 }
 
 }  // namespace moved_data_test

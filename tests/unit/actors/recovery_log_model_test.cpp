@@ -6,147 +6,112 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <iterator>
-#include <map>
-#include <set>
-#include <string>
+#include <array>
 #include <vector>
 
 namespace gossamer::detail {
 namespace {
 
-// Every event that was ever sent, with its receivers.
+// Every event that was ever sent to each session.
 class model_run {
  public:
-  model_run(recovery_log& log, const recovery_limits& limits) : log_(log), limits_(limits) {}
+  static constexpr std::size_t lives_count = 8;
+  static constexpr std::size_t bytes_max = 16'000;
+  static constexpr std::size_t cost_max = 330 + stored_event::overhead;
+
+  model_run(stored_totals& totals, const recovery_limits& limits)
+      : log_(limits, totals, lane_index{0}), limits_(limits) {
+    for (auto& one : lives_) one = {std::make_unique<recovery_tail>(log_)};
+  }
 
   void step() {
-    now_ += milliseconds(random_.below(200));
-    forget(log_.expire(now_));
+    log_.now += milliseconds(random_.below(200));
+    life& one = lives_[random_.below(lives_count)];
     const auto what = random_.below(10);
-    if (what < 1 && lives_.size() < 12) return begin();
-    if (what < 7) return emit();
-    if (lives_.empty()) return;
-    auto& one = std::next(lives_.begin(), static_cast<int>(random_.below(lives_.size())))->second;
-    if (one.is_away) {
+    if (what < 4) {
+      emit();
+    } else if (what == 4) {
+      one.sent ? move(one) : answer_ping(one);
+    } else if (one.sent) {
       come_back(one);
     } else {
-      go_away(one);
+      one.sent = one.history.size();
+      recovery_log::disconnected(*one.tail);
     }
+    log_.shrink_to(bytes_max);
+    log_.sweep(log_.now);
   }
   std::size_t exact = 0;
   std::size_t refused = 0;
 
  private:
   struct life {
-    recovery_tail tail;
-    std::vector<std::size_t> history;  // into `events_`
-    std::set<const void*> rooms;
-    bool is_away = false;
-    session_id pid;
+    std::unique_ptr<recovery_tail> tail;
+    offset_list history{};
+    std::vector<time_point> times{};
+    std::size_t read = 0;
+    std::optional<std::size_t> sent{};  // while it is away
   };
-  struct sent {
-    recovery_offset offset;
-    time_point at;
-  };
-  void begin() {
-    auto& made = lives_[++last_life_];
-    for (const auto& room : room_keys) {
-      if (random_.below(2) == 0) made.rooms.insert(&room);
-    }
-  }
   void emit() {
-    const void* const room = &room_keys[random_.below(4)];
-    const void* const out = &room_keys[random_.below(4)];
-    recovery_selection to{.nsp = &nsp_key, .whole_nsp = random_.below(4) == 0};
-    if (!to.whole_nsp) to.rooms = {&room, 1};
-    if (random_.below(3) == 0) to.except = {&out, 1};
-    const auto is_meant = [&](const life& one) {
-      return (to.whole_nsp || one.rooms.contains(room)) &&
-             (to.except.empty() || !one.rooms.contains(out));
-    };
-    const auto offset = log_.next_offset();
-    const auto position = log_.add({offset, 0, event_of(random_.below(300))}, now_);
-    log_.record_away(to, position);
-    for (auto& [name, one] : lives_) {
-      if (!is_meant(one)) continue;
-      one.history.push_back(events_.size());
-      if (!one.is_away) log_.record(one.tail, position);
+    std::vector<life*> meant;
+    std::vector<recovery_tail*> tails;
+    for (auto& one : lives_) {
+      if (random_.below(3) == 0) tails.push_back(meant.emplace_back(&one)->tail.get());
     }
-    events_.push_back({offset, now_});
-  }
-  void go_away(life& one) {
-    away_session leaving;
-    leaving.pid = session_id(random_, node_tag{}, lane0);
-    leaving.nsp = &nsp_key;
-    leaving.id = socket_id(random_, node_tag{}, lane0);
-    leaving.rooms = {one.rooms.begin(), one.rooms.end()};
-    leaving.tail = std::move(one.tail);
-    leaving.until = now_ + limits_.age_max;
-    one.is_away = true;
-    one.pid = leaving.pid;
-    forget(log_.put(std::move(leaving), now_));
-  }
-  void forget(const std::vector<away_session>& gone) {
-    for (const auto& one : gone) {
-      std::erase_if(lives_, [&](auto& other) { return other.second.pid == one.pid; });
+    const auto offset = log_.emit(tails, random_.below(300));
+    for (life* one : meant) {
+      one->history.push_back(offset);
+      one->times.push_back(log_.now);
     }
+  }
+  void answer_ping(life& one) {
+    log_.pinged(*one.tail);
+    log_.ponged(*one.tail);
+    one.read = one.history.size();
+  }
+  void move(life& one) {
+    auto carried = log_.carry(*one.tail, any_event);
+    one.tail = std::make_unique<recovery_tail>(log_);
+    log_.prepend(*one.tail, std::move(carried), any_event, log_.now);
   }
   void come_back(life& one) {
-    auto returned = log_.take(one.pid);
-    ASSERT_TRUE(returned);
-    one.is_away = false;
-    one.pid = {};
-    one.tail = std::move(returned->tail);
-    if (one.history.empty()) return;
-    const auto far = std::min<std::size_t>(one.history.size(), 2 * limits_.tail_max);
-    const auto at = one.history.size() - 1 - random_.below(far);
-    const auto had = one.history[at];
-    const auto count = one.history.size() - at - 1;
-    const auto missed = log_.since(one.tail, events_[had].offset);
-    if (!missed) {
-      ++refused;
-      // The log may refuse only if the limit of bytes, events or age may be exceeded.
-      const bool is_young = events_[had].at + limits_.age_max > now_;
-      const bool few_bytes = (events_.size() - had) * 400 < limits_.bytes_max;
-      EXPECT_FALSE(count < limits_.tail_max && is_young && few_bytes);
+    one.read += random_.below(*std::exchange(one.sent, std::nullopt) - one.read + 1);
+    const offset_list expected(one.history.begin() + static_cast<int>(one.read), one.history.end());
+    if (const auto missed =
+            log_.since(*one.tail, one.read == 0 ? no_offset : one.history[one.read - 1])) {
+      ++exact;
+      ASSERT_EQ(*missed, expected);
       return;
     }
-    ++exact;
-    ASSERT_EQ(missed->size(), count);
-    for (std::size_t i = 0; i < count; ++i) {
-      ASSERT_EQ((*missed)[i].offset, events_[one.history[at + 1 + i]].offset);
-    }
+    ++refused;
+    // The log may refuse only if this session has exceeded its share of bytes, or the age.
+    ASSERT_FALSE(expected.empty());
+    ASSERT_TRUE(expected.size() * cost_max > bytes_max / lives_count / 8 * 7 ||
+                one.times[one.read] + limits_.age_max < log_.now);
+    one = {std::make_unique<recovery_tail>(log_)};
   }
 
-  recovery_log& log_;
+  test_log log_;
   const recovery_limits limits_;
   seeded_random random_{7};
-  time_point now_ = time_point() + seconds(1000);
-  std::vector<sent> events_;
-  std::map<int, life> lives_;
-  int last_life_ = 0;
+  std::array<life, lives_count> lives_;
 };
 
-// Sessions begin, receive events, end, and return with the offset of some event that they had.
+// Sessions receive events, go away, move, and return with the offset of some event that they had.
 TEST(RecoveryLogModel, AgreesWithTheLogOnRandomOperations) {
-  recovery_limits limits;
-  limits.bytes_max = 20'000;
-  limits.sessions_max = 6;
-  limits.tail_max = 12;
-  recovery_log log(limits, lane0);
-  model_run run(log, limits);
-  for (int step = 0; step < 20'000; ++step) {
-    run.step();
-    ASSERT_FALSE(HasFatalFailure()) << step;
-    ASSERT_LE(log.bytes(), limits.bytes_max);
-    ASSERT_LE(log.session_count(), limits.sessions_max);
+  stored_totals totals;
+  {
+    model_run run(totals, {seconds(10), 12});
+    for (int step = 0; step < 20'000; ++step) {
+      run.step();
+      ASSERT_FALSE(HasFatalFailure()) << step;
+      ASSERT_LE(totals.bytes, model_run::bytes_max);
+    }
+    EXPECT_GT(run.exact, 500U);
+    EXPECT_GT(run.refused, 50U);
   }
-  EXPECT_GT(run.exact, 500U);
-  EXPECT_GT(run.refused, 50U);
-  (void)log.clear();
-  EXPECT_EQ(log.bytes(), 0U);
-  EXPECT_EQ(log.session_count(), 0U);
+  EXPECT_EQ(totals.bytes, 0U);
+  EXPECT_EQ(totals.events, 0U);
 }
 
 }  // namespace

@@ -119,7 +119,7 @@ TEST_F(ConnectionRecovery, StartsANewSessionBeyondItsLimits) {
   for (int i = 0; i < 10; ++i) emit(std::string(1000, 'x'));
   EXPECT_NE(field(returns(0, bytes).back(), "pid"), bytes.pid);
   EXPECT_EQ(counts().gaps, 1U);
-  EXPECT_GT(counts().events_dropped, 0U);
+  EXPECT_GT(made->core().recovering->totals().events_dropped, 0U);
 
   run({.sessions_max = 2});
   const auto first = dropped(0);

@@ -86,7 +86,8 @@ void write_golden(std::uint8_t version) {
       "forward_close", "carried",         "fetch_rooms",        "rooms_found",    "room_watched",
       "gap_marker",    "forward_frames",  "service_list",       "service_data",   "barrier_request",
       "barrier",       "sockets_close",   "member_list",        "earlier_events", "rooms_skipped",
-      "source_ended",  "credit",          "heartbeat",          "directory_head"};
+      "source_ended",  "cursor_query",    "cursor_answer",      "credit",         "heartbeat",
+      "directory_head"};
   std::ofstream out(path_of(version));
   for (const message& m : known_in(version)) {
     out << int{type_of(m)} << ' ' << names[m.index()] << ' ' << hex(record_of(m, version).view())
@@ -246,7 +247,7 @@ TEST(ClusterCodec, RefusesInvalidFlagsAndIds) {
   auto record = raw_record(5, body);
   EXPECT_EQ(decode(make_batch({version_max, 1, 0}, {&record, 1}).view()).error(), errc::malformed);
   body = body_of(sockets_disconnect{"/", {}, true});
-  body.back() = '\x02';
+  body[body.size() - 17] = '\x02';  // The time and the serial follow the flag.
   record = raw_record(8, body);
   EXPECT_EQ(decode(make_batch({version_max, 1, 0}, {&record, 1}).view()).error(), errc::malformed);
 }

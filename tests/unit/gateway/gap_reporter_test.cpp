@@ -17,6 +17,11 @@ TEST(GapReporter, MergesEqualGapsAndFollowsEveryLossWithAReport) {
   const auto fire = [&] {
     ASSERT_EQ(timers.size(), 1U);
     std::exchange(timers, {}).front()();
+    if (timers.empty()) return;
+    EXPECT_TRUE(reporter->has_untold());
+    timers.back()();  // This one follows the handlers.
+    timers.pop_back();
+    EXPECT_FALSE(reporter->has_untold());
   };
   reporter->report({gap_cause::blocked_lane, "a"}, 1);
   reporter->report({gap_cause::blocked_lane, "a"}, 4);

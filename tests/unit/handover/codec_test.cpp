@@ -20,18 +20,22 @@ using golden = std::vector<std::pair<Message, std::string>>;
 golden<session_message> golden_session_messages() {
   const auto pid = session_id::parse("pppppppppppppppppppp").value();
   const auto id = socket_id::parse("ssssssssssssssssssss").value();
-  const session_states states{{{9, true, {{false, bytes("42")}}}},
-                              {{true, true, 8, {{0, 1}}, {{"t", "{}", {bytes("b")}}}}}};
+  const session_states states{
+      {{9, true, {{false, bytes("42")}}}},
+      {{true, true, 8, {{0, 1}}, {{"t", "{}", {bytes("b")}}}, true, 1, {{{1, 2}, 3, 4, true}}}}};
   return {
       {find_session{300, {"/", pid, 7}}, "\000\254\002\001/pppppppppppppppppppp\007"s},
       {no_session{5, true}, "\001\005\001"s},
       {session_offer{5, 6, true, {"/", {{pid, id, {"a", "bc"}, 300}}}},
        "\002\005\006\001\001/\001ppppppppppppppppppppssssssssssssssssssss\002\001a\002bc\254\002"s},
-      {offer_accepted{5, 6, {{1, 2}, {3, 4}}}, "\003\005\006\002\001\002\003\004"s},
+      {offer_accepted{5, 6, {{1, 2}, {3, 4}}, true}, "\003\005\006\002\001\002\003\004\001"s},
       {transfer_cancelled{5, false}, "\004\005\000"s},
-      {transfer_committed{5, states},
-       "\005\005\001\011\001\001\000\00242\001\001\001\010\001\000\001\001\001t\002{}\001\001b"s},
+      {transfer_committed{5, states, std::vector<origin_cut>{{{1, 2}, 7, true}}},
+       "\005\005\001\011\001\001\000\00242\001\001\001\010\001\000\001\001\001t\002{}\001\001b"
+       "\001\001\002\007\001\001\001\001\001\002\003\004\001"s},
       {transfer_done{5}, "\006\005"s},
+      {session_events{states.events}, "\007\001\011\001\001\000\00242"s},
+      {barriers_seen{5, {{1, 2}}}, "\010\005\001\001\002"s},
   };
 }
 
@@ -50,7 +54,8 @@ golden<entity_message> golden_entity_messages() {
 }
 
 template <class Message, class Decode>
-void expect_golden(const golden<Message>& all, Decode decode) {
+void expect_golden(const golden<Message>& all, Decode decode,
+                   const std::set<std::string>& earlier = {}) {
   std::set<std::size_t> kinds;
   for (const auto& [message, written] : all) {
     SCOPED_TRACE(message.index());
@@ -59,7 +64,8 @@ void expect_golden(const golden<Message>& all, Decode decode) {
     EXPECT_TRUE(decode(written) == message);
     EXPECT_TRUE(decode(written + "a later field") == message);
     for (std::size_t size = 0; size < written.size(); ++size) {
-      EXPECT_FALSE(decode(written.substr(0, size))) << size;
+      const auto part = written.substr(0, size);
+      EXPECT_EQ(decode(part).has_value(), earlier.contains(part)) << size;
     }
   }
   EXPECT_EQ(kinds.size(), std::variant_size_v<Message>);
@@ -67,7 +73,12 @@ void expect_golden(const golden<Message>& all, Decode decode) {
 }
 
 TEST(SessionCodec, WritesAndReadsTheGoldenBytesOfEachMessage) {
-  expect_golden(golden_session_messages(), decode_session_message);
+  const std::set of_release_0_3{
+      "\003\005\006\002\001\002\003\004"s,
+      "\005\005\001\011\001\001\000\00242\001\001\001\010\001\000\001\001\001t\002{}\001\001b"s};
+  expect_golden(golden_session_messages(), decode_session_message, of_release_0_3);
+  for (const auto& one : of_release_0_3)
+    EXPECT_EQ(encode(decode_session_message(one).value()).view(), one);
 }
 
 TEST(SessionCodec, RefusesARunBeyondTheEvents) {
@@ -80,10 +91,11 @@ TEST(SessionCodec, RefusesARunBeyondTheEvents) {
   EXPECT_FALSE(with({UINT32_MAX, 2}));
 }
 
-TEST(SessionCodec, FindsTheReceiversNumberInAllButASearch) {
+TEST(SessionCodec, FindsTheReceiversNumberInAllButASearchAndEvents) {
   for (const auto& [message, written] : golden_session_messages()) {
-    const bool is_search = std::holds_alternative<find_session>(message);
-    EXPECT_EQ(number_in(written), is_search ? std::nullopt : std::optional<std::uint64_t>(5));
+    const bool has_none = std::holds_alternative<find_session>(message) ||
+                          std::holds_alternative<session_events>(message);
+    EXPECT_EQ(number_in(written), has_none ? std::nullopt : std::optional<std::uint64_t>(5));
   }
 }
 

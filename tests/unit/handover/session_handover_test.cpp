@@ -28,7 +28,8 @@ class session_node : public ::testing::Test, public session_handover::host {
   void release(const session_batch&, bool for_good) override {
     told.emplace_back(for_good ? "end" : "release");
   }
-  std::optional<session_states> take(const session_batch&, const barrier_stamps&) override {
+  std::optional<session_states> take(const session_batch&, const barrier_stamps&, const node_id&,
+                                     bool) override {
     told.emplace_back("take");
     return states;
   }
@@ -36,8 +37,10 @@ class session_node : public ::testing::Test, public session_handover::host {
     told.emplace_back("prepare");
     return fetch_result::arrived;
   }
-  void install(const session_batch&, session_states, const barrier_stamps&) override {
+  void install(const session_batch&, session_states, const barrier_stamps&,
+               const transfer_cuts& cuts) override {
     told.emplace_back("install");
+    installed = cuts;
   }
   void discard(const session_batch&) override { told.emplace_back("discard"); }
   void fetched(std::uint64_t, fetch_result how) override { ended.push_back(how); }
@@ -56,10 +59,10 @@ class session_node : public ::testing::Test, public session_handover::host {
     return last<offer_accepted>().target_number;
   }
   /// Offers to `there`, which accepts with these origins. Returns this node's number.
-  std::uint64_t begin_to_give(std::vector<node_id> origins) {
+  std::uint64_t begin_to_give(std::vector<node_id> origins, bool knows_cursors = false) {
     core.receive(there, find_session{76, {}}, t0);
     const auto number = last<session_offer>().source_number;
-    core.receive(there, offer_accepted{number, 77, std::move(origins)}, t0);
+    core.receive(there, offer_accepted{number, 77, std::move(origins), knows_cursors}, t0);
     return number;
   }
 
@@ -71,6 +74,7 @@ class session_node : public ::testing::Test, public session_handover::host {
   std::vector<session_message> sent;
   results ended;
   words told;
+  transfer_cuts installed;
 };
 using SessionHandover = session_node;
 
@@ -94,13 +98,13 @@ TEST_F(SessionHandover, CallsASessionAbsentOnlyIfAllPeersAreKnown) {
     core.receive(there, no_session{last<find_session>().target_number, false}, t0);
   }
 
-  EXPECT_EQ(ended, (results{fetch_result::try_later, fetch_result::absent}));
+  EXPECT_EQ(ended, (results{fetch_result::unanswered, fetch_result::absent}));
 }
 
-TEST_F(SessionHandover, EndsAnUnansweredFetchAndRefusesTheLateOffer) {
+TEST_F(SessionHandover, EndsAnUnansweredFetchAndTakesTheLateOffer) {
   core.fetch({}, 1, t0);
   const auto number = last<find_session>().target_number;
-  const time_point due = t0 + session_handover::step_time_max;
+  const time_point due = t0 + session_handover::answer_time_max;
   ASSERT_EQ(core.wake(), due);
 
   core.tick(due - milliseconds(1));
@@ -108,9 +112,9 @@ TEST_F(SessionHandover, EndsAnUnansweredFetchAndRefusesTheLateOffer) {
   core.tick(due);
   core.receive(there, session_offer{number, 77, true, batch}, due);
 
-  EXPECT_EQ(ended, results{fetch_result::try_later});
-  EXPECT_EQ(last<transfer_cancelled>(), (transfer_cancelled{77, true}));
-  EXPECT_TRUE(told.empty());
+  EXPECT_EQ(ended, results{fetch_result::unanswered});
+  EXPECT_EQ(last<offer_accepted>().number, 77U);
+  EXPECT_EQ(told, words{"prepare"});
 }
 
 TEST_F(SessionHandover, RepeatsASearchThatTheOfferForAnEarlierOneHasBlocked) {
@@ -130,13 +134,13 @@ TEST_F(SessionHandover, RepeatsASearchThatTheOfferForAnEarlierOneHasBlocked) {
             (results{fetch_result::try_later, fetch_result::try_later, fetch_result::absent}));
 }
 
-TEST_F(SessionHandover, RefusesFetchesBeyondItsLimit) {
+TEST_F(SessionHandover, DelaysFetchesBeyondItsLimit) {
   for (std::size_t i = 0; i < session_handover::fetches_max; ++i) core.fetch({}, i, t0);
   EXPECT_TRUE(ended.empty());
 
   core.fetch({}, 0, t0);
 
-  EXPECT_EQ(ended, results{fetch_result::absent});
+  EXPECT_EQ(ended, results{fetch_result::try_later});
   EXPECT_EQ(sent.size(), session_handover::fetches_max);
 }
 
@@ -165,7 +169,7 @@ TEST_F(SessionHandover, InstallsATransferWhoseGiverDiesAfterTheCommit) {
 TEST_F(SessionHandover, DiscardsATransferThatIsNeverCommitted) {
   begin_to_take();
 
-  core.tick(core.wake());
+  core.tick(t0 + session_handover::transfer_time_max);
 
   EXPECT_EQ(told, (words{"prepare", "discard"}));
   EXPECT_EQ(last<transfer_cancelled>(), (transfer_cancelled{77, true}));
@@ -177,7 +181,7 @@ TEST_F(SessionHandover, DiscardsACommitWithTooFewSessions) {
   EXPECT_EQ(told, (words{"prepare", "discard"}));
 }
 
-TEST_F(SessionHandover, KeepsASessionIfTheTakerKnowsOtherOrigins) {
+TEST_F(SessionHandover, KeepsASessionIfATargetWithoutCursorsKnowsOtherOrigins) {
   begin_to_give({here, there, third});
 
   EXPECT_EQ(told, words{"release"});
@@ -191,6 +195,60 @@ TEST_F(SessionHandover, KeepsASessionIfABarrierIsLate) {
 
   EXPECT_EQ(told, words{"release"});
   EXPECT_TRUE(core.is_idle());
+}
+
+TEST_F(SessionHandover, CutsASilentOriginByItsSerialAndWaitsLessNextTime) {
+  core.set_roster(roster_with({{there, service_state::present}, {third}}), t0);
+  for (const duration wait :
+       {session_handover::answer_time_max, session_handover::short_answer_time}) {
+    const auto number = begin_to_give({here, there, third}, true);
+    core.barrier(there, number, 1, t0, {{there, 4}});
+    core.barrier(here, number, 2, t0, {{there, 5}, {third, 9}});
+    core.tick(t0 + wait - session_handover::retry_pause);
+    ASSERT_FALSE(std::holds_alternative<transfer_committed>(sent.back()));
+
+    core.tick(t0 + wait);
+
+    EXPECT_EQ(last<transfer_committed>().cuts,
+              (std::vector<origin_cut>{{here, 0, true}, {there, 4, true}, {third, 9, false}}));
+  }
+}
+
+TEST_F(SessionHandover, NeedsTheBarrierOfAnOriginWithoutSerials) {
+  core.require_barriers_of(third);
+  core.set_roster(roster_with({{there, service_state::present}, {third}}), t0);
+  const auto number = begin_to_give({here, there, third}, true);
+  for (const node_id& origin : {here, there}) core.barrier(origin, number, 1, t0);
+
+  core.tick(t0 + session_handover::transfer_time_max);
+
+  EXPECT_EQ(told, words{"release"});
+}
+
+TEST_F(SessionHandover, WaitsLongerForAnOriginThatTheTargetHears) {
+  core.set_roster(roster_with({{there, service_state::present}, {third}}), t0);
+  const auto number = begin_to_give({here, there, third}, true);
+  for (const node_id& origin : {here, there}) core.barrier(origin, number, 1, t0);
+  core.receive(there, barriers_seen{number, {third}}, t0);
+
+  core.tick(t0 + session_handover::answer_time_max);
+  EXPECT_TRUE(told.empty());
+  core.tick(t0 + session_handover::living_answer_time);
+  EXPECT_EQ(told, words{"take"});
+}
+
+TEST_F(SessionHandover, InstallsWithACursorIfOnlyTheSourceHasABarrier) {
+  core.set_roster(roster_with({{there, service_state::present}, {third}}), t0);
+  const auto number = begin_to_take();
+  for (const node_id& origin : {here, there}) core.barrier(origin, number, 1, t0, {{third, 7}});
+  core.receive(there,
+               transfer_committed{number, *states, std::vector<origin_cut>{{third, 9, true}}}, t0);
+  EXPECT_EQ(told, words{"prepare"});
+
+  core.tick(t0 + session_handover::answer_time_max);
+
+  EXPECT_EQ(installed.of_source, (std::vector<origin_cut>{{third, 9, false}}));
+  EXPECT_EQ(installed.heard.at(third), 7U);
 }
 
 TEST_F(SessionHandover, KeepsASessionWhileEventsMayBeMissing) {

@@ -22,7 +22,7 @@ class core_network {
 
     void emit(std::uint64_t room, std::string_view text) {
       const directory::room_key key{room, {}};
-      const cluster::server_emit event{{"/", bytes(text), {}, false, true}};
+      cluster::message event = cluster::broadcast{{"/", bytes(text), {}, false, true}, {}, {}};
       (void)core.publish(network.now, {&key, 1}, event, cluster::priority::data).value();
     }
     void join(std::uint64_t room) {
@@ -55,7 +55,8 @@ class core_network {
       if (n.what == cluster::link_event::gap) gaps.push_back(n.cause);
     }
     void on_message(cluster::exchange_effects::delivery d) override {
-      heard += std::get<cluster::server_emit>(d.what).image.json.view();
+      if (const auto* const event = std::get_if<cluster::broadcast>(&d.what))
+        heard += event->image.json.view();
       core.exchange().consumed(d.from, d.place, network.now);
     }
     void send(const membership::address& to, const std::string& packet, membership::channel via) {

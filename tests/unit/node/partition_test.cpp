@@ -135,13 +135,40 @@ TEST_F(ThreeNodes, LetANewNodeHoldEventsForAMemberThatItHasNeverMet) {
   EXPECT_EQ(node(3).gaps, causes{});
 }
 
-TEST_F(ThreeNodes, ReportLateEventsWhereSessionsHaveMovedWithoutTheirSource) {
+TEST_F(ThreeNodes, TellWhatSessionsLackThatHaveMovedWithoutABarrier) {
+  node(1).join(attic);
+  pass(2s);
+  node(3).emit(attic, "a");  // The serial 1 goes only to the first node.
   cut_off_third(20s);
-  node(3).emit(lobby, "a");
-  node(1).core.gaps().sessions_move(now);
+  node(3).emit(lobby, "b");
+  cluster::message removal = cluster::sockets_close{};
+  ASSERT_TRUE(node(3).core.publish(now, {}, removal, cluster::priority::control));
   heal();
-  EXPECT_EQ(node(1).gaps, causes{gap_cause::partition});
-  EXPECT_EQ(node(2).gaps, causes{});
+  start(4, {1});
+  ASSERT_TRUE(joins(4, 5s));
+  const auto lacks = [this](int target, std::uint64_t room, std::uint64_t after,
+                            std::uint64_t through) {
+    const auto said =
+        node(3).core.gaps().answer(node(target).core.self().id, {"/", 1, after, through, {room}});
+    return std::string(said.lacks_events ? "events" : "") + (said.lacks_removals ? "removals" : "");
+  };
+  EXPECT_EQ(lacks(2, lobby, 0, 0), "");
+  EXPECT_EQ(lacks(2, attic, 0, 0), "events");
+  EXPECT_EQ(lacks(2, attic, 1, 1), "");
+  EXPECT_EQ(lacks(1, lobby, 0, 1), "");
+  EXPECT_EQ(lacks(1, attic, 0, 1), "events");
+  EXPECT_EQ(lacks(2, lobby, 1, 2), "events");
+  EXPECT_EQ(lacks(2, lobby, 2, 3), "removals");
+  EXPECT_EQ(lacks(4, lobby, 2, 2), "removals");
+  EXPECT_EQ(lacks(4, lobby, 3, 3), "");
+}
+
+TEST(SerialSet, LosesNoNumberBeyondItsLimit) {
+  serial_set even;
+  constexpr std::uint64_t last = 4 * serial_set::ranges_max;
+  for (std::uint64_t i = 2; i <= last; i += 2) even.add(i);
+  for (std::uint64_t i = 2; i <= last; i += 2) ASSERT_TRUE(even.has_any(i - 1, i)) << i;
+  EXPECT_FALSE(even.has_any(last - 2, last - 1));
 }
 
 TEST_F(ThreeNodes, PassOnTheGapOfANodeThatStopsWhileItHoldsEvents) {

@@ -80,7 +80,7 @@ struct connection_state_recovery_options {
   std::chrono::milliseconds max_disconnection_duration{120'000};
   /// If true, a client that returns is accepted without asking the middleware again.
   bool skip_middlewares = true;
-  /// Bytes of stored events. Each lane has an equal share.
+  /// Bytes of stored events. An event counts once, however many lanes and sessions need it.
   std::size_t bytes_max = std::size_t{64} << 20U;
   /// Clients that are away at the same time. Each lane has an equal share.
   std::size_t sessions_max = 10'000;

@@ -1,0 +1,112 @@
+// The sessions of one lane whose clients are away, by their ids, their rooms and their age. Pure.
+#pragma once
+
+#include "actors/recovery/recovery_log.hpp"
+#include "runtime/handover/cursor_table.hpp"
+
+#include <boost/unordered/unordered_flat_map.hpp>
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <span>
+#include <vector>
+
+namespace gossamer::detail {
+
+/// A session, whether its client is connected or away.
+struct recovery_session {
+  recovery_session(recovery_log& log, const session_id& its_pid, const socket_id& its_id,
+                   recovery_offset start = no_offset)
+      : tail(log, start), pid(its_pid), id(its_id) {}
+
+  std::uint64_t mark = 0;  // of the last selection that has seen it
+  handover::cursor_list cursors;
+  recovery_tail tail;
+  const session_id pid;
+  const socket_id id;
+  bool is_revoked = false;
+  time_point until{};  // while it is away
+  /// What the lane holds for the session while it is away.
+  std::shared_ptr<void> holds;
+};
+using session_ptr = std::unique_ptr<recovery_session>;
+
+/// The union of `rooms` and `ids`, or the whole namespace; without those in `except` and
+/// `except_ids`. Rooms and namespaces are opaque here.
+struct recovery_selection {
+  const void* nsp = nullptr;
+  bool whole_nsp = false;
+  std::span<const void* const> rooms{};
+  std::span<const socket_id> ids{};
+  std::span<const void* const> except{};
+  std::span<const socket_id> except_ids{};
+};
+
+class away_sessions {
+ public:
+  /// No session with the same pid may be here.
+  void put(session_ptr session, const void* nsp, std::span<const void* const> rooms);
+  /// Null if the session is not here.
+  [[nodiscard]] recovery_session* find(const session_id& pid) const;
+  [[nodiscard]] session_ptr take(const session_id& pid);
+  /// The session that expires first, or null.
+  [[nodiscard]] recovery_session* oldest() const;
+  [[nodiscard]] std::size_t size() const { return by_pid_.size(); }
+
+  /// Calls `visit` for the sessions, oldest first, until it returns false. It must not put or take.
+  void each(const std::function<bool(recovery_session&)>& visit) const;
+  /// Calls `visit` once for each selected session. It must not put or take. Looks only at the
+  /// sessions that `to` names.
+  template <class Visit>
+  void select(const recovery_selection& to, Visit visit) {
+    const std::uint64_t mark = ++last_mark_;
+    const auto exclude = [mark](recovery_session& one) { one.mark = mark; };
+    const auto once = [&](recovery_session& one) {
+      if (std::exchange(one.mark, mark) != mark) visit(one);
+    };
+    each_named(to.nsp, to.except, to.except_ids, exclude);
+    each_named(to.nsp, to.whole_nsp ? std::span(&to.nsp, 1) : to.rooms, to.ids, once);
+  }
+
+ private:
+  /// A session's place in a group: its namespace, or one of its rooms.
+  struct membership {
+    const void* group = nullptr;
+    std::size_t place = 0;
+  };
+  struct member {
+    recovery_session* session = nullptr;
+    membership* of = nullptr;
+  };
+  struct entry {
+    session_ptr session;
+    std::vector<membership> groups;  // the namespace first
+  };
+  using entries = std::multimap<time_point, entry>;
+
+  template <class Visit>
+  void each_named(const void* nsp, std::span<const void* const> groups,
+                  std::span<const socket_id> ids, const Visit& visit) {
+    for (const void* group : groups) {
+      const auto found = by_group_.find(group);
+      if (found == by_group_.end()) continue;
+      for (const member& one : found->second) visit(*one.session);
+    }
+    for (const socket_id& id : ids) {
+      const auto found = by_id_.find(id);
+      if (found != by_id_.end() && found->second->groups.front().group == nsp)
+        visit(*found->second->session);
+    }
+  }
+
+  entries by_age_;
+  boost::unordered_flat_map<session_id, entries::iterator, short_id_hash> by_pid_;
+  boost::unordered_flat_map<socket_id, entry*, short_id_hash> by_id_;
+  boost::unordered_flat_map<const void*, std::vector<member>> by_group_;
+  std::uint64_t last_mark_ = 0;
+};
+
+}  // namespace gossamer::detail
