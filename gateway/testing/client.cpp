@@ -40,7 +40,7 @@ void client_core::join() {
   if (!pid_.empty()) {
     if (!payload.is_object()) payload = boost::json::object();
     payload.as_object()["pid"] = pid_;
-    payload.as_object()["offset"] = offset_;
+    if (!offset_.empty()) payload.as_object()["offset"] = offset_;
   }
   const auto json = payload.is_null() ? std::string() : boost::json::serialize(payload);
   wire_.lock()->send(socketio::encode_packet(socketio::packet_type::connect, address(), {}, json));

@@ -106,6 +106,21 @@ TEST(VirtualTime, ExpiresARecoverableSession) {
   EXPECT_NE(ada.id(), id);
 }
 
+TEST(VirtualTime, RecoversAClientHoweverLongItWasQuiet) {
+  gossamer::options how;
+  how.connection_state_recovery.emplace();
+  server io(how);
+  auto ada = io.connect();
+  for (int round = 0; round < 2; ++round) {  // first without any event, then with an old one
+    io.advance(seconds(300));
+    ada.drop();
+    io.emit("missed", round);
+    ada.reconnect();
+    ASSERT_TRUE(ada.recovered());
+    EXPECT_EQ(ada.expect("missed").get<int>(), round);
+  }
+}
+
 TEST(VirtualTime, ReportsAHandlerThatPostsItselfForever) {
   server io;
   std::function<void()> again = [&] { (void)io.after(milliseconds(0), again); };
