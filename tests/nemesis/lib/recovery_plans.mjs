@@ -172,13 +172,13 @@ const silences = {
       await trial.disturb(kind, ['n2'], ['n0'], async () => {
         await publisherOf(trial, 'n2').command('leave', client.user, rooms.secret);
         await trial.disturb(kind, ['n2'], ['n1'], async () => {
-          await move(trial, [client], 'n1');
+          await goAway([client]);
+          assert.deepEqual(await returnTo(trial, [client], 'n1'), [false]);
           await publisherOf(trial, 'n2').emit(rooms.secret);
         });
         await waitFor(() => client.session !== session, 'a new session');
       });
     });
-    assert.deepEqual(session.connections.slice(1).map(({ reason }) => reason), ['transport close']);
     const { events, commands: [leave] } = trial.history;
     const isLeaked = ({ room, sender, sentAt }) => room === leave.room && sender === leave.sender && sentAt > leave.sentAt;
     assert.ok(!session.received.some(({ id }) => isLeaked(events[id])), 'the session has got events from after its removal');
