@@ -92,7 +92,8 @@ std::size_t recovery_log::pop(recovery_tail& tail) {
   auto& front = front_of(tail);
   const std::uint64_t position = front.first++;
   auto& runs = tail.earlier_;
-  if (--front.count == 0 && !runs.empty() && 2 * ++tail.first_run_ >= runs.size()) {
+  --front.count;
+  if (std::uint64_t{front.count} == 0 && !runs.empty() && 2 * ++tail.first_run_ >= runs.size()) {
     runs.erase(runs.begin(),
                runs.begin() + static_cast<std::ptrdiff_t>(std::exchange(tail.first_run_, 0)));
   }

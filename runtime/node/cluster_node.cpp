@@ -58,6 +58,7 @@ cluster_node::cluster_node(lane_group& lanes, cluster_settings settings,
   core().start(started_at_);
 }
 
+// NOLINTNEXTLINE(bugprone-exception-escape): its messages are never valueless variants
 cluster_node::~cluster_node() {
   for (const auto& port : std::exchange(ports_, {})) port->close();
   network_.reset();  // It may report to the core until it has ended.

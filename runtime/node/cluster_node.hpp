@@ -54,6 +54,7 @@ class cluster_node final : private node_core::listener, private flushable, priva
   cluster_node(lane_group& lanes, cluster_settings settings, std::unique_ptr<node_network> network,
                listeners tell, std::shared_ptr<node_signals> signals);
   /// Closes the ports that are still attached.
+  // NOLINTNEXTLINE(bugprone-exception-escape): its messages are never valueless variants
   ~cluster_node() override;
 
   /// For calls that change the core: the turn then ends with `node_core::settle`.
