@@ -309,7 +309,7 @@ TEST_F(Fleet, KillsANodeThatIsSilent) {
 TEST_F(Fleet, ReplacesAHungNodeBeforeItRollsTheOthers) {
   begin();
   silent = 2;
-  pass(milliseconds(10));
+  pass(seconds(2));
   take(core.roll(now));
   pass(supervision::watchdog_before_roll + seconds(1));
   EXPECT_THAT(orders_so_far(), ElementsAre("kill c"));

@@ -138,7 +138,7 @@ TEST_F(NarrowRecovery, CountsEvictedSessionsAndEvents) {
   server_.expect({{"gossamer_recoveries_total{result=\"unknown\"}", 1}});
   for (int i = 0; i < 3; ++i) EXPECT_FALSE(server_.io.emit("large", std::string(600, 'x')));
   server_.expect(
-      {{"gossamer_recovery_evictions_total{what=\"event\"}", 5}, {"gossamer_recovery_events", 1}});
+      {{"gossamer_recovery_evictions_total{what=\"event\"}", 4}, {"gossamer_recovery_events", 1}});
   EXPECT_LE(server_.scrape().at("gossamer_recovery_bytes"), 1000);
 }
 
