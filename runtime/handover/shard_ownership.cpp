@@ -32,11 +32,15 @@ void shard_ownership::set_roster(const cluster::roster& now, time_point time) {
     one.is_doubted = one.is_held || one.is_pulled;
     if (one.is_held) host_.reload(static_cast<shard_index>(i));
   }
-  roster_ = now;
+  const bool has_merged = std::exchange(roster_, now).merges != now.merges;
   for (const node_id& id : before) {
     if (!is_host(id)) forget(id);
   }
   change_view(time);
+  // A member that has only seemed to have ended does not know that this node took its shards.
+  for (const node_id& id : other_hosts()) {
+    if (has_merged && std::ranges::count(before, id) == 0) tell_served(id);
+  }
 }
 
 void shard_ownership::leave(time_point now) {

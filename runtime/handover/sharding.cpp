@@ -38,7 +38,13 @@ void sharding::dispatch(const node_id& from, entity_message& message, time_point
         } else if constexpr (std::is_same_v<kind, entity_reply>) {
           calls_.on(from, m);
         } else if constexpr (std::is_same_v<kind, shards_served>) {
-          for (const auto& one : m.shards) owners_.heard_term(one.term);
+          for (const auto& one : m.shards) {
+            owners_.heard_term(one.term);
+            // Another node serves it too, so a new round must fetch that copy.
+            const std::uint64_t own = owners_.term_of(one.shard);
+            if (from != self_ && owners_.owner_of(one.shard) == self_)
+              owners_.renew(one.shard, own, now);
+          }
           calls_.on(from, m);
         } else {
           owners_.on(from, m, now);

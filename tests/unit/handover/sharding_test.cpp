@@ -68,6 +68,27 @@ class sharding_node : public ::testing::Test, public sharding::host {
 };
 using Sharding = sharding_node;
 
+TEST_F(Sharding, TellsAMemberThatReturnsWhatItHasTakenOver) {
+  core.set_roster(roster_with({}), t0);
+  auto merged = roster_with({{there, service_state::present}});
+  merged.merges = 1;
+
+  core.set_roster(merged, t0);
+
+  EXPECT_EQ(all_of_kind<shards_served>(sent).at(0).shards.size(), shard_count);
+}
+
+TEST_F(Sharding, ClaimsAgainWhatAnotherNodeServesToo) {
+  serve_here();
+  sent.clear();
+  const shard_index shard = shard_of(key_of(here));
+
+  core.receive(there, shards_served{{{shard, 5000}}}, t0);
+  core.tick(t0 + seconds(1));
+
+  EXPECT_EQ(claim().shards, std::vector{shard});
+}
+
 // The node that served meanwhile may have crashed, so no other holder shows up.
 TEST_F(Sharding, LoadsAgainAfterAMergeAtOnceAndInTheNextTerm) {
   serve_here();
