@@ -203,9 +203,11 @@ void session_handover::on(const node_id& from, const no_session& m, time_point n
   if (found == fetches_.end()) return;
   pending_fetch& open = found->second;
   open.unanswered.erase(from);
-  if (m.try_later || m.number < repeat_below_) {
+  if ((m.try_later || m.number < repeat_below_) && open.result != fetch_result::try_later) {
     open.result = fetch_result::try_later;
-    open.until = wake_by(std::min(open.until, now + short_answer_time));
+    // The wait grows with the round trip, so that repeated searches do not flood a busy cluster.
+    const duration round_trip = now - (open.until - answer_time_max);
+    open.until = wake_by(std::min(open.until, now + short_answer_time + 8 * round_trip));
   }
   if (open.unanswered.empty()) end_fetch(m.number, open.result);
 }
