@@ -32,14 +32,22 @@ signed_token imported(std::string_view token) {
   return {cjose_jws_import(token.data(), token.size(), nullptr), &cjose_jws_release};
 }
 
-bool is_compact_form(std::string_view token) {
+// cjose aborts the process on some malformed base64url, such as padding after a single character.
+// So it decodes only text that has passed this check, which allows no padding.
+bool is_base64url(std::string_view text) {
   const auto is_allowed = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
-           c == '_' || c == '.';
+           c == '_';
   };
-  return std::ranges::all_of(token, is_allowed) && std::ranges::count(token, '.') == 2 &&
-         !token.starts_with('.') && !token.ends_with('.') &&
-         token.find("..") == std::string_view::npos;
+  return !text.empty() && text.size() % 4 != 1 && std::ranges::all_of(text, is_allowed);
+}
+
+bool is_compact_form(std::string_view token) {
+  const std::size_t first = token.find('.');
+  const std::size_t last = token.rfind('.');
+  return first != last && is_base64url(token.substr(0, first)) &&
+         is_base64url(token.substr(first + 1, last - first - 1)) &&
+         is_base64url(token.substr(last + 1));
 }
 
 std::optional<std::string> header_text(cjose_jws_t* jws, const char* name) {
@@ -91,9 +99,10 @@ std::optional<key_set::key> key_set::public_key_of(const boost::json::object& gi
   public_part.add("kty", *kind);
   if (!is_rsa) public_part.add("crv", "P-256");
   for (const char* name : {is_rsa ? "n" : "x", is_rsa ? "e" : "y"}) {
-    const auto number = text_at(given, name);
-    if (!number || number->empty()) return std::nullopt;
-    public_part.add(name, *number);
+    std::string number = text_at(given, name).value_or("");
+    number.erase(number.find_last_not_of('=') + 1);  // Some issuers pad their numbers.
+    if (!is_base64url(number)) return std::nullopt;
+    public_part.add(name, number);
   }
   const std::string json = public_part.finish();
   auto* const jwk = cjose_jwk_import(json.data(), json.size(), nullptr);

@@ -3,6 +3,7 @@
 #include "gateway/program/backend/crypto.hpp"
 #include "gateway/program/backend/hook_queue.hpp"
 #include "gateway/program/backend/idempotency_table.hpp"
+#include "gateway/program/backend/key_set.hpp"
 #include "gateway/program/backend/recent_removals.hpp"
 #include "gateway/program/backend/token.hpp"
 #include "gossamer/json_codec.hpp"
@@ -38,6 +39,29 @@ TEST(BackendToken, KeepsAllDigitsOfAnIntegerUser) {
 TEST(BackendToken, ShowsAnInfiniteNumberAsNull) {
   EXPECT_TRUE(
       read_claims(R"({"sub":"1","exp":2,"info":{"x":1e999}})", {}, 1)->info.at("x").is_null());
+}
+
+std::string rsa_key_set(const std::string& modulus, const std::string& exponent) {
+  return R"({"keys":[{"kty":"RSA","n":")" + modulus + R"(","e":")" + exponent + R"("}]})";
+}
+
+TEST(BackendKeySet, TakesPaddedNumbersAndRefusesMalformedOnes) {
+  const key_set none(std::vector<std::string>{});
+  const std::string modulus = std::string(341, '_') + "w";  // 2048 bits
+  EXPECT_TRUE(none.with_jwks(rsa_key_set(modulus, "AQAB")));
+  EXPECT_TRUE(none.with_jwks(rsa_key_set(modulus + "==", "AQAB")));
+  for (const char* number : {"A=AB", "A===", "AQABA===", "====", "A", "", "AQ B", "AQ+/"}) {
+    EXPECT_FALSE(none.with_jwks(rsa_key_set(modulus, number))) << number;
+    EXPECT_FALSE(none.with_jwks(rsa_key_set(number, "AQAB"))) << number;
+  }
+}
+
+TEST(BackendKeySet, RefusesATokenWithAMalformedPart) {
+  const key_set secret(std::vector{std::string(32, 's')});
+  for (const char* token : {"A=AB.e30.AAAA", "e30.A===.AAAA", "e30.e30.A", "e30..AAAA", ".", "e30",
+                            "e30.e30.e30.AAAA", "e30.e30.", ""}) {
+    EXPECT_EQ(secret.verify(token).is, verification::status::bad) << token;
+  }
 }
 
 TEST(BackendCrypto, DecodesOnlyBase64) {
