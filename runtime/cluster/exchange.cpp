@@ -246,6 +246,7 @@ std::vector<std::pair<node_id, error_code>> exchange::send(std::span<const node_
   std::vector<std::pair<node_id, error_code>> failed;
   encoded_once once(m);
   const retention kind = how == priority::optional ? retention::transient : retention_of(m);
+  const bool is_repeatable = removal_serial_of(m) != 0;
   for (const node_id& id : to) {
     const auto at = peers_.find(id);
     if (at == peers_.end() || (!at->second.health && kind == retention::transient)) {
@@ -256,19 +257,19 @@ std::vector<std::pair<node_id, error_code>> exchange::send(std::span<const node_
     const auto& record = once.as(p.out.version());
     const error_code why = !can_read(p) ? errc::no_common_version
                            : !record    ? record.error()
-                                        : push(p, *record, how, kind, now);
+                                        : push(p, *record, how, kind, is_repeatable, now);
     if (why) failed.emplace_back(id, why);
   }
   return failed;
 }
 
 error_code exchange::push(peer& p, const bytes& record, priority how, retention kind,
-                          time_point now) {
+                          bool is_repeatable, time_point now) {
   touch(p);
   // A member that is down drops messages for actors when it returns, so one is enough for its gap.
   const bool is_dropped = !p.health && kind == retention::actor;
   if (is_dropped && p.out.has_unsent_for_actor()) return {};
-  const error_code failed = p.out.push(record, head_, how, now, kind);
+  const error_code failed = p.out.push(record, head_, how, now, kind, is_repeatable);
   if (is_dropped) p.out.reset();
   // An older release cannot tell a late command from a new one.
   if (!p.health && (p.is_given_up || p.out.version() < version_holding))
@@ -400,6 +401,11 @@ void exchange::dispatch(peer& p, numbered_message m, time_point now) {
     const retention kind = retention_of(m.what);
     if (kind == retention::actor) report_gap(p, gap_cause::partition, false);
     if (kind != retention::held) return p.in.consumed(place, now);
+  }
+  // After an overflow, the peer repeats the removals that this node had not confirmed.
+  if (const std::uint64_t serial = removal_serial_of(m.what)) {
+    if (serial <= p.last_removal) return p.in.consumed(place, now);
+    p.last_removal = serial;
   }
   if (time_point* const at = issue_time_of(m.what)) *at = p.its_clock.to_local(*at, now);
   if (auto* const skipped = std::get_if<rooms_skipped>(&m.what)) {

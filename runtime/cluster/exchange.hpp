@@ -219,13 +219,14 @@ class exchange {
     std::optional<time_point> hold_until{};  // from the begin of a hold until the link works
     bool is_given_up = false;                // it is down, and its hold is over
     bool has_ended = false;
+    std::uint64_t last_removal = 0;  // the serial of the last one that has come from it
   };
 
   /// The peer with this id, or null if that node is no member.
   [[nodiscard]] peer* living(const node_id& id);
   [[nodiscard]] const peer* living(const node_id& id) const;
   [[nodiscard]] error_code push(peer& p, const bytes& record, priority how, retention kind,
-                                time_point now);
+                                bool is_repeatable, time_point now);
   /// These nodes, and the held members that are down.
   [[nodiscard]] std::vector<member> members_to_ask(std::span<const node_id> ids) const;
   [[nodiscard]] request_id next_request() { return request_id{++last_request_}; }

@@ -10,6 +10,9 @@ namespace {
 template <class T, class... Kinds>
 constexpr bool is_one_of = (std::is_same_v<T, Kinds> || ...);
 
+template <class T>
+constexpr bool is_removal = is_one_of<T, sockets_leave, sockets_disconnect, sockets_close>;
+
 }  // namespace
 
 std::string* scoped_name_of(message& m) {
@@ -71,11 +74,10 @@ const selection* selection_of(const message& m) {
       [](const auto& it) -> const selection* {
         // A node without members in the rooms needs a removal too, because a late join may add
         // some.
-        constexpr bool is_removal =
-            is_one_of<std::decay_t<decltype(it)>, sockets_leave, sockets_disconnect, sockets_close>;
         if constexpr (requires { it.to.rooms; }) {
           return &it.to;
-        } else if constexpr (!is_removal && requires { it.which.rooms; }) {
+        } else if constexpr (!is_removal<std::decay_t<decltype(it)>> &&
+                             requires { it.which.rooms; }) {
           return &it.which;
         } else if constexpr (std::is_same_v<std::decay_t<decltype(it)>, fetch_rooms>) {
           static const selection all;
@@ -123,6 +125,15 @@ std::uint64_t* serial_of(message& m) {
       [](auto& it) -> std::uint64_t* {
         if constexpr (requires { it.serial; }) return &it.serial;
         return nullptr;
+      },
+      m);
+}
+
+std::uint64_t removal_serial_of(const message& m) {
+  return std::visit(
+      []<class Kind>(const Kind& it) -> std::uint64_t {
+        if constexpr (is_removal<Kind>) return it.serial;
+        return 0;
       },
       m);
 }

@@ -33,4 +33,8 @@ namespace gossamer::cluster {
 /// The `serial` of a message, or null if it has none or is volatile.
 [[nodiscard]] std::uint64_t* serial_of(message& m);
 
+/// The `serial` of a leave, a disconnect or a close. It is 0 for other messages, and for those of
+/// release 0.3.
+[[nodiscard]] std::uint64_t removal_serial_of(const message& m);
+
 }  // namespace gossamer::cluster

@@ -25,7 +25,7 @@ void outgoing_link::open(std::uint8_t version, std::uint64_t window_bytes) {
 }
 
 error_code outgoing_link::push(bytes record, std::uint64_t head, priority how, time_point now,
-                               retention kind) {
+                               retention kind, bool is_repeatable) {
   const bool is_behind = resuming_ || flying_bytes() + queued_bytes() > window_bytes();
   if (how == priority::optional && queued_count() != 0 && is_behind) {
     ++counters_.dropped;
@@ -33,7 +33,7 @@ error_code outgoing_link::push(bytes record, std::uint64_t head, priority how, t
   }
   if (kept_.empty() && !gap_is_unconfirmed_) progress_at_ = now;
   end_bytes_ += record.size();
-  kept_.push_back({std::move(record), head});
+  kept_.push_back({std::move(record), head, is_repeatable});
   if (kind == retention::held) held_end_ = end();
   if (kind == retention::actor) actor_end_ = end();
   return {};
@@ -146,18 +146,22 @@ void outgoing_link::reset() {
 
 // Events must not push a removal out of the queue, or its sockets would get the later events. So
 // after an overflow the commands are queued again, if they fill at most half of the queue. A
-// command that was sent may have arrived, and must not run twice.
+// command that was sent may have arrived, so it stays only if the peer would not run it twice.
 std::uint64_t outgoing_link::discard(gap_cause why) {
   std::deque<entry> commands;
   std::size_t command_bytes = 0;
-  if (why == gap_cause::overflow && is_full() && version_ >= version_holding) {
-    for (auto i = sent_ - confirmed_; i < kept_.size(); ++i) {
+  if (why == gap_cause::overflow && version_ >= version_holding) {
+    for (std::size_t i = 0; i < kept_.size(); ++i) {
       const entry& one = kept_[i];
-      if (is_command(one.record)) command_bytes += commands.emplace_back(one).record.size();
+      const bool is_unsent = confirmed_ + i >= sent_;
+      if (one.is_repeatable || (is_unsent && is_command(one.record)))
+        command_bytes += commands.emplace_back(one).record.size();
     }
   }
-  if (command_bytes + commands.size() * entry_bytes > settings_.queue_bytes_max / 2)
-    commands.clear();
+  // The limit of all links together can end a queue that is below its own limit.
+  const std::size_t space = std::min<std::size_t>(
+      settings_.queue_bytes_max, end_bytes_ - confirmed_bytes_ + kept_.size() * entry_bytes);
+  if (command_bytes + commands.size() * entry_bytes > space / 2) commands.clear();
   const std::uint64_t count = kept_.size() - commands.size();
   counters_.discarded += count;
   has_lost_held_ |= held_end_ > sent_;

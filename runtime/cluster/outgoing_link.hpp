@@ -49,9 +49,10 @@ class outgoing_link {
   void open(std::uint8_t version, std::uint64_t window_bytes);
 
   /// Queues an encoded message, which depends on the change `head` of this node's directory.
+  /// `is_repeatable` says that the peer will ignore a second copy of this command.
   /// Errors: errc::dropped, for an optional message.
   [[nodiscard]] error_code push(bytes record, std::uint64_t head, priority how, time_point now,
-                                retention kind = retention::held);
+                                retention kind = retention::held, bool is_repeatable = false);
   /// Adds the newest credit for the other direction to the next batch.
   void attach(const credit& c) { attached_ = c; }
   /// The batches to send now, in order.
@@ -73,7 +74,7 @@ class outgoing_link {
   [[nodiscard]] bool was_reset() const { return losses_.resets != 0; }
   /// Gives up all messages, and returns their number. The peer learns which kinds it lacks. A peer
   /// before `version_holding` sees a gap even if there are none. After an overflow, the commands
-  /// that were never sent stay, if they fill at most half of the queue.
+  /// that are repeatable or were never sent stay, if they fill at most half of the queue.
   std::uint64_t discard(gap_cause why);
 
   /// True if the peer has answered on this connection, and has confirmed one of the messages that
@@ -118,6 +119,7 @@ class outgoing_link {
   struct entry {
     bytes record;
     std::uint64_t head = 0;
+    bool is_repeatable = false;
   };
 
   [[nodiscard]] std::size_t queue_cost() const {

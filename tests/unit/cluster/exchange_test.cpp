@@ -426,6 +426,41 @@ TEST_F(Exchange, KeepsARemovalWhenEventsOverflowTheQueue) {
   EXPECT_EQ(gaps_at(2), std::vector{gap_cause::overflow});
 }
 
+TEST_F(Exchange, RepeatsAnUnconfirmedRemovalAfterAnOverflowButRunsItOnce) {
+  use_small_limits();
+  const sockets_leave arrived{"/", {{"user"}, {}}, {"first"}, {}, 1};
+  const sockets_disconnect lost{.nsp = "/", .which = {{"user"}, {}}, .serial = 2};
+  ASSERT_FALSE(node(1).send(id(2), arrived, priority::control, now_));
+  run();
+  ASSERT_FALSE(node(1).send(id(2), lost, priority::control, now_));
+  run(2);
+  ASSERT_EQ(node(1).outgoing(id(2))->unconfirmed(), 2U);
+  take_down();
+  ASSERT_FALSE(say(1, 2, std::string(10'000, 'x')));
+  run(2);
+  bring_back();
+  ASSERT_EQ(delivered_[2].size(), 2U);
+  EXPECT_EQ(removal_serial_of(delivered_[2][0].what), 1U);
+  EXPECT_EQ(removal_serial_of(delivered_[2][1].what), 2U);
+  EXPECT_EQ(gaps_at(2), std::vector{gap_cause::overflow});
+}
+
+TEST_F(Exchange, KeepsARemovalWhenAllQueuesTogetherOverflow) {
+  settings_.link.all_links_bytes_max = 100'000;
+  SetUp();
+  take_down();
+  const sockets_leave removal{"/", {{"user"}, {}}, {"room"}};
+  ASSERT_FALSE(node(1).send(id(2), removal, priority::control, now_));
+  ASSERT_FALSE(say(1, 2, std::string(110'000, 'x')));
+  pass(2s, 2);
+  ASSERT_FALSE(say(1, 2, "later"));
+  run(2);
+  bring_back();
+  ASSERT_EQ(delivered_[2].size(), 2U);
+  EXPECT_EQ(delivered_[2][0].what, message(removal));
+  EXPECT_EQ(gaps_at(2), std::vector{gap_cause::overflow});
+}
+
 TEST(MessageRouting, SendsRemovalsToAllNodesAndJoinsByTheirRooms) {
   const selection room{{"room"}, {}};
   EXPECT_EQ(selection_of(sockets_leave{"/", room, {"other"}}), nullptr);
