@@ -31,9 +31,9 @@ class key_maker {
   explicit key_maker(key_secret secret) : secret_(secret) {}
 
   [[nodiscard]] room_key room(std::string_view nsp, std::string_view name) const;
-  /// As interest: the node has sockets in the namespace. As count: the number of these sockets.
+  /// The key of a node's interest in a namespace, and of the count of its sockets there.
   [[nodiscard]] std::uint64_t nsp(std::string_view name) const;
-  /// As count: a sum over the whole cluster, such as the number of all sockets.
+  /// The key of a count that is summed over the whole cluster, such as the number of all sockets.
   [[nodiscard]] std::uint64_t total(std::string_view what) const;
 
  private:

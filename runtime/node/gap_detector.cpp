@@ -52,7 +52,8 @@ void gap_detector::count(cluster::message& m, bool is_filtered) {
   }
 }
 
-// A peer that is down may get nothing more until it is met again.
+// A peer that is up gets everything after the current serial. For a peer that is down, such a
+// serial is known only when it is met again.
 void gap_detector::discarded(const node_id& to) {
   complete_after_.erase(to);
   if (core_.exchange().is_up(to)) complete_after_[to] = serial_;

@@ -35,7 +35,7 @@ class join_rule {
               const std::set<node_id>& refusing, time_point now);
 
   [[nodiscard]] bool has_joined() const { return has_joined_; }
-  /// True while the node searches, which ends by `wake`.
+  /// True while the node searches for its cluster, at most until the time that `wake` returns.
   [[nodiscard]] bool is_joining() const { return search_until_.has_value(); }
   [[nodiscard]] time_point wake() const { return search_until_.value_or(time_point::max()); }
   /// What this node tells each new peer: whether it has joined and, if so, the members to await.
