@@ -312,6 +312,11 @@ handover::barrier_stamps recovery::node_side::as_in_log(handover::barrier_stamps
   return stamps;
 }
 
+// A batch takes milliseconds, and the deliveries of many batches may be queued together.
+void recovery::node_side::end_slice_after(const session_batch& batch) {
+  if (batch.sessions.size() > 1) home_.end_slice();
+}
+
 // -- giving ---------------------------------------------------------------------------------------
 
 offered_session recovery::node_side::offer(recovery_session& session) {
@@ -381,6 +386,7 @@ session_batch recovery::node_side::reserve_batch(std::size_t count) {
   });
   for (const auto& pid : useless) owner_.discard(part_.index, pid);
   if (!batch.sessions.empty()) note_offered(batch.sessions);
+  end_slice_after(batch);
   return batch;
 }
 
@@ -425,6 +431,7 @@ std::optional<handover::session_states> recovery::node_side::take(
     owner_.counts_.given.fetch_add(1, std::memory_order_relaxed);
   }
   write_events(writer, states, target, knows_cursors);
+  end_slice_after(batch);
   return states;
 }
 
@@ -484,6 +491,7 @@ fetch_result recovery::node_side::prepare(const session_batch& batch, bool is_as
     owner_.put(part_.index, std::move(session));
   }
   owner_.server_.leave(*nsp);
+  end_slice_after(batch);
   return fetch_result::arrived;
 }
 
@@ -523,6 +531,7 @@ void recovery::node_side::install(const session_batch& batch, handover::session_
     owner_.counts_.taken.fetch_add(1, std::memory_order_relaxed);
   }
   owner_.make_room(part_);
+  end_slice_after(batch);
   const std::lock_guard lock(shared.cursors_mutex);
   shared.settle_cursors(owner_);
 }

@@ -78,6 +78,7 @@ class recovery::node_side final : private handover::session_handover::host, priv
                const handover::transfer_cuts& cuts) override;
   void discard(const handover::session_batch& batch) override;
   [[nodiscard]] handover::offered_session offer(recovery_session& session);
+  void end_slice_after(const handover::session_batch& batch);
   void note_offered(const std::vector<handover::offered_session>& sessions);
   void write_events(const tail_writer& writer, handover::session_states& to, const node_id& target,
                     bool sends_ahead);

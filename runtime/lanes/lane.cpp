@@ -95,6 +95,10 @@ void lane::dispose(std::shared_ptr<void> what) {
   if (entry != nullptr) core_->keep(std::move(entry));
 }
 
+void lane::end_slice() noexcept {
+  core_->slice_has_ended = true;
+}
+
 bool lane::congested() const noexcept {
   return core_->box.congested();
 }

@@ -82,6 +82,10 @@ class lane : public std::enable_shared_from_this<lane> {
   template <lane_function F>
   post_result post(F&& f, std::size_t cost_bytes = 64, post_kind kind = post_kind::control);
 
+  /// Leaves the deliveries after the running one to the next turn. Call it in a delivery that takes
+  /// milliseconds, because the lane reads its clock only after several.
+  void end_slice() noexcept;
+
   /// True if the queue is full now. Any thread.
   [[nodiscard]] bool congested() const noexcept;
   /// Destroys an object that only this lane may destroy. If the lane has ended, the object is

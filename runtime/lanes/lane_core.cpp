@@ -142,7 +142,8 @@ void lane_core::run_deliveries() {
   todo.append(box.take());
   const auto stop_at = self.now() + delivery_slice;
   std::size_t cost = 0;
-  for (std::size_t n = 0; n < deliveries_per_turn; ++n) {
+  slice_has_ended = false;
+  for (std::size_t n = 0; n < deliveries_per_turn && !slice_has_ended; ++n) {
     if (n % 16 == 15 && read_clock() > stop_at) break;
     auto next = todo.pop_front();
     if (!next) break;

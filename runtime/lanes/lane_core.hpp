@@ -91,6 +91,7 @@ struct lane_core {
 
   inbox box;
   delivery_list todo;
+  bool slice_has_ended = false;
   lane_jobs* jobs = nullptr;
   void* jobs_owner = nullptr;  // caf::execution_unit of the lane
   timer_wheel wheel;

@@ -59,6 +59,25 @@ TEST(LaneBounds, RefuseAndCountDeliveriesOfOtherThreads) {
   lanes.finish();
 }
 
+TEST(LaneBounds, LeaveTheDeliveriesAfterTheEndOfASliceToLaterTurns) {
+  started_group lanes(lane_options{.lanes = 1});
+  std::vector<std::uint64_t> turns;
+  held_lane held(lanes[0]);
+  for (int i = 0; i < 3; ++i) {
+    const auto heavy = [&](lane& here) {
+      turns.push_back(here.stats().turns);
+      here.end_slice();
+    };
+    EXPECT_EQ(lanes[0].post(heavy), post_result::accepted);
+  }
+  held.open();
+  on_lane(lanes[0], [] {});
+  ASSERT_EQ(turns.size(), 3U);
+  EXPECT_LT(turns[0], turns[1]);
+  EXPECT_LT(turns[1], turns[2]);
+  lanes.finish();
+}
+
 TEST(LaneBounds, StopAFeedingLaneFromReadingUntilTheQueueHasDrained) {
   started_group lanes(lane_options{.lanes = 2, .lane_inbox_bytes_max = 1000});
   pipe_fd pipe;
