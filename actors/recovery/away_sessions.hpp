@@ -28,7 +28,8 @@ struct recovery_session {
   const session_id pid;
   const socket_id id;
   bool is_revoked = false;
-  time_point until{};  // while it is away
+  time_point until{};         // while it is away
+  time_point connected_at{};  // when its last connection on this lane began
   /// What the lane holds for the session while it is away.
   std::shared_ptr<void> holds;
 };

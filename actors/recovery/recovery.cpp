@@ -298,6 +298,7 @@ void recovery::begin(socket_core& socket, recovery_offset start) {
   auto& mine = part(socket.home_lane);
   const session_id pid(mine.home().random(), server_.lanes().tag(), mine.index);
   mine.of(socket) = {pid, std::make_unique<recovery_session>(mine.log(), pid, socket.id, start)};
+  mine.of(socket).session->connected_at = mine.now();
   mine.connected[pid] = &socket;
 }
 
@@ -421,14 +422,21 @@ lane_index recovery::place_of(const session_id& pid) const {
   return found == moved_.end() ? pid.lane() : found->second;
 }
 
+bool recovery::is_outdated(const return_ticket& ticket, const recovery_session& of) {
+  // This covers the error of a time that comes from another lane or node.
+  constexpr milliseconds margin{250};
+  return ticket.presented_at != time_point{} && ticket.presented_at + margin < of.connected_at;
+}
+
 // Claims the session for one client. Counts a claim that fails for good.
 recovery::claim_result recovery::reserve(lane_index here, const nsp_core& nsp,
-                                         const session_id& pid) {
-  const auto* session = part(here).away.find(pid);
+                                         const return_ticket& ticket) {
+  const auto* session = part(here).away.find(ticket.pid);
   if (session == nullptr) return claim_result::elsewhere;
   auto& held = away_state::of(*session);
   if (held.is_moving) return claim_result::moving;
-  if (&held.nsp == &nsp && !std::exchange(held.claimed, true)) return claim_result::yes;
+  if (&held.nsp == &nsp && !is_outdated(ticket, *session) && !std::exchange(held.claimed, true))
+    return claim_result::yes;
   counts_.unknown.fetch_add(1, std::memory_order_relaxed);
   return claim_result::no;
 }
@@ -451,7 +459,7 @@ void recovery::claim_on_lanes(nsp_core& nsp, lane_index here, const return_ticke
   // The pid of another node may name no lane of this one.
   const bool is_nowhere = static_cast<std::size_t>(where) >= parts_.size();
   if (is_nowhere || (where == here && !mine.connected.contains(ticket.pid))) {
-    const auto found = reserve(here, nsp, ticket.pid);
+    const auto found = reserve(here, nsp, ticket);
     const bool has_gap = found == claim_result::yes && !finish_claim(here, ticket);
     return done(has_gap ? claim_result::no : found);
   }
@@ -482,10 +490,12 @@ void recovery::to_lane(lane_index lane, const std::shared_ptr<move>& moving,
   });
 }
 
-bool recovery::end_connection(lane_index here, std::string_view nsp, const session_id& pid,
+bool recovery::end_connection(lane_index here, std::string_view nsp, const return_ticket& ticket,
                               int& looks) {
-  const auto found = part(here).connected.find(pid);
-  if (found == part(here).connected.end() || found->second->nsp.name() != nsp) return true;
+  auto& mine = part(here);
+  const auto found = mine.connected.find(ticket.pid);
+  if (found == mine.connected.end() || found->second->nsp.name() != nsp) return true;
+  if (is_outdated(ticket, *mine.of(*found->second).session)) return true;
   if (++looks <= looks_max) return false;
   found->second->owner->replace();
   return true;
@@ -493,10 +503,10 @@ bool recovery::end_connection(lane_index here, std::string_view nsp, const sessi
 
 // Runs on: the lane that has the session, or had it.
 void recovery::look(const std::shared_ptr<move>& moving) {
-  if (!end_connection(moving->from, moving->nsp_name, moving->ticket.pid, moving->looks)) {
+  if (!end_connection(moving->from, moving->nsp_name, moving->ticket, moving->looks)) {
     return to_lane(moving->from, moving, &recovery::look);
   }
-  moving->result = reserve(moving->from, *moving->nsp, moving->ticket.pid);
+  moving->result = reserve(moving->from, *moving->nsp, moving->ticket);
   if (moving->from == moving->to) return settle(moving);
   describe(moving);
 }
@@ -603,6 +613,7 @@ std::optional<recovery::resumed_session> recovery::resume(socket_core& socket,
   back.missed = mine.events.resume(session->tail);
   back.rooms = away_state::of(*session).rooms;
   back.holds = std::move(session->holds);
+  session->connected_at = mine.now();
   mine.of(socket) = {ticket.pid, std::move(session)};
   mine.connected[ticket.pid] = &socket;
   counts_.recovered.fetch_add(1, std::memory_order_relaxed);

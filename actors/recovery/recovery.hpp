@@ -227,13 +227,17 @@ class recovery {
   [[nodiscard]] bool has_ended(const recovery_session& session) const;
   void close_ended(lane_index here);
   void forget(const session_id& pid, const socket_id& id);
+  /// True if the session's client has connected since it presented the ticket. It has given that
+  /// attempt up, so the claim must neither close its connection nor end its session.
+  [[nodiscard]] static bool is_outdated(const return_ticket& ticket, const recovery_session& of);
   [[nodiscard]] lane_index place_of(const session_id& pid) const;
   void claim_on_lanes(nsp_core& nsp, lane_index here, const return_ticket& ticket,
                       std::function<void(claim_result)> done);
-  [[nodiscard]] claim_result reserve(lane_index here, const nsp_core& nsp, const session_id& pid);
+  [[nodiscard]] claim_result reserve(lane_index here, const nsp_core& nsp,
+                                     const return_ticket& ticket);
   /// False if the lane must run another turn first.
-  [[nodiscard]] bool end_connection(lane_index here, std::string_view nsp, const session_id& pid,
-                                    int& looks);
+  [[nodiscard]] bool end_connection(lane_index here, std::string_view nsp,
+                                    const return_ticket& ticket, int& looks);
   [[nodiscard]] bool is_whole(lane_index here, const return_ticket& ticket);
   [[nodiscard]] bool finish_claim(lane_index here, const return_ticket& ticket);
   void look(const std::shared_ptr<move>& moving);

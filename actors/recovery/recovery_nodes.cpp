@@ -19,6 +19,10 @@ std::size_t lane_in(std::uint64_t number, std::size_t lanes) {
          lanes;
 }
 
+return_ticket ticket_in(const handover::session_claim& claim) {
+  return {claim.pid, claim.offset, claim.presented_at};
+}
+
 }  // namespace
 
 // -- the server -----------------------------------------------------------------------------------
@@ -154,6 +158,10 @@ void recovery::node_service::on_message(const node_id& from, bytes message) {
   }
   auto* const asked = read ? std::get_if<handover::find_session>(&*read) : nullptr;
   if (asked == nullptr) return;
+  for (time_point* const time : {&asked->sent_at, &asked->claim.presented_at}) {
+    *time = owner_->server_.services->to_local(from, *time);
+  }
+  if (session_handover::is_stale(*asked, owner_->server_.lanes().now())) return;
   const auto place = static_cast<std::size_t>(owner_->place_of(asked->claim.pid));
   sides[place % sides.size()]->post_search(from, std::move(*asked));
 }
@@ -177,7 +185,7 @@ void recovery::node_side::post_search(const node_id& from, handover::find_sessio
                                       int looks) {
   post([this, from, asked = std::move(asked), looks](session_handover& core,
                                                      time_point now) mutable {
-    if (!owner_.end_connection(part_.index, asked.claim.nsp, asked.claim.pid, looks)) {
+    if (!owner_.end_connection(part_.index, asked.claim.nsp, ticket_in(asked.claim), looks)) {
       return post_search(from, std::move(asked), looks);
     }
     core.receive(from, std::move(asked), now);
@@ -223,7 +231,8 @@ void recovery::node_side::send_barrier(const node_id& to, const std::string& nsp
 void recovery::node_side::claim(nsp_core& nsp, const return_ticket& ticket,
                                 std::function<void(bool)> done) {
   const auto number = ++last_client_;
-  clients_.emplace(number, waiting_client{&nsp, ticket, std::move(done), home_.now()});
+  clients_.emplace(number,
+                   waiting_client{&nsp, {ticket.pid, ticket.offset, home_.now()}, std::move(done)});
   try_claim(number);
   finish_turn();
 }
@@ -245,18 +254,25 @@ void recovery::node_side::claimed_on_lanes(std::uint64_t number, claim_result fo
   client.is_on_lanes = false;
   if (found == claim_result::moving) return fetched(number, fetch_result::try_later);
   if (found != claim_result::elsewhere) return end_claim(number, found == claim_result::yes);
-  core_.fetch({client.nsp->name(), client.ticket.pid, client.ticket.offset}, number, home_.now());
+  const auto& [pid, offset, presented_at] = client.ticket;
+  core_.fetch({client.nsp->name(), pid, offset, presented_at}, number, home_.now());
 }
 
 void recovery::node_side::end_claim(std::uint64_t number, bool yes) {
   clients_.extract(number).mapped().done(yes);
 }
 
+bool recovery::node_side::is_awaited(const session_id& pid) const {
+  return std::ranges::any_of(clients_,
+                             [&](const auto& one) { return one.second.ticket.pid == pid; });
+}
+
 // The client's handlers run in `finish_turn`, when the core has returned.
 void recovery::node_side::fetched(std::uint64_t waiter, fetch_result how) {
   const auto client = clients_.find(waiter);
   if (client == clients_.end()) return;
-  if (how == fetch_result::unanswered && home_.now() < client->second.since + search_max)
+  if (how == fetch_result::unanswered &&
+      home_.now() < client->second.ticket.presented_at + search_max)
     how = fetch_result::try_later;
   if (how != fetch_result::try_later) return void(fetched_.emplace_back(waiter, how));
   to_try_again_.push_back(waiter);
@@ -274,7 +290,8 @@ void recovery::node_side::finish_turn() {
   }
   if (when_left_ && core_.has_left()) std::exchange(when_left_, nullptr)();
   auto due = std::min({core_.wake(), try_again_at_, expire_received_at_});
-  if (!clients_.empty()) due = std::min(due, clients_.begin()->second.since + fetch_max);
+  if (!clients_.empty())
+    due = std::min(due, clients_.begin()->second.ticket.presented_at + fetch_max);
   if (due != time_point::max()) home_.arm(*this, due);
 }
 
@@ -287,7 +304,7 @@ void recovery::node_side::on_timer(time_point now) {
     for (const auto number : std::exchange(to_try_again_, {})) try_claim(number);
   }
   for (const auto& [number, client] : clients_) {
-    if (client.since + fetch_max > now) break;
+    if (client.ticket.presented_at + fetch_max > now) break;
     if (!client.is_on_lanes) fetched_.emplace_back(number, fetch_result::absent);
   }
   finish_turn();
@@ -354,10 +371,12 @@ std::variant<offered_session, fetch_result> recovery::node_side::reserve(
   if (session == nullptr) return fetch_result::absent;
   const auto& held = away_state::of(*session);
   if (held.is_moving) return fetch_result::try_later;
-  if (held.claimed || held.nsp.name() != claim.nsp || !can_move(held.data, home_.log())) {
+  const return_ticket ticket = ticket_in(claim);
+  if (held.claimed || held.nsp.name() != claim.nsp || is_outdated(ticket, *session) ||
+      !can_move(held.data, home_.log())) {
     return fetch_result::absent;
   }
-  if (!owner_.finish_claim(part_.index, {claim.pid, claim.offset})) return fetch_result::absent;
+  if (!owner_.finish_claim(part_.index, ticket)) return fetch_result::absent;
   auto offered = offer(*session);
   note_offered({offered});
   return offered;

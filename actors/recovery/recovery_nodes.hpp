@@ -53,7 +53,6 @@ class recovery::node_side final : private handover::session_handover::host, priv
     nsp_core* nsp;
     return_ticket ticket;
     std::function<void(bool)> done;
-    time_point since;
     bool is_on_lanes = false;  // which have their own deadline
   };
   void try_claim(std::uint64_t number);
@@ -85,6 +84,7 @@ class recovery::node_side final : private handover::session_handover::host, priv
   [[nodiscard]] nsp_core* enter_nsp(const std::string& name);
   [[nodiscard]] handover::barrier_stamps as_in_log(handover::barrier_stamps stamps) const;
 
+  [[nodiscard]] bool is_awaited(const session_id& pid) const override;
   void fetched(std::uint64_t waiter, handover::fetch_result how) override;
   void send(const node_id& to, const handover::session_message& message) override;
   void request_barrier(const node_id& origin, const cluster::barrier_request& what) override;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "gossamer/ids.hpp"
+#include "runtime/base/time.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -20,6 +21,7 @@ inline constexpr recovery_offset no_offset = 0;
 struct return_ticket {
   session_id pid;
   recovery_offset offset = no_offset;
+  time_point presented_at{};  // when its claim began; empty if that is unknown
 };
 
 struct presented_ticket {

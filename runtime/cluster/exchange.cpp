@@ -173,6 +173,11 @@ const hello* exchange::hello_of(const node_id& id) const {
   return at == peers_.end() || !at->second.its_hello ? nullptr : &*at->second.its_hello;
 }
 
+time_point exchange::to_local(const node_id& id, time_point remote, time_point now) const {
+  const auto at = peers_.find(id);
+  return at == peers_.end() ? time_point{} : at->second.its_clock.to_local(remote, now);
+}
+
 std::vector<node_id> exchange::silent_since(time_point since) const {
   std::vector<node_id> ids;
   for (const auto& [id, p] : peers_) {

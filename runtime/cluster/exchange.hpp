@@ -190,6 +190,8 @@ class exchange {
   [[nodiscard]] const incoming_link* incoming(const node_id& peer) const;
   /// The peer's hello, or null if it has sent none.
   [[nodiscard]] const hello* hello_of(const node_id& peer) const;
+  /// See peer_clock.hpp. The result is empty for an unknown peer.
+  [[nodiscard]] time_point to_local(const node_id& peer, time_point remote, time_point now) const;
   /// The members from which no batch has arrived since that time. O(peers).
   [[nodiscard]] std::vector<node_id> silent_since(time_point since) const;
   /// The bytes that wait for a peer, also if it is down.

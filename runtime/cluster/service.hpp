@@ -6,6 +6,7 @@
 
 #include "gossamer/bytes.hpp"
 #include "gossamer/ids.hpp"
+#include "runtime/base/time.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -79,6 +80,9 @@ class service_channel {
   virtual void set_leaving(std::string_view name) = 0;
   /// Does nothing if `to` is no other member. `message` has at most `service_bytes_max` bytes.
   virtual void send(std::string_view name, const node_id& to, bytes message) = 0;
+  /// Converts a time of that member's steady clock to this node's. The result is empty if the time
+  /// or the clock is unknown. Runs on: the service lane.
+  [[nodiscard]] virtual time_point to_local(const node_id& of, time_point remote) const = 0;
 };
 
 }  // namespace gossamer::cluster

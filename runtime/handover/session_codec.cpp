@@ -13,6 +13,19 @@ bool has_later_fields(const wire::field_reader& in, bool) {
   return !in.is_at_end();
 }
 
+/// A time travels as microseconds of its clock.
+void time_field(wire::field_writer& out, time_point at) {
+  const auto count = std::chrono::floor<std::chrono::microseconds>(at.time_since_epoch()).count();
+  out(static_cast<std::uint64_t>(count));
+}
+void time_field(wire::field_reader& in, time_point& at) {
+  // A clock's offset can still be added to a time up to this one, which is 142 years.
+  constexpr std::uint64_t count_max = std::uint64_t{1} << 52U;
+  std::uint64_t count = 0;
+  in(count);
+  at = time_point(std::chrono::microseconds(count > count_max ? 0 : count));
+}
+
 }  // namespace
 
 template <class Io>
@@ -68,6 +81,10 @@ void fields(Io& io, session_states::session& m) {
 template <class Io>
 void fields(Io& io, find_session& m) {
   io(m.target_number, m.claim);
+  const bool is_dated = m.sent_at != time_point{} || m.claim.presented_at != time_point{};
+  if (!has_later_fields(io, is_dated)) return;
+  time_field(io, m.claim.presented_at);
+  time_field(io, m.sent_at);
 }
 
 template <class Io>

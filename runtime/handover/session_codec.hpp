@@ -5,6 +5,7 @@
 
 #include "gossamer/bytes.hpp"
 #include "gossamer/ids.hpp"
+#include "runtime/base/time.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -20,6 +21,7 @@ struct session_claim {
   std::string nsp;
   session_id pid;
   std::uint64_t offset = 0;
+  time_point presented_at{};  // when the client came with it
   bool operator==(const session_claim&) const = default;
 };
 
@@ -99,10 +101,12 @@ struct session_states {
   bool operator==(const session_states&) const = default;
 };
 
-/// The client of this session has come to the sender.
+/// The client of this session has come to the sender. Both times are of the sender's steady clock,
+/// and empty from release 0.3.
 struct find_session {
   std::uint64_t target_number = 0;
   session_claim claim;
+  time_point sent_at{};
   bool operator==(const find_session&) const = default;
 };
 /// The answer of a node that cannot offer the session. With `try_later`, the session is on its way

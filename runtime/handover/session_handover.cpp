@@ -189,7 +189,7 @@ void session_handover::fetch(const session_claim& claim, std::uint64_t waiter, t
   for (const auto& one : roster_.peers) {
     if (!one.serves()) continue;
     open.unanswered.insert(one.id);
-    host_.send(one.id, find_session{number, claim});
+    host_.send(one.id, find_session{number, claim, now});
   }
   if (open.unanswered.empty()) on({}, no_session{number, false}, now);
 }
@@ -378,7 +378,10 @@ void session_handover::on(const node_id& from, session_offer& m, time_point now)
     repeat_below_ = next_number();
     m.is_asked_for = false;
   }
-  if (roster_.find(from) == nullptr || (is_late && !takes_)) {
+  // A move during a fault can cause a gap, so no session comes for a client that has given up.
+  const auto is_awaited = [this](const offered_session& one) { return host_.is_awaited(one.pid); };
+  if (roster_.find(from) == nullptr ||
+      (is_late && (!takes_ || std::ranges::none_of(m.batch.sessions, is_awaited)))) {
     answer = fetch_result::try_later;
   } else if (m.is_asked_for || takes_) {
     answer = host_.prepare(m.batch, m.is_asked_for);

@@ -74,6 +74,12 @@ class session_handover {
   static constexpr duration transfer_time_max = seconds(10);
   static constexpr duration retry_pause = milliseconds(20);
 
+  /// True for a search that a fault has delayed until its sender has long given up. Drop it, or it
+  /// would move a session that nobody waits for. Its times must be of this node's clock.
+  [[nodiscard]] static bool is_stale(const find_session& m, time_point now) {
+    return m.sent_at != time_point{} && now - m.sent_at > 2 * answer_time_max;
+  }
+
   /// Provides the lane's sessions, and sends messages to other nodes.
   class host {
    public:
@@ -100,6 +106,8 @@ class session_handover {
     virtual void install(const session_batch& batch, session_states states,
                          const barrier_stamps& stamps, const transfer_cuts& cuts) = 0;
     virtual void discard(const session_batch& batch) = 0;
+    /// True if a client of this lane still waits for the session, even between two fetches.
+    [[nodiscard]] virtual bool is_awaited(const session_id& pid) const = 0;
     /// Reports the result of one `fetch`.
     virtual void fetched(std::uint64_t waiter, fetch_result how) = 0;
 

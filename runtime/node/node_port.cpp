@@ -278,6 +278,11 @@ std::string node_port::name_of(const node_id& who) const {
   return node_ == nullptr ? who.text() : node_->state().name_of(who);
 }
 
+time_point node_port::to_local(const node_id& of, time_point remote) const {
+  if (node_ == nullptr) return {};
+  return node_->state().exchange().to_local(of, remote, service_->now());
+}
+
 void node_port::collect_reports() {
   if (node_ == nullptr) return;
   reports_.collect(

@@ -131,6 +131,7 @@ class node_port final : public cluster::adapter,
   void serve(std::string_view name, const std::shared_ptr<cluster::service>& what) override;
   void set_leaving(std::string_view name) override;
   void send(std::string_view name, const node_id& to, bytes payload) override;
+  [[nodiscard]] time_point to_local(const node_id& of, time_point remote) const override;
 
  private:
   struct socket_change {

@@ -204,6 +204,10 @@ void session_load::end_claim(std::uint64_t waiter, claim_end how) {
   }
 }
 
+bool session_load::is_awaited(const session_id& pid) const {
+  return std::ranges::any_of(waiting_, [&](const auto& one) { return one.second.pid == pid; });
+}
+
 void session_load::fetched(std::uint64_t waiter, fetch_result how) {
   GOSSAMER_CHECK(fetches_count_-- != 0);
   if (how == fetch_result::arrived) return later_.push_back([this, waiter] { try_claim(waiter); });

@@ -92,6 +92,7 @@ class session_load final : public cluster::service, private handover::session_ha
                const handover::barrier_stamps& stamps,
                const handover::transfer_cuts& cuts) override;
   void discard(const handover::session_batch& batch) override;
+  [[nodiscard]] bool is_awaited(const session_id& pid) const override;
   void fetched(std::uint64_t waiter, handover::fetch_result how) override;
   void send(const node_id& to, const handover::session_message& message) override;
   void request_barrier(const node_id& origin, const cluster::barrier_request& what) override;

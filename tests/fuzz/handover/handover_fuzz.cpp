@@ -59,6 +59,7 @@ class session_host final : public session_handover::host {
     discard(batch);
   }
   void discard(const session_batch&) override { GOSSAMER_CHECK(prepared_count-- != 0); }
+  [[nodiscard]] bool is_awaited(const session_id&) const override { return true; }
   void fetched(std::uint64_t waiter, fetch_result) override {
     GOSSAMER_CHECK(waiters.erase(waiter) == 1);
   }

@@ -1,5 +1,6 @@
 // An official client of the backend's cluster, which writes its sessions into the history.
 import { createHmac } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { releases } from '../../clients/lib/deps.mjs';
 import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
 import { secret } from './boot.mjs';
@@ -89,6 +90,16 @@ export class Client {
     this.#staysAway = true;
     this.drop();
     await waitFor(() => !this.connection, `the disconnect of ${this.user}`);
+  }
+
+  /** Presents its session to a node, and goes away again after `wait_ms`. That node must be unable to answer by then. */
+  async giveUpOn(boot, wait_ms) {
+    const { io } = this.socket;
+    this.#connect(boot);
+    await waitFor(() => io.engine.readyState === 'open', `the transport of ${this.user}`);
+    await sleep(wait_ms);
+    io.engine.close();
+    await waitFor(() => io.engine.readyState === 'closed', `the end of the transport of ${this.user}`);
   }
 
   /** Returns whether the session has recovered. */

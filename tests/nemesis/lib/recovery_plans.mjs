@@ -101,6 +101,24 @@ const silences = {
     assertNoGap(trial);
   },
 
+  /** The searches of n1 reach n0 only after their clients have returned there: soon after, and long after. */
+  async abandoned_search(trial, kind) {
+    await trial.begin(three);
+    for (const delay_ms of [0, 5000]) {
+      await trial.round(async () => {
+        const clients = trial.workload.travellers('n0');
+        await goAway(clients);
+        await trial.disturb(kind, ['n0'], ['n1'], async () => {
+          await Promise.all(clients.map((client) => client.giveUpOn(trial.boot('n1'), 500)));
+          await returnTo(trial, clients, 'n0');
+          await sleep(delay_ms);
+        });
+      });
+    }
+    assertNoNewSession(trial);
+    assertNoGap(trial);
+  },
+
   async cut_off_return(trial, kind) {
     await trial.begin(three);
     await trial.round(() => trial.disturb(kind, ['n2'], seeds, async () => {

@@ -43,6 +43,7 @@ class session_node : public ::testing::Test, public session_handover::host {
     installed = cuts;
   }
   void discard(const session_batch&) override { told.emplace_back("discard"); }
+  [[nodiscard]] bool is_awaited(const session_id&) const override { return has_client; }
   void fetched(std::uint64_t, fetch_result how) override { ended.push_back(how); }
   void send(const node_id&, const session_message& m) override { sent.push_back(m); }
   void request_barrier(const node_id&, const cluster::barrier_request&) override {}
@@ -70,6 +71,7 @@ class session_node : public ::testing::Test, public session_handover::host {
   session_batch batch{"/", {offered_session{}}};
   std::optional<session_states> states = session_states{{}, {{}}};
   bool has_session = true;
+  bool has_client = true;
   bool is_unclaimed = true;
   std::vector<session_message> sent;
   results ended;
@@ -115,6 +117,26 @@ TEST_F(SessionHandover, EndsAnUnansweredFetchAndTakesTheLateOffer) {
   EXPECT_EQ(ended, results{fetch_result::unanswered});
   EXPECT_EQ(last<offer_accepted>().number, 77U);
   EXPECT_EQ(told, words{"prepare"});
+}
+
+TEST_F(SessionHandover, DeclinesALateOfferWhoseClientHasGivenUp) {
+  core.fetch({}, 1, t0);
+  const auto number = last<find_session>().target_number;
+  const time_point due = t0 + session_handover::answer_time_max;
+  core.tick(due);
+  has_client = false;
+
+  core.receive(there, session_offer{number, 77, true, batch}, due);
+
+  EXPECT_EQ(last<transfer_cancelled>(), (transfer_cancelled{77, true}));
+  EXPECT_TRUE(told.empty());
+}
+
+TEST_F(SessionHandover, CallsOnlyADatedSearchStale) {
+  core.fetch({}, 1, t0);
+  EXPECT_FALSE(session_handover::is_stale(last<find_session>(), t0 + seconds(2)));
+  EXPECT_TRUE(session_handover::is_stale(last<find_session>(), t0 + seconds(4)));
+  EXPECT_FALSE(session_handover::is_stale(find_session{}, t0 + seconds(4)));
 }
 
 TEST_F(SessionHandover, RepeatsASearchThatTheOfferForAnEarlierOneHasBlocked) {
