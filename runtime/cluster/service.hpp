@@ -45,6 +45,8 @@ struct roster {
   std::uint64_t merges = 0;
   /// The other members, which are down or seem to have ended, but may return. Ascending.
   std::vector<node_id> absent{};
+  /// The last members that have ended, or outlasted their hold, with messages for any node unsent.
+  std::vector<node_id> ended_holding{};
 
   /// The peer with this id, or null if the roster does not have it.
   [[nodiscard]] const peer* find(const node_id& id) const {

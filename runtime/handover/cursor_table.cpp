@@ -29,10 +29,14 @@ void cursor_table::hear(const node_id& origin, std::uint64_t serial, bool is_rem
 }
 
 void cursor_table::hear_uncounted(const node_id& origin) {
+  close_all(origin, cursor_state::lacks_removals);
+}
+
+void cursor_table::close_all(const node_id& origin, cursor_state how) {
   const auto ended = open_.extract(origin);
   if (!ended) return;
   for (const auto& [number, weak] : ended.mapped().by_number) {
-    if (const auto one = weak.lock()) close(*one, cursor_state::lacks_removals);
+    if (const auto one = weak.lock()) close(*one, how);
   }
 }
 
@@ -43,6 +47,9 @@ void cursor_table::set_roster(const cluster::roster& now, time_point time) {
   }
   for (const node_id& id : now.absent) hear(id, 0);
   roster_ = now;
+  for (const node_id& id : now.ended_holding) {
+    if (now.find(id) == nullptr) close_all(id, cursor_state::lacks_events);
+  }
   for (auto at = heard_.begin(); at != heard_.end();) {
     const node_id id = (at++)->first;
     if (id == now.self || now.find(id) != nullptr || std::ranges::binary_search(now.absent, id)) {
@@ -57,7 +64,8 @@ void cursor_table::set_roster(const cluster::roster& now, time_point time) {
   }
 }
 
-// The last events of a node may end with it. They are a gap only if later ones have arrived.
+// The last events of a node that crashes may end with it. They are a gap only if later ones have
+// arrived.
 void cursor_table::origin_ended(const node_id& origin) {
   const auto ended = open_.extract(origin);
   if (!ended) return;

@@ -100,6 +100,7 @@ class cursor_table {
   [[nodiscard]] std::shared_ptr<shared_cursor> cursor_at(const std::string& nsp,
                                                          const cursor_place& place);
   void close(shared_cursor& cursor, cursor_state how);
+  void close_all(const node_id& origin, cursor_state how);
   void origin_ended(const node_id& origin);
 
   cluster::roster roster_;

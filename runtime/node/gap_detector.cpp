@@ -149,6 +149,8 @@ void gap_detector::report_ended(const node_id& source) {
 void gap_detector::abandoned_by(time_point now, const member_record& source) {
   if (has_unsent_for(source.metadata, core_.self().id)) report_ended(source.id);
   if (core_.exchange().is_up(source.id)) return;
+  // Its messages for another node may be those of a session that has moved here.
+  if (has_unsent(source.metadata)) core_.services().ended_holding(source.id);
   const cluster::source_ended notice{source.id, core_.exchange().incoming(source.id) == nullptr};
   // The exchange remembers a limited number of members that are down.
   const auto is_forgotten = [this](const auto& one) {

@@ -55,6 +55,10 @@ std::size_t unlinked_in(std::string_view metadata) {
   return count;
 }
 
+bool has_unsent(std::string_view metadata) {
+  return !value_in(metadata, unsent_key).empty();
+}
+
 bool has_unsent_for(std::string_view metadata, const node_id& who) {
   const std::string_view named = value_in(metadata, unsent_key);
   return named == all_members || named.find(short_id(who)) != std::string_view::npos;

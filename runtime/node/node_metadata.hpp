@@ -24,6 +24,7 @@ inline constexpr std::size_t unsent_named_max = 32;
 [[nodiscard]] bool is_replacement(std::string_view metadata);
 [[nodiscard]] std::string_view version_in(std::string_view metadata);
 [[nodiscard]] std::size_t unlinked_in(std::string_view metadata);
+[[nodiscard]] bool has_unsent(std::string_view metadata);
 [[nodiscard]] bool has_unsent_for(std::string_view metadata, const node_id& who);
 
 }  // namespace gossamer::node

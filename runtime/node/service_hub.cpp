@@ -3,6 +3,7 @@
 #include "runtime/base/release_memory.hpp"
 #include "runtime/node/node_core.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace gossamer::node {
@@ -27,6 +28,14 @@ void service_hub::remove(const std::string& name) {
 
 void service_hub::set_joined(bool has_joined) {
   is_stale_ |= std::exchange(has_joined_, has_joined) != has_joined;
+}
+
+void service_hub::ended_holding(const node_id& who) {
+  constexpr std::size_t count_max = 64;
+  if (std::ranges::count(ended_holding_, who) != 0) return;
+  if (ended_holding_.size() == count_max) ended_holding_.erase(ended_holding_.begin());
+  ended_holding_.push_back(who);
+  is_stale_ = true;
 }
 
 // -- members --------------------------------------------------------------------------------------
@@ -56,7 +65,7 @@ void service_hub::follow_members() {
 }
 
 cluster::roster service_hub::roster_for(const std::string& name) const {
-  cluster::roster made{self_, has_joined_, {}, merges_, absent_};
+  cluster::roster made{self_, has_joined_, {}, merges_, absent_, ended_holding_};
   for (const auto& [id, one] : peers_) {
     const auto* const member = core_.swim().find(id);
     if (member == nullptr || core_.has_ended(*member)) continue;

@@ -45,6 +45,8 @@ class service_hub {
     ++merges_;
     is_stale_ = true;
   }
+  /// See `roster::ended_holding`.
+  void ended_holding(const node_id& who);
   /// Messages to or from this member are lost.
   void lost(const node_id& who);
   /// False if the message is not for the hub.
@@ -82,6 +84,7 @@ class service_hub {
   std::map<std::string, own_service> own_;
   std::map<node_id, peer> peers_;
   std::vector<node_id> absent_;
+  std::vector<node_id> ended_holding_;
   std::uint64_t merges_ = 0;
   bool has_joined_ = false;
   bool is_stale_ = true;

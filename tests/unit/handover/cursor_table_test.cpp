@@ -68,6 +68,17 @@ TEST_F(CursorTable, ReportsAnOriginThatEndsOnlyIfLaterEventsHaveCome) {
   }
 }
 
+TEST_F(CursorTable, ReportsAnOriginThatEndsWhileItHoldsMessagesForAnotherNode) {
+  const auto cursors = arrive("a");
+  auto roster = roster_with({});
+  roster.ended_holding = {third};
+
+  table.set_roster(roster, t0);
+
+  EXPECT_EQ(table.take().gaps, std::set{third});
+  EXPECT_EQ(cursors.at(0)->state, cursor_state::lacks_events);
+}
+
 TEST_F(CursorTable, EndsASessionThatComesAfterARemovalWhichItsSourceLacks) {
   table.hear(third, 5, true);
   EXPECT_EQ(arrive("a").at(0)->state, cursor_state::open);
