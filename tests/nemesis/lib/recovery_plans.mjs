@@ -73,6 +73,24 @@ const rolls = {
     assertNoGap(trial);
   },
 
+  /** n2 holds events for n0 and n1, and stops. It has never met n4, to which the sessions of n0 have moved meanwhile. */
+  async holder_stops_after_move(trial) {
+    const [near, far] = [seeds, ['n2', 'n3']];
+    await trial.begin(firstHosts);
+    await trial.round(async () => {
+      const clients = trial.workload.travellers('n0');
+      await trial.disturb('cut', far, [...near, 'n4'], async () => {
+        await Promise.all([near, far].map((side) => trial.together(side)));
+        await notify(trial, clients);
+        await trial.start('n4');
+        await trial.together([...near, 'n4']);
+        await move(trial, clients, 'n4');
+        await trial.stop('n2');
+      });
+      await told(clients);
+    }, { idle: true });
+  },
+
   async gap_before_roll(trial) {
     await trial.begin(three, { hold_ms: 3000 });
     await trial.round(async () => {
