@@ -226,6 +226,16 @@ names take_grant(const socket& who, client_state& state, const verdict& made) {
   return rooms;
 }
 
+/// The rooms of its grant that the client itself had left before it went away.
+names left_by_client(const client_state& earlier) {
+  names left = earlier.allowed.rooms;
+  std::erase_if(left, [&earlier](const std::string& room) {
+    return std::ranges::count(earlier.last_rooms, room) != 0 ||
+           (earlier.removed_rooms && earlier.removed_rooms->has(room));
+  });
+  return left;
+}
+
 /// Joins the rooms at once. Empty if a limit denies that.
 std::optional<task<names>> enter(context& app, const socket& who, verdict& made) {
   std::unique_lock lock(app.counting_sockets, std::defer_lock);
@@ -237,11 +247,14 @@ std::optional<task<names>> enter(context& app, const socket& who, verdict& made)
   }
   if (made.denied) return std::nullopt;
   client_state state;
+  names left;
   if (const auto earlier = who.find_data<client_state>()) {
     state.tokens = earlier->tokens;
     state.removed_rooms = earlier->removed_rooms;
+    if (who.recovered()) left = left_by_client(*earlier);
   }
-  const names rooms = take_grant(who, state, made);
+  names rooms = take_grant(who, state, made);
+  std::erase_if(rooms, [&left](const auto& room) { return std::ranges::count(left, room) != 0; });
   who.set_data(std::move(state));
   return who.join_synced(rooms);
 }
