@@ -350,12 +350,41 @@ void recovery::put(lane_index here, session_ptr session) {
     counts_.sessions_dropped.fetch_add(1, std::memory_order_relaxed);
   }
   recovery_log::disconnected(session->tail);
+  mine.index_away(std::move(session));
+  mine.arm();
+}
+
+void recovery::lane_part::index_away(session_ptr session) {
   const auto& held = away_state::of(*session);
   std::vector<const void*> rooms;
   rooms.reserve(held.rooms.size());
   for (const auto& room : held.rooms) rooms.push_back(room.get());
-  mine.away.put(std::move(session), &held.nsp, rooms);
-  mine.shown_sessions.store(mine.away.size(), std::memory_order_relaxed);
+  away.put(std::move(session), &held.nsp, rooms);
+  shown_sessions.store(away.size(), std::memory_order_relaxed);
+}
+
+void recovery::join(lane_index here, const selection_job& job,
+                    std::span<const rooms::room_ptr> joined, bool is_late) {
+  auto& mine = part(here);
+  if (mine.away.size() == 0) return;
+  std::vector<recovery_session*> selected;
+  mine.away.select(resolved_selection(job).to,
+                   [&](recovery_session& one) { selected.push_back(&one); });
+  for (recovery_session* const session : selected) {
+    auto& held = away_state::of(*session);
+    const auto is_in = [&held](const rooms::room_ptr& room) {
+      return std::ranges::count(held.rooms, room.get(), &rooms::room_ptr::get) != 0;
+    };
+    if (std::ranges::all_of(joined, is_in)) continue;
+    if (is_late || held.is_offered) {
+      if (!std::exchange(session->is_revoked, true)) mine.revoked.push_back(session->pid);
+      continue;
+    }
+    for (const auto& room : joined) {
+      if (!is_in(room)) held.join(room);
+    }
+    mine.index_away(mine.take(session->pid));
+  }
   mine.arm();
 }
 
@@ -515,6 +544,7 @@ void recovery::look(const std::shared_ptr<move>& moving) {
 void recovery::describe(const std::shared_ptr<move>& moving) {
   if (moving->found()) {
     const auto* session = part(moving->from).away.find(moving->ticket.pid);
+    away_state::of(*session).is_offered = true;
     moving->rooms = away_state::of(*session).rooms;
     moving->id = session->id;
     moving->cursors = session->cursors;
@@ -589,7 +619,9 @@ void recovery::settle(const std::shared_ptr<move>& moving) {
 
 void recovery::give_up(lane_index here, const session_id& pid) {
   const auto* session = part(here).away.find(pid);
-  if (session != nullptr) away_state::of(*session).claimed = false;
+  if (session == nullptr) return;
+  auto& held = away_state::of(*session);
+  held.claimed = held.is_offered = false;
 }
 
 void recovery::prepare(socket_core& socket, const session_id& pid) {

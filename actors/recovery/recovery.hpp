@@ -43,6 +43,7 @@
 #include <mutex>
 #include <optional>
 #include <shared_mutex>
+#include <span>
 #include <string_view>
 #include <unordered_map>
 #include <unordered_set>
@@ -188,6 +189,11 @@ class recovery {
   void discard(lane_index here, const session_id& pid);
   /// Ends all selected sessions that are away.
   void discard(lane_index here, const selection_job& job);
+
+  /// Puts the selected sessions that are away into these rooms. A session that lacks one ends
+  /// instead if it is moving, or if the command `is_late`, because a later removal may concern it.
+  void join(lane_index here, const selection_job& job, std::span<const rooms::room_ptr> joined,
+            bool is_late);
 
   // -- coming back ------------------------------------------------------------------------------
 

@@ -338,7 +338,7 @@ void recovery::node_side::end_slice_after(const session_batch& batch) {
 
 offered_session recovery::node_side::offer(recovery_session& session) {
   auto& held = away_state::of(session);
-  held.claimed = true;
+  held.claimed = held.is_offered = true;
   {
     // A cursor is closed and its gap reported under this lock. So the session takes along either
     // the cursor or the application's notice.
@@ -415,7 +415,7 @@ void recovery::node_side::release(const session_batch& batch, bool for_good) {
     const auto* const session = part_.away.find(one.pid);
     if (session == nullptr) continue;
     auto& held = away_state::of(*session);
-    held.claimed = held.is_moving = false;
+    held.claimed = held.is_moving = held.is_offered = false;
   }
 }
 

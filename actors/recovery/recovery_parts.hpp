@@ -26,6 +26,7 @@ struct recovery::away_state {
   session_data data;
   bool claimed = false;        // a client is coming back to it, or it goes to another node
   bool is_moving = false;      // between two nodes, without a client that waits for it
+  bool is_offered = false;     // Another lane or node has a copy of its rooms.
   bool awaits_notice = false;  // It was offered before the application was told of a gap.
 
   away_state(nsp_core& its_nsp, lane_index lane, const socket_id& its_id,
@@ -35,6 +36,12 @@ struct recovery::away_state {
     nsp.shard(here).count.fetch_add(1, std::memory_order_release);
     for (const auto& room : rooms) room->promise(here);
     tell_nodes(true);
+  }
+  void join(const rooms::room_ptr& room) {
+    rooms.push_back(room);
+    room->promise(here);
+    if (const auto& nodes = nsp.server().nodes)
+      nodes->room_changed(nsp.name(), room->name(), directory::joiner::members, true);
   }
   [[nodiscard]] static away_state& of(const recovery_session& session) {
     return *static_cast<away_state*>(session.holds.get());
@@ -108,6 +115,8 @@ struct recovery::lane_part final : timer {
   }
   [[nodiscard]] lane& home() const { return owner.server_.lanes().at(index); }
   [[nodiscard]] time_point now() const { return home().now(); }
+  /// Makes the session one of `away`, with the rooms of its `away_state`.
+  void index_away(session_ptr session);
   /// Null if the session is not away on this lane.
   [[nodiscard]] session_ptr take(const session_id& pid) {
     auto session = away.take(pid);

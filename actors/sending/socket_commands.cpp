@@ -5,6 +5,10 @@
 #include "actors/sending/broadcast.hpp"
 #include "gossamer/detail/operations.hpp"
 
+#include <atomic>
+#include <bit>
+#include <span>
+
 namespace gossamer::detail {
 namespace {
 
@@ -24,6 +28,46 @@ dated_command dated(const server_core& server, const command_source& from) {
   if (from.issued_at == time_point{}) return {{from.node, now}};
   return {from, now - from.issued_at > command_late_after};
 }
+
+/// Null unless commands also apply to the sessions of clients that are away.
+recovery* commanded_sessions(const server_core& server) {
+  return server.recovering != nullptr && server.recovering->revokes() ? server.recovering : nullptr;
+}
+
+/// The rooms of a join. They announce their members before the lanes have run it, so that the
+/// sender's next emit to them follows to these lanes. Any thread.
+class promised_rooms {
+ public:
+  promised_rooms(nsp_core& nsp, std::vector<std::string> its_names) : names(std::move(its_names)) {
+    for (const auto& name : names) rooms_.push_back(nsp.rooms().find_or_create(name));
+  }
+  promised_rooms(const promised_rooms&) = delete;
+  promised_rooms& operator=(const promised_rooms&) = delete;
+  /// Lanes that have ended never run the join.
+  ~promised_rooms() {
+    while (lanes_ != 0) withdraw(lane_index(std::countr_zero(lanes_.load())));
+  }
+
+  void promise(job_ptr job, std::uint64_t lanes) {
+    job_ = std::move(job);
+    lanes_ = lanes;
+    for (; lanes != 0; lanes &= lanes - 1) {
+      for (const auto& room : rooms_) room->promise(lane_index(std::countr_zero(lanes)));
+    }
+  }
+  void withdraw(lane_index lane) {
+    lanes_ &= ~cluster::set_of(lane);
+    for (const auto& room : rooms_) room->withdraw(lane);
+  }
+  [[nodiscard]] std::span<const rooms::room_ptr> all() const { return rooms_; }
+
+  const std::vector<std::string> names;
+
+ private:
+  job_ptr job_;  // It keeps the namespace, which must outlive its rooms.
+  std::vector<rooms::room_ptr> rooms_;
+  std::atomic<std::uint64_t> lanes_{0};
+};
 
 /// Runs on: the socket's lane.
 void join_late(const socket_ref& who, const std::vector<std::string>& names,
@@ -57,8 +101,7 @@ error_code remove_access(const nsp_ref& nsp, const recipients& which, const comm
   const nsp_use in(nsp);
   if (!in) return gone(nsp);
   auto& server = nsp.core->server();
-  auto* const sessions = server.recovering;
-  auto* const revoking = sessions != nullptr && sessions->revokes() ? sessions : nullptr;
+  auto* const revoking = commanded_sessions(server);
   auto selected = by_names(which);
   const auto what =
       std::make_shared<socket_removal>(socket_removal{selected.rooms, selected.except});
@@ -94,32 +137,30 @@ error_code sockets_join(const nsp_ref& nsp, const recipients& which, std::vector
                         const command_source& from) {
   const nsp_use in(nsp);
   if (!in) return gone(nsp);
-  const dated_command when = dated(nsp.core->server(), from);
-  if (auto* const nodes = nodes_to_tell(*nsp.core, which)) {
-    (void)nodes->send(
-        cluster::sockets_join{nsp.core->name(), by_names(which), names, when.from.issued_at},
-        cluster::priority::control);
-  }
-  const auto job = std::make_shared<const selection_job>(*nsp.core, which);
-  const auto mask = job->lanes();
-  // Announces the members now, so that the sender's next emit to these rooms follows to the lanes.
-  const auto promised = std::make_shared<std::vector<rooms::room_ptr>>();
-  for (const auto& name : names) promised->push_back(nsp.core->rooms().find_or_create(name));
-  const auto withdraw = [promised](lane_index lane) {
-    for (const auto& room : *promised) room->withdraw(lane);
+  auto& server = nsp.core->server();
+  const dated_command when = dated(server, from);
+  auto* const sessions = commanded_sessions(server);
+  const auto joined = std::make_shared<promised_rooms>(*nsp.core, std::move(names));
+  const auto choose = [&]() -> receivers {
+    if (auto* const nodes = nodes_to_tell(*nsp.core, which)) {
+      (void)nodes->send(cluster::sockets_join{nsp.core->name(), by_names(which), joined->names,
+                                              when.from.issued_at},
+                        cluster::priority::control);
+    }
+    auto job = std::make_shared<const selection_job>(*nsp.core, which);
+    const auto lanes = job->lanes();
+    joined->promise(job, lanes);
+    return {std::move(job), lanes};
   };
-  for (auto left = mask; left != 0; left &= left - 1) {
-    for (const auto& room : *promised) room->promise(lane_index(std::countr_zero(left)));
-  }
-  return on_lanes(
-      job, mask, delivery_cost, post_kind::control,
-      [job, withdraw, when, names = std::move(names)](lane_index here) {
-        for (const auto& ref : refs_of(*job, here)) {
-          when.is_late ? join_late(ref, names, when.from) : (void)join(ref, names);
+  return on_receivers(
+      server, sessions, delivery_cost, post_kind::control, choose,
+      [sessions, joined, when](const selection_job& job, lane_index here, std::uint64_t) {
+        if (sessions != nullptr) sessions->join(here, job, joined->all(), when.is_late);
+        for (const auto& ref : refs_of(job, here)) {
+          when.is_late ? join_late(ref, joined->names, when.from) : (void)join(ref, joined->names);
         }
-        withdraw(here);
-      },
-      withdraw);
+        joined->withdraw(here);
+      });
 }
 
 error_code sockets_leave(const nsp_ref& nsp, const recipients& which,

@@ -1,7 +1,7 @@
 // Recovery of clients that have had no event in their session. A backend's clients get none unless it sends one.
 import assert from 'node:assert/strict';
 import { until } from '../lib/server.mjs';
-import { api, heard, scene } from './lib.mjs';
+import { api, heard, outcome, scene } from './lib.mjs';
 
 const options = { connection_state_recovery: true };
 
@@ -45,4 +45,41 @@ scene('a client with a large auth recovers', async (stage) => {
   await heard(node, [client]);
   client.auth.profile = 'x'.repeat(50_000);
   assert.deepEqual(await afterAbsence(node, client), [true, 'missed']);
+});
+
+/** Drops the connection of user 1, does `meanwhile`, and returns to the node `to`. */
+async function moveTo(to, client, meanwhile = () => {}) {
+  client.io.engine.close();
+  await until(async () => !client.connected && (await api(to, 'count', { to: ['user:1'] })).count === 0, 'the absence');
+  await meanwhile();
+  client.io.uri = to.url;
+  client.connect();
+  await until(() => client.connected, 'the return');
+  assert.equal(client.recovered, true);
+}
+
+scene('a client stays out of a room of its token that it has left', async (stage) => {
+  const [a, b] = await stage.nodesOf(2, options);
+  const client = await stage.connect(a, { sub: '1', rooms: ['left', 'kept'] });
+  assert.equal(await outcome(client, 'gossamer:leave', 'left'), true);
+  for (const node of [a, b]) {
+    await moveTo(node, client);
+    for (const room of ['left', 'kept']) await api(node, 'emit', { to: [room], event: room });
+    assert.deepEqual((await heard(node, [client]))[0].map(([name]) => name), ['kept']);
+  }
+});
+
+scene('a client that the API has put into a room while it was away gets its events', async (stage) => {
+  const [a, b] = await stage.nodesOf(2, options);
+  const client = await stage.connect(a, { sub: '1' });
+  for (const [room, node] of [['first', a], ['second', b]]) {
+    await moveTo(node, client, async () => {
+      await api(a, 'emit', { to: [room], event: 'before' });
+      await api(a, 'join', { to: ['user:1'], rooms: [room] });
+      await api(a, 'emit', { to: [room], event: 'away' });
+      await api(a, 'count', { all: true }); // Each lane answers after it has had the event.
+    });
+    await api(node, 'emit', { to: [room], event: 'back' });
+    assert.deepEqual((await heard(node, [client]))[0].map(([name]) => name), ['away', 'back']);
+  }
 });

@@ -87,7 +87,8 @@ struct connection_state_recovery_options {
   /// Stored events of one client.
   std::size_t session_events_max = 10'000;
   /// If true, `sockets_leave`, `disconnect_sockets` and `close_connections` end the sessions of the
-  /// selected clients that are away. If false, these recover with all their rooms, as in Node.
+  /// selected clients that are away, and `sockets_join` applies to them. If false, these recover
+  /// with their old rooms, as in Node.
   bool revoke_when_away = false;
 };
 
