@@ -1,9 +1,10 @@
-// Bounds the bytes that wait in several queues. Any thread. Copies share the sum.
+// Bounds the bytes that wait in several queues, and the share of each. Any thread. Copies share the
+// sum.
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <memory>
+#include <mutex>
 
 namespace gossamer::backend {
 
@@ -11,24 +12,60 @@ class byte_budget {
  public:
   /// What an item costs beyond its text: callbacks, a coroutine and its places in queues.
   static constexpr std::size_t overhead_bytes = 1024;
+  /// A socket may hold so many times the bytes that are still free. So it has most of the budget
+  /// while it is alone, sockets that keep sending get equal shares, and room remains for the
+  /// others.
+  static constexpr std::size_t share_per_free_byte = 7;
+
+  /// The bytes of one socket. Its items keep it alive.
+  using share = std::shared_ptr<std::size_t>;
 
   explicit byte_budget(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  /// Counts an item while the result lives. Null if the sum would pass the bound, or for an
-  /// optional item half of it.
-  [[nodiscard]] std::shared_ptr<void> reserve(std::size_t size_bytes,
-                                              bool is_optional = false) const {
-    const std::size_t cost = size_bytes + overhead_bytes;
-    std::size_t before = sum_->load();
-    do {
-      if (before + cost > (is_optional ? bytes_max_ / 2 : bytes_max_)) return nullptr;
-    } while (!sum_->compare_exchange_weak(before, before + cost));
-    return {sum_.get(), [sum = sum_, cost](void*) { *sum -= cost; }};
+  /// These count an item while the result lives. It is null if the sum would pass the bound.
+  [[nodiscard]] std::shared_ptr<void> reserve(std::size_t size_bytes) const {
+    return reserve_if(size_bytes, nullptr, [](std::size_t, std::size_t) { return true; });
+  }
+  /// Also null if the optional items together would pass half of the bound.
+  [[nodiscard]] std::shared_ptr<void> reserve_optional(std::size_t size_bytes) const {
+    return reserve_if(size_bytes, optional_,
+                      [this](std::size_t own, std::size_t) { return own <= bytes_max_ / 2; });
+  }
+  /// Also null if the socket would pass its share.
+  [[nodiscard]] std::shared_ptr<void> reserve(std::size_t size_bytes, const share& of) const {
+    return reserve_if(size_bytes, of, [](std::size_t own, std::size_t free) {
+      return own <= share_per_free_byte * free;
+    });
   }
 
  private:
+  struct total {
+    std::mutex mutex;  // also of all shares
+    std::size_t bytes = 0;
+  };
+
+  /// `fits` gets the bytes of the share and the free ones, both as they would be with the item.
+  template <class Fits>
+  [[nodiscard]] std::shared_ptr<void> reserve_if(std::size_t size_bytes, const share& of,
+                                                 Fits fits) const {
+    const std::size_t cost = size_bytes + overhead_bytes;
+    {
+      const std::lock_guard lock(total_->mutex);
+      if (total_->bytes + cost > bytes_max_) return nullptr;
+      if (!fits((of ? *of : 0) + cost, bytes_max_ - total_->bytes - cost)) return nullptr;
+      total_->bytes += cost;
+      if (of) *of += cost;
+    }
+    return {total_.get(), [all = total_, of, cost](void*) {
+              const std::lock_guard lock(all->mutex);
+              all->bytes -= cost;
+              if (of) *of -= cost;
+            }};
+  }
+
   std::size_t bytes_max_;
-  std::shared_ptr<std::atomic<std::size_t>> sum_ = std::make_shared<std::atomic<std::size_t>>(0);
+  std::shared_ptr<total> total_ = std::make_shared<total>();
+  share optional_ = std::make_shared<std::size_t>(0);
 };
 
 }  // namespace gossamer::backend

@@ -134,7 +134,8 @@ bool reserve_place(context& app, const socket& who, client_event& event) {
   const auto waiting = sequence_of(who).waiting();
   if (!waiting) return true;
   if (*waiting >= waiting_events_max) return false;
-  event.reserved = app.queue_bytes.reserve(event.name.size() + event.arguments.items().size());
+  event.reserved = app.queue_bytes.reserve(event.name.size() + event.arguments.items().size(),
+                                           sequence_of(who).share());
   return event.reserved != nullptr;
 }
 

@@ -6,6 +6,7 @@
 // Runs on: any thread, except where marked.
 #pragma once
 
+#include "gateway/program/backend/byte_budget.hpp"
 #include "gossamer/socket.hpp"
 
 #include <cstddef>
@@ -30,6 +31,11 @@ class event_sequence : public std::enable_shared_from_this<event_sequence> {
 
   /// The steps that wait. Empty if a new one would begin at once.
   [[nodiscard]] std::optional<std::size_t> waiting() const;
+  /// The bytes of the events that wait. Runs on: the socket's lane.
+  [[nodiscard]] const byte_budget::share& share() {
+    if (share_ == nullptr) share_ = std::make_shared<std::size_t>(0);
+    return share_;
+  }
   /// Runs on: the socket's lane, until `close`.
   void push(step what);
   /// The socket disconnects. Runs on: its lane.
@@ -40,6 +46,7 @@ class event_sequence : public std::enable_shared_from_this<event_sequence> {
   void end_turn();
 
   const socket who_;
+  byte_budget::share share_;
   mutable std::mutex mutex_;
   std::list<step> waiting_;
   std::optional<std::string> gone_;

@@ -32,7 +32,11 @@ void hook_client::send(hook_request request) {
       request.body.capacity() + (type == hook_type::connect ? admission_bytes : 0);
   std::unique_lock lock(mutex_);
   const bool waits = type == hook_type::disconnect || !queue_.is_free();
-  if (waits) request.reserved = waiting_.reserve(size, type == hook_type::disconnect);
+  if (type == hook_type::disconnect) {
+    request.reserved = waiting_.reserve_optional(size);
+  } else if (waits) {
+    request.reserved = waiting_.reserve(size);
+  }
   if (has_stopped_ || (waits && request.reserved == nullptr)) {
     const hook_reply dropped{hook_result::dropped,
                              has_stopped_ ? "" : "hook_queue_bytes_max is reached"};

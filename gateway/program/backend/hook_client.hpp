@@ -2,7 +2,7 @@
 //
 // Runs on: any thread. It has a thread of its own.
 // Limits: `hook_requests_max` at once. What waits, here and in the sockets' sequences, has at most
-// `hook_queue_bytes_max`; a `disconnect` is dropped when half of that is in use.
+// `hook_queue_bytes_max`; of that, `disconnect` requests take at most half.
 #pragma once
 
 #include "gateway/program/backend/byte_budget.hpp"

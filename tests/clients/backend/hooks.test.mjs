@@ -245,6 +245,23 @@ scene('the bytes that wait have a bound, which is free again afterwards', async 
   }
 });
 
+scene('a client that fills its share of the queue costs no other client a hook', async (stage) => {
+  let release;
+  const gate = new Promise((resolve) => {
+    release = resolve;
+  });
+  const backend = await stage.backend('event,disconnect', ({ event: name }) => (name === 'upload' ? gate : {}));
+  const node = await stage.start({ ...backend.options, hook_queue_bytes_max: 1_000_000, user_events_max: 0 });
+  const others = await Promise.all(Array.from({ length: 10 }, (_, i) => stage.connect(node, { sub: `${i}` })));
+  const uploader = await stage.connect(node, { sub: 'uploader' });
+  const part = 'x'.repeat(20_000);
+  for (let i = 0; i < 60; i++) uploader.emit('upload', part);
+  assert.equal(await outcome(uploader, 'upload', part), 'overloaded');
+  for (const one of others) one.disconnect();
+  await until(() => backend.of('disconnect').length === others.length, 'the hooks of the others');
+  release({});
+});
+
 scene('clients that repeat their CONNECT or have gone do not keep the backend busy', async (stage) => {
   let release;
   const gate = new Promise((resolve) => {

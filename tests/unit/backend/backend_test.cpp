@@ -1,5 +1,6 @@
 // The rules of backend mode that depend on time or on large numbers. tests/clients/backend has the
 // rest.
+#include "gateway/program/backend/byte_budget.hpp"
 #include "gateway/program/backend/crypto.hpp"
 #include "gateway/program/backend/hook_queue.hpp"
 #include "gateway/program/backend/idempotency_table.hpp"
@@ -10,6 +11,8 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
+#include <deque>
 #include <map>
 
 namespace gossamer::backend {
@@ -69,6 +72,33 @@ TEST(BackendCrypto, DecodesOnlyBase64) {
   EXPECT_EQ(from_base64("YWI"), "ab");
   for (const char* text : {"Y", "Y=Q=", "YQ_-", "YWJj    "})
     EXPECT_EQ(from_base64(text), std::nullopt) << text;
+}
+
+TEST(BackendByteBudget, GivesSocketsThatKeepSendingEqualSharesAndLeavesRoom) {
+  constexpr std::size_t item_bytes = 100'000;
+  const byte_budget budget(std::size_t{64} << 20U);
+  const std::array shares{std::make_shared<std::size_t>(0), std::make_shared<std::size_t>(0)};
+  std::array<std::deque<std::shared_ptr<void>>, 2> waiting;
+  for (int round = 0; round < 1000; ++round) {
+    for (std::size_t i = 0; i < 2; ++i) {
+      if (!waiting.at(i).empty()) waiting.at(i).pop_front();
+      while (auto next = budget.reserve(item_bytes, shares.at(i))) waiting.at(i).push_back(next);
+    }
+    ASSERT_TRUE(budget.reserve(1000, std::make_shared<std::size_t>(0)));
+    ASSERT_TRUE(budget.reserve_optional(1000));
+  }
+  EXPECT_NEAR(static_cast<double>(waiting[0].size()), static_cast<double>(waiting[1].size()), 10);
+  waiting = {};
+  EXPECT_EQ(*shares[0] + *shares[1], 0U);
+}
+
+TEST(BackendByteBudget, GivesOptionalItemsAtMostHalf) {
+  const byte_budget budget(100'000);
+  const auto first = budget.reserve_optional(40'000);
+  EXPECT_TRUE(first);
+  EXPECT_FALSE(budget.reserve_optional(10'000));
+  EXPECT_TRUE(budget.reserve(50'000));
+  EXPECT_FALSE(budget.reserve(60'000));
 }
 
 TEST(BackendHookQueue, TimesARequestFromItsArrival) {
