@@ -1,7 +1,7 @@
 add_library(gossamer_gateway STATIC
   admin/control_socket.cpp admin/inventory.cpp admin/members_text.cpp admin/server_inventory.cpp admin/text_table.cpp
   cluster/cluster_actors_caf.cpp cluster/cluster_side.cpp cluster/gap_reporter.cpp cluster/key_owners.cpp
-  cluster/node_host.cpp cluster/node_loads.cpp cluster/secret.cpp cluster/terms.cpp
+  cluster/node_host.cpp cluster/node_loads.cpp cluster/secret.cpp cluster/shared_tickets.cpp cluster/terms.cpp
   forwarding/chunked_bodies.cpp forwarding/forward_codec.cpp forwarding/forwarded_requests.cpp
   forwarding/relayed_websockets.cpp forwarding/session_forwarder.cpp
   forwarding/session_lookup.cpp forwarding/shared_frames.cpp

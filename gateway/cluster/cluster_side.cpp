@@ -1,6 +1,7 @@
 #include "gateway/cluster/cluster_side.hpp"
 
 #include "gateway/admin/members_text.hpp"
+#include "gateway/cluster/shared_tickets.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -172,6 +173,16 @@ void cluster_side::disconnect() {
 
 std::shared_ptr<const node::cluster_view> cluster_side::view() const {
   return host_ == nullptr ? nullptr : host_->latest();
+}
+
+http::ticket_key_source cluster_side::ticket_keys() const {
+  if (host_ == nullptr) return {};
+  return [weak = std::weak_ptr(host_), tickets = std::make_shared<shared_tickets>()] {
+    const auto host = weak.lock();
+    const auto view = host == nullptr ? nullptr : host->latest();
+    if (view == nullptr) return std::make_shared<const http::ticket_keys>();
+    return tickets->keys(view->ticket_secrets, std::chrono::microseconds(wall_microseconds()));
+  };
 }
 
 void cluster_side::on_member(std::function<void(const member&)> what) {

@@ -5,6 +5,7 @@
 
 #include "gateway/cluster/key_owners.hpp"
 #include "gateway/cluster/node_host.hpp"
+#include "gateway/http/ticket_key.hpp"
 #include "gossamer/cluster.hpp"
 #include "gossamer/options.hpp"
 #include "runtime/lanes/log_limiter.hpp"
@@ -63,6 +64,8 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   [[nodiscard]] bool others_stay() const;
   /// Null before the node has started.
   [[nodiscard]] std::shared_ptr<const node::cluster_view> view() const;
+  /// The keys that all nodes use for TLS session tickets. Empty without a cluster.
+  [[nodiscard]] http::ticket_key_source ticket_keys() const;
   void on_member(std::function<void(const member&)> what);
   void on_gap(std::function<void(const gap&)> what);
   /// Calls the handlers of `on_gap`.

@@ -9,12 +9,12 @@
 namespace gossamer::http {
 
 result<std::shared_ptr<tls_context>> fresh_tls_context::make(tls_options options, logger log,
-                                                             std::string* detail,
-                                                             duration interval) {
+                                                             std::string* detail, duration interval,
+                                                             ticket_key_source shared) {
   const std::shared_ptr<fresh_tls_context> made(
-      new fresh_tls_context(std::move(options), std::move(log), interval));
+      new fresh_tls_context(std::move(options), std::move(log), interval, std::move(shared)));
   made->seen_ = made->look();  // before it reads them, so that no change is missed
-  auto first = make_tls_context(made->options_, detail);
+  auto first = make_tls_context(made->options_, detail, made->shared_);
   if (!first) return first.error();
   made->now_ = std::move(*first);
   made->next_look_ = clock::now() + interval;
@@ -39,7 +39,7 @@ void fresh_tls_context::read_again() {
   if (found == seen_) return;
   seen_ = std::move(found);
   std::string why;
-  auto next = make_tls_context(options_, &why);
+  auto next = make_tls_context(options_, &why, shared_);
   if (!next) {
     log_.warn("the changed certificates are not used: {}", why);
     return;

@@ -6,6 +6,7 @@
 // Runs on: any thread.
 #pragma once
 
+#include "gateway/http/ticket_key.hpp"
 #include "gateway/http/tls_filter.hpp"
 #include "gossamer/http_options.hpp"
 #include "gossamer/log.hpp"
@@ -21,24 +22,31 @@ namespace gossamer::http {
 
 class fresh_tls_context final : public tls_context {
  public:
-  /// Looks at the files again at the first connection after each `interval`. Errors and `detail`:
-  /// as make_tls_context.
+  static constexpr seconds check_interval{10};
+
+  /// Looks at the files again at the first connection after each `interval`. Errors, `detail` and
+  /// `shared`: as make_tls_context.
   [[nodiscard]] static result<std::shared_ptr<tls_context>> make(tls_options options, logger log,
                                                                  std::string* detail,
-                                                                 duration interval = seconds(10));
+                                                                 duration interval = check_interval,
+                                                                 ticket_key_source shared = {});
   [[nodiscard]] std::unique_ptr<tls_filter> accept() override;
 
  private:
   /// What tells a file from an earlier one of the same name.
   using stamps = std::vector<std::string>;
-  fresh_tls_context(tls_options options, logger log, duration interval)
-      : options_(std::move(options)), log_(std::move(log)), interval_(interval) {}
+  fresh_tls_context(tls_options options, logger log, duration interval, ticket_key_source shared)
+      : options_(std::move(options)),
+        log_(std::move(log)),
+        interval_(interval),
+        shared_(std::move(shared)) {}
   [[nodiscard]] stamps look() const;
   void read_again();
 
   const tls_options options_;
   const logger log_;
   const duration interval_;
+  const ticket_key_source shared_;
   std::mutex mutex_;
   std::shared_ptr<tls_context> now_;
   stamps seen_;

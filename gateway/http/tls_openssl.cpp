@@ -13,9 +13,12 @@
 #include "runtime/base/release_memory.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <openssl/bio.h>
+#include <openssl/core_names.h>
 #include <openssl/err.h>
+#include <openssl/rand.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 #include <string>
@@ -179,10 +182,66 @@ int choose_protocol(SSL*, const unsigned char** out, unsigned char* out_size,
   return SSL_TLSEXT_ERR_OK;
 }
 
+/// Chooses the keys of session tickets. OpenSSL seals and opens them.
+class ticket_sealer {
+ public:
+  explicit ticket_sealer(ticket_key_source shared) : shared_(std::move(shared)) {
+    ticket_key own;
+    const auto fill = [](auto& part) {
+      GOSSAMER_CHECK(RAND_priv_bytes(part.data(), static_cast<int>(part.size())) == 1);
+    };
+    fill(own.name);
+    fill(own.cipher);
+    fill(own.mac);
+    own_ = std::make_shared<const ticket_keys>(1, own);
+  }
+
+  void serve(SSL_CTX* context) {
+    if (!shared_) return;
+    SSL_CTX_set_app_data(context, this);
+    SSL_CTX_set_tlsext_ticket_key_evp_cb(context, choose_key);
+  }
+
+ private:
+  // The results that SSL_CTX_set_tlsext_ticket_key_evp_cb describes.
+  enum verdict : int { failed = -1, unknown_key = 0, done = 1, done_and_renew = 2 };
+
+  static int choose_key(SSL* ssl, unsigned char* name, unsigned char* iv, EVP_CIPHER_CTX* cipher,
+                        EVP_MAC_CTX* mac, int seals) {
+    const auto& self = *static_cast<ticket_sealer*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)));
+    const bool is_tls_13 = SSL_version(ssl) >= TLS1_3_VERSION;
+    auto keys = is_tls_13 ? self.shared_() : self.own_;
+    if (keys->empty()) keys = self.own_;
+    const auto key = std::ranges::find_if(*keys, [&](const ticket_key& one) {
+      return seals != 0 || std::equal(one.name.begin(), one.name.end(), name);
+    });
+    if (key == keys->end()) return unknown_key;
+    if (seals != 0) {
+      std::ranges::copy(key->name, name);
+      if (RAND_bytes(iv, EVP_CIPHER_get_iv_length(EVP_aes_256_cbc())) != 1) return failed;
+    }
+    std::string digest = "SHA256";
+    const std::array parameters{
+        OSSL_PARAM_construct_utf8_string(OSSL_MAC_PARAM_DIGEST, digest.data(), 0),
+        OSSL_PARAM_construct_end()};
+    if (EVP_CipherInit_ex(cipher, EVP_aes_256_cbc(), nullptr, key->cipher.data(), iv, seals) != 1 ||
+        EVP_MAC_init(mac, key->mac.data(), key->mac.size(), parameters.data()) != 1) {
+      return failed;
+    }
+    // A client of TLS 1.3 uses each ticket once.
+    return seals == 0 && is_tls_13 ? done_and_renew : done;
+  }
+
+  const ticket_key_source shared_;
+  std::shared_ptr<const ticket_keys> own_;
+};
+
 class context final : public tls_context, public std::enable_shared_from_this<context> {
  public:
-  explicit context(std::vector<context_ptr> contexts) : contexts_(std::move(contexts)) {
+  context(std::vector<context_ptr> contexts, ticket_key_source shared)
+      : tickets_(std::move(shared)), contexts_(std::move(contexts)) {
     for (auto& each : contexts_) {
+      tickets_.serve(each.get());
       SSL_CTX_set_tlsext_servername_callback(each.get(), choose_certificate);
       SSL_CTX_set_tlsext_servername_arg(each.get(), &contexts_);
     }
@@ -192,6 +251,7 @@ class context final : public tls_context, public std::enable_shared_from_this<co
   }
 
  private:
+  ticket_sealer tickets_;
   std::vector<context_ptr> contexts_;
 };
 
@@ -235,7 +295,8 @@ context_ptr load(const tls_certificate& from, const std::string& ciphers, std::s
 }  // namespace
 
 result<std::shared_ptr<tls_context>> make_tls_context(const tls_options& options,
-                                                      std::string* detail) {
+                                                      std::string* detail,
+                                                      ticket_key_source shared) {
   std::vector<context_ptr> contexts;
   std::string why = "no certificate given";
   for (const auto& each : options.certificates) {
@@ -246,7 +307,8 @@ result<std::shared_ptr<tls_context>> make_tls_context(const tls_options& options
     if (detail != nullptr) *detail = why;
     return errc::bad_certificate;
   }
-  return std::shared_ptr<tls_context>(std::make_shared<context>(std::move(contexts)));
+  return std::shared_ptr<tls_context>(
+      std::make_shared<context>(std::move(contexts), std::move(shared)));
 }
 
 }  // namespace gossamer::http

@@ -48,7 +48,9 @@ result<bound_address> server::listen(listen_options where) {
   how.ticks_for_others = [port = &parts_->port_share] { return port->ticks_for_others(); };
   if (where.tls) {
     std::string why;
-    auto context = http::fresh_tls_context::make(*where.tls, parts_->settings.log, &why);
+    auto context = http::fresh_tls_context::make(*where.tls, parts_->settings.log, &why,
+                                                 http::fresh_tls_context::check_interval,
+                                                 parts_->cluster->ticket_keys());
     if (!context) {
       parts_->settings.log.error("cannot listen with TLS address={} port={} reason={}", how.address,
                                  how.port, why);

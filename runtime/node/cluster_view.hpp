@@ -45,6 +45,8 @@ struct cluster_view {
   std::vector<std::string> missing{};  // see node_core
   std::size_t reached_count = 1;       // this node, and the members that are not held
   std::size_t members_min = 1;
+  /// One for each key of the cluster, the key in use first. Never show them.
+  std::vector<membership::aead_key> ticket_secrets{};
   // The node's owner adds these.
   bool is_member = true;     // false once this node has said goodbye, and while it lacks its name
   std::uint64_t number = 0;  // see directory::view_number

@@ -207,6 +207,9 @@ void socket_network::lanes_changed(bool all_turn, bool one_is_dead) {
 void socket_network::describe(cluster_view& view) const {
   view.links = links_->counters();
   view.key_names = key_names();
+  for (const auto& key : envelope_.keys().keys()) {
+    view.ticket_secrets.push_back(links::ticket_secret(key, settings_.label));
+  }
   std::map<address, links::link_view> open_links;
   for (const links::link_view& each : links_->view()) {
     if (each.open) open_links.emplace(each.at, each);

@@ -45,6 +45,10 @@ directory::key_secret room_secret(std::string_view label) {
                                              "gossamer room keys");
 }
 
+aead_key ticket_secret(const aead_key& of_cluster, std::string_view label) {
+  return hkdf<sizeof(aead_key)>(text_of(of_cluster), std::string(label), "gossamer tls tickets");
+}
+
 std::string text_of(std::span<const link_key_id> ids) {
   std::string out;
   for (const link_key_id id : ids) {

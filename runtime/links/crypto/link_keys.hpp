@@ -32,6 +32,10 @@ inline constexpr std::size_t secret_bytes_min = 16;
 /// so it depends on the label only.
 [[nodiscard]] directory::key_secret room_secret(std::string_view label);
 
+/// What the keys of clients' TLS session tickets are derived from, for one key of the cluster.
+[[nodiscard]] membership::aead_key ticket_secret(const membership::aead_key& of_cluster,
+                                                 std::string_view label);
+
 /// Names a key without telling anything about it.
 enum class link_key_id : std::uint32_t {};
 /// The key of a node without a secret.
