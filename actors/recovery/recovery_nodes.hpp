@@ -116,6 +116,7 @@ class recovery::node_service final : public cluster::service {
   void on_roster(const cluster::roster& now) override;
   void on_message(const node_id& from, bytes message) override;
   void on_lost(const node_id& who) override;
+  [[nodiscard]] bool is_paced() const override { return true; }
 
   /// Does what `cursors` asks for. Call it with `cursors_mutex`.
   void settle_cursors(recovery& owner);

@@ -55,6 +55,7 @@ void exchange::member_up(const member& who, time_point now, bool was_apart) {
   // A member that has returned in time also gets the time to open its link.
   if (p.hold_until) p.hold_until = std::max(*p.hold_until, now + settings_.link.reconnect_within);
   p.health.emplace(settings_.link, now);
+  ++living_count_;
   p.greet_at = time_point::min();
   touch(p);
 }
@@ -97,6 +98,7 @@ void exchange::member_down(const node_id& who, time_point since) {
   reset(*p, gap_cause::partition);
   p->out.connection_lost();
   p->health.reset();
+  --living_count_;
   begin_hold(*p, since);
   absent_.insert(who);
   touch(*p);
@@ -110,6 +112,7 @@ void exchange::member_gone(const node_id& who) {
   set_ended(who, true);
   index(at->second, time_point::max(), 0, 0);
   absent_.erase(who);
+  if (at->second.health) --living_count_;
   peers_.erase(at);
 }
 
@@ -593,12 +596,18 @@ void exchange::serve(peer& p, time_point now) {
   if (const auto due = p.in.due(now)) p.out.attach(*due);
   p.in.handed_over();
   watch(p, now);
-  for (batch_parts& parts : p.out.flush(now)) {
-    effects_.batches.push_back({p.who.id, std::move(parts)});
+  const bool is_paced = p.out.has_only_paced(now);
+  const bool awaits_round = is_paced && now < next_round();
+  if (!awaits_round) {
+    for (batch_parts& parts : p.out.flush(now)) {
+      effects_.batches.push_back({p.who.id, std::move(parts)});
+    }
+    if (is_paced) ++paced_batches_;
   }
-  const time_point due =
-      std::min({p.greet_at, p.out.wake(), p.out.progress_deadline(now), p.in.wake(),
-                p.health->wake(), p.hold_until.value_or(time_point::max())});
+  const time_point send_at =
+      awaits_round ? std::min(next_round(), p.out.heartbeat_at()) : p.out.wake();
+  const time_point due = std::min({p.greet_at, send_at, p.out.progress_deadline(now), p.in.wake(),
+                                   p.health->wake(), p.hold_until.value_or(time_point::max())});
   index(p, due, p.out.queued_bytes() + p.out.flying_bytes(), p.out.pressure(now));
 }
 
@@ -613,6 +622,7 @@ exchange_effects exchange::take(time_point now) {
     if (const auto at = peers_.find(id); at != peers_.end()) serve(at->second, now);
   }
   touched_.clear();
+  pacer_.sent(std::exchange(paced_batches_, 0), living_count_, now);
   effects_.requests = requests_.take_finished();
   effects_.acks = acks_.take_finished();
   return std::exchange(effects_, {});

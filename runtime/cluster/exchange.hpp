@@ -31,6 +31,7 @@
 #include "runtime/cluster/outgoing_link.hpp"
 #include "runtime/cluster/peer_clock.hpp"
 #include "runtime/cluster/pending_requests.hpp"
+#include "runtime/cluster/round_pacer.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -104,7 +105,10 @@ struct exchange_counters {
 class exchange {
  public:
   explicit exchange(const exchange_settings& settings)
-      : settings_(settings), requests_(settings_.requests), acks_(settings_.acks) {}
+      : settings_(settings),
+        pacer_(settings.link),
+        requests_(settings_.requests),
+        acks_(settings_.acks) {}
 
   // Members.
   /// `was_apart`: this node may have served clients without that member. If that is true for both
@@ -180,6 +184,8 @@ class exchange {
   [[nodiscard]] exchange_effects take(time_point now);
   /// When to call `take` next.
   [[nodiscard]] time_point wake() const;
+  /// From this time on, `take` also sends the messages with `priority::paced`.
+  [[nodiscard]] time_point next_round() const { return pacer_.opens_at(); }
 
   /// The sending end of the link to a peer, and the link's state. Null or empty if that node is no
   /// member.
@@ -258,6 +264,9 @@ class exchange {
   void index(peer& p, time_point due, std::size_t held_bytes, std::size_t pressure);
 
   exchange_settings settings_;
+  round_pacer pacer_;
+  std::size_t paced_batches_ = 0;  // of this `take`
+  std::size_t living_count_ = 0;
   std::map<node_id, peer> peers_;
   std::set<node_id> absent_;
   // A turn costs nothing for peers that have nothing to do.

@@ -41,6 +41,12 @@ struct link_settings {
   duration unreachable_after = seconds(30);
   /// Messages wait so long for a member that is down, or whose link is missing.
   duration hold_time = seconds(60);
+
+  /// The time between the rounds of a busy node, see round_pacer.hpp. With fewer peers than the
+  /// minimum there are no rounds, because they would be shorter than a tick of a lane's timers.
+  duration round_time_per_peer = std::chrono::microseconds(1500);
+  duration round_time_max = milliseconds(35);
+  std::size_t paced_peers_min = 7;
 };
 
 /// What happens to a message when others wait.
@@ -48,6 +54,7 @@ enum class priority : std::uint8_t {
   optional,  // dropped if anything waits for the window (`errc::dropped`)
   data,      // its source is slowed or refused, and a stalled lane may miss it
   control,   // always accepted
+  paced,     // as `control`, but it may wait for the next round unless another message follows it
 };
 
 /// What happens to a message while its receiver cannot be reached.

@@ -36,6 +36,7 @@ error_code outgoing_link::push(bytes record, std::uint64_t head, priority how, t
   kept_.push_back({std::move(record), head, is_repeatable});
   if (kind == retention::held) held_end_ = end();
   if (kind == retention::actor) actor_end_ = end();
+  if (how != priority::paced) urgent_end_ = end();
   return {};
 }
 
@@ -102,6 +103,11 @@ std::vector<batch_parts> outgoing_link::flush(time_point now) {
 time_point outgoing_link::wake() const {
   if (!window_bytes_) return time_point::max();
   return attached_ || can_send() ? time_point::min() : heartbeat_at_;
+}
+
+bool outgoing_link::has_only_paced(time_point now) const {
+  return wake() <= now && now < heartbeat_at_ && next_ >= urgent_end_ &&
+         queued_bytes() < settings_.batch_bytes;
 }
 
 // -- what the peer and the connection do ----------------------------------------------------------
@@ -173,7 +179,7 @@ std::uint64_t outgoing_link::discard(gap_cause why) {
   kept_ = std::move(commands);
   if (!kept_.empty()) {
     end_bytes_ += command_bytes;
-    held_end_ = end();
+    held_end_ = urgent_end_ = end();
   }
   gap_is_unconfirmed_ = true;
   heartbeat_at_ = time_point::min();

@@ -59,6 +59,9 @@ class outgoing_link {
   [[nodiscard]] std::vector<batch_parts> flush(time_point now);
   /// When to call `flush` next.
   [[nodiscard]] time_point wake() const;
+  /// True if `flush` would now send only credit and paced messages, and less than a full batch.
+  [[nodiscard]] bool has_only_paced(time_point now) const;
+  [[nodiscard]] time_point heartbeat_at() const { return heartbeat_at_; }
 
   /// Handles credit from the peer. Returns how many more messages it reports as dropped.
   [[nodiscard]] std::uint64_t granted(const credit& c, time_point now);
@@ -148,6 +151,7 @@ class outgoing_link {
   std::uint64_t acknowledged_ = 0;
   std::uint64_t held_end_ = 0;  // follows the last message of `retention::held`
   std::uint64_t actor_end_ = 0;
+  std::uint64_t urgent_end_ = 0;  // follows the last message that is not paced
 
   bool resuming_ = true;
   bool gap_is_unconfirmed_ = false;  // the peer has made no progress since `discard`

@@ -68,6 +68,9 @@ class service {
   virtual void on_message(const node_id& from, bytes message) = 0;
   /// Called when messages to or from node `who` are lost.
   virtual void on_lost(const node_id& who) = 0;
+  /// True if its messages may wait for a round, which suits a service that talks to all nodes. See
+  /// round_pacer.hpp.
+  [[nodiscard]] virtual bool is_paced() const { return false; }
 };
 
 /// Connects the services of one server with those of the same name on other nodes. Calls take

@@ -70,6 +70,9 @@ struct peer {
   /// The peer filters by no older state of this node than this change. Unlike `writes.acked`, this
   /// outlasts a link.
   std::uint64_t confirmed = 0;
+  /// Set for a late peer. Each update with this change or a later one tells it not to filter.
+  std::optional<std::uint64_t> unfiltered_from{};
+  time_point unfiltered_until = time_point::max();
   read_state reads;
   write_state writes;
 };

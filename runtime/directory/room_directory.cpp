@@ -91,6 +91,7 @@ void room_directory::publish(time_point now) {
 
 actions room_directory::flush(time_point now, bool ask) {
   if (ask) {
+    find_late_peers(now);
     // Peers acknowledge only updates, so send one even if nothing has changed.
     for (auto& [id, p] : peers_) p.writes.must_tell = p.writes.must_ask = true;
   }
@@ -129,6 +130,7 @@ void room_directory::run_peer(peer& p, time_point now) {
   if (now >= p.reads.ack_at) send_ack(p);
   if (now >= p.reads.retry_at) ask(p, now);
   if (now >= p.digest_at) send_digest(p, now);
+  if (now >= p.unfiltered_until) filter_again(p);
 }
 
 actions room_directory::receive(time_point now, const node_id& from, std::string_view frame) {
@@ -171,7 +173,7 @@ actions room_directory::finish(time_point now) {
   for (const auto& [id, p] : peers_) {
     wake_ = std::min(wake_, p.purge_at);
     if (!p.up) continue;
-    wake_ = std::min({wake_, p.reads.ack_at, p.reads.retry_at, p.digest_at});
+    wake_ = std::min({wake_, p.reads.ack_at, p.reads.retry_at, p.digest_at, p.unfiltered_until});
   }
   actions done = std::exchange(out_, {});
   done.recounted = remote_.take_changed_sums();
@@ -226,7 +228,9 @@ bool room_directory::everybody_has(std::uint64_t seq) const {
 
 bool room_directory::has(const node_id& id, std::uint64_t seq) const {
   const peer* const p = find(id);
-  return p == nullptr || !p->up || (p->writes.serving && !p->writes.sync && p->writes.acked >= seq);
+  if (p == nullptr || !p->up) return true;
+  if (p->unfiltered_from && p->confirmed >= *p->unfiltered_from) return true;
+  return p->writes.serving && !p->writes.sync && p->writes.acked >= seq;
 }
 
 std::optional<std::unordered_map<std::uint64_t, time_point>> room_directory::unconfirmed_joins(

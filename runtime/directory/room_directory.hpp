@@ -107,7 +107,8 @@ class room_directory {
   [[nodiscard]] std::uint64_t head() const { return log_.head(); }
   /// True if all living members have acknowledged this node's changes up to `seq`.
   [[nodiscard]] bool everybody_has(std::uint64_t seq) const;
-  /// True if this member has, or if it is not alive.
+  /// True if this member has, if it is not alive, or if it was late and has confirmed that it sends
+  /// this node everything.
   [[nodiscard]] bool has(const node_id& id, std::uint64_t seq) const;
   /// The rooms that this node has joined before `until` without a confirmation of that peer, each
   /// with the earliest possible time of the join. Empty if the log no longer has all of them.
@@ -171,6 +172,8 @@ class room_directory {
   // room_directory_writer.cpp
   void on(const change_request& m, peer& p, time_point now);
   void on(const ack& m, peer& p, time_point now);
+  void find_late_peers(time_point now);
+  void filter_again(peer& p);
   void serve(peer& p);
   void show_gap(peer& p);
   void send_updates(peer& p);

@@ -204,6 +204,8 @@ actions room_directory::renew(time_point now, const node_id& id, std::uint64_t e
   for (auto& [other, p] : peers_) {
     p.writes = write_state{};
     p.confirmed = log_.head();
+    p.unfiltered_from.reset();
+    p.unfiltered_until = never;
     if (p.up) ask(p, now);
   }
   return finish(now);

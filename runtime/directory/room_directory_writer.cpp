@@ -44,6 +44,32 @@ void room_directory::on(const ack& m, peer& p, time_point) {
   serve(p);
 }
 
+/// A peer that does not filter needs no change, so joins need not wait for it. This is for single
+/// sick peers: if many are late, the cause is probably this node, and more traffic would not help.
+void room_directory::find_late_peers(time_point now) {
+  const auto is_unfiltered = [](const auto& one) {
+    return one.second.up && one.second.unfiltered_from;
+  };
+  const auto count_max = static_cast<std::ptrdiff_t>(std::max<std::size_t>(peers_.size() / 4, 1));
+  for (auto& [id, p] : peers_) {
+    if (!p.up || p.confirmed == log_.head()) continue;
+    if (!log_.reaches_back_to(p.confirmed) ||
+        now < log_.time_of(p.confirmed + 1) + settings_.late_after)
+      continue;
+    if (!p.unfiltered_from) {
+      if (std::ranges::count_if(peers_, is_unfiltered) >= count_max) continue;
+      p.unfiltered_from = log_.head() + 1;
+    }
+    p.unfiltered_until = now + settings_.unfiltered_for;
+  }
+}
+
+void room_directory::filter_again(peer& p) {
+  p.unfiltered_from.reset();
+  p.unfiltered_until = never;
+  serve(p);
+}
+
 /// Sends the peer everything that the credit allows.
 void room_directory::serve(peer& p) {
   write_state& w = p.writes;
@@ -72,7 +98,7 @@ void room_directory::send_updates(peer& p) {
   const std::uint64_t credit =
       settings_.in_flight - std::min<std::uint64_t>(settings_.in_flight, w.sent - w.acked);
   const std::uint64_t waiting = log_.head() - w.sent;
-  const bool more = waiting > credit;
+  const bool more = waiting > credit || p.unfiltered_from.has_value();
   std::uint64_t left = std::min(waiting, credit);
   // The peer already knows everything that this update would say.
   if (left == 0 && !w.must_tell && more == w.told_more) return;

@@ -26,6 +26,10 @@ struct settings {
   /// Received changes are acknowledged after this delay, or at once if much of the window is in
   /// use.
   duration ack_delay = milliseconds(20);
+  /// A peer that has not confirmed a change after this time is late. Until `unfiltered_for` after
+  /// it was last late, it is told to treat this node as interested in everything.
+  duration late_after = milliseconds(500);
+  duration unfiltered_for = seconds(10);
 
   /// The number of changes that are kept for slow peers. If a peer needs older ones, it gets a
   /// sync.

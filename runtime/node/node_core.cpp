@@ -368,7 +368,7 @@ void node_core::change_interest(time_point now, const directory::room_key& room,
 void node_core::publish_interest(time_point now) {
   constexpr milliseconds interval{10};
   constexpr int publications_max = 10;
-  if (!interest_changed_) return;
+  if (!interest_changed_ || now < exchange_.next_round()) return;
   if (now >= publishing_since_ + interval) {
     publishing_since_ = now;
     publications_since_ = 0;
@@ -383,16 +383,28 @@ void node_core::flush_interest(time_point now) {
 
 void node_core::when_published(time_point now, cluster::requester<std::vector<std::string>> by) {
   constexpr seconds timeout{1};
+  publications_.push_back({std::nullopt, now + timeout, std::move(by)});
+}
+
+bool node_core::has_unasked_publications() const {
+  return !publications_.empty() && !publications_.back().head;
+}
+
+/// One request to each peer serves all publications that have waited for this round.
+void node_core::ask_for_confirmations(time_point now) {
+  if (!has_unasked_publications() || now < exchange_.next_round()) return;
   interest_changed_ = false;
   execute(now, directory_.flush(now, true));
-  publications_.push_back({directory_.head(), now + timeout, std::move(by)});
+  for (auto one = publications_.rbegin(); one != publications_.rend() && !one->head; ++one) {
+    one->head = directory_.head();
+  }
 }
 
 void node_core::finish_publications(time_point now) {
-  while (!publications_.empty()) {
+  while (!publications_.empty() && publications_.front().head) {
     const auto& first = publications_.front();
     const auto is_awaited = [&](const membership::member* m) {
-      return !directory_.has(m->record.id, first.head) && !exchange_.is_held(m->record.id);
+      return !directory_.has(m->record.id, *first.head) && !exchange_.is_held(m->record.id);
     };
     if (now < first.until && std::ranges::any_of(swim_.live(), is_awaited)) return;
     auto names = missing();
@@ -475,7 +487,7 @@ void node_core::execute(time_point now, const directory::actions& todo) {
   for (const directory::send& s : todo.sends) {
     const cluster::layer_message frame{cluster::layer::directory, s.frame, now};
     // It fails only for a node that is no member, or that can read nothing of this one.
-    (void)exchange_.send(s.to, frame, cluster::priority::control, now);
+    (void)exchange_.send(s.to, frame, cluster::priority::paced, now);
   }
   listener_.on_directory(todo);
 }
@@ -495,6 +507,7 @@ void node_core::tick(time_point now, std::uint64_t wall_microseconds, bool datag
 // What arrives may make the services send, and what the links confirm lets them send more.
 void node_core::settle(time_point now) {
   update_unsent(now);
+  ask_for_confirmations(now);
   do {
     settle_exchange(now);
     check_joined(now);
@@ -541,7 +554,8 @@ void node_core::deliver(time_point now, cluster::exchange_effects::delivery d) {
 }
 
 time_point node_core::wake() const {
-  const auto published = publications_.empty() ? time_point::max() : publications_.front().until;
+  auto published = publications_.empty() ? time_point::max() : publications_.front().until;
+  if (has_unasked_publications()) published = std::min(published, exchange_.next_round());
   return std::min({swim_wake_, directory_wake_, exchange_.wake(), leave_at_, reconcile_at_,
                    join_rule_.wake(), published});
 }

@@ -120,8 +120,8 @@ class node_core {
   // This node's rooms.
   void change_interest(time_point now, const directory::room_key& room, directory::joiner who,
                        bool joined);
-  /// Tells the members of the changes at once. After many calls in 10 ms, the rest is told
-  /// together.
+  /// Tells the members of the changes at once. After many calls in 10 ms, and between the rounds of
+  /// a busy node, the rest is told together.
   void publish_interest(time_point now);
   /// Sends all changes ahead of the next message.
   void flush_interest(time_point now);
@@ -218,6 +218,8 @@ class node_core {
   void lose(const node_id& who);
   void settle_exchange(time_point now);
   void check_joined(time_point now);
+  [[nodiscard]] bool has_unasked_publications() const;
+  void ask_for_confirmations(time_point now);
   void finish_publications(time_point now);
   void publish_metadata(time_point now);
 
@@ -236,7 +238,7 @@ class node_core {
   gap_detector gaps_{*this};
 
   struct publication {
-    std::uint64_t head = 0;  // of the directory
+    std::optional<std::uint64_t> head;  // of the directory, once the peers have been asked
     time_point until;
     cluster::requester<std::vector<std::string>> by;
   };

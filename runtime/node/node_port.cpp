@@ -539,7 +539,9 @@ void node_port::execute(reply& r) {
     has_backlog_ = true;
     return backlogs_[r.to].push(std::move(r.what));
   }
-  if (transmit({&r.to, 1}, r.what, priority::control)) return;
+  const bool is_paced = std::holds_alternative<cluster::barrier_request>(r.what) ||
+                        std::holds_alternative<cluster::barrier>(r.what);
+  if (transmit({&r.to, 1}, r.what, is_paced ? priority::paced : priority::control)) return;
   const auto instead = refusal_of(r.what, "the answer is too large");
   if (instead) transmit({&r.to, 1}, *instead, priority::control);
 }

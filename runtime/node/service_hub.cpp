@@ -126,6 +126,13 @@ void service_hub::send(const std::string& name, const node_id& to, const bytes& 
   has_backlog_ = true;
 }
 
+priority service_hub::priority_of(const cluster::message& what) const {
+  const auto* const part = std::get_if<cluster::service_data>(&what);
+  const auto sender = part == nullptr ? own_.end() : own_.find(part->service);
+  return sender != own_.end() && sender->second.what->is_paced() ? priority::paced
+                                                                 : priority::control;
+}
+
 void service_hub::settle(time_point now) {
   refresh();
   if (!std::exchange(has_backlog_, false)) return;
@@ -133,7 +140,7 @@ void service_hub::settle(time_point now) {
     const auto* const link = core_.exchange().outgoing(id);
     if (link == nullptr || one.backlog.size_bytes() == 0) continue;
     (void)one.backlog.drain(*link, [&, &to = id](const cluster::message& next) {
-      (void)core_.exchange().send(to, next, priority::control, now);
+      (void)core_.exchange().send(to, next, priority_of(next), now);
     });
     has_backlog_ |= one.backlog.size_bytes() != 0;
   }
@@ -146,9 +153,9 @@ bool service_hub::receive(const node_id& from, const cluster::message& what, tim
     auto& links = core_.exchange();
     const std::uint64_t serial = core_.gaps().serial();
     (void)links.send(asked->source, cluster::barrier{asked->nsp, asked->source_number, serial},
-                     priority::control, now);
+                     priority::paced, now);
     (void)links.send(from, cluster::barrier{asked->nsp, asked->target_number, serial},
-                     priority::control, now);
+                     priority::paced, now);
     return true;
   }
   const auto* const list = std::get_if<cluster::service_list>(&what);

@@ -76,6 +76,7 @@ class service_hub {
   [[nodiscard]] cluster::roster roster_for(const std::string& name) const;
   void announce(peer& to, bool asks);
   void announce_to_all();
+  [[nodiscard]] cluster::priority priority_of(const cluster::message& what) const;
   void hear(peer& from, const cluster::service_list& list);
   void hear(const node_id& id, peer& from, const cluster::service_data& part);
 

@@ -61,7 +61,7 @@ foreach(name admission api hooks presence recovery)
   gossamer_threads(clients_backend_${name})
 endforeach()
 set_tests_properties(clients_backend_presence PROPERTIES PROCESSORS 2)
-foreach(name access drain)
+foreach(name access drain scale)
   gossamer_suite(clients_backend_${name} COMMAND ${node_test} backend/${name}.test.mjs ENVIRONMENT ${program}
     TIER extended PROCESSORS 2 COST 50)
   gossamer_threads(clients_backend_${name})

@@ -50,6 +50,7 @@ void cluster_scenario::begin(world& w, const plan& p) {
   options_.load_until = w.now() + p.faults_end + seconds(20);
   if (p.seed == 0) return;
   vary(random);
+  if (p.seed % 3 == 0) use_rounds(wired.link);
   if (p.seed % 8 == 6 || p.seed % 16 == 4) {
     for (const fault& f : p.faults) join_during(f);
   }

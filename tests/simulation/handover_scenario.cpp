@@ -40,6 +40,7 @@ void handover_scenario::begin(world& w, const plan& p) {
   random_ = seeded_random(p.seed ^ 0x686fU);
   is_rolling_ = p.rolling;
   has_large_entity_ = p.seed % 7 == 3;
+  if (p.seed % 3 == 0) use_rounds(options_.wired.link);
   options_.wired.membership.seeds = draw_seeds(random_, p.machines);
   if (random_.below(2) == 0) options_.wired.membership.greeting = milliseconds(500);
   if (is_rolling_) {

@@ -26,6 +26,7 @@ struct presence_node::service final : cluster::service {
     has_news = true;
     of.tracker_.lost(who);
   }
+  [[nodiscard]] bool is_paced() const override { return true; }
 
   presence_node& of;
   bool has_news = false;

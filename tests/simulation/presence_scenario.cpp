@@ -13,6 +13,7 @@ void presence_scenario::begin(world& w, const plan& p) {
   faults_end_ = w.now() + p.faults_end;
   options_.membership.seeds = draw_seeds(random_, p.machines);
   if (!is_rolling_ && random_.below(2) == 0) options_.link.unreachable_after = seconds(6);
+  if (p.seed % 3 == 0) use_rounds(options_.link);
   for (int i = 0; i < 40; ++i) {
     clients_.push_back(
         {{fmt::format("r{}", random_.below(3)), fmt::format("u{}", random_.below(12))}});

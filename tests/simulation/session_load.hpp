@@ -79,6 +79,7 @@ class session_load final : public cluster::service, private handover::session_ha
   void on_roster(const cluster::roster& now) override;
   void on_message(const node_id& from, bytes message) override;
   void on_lost(const node_id& who) override;
+  [[nodiscard]] bool is_paced() const override { return true; }
 
   std::variant<handover::offered_session, handover::fetch_result> reserve(
       const handover::session_claim& claim) override;

@@ -35,6 +35,12 @@ struct wired_options {
   cluster::known_versions versions;
 };
 
+/// Gives a small cluster the rounds of a large one.
+inline void use_rounds(cluster::link_settings& link) {
+  link.paced_peers_min = 1;
+  link.round_time_per_peer = link.round_time_max;
+}
+
 class wired_node : public node,
                    private gossamer::node::node_core::transport,
                    protected gossamer::node::node_core::listener {

@@ -36,6 +36,7 @@ class core_network {
       for (const auto& one : todo.reliables) send(one.to, one.payload, membership::channel::link);
     }
     void transmit(const membership::member_record& to, const cluster::batch_parts& parts) override {
+      ++batch_count;
       std::string batch;
       for (const bytes& part : parts) batch += part.view();
       post(to.at, [from = core.self().id, id = to.id, batch](node_core& other, time_point now) {
@@ -77,6 +78,7 @@ class core_network {
     std::deque<std::function<void(node_core&, time_point)>> arrived;
     std::string heard;
     std::vector<gap_cause> gaps;
+    std::size_t batch_count = 0;  // that it has sent
   };
 
   /// Replaces a running node with that number, which is a crash.
@@ -104,6 +106,7 @@ class core_network {
     for (const time_point end = now + time; now < end && !until();) {
       now += milliseconds(10);
       for (const auto& [number, one] : hosts_) {
+        if (paused.contains(number)) continue;
         for (const auto& each : std::exchange(one->arrived, {})) each(one->core, now);
         one->core.tick(now, wall());
         one->core.settle(now);
@@ -114,6 +117,7 @@ class core_network {
 
   time_point now{std::chrono::hours(1)};
   std::set<int> cut_off;  // one side of a partition
+  std::set<int> paused;
 
  private:
   static membership::address address_of(int number) {

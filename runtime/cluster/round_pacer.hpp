@@ -1,0 +1,44 @@
+// Limits the batches that a node sends only for `priority::paced` messages.
+//
+// Confirmations, searches and barriers go to all peers, and a batch costs both nodes far more than
+// a message in it. So a busy node sends them in rounds, and one batch for each peer serves all
+// operations that have waited. A quiet node sends them at once. This is a token bucket in the form
+// of the generic cell rate algorithm.
+//
+// Pure. Limits: a message waits at most `link_settings::round_time_max`.
+#pragma once
+
+#include "runtime/base/time.hpp"
+#include "runtime/cluster/link_settings.hpp"
+
+#include <algorithm>
+#include <cstddef>
+
+namespace gossamer::cluster {
+
+class round_pacer {
+ public:
+  /// A quiet node may send so many rounds at once, which is enough for the move of one session.
+  static constexpr int burst_rounds = 5;
+
+  explicit round_pacer(const link_settings& settings) : settings_(settings) {}
+
+  /// Paced messages may go from this time on.
+  [[nodiscard]] time_point opens_at() const { return opens_at_; }
+
+  /// Counts the batches that have gone only for paced messages, of a node with so many peers.
+  void sent(std::size_t batch_count, std::size_t peer_count, time_point now) {
+    if (batch_count == 0 || peer_count < settings_.paced_peers_min) return;
+    const auto peers = static_cast<duration::rep>(peer_count);
+    const duration round =
+        std::min(peers * settings_.round_time_per_peer, settings_.round_time_max);
+    const duration cost = round * static_cast<duration::rep>(batch_count) / peers;
+    opens_at_ = std::min(std::max(opens_at_, now - burst_rounds * round) + cost, now + round);
+  }
+
+ private:
+  link_settings settings_;
+  time_point opens_at_ = time_point::min();
+};
+
+}  // namespace gossamer::cluster

@@ -1,0 +1,121 @@
+// What the confirmation of a join costs, in a large cluster and beside a sick peer.
+#include "tests/unit/node/core_network.hpp"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+namespace gossamer::node {
+namespace {
+
+class Confirmation : public ::testing::Test {  // NOLINT(readability-identifier-naming)
+ protected:
+  void start(int count) {
+    count_ = count;
+    for (int i = 1; i <= count; ++i)
+      (void)net_.start(i, i == 1 ? std::vector<int>{} : std::vector{1});
+    net_.pass(seconds(10));
+    ASSERT_EQ(net_.node(1).core.others().size(), static_cast<std::size_t>(count - 1));
+  }
+
+  /// Node 1 joins a new room. At the confirmation, every node must send it that room's events.
+  void join() {
+    const std::uint64_t room = ++last_room_;
+    net_.node(1).join(room);
+    const auto done = [this, room, began = net_.now](const std::vector<std::string>& missing) {
+      waits_.push_back(net_.now - began);
+      for (int i = 2; i <= count_ && missing.empty(); ++i) EXPECT_TRUE(sends(i, room)) << i;
+      if (!missing.empty()) ++incomplete_;
+    };
+    net_.node(1).core.when_published(net_.now, {done});
+  }
+  bool sends(int from, std::uint64_t room) {
+    const directory::room_key key{room, {}};
+    std::vector<node_id> targets;
+    net_.node(from).core.directory().targets({&key, 1}, targets);
+    return std::ranges::count(targets, net_.node(1).core.self().id) != 0;
+  }
+  /// Five joins in each step of 10 ms.
+  void join_for(duration time) {
+    for (const time_point end = net_.now + time; net_.now < end; net_.pass(milliseconds(10))) {
+      for (int i = 0; i < 5; ++i) join();
+    }
+  }
+  /// The nodes `sick` run for only 200 ms of each 2 s.
+  void join_beside(const std::set<int>& sick, int pause_count) {
+    for (int i = 0; i < pause_count; ++i) {
+      net_.paused = sick;
+      join_for(milliseconds(1800));
+      net_.paused.clear();
+      join_for(milliseconds(200));
+    }
+  }
+
+  core_network net_;
+  int count_ = 0;
+  std::uint64_t last_room_ = 0;
+  std::vector<duration> waits_;
+  int incomplete_ = 0;
+};
+
+TEST_F(Confirmation, OfALoneJoinTakesOneRoundTrip) {
+  start(24);
+  join();
+  net_.pass(seconds(1));
+  ASSERT_EQ(waits_.size(), 1U);
+  EXPECT_LE(waits_.front(), milliseconds(20));
+}
+
+TEST_F(Confirmation, ServesManyJoinsInOneRound) {
+  start(24);
+  const std::size_t before = net_.node(1).batch_count;
+  join_for(seconds(3));
+  // Without rounds, each of the 300 steps would have a batch for each of the 23 peers.
+  EXPECT_LT(net_.node(1).batch_count - before, 23U * 100);
+  net_.pass(seconds(1));
+  EXPECT_EQ(waits_.size(), last_room_);
+  EXPECT_EQ(incomplete_, 0);
+  EXPECT_LE(std::ranges::max(waits_), milliseconds(80));
+}
+
+TEST_F(Confirmation, DelaysNoEvent) {
+  start(24);
+  constexpr std::uint64_t room = 1'000'000;
+  net_.node(2).join(room);
+  std::string sent;
+  for (char next = 'a'; next <= 'z'; ++next) {
+    join_for(milliseconds(50));
+    sent += next;
+    net_.node(1).emit(room, {&next, 1});
+    net_.pass(milliseconds(10));
+    ASSERT_EQ(net_.node(2).heard, sent);
+  }
+}
+
+TEST_F(Confirmation, StopsWaitingForAPeerThatIsLateAgainAndAgain) {
+  start(5);
+  join_beside({5}, 1);
+  net_.pass(milliseconds(100));
+  waits_.clear();
+  incomplete_ = 0;
+  join_beside({5}, 10);
+  EXPECT_EQ(incomplete_, 0);
+  EXPECT_LE(std::ranges::max(waits_), milliseconds(30));
+  EXPECT_TRUE(sends(5, last_room_ + 1));
+  EXPECT_FALSE(sends(4, last_room_ + 1));
+
+  net_.pass(seconds(12));
+  EXPECT_FALSE(sends(5, last_room_ + 1)) << "A peer that is well again filters again.";
+  EXPECT_TRUE(sends(5, last_room_));
+}
+
+TEST_F(Confirmation, KeepsMostPeersFilteringIfAllAreLate) {
+  start(5);
+  join_beside({2, 3, 4, 5}, 2);
+  int unfiltered = 0;
+  for (int i = 2; i <= 5; ++i) unfiltered += sends(i, last_room_ + 1) ? 1 : 0;
+  EXPECT_EQ(unfiltered, 1);
+}
+
+}  // namespace
+}  // namespace gossamer::node
