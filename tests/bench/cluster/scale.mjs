@@ -1,0 +1,158 @@
+// The CPU time that all nodes of a cluster in backend mode spend on one operation, by the number of nodes.
+//
+//   node tests/bench/cluster/scale.mjs [--nodes 1,3,12,24] [--clients 4000] [--in-flight 300] [--crowd 1000,10000] PROGRAM...
+//
+// Each PROGRAM is a build of `gossamer`, so that two releases can be compared in one run. Each node has one lane. The time that
+// the idle cluster takes is subtracted. `--crowd` instead lets so many users join one presence room. Exits with 1 if an
+// operation fails.
+import assert from 'node:assert/strict';
+import { readFileSync, readdirSync } from 'node:fs';
+import http from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { runScene, secrets, sign } from '../../clients/backend/lib.mjs';
+import { WebSocket } from '../../clients/lib/deps.mjs';
+import { within } from '../../clients/lib/server.mjs';
+import { patience_ms, until } from '../../cluster/lib/launcher.mjs';
+
+const room_size = 10;
+const lone_count = 50;
+const text = (value) => ({ type: 'string', default: value });
+const { values, positionals: programs } = parseArgs({
+  allowPositionals: true,
+  options: { nodes: text('1,3,12,24'), clients: text('4000'), 'in-flight': text('300'), crowd: { type: 'string' } },
+});
+const numbers = (list) => list.split(',').map(Number);
+const printRow = (...cells) => console.log(cells.map((cell) => String(cell).padStart(13)).join(''));
+const agent = new http.Agent({ keepAlive: true });
+
+/** A client on a bare WebSocket, because official clients would take the CPU from the nodes. */
+class Client {
+  received_bytes = 0;
+  #awaited;
+
+  constructor(user, token) { Object.assign(this, { user, token }); }
+
+  /** Resolves with the next packet that begins so. */
+  next(beginning) {
+    const packet = new Promise((resolve) => { this.#awaited = { beginning, resolve }; });
+    return within(patience_ms, packet, `${beginning} for ${this.user}`);
+  }
+
+  /** Resolves with whether the session was recovered. */
+  async connect(node) {
+    const { token, pid, offset } = this;
+    this.ws = new WebSocket(`ws://127.0.0.1:${node.port}/socket.io/?EIO=4&transport=websocket`, { skipUTF8Validation: true });
+    this.ws.on('error', () => {}).on('message', (data) => {
+      const head = data.toString('latin1', 0, 100);
+      this.received_bytes += data.length;
+      if (head.startsWith('0')) this.ws.send(`40${JSON.stringify({ token, pid, offset })}`);
+      if (head === '2') this.ws.send('3');
+      if (head.startsWith('42["gossamer:presence')) this.count = Number(/"count":(\d+)/.exec(head)[1]);
+      if (this.#awaited && head.startsWith(this.#awaited.beginning)) this.#awaited.resolve(String(data));
+    });
+    this.pid = JSON.parse((await this.next('40')).slice(2)).pid;
+    return this.pid === pid;
+  }
+
+  async notifyThrough(node) {
+    const arrival = this.next('42["note"');
+    const headers = { authorization: `Bearer ${secrets.api}` };
+    http.request(`${node.url}/api/v1/emit`, { agent, method: 'POST', headers }, (answer) => answer.resume())
+      .end(JSON.stringify({ to: [`user:${this.user}`], event: 'note' }));
+    this.offset = JSON.parse((await arrival).slice(2)).at(-1);
+  }
+
+  async join(room) {
+    const answer = this.next('431');
+    this.ws.send(`421${JSON.stringify(['gossamer:join', room])}`);
+    assert.equal(await answer, '431[{"ok":true}]');
+  }
+
+  drop() { this.ws?.terminate(); }
+}
+
+async function clientsOf(stage, count, prefix = 'u') {
+  const clients = [];
+  for (let i = 0; i < count; i++) clients.push(new Client(prefix + i, await sign({ sub: prefix + i, join: ['team:*'] })));
+  stage.after(() => clients.forEach((one) => one.drop()));
+  return clients;
+}
+
+function cpuMicroseconds(nodes) {
+  const files = nodes.flatMap(({ pid }) => readdirSync(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}/schedstat`));
+  return files.reduce((sum, file) => sum + parseInt(readFileSync(file, 'utf8'), 10), 0) / 1000;
+}
+
+async function forEach(clients, operation) {
+  const left = clients.entries();
+  await Promise.all(Array.from({ length: Number(values['in-flight']) }, async () => {
+    for (const [i, client] of left) await operation(client, i);
+  }));
+}
+
+/** Starts the nodes. `cost(work)` gives the microseconds of CPU time beyond those of the idle cluster. */
+async function startCluster(stage, count) {
+  const nodes = await stage.nodesOf(count, { lanes: 1, connection_state_recovery: true, presence_rooms: 'team:*' });
+  stage.after(() => Promise.all(nodes.map((one) => one.stop('SIGKILL'))));
+  let idle_per_ms = 0;
+  async function cost(work) {
+    const [before, began] = [cpuMicroseconds(nodes), performance.now()];
+    await work();
+    await sleep(500); // The nodes still confirm and publish.
+    return cpuMicroseconds(nodes) - before - idle_per_ms * (performance.now() - began);
+  }
+  await sleep(5000); // Gossip still spreads the last joins.
+  idle_per_ms = await cost(() => sleep(2000)) / 2500;
+  return { cost, at: (i) => nodes[i % count] };
+}
+
+/** The median time of connects that follow each other without a pause. */
+async function loneMilliseconds(stage, node) {
+  const times = [];
+  for (const client of await clientsOf(stage, lone_count, 'lone')) {
+    const began = performance.now();
+    await client.connect(node);
+    times.push(performance.now() - began);
+  }
+  return times.sort((a, b) => a - b)[lone_count / 2];
+}
+
+async function measureOperations(stage, count) {
+  const { cost, at } = await startCluster(stage, count);
+  const clients = await clientsOf(stage, Number(values.clients));
+  const each = async (operation) => (await cost(() => forEach(clients, operation)) / clients.length).toFixed(0);
+  const row = [await each((client, i) => client.connect(at(i)))];
+  row.push(await each((client, i) => client.notifyThrough(at(Math.floor(i / count)))));
+  clients.forEach((one) => one.drop());
+  await sleep(1500);
+  row.push(await each(async (client, i) => assert.ok(await client.connect(at(i + 1)), `${client.user} has not recovered`)));
+  row.push(await each((client, i) => client.join(`team:${Math.floor(i / room_size)}`)));
+  return [...row, (await loneMilliseconds(stage, at(0))).toFixed(1)];
+}
+
+async function measureCrowd(stage, count, size) {
+  const { cost, at } = await startCluster(stage, count);
+  const clients = await clientsOf(stage, size);
+  await forEach(clients, (client, i) => client.connect(at(i)));
+  const microseconds = await cost(async () => {
+    await forEach(clients, (client) => client.join('team:all'));
+    await until(() => clients.every((one) => one.count === size), 'the exact count at each client');
+  });
+  return [size, (microseconds / 1000).toFixed(0), (clients.reduce((sum, one) => sum + one.received_bytes, 0) / 1e6).toFixed(0)];
+}
+
+programs.forEach((program, i) => console.log(`program ${i + 1}: ${program}`));
+const [measure, ...columns] = values.crowd
+  ? [measureCrowd, 'users', 'CPU ms', 'MB sent']
+  : [measureOperations, 'connect us', 'notify us', 'recover us', 'presence us', 'lone ms'];
+printRow('program', 'nodes', ...columns);
+for (const count of numbers(values.nodes)) {
+  for (const size of values.crowd ? numbers(values.crowd) : [undefined]) {
+    for (const [i, program] of programs.entries()) {
+      process.env.GOSSAMER_PROGRAM = program;
+      await runScene(async (stage) => printRow(i + 1, count, ...await measure(stage, count, size)));
+    }
+  }
+}
+process.exit();
