@@ -3,29 +3,40 @@
 #include "actors/table/callback_scope.hpp"
 #include "actors/table/server_core.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace gossamer::detail {
 namespace {
 
 constexpr std::size_t presence_info_bytes_max = std::size_t{64} << 10U;
+// A program with short lists may still rely on complete differences in rooms up to this size.
+constexpr std::size_t complete_diffs_users_max = 1000;
 
 bool is_presence_name(std::string_view text) {
   constexpr std::size_t bytes_max = 1024;
   return !text.empty() && text.size() <= bytes_max;
 }
 
-std::size_t cost_of(const presence_publication& publication) {
+std::size_t cost_of(const std::vector<present_user>& users) {
+  std::size_t sum = 0;
+  for (const auto& one : users) sum += sizeof(one) + one.user.size() + one.info_json.size();
+  return sum;
+}
+
+std::size_t cost_of(const std::vector<presence_change>& changes) {
   std::size_t sum = delivery_cost;
-  const auto add = [&sum](const std::vector<present_user>& users) {
-    for (const auto& one : users) sum += sizeof(one) + one.user.size() + one.info_json.size();
-  };
-  for (const auto& one : publication.lists) add(one.users);
-  for (const auto& one : publication.changes) {
-    add(one.joined);
-    add(one.updated);
-    sum += sizeof(one) + one.left.size() * sizeof(std::string);
+  for (const auto& one : changes) {
+    sum += sizeof(one) + cost_of(one.joined) + cost_of(one.updated) +
+           one.left.size() * sizeof(std::string);
   }
+  return sum;
+}
+
+std::size_t cost_of(const presence_publication& publication) {
+  std::size_t sum = cost_of(publication.diffs);
+  for (const auto& one : publication.lists) sum += cost_of(one.users);
+  for (const auto& one : publication.renewed_lists) sum += cost_of(one.users);
   return sum;
 }
 
@@ -38,7 +49,8 @@ presence_host::presence_host(std::string name, milliseconds linger, std::size_t 
       snapshot_users_max_(snapshot_users_max),
       service_(lanes.service().shared_from_this()),
       nodes_(std::move(nodes)),
-      core_(linger) {
+      core_(linger),
+      limiter_(std::max(snapshot_users_max, complete_diffs_users_max)) {
   for (std::size_t i = 0; i < lanes.size(); ++i) parts_.push_back({lanes.at(i).shared_from_this()});
 }
 
@@ -171,23 +183,35 @@ void presence_host::turn(Step step) {
   std::unique_lock lock(mutex_);
   if (is_closed_) return;
   step(now);
+  if (limiter_.wake() <= now) core_.want_publication();
   auto todo = core_.tick(now);
-  const time_point due = core_.wake();
-  std::shared_ptr<presence_publication> publication;
-  if (todo.published) {
-    publication = std::make_shared<presence_publication>();
-    publication->number = ++last_publication_;
-    publication->changes = std::move(*todo.published);
-    for (const auto& room : std::exchange(wanted_lists_, {})) {
-      publication->lists.push_back(core_.users().list(room, snapshot_users_max_));
-    }
-  }
+  const auto publication = todo.published ? publication_of(*todo.published, now) : nullptr;
+  // A publication that the limiter has asked for is part of the tracker's time.
+  const time_point due =
+      limiter_.wake() <= now ? core_.wake() : std::min(core_.wake(), limiter_.wake());
   lock.unlock();
   due == time_point::max() ? cancel() : service_->arm(*this, due);
   for (const auto& [to, message] : todo.messages) {
     nodes_->send(service_name_, to, encode(message));
   }
-  if (publication != nullptr) publish(publication);
+  if (publication == nullptr) return;
+  publish(publication);
+  call_handlers(std::move(*todo.published));
+}
+
+std::shared_ptr<const presence_publication> presence_host::publication_of(
+    const std::vector<presence_change>& changes, time_point now) {
+  auto made = std::make_shared<presence_publication>();
+  made->number = ++last_publication_;
+  auto [diffs, rooms_to_list] = limiter_.pass(changes, now);
+  made->diffs = std::move(diffs);
+  for (const auto& room : rooms_to_list) {
+    made->renewed_lists.push_back(core_.users().list(room, snapshot_users_max_));
+  }
+  for (const auto& room : std::exchange(wanted_lists_, {})) {
+    made->lists.push_back(core_.users().list(room, snapshot_users_max_));
+  }
+  return made;
 }
 
 void presence_host::publish(const std::shared_ptr<const presence_publication>& publication) {
@@ -202,16 +226,20 @@ void presence_host::publish(const std::shared_ptr<const presence_publication>& p
     // The number of the next publication tells the lane what it has missed.
     if (posted == post_result::full) change([this] { core_.want_publication(); });
   }
+}
+
+void presence_host::call_handlers(std::vector<presence_change> changes) {
   const auto handlers = [this] {
     const std::lock_guard lock(mutex_);
     return handlers_;
   };
-  if (publication->changes.empty() || handlers().empty()) return;
+  if (changes.empty() || handlers().empty()) return;
+  const std::size_t cost = cost_of(changes);
   (void)parts_.front().home->post(
-      [self = shared_from_this(), handlers, publication](lane& here) {
+      [self = shared_from_this(), handlers, changes = std::move(changes)](lane& here) {
         const callback_scope scope(here);
         for (const auto& handler : handlers()) {
-          for (const auto& one : publication->changes) handler(one);
+          for (const auto& one : changes) handler(one);
         }
       },
       cost);

@@ -9,6 +9,7 @@
 #include "actors/presence/subscribers.hpp"
 #include "runtime/cluster/service.hpp"
 #include "runtime/lanes/lane_group.hpp"
+#include "runtime/tracking/diff_limiter.hpp"
 #include "runtime/tracking/tracker.hpp"
 
 #include <cstddef>
@@ -71,11 +72,16 @@ class presence_host final : public cluster::service,
   // Run on: the service lane.
   template <class Step>
   void turn(Step step);
+  /// Call it under the mutex.
+  [[nodiscard]] std::shared_ptr<const presence_publication> publication_of(
+      const std::vector<presence_change>& changes, time_point now);
   void publish(const std::shared_ptr<const presence_publication>& publication);
+  void call_handlers(std::vector<presence_change> changes);
   void on_timer(time_point now) override;
   void on_roster(const cluster::roster& now) override;
   void on_message(const node_id& from, bytes message) override;
   void on_lost(const node_id& who) override;
+  [[nodiscard]] bool is_paced() const override { return true; }
 
   const std::string name_;
   const std::string service_name_;
@@ -86,6 +92,7 @@ class presence_host final : public cluster::service,
 
   mutable std::mutex mutex_;
   tracking::tracker core_;
+  tracking::diff_limiter limiter_;
   std::set<std::string, std::less<>> wanted_lists_;
   std::uint64_t last_publication_ = 0;
   std::vector<change_handler> handlers_;

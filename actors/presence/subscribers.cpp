@@ -54,10 +54,9 @@ void presence_subscribers::deliver(const presence_publication& publication,
     }
     return;
   }
-  for (const auto& change : publication.changes) {
-    if (change.joined.empty() && change.left.empty()) continue;
-    send("gossamer:presence_diff", change, [&](auto first) { return first < publication.number; });
-  }
+  const auto has_list = [&](std::uint64_t first) { return first < publication.number; };
+  for (const auto& diff : publication.diffs) send("gossamer:presence_diff", diff, has_list);
+  for (const auto& list : publication.renewed_lists) send("gossamer:presence", list, has_list);
   for (const auto& list : publication.lists) {
     send("gossamer:presence", list, [&](auto first) { return first == publication.number; });
   }

@@ -21,8 +21,9 @@ namespace gossamer::detail {
 
 struct presence_publication {
   std::uint64_t number = 0;
-  std::vector<presence_change> changes;
-  std::vector<presence_list> lists;  // of the rooms with new subscribers
+  std::vector<presence_change> diffs;
+  std::vector<presence_list> lists;          // of the rooms with new subscribers
+  std::vector<presence_list> renewed_lists;  // for the earlier subscribers, instead of a difference
 };
 
 class presence_subscribers {

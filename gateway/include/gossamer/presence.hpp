@@ -28,7 +28,8 @@ struct presence_options {
   /// How long a user stays listed without a socket, at most a day. Make it longer than clients need
   /// to reconnect.
   std::chrono::milliseconds linger{5'000};
-  /// A subscriber's first event lists so many users.
+  /// A subscriber's first event lists so many users. In a room that has more than this and more
+  /// than 1,000, the differences are rarer and name nobody who has joined.
   std::size_t snapshot_users_max = 1'000;
 };
 

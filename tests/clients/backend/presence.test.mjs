@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import { until } from '../../cluster/lib/launcher.mjs';
+import { WebSocket } from '../lib/deps.mjs';
+import { event } from '../lib/server.mjs';
 import { api, heard, outcome, roomsOf, scene, sign, variables } from './lib.mjs';
 
 const room = 'team:7';
@@ -23,6 +25,18 @@ const seen = (clients, users) =>
     () => clients.every((one) => isDeepStrictEqual(listOf(one), [...users].sort())),
     () => `${users}: ${JSON.stringify(clients.map(listOf))}`,
   );
+
+/** A member on a bare WebSocket, which costs the test less than an official client. */
+async function enterBare(stage, node, sub) {
+  const token = await sign(member(sub));
+  const ws = new WebSocket(`ws://127.0.0.1:${node.port}/socket.io/?EIO=4&transport=websocket`, { skipUTF8Validation: true });
+  stage.after(() => ws.terminate());
+  ws.on('message', (data) => data.length === 1 && ws.send('3'));
+  await event(ws, 'message');
+  ws.send(`40${JSON.stringify({ token })}`);
+  await event(ws, 'message');
+  return ws;
+}
 
 scene('a socket gets the list however it enters, and then the differences', async (stage) => {
   const [a, b] = await stage.nodesOf(2, {
@@ -59,6 +73,26 @@ scene('a socket gets the list however it enters, and then the differences', asyn
   await seen([ada, guest], ['ada']);
   assert.equal(await outcome(bob, 'gossamer:leave', 'other'), true);
   assert.equal(bob.events.length, before);
+});
+
+scene('a crowd gets its exact count, but not each arrival', async (stage) => {
+  const node = await stage.start({ presence_rooms: 'team:*', presence_linger: 0 });
+  const watcher = await stage.connect(node, member('watcher'));
+  const crowd = [];
+  async function grow(count) {
+    while (crowd.length < count) {
+      crowd.push(...await Promise.all(Array.from({ length: 50 }, (_, i) => enterBare(stage, node, `${crowd.length + i}`))));
+    }
+    await until(() => watcher.events.at(-1)?.[1].count === count + 1, `the count of ${count}`);
+  }
+  await grow(1000);
+  const before = watcher.events.length;
+  await grow(1050);
+  assert.deepEqual(watcher.events.slice(before).flatMap(([, news]) => news.joined), []);
+  for (const one of crowd.splice(2)) one.terminate();
+  await until(() => watcher.events.at(-1)[1].count === 3, 'the count of the rest');
+  watcher.events.splice(0, watcher.events.findLastIndex(([name]) => name === 'gossamer:presence'));
+  assert.deepEqual(listOf(watcher), ['0', '1', 'watcher']);
 });
 
 scene('lists become exact after a kill and after a pause', async (stage) => {
