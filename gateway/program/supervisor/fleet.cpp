@@ -142,8 +142,7 @@ command_list supervision::roll(time_point now) {
   } else if (is_rolling()) {
     roll_again_ = true;
   } else {
-    checks_health_ = true;
-    roll_began_ = last_tick_ = now;
+    begin_health_check(now);
   }
   return finish(now);
 }
@@ -320,6 +319,12 @@ duration supervision::watchdog() const {
   return checks_health_ ? std::min(settings_.watchdog, watchdog_before_roll) : settings_.watchdog;
 }
 
+void supervision::begin_health_check(time_point now) {
+  checks_health_ = true;
+  roll_began_ = last_tick_ = now;
+  check_health(now);
+}
+
 void supervision::check_health(time_point now) {
   const auto is_awaited = [this](const supervised_node& one) {
     if (one.has_hung) return one.state != phase::given_up;
@@ -352,7 +357,7 @@ void supervision::begin_roll(time_point now) {
 void supervision::end_roll(time_point now) {
   rolling_.reset();
   surge_ = surge::none;
-  if (std::exchange(roll_again_, false)) return begin_roll(now);
+  if (std::exchange(roll_again_, false)) return begin_health_check(now);
   say(log_level::info, fmt::format("all nodes were replaced in {}", rough(now - roll_began_)));
 }
 
@@ -439,7 +444,7 @@ void supervision::continue_surge(time_point now) {
   const surge ended = std::exchange(surge_, surge::none);
   if (ended == surge::draining) return end_roll(now);
   if (ended == surge::before_in_place) return begin_in_place(now);
-  if (std::exchange(roll_again_, false)) begin_roll(now);
+  if (std::exchange(roll_again_, false)) begin_health_check(now);
 }
 
 // -- in place -------------------------------------------------------------------------------------

@@ -179,6 +179,7 @@ class supervision {
   void continue_roll(time_point now);
   void stop_roll(const std::string& why);
   [[nodiscard]] duration watchdog() const;
+  void begin_health_check(time_point now);
   void check_health(time_point now);
   void begin_roll(time_point now);
   /// Why these nodes are not one whole cluster with all that are up, or empty. Leaves out one that

@@ -320,6 +320,21 @@ TEST_F(Fleet, ReplacesAHungNodeBeforeItRollsTheOthers) {
   EXPECT_THAT(orders_so_far(), ElementsAre("terminate a"));
 }
 
+TEST_F(Fleet, ReplacesAHungNodeBeforeARollThatHasWaited) {
+  begin();
+  take(core.roll(now));
+  take(core.roll(now));
+  silent = 1;
+  for (std::size_t node = 0; node < 3; ++node) {
+    end(node);
+    (void)orders_so_far();
+    pass(seconds(1));
+    ready(node);
+  }
+  pass(supervision::watchdog_before_roll + seconds(1));
+  EXPECT_THAT(orders_so_far(), ElementsAre("kill b"));
+}
+
 TEST_F(Fleet, RepeatsWhyANodeIsNotReady) {
   take(core.begin(now));
   take(core.heard(0, "STATUS=0 clients, 0 rooms; not ready: too few members\n", now));
