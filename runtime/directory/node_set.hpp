@@ -1,5 +1,7 @@
-// A set of up to 128 nodes, by slot number.
+// A set of nodes, by slot number. It allocates memory only beyond 128 slots.
 #pragma once
+
+#include <boost/container/small_vector.hpp>
 
 #include <bit>
 #include <cstddef>
@@ -7,47 +9,65 @@
 
 namespace gossamer::directory {
 
-inline constexpr std::size_t slots_max = 128;
-
-struct node_set {
-  std::uint64_t low = 0;
-  std::uint64_t high = 0;
-
-  bool operator==(const node_set&) const = default;
-  [[nodiscard]] bool empty() const { return (low | high) == 0; }
-  [[nodiscard]] bool has(std::size_t slot) const { return ((*this & only(slot)).empty()) == false; }
-  void add(std::size_t slot) { *this = *this | only(slot); }
-  void remove(std::size_t slot) { *this = without(only(slot)); }
-  [[nodiscard]] node_set without(const node_set& other) const {
-    return {low & ~other.low, high & ~other.high};
-  }
-  [[nodiscard]] std::size_t size() const {
-    const int bits = std::popcount(low) + std::popcount(high);
-    return static_cast<std::size_t>(bits);
-  }
-
-  friend node_set operator|(const node_set& a, const node_set& b) {
-    return {a.low | b.low, a.high | b.high};
-  }
-  friend node_set operator&(const node_set& a, const node_set& b) {
-    return {a.low & b.low, a.high & b.high};
+class node_set {
+ public:
+  /// A *page* has the bits of so many slots.
+  static constexpr std::size_t page_slots = 64;
+  [[nodiscard]] static std::uint64_t bit_of(std::size_t slot) {
+    return 1ULL << (slot % page_slots);
   }
 
   [[nodiscard]] static node_set only(std::size_t slot) {
-    const std::uint64_t bit = 1ULL << (slot % 64);
-    return slot < 64 ? node_set{bit, 0} : node_set{0, bit};
+    node_set made;
+    made.add(slot);
+    return made;
+  }
+
+  bool operator==(const node_set&) const = default;
+  [[nodiscard]] bool empty() const { return pages_.empty(); }
+  [[nodiscard]] bool has(std::size_t slot) const {
+    return (page(slot / page_slots) & bit_of(slot)) != 0;
+  }
+  [[nodiscard]] std::uint64_t page(std::size_t index) const {
+    return index < pages_.size() ? pages_[index] : 0;
+  }
+
+  void add(std::size_t slot) { add_page(slot / page_slots, bit_of(slot)); }
+  void add_page(std::size_t index, std::uint64_t bits) {
+    if (bits == 0) return;
+    while (pages_.size() <= index) pages_.push_back(0);
+    pages_[index] |= bits;
+  }
+  void remove(std::size_t slot) {
+    if (has(slot)) pages_[slot / page_slots] ^= bit_of(slot);
+    trim();
+  }
+  node_set& operator|=(const node_set& other) {
+    for (std::size_t i = 0; i < other.pages_.size(); ++i) add_page(i, other.pages_[i]);
+    return *this;
+  }
+  node_set& operator&=(const node_set& other) {
+    for (std::size_t i = 0; i < pages_.size(); ++i) pages_[i] &= other.page(i);
+    trim();
+    return *this;
   }
 
   /// Calls `visit(slot)` for each, in order.
   template <class Visit>
   void for_each(Visit&& visit) const {
-    for (std::uint64_t rest = low; rest != 0; rest &= rest - 1) {
-      visit(static_cast<std::size_t>(std::countr_zero(rest)));
-    }
-    for (std::uint64_t rest = high; rest != 0; rest &= rest - 1) {
-      visit(static_cast<std::size_t>(std::countr_zero(rest)) + 64);
+    for (std::size_t i = 0; i < pages_.size(); ++i) {
+      for (std::uint64_t rest = pages_[i]; rest != 0; rest &= rest - 1) {
+        visit(i * page_slots + static_cast<std::size_t>(std::countr_zero(rest)));
+      }
     }
   }
+
+ private:
+  void trim() {
+    while (!pages_.empty() && pages_.back() == 0) pages_.pop_back();
+  }
+
+  boost::container::small_vector<std::uint64_t, 2> pages_;  // The last one is not 0.
 };
 
 }  // namespace gossamer::directory

@@ -8,7 +8,9 @@
 namespace gossamer::directory {
 
 std::optional<std::size_t> remote_interest::take_slot() {
-  for (std::size_t slot = 0; slot < slots_max; ++slot) {
+  for (std::size_t slot = 0; slot < bounds_.slots_max; ++slot) {
+    if (slot == slots_.size()) slots_.emplace_back();
+    if (slot / node_set::page_slots == pages_.size()) pages_.emplace_back();
     if (slots_[slot] || given_up_.has(slot)) continue;
     slots_[slot] = std::make_unique<slot_state>();
     slots_[slot]->counting = true;
@@ -27,10 +29,7 @@ void remote_interest::give_up(std::size_t slot) {
 
 bool remote_interest::sweep(std::size_t buckets) {
   for (; buckets > 0 && buckets_to_sweep_ > 0; --buckets, --buckets_to_sweep_) {
-    rooms_.retain(sweep_at_, [this](std::uint64_t, node_set& who) {
-      who = who.without(given_up_);
-      return !who.empty();
-    });
+    for (std::size_t i = 0; i < pages_.size(); ++i) clear_bits(i, sweep_at_, given_up_.page(i));
     sweep_at_ = (sweep_at_ + 1) % bucket_count;
   }
   if (buckets_to_sweep_ == 0) given_up_ = {};
@@ -48,18 +47,16 @@ bool remote_interest::apply(std::size_t slot, const op& o) {
 }
 
 bool remote_interest::set_room(std::size_t slot, std::uint64_t hash, bool on) {
-  node_set* who = rooms_.find(hash);
-  if (on == (who != nullptr && who->has(slot))) return true;
-  if (on && who == nullptr) {
-    if (rooms_.size() >= bounds_.rooms_max) return false;
-    who = &rooms_.insert(hash);
+  auto& page = pages_[slot / node_set::page_slots];
+  const std::uint64_t bit = node_set::bit_of(slot);
+  std::uint64_t* who = page.find(hash);
+  if (on == (who != nullptr && (*who & bit) != 0)) return true;
+  if (who == nullptr) {
+    if (rooms() >= bounds_.rooms_max) return false;
+    who = &(page.insert(hash) = 0);
   }
-  if (on) {
-    who->add(slot);
-  } else {
-    who->remove(slot);
-    if (who->empty()) rooms_.erase(hash);
-  }
+  *who ^= bit;
+  if (*who == 0) page.erase(hash);
   slots_[slot]->digests.toggle_room(hash);
   return true;
 }
@@ -83,13 +80,24 @@ void remote_interest::clear(std::size_t slot, std::size_t bucket) {
   slot_state& s = *slots_[slot];
   if (bucket == extras_bucket) {
     clear_counts(s);
-  } else if (s.digests.all()[bucket] != 0 || rooms_.size(bucket) != 0) {
-    rooms_.retain(bucket, [slot](std::uint64_t, node_set& who) {
-      who.remove(slot);
-      return !who.empty();
-    });
+  } else {
+    clear_bits(slot / node_set::page_slots, bucket, node_set::bit_of(slot));
   }
   s.digests.clear(bucket);
+}
+
+void remote_interest::clear_bits(std::size_t page, std::size_t bucket, std::uint64_t bits) {
+  if (bits == 0 || pages_[page].size(bucket) == 0) return;
+  pages_[page].retain(bucket, [bits](std::uint64_t, std::uint64_t& who) {
+    who &= ~bits;
+    return who != 0;
+  });
+}
+
+std::size_t remote_interest::rooms() const {
+  std::size_t sum = 0;
+  for (const auto& page : pages_) sum += page.size();
+  return sum;
 }
 
 void remote_interest::clear_counts(slot_state& s) {

@@ -1,12 +1,12 @@
-// The interest of the other nodes, as they have published it. One look-up finds all nodes for a
-// room.
+// The interest of the other nodes, as they have published it. One look-up for each 64 nodes finds
+// all nodes for a room.
 //
-//     bucket_table: hash -> node_set          (24 bytes a place)
+//     bucket_table: hash -> bits of 64 slots   (16 bytes a place)
 //     slot -> digests, extras                  (per node)
 //
 // A slot belongs to one boot of one node. When it is given up, answers no longer contain it. Its
 // bits are then cleared bucket by bucket, and only after that the slot is free again.
-// Limits: 128 slots; `rooms_max` rooms.
+// Limits: `slots_max` slots; `rooms_max` places in all tables.
 #pragma once
 
 #include "runtime/directory/bucket_table.hpp"
@@ -14,9 +14,9 @@
 #include "runtime/directory/node_set.hpp"
 #include "runtime/directory/op.hpp"
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <unordered_map>
@@ -30,6 +30,7 @@ class remote_interest {
   struct bounds {
     std::size_t rooms_max;
     std::size_t counts_max;
+    std::size_t slots_max;
   };
 
   explicit remote_interest(bounds b) : bounds_(b) {}
@@ -58,13 +59,16 @@ class remote_interest {
   }
 
   [[nodiscard]] node_set who(std::uint64_t hash) const {
-    const node_set* found = rooms_.find(hash);
-    return found == nullptr ? node_set{} : *found;
+    node_set found;
+    for (std::size_t i = 0; i < pages_.size(); ++i) {
+      if (const std::uint64_t* const bits = pages_[i].find(hash)) found.add_page(i, *bits);
+    }
+    return found;
   }
   [[nodiscard]] const bucket_digests& digests(std::size_t slot) const {
     return slots_[slot]->digests;
   }
-  [[nodiscard]] std::size_t rooms() const { return rooms_.size(); }
+  [[nodiscard]] std::size_t rooms() const;
 
  private:
   struct slot_state {
@@ -75,13 +79,14 @@ class remote_interest {
 
   [[nodiscard]] bool set_room(std::size_t slot, std::uint64_t hash, bool on);
   [[nodiscard]] bool set_count(slot_state& s, std::uint64_t key, std::uint32_t value);
+  void clear_bits(std::size_t page, std::size_t bucket, std::uint64_t bits);
   void clear_counts(slot_state& s);
   void add_to_sum(std::uint64_t key, std::uint32_t value);
   void take_from_sum(std::uint64_t key, std::uint32_t value);
 
   bounds bounds_;
-  bucket_table<node_set> rooms_;
-  std::array<std::unique_ptr<slot_state>, slots_max> slots_;
+  std::deque<bucket_table<std::uint64_t>> pages_;
+  std::vector<std::unique_ptr<slot_state>> slots_;
   std::unordered_map<std::uint64_t, std::uint64_t> sums_;
   std::vector<std::uint64_t> changed_sums_;
   node_set given_up_;  // their bits must still be cleared

@@ -14,7 +14,7 @@ room_directory::room_directory(const settings& s, const member& self, random_sou
       local_(s.hysteresis, now),
       counts_(s.counts_max),
       log_(s.window),
-      remote_({s.remote_rooms_max, s.counts_max}),
+      remote_({s.remote_rooms_max, s.counts_max, s.slots_max}),
       expected_(s.expected_for, s.expectations_max),
       next_round_(static_cast<std::uint32_t>(random.next())) {
   settings_.ops_per_update = std::clamp<std::size_t>(s.ops_per_update, 1, update_ops_max);
@@ -184,10 +184,10 @@ actions room_directory::finish(time_point now) {
 void room_directory::targets(std::span<const room_key> rooms, std::vector<node_id>& out) const {
   node_set found;
   for (const room_key& room : rooms) {
-    found = found | remote_.who(room.hash);
+    found |= remote_.who(room.hash);
     if (!room.hint) continue;
     const auto tagged = by_tag_.find(room.hint->value);
-    if (tagged != by_tag_.end()) found = found | tagged->second;
+    if (tagged != by_tag_.end()) found |= tagged->second;
   }
   if (!expected_.empty()) {
     expected_.who(rooms, [&](const node_id& id) {
@@ -197,9 +197,9 @@ void room_directory::targets(std::span<const room_key> rooms, std::vector<node_i
   }
   // Peers without a slot count as interested in everything.
   out = slotless_;
-  ((found & synced_) | everything_).for_each([&](std::size_t slot) {
-    out.push_back(by_slot_[slot]->about.id);
-  });
+  found &= synced_;
+  found |= everything_;
+  found.for_each([&](std::size_t slot) { out.push_back(by_slot_[slot]->about.id); });
 }
 
 room_directory::cause room_directory::why(const node_id& id,

@@ -14,7 +14,7 @@
 // - The frames of `flush` are sent on the link before the data that depends on them. The data
 //   carries `head()`, which the receiver passes to `depends`.
 //
-// Limits: those in `settings`, and 128 slots.
+// Limits: those in `settings`.
 // Errors: invalid frames from others are dropped and counted.
 #pragma once
 
@@ -200,7 +200,7 @@ class room_directory {
   remote_interest remote_;
   expected_interest expected_;
   std::map<node_id, peer> peers_;
-  std::array<peer*, slots_max> by_slot_{};
+  std::vector<peer*> by_slot_;
   node_set synced_;      // living nodes whose tables are complete
   node_set everything_;  // living nodes whose tables are not
   std::vector<node_id> slotless_;

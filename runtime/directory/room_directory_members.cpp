@@ -106,6 +106,7 @@ void room_directory::place(time_point now, peer& p) {
   p.reads = read_state{};
   p.reads.slot = remote_.take_slot();
   if (p.reads.slot) {
+    by_slot_.resize(std::max(by_slot_.size(), *p.reads.slot + 1));
     by_slot_[*p.reads.slot] = &p;
     set_tags(p, p.about.tags);
     ask(p, now);

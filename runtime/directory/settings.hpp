@@ -55,6 +55,9 @@ struct settings {
   /// Known members, the same limit as in membership. If there are more, dead members are dropped
   /// first, and then new ones are ignored.
   std::size_t peers_max = 4096;
+  /// Tables of peers, with those that are still being cleared. A peer without one counts as
+  /// interested in everything.
+  std::size_t slots_max = 2 * peers_max;
 };
 
 }  // namespace gossamer::directory

@@ -50,14 +50,15 @@ TEST(DirectoryKey, HintsAtTheNodeOfASocketId) {
 
 TEST(DirectoryNodeSet, HoldsAllSlots) {
   node_set s;
-  for (const std::size_t slot : {0U, 63U, 64U, 127U}) s.add(slot);
+  for (const std::size_t slot : {0U, 63U, 64U, 127U, 4000U}) s.add(slot);
   std::vector<std::size_t> seen;
   s.for_each([&](std::size_t slot) { seen.push_back(slot); });
-  EXPECT_EQ(seen, (std::vector<std::size_t>{0, 63, 64, 127}));
+  EXPECT_EQ(seen, (std::vector<std::size_t>{0, 63, 64, 127, 4000}));
   s.remove(63);
   EXPECT_FALSE(s.has(63));
   EXPECT_TRUE(s.has(127));
-  EXPECT_EQ(s.size(), 3U);
+  s &= node_set::only(64);
+  EXPECT_TRUE(s == node_set::only(64));
 }
 
 TEST(DirectoryTable, BehavesAsAMap) {
@@ -100,7 +101,7 @@ TEST(DirectoryTable, NeedsAtMost45BytesForARemoteRoom) {
     return info.uordblks + info.hblkhd;
   };
   const std::size_t before = allocated();
-  remote_interest remote({2 * rooms, 1});
+  remote_interest remote({2 * rooms, 1, 3});
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(remote.take_slot());
   double worst = 0;
   for (std::size_t i = 1; i <= rooms; ++i) {
@@ -191,7 +192,8 @@ TEST_F(LocalInterest, StaysPublishedIfAMemberReturnsBeforeTheFlush) {
 }
 
 TEST(RemoteInterest, ClearsASlotBeforeReusingIt) {
-  remote_interest remote({1000, 10});
+  constexpr std::size_t slots_max = 200;
+  remote_interest remote({1000, 10, slots_max});
   for (std::size_t i = 0; i < slots_max; ++i) ASSERT_EQ(remote.take_slot(), i);
   EXPECT_FALSE(remote.take_slot());
   for (std::uint64_t k = 1; k <= 100; ++k) {
@@ -208,7 +210,7 @@ TEST(RemoteInterest, ClearsASlotBeforeReusingIt) {
 }
 
 TEST(RemoteInterest, SumsTheCountsOfLivingNodes) {
-  remote_interest remote({10, 2});
+  remote_interest remote({10, 2, 2});
   const std::size_t a = *remote.take_slot();
   const std::size_t b = *remote.take_slot();
   ASSERT_TRUE(remote.apply(a, {9, 5, op_kind::count}));

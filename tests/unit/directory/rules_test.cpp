@@ -97,18 +97,31 @@ TEST_F(DirectoryRules, RenewalOfThisNodeBeginsANewStream) {
   EXPECT_TRUE(c.agree(0, renewed));
 }
 
-TEST_F(DirectoryRules, MembersWithoutASlotCountAsInterestedInEverything) {
-  for (std::size_t i = 3; i < 132; ++i) c.change(0, member_change::up, c.add({}));
-  // Node 0 has 131 peers and 128 slots, so three peers count as interested in everything.
-  std::size_t without = 0;
-  for (const auto& [id, p] : c[0].peers()) without += p.reads.slot ? 0 : 1;
-  EXPECT_EQ(without, 3U);
-  EXPECT_EQ(c.targets(0, {room("none")}).size(), 129U);  // all except 1 and 2, which are synced
-  c.change(0, member_change::left, 2);
+TEST_F(DirectoryRules, FiltersForHundredsOfPeers) {
+  for (std::size_t i = 3; i < 300; ++i) {
+    c.change(c.add({}), member_change::up, 0);
+    c.change(0, member_change::up, i);
+  }
+  c.pass(3s);
+  for (const std::size_t i : {64U, 129U, 299U}) c.join(i, room("a"));
   c.pass(1s);
-  without = 0;
-  for (const auto& [id, p] : c[0].peers()) without += p.reads.slot ? 0 : 1;
-  EXPECT_EQ(without, 2U);
+  EXPECT_EQ(c.targets(0, {room("none")}), list{});
+  EXPECT_EQ(c.targets(0, {room("a")}), (list{1, 64, 129, 299}));
+  c.change(0, member_change::left, 129);
+  c.pass(1s);
+  EXPECT_EQ(c.targets(0, {room("a")}), (list{1, 64, 299}));
+}
+
+TEST_F(DirectoryRules, MembersWithoutASlotCountAsInterestedInEverything) {
+  settings s;
+  s.slots_max = 2;
+  const std::size_t small = c.add(s);
+  c.meet_all();
+  c.pass(1s);
+  EXPECT_EQ(c.targets(small, {room("none")}), list{2});
+  c.change(small, member_change::left, 1);
+  c.pass(1s);
+  EXPECT_EQ(c.targets(small, {room("none")}), list{});
 }
 
 TEST_F(DirectoryRules, APeerWhoseTableIsTooLargeCountsAsInterestedInEverything) {
