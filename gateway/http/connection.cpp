@@ -4,6 +4,7 @@
 #include "gateway/http/socket_writes.hpp"
 #include "gateway/http/tls_filter.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/lanes/read_share.hpp"
 #include "runtime/lanes/silence.hpp"
 
 #include <algorithm>
@@ -183,7 +184,8 @@ void connection::check_flush(time_point now) {
 void connection::read_some() {
   if (has_unread_) deliver_unread();
   if (state_ != state::open || !reading_) return;
-  const auto buffer = home().read_buffer();
+  read_share share(read_halvings_);
+  const auto buffer = home().read_buffer().first(share.size_bytes());
   const auto size = ::recv(fd_, buffer.data(), buffer.size(), 0);
   if (size == 0) return end_of_stream();
   if (size < 0) {
@@ -192,8 +194,10 @@ void connection::read_some() {
   }
   const auto data = buffer.first(static_cast<std::size_t>(size));
   owner_->counters_.bytes_in.fetch_add(data.size(), std::memory_order_relaxed);
-  if (tls_ == nullptr) return deliver(data);
-  read_tls(data);
+  share.measure(
+      data.size(), [this] { return home().read_clock(); },
+      [&] { tls_ == nullptr ? deliver(data) : read_tls(data); });
+  read_halvings_ = share.halvings() & 7U;
 }
 
 // The lane's buffer holds the ciphertext, so the plaintext needs its own buffer, for one record.

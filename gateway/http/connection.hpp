@@ -146,9 +146,10 @@ class connection final : public pollable, private timer, public flushable {
   bool watches_in_ : 1 = false;    // the lane watches the fd for these
   bool watches_out_ : 1 = false;
   bool secure_at_proxy_ : 1 = false;
-  bool counted_ : 1 = false;  // in the server's address_limits
-  std::uint8_t rounds_ = 0;   // flushing: progress checks left; lingering: reads done
-  std::uint32_t index_ = 0;   // in the registry
+  bool counted_ : 1 = false;            // in the server's address_limits
+  std::uint8_t read_halvings_ : 3 = 0;  // see read_share
+  std::uint8_t rounds_ = 0;             // flushing: progress checks left; lingering: reads done
+  std::uint32_t index_ = 0;             // in the registry
   connection_registry* owner_;
   std::unique_ptr<protocol> protocol_;
   std::unique_ptr<tls_filter> tls_;

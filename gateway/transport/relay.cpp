@@ -217,7 +217,13 @@ bool relayed_websocket::received(std::string data) {
 }
 
 void relayed_websocket::process(std::string data) {
-  consume(data);
+  const auto part = std::span(data).first(std::min(data.size(), share_.size_bytes()));
+  share_.measure(
+      part.size(), [this] { return home_.read_clock(); }, [&] { consume(part); });
+  if (part.size() < data.size() && !ended_) {
+    held_data_.append(data, part.size());
+    if (!held_) resume_later();
+  }
   to_session_.add(data.size() - held_data_.size());  // held data counts after its release
   if (const auto total = to_session_.report()) front_->consumed(*total);
 }

@@ -24,6 +24,7 @@
 #include "gossamer/result.hpp"
 #include "runtime/lanes/lane.hpp"
 #include "runtime/lanes/pollable.hpp"
+#include "runtime/lanes/read_share.hpp"
 #include "runtime/lanes/timer_wheel.hpp"
 
 #include <algorithm>
@@ -205,6 +206,7 @@ class relayed_websocket final : public websocket_stream, private flushable, priv
   credit_receiver to_session_;        // bytes of the client
   credit_sender to_client_;  // bytes of frames; credit is what the front's kernel has taken
   time_point last_progress_{};
+  read_share share_;
   bool held_ = false;
   bool resuming_ = false;  // released, but the held data is not consumed yet
   bool ended_ = false;     // it takes no more frames

@@ -71,6 +71,10 @@ const logger& lane::log() const noexcept {
   return core_->log;
 }
 
+time_point lane::read_clock() const noexcept {
+  return core_->read_clock();
+}
+
 void lane::refresh() const noexcept {
   now_ = core_->read_clock();
   clock_stale_ = false;

@@ -99,6 +99,8 @@ class lane : public std::enable_shared_from_this<lane> {
     if (clock_stale_) refresh();
     return now_;
   }
+  /// The time now, which costs more.
+  [[nodiscard]] time_point read_clock() const noexcept;
   /// Arms or moves a timer of this lane. It never fires early, and at most one tick (10 ms) late.
   void arm(timer& t, time_point when);
   void arm(timer& t, duration from_now) { arm(t, now() + from_now); }
