@@ -86,7 +86,7 @@ void collect_links(scrape& to, const cluster_view& now) {
       .add(number(now.links.timed_out), {{"event", "timed_out"}});
   to.counter(
       "gossamer_link_backpressure_total",
-      "Times that a lane was paused or data was refused, because too much waited for a node.",
+      "Times that a sender was slowed or data was refused, because too much waited for a node.",
       number(now.slowed));
   auto& failed = to.counter("gossamer_link_handshake_failures_total",
                             "Connections that became no link, by reason.");

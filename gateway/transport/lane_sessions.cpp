@@ -247,6 +247,7 @@ void lane_sessions::session_upgraded(session_driver& session) {
 void lane_sessions::session_ended(session_driver& session, engineio::close_cause cause) {
   sessions_.erase(session);
   engine_.forget_id(session.id());
+  pauses_.erase(&session);
   if (const auto& limits = options().addresses) {
     limits->close_session(
         http::read_peer(session.handshake()->address()).value_or(http::peer_address()));

@@ -16,6 +16,7 @@
 #include "runtime/base/rate_limit.hpp"
 #include "runtime/lanes/lane.hpp"
 #include "runtime/lanes/pollable.hpp"
+#include "runtime/lanes/source_pause.hpp"
 #include "runtime/lanes/timer_wheel.hpp"
 
 #include <functional>
@@ -89,6 +90,8 @@ class lane_sessions final : private flushable, private timer {
                   std::size_t size_bytes = 64);
   /// As `call_later`, but the call waits until the paused lane reads again.
   void call_when_reading(const session_id& id, void (session_driver::*what)());
+  /// Few sessions ever need this state, so it is not theirs. It ends with the session.
+  [[nodiscard]] source_pause& pause_of(const session_driver& session) { return pauses_[&session]; }
   void session_upgraded(session_driver& session);
   void session_ended(session_driver& session, engineio::close_cause cause);
   /// Destroys the client at the end of the turn.
@@ -118,6 +121,7 @@ class lane_sessions final : private flushable, private timer {
   std::vector<std::unique_ptr<session_driver>> ended_;
   std::vector<std::unique_ptr<client>> ended_clients_;  // freed first: they refer to sessions
   std::unordered_map<relayed_websocket*, std::unique_ptr<relayed_websocket>> relayed_;
+  std::unordered_map<const session_driver*, source_pause> pauses_;
   outbox_pool outboxes_;
   revision_3_frames revision_3_frames_;
   shared_frame ping_;

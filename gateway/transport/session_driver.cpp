@@ -189,11 +189,12 @@ void session_driver::receive(channel from, const packet& in, const request_key& 
     if (auto* const to = dynamic_cast<detail::heartbeat_listener*>(client_.get())) to->on_pong();
   }
   const effects todo = session_.receive(from, in, home().now());
-  if (todo.contains(effect::deliver)) {
-    if (!deliver(in)) execute(session_.receive_garbage(from), request);
-  } else {
-    execute(todo, request);
-  }
+  if (!todo.contains(effect::deliver)) return execute(todo, request);
+  source_scope source;
+  if (!deliver(in)) execute(session_.receive_garbage(from), request);
+  if (source.charged().size_bytes == 0 || !session_.open()) return;
+  was_charged_ = true;
+  owner_.pause_of(*this).add(source.charged(), home().now());
 }
 
 // False if the message cannot be decoded.
@@ -228,7 +229,7 @@ void session_driver::websocket_packet(const packet& in) {
     return owner_.call_later(id_, &session_driver::upgrade_now);
   }
   receive(websocket_channel(), in, {});
-  if (is_over_rate() && on_websocket() && websocket_ != nullptr) throttle();
+  if (must_wait() && on_websocket() && websocket_ != nullptr) throttle();
   rearm();
 }
 
@@ -423,7 +424,7 @@ void session_driver::post_body(const request_key& from, std::string body, bool o
 void session_driver::receive_post(unread_post&& post) {
   engineio::payload_reader reader(std::string_view(post.body).substr(post.read_bytes), post.form);
   for (std::size_t n = 0;
-       n < limits::payload_packets_per_turn && !is_paused(home()) && !is_over_rate(); ++n) {
+       n < limits::payload_packets_per_turn && !is_paused(home()) && !must_wait(); ++n) {
     if (reader.done() || !session_.open()) return end_post(post);
     receive_packet(reader, post.from);
   }
@@ -431,7 +432,7 @@ void session_driver::receive_post(unread_post&& post) {
   post.read_bytes = post.body.size() - reader.rest().size();
   const auto size_bytes = post.size_bytes();
   unread_ = std::make_unique<unread_post>(std::move(post));
-  if (is_over_rate()) {
+  if (must_wait()) {
     throttle();
   } else if (is_paused(home())) {
     owner_.call_when_reading(id_, &session_driver::continue_post);
@@ -527,8 +528,8 @@ void session_driver::respond(std::string payload, payload_form form, bool compre
 
 // -- the rate limit -------------------------------------------------------------------------------
 
-// The rate of a session's packets: a client over it is read more slowly. What is unread when the
-// session ends is lost.
+// The rate of a session's packets: a client over it is read more slowly, and so is one that fills a
+// queue for other nodes. What is unread when the session ends is lost.
 //
 // A WebSocket is held after the packet that uses up its burst. A POST stops before the packet that
 // is over the rate, and its answer is late. Polls are served meanwhile, so the client still
@@ -544,14 +545,20 @@ bool session_driver::is_over_rate() const {
   return rate.is_on() && session_.open() && home().now() < rate.allows_at(rate_state_);
 }
 
+bool session_driver::awaits_queue() const {
+  return was_charged_ && session_.open() && owner_.pause_of(*this).is_paused(home().now());
+}
+
 time_point session_driver::unthrottled_at() const {
-  return throttled_ && session_.open() ? owner_.packet_rate().allows_at(rate_state_)
-                                       : time_point::max();
+  if (!throttled_ || !session_.open()) return time_point::max();
+  // The queue is checked again at the next tick of the lane's timers.
+  if (awaits_queue()) return home().now() + milliseconds(1);
+  return owner_.packet_rate().is_on() ? owner_.packet_rate().allows_at(rate_state_) : time_point{};
 }
 
 void session_driver::throttle() {
   throttled_ = true;
-  owner_.counters().throttled.add();
+  if (is_over_rate()) owner_.counters().throttled.add();
   if (unread_ == nullptr) return websocket_->hold();
   auto& later = unread_->later;
   const auto polls = std::stable_partition(later.begin(), later.end(),

@@ -128,6 +128,8 @@ class session_driver final : public websocket_session, private timer, private fl
   void rearm();
   void count_packet();
   [[nodiscard]] bool is_over_rate() const;
+  [[nodiscard]] bool awaits_queue() const;
+  [[nodiscard]] bool must_wait() const { return is_over_rate() || awaits_queue(); }
   [[nodiscard]] time_point unthrottled_at() const;
   void throttle();
   void unthrottle_if_due(time_point now);
@@ -163,7 +165,8 @@ class session_driver final : public websocket_session, private timer, private fl
   bool websocket_base64_ : 1 = false;  // revision 3: the WebSocket takes no binary data
   bool expiring_ : 1 = false;          // overdue, but the server itself may have caused it
   bool extended_ : 1 = false;          // has got extra time for that
-  bool throttled_ : 1 = false;         // its packets wait for the rate
+  bool throttled_ : 1 = false;         // its packets wait for the rate, or for a queue
+  bool was_charged_ : 1 = false;       // it has a `source_pause`
 };
 
 static_assert(sizeof(session_driver) <= 320, "every idle client costs this much");

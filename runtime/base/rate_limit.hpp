@@ -24,9 +24,9 @@ class rate_limit {
   [[nodiscard]] time_point allows_at(time_point state) const {
     return state + interval_ - seconds(1);
   }
-  /// The state after one more.
-  [[nodiscard]] time_point spend(time_point state, time_point now) const {
-    return std::max(state, now) + interval_;
+  /// The state after so many more.
+  [[nodiscard]] time_point spend(time_point state, time_point now, std::size_t count = 1) const {
+    return std::max(state, now) + static_cast<duration::rep>(count) * interval_;
   }
 
  private:

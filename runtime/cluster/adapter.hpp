@@ -8,7 +8,7 @@
 // gets a message also knows the interest that this node had before it.
 //
 // Runs on: any thread, except where marked.
-// Limits: while too much waits for a node, a lane that sends data stops reading from its clients,
+// Limits: while too much waits for a node, the clients or lanes that send data are paused,
 // and other threads get `errc::link_full`. A message that is refused is sent to no node.
 #pragma once
 

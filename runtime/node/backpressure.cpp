@@ -8,7 +8,13 @@ namespace gossamer::node {
 
 bool backpressure::admit(std::size_t size_bytes, cluster::priority how) {
   const std::size_t waiting = waiting_bytes();
-  if (waiting >= bytes_max_) {
+  source_scope* const source =
+      how == cluster::priority::optional ? nullptr : source_scope::current();
+  if (source != nullptr && waiting > bytes_max_ / 2) {
+    source->charge(size_bytes, reliefs_);
+    ++slowed_;
+  }
+  if (waiting >= bytes_max_ + (source == nullptr ? 0 : headroom_bytes_ / 2)) {
     // The service lane has no clients, so it cannot slow down by not reading from them.
     const bool can_pause = how != cluster::priority::optional && lane::current_group() != nullptr;
     const bool pauses = can_pause && feeders_.pause(*lane::current());
@@ -23,6 +29,7 @@ bool backpressure::admit(std::size_t size_bytes, cluster::priority how) {
 
 void backpressure::withdraw(std::size_t size_bytes) {
   admitted_bytes_ -= size_bytes;
+  if (waiting_bytes() <= bytes_max_ / 2) ++*reliefs_;
   feeders_.resume();
 }
 

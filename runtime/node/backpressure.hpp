@@ -1,9 +1,11 @@
 // Slows the sources of a node's data while too much of it waits: on its way to the service lane,
 // and in the longest queue of a peer that makes progress.
 //
-// At `queue_bytes_max` a lane that sends stops reading from its clients until half is free.
-// Volatile events, and data of other threads, are refused. A lane is refused too after
-// `headroom_bytes` more. Control messages are never refused.
+// From half of `queue_bytes_max` on, the client whose handler sends is paused, so that the other
+// half remains for everybody else. At `queue_bytes_max`, a lane that sends for no client stops
+// reading from all its clients until half is free; so does any lane after half of `headroom_bytes`
+// more. Volatile events, and data of other threads, are refused at `queue_bytes_max`, and that of
+// lanes after all of the headroom. Control messages are never refused.
 //
 // Half of the queue can take minutes on a slow link, and the lane's other clients would time out.
 // So it also reads again, until its next event, after `pause_min` if the queue has space, and
@@ -14,10 +16,12 @@
 
 #include "runtime/cluster/link_settings.hpp"
 #include "runtime/lanes/paused_lanes.hpp"
+#include "runtime/lanes/source_pause.hpp"
 
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 
 namespace gossamer::node {
 
@@ -38,7 +42,9 @@ class backpressure {
   /// `link_bytes` is `cluster::exchange::pressure`. Runs on: the service lane.
   void settle(std::size_t link_bytes, time_point now);
 
-  /// How often a lane was paused, or data was refused.
+  /// True if data of other threads is refused now.
+  [[nodiscard]] bool is_full() const { return waiting_bytes() >= bytes_max_; }
+  /// How often a client was charged, a lane was paused, or data was refused.
   [[nodiscard]] std::uint64_t slowed() const { return slowed_; }
 
  private:
@@ -51,6 +57,7 @@ class backpressure {
   std::size_t passed_bytes_ = 0;
   time_point released_at_{};
   std::atomic<std::uint64_t> slowed_{0};
+  const std::shared_ptr<relief_count> reliefs_ = std::make_shared<relief_count>(0);
   paused_lanes feeders_{[this] { return waiting_bytes() <= bytes_max_ / 2; }};
 };
 

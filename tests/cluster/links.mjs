@@ -15,7 +15,7 @@ import { blockedLane, holderStops, isolatedNode, overflow, pairCut, silentJoin, 
 import { Network, unshare, whyUnavailable } from './lib/network.mjs';
 import { death, heldPartition, partition, reconnectPolicy } from './lib/recovery_cases.mjs';
 import { oneCopy } from './lib/relay_cases.mjs';
-import { burst, forgottenFlow, keyring, resets } from './lib/resume_cases.mjs';
+import { burst, heavySender, forgottenFlow, keyring, resets } from './lib/resume_cases.mjs';
 import { runCase } from './lib/run_case.mjs';
 import { select } from './lib/select.mjs';
 import { patience_ms } from './lib/wait.mjs';
@@ -27,6 +27,8 @@ const cases = {
   burst_direct: burst({}),
   burst_relayed: burst({ relayed: true }),
   burst_polling: burst({ polling: true }),
+  heavy_sender: heavySender({}),
+  heavy_poller: heavySender({ polling: true }),
   blocked_lane: blockedLane,
   overflow,
   stopped_peer: stoppedPeer,

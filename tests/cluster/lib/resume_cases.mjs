@@ -74,6 +74,29 @@ export const burst = ({ relayed = false, polling = false }) => async ({ cluster,
   return () => cluster.assertGaps();
 };
 
+/** One client sends more than a slow link carries, for longer than its heartbeat of 6.5 s. Only that client is paused. */
+export const heavySender = (how) => async ({ cluster, traffic, network }) => {
+  const [a, b] = await cluster.start(2, { PROFILE: 'matrix', LINK_QUEUE_BYTES: 8 << 20 });
+  const [bystander] = await traffic.talkers([a, b]);
+  const sender = await traffic.talker(a, how);
+  await traffic.flowing();
+  await sender.leaveRoom();
+
+  network.limit(a, [b], '8mbit');
+  sender.send(120, 250_000);
+  await waitFor(async () => await a.metric('link_backpressure_total') > 0, 'backpressure');
+  const read = () => bystander.from(sender.name).length;
+  for (const end = read() + 32; read() < end;) {
+    const before = read();
+    await waitFor(() => read() > before, 'the next event of the sender');
+    await traffic.flowing({ among: [bystander] });
+    assert.ok(await a.metric('link_queued_bytes') < 8 << 20, 'the sender has filled the whole queue');
+  }
+  assert.equal(await a.metric('lane_pauses_total'), 0);
+  network.limit(a, [b], '80mbit');
+  return () => cluster.assertGaps();
+};
+
 /** The secret changes in three steps. The last one replaces every link. */
 export async function keyring({ cluster, traffic, network }) {
   const [a, b, c] = await startWithRelays({ cluster, traffic });

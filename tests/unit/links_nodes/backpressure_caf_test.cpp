@@ -24,6 +24,16 @@ class Backpressure : public ::testing::Test {
   bool admits_on_lane(std::size_t size, priority how = priority::data) {
     return on_lane([&](lane&) { return pressure_.admit(size, how); });
   }
+  /// A handler of this client sends so much. True if the client must then wait.
+  bool pauses(source_pause& client, std::size_t size) {
+    return on_lane([&](lane&) {
+      source_scope packet;
+      EXPECT_TRUE(pressure_.admit(size, priority::data));
+      pressure_.passed_on(size);
+      client.add(packet.charged(), {});
+      return client.is_paused({});
+    });
+  }
   bool is_paused() {
     (void)on_lane([](lane&) { return true; });  // a lane notes a resume between two turns
     return on_lane([](lane& l) { return gossamer::is_paused(l); });
@@ -57,6 +67,28 @@ TEST_F(Backpressure, PausesALaneUntilHalfIsFree) {
   EXPECT_TRUE(is_paused());
   pressure_.settle(50, {});
   EXPECT_FALSE(is_paused());
+}
+
+TEST_F(Backpressure, PausesOnlyTheClientThatSendsMuch) {
+  source_pause heavy;
+  source_pause light;
+  pressure_.settle(51, {});
+  EXPECT_TRUE(pauses(heavy, 900'000));
+  pressure_.settle(110, {});
+  EXPECT_FALSE(pauses(light, 200));
+  EXPECT_FALSE(is_paused());
+  EXPECT_TRUE(heavy.is_paused({}));
+  EXPECT_FALSE(heavy.is_paused(time_point(seconds(60)))) << "It keeps a minimal rate.";
+  pressure_.settle(50, {});
+  pressure_.settle(99, {});
+  EXPECT_FALSE(heavy.is_paused({})) << "The queue has had space meanwhile.";
+}
+
+TEST_F(Backpressure, PausesTheLaneIfManyLightClientsFillTheQueue) {
+  source_pause light;
+  pressure_.settle(125, {});
+  EXPECT_FALSE(pauses(light, 10));
+  EXPECT_TRUE(is_paused());
 }
 
 TEST_F(Backpressure, LetsAPausedLaneReadFromTimeToTime) {
