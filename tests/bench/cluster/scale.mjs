@@ -1,18 +1,21 @@
 // The CPU time that all nodes of a cluster in backend mode spend on one operation, by the number of nodes.
 //
-//   node tests/bench/cluster/scale.mjs [--nodes 1,3,12,24] [--clients 4000] [--in-flight 300] [--crowd 1000,10000] PROGRAM...
+//   node tests/bench/cluster/scale.mjs [--nodes 1,3,12,24] [--lanes 1] [--clients 4000] [--in-flight 300] [--warm-up 3000]
+//                                      [--crowd 1000,10000] PROGRAM...
 //
-// Each PROGRAM is a build of `gossamer`, so that two releases can be compared in one run. Each node has one lane. The time that
-// the idle cluster takes is subtracted. `--crowd` instead lets so many users join one presence room. Exits with 1 if an
-// operation fails.
+// Each PROGRAM is a build of `gossamer`, so that two releases can be compared in one run. It gets a row for each number in
+// `--lanes`. The PROGRAM `node` is node_backend.mjs with a redis-server, whose time counts too. The time that the idle cluster
+// takes is subtracted. `--crowd` instead lets so many users join one presence room. Exits with 1 if an operation fails.
 import assert from 'node:assert/strict';
 import { readFileSync, readdirSync } from 'node:fs';
 import http from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { runScene, secrets, sign } from '../../clients/backend/lib.mjs';
 import { WebSocket } from '../../clients/lib/deps.mjs';
-import { within } from '../../clients/lib/server.mjs';
+import { freePorts } from '../../clients/lib/ports.mjs';
+import { startProgram, within } from '../../clients/lib/server.mjs';
 import { patience_ms, until } from '../../cluster/lib/launcher.mjs';
 
 const room_size = 10;
@@ -20,8 +23,16 @@ const lone_count = 50;
 const text = (value) => ({ type: 'string', default: value });
 const { values, positionals: programs } = parseArgs({
   allowPositionals: true,
-  options: { nodes: text('1,3,12,24'), clients: text('4000'), 'in-flight': text('300'), crowd: { type: 'string' } },
+  options: {
+    nodes: text('1,3,12,24'),
+    lanes: text('1'),
+    clients: text('4000'),
+    'in-flight': text('300'),
+    'warm-up': text('3000'),
+    crowd: { type: 'string' },
+  },
 });
+assert.ok(!(values.crowd && programs.includes('node')), '--crowd waits for exact counts, which `node` does not promise');
 const numbers = (list) => list.split(',').map(Number);
 const printRow = (...cells) => console.log(cells.map((cell) => String(cell).padStart(13)).join(''));
 const agent = new http.Agent({ keepAlive: true });
@@ -79,8 +90,8 @@ async function clientsOf(stage, count, prefix = 'u') {
   return clients;
 }
 
-function cpuMicroseconds(nodes) {
-  const files = nodes.flatMap(({ pid }) => readdirSync(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}/schedstat`));
+function cpuMicroseconds(pids) {
+  const files = pids.flatMap((pid) => readdirSync(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}/schedstat`));
   return files.reduce((sum, file) => sum + parseInt(readFileSync(file, 'utf8'), 10), 0) / 1000;
 }
 
@@ -91,20 +102,54 @@ async function forEach(clients, operation) {
   }));
 }
 
-/** Starts the nodes. `cost(work)` gives the microseconds of CPU time beyond those of the idle cluster. */
-async function startCluster(stage, count) {
-  const nodes = await stage.nodesOf(count, { lanes: 1, connection_state_recovery: true, presence_rooms: 'team:*' });
+async function startGossamer(stage, { count, lanes }) {
+  const nodes = await stage.nodesOf(count, { lanes, connection_state_recovery: true, presence_rooms: 'team:*' });
   stage.after(() => Promise.all(nodes.map((one) => one.stop('SIGKILL'))));
+  return { nodes, pids: nodes.map(({ pid }) => pid), recovers: true };
+}
+
+/** Lets each node serve `--warm-up` clients. Otherwise the work of V8's compilers would look like a cost of more nodes. */
+async function warmUp(stage, nodes) {
+  const clients = await clientsOf(stage, Number(values['warm-up']), 'warm');
+  const at = (i) => nodes[i % nodes.length];
+  for (let round = 0; round < nodes.length; round++) {
+    await forEach(clients, (client, i) => client.connect(at(i)));
+    await forEach(clients, (client, i) => client.notifyThrough(at(Math.floor(i / nodes.length))));
+    await forEach(clients, (client, i) => client.join(`team:${round}:${Math.floor(i / room_size)}`));
+    clients.forEach((one) => one.drop());
+  }
+}
+
+async function startNodeWithRedis(stage, { count }) {
+  const { Redis } = await import('../../redis/redis.mjs'); // Only this program needs the packages of tests/redis.
+  const redis = await new Redis(await freePorts(1)).start();
+  stage.after(() => redis.stop());
+  // V8 would shrink its heap when the load ends, and that would count as the time of the idle cluster.
+  const command = [process.execPath, '--no-memory-reducer', fileURLToPath(new URL('node_backend.mjs', import.meta.url))];
+  const nodes = [];
+  while (nodes.length < count) {
+    const node = await startProgram(command, { REDIS_URL: redis.url, AUTH_SECRET: secrets.auth, API_KEY: secrets.api });
+    stage.after(() => node.stop());
+    nodes.push({ ...node, port: new URL(node.url).port });
+  }
+  await redis.heardBy(count);
+  await warmUp(stage, nodes);
+  return { nodes, pids: [...nodes, redis.process].map(({ pid }) => pid), recovers: false };
+}
+
+/** Starts the nodes. `cost(work)` gives the microseconds of CPU time beyond those of the idle cluster. */
+async function startCluster(stage, shape) {
+  const { nodes, pids, recovers } = await (stage.program === 'node' ? startNodeWithRedis : startGossamer)(stage, shape);
   let idle_per_ms = 0;
   async function cost(work) {
-    const [before, began] = [cpuMicroseconds(nodes), performance.now()];
+    const [before, began] = [cpuMicroseconds(pids), performance.now()];
     await work();
     await sleep(500); // The nodes still confirm and publish.
-    return cpuMicroseconds(nodes) - before - idle_per_ms * (performance.now() - began);
+    return cpuMicroseconds(pids) - before - idle_per_ms * (performance.now() - began);
   }
   await sleep(5000); // Gossip still spreads the last joins.
   idle_per_ms = await cost(() => sleep(2000)) / 2500;
-  return { cost, at: (i) => nodes[i % count] };
+  return { cost, recovers, at: (i) => nodes[i % nodes.length] };
 }
 
 /** The median time of connects that follow each other without a pause. */
@@ -118,21 +163,26 @@ async function loneMilliseconds(stage, node) {
   return times.sort((a, b) => a - b)[lone_count / 2];
 }
 
-async function measureOperations(stage, count) {
-  const { cost, at } = await startCluster(stage, count);
+async function measureOperations(stage, shape) {
+  const { cost, recovers, at } = await startCluster(stage, shape);
   const clients = await clientsOf(stage, Number(values.clients));
   const each = async (operation) => (await cost(() => forEach(clients, operation)) / clients.length).toFixed(0);
   const row = [await each((client, i) => client.connect(at(i)))];
-  row.push(await each((client, i) => client.notifyThrough(at(Math.floor(i / count)))));
+  row.push(await each((client, i) => client.notifyThrough(at(Math.floor(i / shape.count)))));
   clients.forEach((one) => one.drop());
   await sleep(1500);
-  row.push(await each(async (client, i) => assert.ok(await client.connect(at(i + 1)), `${client.user} has not recovered`)));
+  if (recovers) {
+    row.push(await each(async (client, i) => assert.ok(await client.connect(at(i + 1)), `${client.user} has not recovered`)));
+  } else {
+    await each((client, i) => client.connect(at(i + 1)));
+    row.push('-');
+  }
   row.push(await each((client, i) => client.join(`team:${Math.floor(i / room_size)}`)));
   return [...row, (await loneMilliseconds(stage, at(0))).toFixed(1)];
 }
 
-async function measureCrowd(stage, count, size) {
-  const { cost, at } = await startCluster(stage, count);
+async function measureCrowd(stage, shape, size) {
+  const { cost, at } = await startCluster(stage, shape);
   const clients = await clientsOf(stage, size);
   await forEach(clients, (client, i) => client.connect(at(i)));
   const microseconds = await cost(async () => {
@@ -146,12 +196,14 @@ programs.forEach((program, i) => console.log(`program ${i + 1}: ${program}`));
 const [measure, ...columns] = values.crowd
   ? [measureCrowd, 'users', 'CPU ms', 'MB sent']
   : [measureOperations, 'connect us', 'notify us', 'recover us', 'presence us', 'lone ms'];
-printRow('program', 'nodes', ...columns);
+printRow('program', 'nodes', 'lanes', ...columns);
 for (const count of numbers(values.nodes)) {
   for (const size of values.crowd ? numbers(values.crowd) : [undefined]) {
     for (const [i, program] of programs.entries()) {
       process.env.GOSSAMER_PROGRAM = program;
-      await runScene(async (stage) => printRow(i + 1, count, ...await measure(stage, count, size)));
+      for (const lanes of program === 'node' ? ['-'] : numbers(values.lanes)) {
+        await runScene(async (stage) => printRow(i + 1, count, lanes, ...await measure(stage, { count, lanes }, size)));
+      }
     }
   }
 }
