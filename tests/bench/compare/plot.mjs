@@ -1,4 +1,4 @@
-// Draws tables side by side as an SVG, with the number of clients and the figure on logarithmic axes.
+// Draws tables side by side as an SVG, with a size and a figure on logarithmic axes.
 // It has its own white background, so the page's colours do not matter.
 
 const panel = { width: 460, height: 340, left: 70, right: 30, top: 44, bottom: 54 };
@@ -14,14 +14,12 @@ const round = (number) => Number(number.toFixed(1));
 const label = (x, y, words, more = 'text-anchor="middle"') => `<text x="${round(x)}" y="${round(y)}" ${more}>${words}</text>`;
 const gridLine = (path) => `<path d="${path}" stroke="#d8dde3"/>`;
 
-function curve(key, points) {
-  const { colour, dash } = styles[key];
+function curve({ colour, dash }, points) {
   const corners = points.map(({ x, y }) => `${round(x)},${round(y)}`).join(' ');
   return `<polyline points="${corners}" fill="none" stroke="${colour}" stroke-width="2" stroke-dasharray="${dash}"/>`;
 }
 
-function dot(key, { x, y, is_flawed }) {
-  const { colour } = styles[key];
+function dot({ colour }, { x, y, is_flawed }) {
   return `<circle cx="${round(x)}" cy="${round(y)}" r="3.5" fill="${is_flawed ? '#fff' : colour}" stroke="${colour}"/>`;
 }
 
@@ -38,54 +36,66 @@ function ticksAround(values) {
   return all.slice(Math.max(0, first), all.findIndex((tick) => tick > Math.max(...values)) + 1);
 }
 
-function panelOf({ title, unit, servers, rows }, place) {
-  const [left, right] = [place * panel.width + panel.left, (place + 1) * panel.width - panel.right];
-  const [top, bottom] = [panel.top, panel.height - panel.bottom];
+function panelOf({ title, unit, series, rows }, column, line, x_name) {
+  const [left, right] = [column * panel.width + panel.left, (column + 1) * panel.width - panel.right];
+  const [top, bottom] = [line * panel.height + panel.top, (line + 1) * panel.height - panel.bottom];
   const values = rows.flatMap((row) => row.cells.map((cell) => cell.value)).filter((value) => value > 0);
   const ticks = values.length > 0 ? ticksAround(values) : [];
-  const xOf = logarithmic(rows.map((row) => row.clients), left, right);
+  const xOf = logarithmic(rows.map((row) => row.x), left, right);
   const yOf = logarithmic(ticks, bottom, top);
   return [
-    label((left + right) / 2, 24, title, 'text-anchor="middle" font-weight="bold" font-size="14"'),
-    label((left + right) / 2, bottom + 40, 'clients'),
+    label((left + right) / 2, top - 20, title, 'text-anchor="middle" font-weight="bold" font-size="14"'),
+    label((left + right) / 2, bottom + 40, x_name),
     label(-(top + bottom) / 2, left - 56, unit, 'text-anchor="middle" transform="rotate(-90)"'),
     ...ticks.flatMap((tick) => [
       gridLine(`M${left} ${round(yOf(tick))}H${right}`),
       label(left - 8, yOf(tick) + 4, tick.toLocaleString('en-US'), 'text-anchor="end"'),
     ]),
-    ...rows.flatMap(({ clients }) => [
-      gridLine(`M${round(xOf(clients))} ${top}V${bottom}`), label(xOf(clients), bottom + 20, clients.toLocaleString('en-US')),
+    ...rows.flatMap(({ x }) => [
+      gridLine(`M${round(xOf(x))} ${top}V${bottom}`), label(xOf(x), bottom + 20, x.toLocaleString('en-US')),
     ]),
-    ...servers.flatMap(({ key }, i) => {
+    ...series.flatMap(({ style }, i) => {
       const points = rows.filter(({ cells }) => cells[i].value > 0)
-        .map(({ clients, cells }) => ({ x: xOf(clients), y: yOf(cells[i].value), is_flawed: Boolean(cells[i].flaw) }));
-      return [curve(key, points), ...points.map((point) => dot(key, point))];
+        .map(({ x, cells }) => ({ x: xOf(x), y: yOf(cells[i].value), is_flawed: Boolean(cells[i].flaw) }));
+      return [curve(style, points), ...points.map((point) => dot(style, point))];
     }),
   ];
 }
 
-function legendOf(tables, width) {
-  const y = panel.height + 12;
+function legendOf(tables, width, y) {
   const is_flawed = tables.some(({ rows }) => rows.some(({ cells }) => cells.some((cell) => cell.flaw && cell.value > 0)));
-  const { servers } = tables[0];
+  const { series } = tables[0];
+  const step = Math.min(210, width / series.length);
   return [
-    ...servers.flatMap(({ key, name, obstacle }, i) => {
-      const x = width / 2 + (i - servers.length / 2) * 210 + 20;
-      return [curve(key, [{ x, y }, { x: x + 36, y }]), label(x + 44, y + 4, obstacle ? `${name}: not run` : name, '')];
+    ...series.flatMap(({ style, name, obstacle }, i) => {
+      const x = width / 2 + (i - series.length / 2) * step + 20;
+      return [curve(style, [{ x, y }, { x: x + 36, y }]), label(x + 44, y + 4, obstacle ? `${name}: not run` : name, '')];
     }),
     label(width / 2, y + 28, `Lower is better. All axes are logarithmic.${is_flawed ? ' Hollow points had errors.' : ''}`),
   ];
 }
 
-export function svgOf(tables) {
-  const [width, height] = [tables.length * panel.width, panel.height + legend_height];
+/** Each row of a table has its `x`, and a cell for each of the `series`. The legend is that of the first table. */
+export function plotOf(tables, { title, x_name, columns = tables.length }) {
+  const [width, height] = [columns * panel.width, Math.ceil(tables.length / columns) * panel.height + legend_height];
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img"`,
     '  font-family="sans-serif" font-size="12" fill="#1f2328">',
-    '<title>Memory and CPU time by the number of clients</title>',
+    `<title>${title}</title>`,
     `<rect width="${width}" height="${height}" rx="8" fill="#fff"/>`,
-    ...tables.flatMap(panelOf),
-    ...legendOf(tables, width),
+    ...tables.flatMap((table, i) => panelOf(table, i % columns, Math.floor(i / columns), x_name)),
+    ...legendOf(tables, width, height - legend_height + 12),
     '</svg>\n',
   ].join('\n');
+}
+
+/** Draws the comparison of servers. */
+export function svgOf(tables) {
+  const plotted = tables.map(({ title, unit, servers, rows }) => ({
+    title,
+    unit,
+    series: servers.map((server) => ({ ...server, style: styles[server.key] })),
+    rows: rows.map(({ clients, cells }) => ({ x: clients, cells })),
+  }));
+  return plotOf(plotted, { title: 'Memory and CPU time by the number of clients', x_name: 'clients' });
 }
