@@ -1,5 +1,7 @@
-// Small versions of the measurements in docs/internals/membership.md.
+// Small versions of the measurements in docs/internals/membership.md and docs/scaling.md.
 #include "tests/simulation/figures.hpp"
+
+#include "tests/simulation/scale.hpp"
 
 #include <gtest/gtest.h>
 
@@ -53,6 +55,39 @@ TEST(SimulationFigures, APartitionHeals) {
 
 TEST(SimulationFigures, AnIdleClusterSendsLittle) {
   EXPECT_LE(measure_traffic(30, 0), 4000);
+}
+
+node_cost cost_of(std::size_t nodes, const scale_load& load) {
+  scale_cluster all(nodes, 200, 10);
+  return all.run(load, seconds(2)) - all.idle();
+}
+
+TEST(SimulationScale, ANotificationIsOneMessageAtAnySize) {
+  for (const std::size_t nodes : {3, 24}) {
+    EXPECT_NEAR(cost_of(nodes, {.notifications = 100}).messages, 100, 5);
+  }
+}
+
+TEST(SimulationScale, OperationsShareTheWritesOfARound) {
+  // Without rounds, each of the 270 operations would take two writes for each of the 15 peers.
+  EXPECT_LE(cost_of(16, {.connects = 200, .moves = 20, .presence_joins = 50}).writes, 15 * 100);
+}
+
+TEST(SimulationScale, CountsAreTheSameInEachRun) {
+  const scale_load load{.connects = 10, .moves = 2, .presence_joins = 5, .notifications = 50};
+  const node_cost difference = cost_of(12, load) - cost_of(12, load);
+  EXPECT_EQ(difference.messages, 0);
+  EXPECT_EQ(difference.writes, 0);
+  EXPECT_EQ(difference.sent_bytes, 0);
+}
+
+TEST(SimulationScale, FailsIfOperationsDoNotComplete) {
+  for (const scale_load& load :
+       {scale_load{.connects = 9}, {.moves = 9}, {.presence_joins = 9}, {.notifications = 9}}) {
+    scale_cluster all(3, 200, 10);
+    all.sim().net().block_links(0, 1, true);
+    EXPECT_THROW((void)all.run(load, seconds(1)), std::runtime_error);
+  }
 }
 
 }  // namespace

@@ -1,10 +1,11 @@
 // The simulator as a program: runs seeds, prints what failed, and measures the figures of
-// docs/internals/membership.md.
+// docs/internals/membership.md and docs/scaling.md.
 #include "tests/simulation/cluster_scenario.hpp"
 #include "tests/simulation/figures.hpp"
 #include "tests/simulation/handover_scenario.hpp"
 #include "tests/simulation/membership_scenario.hpp"
 #include "tests/simulation/presence_scenario.hpp"
+#include "tests/simulation/scale.hpp"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -12,6 +13,7 @@
 #include <cstdio>
 #include <fmt/format.h>
 #include <mutex>
+#include <stdexcept>
 #include <string>
 #include <thread>
 
@@ -74,6 +76,19 @@ std::uint64_t run_all(const options& o) {
   return failed;
 }
 
+int print_scale(const options& o) {
+  std::vector<std::size_t> node_counts{3, 30, 100};
+  if (o.quick) node_counts.pop_back();
+  if (o.nodes != 0) node_counts = {o.nodes};
+  try {
+    std::fputs(measure_scale(node_counts).c_str(), stdout);
+    return 0;
+  } catch (const std::runtime_error& failure) {
+    std::fprintf(stderr, "%s\n", failure.what());
+    return 1;
+  }
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -94,9 +109,10 @@ int main(int argc, char** argv) {
   app.add_option("--figures", o.figures,
                  "measure and print a table of docs/internals/membership.md: crash, kill, join, "
                  "false, traffic, "
-                 "pause, heal or all");
+                 "pause, heal or all; or those of docs/scaling.md: scale");
   app.add_flag("--quick", o.quick, "with --figures: fewer trials");
   CLI11_PARSE(app, argc, argv);
+  if (o.figures == "scale") return print_scale(o);
   if (!o.figures.empty()) {
     std::fputs(measure(o.figures, o.quick).c_str(), stdout);
     return 0;

@@ -154,7 +154,8 @@ void wired_node::transmit(const member_record& to, const cluster::batch_parts& b
   std::string out(1, batch_mark);
   put_id(out, self());
   put_id(out, to.id);
-  const duration written = oldest_unconfirmed(to.id).time_since_epoch();
+  const duration written =
+      (options_.is_audited ? oldest_unconfirmed(to.id) : now_).time_since_epoch();
   wire::put_fixed(out, static_cast<std::uint64_t>(written.count()), 8);
   for (const bytes& part : batch) out += part.view();
   if (chance_of_1000(options_.doubled_of_1000)) send_link(to.at, out);
@@ -172,6 +173,7 @@ void wired_node::close_link(const member_record& to, error_code why) {
 
 void wired_node::on_directory(const directory::actions& done) {
   for (const directory::send& s : done.sends) {
+    if (!options_.is_audited) break;
     murmurs_[s.to] = now_;
     if (const auto* out = exchange().outgoing(s.to)) written_[s.to].emplace_back(out->end(), now_);
   }

@@ -32,9 +32,14 @@ target_include_directories(simulation_fast SYSTEM PRIVATE ${CEREAL_INCLUDE_DIR})
 target_compile_options(simulation_fast PRIVATE -Wall -Wextra)
 target_link_libraries(simulation_fast PUBLIC Boost::headers fmt::fmt PRIVATE OpenSSL::Crypto)
 
+add_library(simulation_scale STATIC ../scale.cpp ../scale_node.cpp)
+gossamer_unity(simulation_scale)
+target_compile_options(simulation_scale PRIVATE -Wall -Wextra)
+target_link_libraries(simulation_scale PUBLIC simulation_fast)
+
 add_executable(simulation ../main.cpp)
 find_package(Threads REQUIRED)
-target_link_libraries(simulation PRIVATE simulation_fast Threads::Threads)
+target_link_libraries(simulation PRIVATE simulation_scale Threads::Threads)
 
 # The runs that every change must pass.
 function(simulation_run name)
@@ -47,5 +52,5 @@ gossamer_suite(simulation_handover COMMAND $<TARGET_FILE:simulation> --of handov
 gossamer_suite(simulation_presence COMMAND $<TARGET_FILE:simulation> --of presence --count 100 --minutes 0.5
   TIER full LABEL slow COST 10)
 
-gossamer_test(simulation_figures_test ../figures_test.cpp LIBS simulation_fast LABEL slow TIER full COST 60)
+gossamer_test(simulation_figures_test ../figures_test.cpp LIBS simulation_scale LABEL slow TIER full COST 60)
 add_subdirectory(../planted planted)
