@@ -46,12 +46,16 @@ void exchange::member_up(const member& who, time_point now, bool was_apart) {
   auto at = peers_.find(who.id);
   if (at == peers_.end()) {
     outgoing_link out(settings_.link, settings_.versions.newest, ++last_session_);
+    out.set_missed_removal(last_removal_);
     at = peers_.emplace(who.id, peer{who, std::move(out), incoming_link(settings_.link)}).first;
     at->second.was_apart = was_apart;
   }
   peer& p = at->second;
   absent_.erase(who.id);
-  if (std::exchange(p.is_given_up, false)) p.hold_until = now + settings_.link.hold_time;
+  if (std::exchange(p.is_given_up, false)) {
+    p.hold_until = now + settings_.link.hold_time;
+    p.out.set_missed_removal(last_removal_);
+  }
   // A member that has returned in time also gets the time to open its link.
   if (p.hold_until) p.hold_until = std::max(*p.hold_until, now + settings_.link.reconnect_within);
   p.health.emplace(settings_.link, now);
@@ -209,6 +213,11 @@ const outgoing_counters* exchange::sent_to(const node_id& id) const {
   return at == peers_.end() ? nullptr : &at->second.out.counters();
 }
 
+std::uint64_t exchange::missed_removal(const node_id& id) const {
+  const auto at = peers_.find(id);
+  return at == peers_.end() ? 0 : at->second.missed_removal;
+}
+
 const incoming_link* exchange::incoming(const node_id& peer) const {
   const auto at = peers_.find(peer);
   return at == peers_.end() ? nullptr : &at->second.in;
@@ -254,7 +263,9 @@ std::vector<std::pair<node_id, error_code>> exchange::send(std::span<const node_
   std::vector<std::pair<node_id, error_code>> failed;
   encoded_once once(m);
   const retention kind = how == priority::optional ? retention::transient : retention_of(m);
-  const bool is_repeatable = removal_serial_of(m) != 0;
+  const std::uint64_t removal = removal_serial_of(m);
+  const bool is_repeatable = removal != 0;
+  last_removal_ = std::max(last_removal_, removal);
   for (const node_id& id : to) {
     const auto at = peers_.find(id);
     if (at == peers_.end() || (!at->second.health && kind == retention::transient)) {
@@ -384,6 +395,10 @@ error_code exchange::take_batch(peer& p, batch b, time_point now) {
       if (dropped != 0) effects_.notices.push_back({p.who.id, link_event::dropped, dropped});
     } else if (const auto* received = std::get_if<heartbeat>(&m)) {
       if (holds) p.its_clock.sample(received->sent_at, now);
+      if (received->missed_removal > p.missed_removal) {
+        p.missed_removal = received->missed_removal;
+        effects_.has_missed_removals = true;
+      }
       const auto news = p.in.heard(*received);
       if (news.lost != 0 || news.is_reset) lost = received->cause;
       worst = std::max(worst, news.worst);
@@ -495,6 +510,7 @@ void exchange::reset(peer& p, gap_cause why) {
 }
 
 void exchange::discard(peer& p, gap_cause why) {
+  p.out.set_missed_removal(last_removal_);
   effects_.notices.push_back({p.who.id, link_event::discarded, p.out.discard(why), why});
 }
 

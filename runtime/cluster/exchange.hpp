@@ -84,6 +84,7 @@ struct exchange_effects {
     std::size_t size_bytes = 0;
   };
   std::vector<link_notice> notices;
+  bool has_missed_removals = false;  // `exchange::missed_removal` of a peer has grown
   std::vector<delivery> deliveries;
   std::vector<finished_request<request_outcome>> requests;
   std::vector<finished_request<ack_outcome>> acks;
@@ -203,6 +204,8 @@ class exchange {
   /// The bytes that wait for a peer, also if it is down.
   [[nodiscard]] std::size_t queued_bytes(const node_id& peer) const;
   [[nodiscard]] const outgoing_counters* sent_to(const node_id& peer) const;
+  /// The serial of the last removal of this peer that may never arrive, or 0.
+  [[nodiscard]] std::uint64_t missed_removal(const node_id& id) const;
   [[nodiscard]] const pending_requests& requests() const { return requests_; }
   [[nodiscard]] const ack_gatherer& acks() const { return acks_; }
   [[nodiscard]] const exchange_counters& counters() const { return counters_; }
@@ -228,6 +231,7 @@ class exchange {
     bool is_given_up = false;                // it is down, and its hold is over
     bool has_ended = false;
     std::uint64_t last_removal = 0;  // the serial of the last one that has come from it
+    std::uint64_t missed_removal = 0;
   };
 
   /// The peer with this id, or null if that node is no member.
@@ -267,6 +271,7 @@ class exchange {
   round_pacer pacer_;
   std::size_t paced_batches_ = 0;  // of this `take`
   std::size_t living_count_ = 0;
+  std::uint64_t last_removal_ = 0;  // the serial of this node's last one
   std::map<node_id, peer> peers_;
   std::set<node_id> absent_;
   // A turn costs nothing for peers that have nothing to do.

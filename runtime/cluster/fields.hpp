@@ -106,6 +106,7 @@ void serialize(Archive& io, sockets_close& m) {
 template <class Archive>
 void serialize(Archive& io, fetch_sockets& m) {
   io(m.request, name_field(m.nsp), m.which);
+  if (io.since(6)) io(m.limit, m.with_handshakes);
 }
 
 template <class Archive>
@@ -116,6 +117,7 @@ void serialize(Archive& io, found_socket& m) {
 template <class Archive>
 void serialize(Archive& io, sockets_found& m) {
   io(m.request, m.part, m.last, list_of(m.sockets, bounds::found_sockets_max, 32));
+  if (io.since(6)) io(m.omitted);
   io.check(m.part <= bounds::parts_max);
 }
 
@@ -307,7 +309,8 @@ void serialize(Archive& io, heartbeat& m) {
   io(m.session, m.position, m.position_bytes);
   if (io.since(3)) io(m.cause);
   if (io.since(6)) {
-    io(time_field{m.sent_at}, m.resets, m.stale_before, m.held_lost_before, m.actor_lost_before);
+    io(time_field{m.sent_at}, m.resets, m.stale_before, m.held_lost_before, m.actor_lost_before,
+       m.missed_removal);
   }
   // A later version may know more causes.
   if constexpr (Archive::is_loading::value) m.cause = std::min(m.cause, gap_cause::reset);

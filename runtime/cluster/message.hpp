@@ -112,6 +112,9 @@ struct fetch_sockets {
   request_id request{};
   std::string nsp;
   selection which;
+  // Since version 6. Earlier releases and Node servers always answer with everything.
+  std::uint64_t limit = UINT64_MAX;  // the sockets with the lowest ids
+  bool with_handshakes = true;
   bool operator==(const fetch_sockets&) const = default;
 };
 
@@ -131,6 +134,7 @@ struct sockets_found {
   std::uint32_t part = 0;
   bool last = true;
   std::vector<found_socket> sockets;
+  std::uint64_t omitted = 0;  // since version 6, in the last part: the sockets beyond the limit
   bool operator==(const sockets_found&) const = default;
 };
 
@@ -437,6 +441,8 @@ struct heartbeat {
   /// `retention::actor`.
   std::uint64_t held_lost_before = 0;
   std::uint64_t actor_lost_before = 0;
+  /// The serial of the sender's last removal before it knew the receiver, or last discarded.
+  std::uint64_t missed_removal = 0;
   bool operator==(const heartbeat&) const = default;
 };
 

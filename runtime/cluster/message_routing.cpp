@@ -43,6 +43,14 @@ bool is_for_sessions(const message& m) {
       m);
 }
 
+bool is_answer_with_data(const message& m) {
+  return std::visit(
+      []<class Kind>(const Kind&) {
+        return is_one_of<Kind, sockets_found, rooms_found, ack_answer, server_answer>;
+      },
+      m);
+}
+
 std::optional<request_refusal> refusal_of(const message& m, std::string_view reason) {
   return std::visit(
       [&](const auto& it) -> std::optional<request_refusal> {

@@ -17,6 +17,8 @@ namespace gossamer::cluster {
 [[nodiscard]] std::string* scoped_name_of(message& m);
 /// True for the messages that a `session_channel` carries.
 [[nodiscard]] bool is_for_sessions(const message& m);
+/// True for the answers whose size depends on the clients or the application.
+[[nodiscard]] bool is_answer_with_data(const message& m);
 /// The message that refuses a request, or replaces an answer that cannot be sent. Empty for other
 /// messages.
 [[nodiscard]] std::optional<request_refusal> refusal_of(const message& m, std::string_view reason);

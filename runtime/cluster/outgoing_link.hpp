@@ -53,6 +53,8 @@ class outgoing_link {
   /// Errors: errc::dropped, for an optional message.
   [[nodiscard]] error_code push(bytes record, std::uint64_t head, priority how, time_point now,
                                 retention kind = retention::held, bool is_repeatable = false);
+  /// See `heartbeat::missed_removal`.
+  void set_missed_removal(std::uint64_t serial) { losses_.missed_removal = serial; }
   /// Adds the newest credit for the other direction to the next batch.
   void attach(const credit& c) { attached_ = c; }
   /// The batches to send now, in order.

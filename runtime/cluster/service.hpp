@@ -35,6 +35,9 @@ struct roster {
     node_id id;
     service_state state = service_state::unknown;
     std::uint64_t first_serial = 0;  // its serial when it met this node; see message.hpp
+    /// The serial of its last removal that may never come here. A service learns of it before any
+    /// later message of that peer is delivered.
+    std::uint64_t missed_removal = 0;
     [[nodiscard]] bool serves() const { return state >= service_state::present; }
     bool operator==(const peer&) const = default;
   };

@@ -28,16 +28,31 @@ void cursor_table::hear(const node_id& origin, std::uint64_t serial, bool is_rem
   last = std::max(last, serial);
 }
 
-void cursor_table::hear_uncounted(const node_id& origin) {
-  close_all(origin, cursor_state::lacks_removals);
+template <class StateOf>
+void cursor_table::review(const node_id& origin, StateOf state_of) {
+  const auto all = open_.find(origin);
+  if (all == open_.end()) return;
+  std::erase_if(all->second.by_number, [&](const auto& entry) {
+    const auto one = entry.second.lock();
+    if (one == nullptr) return true;
+    const cursor_state next = state_of(one->place);
+    if (next != cursor_state::open) close(*one, next);
+    return next != cursor_state::open;
+  });
+  if (all->second.by_number.empty()) open_.erase(all);
 }
 
-void cursor_table::close_all(const node_id& origin, cursor_state how) {
-  const auto ended = open_.extract(origin);
-  if (!ended) return;
-  for (const auto& [number, weak] : ended.mapped().by_number) {
-    if (const auto one = weak.lock()) close(*one, how);
-  }
+void cursor_table::hear_uncounted(const node_id& origin) {
+  review(origin, [](const cursor_place&) { return cursor_state::lacks_removals; });
+}
+
+// A removal that has come before the session, or will never come, needs no query. Events could
+// precede its answer.
+bool cursor_table::lacks_removal(const cursor_place& place) const {
+  const auto* const origin = roster_.find(place.origin);
+  if (origin != nullptr && place.after < origin->missed_removal) return true;
+  const auto removal = removals_.find(place.origin);
+  return removal != removals_.end() && place.after < std::min(removal->second, place.through);
 }
 
 void cursor_table::set_roster(const cluster::roster& now, time_point time) {
@@ -47,8 +62,14 @@ void cursor_table::set_roster(const cluster::roster& now, time_point time) {
   }
   for (const node_id& id : now.absent) hear(id, 0);
   roster_ = now;
+  for (const auto& one : now.peers) {
+    review(one.id, [&](const cursor_place& place) {
+      return place.after < one.missed_removal ? cursor_state::lacks_removals : cursor_state::open;
+    });
+  }
   for (const node_id& id : now.ended_holding) {
-    if (now.find(id) == nullptr) close_all(id, cursor_state::lacks_events);
+    if (now.find(id) != nullptr) continue;
+    review(id, [](const cursor_place&) { return cursor_state::lacks_events; });
   }
   for (auto at = heard_.begin(); at != heard_.end();) {
     const node_id id = (at++)->first;
@@ -67,14 +88,10 @@ void cursor_table::set_roster(const cluster::roster& now, time_point time) {
 // The last events of a node that crashes may end with it. They are a gap only if later ones have
 // arrived.
 void cursor_table::origin_ended(const node_id& origin) {
-  const auto ended = open_.extract(origin);
-  if (!ended) return;
-  for (const auto& [number, weak] : ended.mapped().by_number) {
-    const auto one = weak.lock();
-    if (one == nullptr) continue;
-    const bool has_later = one->place.had_later || heard_.at(origin) > one->place.through;
-    close(*one, has_later ? cursor_state::lacks_events : cursor_state::complete);
-  }
+  review(origin, [&](const cursor_place& place) {
+    const bool has_later = place.had_later || heard_.at(origin) > place.through;
+    return has_later ? cursor_state::lacks_events : cursor_state::complete;
+  });
 }
 
 void cursor_table::lost(const node_id& who) {
@@ -90,9 +107,7 @@ cursor_list cursor_table::open(const std::string& nsp, const offered_session& se
   const auto add = [&](cursor_place place) {
     const auto heard = cuts.heard.find(place.origin);
     place.through = std::max(place.through, heard == cuts.heard.end() ? 0 : heard->second);
-    // A removal that has come before the session needs no query, whose answer events could precede.
-    const auto removal = removals_.find(place.origin);
-    if (removal != removals_.end() && place.after < std::min(removal->second, place.through)) {
+    if (lacks_removal(place)) {
       auto ended = std::make_shared<origin_cursor>();
       ended->state = cursor_state::lacks_removals;
       return made.push_back(std::move(ended));

@@ -100,7 +100,10 @@ class cursor_table {
   [[nodiscard]] std::shared_ptr<shared_cursor> cursor_at(const std::string& nsp,
                                                          const cursor_place& place);
   void close(shared_cursor& cursor, cursor_state how);
-  void close_all(const node_id& origin, cursor_state how);
+  /// Gives each open cursor of this origin the state `state_of(place)`, which may be `open`.
+  template <class StateOf>
+  void review(const node_id& origin, StateOf state_of);
+  [[nodiscard]] bool lacks_removal(const cursor_place& place) const;
   void origin_ended(const node_id& origin);
 
   cluster::roster roster_;

@@ -520,6 +520,7 @@ void node_core::settle_exchange(time_point now) {
   while (exchange_.wake() <= now) {
     auto todo = exchange_.take(now);
     for (const cluster::link_notice& n : todo.notices) on_link(now, n);
+    if (todo.has_missed_removals) services_.missed_removals();
     for (auto& d : todo.deliveries) deliver(now, std::move(d));
     for (auto& one : todo.requests) one.call_requester();
     for (auto& one : todo.acks) one.call_requester();

@@ -76,7 +76,7 @@ cluster::roster service_hub::roster_for(const std::string& name) const {
               : found->second              ? service_state::leaving
                                            : service_state::present;
     }
-    made.peers.push_back({id, state, one.first_serial});
+    made.peers.push_back({id, state, one.first_serial, core_.exchange().missed_removal(id)});
   }
   return made;
 }

@@ -45,6 +45,11 @@ class service_hub {
     ++merges_;
     is_stale_ = true;
   }
+  /// See `roster::peer::missed_removal`.
+  void missed_removals() {
+    is_stale_ = true;
+    refresh();
+  }
   /// See `roster::ended_holding`.
   void ended_holding(const node_id& who);
   /// Messages to or from this member are lost.

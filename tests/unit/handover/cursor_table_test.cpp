@@ -50,6 +50,20 @@ TEST_F(CursorTable, AsksOnceForAllSessionsAndAgainAfterALoss) {
   EXPECT_TRUE(first.empty());
 }
 
+TEST_F(CursorTable, EndsSessionsAtOnceForARemovalThatNeverComes) {
+  const auto early = arrive("a");
+  auto roster = roster_with({{third}});
+  roster.peers.front().missed_removal = 5;
+  table.set_roster(roster, t0);
+  EXPECT_FALSE(table.take().lacks_removals) << "The source has applied this one.";
+
+  roster.peers.front().missed_removal = 6;
+  table.set_roster(roster, t0);
+  EXPECT_TRUE(table.take().lacks_removals);
+  EXPECT_EQ(early.at(0)->state, cursor_state::lacks_removals);
+  EXPECT_EQ(arrive("b").at(0)->state, cursor_state::lacks_removals);
+}
+
 TEST_F(CursorTable, AsksFromTheFirstCutAfterASecondMove) {
   const auto cursors = arrive("a", {{third, 2, 2}});
   EXPECT_TRUE(skips(cursors, third, 5));

@@ -51,6 +51,39 @@ class three_nodes : public ::testing::Test, public core_network {
 };
 using ThreeNodes = three_nodes;
 
+/// Writes a mark among a node's events when its roster first names a missed removal.
+struct removal_watcher final : cluster::service {
+  explicit removal_watcher(std::string& events) : heard(events) {}
+  void on_roster(const cluster::roster& now) override {
+    const auto has_missed = [](const auto& one) { return one.missed_removal != 0; };
+    if (std::ranges::any_of(now.peers, has_missed) && !std::exchange(is_told, true)) heard += '!';
+  }
+  void on_message(const node_id&, bytes) override {}
+  void on_lost(const node_id&) override {}
+  std::string& heard;
+  bool is_told = false;
+};
+
+TEST_F(ThreeNodes, TellANewNodeOfAnEarlierRemovalBeforeAnyEvent) {
+  cut_off_third(20s);
+  cluster::message removal = cluster::sockets_leave{"/", {}, {"lobby"}};
+  ASSERT_TRUE(node(3).core.publish(now, {}, removal, cluster::priority::control));
+  start(4, {1}).join(lobby);
+  for (const int number : {1, 4})
+    node(number).core.services().add("watcher",
+                                     std::make_shared<removal_watcher>(node(number).heard));
+  pass(1s);
+  cut_off.clear();
+
+  ASSERT_TRUE(pass(10s, [&] {
+    node(3).emit(lobby, "a");
+    return node(4).heard.size() > 1 && !node(1).heard.empty();
+  }));
+
+  EXPECT_EQ(node(4).heard.substr(0, 2), "!a");
+  EXPECT_EQ(node(1).heard.find('!'), std::string::npos) << "The removal was held for this node.";
+}
+
 TEST_F(ThreeNodes, FindTheirRestartedSeedsBeforeTheseServe) {
   for (const int seed : {1, 2}) stop(seed);
   for (const int seed : {1, 2}) start(seed, {1, 2});
