@@ -74,19 +74,23 @@ class ack_forwarder final : public ack_sink {
 };
 
 void send_found(cluster::adapter& nodes, const node_id& to, cluster::request_id request,
-                const std::vector<socket_snapshot>& all) {
+                const fetched_sockets& all, bool with_handshakes) {
   cluster::sockets_found part{request, 0, false, {}};
   std::size_t part_bytes = 0;
-  for (const auto& one : all) {
-    part.sockets.push_back(described(one));
+  std::size_t sent_bytes = 0;
+  for (const auto& one : all.sockets) {
+    if (sent_bytes > cluster::request_limits{}.bytes_max)
+      return nodes.send_to(to, cluster::request_refusal{request, "the answer is too large"});
+    part.sockets.push_back(described(one, with_handshakes));
     const auto& last = part.sockets.back();
     part_bytes += last.handshake_json.size() + last.data_json.size();
     for (const auto& room : last.rooms) part_bytes += room.size();
     if (part.sockets.size() < part_sockets_max && part_bytes < part_bytes_max) continue;
     nodes.send_to(to, std::exchange(part, {request, part.part + 1, false, {}}));
-    part_bytes = 0;
+    sent_bytes += std::exchange(part_bytes, 0);
   }
   part.last = true;
+  part.omitted = all.omitted;
   nodes.send_to(to, std::move(part));
 }
 
@@ -263,11 +267,13 @@ void node_messages::execute(const request& r, cluster::sockets_close& m) {
 }
 
 void node_messages::execute(const request& r, cluster::fetch_sockets& m) {
+  const fetch_options how{m.limit, m.with_handshakes};
   fetch_sockets(
       r.nsp, on_this_node(std::move(m.which), r.held),
-      [adapter = adapter_, to = r.of.from, request = m.request](const fetched_sockets& found) {
-        send_found(*adapter, to, request, found.sockets);
-      });
+      [adapter = adapter_, to = r.of.from, request = m.request, how](const fetched_sockets& found) {
+        send_found(*adapter, to, request, found, how.with_handshakes);
+      },
+      how);
 }
 
 void node_messages::execute(const request& r, cluster::count_sockets& m) {

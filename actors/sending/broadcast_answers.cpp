@@ -142,11 +142,27 @@ Result with_gaps(Result all, const found_parts& from) {
   return all;
 }
 
-fetched_sockets fetched(const nsp_ref& in, found_parts&& from) {
+/// Keeps the `limit` items with the lowest ids, and returns how many it has removed.
+template <class Item, class IdOf>
+std::size_t keep_lowest(std::vector<Item>& all, std::size_t limit, IdOf id_of_item) {
+  if (all.size() <= limit) return 0;
+  const std::size_t surplus = all.size() - limit;
+  const auto end = all.begin() + static_cast<std::ptrdiff_t>(limit);
+  std::ranges::nth_element(all, end, {}, id_of_item);
+  all.erase(end, all.end());
+  return surplus;
+}
+
+fetched_sockets fetched(const nsp_ref& in, found_parts&& from, std::size_t limit) {
   fetched_sockets all;
+  all.omitted = from.count;
   all.sockets = std::move(from.here);
   each_part<cluster::sockets_found>(from, [&](auto& found) {
     for (auto& one : found.sockets) all.sockets.push_back(snapshot_of(in, std::move(one)));
+    all.omitted += found.omitted;
+  });
+  all.omitted += keep_lowest(all.sockets, limit, [](const socket_snapshot& one) {
+    return one.foreign_id ? std::string_view(*one.foreign_id) : one.ref.id.text();
   });
   return with_gaps(std::move(all), from);
 }
@@ -167,13 +183,16 @@ found_rooms rooms_in(found_parts&& from) {
   return with_gaps(std::move(all), from);
 }
 
-std::vector<socket_snapshot> snapshots(const selection_job& job, lane_index here) {
-  std::vector<socket_snapshot> found;
-  job.each(here, [&](socket_core& socket) {
-    found.push_back({socket.ref(), rooms_of(socket.ref()),
-                     socket.extras == nullptr ? "{}" : boost::json::serialize(socket.extras->data),
-                     handshake_of(socket.ref())});
-  });
+found_parts snapshots(const selection_job& job, lane_index here, std::size_t limit) {
+  std::vector<socket_core*> selected;
+  job.each(here, [&](socket_core& socket) { selected.push_back(&socket); });
+  found_parts found;
+  found.count = keep_lowest(selected, limit, [](const socket_core* one) { return one->id.text(); });
+  for (socket_core* const one : selected) {
+    found.here.push_back({one->ref(), rooms_of(one->ref()),
+                          one->extras == nullptr ? "{}" : boost::json::serialize(one->extras->data),
+                          handshake_of(one->ref())});
+  }
   return found;
 }
 
@@ -341,15 +360,15 @@ void count_remote_sockets(const nsp_ref& nsp, const recipients& which, count_han
       [done = std::move(done)](found_parts all) { done(counted(std::move(all))); }, find_nothing);
 }
 
-void fetch_sockets(const nsp_ref& nsp, const recipients& which, fetch_handler done) {
+void fetch_sockets(const nsp_ref& nsp, const recipients& which, fetch_handler done,
+                   const fetch_options& how) {
   find_all(
-      nsp, which, cluster::fetch_sockets(), visited_lanes::with_receivers,
-      [nsp, done = std::move(done)](found_parts all) { done(fetched(nsp, std::move(all))); },
-      [](const selection_job& job, lane_index here) {
-        found_parts found;
-        found.here = snapshots(job, here);
-        return found;
-      });
+      nsp, which, cluster::fetch_sockets{{}, {}, {}, how.limit, how.with_handshakes},
+      visited_lanes::with_receivers,
+      [nsp, how, done = std::move(done)](found_parts all) {
+        done(fetched(nsp, std::move(all), how.limit));
+      },
+      [how](const selection_job& job, lane_index here) { return snapshots(job, here, how.limit); });
 }
 
 void count_selected(const nsp_ref& nsp, const recipients& which, bool with_connecting,

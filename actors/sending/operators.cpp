@@ -7,9 +7,10 @@
 namespace gossamer {
 namespace {
 
-task<found_sockets> wait_for_sockets(detail::nsp_ref nsp, detail::recipients which) {
+task<found_sockets> wait_for_sockets(detail::nsp_ref nsp, detail::recipients which,
+                                     fetch_options how) {
   auto found = co_await completion<detail::fetched_sockets>(
-      [&](auto done) { detail::fetch_sockets(nsp, which, std::move(done)); });
+      [&](auto done) { detail::fetch_sockets(nsp, which, std::move(done), how); });
   co_return found_sockets(std::move(found));
 }
 
@@ -32,7 +33,10 @@ task<applied_commands> confirm(detail::nsp_ref nsp, detail::recipients which,
 }  // namespace
 
 found_sockets::found_sockets(detail::fetched_sockets all)
-    : complete(all.complete), missing(std::move(all.missing)), gone(std::move(all.gone)) {
+    : complete(all.complete),
+      missing(std::move(all.missing)),
+      gone(std::move(all.gone)),
+      omitted(all.omitted) {
   reserve(all.sockets.size());
   for (auto& one : all.sockets) emplace_back(std::move(one));
 }
@@ -144,7 +148,11 @@ task<applied_commands> broadcast_operator::when_published() const {
 }
 
 task<found_sockets> broadcast_operator::fetch_sockets() const {
-  return wait_for_sockets(nsp_, which_);
+  return wait_for_sockets(nsp_, which_, {});
+}
+
+task<found_sockets> broadcast_operator::fetch_sockets(fetch_options how) const {
+  return wait_for_sockets(nsp_, which_, how);
 }
 
 void broadcast_operator::fetch(std::function<void(found_sockets)> done) const {

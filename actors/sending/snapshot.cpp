@@ -132,12 +132,13 @@ args auth_in(std::string_view json) {
 
 }  // namespace
 
-cluster::found_socket described(const socket_snapshot& one) {
+cluster::found_socket described(const socket_snapshot& one, bool with_handshake) {
   auto rooms = one.rooms;
   // Such a room has no members on other nodes.
   std::erase_if(rooms,
                 [](const auto& room) { return room.size() > cluster::bounds::room_bytes_max; });
-  return {one.ref.id, std::move(rooms), bytes(one.data_json), bytes(json_of(one.handshake))};
+  return {one.ref.id, std::move(rooms), bytes(one.data_json),
+          with_handshake ? bytes(json_of(one.handshake)) : bytes()};
 }
 
 socket_snapshot snapshot_of(const nsp_ref& in, cluster::found_socket found) {

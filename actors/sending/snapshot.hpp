@@ -8,7 +8,8 @@
 
 namespace gossamer::detail {
 
-[[nodiscard]] cluster::found_socket described(const socket_snapshot& one);
+[[nodiscard]] cluster::found_socket described(const socket_snapshot& one,
+                                              bool with_handshake = true);
 /// Makes the snapshot of a socket of another node. The snapshot's ref reaches the socket on that
 /// node; see socket_ref::is_elsewhere.
 [[nodiscard]] socket_snapshot snapshot_of(const nsp_ref& in, cluster::found_socket found);

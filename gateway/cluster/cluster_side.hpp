@@ -64,6 +64,10 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   [[nodiscard]] bool others_stay() const;
   /// Null before the node has started.
   [[nodiscard]] std::shared_ptr<const node::cluster_view> view() const;
+  /// True while too much waits for another node; see `node::backpressure`.
+  [[nodiscard]] bool is_full() const {
+    return host_ != nullptr && host_->signals()->pressure.is_full();
+  }
   /// The keys that all nodes use for TLS session tickets. Empty without a cluster.
   [[nodiscard]] http::ticket_key_source ticket_keys() const;
   void on_member(std::function<void(const member&)> what);

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <regex>
 #include <stdexcept>
+#include <thread>
 #include <utility>
 
 namespace gossamer {
@@ -104,6 +105,22 @@ task<> server::run_blocking(std::function<void()> what) {
     if (refused) done(refused);
   });
   if (failed) throw boost::system::system_error(failed);
+}
+
+// It polls, because a notification would cost each turn of each lane, and full queues are rare.
+error_code server::wait_for_space(milliseconds timeout) const {
+  for (const time_point began = clock::now();; std::this_thread::sleep_for(milliseconds(1))) {
+    const auto in = parts_->gate.enter();
+    if (!in) return errc::server_stopped;
+    lane_group& lanes = parts_->runtime->lanes();
+    bool is_full = parts_->cluster->is_full();
+    for (std::size_t i = 0; i < lanes.size(); ++i) is_full |= lanes.at(i).congested();
+    if (!is_full) return {};
+    const bool may_wait =
+        lane::current() == nullptr && lanes.options().drive != lane_drive::stepped;
+    if (!may_wait || std::chrono::floor<milliseconds>(clock::now() - began) >= timeout)
+      return errc::lane_full;
+  }
 }
 
 void server::add_metrics(std::shared_ptr<prometheus::Collectable> more) {

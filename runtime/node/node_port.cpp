@@ -264,6 +264,7 @@ void node_port::follow_node() {
 }
 
 void node_port::lose(const node_id& who) {
+  answers_.erase(who);
   drop_backlog(who);
   const std::lock_guard lock(receiving_);
   if (sessions_ != nullptr) sessions_->lost(who);
@@ -539,15 +540,39 @@ void node_port::execute(reply& r) {
     has_backlog_ = true;
     return backlogs_[r.to].push(std::move(r.what));
   }
+  if (is_answer_with_data(r.what)) return queue_answer(r);
   const bool is_paced = std::holds_alternative<cluster::barrier_request>(r.what) ||
                         std::holds_alternative<cluster::barrier>(r.what);
-  if (transmit({&r.to, 1}, r.what, is_paced ? priority::paced : priority::control)) return;
-  const auto instead = refusal_of(r.what, "the answer is too large");
-  if (instead) transmit({&r.to, 1}, *instead, priority::control);
+  if (!transmit({&r.to, 1}, r.what, is_paced ? priority::paced : priority::control))
+    refuse(r.to, r.what);
+}
+
+void node_port::refuse(const node_id& to, const message& answer) {
+  const auto instead = refusal_of(answer, "the answer is too large");
+  if (instead) transmit({&to, 1}, *instead, priority::control);
+}
+
+void node_port::queue_answer(reply& r) {
+  if (!node_->state().exchange().is_up(r.to)) return;
+  stream_backlog& rest = answers_[r.to];
+  if (rest.size_bytes() >= cluster::request_limits{}.bytes_max) return refuse(r.to, r.what);
+  rest.push(std::move(r.what));
+  has_backlog_ |= send_answers(r.to, rest);
+}
+
+bool node_port::send_answers(const node_id& to, stream_backlog& rest) {
+  const auto* const link = node_->state().exchange().outgoing(to);
+  if (link == nullptr) return false;
+  (void)rest.drain(*link, [&](const message& next) {
+    if (!transmit({&to, 1}, next, priority::control)) refuse(to, next);
+  });
+  return rest.size_bytes() != 0;
 }
 
 void node_port::send_backlogs() {
   if (!std::exchange(has_backlog_, false)) return;
+  for (auto& [to, rest] : answers_)
+    has_backlog_ |= rest.size_bytes() != 0 && send_answers(to, rest);
   for (auto at = backlogs_.begin(); at != backlogs_.end();) {
     const node_id to = at->first;
     stream_backlog& rest = (at++)->second;

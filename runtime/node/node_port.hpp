@@ -8,7 +8,8 @@
 // but its answers and services do not.
 //
 // Runs on: any thread, except where marked.
-// Limits: `backpressure` for data. Control messages, answers and interest are always accepted.
+// Limits: `backpressure` for data. Control messages and interest are always accepted. Answers take
+// only a share of a link's queue, and become refusals if more wait than their receiver would keep.
 #pragma once
 
 #include "runtime/cluster/adapter.hpp"
@@ -219,6 +220,10 @@ class node_port final : public cluster::adapter,
   bool transmit(std::span<const node_id> to, const cluster::message& m, cluster::priority how);
   void change_count(std::uint64_t key, std::int32_t by);
   void end_services();
+  void queue_answer(reply& r);
+  /// True if answers still wait for that node.
+  bool send_answers(const node_id& to, stream_backlog& rest);
+  void refuse(const node_id& to, const cluster::message& answer);
   void send_backlogs();
   void drop_backlog(const node_id& to);
   void count_as_sent(const node_id& to, std::size_t size_bytes);
@@ -265,6 +270,7 @@ class node_port final : public cluster::adapter,
   /// How often it looks at the reports and the backlogs, while there are some.
   static constexpr duration poll_interval = milliseconds(10);
   std::map<node_id, stream_backlog> backlogs_;
+  std::map<node_id, stream_backlog> answers_;
   bool has_backlog_ = false;
   log_limiter log_limiter_;
   time_point due_{};  // of the timer

@@ -1,4 +1,4 @@
-// Clients' requests and WebSocket data on their way to the link with one node.
+// Clients' requests and WebSocket data, or answers to queries, on their way to one node's link.
 //
 // They may take only a share of the link's queue, so that a large transfer cannot crowd out the
 // broadcasts of others. The rest waits here, in order.
@@ -12,8 +12,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <string>
+#include <type_traits>
 #include <utility>
 #include <variant>
+#include <vector>
 
 namespace gossamer::node {
 
@@ -32,6 +35,20 @@ class stream_backlog {
           sum += 4 * group.frames.size() + 8 * group.streams.size();
         return sum;
       }
+      if constexpr (requires { it.attachments; }) {
+        std::size_t sum = it.json.size();
+        for (const auto& one : it.attachments) sum += one.size();
+        return sum;
+      }
+      if constexpr (requires { it.sockets; }) {
+        std::size_t sum = 0;
+        for (const auto& one : it.sockets)
+          sum +=
+              sizeof one + one.data_json.size() + one.handshake_json.size() + bytes_of(one.rooms);
+        return sum;
+      }
+      if constexpr (std::is_same_v<decltype(it), const cluster::rooms_found&>)
+        return bytes_of(it.rooms);
       return 0;
     };
     return sizeof m + std::visit(data, m);
@@ -61,6 +78,12 @@ class stream_backlog {
   [[nodiscard]] std::size_t size_bytes() const { return bytes_; }
 
  private:
+  [[nodiscard]] static std::size_t bytes_of(const std::vector<std::string>& rooms) {
+    std::size_t sum = 0;
+    for (const auto& room : rooms) sum += sizeof(std::string) + room.size();
+    return sum;
+  }
+
   std::deque<cluster::message> waiting_;
   std::size_t bytes_ = 0;
   std::size_t in_link_ = 0;  // at most so much is in the link's queue

@@ -326,6 +326,7 @@ class found_sockets : public std::vector<remote_socket> {
   bool complete = true;
   std::vector<std::string> missing;  // nodes that are members and did not answer in time
   std::vector<std::string> gone;     // nodes that died or left meanwhile
+  std::size_t omitted = 0;           // the sockets beyond `fetch_options::limit`
 };
 
 /// Many sockets of a namespace.
@@ -418,6 +419,7 @@ class broadcast_operator {
   [[nodiscard]] task<counted_sockets> count_remote_sockets() const;
   /// A snapshot of these sockets.
   [[nodiscard]] task<found_sockets> fetch_sockets() const;
+  [[nodiscard]] task<found_sockets> fetch_sockets(fetch_options how) const;
   /// Calls `done(found_sockets)` with it, on the caller's lane.
   template <class Done>
   void fetch_sockets(Done done) const {

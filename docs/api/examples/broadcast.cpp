@@ -99,6 +99,17 @@ TEST_F(ApiBroadcast, WasPartlySent) {
   EXPECT_THAT(heard()[1], ElementsAre(R"(["news","once at most"])"));
 }
 
+TEST_F(ApiBroadcast, WaitForSpace) {
+  arrive();
+  // example: server::wait_for_space
+  for (const int price : {41, 42}) {
+    if (io.wait_for_space(5s)) break;  // still full, or stopped
+    io.to("desk").emit("price", price);
+  }
+  // end
+  EXPECT_THAT(heard()[1], ElementsAre(R"(["price",41])", R"(["price",42])"));
+}
+
 TEST_F(ApiBroadcast, EmitWithCallback) {
   arrive();
   std::promise<int> counted;
@@ -210,6 +221,18 @@ TEST_F(ApiBroadcast, FetchSockets) {
   EXPECT_EQ(ada->ask(R"(["who is here"])"), "[[\"" + bob->id + "\"]]");
   EXPECT_EQ(found.get_future().get(), 2U);
   stop();
+}
+
+TEST_F(ApiBroadcast, FetchSome) {
+  // example: fetch_options::limit, fetch_options::with_handshakes, found_sockets::omitted
+  io.on("sample", [&](gossamer::socket) -> gossamer::task<std::string> {
+    const gossamer::fetch_options how{.limit = 1, .with_handshakes = false};
+    const auto found = co_await io.to("desk").fetch_sockets(how);
+    co_return found.at(0).id() + " and " + std::to_string(found.omitted) + " more";
+  });
+  // end
+  arrive();
+  EXPECT_EQ(ada->ask(R"(["sample"])"), "[\"" + std::min(ada->id, bob->id) + " and 1 more\"]");
 }
 
 TEST_F(ApiBroadcast, CountSockets) {

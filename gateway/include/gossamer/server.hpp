@@ -231,6 +231,11 @@ class server : public detail::nsp_wide<server> {
         run_blocking(std::make_shared<call>(std::forward<Function>(what))));
   }
 
+  /// Blocks a thread of the application until no queue of a lane or for another node is full, so
+  /// that it can emit after `errc::lane_full`. In a handler, and in the test kit,
+  /// it only checks. Errors: lane_full after the timeout, server_stopped.
+  [[nodiscard]] error_code wait_for_space(std::chrono::milliseconds timeout) const;
+
   // -- HTTP and Engine.IO -------------------------------------------------------------------------
 
   /// The program's own routes and middleware. They see no requests of Socket.IO.

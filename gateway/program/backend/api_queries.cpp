@@ -38,21 +38,21 @@ std::string answer_of(const counted_sockets& found) {
   return with_completeness(object_writer().add("count", found.sockets), found);
 }
 
-std::string answer_of(const found_sockets& found, std::size_t limit) {
+std::string answer_of(const found_sockets& found) {
   std::vector<std::pair<std::string, const remote_socket*>> by_id;
   by_id.reserve(found.size());
   for (const auto& one : found) by_id.emplace_back(one.id(), &one);
-  const auto end = by_id.begin() + static_cast<std::ptrdiff_t>(std::min(limit, by_id.size()));
-  std::partial_sort(by_id.begin(), end, by_id.end());
-  by_id.erase(end, by_id.end());
+  std::ranges::sort(by_id);
   std::vector<std::string> shown;
   shown.reserve(by_id.size());
   for (const auto& [id, one] : by_id) {
     const auto profile = from_json<boost::json::object>(one->data_json());
     shown.push_back(socket_json(id, profile ? *profile : boost::json::object(), one->rooms()));
   }
-  return with_completeness(
-      object_writer().add("count", found.size()).add("sockets", raw_json{list_of(shown)}), found);
+  return with_completeness(object_writer()
+                               .add("count", found.size() + found.omitted)
+                               .add("sockets", raw_json{list_of(shown)}),
+                           found);
 }
 
 std::string presence_of(const context& app, const std::string& room) {
@@ -68,7 +68,7 @@ std::string presence_of(const context& app, const std::string& room) {
 
 std::string answer_for_nobody(route op) {
   if (op == route::ask) return answer_of(broadcast_answers());
-  return op == route::count ? answer_of(counted_sockets()) : answer_of(found_sockets({}), 0);
+  return op == route::count ? answer_of(counted_sockets()) : answer_of(found_sockets({}));
 }
 
 /// One selection that reaches each node and lane that the commands change.
@@ -114,8 +114,9 @@ task<std::string> answer_query(context& app, const command& asked) {
     const counted_sockets found = co_await selected.count_sockets();
     co_return answer_of(found);
   }
-  const found_sockets found = co_await selected.fetch_sockets();
-  co_return answer_of(found, asked.limit);
+  const fetch_options how{.limit = asked.limit, .with_handshakes = false};
+  const found_sockets found = co_await selected.fetch_sockets(how);
+  co_return answer_of(found);
 }
 
 }  // namespace gossamer::backend

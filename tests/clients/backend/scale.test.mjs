@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import path from 'node:path';
 import tls from 'node:tls';
 import { until } from '../lib/server.mjs';
-import { api, argumentsOf, pause, scene } from './lib.mjs';
+import { api, argumentsOf, pause, scene, sign } from './lib.mjs';
 
 const range = (count) => [...Array(count).keys()];
 
@@ -37,6 +37,21 @@ scene('a node that was late reaches the clients that have connected during its p
     for (const sub of users) await api(sick, 'emit', { to: [`user:${sub}`], event: 'note', args: [sub] });
     await until(() => clients.every((one) => argumentsOf(one, 'note').length > 0), 'the notes');
     assert.deepEqual(clients.map((one) => argumentsOf(one, 'note')), users.map((sub) => [sub]));
+  }
+});
+
+scene('a query with a limit gives the lowest ids of all nodes, and the whole count', async (stage) => {
+  const nodes = await stage.nodesOf(2);
+  const clients = [];
+  for (const i of range(24)) {
+    const token = await sign({ sub: `${i}`, rooms: ['all'] });
+    clients.push(stage.open(nodes[i % 2], { token, padding: 'x'.repeat(200_000) }));
+    await until(() => clients[i].connected, 'a connection');
+  }
+  const ids = clients.map((one) => one.id).sort();
+  for (const limit of [1, 5, 24]) {
+    const found = await api(nodes[0], 'sockets', { to: ['all'], limit });
+    assert.deepEqual([found.complete, found.count, found.sockets.map((one) => one.id)], [true, 24, ids.slice(0, limit)]);
   }
 });
 

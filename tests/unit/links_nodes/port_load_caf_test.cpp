@@ -57,6 +57,14 @@ class server final : public cluster::adapter::receiver {
     return known.get_future().get();
   }
 
+  /// Each other node answers with so many megabytes.
+  cluster::request_outcome fetch(std::uint64_t megabytes) {
+    const auto outcome = std::make_shared<std::promise<cluster::request_outcome>>();
+    expect(port_->ask(cluster::fetch_sockets{{}, "/", {{"r"}, {"-1"}}, megabytes}, seconds(120),
+                      [outcome](auto found) { outcome->set_value(std::move(found)); }));
+    return outcome->get_future().get();
+  }
+
   void give_orders(std::uint64_t seed) {
     seeded_random random(seed);
     for (int i = 0; i < orders; ++i) {
@@ -117,6 +125,15 @@ class server final : public cluster::adapter::receiver {
     if (const auto* asked = std::get_if<cluster::count_sockets>(&what)) {
       port_->send_to(of.from, cluster::socket_count{asked->request, 7});
     }
+    if (const auto* asked = std::get_if<cluster::fetch_sockets>(&what)) {
+      seeded_random random(1);
+      const cluster::found_socket large{
+          socket_id(random, node_tag{}, lane_index{}), {}, bytes(std::string(1'000'000, '1')), {}};
+      for (std::uint32_t part = 0; part < asked->limit; ++part) {
+        port_->send_to(of.from, cluster::sockets_found{
+                                    asked->request, part, part + 1 == asked->limit, {large}});
+      }
+    }
     // Some are handled on another lane, and later.
     const bool is_data = std::holds_alternative<cluster::broadcast>(what);
     const auto how = is_data ? priority::data : priority::control;
@@ -144,18 +161,32 @@ class server final : public cluster::adapter::receiver {
   std::string problem_;
 };
 
-TEST(PortLoad, KeepsTheOrderAndLosesNothing) {
-  std::vector<std::unique_ptr<server>> all;
-  for (std::size_t i = 0; i < nodes; ++i) {
+void start_servers(std::vector<std::unique_ptr<server>>& all, std::size_t count) {
+  for (std::size_t i = 0; i < count; ++i) {
     auto settings = test_settings(std::string(1, static_cast<char>('a' + i)));
     settings.timing = membership::default_profile();  // busy threads must not look dead
     if (i != 0) settings.join = {*parse_seed_source(all[0]->node().at().text())};
     all.push_back(std::make_unique<server>(settings));
   }
   for (const auto& one : all) {
-    ASSERT_TRUE(eventually([&] { return one->node().linked().size() == nodes; }));
+    ASSERT_TRUE(eventually([&] { return one->node().linked().size() == count; }));
   }
   for (const auto& one : all) ASSERT_TRUE(eventually([&] { return one->is_known(); }));
+}
+
+TEST(PortLoad, RefusesAnAnswerThatWouldOverflowTheLink) {
+  std::vector<std::unique_ptr<server>> all;
+  ASSERT_NO_FATAL_FAILURE(start_servers(all, 2));
+  EXPECT_EQ(all[0]->fetch(20).answers.at(0).parts.size(), 20U);
+  const auto outcome = all[0]->fetch(250);
+  EXPECT_EQ(outcome.missing.size(), 1U);
+  EXPECT_FALSE(outcome.timed_out);
+  EXPECT_EQ(all[0]->problem(), "");
+}
+
+TEST(PortLoad, KeepsTheOrderAndLosesNothing) {
+  std::vector<std::unique_ptr<server>> all;
+  ASSERT_NO_FATAL_FAILURE(start_servers(all, nodes));
   std::vector<std::thread> drivers;
   for (std::size_t i = 0; i < nodes; ++i) {
     drivers.emplace_back([&, i] { all[i]->give_orders(i + 1); });

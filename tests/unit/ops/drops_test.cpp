@@ -86,7 +86,9 @@ TEST_F(Drops, AreCountedByKindAtAFullLane) {
   EXPECT_EQ(held.at("gossamer_deliveries_total"), 0);
   EXPECT_EQ(held.at("gossamer_drops_total{reason=\"lane_full\"}"), 2);
   EXPECT_EQ(held.at("gossamer_drops_total{reason=\"lane_full_volatile\"}"), 1);
+  EXPECT_EQ(io().wait_for_space(std::chrono::milliseconds(20)), errc::lane_full);
   may_go_on_.set_value();
+  EXPECT_FALSE(io().wait_for_space(std::chrono::milliseconds::max()));
   server_.expect({{"gossamer_lane_queue_bytes{lane=\"0\"}", 0},
                   {"gossamer_deliveries_total", taken},
                   {"gossamer_drops_total{reason=\"volatile\"}", 0}});

@@ -42,6 +42,13 @@ TEST_F(FullLane, RefusesABroadcastThatNobodyGets) {
   EXPECT_FALSE(was_partly_sent(failed));
 }
 
+TEST_F(FullLane, HasSpaceAgainOnceItHasRun) {
+  fill_the_lane_of(bob);
+  EXPECT_EQ(io.wait_for_space(std::chrono::hours(1)), errc::lane_full);
+  io.run();
+  EXPECT_FALSE(io.wait_for_space({}));
+}
+
 TEST_F(FullLane, SaysThatOtherLanesGotTheBroadcast) {
   fill_the_lane_of(ada);
 

@@ -41,6 +41,12 @@ class next;
 /// Names one handler of one socket, for `off`. A socket uses each id once.
 enum class handler_id : std::uint32_t {};
 
+/// What `fetch_sockets` may leave out.
+struct fetch_options {
+  std::size_t limit = SIZE_MAX;  // the result has so many sockets, those with the lowest ids
+  bool with_handshakes = true;   // false: the handshakes may be empty
+};
+
 namespace detail {
 
 class nsp_core;
@@ -108,6 +114,7 @@ struct fetched_sockets {
   std::vector<socket_snapshot> sockets;
   bool complete = true;
   std::vector<std::string> missing, gone;  // as in broadcast_answers
+  std::size_t omitted = 0;
 };
 
 /// The number of sockets that an operation would reach.
@@ -303,7 +310,8 @@ error_code sockets_leave(const nsp_ref& nsp, const recipients& which,
                          std::vector<std::string> rooms);
 error_code disconnect_sockets(const nsp_ref& nsp, const recipients& which, bool close);
 error_code close_connections(const nsp_ref& nsp, const recipients& which);
-void fetch_sockets(const nsp_ref& nsp, const recipients& which, fetch_handler done);
+void fetch_sockets(const nsp_ref& nsp, const recipients& which, fetch_handler done,
+                   const fetch_options& how = {});
 void count_sockets(const nsp_ref& nsp, const recipients& which, count_handler done);
 void count_remote_sockets(const nsp_ref& nsp, const recipients& which, count_handler done);
 /// With `until_published`, it also waits until all nodes know the rooms of those that it has asked.
