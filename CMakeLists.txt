@@ -21,6 +21,8 @@ if(GOSSAMER_CCACHE AND PROJECT_IS_TOP_LEVEL)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${PROJECT_BINARY_DIR}
       CCACHE_SLOPPINESS=pch_defines,time_macros ${GOSSAMER_CCACHE})
 endif()
+# Position-independent code would otherwise keep g++ from inlining any function with external linkage.
+add_compile_options($<$<NOT:$<CONFIG:Debug>>:-fno-semantic-interposition>)
 find_program(GOSSAMER_MOLD mold)
 if(GOSSAMER_MOLD AND PROJECT_IS_TOP_LEVEL AND NOT GOSSAMER_FUZZ)
   add_link_options(-fuse-ld=mold)
