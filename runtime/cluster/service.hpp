@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -38,6 +39,7 @@ struct roster {
     /// The serial of its last removal that may never come here. A service learns of it before any
     /// later message of that peer is delivered.
     std::uint64_t missed_removal = 0;
+    std::optional<node_tag> tag{};  // in the ids that it makes
     [[nodiscard]] bool serves() const { return state >= service_state::present; }
     bool operator==(const peer&) const = default;
   };

@@ -64,6 +64,8 @@ session_handover::transfers::iterator session_handover::find(transfers& in, std:
 // -- what happens ---------------------------------------------------------------------------------
 
 void session_handover::set_roster(const cluster::roster& now, time_point time) {
+  // A node that leaves may give the session to one that has answered, so it must be asked too.
+  for (auto& [number, open] : fetches_) ask_others(number, open, time);
   const auto before = origins();
   const auto former = std::exchange(roster_, now);
   for (const auto& one : former.peers) {
@@ -124,8 +126,9 @@ void session_handover::tick(time_point now) {
   due_ = time_point::max();
   probe_origins(now);
   each_erasable(fetches_, [&](auto at) {
-    const pending_fetch& open = at->second;
-    if (now < open.until) return (void)wake_by(open.until);
+    pending_fetch& open = at->second;
+    if (now >= open.ask_others_at) ask_others(at->first, open, now);
+    if (now < open.until) return (void)wake_by(std::min(open.until, open.ask_others_at));
     end_fetch(at->first,
               open.result == fetch_result::absent ? fetch_result::unanswered : open.result);
   });
@@ -181,17 +184,32 @@ void session_handover::fetch(const session_claim& claim, std::uint64_t waiter, t
   if (fetches_.size() >= fetches_max) return host_.fetched(waiter, fetch_result::try_later);
   const auto number = next_number();
   auto& open = fetches_[number];
-  const bool knows_all = roster_.has_joined && !roster_.any(service_state::unknown);
-  open = {waiter,
-          {},
-          knows_all ? fetch_result::absent : fetch_result::unanswered,
-          wake_by(now + answer_time_max)};
-  for (const auto& one : roster_.peers) {
-    if (!one.serves()) continue;
-    open.unanswered.insert(one.id);
-    host_.send(one.id, find_session{number, claim, now});
+  open = {waiter, {}, fetch_result::absent, wake_by(now + answer_time_max), claim};
+  // Most sessions are still on the node that has made their id, and then no other one is asked.
+  const auto first = std::ranges::find_if(roster_.peers, [&](const auto& one) {
+    return one.state == service_state::present && one.tag && one.tag == claim.pid.tag() &&
+           !silent_.contains(one.id);
+  });
+  if (first == roster_.peers.end()) {
+    ask_others(number, open, now);
+  } else {
+    open.unanswered.insert(first->id);
+    open.ask_others_at = wake_by(now + first_node_time);
+    host_.send(first->id, find_session{number, claim, now});
   }
   if (open.unanswered.empty()) on({}, no_session{number, false}, now);
+}
+
+void session_handover::ask_others(std::uint64_t number, pending_fetch& open, time_point now) {
+  const auto claim = std::exchange(open.for_others, std::nullopt);
+  if (!claim) return;
+  open.ask_others_at = time_point::max();
+  if (!roster_.has_joined || roster_.any(service_state::unknown))
+    open.result = fetch_result::unanswered;
+  for (const auto& one : roster_.peers) {
+    if (one.serves() && open.unanswered.insert(one.id).second)
+      host_.send(one.id, find_session{number, *claim, now});
+  }
 }
 
 void session_handover::end_fetch(std::uint64_t number, fetch_result how) {
@@ -202,6 +220,7 @@ void session_handover::on(const node_id& from, const no_session& m, time_point n
   const auto found = fetches_.find(m.number);
   if (found == fetches_.end()) return;
   pending_fetch& open = found->second;
+  ask_others(m.number, open, now);
   open.unanswered.erase(from);
   if ((m.try_later || m.number < repeat_below_) && open.result != fetch_result::try_later) {
     open.result = fetch_result::try_later;

@@ -73,6 +73,8 @@ class session_handover {
   /// The timeout of a transfer whose end the other node decides.
   static constexpr duration transfer_time_max = seconds(10);
   static constexpr duration retry_pause = milliseconds(20);
+  /// A search asks the other nodes if the session's first node has not answered after this time.
+  static constexpr duration first_node_time = milliseconds(300);
 
   /// True for a search that a fault has delayed until its sender has long given up. Drop it, or it
   /// would move a session that nobody waits for. Its times must be of this node's clock.
@@ -160,6 +162,8 @@ class session_handover {
     std::set<node_id> unanswered;
     fetch_result result = fetch_result::absent;  // if no offer comes
     time_point until;
+    std::optional<session_claim> for_others{};  // while only the session's first node is asked
+    time_point ask_others_at = time_point::max();
   };
   struct transfer {
     node_id peer;
@@ -194,6 +198,8 @@ class session_handover {
   [[nodiscard]] std::vector<node_id> origins() const;
   [[nodiscard]] static transfers::iterator find(transfers& in, std::uint64_t number,
                                                 const node_id& peer);
+  /// Asks the nodes that are not among `open.unanswered`.
+  void ask_others(std::uint64_t number, pending_fetch& open, time_point now);
   void end_fetch(std::uint64_t number, fetch_result how);
   void offer(const node_id& to, std::uint64_t number, bool is_asked_for, session_batch batch,
              time_point now);

@@ -76,7 +76,8 @@ cluster::roster service_hub::roster_for(const std::string& name) const {
               : found->second              ? service_state::leaving
                                            : service_state::present;
     }
-    made.peers.push_back({id, state, one.first_serial, core_.exchange().missed_removal(id)});
+    made.peers.push_back(
+        {id, state, one.first_serial, core_.exchange().missed_removal(id), member->record.tag});
   }
   return made;
 }
@@ -137,8 +138,9 @@ void service_hub::settle(time_point now) {
   refresh();
   if (!std::exchange(has_backlog_, false)) return;
   for (auto& [id, one] : peers_) {
-    const auto* const link = core_.exchange().outgoing(id);
-    if (link == nullptr || one.backlog.size_bytes() == 0) continue;
+    const auto* const link =
+        one.backlog.size_bytes() == 0 ? nullptr : core_.exchange().outgoing(id);
+    if (link == nullptr) continue;
     (void)one.backlog.drain(*link, [&, &to = id](const cluster::message& next) {
       (void)core_.exchange().send(to, next, priority_of(next), now);
     });

@@ -237,12 +237,11 @@ fetch_result scale_node::prepare(const session_batch& batch, bool) {
   return fetch_result::arrived;
 }
 
-// Backend mode admits a recovered client as it does a new one.
 void scale_node::fetched(std::uint64_t waiter, fetch_result how) {
   if (how != fetch_result::arrived) return fail();
   --tally_.awaited_count;
   change_sockets(true);
-  await_publication(claimed_at_.extract(waiter).mapped());
+  tally_.longest_wait = std::max(tally_.longest_wait, now() - claimed_at_.extract(waiter).mapped());
 }
 
 void scale_node::send(const node_id& to, const handover::session_message& message) {

@@ -74,7 +74,7 @@ void session_load::connect(const std::string& room) {
 void session_load::finish_connect() {
   if (!joining_ || !node_.directory().everybody_has(joining_->second)) return;
   const std::string room = std::exchange(joining_, std::nullopt)->first;
-  const session_id pid(node_.random(), node_tag{1}, lane_index{0});
+  const session_id pid(node_.random(), node_.core().self().tag, lane_index{0});
   sessions_.emplace(pid, session{room, lane_in(node_.random().next())});
   clients_.connected(pid, room, node_.boot().machine);
 }
@@ -321,13 +321,13 @@ void session_load::send(const node_id& to, const handover::session_message& mess
 
 void session_load::request_barrier(const node_id& origin, const cluster::barrier_request& what) {
   flush_interest();
-  (void)node_.exchange().send(origin, what, cluster::priority::control, node_.now());
+  (void)node_.exchange().send(origin, what, cluster::priority::paced, node_.now());
 }
 
 void session_load::send_barrier(const node_id& to, const std::string& nsp, std::uint64_t its_number,
                                 std::uint64_t own_number) {
   (void)node_.exchange().send(to, cluster::barrier{nsp, its_number, node_.gaps().serial()},
-                              cluster::priority::control, node_.now());
+                              cluster::priority::paced, node_.now());
   lanes_.post(lane_,
               [this, own_number, self = node_.self(), stamp = ++stamp_, heard = cursors_.heard()] {
                 core().barrier(self, own_number, stamp, node_.now(), heard);

@@ -236,7 +236,7 @@ names left_by_client(const client_state& earlier) {
   return left;
 }
 
-/// Joins the rooms at once. Empty if a limit denies that.
+/// Joins the rooms at once. Empty if a limit denies that, or if there is nothing to wait for.
 std::optional<task<names>> enter(context& app, const socket& who, verdict& made) {
   std::unique_lock lock(app.counting_sockets, std::defer_lock);
   if (made.granted.rooms.size() > app.how.socket_rooms_max) {
@@ -248,15 +248,24 @@ std::optional<task<names>> enter(context& app, const socket& who, verdict& made)
   if (made.denied) return std::nullopt;
   client_state state;
   names left;
-  if (const auto earlier = who.find_data<client_state>()) {
+  const auto earlier = who.find_data<client_state>();
+  if (earlier) {
     state.tokens = earlier->tokens;
     state.removed_rooms = earlier->removed_rooms;
     if (who.recovered()) left = left_by_client(*earlier);
   }
   names rooms = take_grant(who, state, made);
   std::erase_if(rooms, [&left](const auto& room) { return std::ranges::count(left, room) != 0; });
+  // All nodes know the rooms that a session had while it was away, also after a move.
+  const bool are_known =
+      who.recovered() && !lock.owns_lock() && std::ranges::all_of(rooms, [&](const auto& room) {
+        return (made.granted.user && room == room_of_user(*made.granted.user)) ||
+               (earlier && std::ranges::count(earlier->last_rooms, room) != 0);
+      });
   who.set_data(std::move(state));
-  return who.join_synced(rooms);
+  if (!are_known) return who.join_synced(rooms);
+  who.join(rooms);
+  return std::nullopt;
 }
 
 bool may_recover(const context& app, const socket& who, const permissions& now) {

@@ -3,20 +3,30 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import path from 'node:path';
 import tls from 'node:tls';
-import { until } from '../lib/server.mjs';
+import { patience_ms } from '../../cluster/lib/launcher.mjs';
+import { event, until } from '../lib/server.mjs';
 import { api, argumentsOf, pause, scene, sign } from './lib.mjs';
 
 const range = (count) => [...Array(count).keys()];
 
-scene('in a busy cluster of eight, all nodes reach a client once it is connected', async (stage) => {
-  const nodes = await stage.nodesOf(8, { lanes: 1 });
+scene('in a busy cluster of eight, all nodes reach a client once it is connected or has moved', async (stage) => {
+  const nodes = await stage.nodesOf(8, { lanes: 1, connection_state_recovery: true });
+  async function reachFromAll(client, sub, name) {
+    await Promise.all(nodes.map((node) => api(node, 'emit', { to: [`user:${sub}`], event: name, args: [node.name] })));
+    await until(() => argumentsOf(client, name).length === nodes.length, `the events for ${sub}`);
+    assert.deepEqual(argumentsOf(client, name).sort(), nodes.map((one) => one.name));
+  }
   await Promise.all(range(16).map(async (worker) => {
-    for (const turn of range(6)) {
+    for (const turn of range(3)) {
       const sub = `${worker}.${turn}`;
       const client = await stage.connect(nodes[worker % 2], { sub });
-      await Promise.all(nodes.map((node) => api(node, 'emit', { to: [`user:${sub}`], event: 'from', args: [node.name] })));
-      await until(() => argumentsOf(client, 'from').length === nodes.length, `the events for ${sub}`);
-      assert.deepEqual(argumentsOf(client, 'from').sort(), nodes.map((one) => one.name));
+      await reachFromAll(client, sub, 'connected');
+      client.io.engine.close();
+      await until(() => !client.connected, 'the disconnect');
+      client.io.uri = nodes[2 + worker % 2].url;
+      await event(client.connect(), 'connect', patience_ms);
+      assert.ok(client.recovered, sub);
+      await reachFromAll(client, sub, 'moved');
     }
   }));
 });

@@ -1,5 +1,6 @@
 #include "runtime/handover/session_handover.hpp"
 
+#include "runtime/base/random.hpp"
 #include "tests/unit/handover/fixture.hpp"
 
 #include <gtest/gtest.h>
@@ -101,6 +102,30 @@ TEST_F(SessionHandover, CallsASessionAbsentOnlyIfAllPeersAreKnown) {
   }
 
   EXPECT_EQ(ended, (results{fetch_result::unanswered, fetch_result::absent}));
+}
+
+TEST_F(SessionHandover, AsksTheOthersOnlyIfTheFirstNodeDeniesOrIsSilent) {
+  seeded_random random(1);
+  session_claim claim;
+  claim.pid = session_id(random, node_tag{7}, lane_index{0});
+  auto roster = roster_with({{there, service_state::present}, {third, service_state::present}});
+  roster.peers.back().tag = node_tag{7};
+  core.set_roster(roster, t0);
+
+  core.fetch(claim, 1, t0);
+  ASSERT_EQ(sent.size(), 1U);
+  const no_session denial{last<find_session>().target_number, false};
+  core.receive(third, denial, t0);
+  EXPECT_EQ(sent.size(), 2U);
+  EXPECT_TRUE(ended.empty());
+  core.receive(there, denial, t0);
+  EXPECT_EQ(ended, results{fetch_result::absent});
+
+  core.fetch(claim, 2, t0);
+  EXPECT_EQ(sent.size(), 3U);
+  ASSERT_EQ(core.wake(), t0 + session_handover::first_node_time);
+  core.tick(core.wake());
+  EXPECT_EQ(sent.size(), 4U);
 }
 
 TEST_F(SessionHandover, EndsAnUnansweredFetchAndTakesTheLateOffer) {
