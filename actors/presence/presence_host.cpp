@@ -255,7 +255,8 @@ void presence_host::on_roster(const cluster::roster& members) {
 
 void presence_host::on_message(const node_id& from, bytes message) {
   auto read = tracking::decode_presence_message(message.view());
-  if (read) turn([&](time_point now) { core_.receive(from, std::move(*read), now); });
+  // One turn follows all messages that have come together, because it looks at each peer.
+  if (read) change([&] { core_.receive(from, std::move(*read), service_->now()); });
 }
 
 void presence_host::on_lost(const node_id& who) {

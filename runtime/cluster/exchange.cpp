@@ -434,6 +434,7 @@ void exchange::dispatch(peer& p, numbered_message m, time_point now) {
   if (auto* const skipped = std::get_if<rooms_skipped>(&m.what)) {
     for (auto& one : skipped->rooms) one.issued_at = p.its_clock.to_local(one.issued_at, now);
   }
+  if (std::holds_alternative<barrier_request>(m.what)) pacer_.note_move(now);
   // Answers are consumed here. All other messages go to the owner, which reports when it has
   // consumed them.
   if (take_answer(p.who.id, m.what, m.size_bytes)) {

@@ -187,6 +187,8 @@ class exchange {
   [[nodiscard]] time_point wake() const;
   /// From this time on, `take` also sends the messages with `priority::paced`.
   [[nodiscard]] time_point next_round() const { return pacer_.opens_at(); }
+  /// See `round_pacer::set_waiting`.
+  void set_waiting(std::size_t count, time_point now) { pacer_.set_waiting(count, now); }
 
   /// The sending end of the link to a peer, and the link's state. Null or empty if that node is no
   /// member.

@@ -5,7 +5,9 @@
 // operations that have waited. A quiet node sends them at once. This is a token bucket in the form
 // of the generic cell rate algorithm.
 //
-// Pure. Limits: a message waits at most `link_settings::round_time_max`.
+// Longer rounds save nothing if each serves one operation, so they are only for storms.
+//
+// Pure. Limits: a message waits at most `round_time_max` times `storm_factor`.
 #pragma once
 
 #include "runtime/base/time.hpp"
@@ -13,6 +15,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 
 namespace gossamer::cluster {
 
@@ -20,18 +23,34 @@ class round_pacer {
  public:
   /// A quiet node may send so many rounds at once, which is enough for the move of one session.
   static constexpr int burst_rounds = 5;
+  static constexpr milliseconds storm_time{400};
 
   explicit round_pacer(const link_settings& settings) : settings_(settings) {}
 
   /// Paced messages may go from this time on.
   [[nodiscard]] time_point opens_at() const { return opens_at_; }
 
+  /// So many operations of this node wait for the confirmations of its peers.
+  void set_waiting(std::size_t count, time_point now) {
+    if (std::cmp_greater_equal(count, settings_.storm_factor)) storm_until_ = now + storm_time;
+  }
+
+  /// A peer has asked for a barrier. The moves that begin within one round wait together.
+  void note_move(time_point now) {
+    if (now - moves_since_ > settings_.round_time_max) {
+      moves_since_ = now;
+      move_count_ = 0;
+    }
+    set_waiting(++move_count_, now);
+  }
+
   /// Counts the batches that have gone only for paced messages, of a node with so many peers.
   void sent(std::size_t batch_count, std::size_t peer_count, time_point now) {
     if (batch_count == 0 || peer_count < settings_.paced_peers_min) return;
     const auto peers = static_cast<duration::rep>(peer_count);
     const duration round =
-        std::min(peers * settings_.round_time_per_peer, settings_.round_time_max);
+        std::min(peers * settings_.round_time_per_peer, settings_.round_time_max) *
+        (now < storm_until_ ? settings_.storm_factor : 1);
     const duration cost = round * static_cast<duration::rep>(batch_count) / peers;
     opens_at_ = std::min(std::max(opens_at_, now - burst_rounds * round) + cost, now + round);
   }
@@ -39,6 +58,9 @@ class round_pacer {
  private:
   link_settings settings_;
   time_point opens_at_ = time_point::min();
+  time_point storm_until_ = time_point::min();
+  time_point moves_since_{};
+  std::size_t move_count_ = 0;
 };
 
 }  // namespace gossamer::cluster

@@ -92,8 +92,11 @@ void room_directory::publish(time_point now) {
 actions room_directory::flush(time_point now, bool ask) {
   if (ask) {
     find_late_peers(now);
-    // Peers acknowledge only updates, so send one even if nothing has changed.
-    for (auto& [id, p] : peers_) p.writes.must_tell = p.writes.must_ask = true;
+    const bool has_news = flush_at_ != never || now >= counts_at_;
+    // Peers acknowledge only updates, so send one even if they have got all changes.
+    for (auto& [id, p] : peers_) {
+      if (has_news || !has(id, log_.head())) p.writes.must_tell = p.writes.must_ask = true;
+    }
   }
   if (ask || flush_at_ != never) publish(now);
   return finish(now);
@@ -160,20 +163,26 @@ actions room_directory::receive(time_point now, const node_id& from, std::string
         }
       },
       *m);
-  return finish(now);
+  return finish(now, &p);
 }
 
 void room_directory::post(const peer& p, const message& m) {
   out_.sends.push_back({p.about.id, bytes(encode(m))});
 }
 
-actions room_directory::finish(time_point now) {
-  wake_ = std::min({flush_at_, counts_at_, local_.next_expiry(), expected_.next_expiry()});
+actions room_directory::finish(time_point now, const peer* only) {
+  if (only == nullptr) wake_ = never;
+  wake_ = std::min({wake_, flush_at_, counts_at_, local_.next_expiry(), expected_.next_expiry()});
   if (remote_.sweeping()) wake_ = std::min(wake_, now + milliseconds(5));
-  for (const auto& [id, p] : peers_) {
+  const auto include = [this](const peer& p) {
     wake_ = std::min(wake_, p.purge_at);
-    if (!p.up) continue;
+    if (!p.up) return;
     wake_ = std::min({wake_, p.reads.ack_at, p.reads.retry_at, p.digest_at, p.unfiltered_until});
+  };
+  if (only != nullptr) {
+    include(*only);
+  } else {
+    for (const auto& [id, p] : peers_) include(p);
   }
   actions done = std::exchange(out_, {});
   done.recounted = remote_.take_changed_sums();

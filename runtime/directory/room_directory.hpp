@@ -137,7 +137,8 @@ class room_directory {
   static constexpr std::size_t buckets_per_sweep = 16;
 
   // room_directory.cpp: events, timers, output
-  [[nodiscard]] actions finish(time_point now);
+  /// With `only`, the event has set no timer of another peer, and the wake may be too early.
+  [[nodiscard]] actions finish(time_point now, const peer* only = nullptr);
   [[nodiscard]] actions finish_local(time_point now);
   [[nodiscard]] bool enters(const room_key& room, joiner who, bool joins);
   void publish(time_point now);

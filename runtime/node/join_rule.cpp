@@ -37,10 +37,14 @@ bool join_rule::is_linked_to_all(const membership::swim& members, const cluster:
       continue;
     }
     const auto list = lists_.find(id);
-    if (list == lists_.end() || !std::ranges::all_of(list->second.members, is_known)) return false;
+    if (list == lists_.end()) return false;
     has_joined_member |= list->second.has_joined;
   }
-  return has_joined_member;
+  // This takes the square of the members, so it comes last.
+  return has_joined_member && std::ranges::all_of(lists_, [&](const auto& one) {
+           return refusing.contains(one.first) || !links.is_up(one.first) ||
+                  std::ranges::all_of(one.second.members, is_known);
+         });
 }
 
 // A member that leaves or is suspect may be gone before the receiver hears of it.

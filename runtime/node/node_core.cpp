@@ -384,6 +384,7 @@ void node_core::flush_interest(time_point now) {
 void node_core::when_published(time_point now, cluster::requester<std::vector<std::string>> by) {
   constexpr seconds timeout{1};
   publications_.push_back({std::nullopt, now + timeout, std::move(by)});
+  exchange_.set_waiting(publications_.size(), now);
 }
 
 bool node_core::has_unasked_publications() const {
@@ -411,9 +412,12 @@ void node_core::finish_publications(time_point now) {
     for (const auto* m : swim_.live()) {
       if (is_awaited(m)) names.push_back(m->record.name);
     }
-    const auto done = std::move(publications_.front().by.done);
-    publications_.pop_front();
-    done(std::move(names));
+    const auto head = first.head;
+    do {
+      const auto done = std::move(publications_.front().by.done);
+      publications_.pop_front();
+      done(names);
+    } while (names.empty() && !publications_.empty() && publications_.front().head == head);
   }
 }
 

@@ -37,9 +37,10 @@ struct wired_options {
   bool is_audited = true;
 };
 
-/// Gives a small cluster the rounds of a large one.
+/// Gives a small cluster the rounds of a large one in a storm.
 inline void use_rounds(cluster::link_settings& link) {
   link.paced_peers_min = 1;
+  link.round_time_max *= link.storm_factor;
   link.round_time_per_peer = link.round_time_max;
 }
 

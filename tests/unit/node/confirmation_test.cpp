@@ -71,11 +71,20 @@ TEST_F(Confirmation, ServesManyJoinsInOneRound) {
   const std::size_t before = net_.node(1).batch_count;
   join_for(seconds(3));
   // Without rounds, each of the 300 steps would have a batch for each of the 23 peers.
-  EXPECT_LT(net_.node(1).batch_count - before, 23U * 100);
+  EXPECT_LT(net_.node(1).batch_count - before, 23U * 40);
   net_.pass(seconds(1));
   EXPECT_EQ(waits_.size(), last_room_);
   EXPECT_EQ(incomplete_, 0);
-  EXPECT_LE(std::ranges::max(waits_), milliseconds(80));
+  EXPECT_LE(std::ranges::max(waits_), milliseconds(160));
+}
+
+TEST_F(Confirmation, OfJoinsInSequenceTakesAShortRound) {
+  start(24);
+  for (std::size_t i = 1; i <= 100; ++i) {
+    join();
+    ASSERT_TRUE(net_.pass(seconds(1), [&] { return waits_.size() == i; }));
+  }
+  EXPECT_LE(std::ranges::max(waits_), milliseconds(60));
 }
 
 TEST_F(Confirmation, DelaysNoEvent) {
