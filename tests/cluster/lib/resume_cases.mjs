@@ -83,14 +83,16 @@ export const heavySender = (how) => async ({ cluster, traffic, network }) => {
   await sender.leaveRoom();
 
   network.limit(a, [b], '8mbit');
+  const first = sender.sentAt.length;
   sender.send(120, 250_000);
   await waitFor(async () => await a.metric('link_backpressure_total') > 0, 'backpressure');
   const read = () => bystander.from(sender.name).length;
-  for (const end = read() + 32; read() < end;) {
+  while (read() < first + 80) { // 50 events fit into the window and the queue, and the link takes four a second.
     const before = read();
     await waitFor(() => read() > before, 'the next event of the sender');
     await traffic.flowing({ among: [bystander] });
-    assert.ok(await a.metric('link_queued_bytes') < 8 << 20, 'the sender has filled the whole queue');
+    // The metric also counts the unsent part of the link's window of 8 MiB.
+    assert.ok(await a.metric('link_queued_bytes') < 16 << 20, 'the sender has filled the whole queue');
   }
   assert.equal(await a.metric('lane_pauses_total'), 0);
   network.limit(a, [b], '80mbit');
