@@ -11,6 +11,7 @@
 #include <array>
 #include <cerrno>
 #include <sys/epoll.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include <utility>
@@ -75,7 +76,7 @@ void connection::unread(std::span<const char> data) {
 }
 
 void connection::send(const shared_frame& frame) {
-  if (state_ != state::open || frame.size_bytes() == 0) return;
+  if (state_ != state::open || was_reset_ || frame.size_bytes() == 0) return;
   if (queue_.empty()) last_progress_ = home().now();
   queue_.push(frame, owner_->chunks_);
   drain_wanted_ = true;
@@ -143,8 +144,8 @@ void connection::on_ready(std::uint32_t events) {
   if (state_ == state::closed) return;
   if (state_ == state::lingering) return drain_some();
   if ((events & EPOLLIN) != 0 && reading_) return read_some();
-  // epoll reports these events even while reading is paused, so they must end the connection.
-  if ((events & (EPOLLHUP | EPOLLERR)) != 0) finish(errc::closed_by_peer);
+  // epoll reports these events even while reading is paused.
+  if ((events & (EPOLLHUP | EPOLLERR)) != 0) peer_gone(errc::closed_by_peer);
 }
 
 void connection::on_failed() noexcept {
@@ -245,6 +246,7 @@ void connection::end_of_stream() {
 }
 
 void connection::write_some() {
+  if (was_reset_) return peer_gone(errc::closed_by_peer);
   const bool still_there = tls_ == nullptr ? write_plain() : write_tls();
   if (!still_there) return;
   if (queue_.empty() && tls_backlog_bytes() == 0) {
@@ -263,7 +265,7 @@ bool connection::write_plain() {
     for (const iovec& each : frames) wanted += each.iov_len;
     const auto sent = send_frames(fd_, frames, wanted);
     if (sent < 0 && !try_again(errno)) {
-      finish(last_error());
+      peer_gone(last_error());
       return false;
     }
     const std::size_t taken = sent < 0 ? 0 : static_cast<std::size_t>(sent);
@@ -302,7 +304,7 @@ bool connection::push_backlog() {
   if (backlog.empty()) return true;
   const auto sent = ::send(fd_, backlog.data(), backlog.size(), MSG_NOSIGNAL);
   if (sent < 0 && !try_again(errno)) {
-    finish(last_error());
+    peer_gone(last_error());
     return false;
   }
   const std::size_t taken = sent < 0 ? 0 : static_cast<std::size_t>(sent);
@@ -352,13 +354,26 @@ void connection::update_interest() {
   const bool wants_in = reads && !peer_done_;
   if (wants_in != watches_in_) {
     watches_in_ = wants_in;
-    const auto changed = home().modify(fd_, *this, wants_in ? EPOLLIN : 0U);
+    // Without EPOLLONESHOT, a reset would be reported in each turn of a pause.
+    const auto changed = home().modify(fd_, *this, wants_in ? EPOLLIN : EPOLLONESHOT);
     if (!changed) return finish(changed.error());
   }
   if (blocked_ == watches_out_) return;
   watches_out_ = blocked_;
   const auto changed = watch_writable(home(), fd_, *this, blocked_);
   if (!changed) finish(changed.error());
+}
+
+void connection::peer_gone(error_code why) {
+  int received_bytes = 0;
+  const bool has_rest =
+      open() && protocol_ != nullptr && protocol_->takes_rest() &&
+      (has_unread_ || (::ioctl(fd_, FIONREAD, &received_bytes) == 0 && received_bytes > 0));
+  if (!has_rest) return finish(why);
+  was_reset_ = true;
+  queue_.clear(owner_->chunks_);
+  if (tls_ != nullptr) tls_->consume_backlog(tls_backlog_bytes());
+  set_blocked(false);
 }
 
 void connection::finish(error_code why, bool notify) {

@@ -131,6 +131,7 @@ class connection final : public pollable, private timer, public flushable {
   void check_flush(time_point now);
   void set_blocked(bool blocked);
   void update_interest();
+  void peer_gone(error_code why);
   void finish(error_code why, bool notify = true);
   [[nodiscard]] std::size_t tls_backlog_bytes() const;
 
@@ -147,6 +148,7 @@ class connection final : public pollable, private timer, public flushable {
   bool watches_out_ : 1 = false;
   bool secure_at_proxy_ : 1 = false;
   bool counted_ : 1 = false;            // in the server's address_limits
+  bool was_reset_ : 1 = false;          // see protocol::takes_rest
   std::uint8_t read_halvings_ : 3 = 0;  // see read_share
   std::uint8_t rounds_ = 0;             // flushing: progress checks left; lingering: reads done
   std::uint32_t index_ = 0;             // in the registry

@@ -40,6 +40,10 @@ class protocol {
   /// the connection itself.
   virtual bool on_half_closed() { return false; }
 
+  /// The client has reset the connection before all of its bytes were read. If this returns true,
+  /// they are still delivered, and nothing is sent any more. It is asked again after each pause.
+  [[nodiscard]] virtual bool takes_rest() const { return false; }
+
   /// The server is stopping: close if idle, finish what is under way, start nothing new.
   virtual void on_stopping() {}
 };

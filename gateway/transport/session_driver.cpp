@@ -529,7 +529,8 @@ void session_driver::respond(std::string payload, payload_form form, bool compre
 // -- the rate limit -------------------------------------------------------------------------------
 
 // The rate of a session's packets: a client over it is read more slowly, and so is one that fills a
-// queue for other nodes. What is unread when the session ends is lost.
+// queue for other nodes. If a client over the rate resets its connection, its unread packets are
+// lost.
 //
 // A WebSocket is held after the packet that uses up its burst. A POST stops before the packet that
 // is over the rate, and its answer is late. Polls are served meanwhile, so the client still

@@ -98,6 +98,7 @@ class session_driver final : public websocket_session, private timer, private fl
   void websocket_drained() override;
   void websocket_lost(websocket_stream& which, engineio::close_cause cause) override;
   void websocket_destroyed(websocket_stream& which) override;
+  [[nodiscard]] bool takes_rest() const override { return on_websocket() && !is_over_rate(); }
   void on_timer(time_point now) override;
   void flush() override;
 

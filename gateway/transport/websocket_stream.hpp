@@ -41,6 +41,8 @@ class websocket_session : public engine_session {
   virtual void websocket_drained() = 0;
   virtual void websocket_lost(websocket_stream& which, engineio::close_cause cause) = 0;
   virtual void websocket_destroyed(websocket_stream& which) = 0;
+  /// See `http::protocol::takes_rest`.
+  [[nodiscard]] virtual bool takes_rest() const { return false; }
 
  protected:
   ~websocket_session() = default;
@@ -82,6 +84,9 @@ class websocket_stream {
   void consume(std::span<char> data);
   void lost();     // call it when the connection is gone
   void drained();  // call it when the kernel has taken everything queued
+  [[nodiscard]] bool session_takes_rest() const {
+    return session_ != nullptr && session_->takes_rest();
+  }
   virtual void hold_back(std::span<char> rest) = 0;
   [[nodiscard]] virtual bool held() const = 0;
 
@@ -117,6 +122,7 @@ class plain_websocket final : public http::protocol, public websocket_stream {
     lost();
     return false;
   }
+  [[nodiscard]] bool takes_rest() const override { return session_takes_rest(); }
   void on_closed(error_code why) override;
   void on_drained() override;
 

@@ -94,6 +94,20 @@ TEST_F(Drops, AreCountedByKindAtAFullLane) {
                   {"gossamer_drops_total{reason=\"volatile\"}", 0}});
 }
 
+TEST_F(Drops, SpareTheEventsThatArrivedBeforeAReset) {
+  io().on("say", [](const socket& s) { (void)s.emit("said"); });
+  auto client = std::make_unique<socket_client>(server_.port);
+  // This event takes long, so the lane reads the next ones in many small parts.
+  const std::string padding = R"(",")" + std::string(2000, 'x') + R"("])";
+  client->emit(R"(["hold)" + padding);
+  entered_.get_future().wait();
+  for (int i = 0; i < 10; ++i) client->emit(R"(["say)" + padding);
+  client.reset();
+  (void)server_.scrape();
+  may_go_on_.set_value();
+  server_.expect({{"gossamer_events_received_total", 11}});
+}
+
 TEST_F(Drops, IncludeTheBytesOfClientsThatDoNotRead) {
   socket_client reader(server_.port);
   socket_client deaf(server_.port);
