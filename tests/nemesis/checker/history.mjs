@@ -17,6 +17,7 @@ export function emptyHistory(slowness = 1) {
     faults: [], // { kind, side, others, from, to }
     floods: [], // { boot, bytes, at }
     // `notices` has the times of `gossamer:gap`. A connection is { boot, askedAt, from, to, reason, closedByClient, presence }.
+    // Its `triedBefore` lists the boots at which the client has failed to connect since its last connection.
     sessions: [], // { user, transport, isQuiet, rooms, received, notices, connections }
     events: [], // { id, room, boot, sender, sentAt, answeredAt, answer }
     commands: [], // { op, user, room, boot, sender, sentAt, answeredAt, answer }

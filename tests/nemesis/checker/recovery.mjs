@@ -11,6 +11,9 @@ function mayBeLost(timeline, session, last, next) {
     round.faults.some((fault) => fault.from < next.from && separates(fault, holder, target));
   const wasAwayAt = ({ boot, at }) => at > last.to - timeline.grace_ms && at < next.from + timeline.grace_ms &&
     [...holders, target].some(({ id }) => id === boot);
+  // The node of a failed attempt may have taken the session before it crashed.
+  const hasCrashedSince = (boot) => boot.killed && boot.endingAt > last.to && hasEnded(boot);
+  if (next.triedBefore?.some((id) => hasCrashedSince(timeline.boot(id)))) return true;
   const withAttempt = { connections: [...session.connections, next] };
   return holders.some(isOutOfReach) || timeline.gaps.some(wasAwayAt) || timeline.mayLackRemoval(withAttempt, next.from);
 }

@@ -22,6 +22,7 @@ export class Client {
   barriers = new Set();
   #askedAt;
   #retry;
+  #tried = [];
   #staysAway = false;
 
   /** `nextBoot` chooses where the client reconnects. Without it, the client has only one connection. */
@@ -52,6 +53,7 @@ export class Client {
   #connect(boot) {
     if (!boot) return this.#closed();
     this.boot = boot;
+    this.#tried.push(boot.id);
     this.#askedAt = performance.now();
     this.socket.io.uri = urlOf(boot);
     this.socket.receiveBuffer.length = 0; // docs/recovery.md explains why the client would repeat these events.
@@ -67,6 +69,7 @@ export class Client {
       this.history.sessions.push(this.session);
     }
     this.connection = { boot: this.boot.id, askedAt: this.#askedAt, from: performance.now(), presence: [] };
+    this.connection.triedBefore = this.#tried.splice(0).slice(0, -1);
     this.session.connections.push(this.connection);
   }
 
