@@ -19,7 +19,7 @@ diff_limiter::for_subscribers diff_limiter::pass(std::span<const presence_change
   for_subscribers made;
   for (const presence_change& one : changes) {
     if (one.joined.empty() && one.left.empty()) continue;
-    if (one.count > users_max_ || rooms_.contains(one.room)) {
+    if (one.count > users_max_ + users_max_ / 10 || rooms_.contains(one.room)) {
       note(rooms_[one.room], one);
     } else {
       made.diffs.push_back(one);

@@ -4,6 +4,7 @@
 // lists only `users_max` users. So the differences of a larger room give its count and name nobody
 // who has joined, and they come the more seldom the larger the room is. When a room is small again,
 // or more than `users_max` users have left at once, its subscribers get a new list instead.
+// Lists are expensive, so a room becomes large only a tenth above the size at which it is small.
 //
 // Pure. Limits: keeps at most `users_max` ids for each large room.
 #pragma once

@@ -29,7 +29,7 @@ struct presence_options {
   /// to reconnect.
   std::chrono::milliseconds linger{5'000};
   /// A subscriber's first event lists so many users. In a room that has more than this and more
-  /// than 1,000, the differences are rarer and name nobody who has joined.
+  /// than 1,000, the differences are rarer and may name nobody who has joined.
   std::size_t snapshot_users_max = 1'000;
 };
 

@@ -85,9 +85,9 @@ scene('a crowd gets its exact count, but not each arrival', async (stage) => {
     }
     await until(() => watcher.events.at(-1)?.[1].count === count + 1, `the count of ${count}`);
   }
-  await grow(1000);
+  await grow(1100);
   const before = watcher.events.length;
-  await grow(1050);
+  await grow(1150);
   assert.deepEqual(watcher.events.slice(before).flatMap(([, news]) => news.joined), []);
   for (const one of crowd.splice(2)) one.terminate();
   await until(() => watcher.events.at(-1)[1].count === 3, 'the count of the rest');

@@ -82,8 +82,21 @@ TEST(DiffLimiter, TellsASubscriberNoMoreAboutTenTimesTheUsers) {
   for (int i = 0; i < 100; ++i) room.publish(users_from(100 * i, 100));
   room.settle();
   EXPECT_EQ(room.count, 10'000U);
-  EXPECT_EQ(room.entries, 1000U);
+  EXPECT_EQ(room.entries, 1100U);
   EXPECT_LE(room.events, 20U);
+}
+
+TEST(DiffLimiter, SendsNoListsWhileARoomVariesAroundTheLimit) {
+  for (const int size : {1000, 1100}) {
+    limited_room room(1000);
+    room.publish(users_from(0, size));
+    room.entries = 0;
+    for (int i = 0; i < 20; ++i) {
+      room.publish({"visitor"});
+      room.settle();
+    }
+    EXPECT_LE(room.entries, 20U);
+  }
 }
 
 TEST(DiffLimiter, SendsAListInsteadOfAMassDeparture) {
