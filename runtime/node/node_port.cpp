@@ -265,6 +265,7 @@ void node_port::follow_node() {
 
 void node_port::lose(const node_id& who) {
   answers_.erase(who);
+  deadlines_.erase(who);
   drop_backlog(who);
   const std::lock_guard lock(receiving_);
   if (sessions_ != nullptr) sessions_->lost(who);
@@ -304,6 +305,8 @@ void node_port::deliver(const cluster::receipt& of, message&& what) {
     if (node_ != nullptr) node_->handled(of);
     return;
   }
+  if (const auto* const asked = std::get_if<cluster::broadcast_ack>(&what))
+    deadlines_[of.from].add(asked->request, service_->now() + asked->timeout);
   const std::lock_guard lock(receiving_);
   if (is_for_sessions(what)) {
     if (sessions_ != nullptr) {
@@ -564,6 +567,7 @@ bool node_port::send_answers(const node_id& to, stream_backlog& rest) {
   const auto* const link = node_->state().exchange().outgoing(to);
   if (link == nullptr) return false;
   (void)rest.drain(*link, [&](const message& next) {
+    if (deadlines_[to].is_too_late(next, service_->now())) return;
     if (!transmit({&to, 1}, next, priority::control)) refuse(to, next);
   });
   return rest.size_bytes() != 0;

@@ -24,6 +24,7 @@
 #include "runtime/lanes/timer_wheel.hpp"
 #include "runtime/node/completion_reports.hpp"
 #include "runtime/node/remote_counts.hpp"
+#include "runtime/node/request_deadlines.hpp"
 #include "runtime/node/stream_backlog.hpp"
 
 #include <atomic>
@@ -271,6 +272,7 @@ class node_port final : public cluster::adapter,
   static constexpr duration poll_interval = milliseconds(10);
   std::map<node_id, stream_backlog> backlogs_;
   std::map<node_id, stream_backlog> answers_;
+  std::map<node_id, request_deadlines> deadlines_;
   bool has_backlog_ = false;
   log_limiter log_limiter_;
   time_point due_{};  // of the timer
