@@ -16,6 +16,8 @@ class byte_budget {
   /// while it is alone, sockets that keep sending get equal shares, and room remains for the
   /// others.
   static constexpr std::size_t share_per_free_byte = 7;
+  /// The last sixteenth of the budget is not for sockets that hold more than this.
+  static constexpr std::size_t small_share_bytes = 16U << 10U;
 
   /// The bytes of one socket. Its items keep it alive.
   using share = std::shared_ptr<std::size_t>;
@@ -33,8 +35,9 @@ class byte_budget {
   }
   /// Also null if the socket would pass its share.
   [[nodiscard]] std::shared_ptr<void> reserve(std::size_t size_bytes, const share& of) const {
-    return reserve_if(size_bytes, of, [](std::size_t own, std::size_t free) {
-      return own <= share_per_free_byte * free;
+    return reserve_if(size_bytes, of, [this](std::size_t own, std::size_t free) {
+      return own <= share_per_free_byte * free &&
+             (own <= small_share_bytes || free >= bytes_max_ / 16);
     });
   }
 

@@ -92,6 +92,19 @@ TEST(BackendByteBudget, GivesSocketsThatKeepSendingEqualSharesAndLeavesRoom) {
   EXPECT_EQ(*shares[0] + *shares[1], 0U);
 }
 
+TEST(BackendByteBudget, LeavesRoomBesideManySocketsThatTakeAllTheyCan) {
+  const byte_budget budget(std::size_t{64} << 20U);
+  std::deque<std::shared_ptr<void>> waiting;
+  for (int socket = 0; socket < 20; ++socket) {
+    const auto share = std::make_shared<std::size_t>(0);
+    for (std::size_t size = 900'000; size != 0; size /= 2) {
+      while (auto next = budget.reserve(size, share)) waiting.push_back(next);
+    }
+  }
+  for (int i = 0; i < 1000; ++i) ASSERT_TRUE(waiting.emplace_back(budget.reserve_optional(500)));
+  EXPECT_TRUE(budget.reserve(1000, std::make_shared<std::size_t>(0)));
+}
+
 TEST(BackendByteBudget, GivesOptionalItemsAtMostHalf) {
   const byte_budget budget(100'000);
   const auto first = budget.reserve_optional(40'000);
