@@ -343,7 +343,7 @@ offered_session recovery::node_side::offer(recovery_session& session) {
     // A cursor is closed and its gap reported under this lock. So the session takes along either
     // the cursor or the application's notice.
     const std::lock_guard lock(owner_.service_->cursors_mutex);
-    if (!owner_.has_ended(session)) keep_open(session.cursors);
+    if (!owner_.has_ended(session)) retire_closed(session.cursors);
     held.awaits_notice = owner_.server_.has_untold_gaps && owner_.server_.has_untold_gaps();
   }
   const auto left = std::chrono::ceil<milliseconds>(session.until - part_.now()).count();

@@ -10,13 +10,21 @@ bool skips(const cursor_list& cursors, const node_id& origin, std::uint64_t seri
   });
 }
 
-void keep_open(cursor_list& cursors) {
-  std::erase_if(cursors, [](const auto& one) { return one->state != cursor_state::open; });
+void retire_closed(cursor_list& cursors) {
+  for (auto& one : cursors) {
+    if (one->state == cursor_state::open) continue;
+    auto own = std::make_shared<origin_cursor>();
+    own->place = one->place;
+    own->state = cursor_state::retired;
+    one = std::move(own);
+  }
 }
 
 std::vector<cursor_place> places_of(const cursor_list& cursors) {
   std::vector<cursor_place> places;
-  for (const auto& one : cursors) places.push_back(one->place);
+  for (const auto& one : cursors) {
+    if (one->state != cursor_state::retired) places.push_back(one->place);
+  }
   return places;
 }
 

@@ -32,7 +32,8 @@ namespace gossamer::handover {
 /// For each origin, the last serial that a node has had from it.
 using origin_serials = std::map<node_id, std::uint64_t>;
 
-enum class cursor_state : std::uint8_t { open, complete, lacks_events, lacks_removals };
+/// A `retired` cursor was closed before its session was offered, so it does not move with it.
+enum class cursor_state : std::uint8_t { open, retired, complete, lacks_events, lacks_removals };
 
 struct origin_cursor {
   cursor_place place;
@@ -42,8 +43,10 @@ using cursor_list = std::vector<std::shared_ptr<const origin_cursor>>;
 
 /// True if the session with these cursors must not get this event.
 [[nodiscard]] bool skips(const cursor_list& cursors, const node_id& origin, std::uint64_t serial);
-/// Removes the cursors that are not open. Call it when their session is offered.
-void keep_open(cursor_list& cursors);
+/// Retires the cursors that are not open. Call it when their session is offered. They still skip
+/// events, because those that came before the origin's answer may yet be in the lane's queue.
+void retire_closed(cursor_list& cursors);
+/// The places that move with the session.
 [[nodiscard]] std::vector<cursor_place> places_of(const cursor_list& cursors);
 
 /// How the events of a transfer are divided, as the target knows it.

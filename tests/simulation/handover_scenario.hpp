@@ -45,7 +45,10 @@ class handover_scenario final : public scenario {
   void sample(world& w) override;
   [[nodiscard]] duration settle_time() const override { return seconds(is_rolling_ ? 4 : 45); }
   void settled(world& w) override;
-  [[nodiscard]] duration calm_time() const override { return seconds(is_rolling_ ? 4 : 15); }
+  /// The last check avoids the moment when a hold that began with the end of the faults is over.
+  [[nodiscard]] duration calm_time() const override {
+    return milliseconds(is_rolling_ ? 4000 : 15'700);
+  }
   void end(world& w) override;
 
   [[nodiscard]] const session_ledger::totals& sessions() const { return clients_.counted; }

@@ -340,7 +340,7 @@ offered_session session_load::offer(const session_id& pid, bool is_moving) {
   session& one = sessions_.at(pid);
   one.is = stage::reserved;
   one.is_moving = is_moving;
-  keep_open(one.cursors);
+  retire_closed(one.cursors);
   return {pid, socket_id::parse(pid.text()).value(), {one.room}, 0};
 }
 

@@ -46,8 +46,9 @@ TEST_F(CursorTable, AsksOnceForAllSessionsAndAgainAfterALoss) {
   table.receive(third, {"/", query.number});
 
   EXPECT_TRUE(table.take().gaps.empty());
-  keep_open(first);
-  EXPECT_TRUE(first.empty());
+  retire_closed(first);
+  EXPECT_TRUE(places_of(first).empty());
+  EXPECT_TRUE(skips(first, third, 7)) << "The lane may not have had this event yet.";
 }
 
 TEST_F(CursorTable, EndsSessionsAtOnceForARemovalThatNeverComes) {
