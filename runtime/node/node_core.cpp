@@ -176,6 +176,7 @@ void node_core::on_member(time_point now, const membership::notice& n) {
   listener_.on_member(n);
   // The listener may just have reported what was published while this node was alone.
   if (is_met) gaps_.met(now, r.id);
+  if (is_met) services_.met(r.id, now);
   if (n.kind == notice_kind::up) send_member_list(now, {&r.id, 1});
   if (n.kind == notice_kind::down || n.kind == notice_kind::left || n.kind == notice_kind::replaced)
     lose(r.id);

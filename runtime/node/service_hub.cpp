@@ -40,6 +40,14 @@ void service_hub::ended_holding(const node_id& who) {
 
 // -- members --------------------------------------------------------------------------------------
 
+// The member has got no broadcast of this node yet, so the barriers are still in their place.
+void service_hub::met(const node_id& who, time_point now) {
+  for (const auto& [source, barrier] : early_barriers_) {
+    if (source == who) (void)core_.exchange().send(who, barrier, priority::control, now);
+  }
+  std::erase_if(early_barriers_, [&who](const auto& one) { return one.first == who; });
+}
+
 void service_hub::follow_members() {
   std::erase_if(peers_, [this](const auto& one) { return !core_.exchange().is_up(one.first); });
   const bool is_renewed = std::exchange(self_, core_.self().id) != core_.self().id;
@@ -154,8 +162,13 @@ bool service_hub::receive(const node_id& from, const cluster::message& what, tim
   if (const auto* const asked = std::get_if<cluster::barrier_request>(&what)) {
     auto& links = core_.exchange();
     const std::uint64_t serial = core_.gaps().serial();
-    (void)links.send(asked->source, cluster::barrier{asked->nsp, asked->source_number, serial},
-                     priority::paced, now);
+    const cluster::barrier for_source{asked->nsp, asked->source_number, serial};
+    if (links.incoming(asked->source) != nullptr) {
+      (void)links.send(asked->source, for_source, priority::paced, now);
+    } else {
+      if (early_barriers_.size() == early_barriers_max) early_barriers_.pop_front();
+      early_barriers_.emplace_back(asked->source, for_source);
+    }
     (void)links.send(from, cluster::barrier{asked->nsp, asked->target_number, serial},
                      priority::paced, now);
     return true;

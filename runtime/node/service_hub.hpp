@@ -13,10 +13,12 @@
 #include "runtime/node/stream_backlog.hpp"
 
 #include <cstddef>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace gossamer::node {
@@ -36,6 +38,8 @@ class service_hub {
   /// Does nothing if `to` is no member. `message` has at most `service_bytes_max` bytes.
   void send(const std::string& name, const node_id& to, const bytes& message);
 
+  /// This member is new. Call it before anything is published to it.
+  void met(const node_id& who, time_point now);
   /// A member or its link has changed.
   void members_changed() { is_stale_ = true; }
   /// See `roster::has_joined`.
@@ -76,6 +80,8 @@ class service_hub {
     std::string unfinished;  // the parts of a message so far
   };
 
+  static constexpr std::size_t early_barriers_max = 4096;
+
   void refresh();
   void follow_members();
   [[nodiscard]] cluster::roster roster_for(const std::string& name) const;
@@ -86,6 +92,8 @@ class service_hub {
   void hear(const node_id& id, peer& from, const cluster::service_data& part);
 
   node_core& core_;
+  // The latest barriers for sources that this node, which may be new, has not met yet.
+  std::deque<std::pair<node_id, cluster::barrier>> early_barriers_;
   node_id self_;
   std::map<std::string, own_service> own_;
   std::map<node_id, peer> peers_;

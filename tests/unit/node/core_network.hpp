@@ -58,6 +58,7 @@ class core_network {
     void on_message(cluster::exchange_effects::delivery d) override {
       if (const auto* const event = std::get_if<cluster::broadcast>(&d.what))
         heard += event->image.json.view();
+      if (std::holds_alternative<cluster::barrier>(d.what)) heard += '|';
       core.exchange().consumed(d.from, d.place, network.now);
     }
     void send(const membership::address& to, const std::string& packet, membership::channel via) {

@@ -51,6 +51,14 @@ class three_nodes : public ::testing::Test, public core_network {
 };
 using ThreeNodes = three_nodes;
 
+TEST_F(ThreeNodes, SendABarrierToASourceThatTheyMeetLater) {
+  const cluster::barrier_request request{"/", start(4, {1}).core.self().id, 1, 2};
+  ASSERT_TRUE(node(3).core.services().receive(node(2).core.self().id, request, now));
+  pass(3s);
+  EXPECT_EQ(node(2).heard, "|");
+  EXPECT_EQ(node(4).heard, "|");
+}
+
 /// Writes a mark among a node's events when its roster first names a missed removal.
 struct removal_watcher final : cluster::service {
   explicit removal_watcher(std::string& events) : heard(events) {}
