@@ -564,7 +564,10 @@ void exchange::serve_absent(peer& p, time_point now) {
     effects_.notices.push_back({p.who.id, link_event::hold_ended});
   }
   if (p.is_given_up && p.out.has_lost_held()) absent_.erase(p.who.id);
-  index(p, p.is_given_up ? time_point::max() : *p.hold_until, p.out.queued_bytes(), 0);
+  time_point due = p.is_given_up ? time_point::max() : *p.hold_until;
+  // The limit of all links applies from the moment when this one counts as stalled.
+  if (!p.out.is_stalled(now)) due = std::min(due, p.out.progress_deadline(now));
+  index(p, due, p.out.queued_bytes(), 0);
 }
 
 // -- turns ----------------------------------------------------------------------------------------

@@ -178,15 +178,14 @@ TEST(ClusterCodec, RefusesBytesAfterTheLastRecord) {
 }
 
 TEST(ClusterCodec, RefusesAForgedCount) {
-  // sockets_found: request 8, part 4, last 1, then the count.
+  // sockets_found: request 8, part 4, last 1, the count 4, omitted 8.
   std::string body = body_of(sockets_found{request_id{1}, 0, true, {}});
-  for (std::size_t i = body.size() - 4; i < body.size(); ++i) body[i] = '\xff';
+  const std::size_t count_at = body.size() - 12;
+  body.replace(count_at, 4, 4, '\xff');
   auto record = raw_record(10, body);
   EXPECT_EQ(decode(make_batch({version_max, 1, 0}, {&record, 1}).view()).error(), errc::malformed);
   // Claims 16,384 sockets, but has no bytes for them.
-  body[body.size() - 4] = '\x00';
-  body[body.size() - 3] = '\x40';
-  body[body.size() - 2] = body[body.size() - 1] = '\x00';
+  body.replace(count_at, 4, {'\x00', '\x40', '\x00', '\x00'});
   record = raw_record(10, body);
   EXPECT_EQ(decode(make_batch({version_max, 1, 0}, {&record, 1}).view()).error(), errc::malformed);
 }
