@@ -224,7 +224,7 @@ TEST_F(ApiBroadcast, FetchSockets) {
 }
 
 TEST_F(ApiBroadcast, FetchSome) {
-  // example: fetch_options::limit, fetch_options::with_handshakes, found_sockets::omitted
+  // example: found_sockets::omitted
   io.on("sample", [&](gossamer::socket) -> gossamer::task<std::string> {
     const gossamer::fetch_options how{.limit = 1, .with_handshakes = false};
     const auto found = co_await io.to("desk").fetch_sockets(how);

@@ -107,6 +107,7 @@ std::vector<call> calls_of_server_alone() {
       {"server::serve_directory",
        rarely([](view& v) { (void)v.io->serve_directory("/files", "/nowhere"); })},
       {"server::counts", [](view& v) { (void)v.io->counts(); }},
+      {"server::wait_for_space", [](view& v) { (void)v.io->wait_for_space({}); }},
       {"server::ops_address", [](view& v) { (void)v.io->ops_address(); }},
       {"server::assign_url", [](view& v) { (void)v.io->assign_url(); }},
       {"server::cluster", [](view& v) { (void)v.io->cluster(); }},
