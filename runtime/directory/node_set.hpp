@@ -9,6 +9,7 @@
 
 namespace gossamer::directory {
 
+// NOLINTNEXTLINE(bugprone-exception-escape): a move of a small_vector does not allocate
 class node_set {
  public:
   /// A *page* has the bits of so many slots.
