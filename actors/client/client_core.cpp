@@ -402,9 +402,14 @@ void client_core::make_child(entry& one) {
 void client_core::claim_session(entry& one) {
   auto& join = *one.pending;
   const auto here = session_.home().index();
+  join.ticket->presented_at = session_.home().now();
+  const auto request_number = ask(join);
   server().recovering->claim(
       *join.found, here, *join.ticket,
-      [self = self(), request_number = ask(join), &server = server(), &nsp = *join.found,
+      [self = self(), request_number] {
+        return *self != nullptr && (*self)->asked(request_number) != nullptr;
+      },
+      [self = self(), request_number, &server = server(), &nsp = *join.found,
        pid = join.ticket->pid, here](bool yes) {
         auto* found = *self == nullptr ? nullptr : (*self)->asked(request_number);
         if (found == nullptr) {

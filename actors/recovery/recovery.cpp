@@ -405,6 +405,8 @@ namespace {
 
 // The turns that a lane runs before it closes an old connection.
 constexpr int looks_max = 4;
+// The largest error of a time that comes from another lane or node.
+constexpr milliseconds clock_error{250};
 
 }  // namespace
 
@@ -452,9 +454,7 @@ lane_index recovery::place_of(const session_id& pid) const {
 }
 
 bool recovery::is_outdated(const return_ticket& ticket, const recovery_session& of) {
-  // This covers the error of a time that comes from another lane or node.
-  constexpr milliseconds margin{250};
-  return ticket.presented_at != time_point{} && ticket.presented_at + margin < of.connected_at;
+  return ticket.presented_at != time_point{} && ticket.presented_at + clock_error < of.connected_at;
 }
 
 // Claims the session for one client. Counts a claim that fails for good.
@@ -471,9 +471,10 @@ recovery::claim_result recovery::reserve(lane_index here, const nsp_core& nsp,
 }
 
 void recovery::claim(nsp_core& nsp, lane_index here, const return_ticket& ticket,
-                     std::function<void(bool)> done) {
+                     std::function<bool()> is_waiting, std::function<void(bool)> done) {
   if (!node_sides_.empty()) {
-    return node_sides_[static_cast<std::size_t>(here)]->claim(nsp, ticket, std::move(done));
+    return node_sides_[static_cast<std::size_t>(here)]->claim(nsp, ticket, std::move(is_waiting),
+                                                              std::move(done));
   }
   claim_on_lanes(nsp, here, ticket, [this, done = std::move(done)](claim_result found) {
     if (found == claim_result::elsewhere) counts_.unknown.fetch_add(1, std::memory_order_relaxed);
@@ -645,7 +646,8 @@ std::optional<recovery::resumed_session> recovery::resume(socket_core& socket,
   back.missed = mine.events.resume(session->tail);
   back.rooms = away_state::of(*session).rooms;
   back.holds = std::move(session->holds);
-  session->connected_at = mine.now();
+  // However long this attempt has taken, one that clearly began later is not outdated by it.
+  session->connected_at = std::min<time_point>(mine.now(), ticket.presented_at + 2 * clock_error);
   mine.of(socket) = {ticket.pid, std::move(session)};
   mine.connected[ticket.pid] = &socket;
   counts_.recovered.fetch_add(1, std::memory_order_relaxed);

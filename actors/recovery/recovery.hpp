@@ -199,9 +199,10 @@ class recovery {
 
   /// Calls `done(true)` when the ticket's session is on lane `here` and complete. At most one
   /// caller gets it, until `resume` or `give_up`. Calls `done` at once if the session is away on
-  /// that lane already, and `done(false)` when its time is over at the latest.
+  /// that lane already, and `done(false)` when its time is over at the latest. The search in a
+  /// cluster is repeated only while `is_waiting()`.
   void claim(nsp_core& nsp, lane_index here, const return_ticket& ticket,
-             std::function<void(bool)> done);
+             std::function<bool()> is_waiting, std::function<void(bool)> done);
   /// Ends a claim that was not used: another client may claim the session.
   void give_up(lane_index here, const session_id& pid);
   /// Gives the socket the session's id and data.

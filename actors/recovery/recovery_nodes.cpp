@@ -229,10 +229,9 @@ void recovery::node_side::send_barrier(const node_id& to, const std::string& nsp
 // -- clients that wait ----------------------------------------------------------------------------
 
 void recovery::node_side::claim(nsp_core& nsp, const return_ticket& ticket,
-                                std::function<void(bool)> done) {
+                                std::function<bool()> is_waiting, std::function<void(bool)> done) {
   const auto number = ++last_client_;
-  clients_.emplace(number,
-                   waiting_client{&nsp, {ticket.pid, ticket.offset, home_.now()}, std::move(done)});
+  clients_.emplace(number, waiting_client{&nsp, ticket, std::move(is_waiting), std::move(done)});
   try_claim(number);
   finish_turn();
 }
@@ -241,6 +240,7 @@ void recovery::node_side::try_claim(std::uint64_t number) {
   const auto found = clients_.find(number);
   if (found == clients_.end()) return;
   waiting_client& client = found->second;
+  if (!client.is_waiting()) return end_claim(number, false);
   client.is_on_lanes = true;
   owner_.claim_on_lanes(*client.nsp, part_.index, return_ticket(client.ticket),
                         [this, number](claim_result result) {
@@ -263,8 +263,9 @@ void recovery::node_side::end_claim(std::uint64_t number, bool yes) {
 }
 
 bool recovery::node_side::is_awaited(const session_id& pid) const {
-  return std::ranges::any_of(clients_,
-                             [&](const auto& one) { return one.second.ticket.pid == pid; });
+  return std::ranges::any_of(clients_, [&](const auto& one) {
+    return one.second.ticket.pid == pid && one.second.is_waiting();
+  });
 }
 
 // The client's handlers run in `finish_turn`, when the core has returned.
@@ -338,7 +339,7 @@ void recovery::node_side::end_slice_after(const session_batch& batch) {
 
 offered_session recovery::node_side::offer(recovery_session& session) {
   auto& held = away_state::of(session);
-  held.claimed = held.is_offered = true;
+  held.claimed = held.is_moving = held.is_offered = true;
   {
     // A cursor is closed and its gap reported under this lock. So the session takes along either
     // the cursor or the application's notice.
@@ -398,7 +399,6 @@ session_batch recovery::node_side::reserve_batch(std::size_t count) {
       return true;
     }
     if (std::exchange(nsp, &held.nsp) == nullptr) batch.nsp = held.nsp.name();
-    held.is_moving = true;
     batch.sessions.push_back(offer(session));
     events += session.tail.size();
     return batch.sessions.size() < count && events < lane_part::steps_per_turn;
@@ -484,7 +484,7 @@ nsp_core* recovery::node_side::enter_nsp(const std::string& name) {
   return nullptr;
 }
 
-fetch_result recovery::node_side::prepare(const session_batch& batch, bool is_asked_for) {
+fetch_result recovery::node_side::prepare(const session_batch& batch, bool) {
   const auto is_here = [this](const offered_session& one) {
     const std::shared_lock lock(owner_.mutex_);
     return owner_.moved_.contains(one.pid);
@@ -499,8 +499,7 @@ fetch_result recovery::node_side::prepare(const session_batch& batch, bool is_as
     std::vector<rooms::room_ptr> rooms;
     for (const auto& name : one.rooms) rooms.push_back(nsp->rooms().find_or_create(name));
     auto held = std::make_shared<away_state>(*nsp, part_.index, one.id, std::move(rooms));
-    held->claimed = true;
-    held->is_moving = !is_asked_for;
+    held->claimed = held->is_moving = true;
     session->holds = std::move(held);
     {
       const std::lock_guard lock(owner_.mutex_);

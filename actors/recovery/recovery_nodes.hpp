@@ -41,7 +41,8 @@ class recovery::node_side final : private handover::session_handover::host, priv
 
   /// Claims a session as `recovery::claim` does. Looks on this node, then on the others, and tries
   /// again while the session is moving.
-  void claim(nsp_core& nsp, const return_ticket& ticket, std::function<void(bool)> done);
+  void claim(nsp_core& nsp, const return_ticket& ticket, std::function<bool()> is_waiting,
+             std::function<void(bool)> done);
   void set_self(const node_id& self) { self_ = self; }
   /// Lets this lane's timer drop the events that other nodes have sent ahead.
   void expire_received(time_point now);
@@ -52,6 +53,7 @@ class recovery::node_side final : private handover::session_handover::host, priv
   struct waiting_client {
     nsp_core* nsp;
     return_ticket ticket;
+    std::function<bool()> is_waiting;
     std::function<void(bool)> done;
     bool is_on_lanes = false;  // which have their own deadline
   };

@@ -25,7 +25,7 @@ struct recovery::away_state {
   std::vector<rooms::room_ptr> rooms;
   session_data data;
   bool claimed = false;        // a client is coming back to it, or it goes to another node
-  bool is_moving = false;      // between two nodes, without a client that waits for it
+  bool is_moving = false;      // It moves between two nodes, so other claims wait.
   bool is_offered = false;     // Another lane or node has a copy of its rooms.
   bool awaits_notice = false;  // It was offered before the application was told of a gap.
 

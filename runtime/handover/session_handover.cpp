@@ -392,7 +392,7 @@ void session_handover::on(const node_id& from, session_offer& m, time_point now)
   auto answer = fetch_result::absent;
   const bool is_late = m.is_asked_for && asked == fetches_.end();
   if (is_late) {
-    // The source denies the session to a repeated search, because it has reserved it for this
+    // A source of release 0.3 denies the session to a repeated search while it is reserved for this
     // offer. So the session comes as if unasked, and the search after that finds it here.
     repeat_below_ = next_number();
     m.is_asked_for = false;

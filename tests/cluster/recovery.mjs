@@ -87,6 +87,29 @@ async function rollWithHungNode(stage, flags) {
   await assertRecovered(sender, kept, 0);
 }
 
+/**
+ * A paused member delays the move to the node that the clients try first. Meanwhile `giveUp(attempts, thatNode)` ends
+ * the attempts, and each client tries the source, the same node or a third one.
+ */
+async function secondAttempt(stage, giveUp, targets) {
+  const [source, first, third, paused] = await stage.cluster(4, recovering({ cluster_handover_time: patience_ms }));
+  const nodes = targets.map((name) => ({ source, first, third })[name]);
+  const clients = await arrive(stage, source, nodes.length);
+  for (const client of clients) client.io.engine.close();
+  await until(async () => await source.metric('recovery_sessions') === clients.length, 'the absence of all');
+  await emit(source, { all: true }, 'missed', 0);
+  process.kill(paused.pid, 'SIGSTOP');
+  const attempts = clients.map(({ auth, _pid: pid }) => openClient(stage, first, { ...auth, pid }));
+  await until(async () => await first.metric('recovery_sessions') + await first.metric('sockets') >= clients.length, 'the moves');
+  const givenUp = giveUp(attempts, first);
+  await Promise.all(clients.map((client, i) => connect(nodes[i], [client])));
+  process.kill(paused.pid, 'SIGCONT');
+  await givenUp;
+  await assertRecovered(source, clients, 1);
+}
+
+const closeAll = (attempts) => attempts.forEach((one) => one.io.engine.close());
+
 const cases = {
   /** The clients have had no event, or only those of presence. */
   async quiet_roll(stage) {
@@ -146,6 +169,12 @@ const cases = {
     await assertRecovered(b, clients, 0);
     assert.ok(heavy.every((one) => argumentsOf(one, 'ballast').length === 0), 'a client has got an event twice');
   },
+
+  second_attempt: (stage) => secondAttempt(stage, closeAll, ['source', 'first', 'third']),
+  second_attempt_after_stop: (stage) => secondAttempt(stage, (attempts, node) => {
+    closeAll(attempts);
+    return node.stop();
+  }, ['source', 'third']),
 
   hung_roll: (stage) => rollWithHungNode(stage, []),
   hung_roll_in_place: (stage) => rollWithHungNode(stage, ['--roll-in-place']),

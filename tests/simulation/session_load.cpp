@@ -183,7 +183,7 @@ void session_load::try_claim(std::uint64_t waiter) {
     });
   }
   session& one = found->second;
-  if (one.is_moving) {
+  if (one.is_moving()) {
     waiting_.at(waiter).again_at = node_.now() + 2 * handover::session_handover::retry_pause;
     return;
   }
@@ -336,10 +336,9 @@ void session_load::send_barrier(const node_id& to, const std::string& nsp, std::
 
 // -- giving ---------------------------------------------------------------------------------------
 
-offered_session session_load::offer(const session_id& pid, bool is_moving) {
+offered_session session_load::offer(const session_id& pid) {
   session& one = sessions_.at(pid);
   one.is = stage::reserved;
-  one.is_moving = is_moving;
   retire_closed(one.cursors);
   return {pid, socket_id::parse(pid.text()).value(), {one.room}, 0};
 }
@@ -348,9 +347,9 @@ std::variant<offered_session, fetch_result> session_load::reserve(
     const handover::session_claim& claim) {
   const auto found = sessions_.find(claim.pid);
   if (found == sessions_.end() || found->second.lane != lane_) return fetch_result::absent;
-  if (found->second.is_moving) return fetch_result::try_later;
+  if (found->second.is_moving()) return fetch_result::try_later;
   if (found->second.is != stage::away || !found->second.is_whole) return fetch_result::absent;
-  return offer(claim.pid, false);
+  return offer(claim.pid);
 }
 
 session_batch session_load::reserve_batch(std::size_t count) {
@@ -358,7 +357,7 @@ session_batch session_load::reserve_batch(std::size_t count) {
   for (const auto& [pid, one] : sessions_) {
     if (batch.sessions.size() == std::min(count, model_batch_max)) break;
     if (one.lane == lane_ && one.is == stage::away && one.is_whole)
-      batch.sessions.push_back(offer(pid, true));
+      batch.sessions.push_back(offer(pid));
   }
   return batch;
 }
@@ -368,7 +367,6 @@ void session_load::release(const session_batch& batch, bool for_good) {
   for (const auto& offered : batch.sessions) {
     session& one = sessions_.at(offered.pid);
     one.is = stage::away;
-    one.is_moving = false;
   }
 }
 
@@ -418,7 +416,7 @@ void session_load::install(const session_batch& batch, session_states states,
       if (skips(cursors, e.origin, e.serial)) continue;
       if (!stamps.contains(e.origin) || e.stamp >= stamps.at(e.origin)) tail.push_back(e);
     }
-    ++(one.is_moving ? clients_.counted.given : clients_.counted.fetched);
+    ++(one.is_unasked ? clients_.counted.given : clients_.counted.fetched);
     one = {one.room,
            lane_,
            stage::away,

@@ -65,10 +65,11 @@ class session_load final : public cluster::service, private handover::session_ha
     std::string room;
     std::size_t lane = 0;
     stage is = stage::connected;
-    bool is_moving = false;  // unasked
+    bool is_unasked = false;  // No client has asked for its move to this node.
     bool is_whole = true;
     std::vector<event> tail{};
     handover::cursor_list cursors{};
+    [[nodiscard]] bool is_moving() const { return is == stage::reserved || is == stage::prepared; }
   };
   struct waiting_client {
     session_id pid;
@@ -110,7 +111,7 @@ class session_load final : public cluster::service, private handover::session_ha
               std::uint64_t serial);
   void settle_cursors();
   void end_with_gap(const session_id& pid, session& one);
-  [[nodiscard]] handover::offered_session offer(const session_id& pid, bool is_moving);
+  [[nodiscard]] handover::offered_session offer(const session_id& pid);
   void try_claim(std::uint64_t waiter);
   void end_claim(std::uint64_t waiter, session_ledger::claim_end how);
   void send_clients_away();
