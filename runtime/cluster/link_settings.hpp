@@ -47,7 +47,7 @@ struct link_settings {
   duration round_time_per_peer = std::chrono::microseconds(1500);
   duration round_time_max = milliseconds(35);
   std::size_t paced_peers_min = 7;
-  /// While at least so many operations wait for confirmations, rounds are so many times as long.
+  /// In a storm, rounds are so many times as long.
   int storm_factor = 3;
 };
 

@@ -23,6 +23,8 @@ class round_pacer {
  public:
   /// A quiet node may send so many rounds at once, which is enough for the move of one session.
   static constexpr int burst_rounds = 5;
+  /// A storm lasts until `storm_time` after so many operations have last waited together.
+  static constexpr std::size_t storm_operations_min = 3;
   static constexpr milliseconds storm_time{400};
 
   explicit round_pacer(const link_settings& settings) : settings_(settings) {}
@@ -32,7 +34,7 @@ class round_pacer {
 
   /// So many operations of this node wait for the confirmations of its peers.
   void set_waiting(std::size_t count, time_point now) {
-    if (std::cmp_greater_equal(count, settings_.storm_factor)) storm_until_ = now + storm_time;
+    if (count >= storm_operations_min) storm_until_ = now + storm_time;
   }
 
   /// A peer has asked for a barrier. The moves that begin within one round wait together.

@@ -10,7 +10,8 @@ bool backpressure::admit(std::size_t size_bytes, cluster::priority how) {
   const std::size_t waiting = waiting_bytes();
   source_scope* const source =
       how == cluster::priority::optional ? nullptr : source_scope::current();
-  if (source != nullptr && waiting > bytes_max_ / 2) {
+  const bool is_charged = source != nullptr && waiting > bytes_max_ / 2;
+  if (is_charged) {
     source->charge(size_bytes, reliefs_);
     ++slowed_;
   }
@@ -20,7 +21,7 @@ bool backpressure::admit(std::size_t size_bytes, cluster::priority how) {
     const bool pauses = can_pause && feeders_.pause(*lane::current());
     const bool is_refused = how != cluster::priority::control &&
                             (!can_pause || waiting >= bytes_max_ + headroom_bytes_);
-    if (pauses || is_refused) ++slowed_;
+    if (!is_charged && (pauses || is_refused)) ++slowed_;
     if (is_refused) return false;
   }
   admitted_bytes_ += size_bytes;

@@ -264,8 +264,6 @@ void node_port::follow_node() {
 }
 
 void node_port::lose(const node_id& who) {
-  answers_.erase(who);
-  deadlines_.erase(who);
   drop_backlog(who);
   const std::lock_guard lock(receiving_);
   if (sessions_ != nullptr) sessions_->lost(who);
@@ -306,7 +304,7 @@ void node_port::deliver(const cluster::receipt& of, message&& what) {
     return;
   }
   if (const auto* const asked = std::get_if<cluster::broadcast_ack>(&what))
-    deadlines_[of.from].add(asked->request, service_->now() + asked->timeout);
+    backlogs_[of.from].deadlines.add(asked->request, service_->now() + asked->timeout);
   const std::lock_guard lock(receiving_);
   if (is_for_sessions(what)) {
     if (sessions_ != nullptr) {
@@ -541,7 +539,7 @@ void node_port::execute(reply& r) {
   }
   if (is_for_sessions(r.what)) {
     has_backlog_ = true;
-    return backlogs_[r.to].push(std::move(r.what));
+    return backlogs_[r.to].sessions.push(std::move(r.what));
   }
   if (is_answer_with_data(r.what)) return queue_answer(r);
   const bool is_paced = std::holds_alternative<cluster::barrier_request>(r.what) ||
@@ -557,43 +555,37 @@ void node_port::refuse(const node_id& to, const message& answer) {
 
 void node_port::queue_answer(reply& r) {
   if (!node_->state().exchange().is_up(r.to)) return;
-  stream_backlog& rest = answers_[r.to];
-  if (rest.size_bytes() >= cluster::request_limits{}.bytes_max) return refuse(r.to, r.what);
-  rest.push(std::move(r.what));
-  has_backlog_ |= send_answers(r.to, rest);
+  peer_backlog& rest = backlogs_[r.to];
+  if (rest.answers.size_bytes() >= cluster::request_limits{}.bytes_max) return refuse(r.to, r.what);
+  rest.answers.push(std::move(r.what));
+  send_backlog(r.to, rest);
 }
 
-bool node_port::send_answers(const node_id& to, stream_backlog& rest) {
+void node_port::send_backlog(const node_id& to, peer_backlog& rest) {
+  const auto is_empty = [&] { return rest.answers.size_bytes() + rest.sessions.size_bytes() == 0; };
+  if (is_empty()) return;
   const auto* const link = node_->state().exchange().outgoing(to);
-  if (link == nullptr) return false;
-  (void)rest.drain(*link, [&](const message& next) {
-    if (deadlines_[to].is_too_late(next, service_->now())) return;
+  if (link == nullptr) return drop_backlog(to);
+  (void)rest.answers.drain(*link, [&](const message& next) {
+    if (rest.deadlines.is_too_late(next, service_->now())) return;
     if (!transmit({&to, 1}, next, priority::control)) refuse(to, next);
   });
-  return rest.size_bytes() != 0;
+  const auto send = [&](const message& next) { transmit({&to, 1}, next, priority::control); };
+  count_as_sent(to, rest.sessions.drain(*link, send));
+  has_backlog_ |= !is_empty();
 }
 
 void node_port::send_backlogs() {
   if (!std::exchange(has_backlog_, false)) return;
-  for (auto& [to, rest] : answers_)
-    has_backlog_ |= rest.size_bytes() != 0 && send_answers(to, rest);
   for (auto at = backlogs_.begin(); at != backlogs_.end();) {
-    const node_id to = at->first;
-    stream_backlog& rest = (at++)->second;
-    if (rest.size_bytes() == 0) continue;
-    const auto* const link = node_->state().exchange().outgoing(to);
-    if (link == nullptr) {
-      drop_backlog(to);
-      continue;
-    }
-    const auto send = [&](const message& next) { transmit({&to, 1}, next, priority::control); };
-    count_as_sent(to, rest.drain(*link, send));
-    has_backlog_ = has_backlog_ || rest.size_bytes() != 0;
+    auto& [to, rest] = *at++;
+    send_backlog(node_id(to), rest);
   }
 }
 
 void node_port::drop_backlog(const node_id& to) {
-  if (const auto rest = backlogs_.extract(to)) count_as_sent(to, rest.mapped().size_bytes());
+  if (const auto rest = backlogs_.extract(to))
+    count_as_sent(to, rest.mapped().sessions.size_bytes());
 }
 
 void node_port::count_as_sent(const node_id& to, std::size_t size_bytes) {

@@ -222,8 +222,14 @@ class node_port final : public cluster::adapter,
   void change_count(std::uint64_t key, std::int32_t by);
   void end_services();
   void queue_answer(reply& r);
-  /// True if answers still wait for that node.
-  bool send_answers(const node_id& to, stream_backlog& rest);
+  /// The messages that wait for space on the link to one node.
+  struct peer_backlog {
+    stream_backlog answers;
+    request_deadlines deadlines;  // of the requests that `answers` belong to
+    stream_backlog sessions;
+  };
+  /// Sends what fits on the link, and drops everything if there is none.
+  void send_backlog(const node_id& to, peer_backlog& rest);
   void refuse(const node_id& to, const cluster::message& answer);
   void send_backlogs();
   void drop_backlog(const node_id& to);
@@ -270,9 +276,7 @@ class node_port final : public cluster::adapter,
 
   /// How often it looks at the reports and the backlogs, while there are some.
   static constexpr duration poll_interval = milliseconds(10);
-  std::map<node_id, stream_backlog> backlogs_;
-  std::map<node_id, stream_backlog> answers_;
-  std::map<node_id, request_deadlines> deadlines_;
+  std::map<node_id, peer_backlog> backlogs_;
   bool has_backlog_ = false;
   log_limiter log_limiter_;
   time_point due_{};  // of the timer
