@@ -92,7 +92,8 @@ describe('the scenarios', () => {
       '-subj', '/CN=test', '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', key, '-out', cert], { stdio: 'ignore' });
     const { url } = await startNode(t, { tls: { key: fs.readFileSync(key), cert: fs.readFileSync(cert) } });
     assertClean(await bench('echo', url, '--ca-file', cert, '--bytes', 200_000));
-    assertClean(await bench('churn', url, '--insecure', '--transport', 'polling'));
+    assertClean(await bench('churn', url, '--insecure', '--transport', 'polling', '--tls-groups', 'X25519:P-256'));
+    await assert.rejects(bench('echo', url, '--tls-groups', 'nonsense'), /--tls-groups: must be/);
     await assert.rejects(bench('echo', url), /TLS: self.signed certificate; see --ca-file/);
     await assert.rejects(bench('echo', url.replace('127.0.0.1', 'localhost'), '--ca-file', cert), /hostname mismatch/);
   });

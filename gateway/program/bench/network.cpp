@@ -46,6 +46,10 @@ network::network(const settings& how) : tls_(nullptr, SSL_CTX_free) {
     SSL_CTX_set_options(tls_.get(), SSL_OP_IGNORE_UNEXPECTED_EOF);
     SSL_CTX_set_read_ahead(tls_.get(), 1);
     SSL_CTX_set_verify(tls_.get(), how.verifies_tls ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);
+    if (!how.tls_groups.empty() &&
+        SSL_CTX_set1_groups_list(tls_.get(), how.tls_groups.c_str()) != 1) {
+      throw std::invalid_argument("--tls-groups: must be names of groups, as X25519:P-256");
+    }
     if (how.ca_file.empty()) {
       SSL_CTX_set_default_verify_paths(tls_.get());
     } else if (SSL_CTX_load_verify_file(tls_.get(), how.ca_file.c_str()) != 1) {

@@ -30,7 +30,7 @@ class network {
  public:
   /// Resolves each name once. If it has an IPv4 address, that is used.
   /// Errors: throws std::invalid_argument for an unknown host, a source address that this machine
-  /// lacks, or an unreadable `ca_file`.
+  /// lacks, an unreadable `ca_file`, or unknown `tls_groups`.
   explicit network(const settings& how);
 
   [[nodiscard]] target resolve(const url& at) const;

@@ -41,6 +41,7 @@ struct settings {
   std::vector<std::string> sources;
   bool verifies_tls = true;
   std::string ca_file;
+  std::string tls_groups;  // as OpenSSL lists them; empty: those of the system
 
   // The load.
   double rate = 0;  // a second, of all clients together; 0: a closed loop

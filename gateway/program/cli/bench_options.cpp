@@ -134,6 +134,8 @@ class bench_arguments {
     add("--threads", "N", how_.threads, "(1)", between(1, 256));
     add("--source", "IP", how_.sources, "an address of this machine; may be given again");
     add("--ca-file", "FILE", how_.ca_file, "the authorities to trust (the system's)");
+    add("--tls-groups", "LIST", how_.tls_groups,
+        "key exchanges to offer, as X25519:P-256 (the system's)");
     add_flag("--insecure", is_insecure_, "accepts any certificate");
   }
 

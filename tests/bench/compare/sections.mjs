@@ -28,7 +28,8 @@ function memorySection({ most, hold }) {
     loads: [
       load('idle', 'WebSocket', clients, { shows_kernel: true }),
       load('idle-polling', 'polling', Math.min(5000, Math.floor(most / 2)), { transport: 'polling' }),
-      load('idle-tls', 'WebSocket over TLS', clients, { tls: true }),
+      load('idle-tls', 'WebSocket over TLS', clients, { tls: 'X25519' }),
+      load('idle-p384', 'WebSocket over TLS with P-384', clients, { tls: 'P-384' }),
     ],
   };
 }
@@ -54,8 +55,9 @@ function cpuSection({ most, repetitions }) {
       churn('churn', ''),
       churn('churn-upgrade', ' with polling, then upgrade', { transport: 'upgrade' }),
       echo('echo-polling', ' over polling', { transport: 'polling' }),
-      echo('echo-tls', ' over TLS', { tls: true }),
-      churn('churn-tls', ' over TLS', { tls: true }),
+      echo('echo-tls', ' over TLS', { tls: 'X25519' }),
+      churn('churn-tls', ' over TLS', { tls: 'X25519' }),
+      churn('churn-p384', ' over TLS with P-384', { tls: 'P-384' }),
     ],
   };
 }

@@ -17,7 +17,7 @@ function argumentsOf(load, server, ports, processes, certificate) {
   return [
     'bench', load.scenario, ...ports.map((port) => `${load.tls ? 'https' : 'http'}://127.0.0.1:${port}`),
     '--clients', load.clients, '--transport', load.transport, '--warm-up', load.warm_up, '--duration', load.seconds,
-    ...load.args, ...server.bench_args ?? [], ...load.tls ? ['--ca-file', certificate] : [],
+    ...load.args, ...server.bench_args ?? [], ...load.tls ? ['--ca-file', certificate, '--tls-groups', load.tls] : [],
     ...processes.flatMap((one) => ['--pid', one.pid]), '--json',
   ].map(String);
 }
