@@ -1,0 +1,79 @@
+// The last revocation of each user: a map of last-writer-wins registers.
+//
+// An entry that is lifted or over stays for a week, so that a node which has been cut off cannot
+// bring an older one back. The users are spread over buckets, whose digests show where two tables
+// differ.
+//
+// Pure. Times are microseconds since 1970.
+// Limits: the two sides of a partition may each revoke `active_max` users, so the table holds twice
+// as many. Beyond that, the entries that end first are dropped.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace gossamer::revocation {
+
+using wall_time = std::uint64_t;
+
+struct entry {
+  std::string user;
+  wall_time at = 0;     // of the call
+  wall_time until = 0;  // 0 lifts the revocation
+  friend auto operator<=>(const entry&, const entry&) = default;
+};
+
+class entry_table {
+ public:
+  static constexpr std::size_t bucket_count = 256;
+  static constexpr std::size_t user_bytes_max = 128;
+  static constexpr wall_time ended_time_max = wall_time{7} * 24 * 3600 * 1'000'000;
+  using digest_list = std::array<std::uint64_t, bucket_count>;
+
+  explicit entry_table(std::size_t active_max) : active_max_(active_max) {}
+  entry_table(const entry_table&) = delete;
+  entry_table& operator=(const entry_table&) = delete;
+
+  /// Records a call that is later than all that the table knows for the user, whatever the clocks
+  /// say. Empty if it would revoke more than `active_max` users.
+  [[nodiscard]] std::optional<entry> set(std::string user, wall_time until, wall_time now);
+  /// Takes another node's entry. False if it changes nothing.
+  bool merge(const entry& one, wall_time now);
+  void expire(wall_time now);
+
+  /// True if a token of the user with this `iat`, in seconds, is revoked.
+  [[nodiscard]] bool covers(std::string_view user, std::optional<double> iat, wall_time now) const;
+  /// The revoked users, as of the last `expire`.
+  [[nodiscard]] std::size_t active_count() const { return active_.size(); }
+  [[nodiscard]] std::size_t size() const { return active_.size() + ended_.size(); }
+  [[nodiscard]] const digest_list& digests() const { return digests_; }
+  void append_bucket(std::size_t index, std::vector<entry>& out) const;
+
+ private:
+  struct times {
+    wall_time at;
+    wall_time until;
+    friend auto operator<=>(const times&, const times&) = default;
+  };
+  /// The texts are the keys in `buckets_`.
+  using users_by_end = std::set<std::pair<wall_time, std::string_view>>;
+
+  [[nodiscard]] const times* find(std::string_view user) const;
+  void erase(std::string_view user);
+
+  const std::size_t active_max_;
+  std::array<std::map<std::string, times, std::less<>>, bucket_count> buckets_;
+  digest_list digests_{};
+  users_by_end active_;
+  users_by_end ended_;
+};
+
+}  // namespace gossamer::revocation

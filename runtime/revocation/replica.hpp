@@ -1,0 +1,110 @@
+// One node's copy of a list of revocations.
+//
+// A node pushes its own calls to all peers, so that they take effect at once. Anti-entropy repairs
+// the rest: the node pulls the buckets that differ from each peer that it meets or has lost
+// messages of, and from one peer after the other in between. So an entry spreads from any node that
+// has it.
+//
+// Pure. Call `tick` after each other call, and at `wake`.
+// Limits: `calls_max` calls wait. One push and one pull are under way for each peer, with about
+// `batch_entries_max` entries.
+#pragma once
+
+#include "runtime/cluster/service.hpp"
+#include "runtime/revocation/replica_codec.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace gossamer::revocation {
+
+class replica {
+ public:
+  static constexpr std::size_t calls_max = 65'536;
+  static constexpr std::size_t batch_entries_max = 1'000;
+  /// The timeout for the acks of a call.
+  static constexpr seconds call_time_max{5};
+  /// A request is repeated after this time, which doubles while the peer is silent.
+  static constexpr seconds retry_time{1};
+  static constexpr seconds pull_interval{1};
+  /// A node that has a list waits so long for a silent peer before it counts as current.
+  static constexpr seconds silence_max{1};
+
+  struct effects {
+    std::vector<std::pair<node_id, message>> messages;
+    /// For each call that has ended, in their order: the peers that have not confirmed it.
+    std::vector<std::vector<node_id>> ended_calls;
+    /// The users with a new revocation.
+    std::vector<std::string> revoked;
+  };
+
+  explicit replica(std::size_t active_max) : table_(active_max) {}
+
+  [[nodiscard]] bool takes_calls() const { return calls_.size() < calls_max; }
+  /// Call it only if `takes_calls`. False if the table is full.
+  [[nodiscard]] bool revoke(std::string user, wall_time until, time_point now, wall_time date);
+  void set_roster(const cluster::roster& members, time_point now);
+  void receive(const node_id& from, const message& what, time_point now, wall_time date);
+  void lost(const node_id& who);
+
+  [[nodiscard]] effects tick(time_point now, wall_time date);
+  [[nodiscard]] time_point wake() const { return wake_; }
+
+  [[nodiscard]] const entry_table& table() const { return table_; }
+  /// False from the start, and from the end of a partition or a pause, until the node has pulled
+  /// what its peers know.
+  [[nodiscard]] bool is_current() const { return is_current_; }
+  /// False while entries would be lost with this node, although a peer can take them.
+  [[nodiscard]] bool may_leave() const;
+
+ private:
+  struct call {
+    std::uint64_t number;
+    entry what;
+    time_point until;
+  };
+  struct retry_timer {
+    time_point due{};
+    duration pause = retry_time;
+    /// True if a request should go now. Then it counts as sent.
+    [[nodiscard]] bool fires(time_point now);
+  };
+  struct peer {
+    std::uint64_t acked = 0;  // the number of the last call that it has
+    retry_timer next_push{};
+    std::uint64_t pull_number = 0;
+    std::uint8_t next_bucket = 0;
+    std::size_t buckets_left = 0;
+    retry_timer next_pull{};
+    time_point heard_at{};
+    bool has_copy = false;  // It has pulled all buckets from this node.
+  };
+
+  void begin_pull(peer& from);
+  void merge(const std::vector<entry>& entries, wall_time date);
+  [[nodiscard]] pull_answer answer(const pull& asked) const;
+  void send_requests(const node_id& id, peer& to, time_point now);
+  void end_calls(time_point now);
+  void check_current(time_point now);
+
+  entry_table table_;
+  cluster::roster roster_;
+  std::map<node_id, peer> peers_;  // those that have the service, or may have it
+  std::deque<call> calls_;
+  std::uint64_t last_call_ = 0;
+  std::uint64_t last_pull_ = 0;
+  node_id last_pulled_;
+  time_point next_pull_{};
+  bool has_list_ = false;
+  bool is_current_ = false;
+  effects todo_;
+  time_point wake_ = time_point::max();
+};
+
+}  // namespace gossamer::revocation

@@ -1,0 +1,1 @@
+gossamer_fuzz(revocation_fuzz revocation_fuzz.cpp LIBS gossamer_revocation)

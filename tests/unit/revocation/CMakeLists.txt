@@ -1,0 +1,1 @@
+gossamer_test(revocation_test revocation_test.cpp LIBS gossamer_revocation)

@@ -1,0 +1,197 @@
+#include "runtime/base/random.hpp"
+#include "runtime/revocation/replica.hpp"
+
+#include <gtest/gtest.h>
+
+#include <functional>
+
+namespace gossamer::revocation {
+namespace {
+
+using namespace std::literals;
+
+constexpr wall_time second = 1'000'000;
+constexpr wall_time far = 1'000'000 * second;
+
+TEST(RevocationTable, CoversTokensThatAreNotAfterTheCall) {
+  entry_table table(9);
+  ASSERT_TRUE(table.set("ada", 20 * second, 10 * second));
+  EXPECT_TRUE(table.covers("ada", 10, 19 * second));
+  EXPECT_TRUE(table.covers("ada", std::nullopt, 19 * second));
+  EXPECT_FALSE(table.covers("ada", 10.001, 19 * second));
+  EXPECT_FALSE(table.covers("ada", 10, 20 * second));
+  EXPECT_FALSE(table.covers("bob", 10, 19 * second));
+}
+
+TEST(RevocationTable, LetsALaterCallWinDespiteASlowClock) {
+  entry_table table(9);
+  const entry early{"ada", 10 * second, far};
+  EXPECT_TRUE(table.merge(early, second));
+  ASSERT_TRUE(table.set("ada", 0, second));
+  EXPECT_FALSE(table.merge(early, second));
+  EXPECT_FALSE(table.covers("ada", 0, second));
+  table.expire(11 * second + entry_table::ended_time_max);
+  EXPECT_EQ(table.digests(), entry_table::digest_list{});
+}
+
+TEST(RevocationTable, RefusesAtItsBoundAndDropsNoRevokedUser) {
+  entry_table table(2);
+  ASSERT_TRUE(table.set("a", far, 1) && table.set("b", second, 1));
+  EXPECT_FALSE(table.set("c", far, 2));
+  EXPECT_TRUE(table.set("a", 2 * far, 2));
+  for (int i = 0; i < 10; ++i) EXPECT_TRUE(table.set(std::to_string(i), 0, 3));
+  EXPECT_EQ(table.size(), 4U);
+  EXPECT_TRUE(table.covers("a", 0, 4) && table.covers("b", 0, 4));
+  EXPECT_TRUE(table.set("c", far, second));
+}
+
+TEST(RevocationCodec, KeepsItsBytes) {
+  EXPECT_EQ(encode(push{1, {{"u", 2, 3}}}).view(), "\0\1\1\1u\2\3"sv);
+  EXPECT_EQ(encode(push_ack{4}).view(), "\1\4"sv);
+  EXPECT_EQ(encode(pull{5, 6, {7}}).view(), "\2\5\6\1\7"sv);
+  EXPECT_EQ(encode(pull_answer{5, 2, true}).view(), "\3\5\2\1\0"sv);
+}
+
+/// Nodes that are all members. A message takes one step of 50 ms.
+struct network {
+  explicit network(std::uint64_t count) {
+    while (nodes.size() < count) start(nodes.size());
+    run(1s);
+  }
+  static node_id id_of(std::uint64_t index) { return {index, index * 77}; }
+  void start(std::uint64_t index) {
+    nodes.try_emplace(index, 10'000);
+    tell_members();
+  }
+  void tell_members() {
+    for (auto& [index, node] : nodes) {
+      cluster::roster members{id_of(index), true, {}, merges};
+      for (const auto& other : nodes) {
+        if (other.first != index)
+          members.peers.push_back({id_of(other.first), cluster::service_state::present});
+      }
+      node.set_roster(members, now);
+    }
+  }
+  void revoke(std::uint64_t at, const std::string& user, wall_time until = far) {
+    ASSERT_TRUE(nodes.at(at).revoke(user, until, now, ++date));
+  }
+  void step() {
+    std::vector<std::pair<std::uint64_t, replica::effects>> all;
+    all.reserve(nodes.size());
+    for (auto& [index, node] : nodes) {
+      all.emplace_back(index, node.tick(now, date));
+      ASSERT_GT(node.wake(), now);
+    }
+    now += 50ms;
+    for (const auto& [from, todo] : all) {
+      ended.insert(ended.end(), todo.ended_calls.begin(), todo.ended_calls.end());
+      for (const auto& [to, what] : todo.messages) {
+        ++message_count;
+        if (const auto* const got = std::get_if<pull_answer>(&what))
+          pulled_count += got->entries.size();
+        if (!drops(from, to.high)) nodes.at(to.high).receive(id_of(from), what, now, date);
+      }
+    }
+  }
+  void run(duration time) {
+    for (const time_point end = now + time; now < end && !::testing::Test::HasFatalFailure();)
+      step();
+  }
+  void isolate(std::uint64_t index) {
+    drops = [index](auto from, auto to) { return from == index || to == index; };
+  }
+  void heal() {
+    drops = [](auto, auto) { return false; };
+  }
+  [[nodiscard]] bool covers(std::uint64_t at, const std::string& user) const {
+    return nodes.at(at).table().covers(user, 0, date);
+  }
+
+  std::map<std::uint64_t, replica> nodes;
+  std::function<bool(std::uint64_t, std::uint64_t)> drops = [](auto, auto) { return false; };
+  std::vector<std::vector<node_id>> ended;
+  time_point now{};
+  wall_time date = second;
+  std::uint64_t merges = 0;
+  std::size_t message_count = 0;
+  std::size_t pulled_count = 0;
+};
+
+TEST(RevocationReplica, NamesASilentPeerWhichLearnsOfTheCallAfterItsNodeHasCrashed) {
+  network all(3);
+  all.isolate(2);
+  all.revoke(0, "ada");
+  all.run(4s);
+  EXPECT_TRUE(all.covers(1, "ada") && all.ended.empty());
+  all.run(2s);
+  EXPECT_EQ(all.ended.at(0), std::vector{network::id_of(2)});
+  all.nodes.erase(0);
+  ++all.merges;
+  all.tell_members();
+  all.heal();
+  EXPECT_FALSE(all.nodes.at(2).is_current());
+  all.run(150ms);
+  EXPECT_TRUE(all.nodes.at(2).is_current() && all.covers(2, "ada"));
+}
+
+TEST(RevocationReplica, IsCurrentOnlyWithTheWholeListAndFetchesItAboutOnce) {
+  network all(4);
+  for (int i = 0; i < 8000; ++i) all.revoke(0, std::to_string(i));
+  all.run(2s);
+  all.pulled_count = 0;
+  all.start(4);
+  for (int i = 0; i < 100 && !all.nodes.at(4).is_current(); ++i) all.step();
+  EXPECT_TRUE(all.nodes.at(4).is_current());
+  EXPECT_EQ(all.nodes.at(4).table().active_count(), 8000U);
+  EXPECT_LT(all.pulled_count, 2 * 8000U);
+}
+
+TEST(RevocationReplica, WaitsForASilentPeerOnlyIfNoOtherHasTheList) {
+  network all(1);
+  all.revoke(0, "ada");
+  all.isolate(0);
+  all.start(1);
+  all.start(2);
+  all.run(20s);
+  EXPECT_FALSE(all.nodes.at(1).is_current());
+  EXPECT_FALSE(all.nodes.at(0).may_leave());
+  all.isolate(2);
+  all.start(3);
+  all.run(1100ms);
+  EXPECT_TRUE(all.nodes.at(3).is_current() && all.covers(3, "ada"));
+  EXPECT_TRUE(all.nodes.at(0).may_leave());
+}
+
+TEST(RevocationReplica, SendsAsManyIdleMessagesInALargeClusterAsInASmallOne) {
+  for (const std::uint64_t count : {3U, 30U}) {
+    network all(count);
+    all.message_count = 0;
+    all.run(5s);
+    EXPECT_EQ(all.message_count / count, 10U);
+  }
+}
+
+TEST(RevocationReplica, ConvergesOnTheLastCallsDespiteLostMessages) {
+  for (std::uint64_t seed = 0; seed < 10; ++seed) {
+    seeded_random random(seed);
+    network all(4);
+    all.drops = [&](auto from, auto to) { return from + to == 1 || random.below(3) == 0; };
+    std::map<std::string, bool> last;
+    for (int call = 0; call < 200; ++call) {
+      const std::string user = std::to_string(random.below(20));
+      last[user] = random.below(2) == 0;
+      all.revoke(random.below(4), user, last[user] ? far : 0);
+      all.step();
+    }
+    all.drops = [](auto from, auto to) { return from + to == 1; };
+    all.run(20s);
+    EXPECT_EQ(all.ended.size(), 200U);
+    for (const auto& [user, is_revoked] : last) {
+      for (std::uint64_t at = 0; at < 4; ++at) ASSERT_EQ(all.covers(at, user), is_revoked) << seed;
+    }
+  }
+}
+
+}  // namespace
+}  // namespace gossamer::revocation
