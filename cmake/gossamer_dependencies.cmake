@@ -34,6 +34,7 @@ gossamer_needs(CAF 0.17...<0.18)
 gossamer_needs(fmt)
 gossamer_needs(OpenSSL)
 gossamer_needs(ZLIB)
+find_package(CURL 7.87 QUIET)  # Only gossamer::tokens and the program need it.
 
 gossamer_needs(PkgConfig)
 gossamer_needs_module(brotli libbrotlienc libbrotlidec)

@@ -54,6 +54,9 @@ endfunction()
 gossamer_installed(gossamer FROM ${libraries})
 gossamer_installed(testing FROM gossamer_testing WITHOUT ${libraries} LINKS installed_gossamer)
 gossamer_installed(redis_emitter FROM gossamer_redis_emitter)  # brings no server
+if(TARGET gossamer_tokens)
+  gossamer_installed(tokens FROM gossamer_tokens WITHOUT ${libraries} LINKS installed_gossamer)
+endif()
 
 install(EXPORT gossamer NAMESPACE gossamer:: DESTINATION ${package} FILE gossamer-targets.cmake COMPONENT dev)
 configure_package_config_file(${CMAKE_CURRENT_LIST_DIR}/gossamer-config.cmake.in

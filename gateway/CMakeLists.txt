@@ -1,7 +1,8 @@
 add_library(gossamer_gateway STATIC
   admin/control_socket.cpp admin/inventory.cpp admin/members_text.cpp admin/server_inventory.cpp admin/text_table.cpp
   cluster/cluster_actors_caf.cpp cluster/cluster_side.cpp cluster/gap_reporter.cpp cluster/key_owners.cpp
-  cluster/node_host.cpp cluster/node_loads.cpp cluster/secret.cpp cluster/shared_tickets.cpp cluster/terms.cpp
+  cluster/node_host.cpp cluster/node_loads.cpp cluster/revocation_host.cpp
+  cluster/secret.cpp cluster/shared_tickets.cpp cluster/terms.cpp
   forwarding/chunked_bodies.cpp forwarding/forward_codec.cpp forwarding/forwarded_requests.cpp
   forwarding/relayed_websockets.cpp forwarding/session_forwarder.cpp
   forwarding/session_lookup.cpp forwarding/shared_frames.cpp
@@ -10,10 +11,11 @@ add_library(gossamer_gateway STATIC
   server/readiness.cpp server/rebalancer.cpp server/server.cpp server/server_life.cpp server/server_listen.cpp
   server/server_parts.cpp server/server_polling.cpp server/server_presence.cpp server/shared_port.cpp
   server/signal_wakes.cpp server/state_registry.cpp server/stop_sequence.cpp server/stop_signals.cpp
-  server/supervisor_notifier.cpp)
+  server/supervisor_notifier.cpp server/revocations.cpp)
 gossamer_library(gossamer_gateway)
 target_compile_definitions(gossamer_gateway PRIVATE GOSSAMER_VERSION="${gossamer_VERSION}")
-target_link_libraries(gossamer_gateway PUBLIC gossamer_actors gossamer_transport gossamer_routing gossamer_ops gossamer_redis_bridge)
+target_link_libraries(gossamer_gateway PUBLIC gossamer_actors gossamer_transport gossamer_routing gossamer_ops gossamer_redis_bridge
+  gossamer_revocation)
 if(CMAKE_BUILD_TYPE STREQUAL Debug)
   set_target_properties(gossamer_gateway PROPERTIES UNITY_BUILD_BATCH_SIZE 12)  # less to compile after an edit
 endif()

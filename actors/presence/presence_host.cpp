@@ -43,14 +43,15 @@ std::size_t cost_of(const presence_publication& publication) {
 }  // namespace
 
 presence_host::presence_host(std::string name, milliseconds linger, std::size_t snapshot_users_max,
-                             lane_group& lanes, std::shared_ptr<cluster::service_channel> nodes)
+                             bool lists_updates, lane_group& lanes,
+                             std::shared_ptr<cluster::service_channel> nodes)
     : name_(std::move(name)),
       service_name_("presence " + name_),
       snapshot_users_max_(snapshot_users_max),
       service_(lanes.service().shared_from_this()),
       nodes_(std::move(nodes)),
       core_(linger),
-      limiter_(std::max(snapshot_users_max, complete_diffs_users_max)) {
+      limiter_(std::max(snapshot_users_max, complete_diffs_users_max), lists_updates) {
   for (std::size_t i = 0; i < lanes.size(); ++i) parts_.push_back({lanes.at(i).shared_from_this()});
 }
 

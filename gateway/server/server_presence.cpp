@@ -7,15 +7,8 @@
 
 namespace gossamer {
 
-std::shared_ptr<detail::presence_host> detail::add_presence(server& to, std::string name,
-                                                            milliseconds linger,
-                                                            std::size_t snapshot_users_max) {
-  return to.parts_->registry.add_presence(std::move(name), linger, snapshot_users_max);
-}
-
 presence::presence(server& io, std::string name, const presence_options& how)
-    : in_(io.sockets().ref()),
-      host_(detail::add_presence(io, std::move(name), how.linger, how.snapshot_users_max)) {}
+    : in_(io.sockets().ref()), host_(io.parts_->registry.add_presence(std::move(name), how)) {}
 
 error_code presence::track_json(const socket& who, std::string_view room, std::string_view user,
                                 std::string_view info) const {

@@ -3,6 +3,7 @@
 #include "actors/entities/entity_host.hpp"
 #include "actors/presence/presence_host.hpp"
 #include "actors/recovery/recovery.hpp"
+#include "gateway/cluster/revocation_host.hpp"
 
 #include <algorithm>
 #include <future>
@@ -44,8 +45,8 @@ std::shared_ptr<entity_host> state_registry::add_entities(entity_definition type
   return entities_.emplace_back(std::move(made));
 }
 
-std::shared_ptr<presence_host> state_registry::add_presence(std::string name, milliseconds linger,
-                                                            std::size_t snapshot_users_max) {
+std::shared_ptr<presence_host> state_registry::add_presence(std::string name,
+                                                            const presence_options& how) {
   constexpr std::size_t name_bytes_max = 256;
   constexpr std::size_t presences_max = 1024;
   const std::lock_guard lock(mutex_);
@@ -53,7 +54,7 @@ std::shared_ptr<presence_host> state_registry::add_presence(std::string name, mi
   const char* wrong = nullptr;
   if (name.empty() || name.size() > name_bytes_max) {
     wrong = "the name must have 1 to 256 bytes";
-  } else if (linger.count() < 0 || linger > std::chrono::hours(24)) {
+  } else if (how.linger.count() < 0 || how.linger > std::chrono::hours(24)) {
     wrong = "linger must be from 0 to 24 hours";
   } else if (std::ranges::any_of(presences_, [&](auto& one) { return one->name() == name; })) {
     wrong = "the name is taken";
@@ -61,10 +62,25 @@ std::shared_ptr<presence_host> state_registry::add_presence(std::string name, mi
     wrong = "a server has at most 1024 of them";
   }
   if (wrong != nullptr) throw std::invalid_argument("gossamer: presence '" + name + "': " + wrong);
-  auto made = std::make_shared<presence_host>(std::move(name), linger, snapshot_users_max,
-                                              table_.lanes(), cluster_.services());
+  auto made =
+      std::make_shared<presence_host>(std::move(name), how.linger, how.snapshot_users_max,
+                                      how.lists_updates, table_.lanes(), cluster_.services());
   made->start();
   return presences_.emplace_back(std::move(made));
+}
+
+std::shared_ptr<revocation_host> state_registry::add_revocations(std::size_t users_max,
+                                                                 cluster_handle members) {
+  const std::lock_guard lock(mutex_);
+  if (ready_.is_draining()) throw std::logic_error("gossamer: revocations: the server stops");
+  if (revocations_ != nullptr)
+    throw std::logic_error("gossamer: revocations: a server has only one list");
+  if (users_max == 0 || users_max > 1'000'000)
+    throw std::invalid_argument("gossamer: revocations: users_max must be 1 to 1000000");
+  revocations_ = std::make_shared<revocation_host>(users_max, table_.lanes(), cluster_.services(),
+                                                   std::move(members));
+  revocations_->start();
+  return revocations_;
 }
 
 std::vector<std::shared_ptr<entity_host>> state_registry::entity_types() const {
@@ -118,9 +134,18 @@ std::vector<std::string> state_registry::finish_handover(milliseconds at_most) {
   return unsaved_types;
 }
 
-void state_registry::close_presences() {
-  const std::lock_guard lock(mutex_);
+void state_registry::close_lists() {
+  std::unique_lock lock(mutex_);
   for (const auto& one : presences_) one->close();
+  const auto revoked = std::move(revocations_);
+  lock.unlock();
+  if (revoked == nullptr) return;
+  const auto until = clock::now() + handover_time_;
+  while (!revoked->may_leave() && clock::now() < until)
+    table_.lanes().wait_until(clock::now() + milliseconds(5));
+  if (!revoked->may_leave())
+    log_.warn("no other node has taken the list of revoked users within cluster_handover_time");
+  revoked->close();
 }
 
 }  // namespace gossamer::detail

@@ -1,5 +1,5 @@
-// The entity types and the presences of a server, and the handover of its entities, sessions and
-// keys to other nodes when it stops.
+// The entity types, presences and revocations of a server, and the handover of its entities,
+// sessions and keys to other nodes when it stops.
 //
 // Runs on: any thread, except where marked.
 // Owns: the hosts of the entity types and presences, together with the program's handles.
@@ -11,6 +11,7 @@
 #include "gateway/server/blocking_pool.hpp"
 #include "gateway/server/readiness.hpp"
 #include "gossamer/log.hpp"
+#include "gossamer/presence.hpp"
 
 #include <cstddef>
 #include <memory>
@@ -22,7 +23,6 @@ namespace gossamer::detail {
 
 struct entity_definition;
 class entity_host;
-class presence_host;
 
 class state_registry {
  public:
@@ -39,8 +39,11 @@ class state_registry {
   /// std::logic_error once the server drains.
   [[nodiscard]] std::shared_ptr<entity_host> add_entities(entity_definition type);
   /// Errors: as `add_entities`; also std::invalid_argument for a bad `name` or `linger`.
-  [[nodiscard]] std::shared_ptr<presence_host> add_presence(std::string name, milliseconds linger,
-                                                            std::size_t snapshot_users_max);
+  [[nodiscard]] std::shared_ptr<presence_host> add_presence(std::string name,
+                                                            const presence_options& how);
+  /// Errors: as the constructor of `revocations`.
+  [[nodiscard]] std::shared_ptr<revocation_host> add_revocations(std::size_t users_max,
+                                                                 cluster_handle members);
   [[nodiscard]] std::vector<std::shared_ptr<entity_host>> entity_types() const;
 
   /// Takes no more sessions from other nodes, and begins to move the entities away.
@@ -50,7 +53,9 @@ class state_registry {
   /// Returns `entities NAME` for each type whose entities were not all saved.
   /// Runs on: a thread that is not a lane.
   [[nodiscard]] std::vector<std::string> finish_handover(milliseconds at_most);
-  void close_presences();
+  /// Ends the presences and the revocations. Waits up to `handover_time` until another node has the
+  /// latter. Runs on: a thread that is not a lane.
+  void close_lists();
 
  private:
   const server_core& table_;
@@ -62,6 +67,7 @@ class state_registry {
   mutable std::mutex mutex_;  // guards the members below
   std::vector<std::shared_ptr<entity_host>> entities_;
   std::vector<std::shared_ptr<presence_host>> presences_;
+  std::shared_ptr<revocation_host> revocations_;
 };
 
 }  // namespace gossamer::detail

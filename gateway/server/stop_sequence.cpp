@@ -41,7 +41,7 @@ stop_report server::parts::stop_sequence::run() {
   const auto until = clock::now() + at_most_;
   close_sessions();
   const auto unsaved = all_.registry.finish_handover(at_most_);
-  all_.registry.close_presences();
+  all_.registry.close_lists();
   close_ops();
   // The server leaves after the `disconnect` handlers have run, because they may tell other nodes.
   leave_cluster(until);

@@ -1,5 +1,6 @@
 #include "runtime/base/small_file.hpp"
 
+#include "runtime/base/plain_text.hpp"
 #include "runtime/base/unique_fd.hpp"
 
 #include <algorithm>
@@ -8,6 +9,7 @@
 #include <cstdio>
 #include <fcntl.h>
 #include <functional>
+#include <stdexcept>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -66,6 +68,13 @@ result<std::string> read_whole_file(const std::string& path, std::size_t bytes_m
   const unique_fd file = open_file(path, O_RDONLY);
   if (!file) return last_error();
   return read_to_end(file.get(), bytes_max, 0);
+}
+
+std::string read_text_file(const std::string& path) {
+  const auto content = read_whole_file(path, text_file_bytes_max);
+  if (content) return plain_text(*content);
+  const bool is_large = content.error() == boost::system::errc::file_too_large;
+  throw std::runtime_error(is_large ? "is larger than 1 MiB" : content.error().message());
 }
 
 result<void> replace_file(const std::string& path, std::string_view content) {

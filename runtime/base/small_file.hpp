@@ -21,6 +21,10 @@ namespace gossamer {
 [[nodiscard]] result<std::string> read_whole_file(
     const std::string& path, std::size_t bytes_max = std::numeric_limits<std::size_t>::max());
 
+inline constexpr std::size_t text_file_bytes_max = std::size_t{1} << 20U;
+/// Reads a file or a pipe as `plain_text`. Errors: throws std::runtime_error with the reason.
+[[nodiscard]] std::string read_text_file(const std::string& path);
+
 /// Replaces the content of a file, or makes the file. After a crash the file has either the old
 /// content or the new one. Returns when the content is on disk, which may take seconds.
 /// `path` must name the folder too. `path` with `.new` is used in the meantime, so only one thread

@@ -6,7 +6,7 @@ if(TARGET gossamer::gossamer)
   set(use -D source=${CMAKE_CURRENT_SOURCE_DIR} -D gossamer_source=${PROJECT_SOURCE_DIR}
     -D gossamer_build=${PROJECT_BINARY_DIR} -P use.cmake LABEL slow TIMEOUT 2400 PROCESSORS 2 COST 300)
   gossamer_suite(consumer_find_package COMMAND ${CMAKE_COMMAND} -D way=find_package ${use} TIER full
-    NEEDS gossamer installed_gossamer installed_testing installed_redis_emitter)
+    NEEDS gossamer installed_gossamer installed_testing installed_redis_emitter installed_tokens)
   gossamer_suite(consumer_versions COMMAND ${CMAKE_COMMAND} -D version=${PROJECT_VERSION} -D gossamer_build=${PROJECT_BINARY_DIR}
     -P versions.cmake)
   gossamer_long(add_subdirectory COMMAND ${CMAKE_COMMAND} -D way=add_subdirectory ${use})
@@ -30,3 +30,5 @@ target_link_libraries(consumer PRIVATE gossamer::gossamer)
 # The tests of that program, which need no port.
 add_executable(consumer_test test.cpp)
 target_link_libraries(consumer_test PRIVATE gossamer::testing gossamer::engineio)  # released programs also name the parts
+add_executable(consumer_tokens tokens.cpp)
+target_link_libraries(consumer_tokens PRIVATE gossamer::tokens)

@@ -42,6 +42,7 @@ MORE = {
 
 # Names without an example, with the reasons.
 WITHOUT = {
+    "BOOST_DESCRIBE_STRUCT": "a macro of Boost",
     "nsp::ref": "inner: for gossamer's own templates",
     "nsp::core": "inner: for gossamer's own templates",
     "args_view::read": "inner: for gossamer's own templates",

@@ -11,7 +11,9 @@ using ApiPresence = site;
 
 TEST_F(ApiPresence, Lists) {
   // example: presence_options::linger, presence_options::snapshot_users_max
-  const gossamer::presence online(io, "online", {.linger = 10ms, .snapshot_users_max = 100});
+  // example: presence_options::lists_updates
+  const gossamer::presence online(
+      io, "online", {.linger = 10ms, .snapshot_users_max = 100, .lists_updates = true});
   // end
   // example: presence::track, presence::subscribe, presence::leave
   io.on("enter", [online](gossamer::socket s, std::string user) {

@@ -53,11 +53,9 @@ class delayed_call;
 struct entity_definition;
 class entity_host;
 class presence_host;
+class revocation_host;
 class runtime_side;
 struct server_inside;
-[[nodiscard]] std::shared_ptr<presence_host> add_presence(server& to, std::string name,
-                                                          std::chrono::milliseconds linger,
-                                                          std::size_t snapshot_users_max);
 
 /// A function for `server::blocking`, and then its result.
 template <class Function>
@@ -321,9 +319,8 @@ class server : public detail::nsp_wide<server> {
 
  private:
   friend class detail::nsp_wide<server>;
-  friend std::shared_ptr<detail::presence_host> detail::add_presence(server&, std::string,
-                                                                     std::chrono::milliseconds,
-                                                                     std::size_t);
+  friend class presence;
+  friend class revocations;
   [[nodiscard]] broadcast_operator all() const { return sockets().all(); }
   struct parts;
   pending_call call_after(std::chrono::milliseconds delay, std::function<void()> what,

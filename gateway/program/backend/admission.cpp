@@ -4,7 +4,8 @@
 #include "gateway/program/backend/crypto.hpp"
 #include "gateway/program/backend/json_fields.hpp"
 #include "gateway/program/backend/removals.hpp"
-#include "gateway/program/backend/token.hpp"
+#include "gateway/program/backend/room_presence.hpp"
+#include "gateway/tokens/claims.hpp"
 #include "runtime/base/random.hpp"
 
 #include <algorithm>
@@ -23,8 +24,7 @@ struct credentials {
 /// The grant so far, or why there is none.
 struct verdict {
   grant granted{};
-  std::string claims = "null";
-  std::optional<double> token_exp{};  // empty without a valid token
+  std::optional<token> presented{};  // if it is valid
   hook_reply reply{};
   std::optional<denial> denied{};
   std::optional<removal_range> later_removals{};  // since the hook was asked
@@ -53,37 +53,45 @@ names rooms_to_join(const permissions& of) {
 }
 
 void warn_of_audience(context& app, std::string_view claims) {
-  if (!app.how.auth_audience.empty() || app.has_warned_of_audience || !has_audience(claims)) return;
+  if (!app.how.auth_audience.empty() || app.has_warned_of_audience || !tokens::has_audience(claims))
+    return;
   if (app.has_warned_of_audience.exchange(true)) return;
   app.facts.log.warn(
       "a token has aud, but auth_audience is not set: tokens that this key signs for other "
       "applications are admitted too");
 }
 
-task<> check_token(context& app, const std::string& token, verdict& into) {
-  if (token.size() > token_bytes_max) {
-    into.denied = invalid_token("it has more than 8 KiB");
-    co_return;
-  }
-  verification checked = app.keys.keys()->verify(token);
-  if (checked.is == verification::status::unknown_key && !app.how.auth_jwks.empty()) {
-    co_await completion<>([&](auto done) { app.keys.reload(std::move(done)); });
-    const auto keys = app.keys.keys();
-    checked = keys->verify(token);
-    if (!keys->has_public_keys()) into.denied = hook_reply().as_denial();
-  }
-  if (checked.is != verification::status::good) {
-    if (!into.denied) into.denied = invalid_token(checked.problem);
-    co_return;
-  }
-  auto claimed = read_claims(checked.payload, app.how, wall_seconds());
+task<> check_token(context& app, const std::string& text, verdict& into) {
+  auto checking = app.checker->check(text);
+  outcome<token> checked = co_await checking;
+  outcome<grant> claimed = checked ? grant_of(*checked) : checked.error();
   if (claimed) {
+    warn_of_audience(app, checked->claims_json);
     into.granted = std::move(*claimed);
-    into.claims = std::move(checked.payload);
-    into.token_exp = into.granted.exp;
-    warn_of_audience(app, into.claims);
+    into.presented = std::move(*checked);
   } else {
-    into.denied = claimed.error();
+    into.denied = claimed.error().code == "keys_unavailable" ? hook_reply().as_denial()
+                                                             : denial(claimed.error());
+  }
+}
+
+/// Checks the user of the grant, and that of the token if the hook has named another. Only without
+/// a token does the hook's `iat` count.
+task<> check_revocation(context& app, verdict& made) {
+  std::optional<double> iat = made.presented ? made.presented->iat : made.granted.iat;
+  if (iat > wall_seconds() + tokens::clock_leeway) iat.reset();
+  names users;
+  if (made.granted.user) users.push_back(*made.granted.user);
+  if (made.presented && !made.presented->user.empty() && made.presented->user != made.granted.user)
+    users.push_back(made.presented->user);
+  for (std::string& user : users) {
+    auto checking = app.revoked.covers(std::move(user), iat);
+    const outcome<bool> is_revoked = co_await checking;
+    if (!is_revoked) {
+      made.denied = hook_reply().as_denial();
+    } else if (*is_revoked) {
+      made.denied = failure{"token_revoked", "the backend has revoked this user's tokens"};
+    }
   }
 }
 
@@ -105,7 +113,8 @@ std::string connect_request(const context& app, const socket& who, const credent
   const std::string shown = given.is_refresh ? socket_json(who)
                                              : socket_json(who.id(), profile_of(so_far.granted),
                                                            rooms_to_join(so_far.granted));
-  return connect_body({shown, auth.empty() ? "{}" : std::string_view(auth), so_far.claims,
+  return connect_body({shown, auth.empty() ? "{}" : std::string_view(auth),
+                       so_far.presented ? std::string_view(so_far.presented->claims_json) : "null",
                        asked.info(), given.is_refresh},
                       app.how.hook_headers, app.facts.cors_origins);
 }
@@ -143,10 +152,14 @@ task<> ask_connect_hook(context& app, const socket& who, const credentials& give
   }
 }
 
-/// All but the limits.
+/// All but the limits and the last check for a revocation, which must follow the last wait.
 task<verdict> authorize(context& app, const socket& who, const credentials& given) {
   verdict made;
-  if (given.token && app.how.has_keys()) co_await check_token(app, *given.token, made);
+  if (given.token && app.checker) co_await check_token(app, *given.token, made);
+  if (!made.denied && app.how.has_hook(hook_type::connect)) {
+    co_await check_revocation(app, made);  // This only spares the backend a request.
+    if (made.denied && made.denied->is_temporary) made.denied.reset();
+  }
   if (!made.denied && who.stop_token().stop_requested()) made.denied = failure(errc::disconnected);
   if (!made.denied && app.how.has_hook(hook_type::connect)) {
     co_await ask_connect_hook(app, who, given, made);
@@ -158,7 +171,7 @@ task<verdict> authorize(context& app, const socket& who, const credentials& give
                                     ? "neither a token nor the connect hook has given a sub"
                                     : "there is no token in auth.token"};
   } else if (made.granted.exp && *made.granted.exp <= wall_seconds()) {
-    made.denied = expired_token();
+    made.denied = tokens::expired_token();
   }
   co_return made;
 }
@@ -203,11 +216,11 @@ task<bool> keeps_its_place(context& app, const socket& who, const std::string& u
 
 /// True if the verdict has a token that the session has not presented before.
 bool note_token(client_state& state, const verdict& made) {
-  if (!made.token_exp) return false;
+  if (!made.presented) return false;
   std::uint64_t digest = 0;
-  std::memcpy(&digest, sha256(made.claims).data(), sizeof digest);
+  std::memcpy(&digest, sha256(made.presented->claims_json).data(), sizeof digest);
   if (!state.tokens) state.tokens.emplace();
-  return state.tokens->add(digest, *made.token_exp, wall_seconds());
+  return state.tokens->add(digest, made.presented->exp, wall_seconds());
 }
 
 /// Makes the verdict the socket's grant, and returns the rooms that it joins. With a token that the
@@ -223,6 +236,13 @@ names take_grant(const socket& who, client_state& state, const verdict& made) {
   }
   who.data() = profile_of(made.granted);
   state.allowed = made.granted;
+  if (const auto exp = made.granted.exp) {
+    // The life of a refreshed token begins now, or an early `iat` would cause one refresh after the
+    // other.
+    const bool counts_iat = !who.connected() && made.presented && made.presented->exp == exp;
+    state.notice_seconds =
+        notice_seconds(*exp, counts_iat ? made.presented->iat : std::nullopt, wall_seconds());
+  }
   return rooms;
 }
 
@@ -262,6 +282,7 @@ std::optional<task<names>> enter(context& app, const socket& who, verdict& made)
         return (made.granted.user && room == room_of_user(*made.granted.user)) ||
                (earlier && std::ranges::count(earlier->last_rooms, room) != 0);
       });
+  if (!who.recovered()) state.first_events = std::move(made.reply.events);
   who.set_data(std::move(state));
   if (!are_known) return who.join_synced(rooms);
   who.join(rooms);
@@ -302,6 +323,8 @@ task<> admit_client(context& app, const socket& who, const next& proceed) {
       if (!has_place) made.denied = too_many_sockets();
     }
   }
+  if (!made.denied) co_await check_revocation(app, made);
+  if (who.stop_token().stop_requested()) co_return;
   if (made.denied) {
     app.facts.log.debug("client refused id={} code={}", who.id(), made.denied->code);
     if (made.denied->is_temporary) co_return close_late(app, who, began);
@@ -316,7 +339,10 @@ task<> admit_client(context& app, const socket& who, const next& proceed) {
 void serve_admission(const context_ptr& app) {
   app->io.use(
       [app](const socket& who, const next& proceed) { return admit_client(*app, who, proceed); });
-  app->io.on_connection([app](const socket& who) { watch_expiry(app->io, who); });
+  app->io.on_connection([app](const socket& who) {
+    send_initial_events(who, std::exchange(state_of(who).first_events, {}));
+    watch_expiry(app->io, who);
+  });
   app->io.on_disconnecting([](const socket& who, disconnect_reason) {
     client_state& state = state_of(who);
     state.expiry.cancel();
@@ -327,6 +353,7 @@ void serve_admission(const context_ptr& app) {
 task<std::optional<denial>> refresh(context& app, socket who, std::string token) {
   const credentials given{std::move(token), true};
   verdict made = co_await authorize(app, who, given);
+  if (!made.denied) co_await check_revocation(app, made);
   if (made.denied || !who.connected()) co_return made.denied;
   if (made.granted.user != state_of(who).allowed.user) {
     co_return denial(failure{"user_changed", "the token is for another user"});
@@ -345,7 +372,9 @@ task<std::optional<denial>> refresh(context& app, socket who, std::string token)
     co_return std::nullopt;
   }
   who.leave(revoked);
+  for (const auto& room : revoked) tell_left(who, room, "refresh");
   const names rooms = take_grant(who, state_of(who), made);
+  show_presence(app, who);
   watch_expiry(app.io, who);
   auto joining = who.join_synced(rooms);
   co_await joining;

@@ -1,6 +1,7 @@
 #include "gateway/program/backend/api.hpp"
 
 #include "gateway/program/backend/api_queries.hpp"
+#include "gateway/program/backend/client_state.hpp"
 #include "gateway/program/backend/crypto.hpp"
 #include "gateway/program/backend/idempotency.hpp"
 #include "gateway/program/backend/removals.hpp"
@@ -51,6 +52,33 @@ http::error unavailable(const std::string& why) {
   return {503, "unavailable", why};
 }
 
+/// Returns the nodes that have not confirmed the revocation. The disconnect goes first, so that
+/// clients see it, and not the close that follows the revocation at each node.
+task<http::reply<names>> revoke(context& app, const command& asked) {
+  constexpr double default_seconds = 86'400;
+  const std::chrono::duration<double> until(asked.until.value_or(wall_seconds() + default_seconds));
+  error_code failed;
+  if (asked.until != 0)
+    failed = execute(app, {.op = route::disconnect, .to = {room_of_user(asked.user)}});
+  auto revoking =
+      app.revoked.revoke(asked.user, std::chrono::sys_time<std::chrono::duration<double>>(until));
+  const outcome<names> unconfirmed = co_await revoking;
+  if (failed) co_return unavailable("it may be partly applied: " + failed.message());
+  if (unconfirmed) co_return *unconfirmed;
+  if (unconfirmed.error().code != "too_many_revocations")
+    co_return unavailable(unconfirmed.error().message);
+  co_return http::error(507, "too_many_revocations",
+                        "revocations_max is reached: the user is disconnected, but not revoked");
+}
+
+task<http::reply<names>> run_commands(context& app, route of,
+                                      const std::vector<command>& commands) {
+  if (of == route::revoke) co_return co_await revoke(app, commands.front());
+  const error_code failed = execute(app, commands);
+  if (failed) co_return unavailable("it may be partly delivered: " + failed.message());
+  co_return names();
+}
+
 /// A joining node would answer only for itself. The wait is short, because a caller who has given
 /// up may repeat the call elsewhere, and this one must not run after the commands that follow
 /// there.
@@ -98,7 +126,7 @@ class api {
     const auto commands = read_commands(of, request.body());
     if (!commands) throw http::error(commands.error());
     co_await require_cluster(*app_);
-    if (of > route::batch) {
+    if (of > route::revoke) {
       const std::string json = co_await answer_query(*app_, commands->front());
       co_return response.json(json);
     }
@@ -106,22 +134,24 @@ class api {
     if (key && (key->empty() || key->size() > idempotency_key_bytes_max)) {
       throw http::error(400, "bad_request", "Idempotency-Key: must have 1 to 255 bytes");
     }
-    error_code failed;
+    http::reply<names> unconfirmed = names();
     if (key) {
       const auto id = identify(*key, route_names.at(static_cast<std::size_t>(of)), request.body());
       const auto claimed = co_await repeats_.claim(id);
       if (is_granted(claimed)) {
-        failed = execute(*app_, *commands);
-        (void)co_await repeats_.settle(id, !failed);
+        unconfirmed = co_await run_commands(*app_, of, *commands);
+        (void)co_await repeats_.settle(id, unconfirmed.has_value());
       } else {
         response.header("Idempotent-Replayed", "true");
       }
     } else {
-      failed = execute(*app_, *commands);
+      unconfirmed = co_await run_commands(*app_, of, *commands);
     }
-    if (failed) throw unavailable("it may be partly delivered: " + failed.message());
+    if (!unconfirmed) throw unconfirmed.error();
     if (of == route::emit) co_return response.json(R"({"ok":true})");
-    const std::string json = co_await answer_when_applied(*app_, *commands);
+    auto answering = of == route::revoke ? answer_when_revoked(*app_, *unconfirmed)
+                                         : answer_when_applied(*app_, *commands);
+    const std::string json = co_await answering;
     response.json(json);
   }
 

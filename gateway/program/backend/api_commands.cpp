@@ -1,7 +1,7 @@
 #include "gateway/program/backend/api_commands.hpp"
 
 #include "gateway/program/backend/json_fields.hpp"
-#include "gossamer/event_names.hpp"
+#include "gateway/tokens/claims.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -19,10 +19,10 @@ bool read_integer(json_reader& in, std::size_t& out, std::size_t least, std::siz
          in.fail("must be " + std::to_string(least) + " to " + std::to_string(most));
 }
 
-bool read_event(json_reader& in, std::string& out) {
-  if (!in.string(out)) return false;
-  if (out.empty()) return in.fail("must not be empty");
-  return (!is_reserved_event_name(out) && !out.starts_with("gossamer:")) || in.fail("is reserved");
+bool read_until(json_reader& in, double& out) {
+  // A duration or a time in milliseconds would silently mean something else.
+  return in.number(out) && (out == 0 || (out >= 1e9 && out < 1e12) ||
+                            in.fail("must be a time in seconds since 1970, or 0"));
 }
 
 class command_reader {
@@ -36,28 +36,37 @@ class command_reader {
   }
 
  private:
-  bool field(std::string_view name) {
+  [[nodiscard]] bool has_field(std::string_view name) const {
     const route op = into_.op;
-    const bool has_event = op == route::emit || op == route::ask;
-    if (op == route::presence) {
-      if (name != "room") return in_.fail("unknown field");
+    if (op == route::presence) return name == "room";
+    if (op == route::revoke) return name == "user" || name == "until";
+    if (name == "event" || name == "args") return op == route::emit || op == route::ask;
+    if (name == "rooms") return op == route::join || op == route::leave;
+    if (name == "volatile") return op == route::emit;
+    if (name == "reconnect") return op == route::disconnect;
+    if (name == "limit") return op == route::sockets;
+    if (name == "timeout") return op == route::ask;
+    return name == "to" || name == "except" || name == "all";
+  }
+
+  bool field(std::string_view name) {
+    if (!has_field(name)) return in_.fail("unknown field");
+    if (take_null(in_)) return true;
+    if (name == "room") {
       return in_.string(into_.room) &&
              (is_room_name(into_.room) || in_.fail("must have 1 to 255 bytes"));
     }
+    if (name == "user") return tokens::read_user(in_, into_.user);
+    if (name == "until") return read_until(in_, into_.until.emplace());
     if (name == "to") return (has_to_ = read_rooms(in_, into_.to, true));
     if (name == "except") return read_rooms(in_, into_.except, true);
     if (name == "all") return in_.boolean(into_.all);
-    if (name == "event" && has_event) return read_event(in_, into_.event);
-    if (name == "args" && has_event) return read_arguments(in_, into_.arguments);
-    if (name == "volatile" && op == route::emit) return in_.boolean(into_.is_volatile);
-    if (name == "reconnect" && op == route::disconnect) return in_.boolean(into_.reconnect);
-    if (name == "rooms" && (op == route::join || op == route::leave)) {
-      return (has_rooms_ = read_rooms(in_, into_.rooms, false));
-    }
-    if (name == "limit" && op == route::sockets) {
-      return read_integer(in_, into_.limit, 0, sockets_limit_max);
-    }
-    if (name != "timeout" || op != route::ask) return in_.fail("unknown field");
+    if (name == "event") return read_event(in_, into_.event);
+    if (name == "args") return read_arguments(in_, into_.arguments);
+    if (name == "volatile") return in_.boolean(into_.is_volatile);
+    if (name == "reconnect") return in_.boolean(into_.reconnect);
+    if (name == "rooms") return (has_rooms_ = read_rooms(in_, into_.rooms, false));
+    if (name == "limit") return read_integer(in_, into_.limit, 0, sockets_limit_max);
     std::size_t timeout = 0;
     if (!read_integer(in_, timeout, 1, ask_timeout_max)) return false;
     into_.timeout = std::chrono::milliseconds(timeout);
@@ -67,6 +76,7 @@ class command_reader {
   bool is_complete() {
     const route op = into_.op;
     if (op == route::presence) return !into_.room.empty() || in_.fail("room is missing");
+    if (op == route::revoke) return !into_.user.empty() || in_.fail("user is missing");
     if (has_to_ == into_.all) return in_.fail(R"(give either "to" or "all":true)");
     if (op == route::join || op == route::leave) return has_rooms_ || in_.fail("rooms is missing");
     const bool has_event = op == route::emit || op == route::ask;
@@ -109,9 +119,9 @@ bool read_batch(json_reader& in, std::vector<command>& into) {
 }  // namespace
 
 outcome<std::vector<command>> read_commands(route of, std::string_view body) {
-  if (!is_json_object(body))
-    return failure{"bad_request", "the body must be a JSON object in UTF-8"};
-  json_reader in(body);
+  const auto json = object_text(body);
+  if (!json) return failure{"bad_request", "the body must be a JSON object in UTF-8"};
+  json_reader in(*json);
   std::vector<command> all;
   const bool is_read = of == route::batch
                            ? read_batch(in, all)

@@ -11,26 +11,29 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace gossamer::backend {
 
-/// Those up to `batch` change something, and their answers have `"ok":true`.
+/// Those up to `revoke` change something, and their answers have `"ok":true`.
 enum class route : std::uint8_t {
   emit,
   join,
   leave,
   disconnect,
   batch,
+  revoke,
   ask,
   sockets,
   count,
   presence
 };
-inline constexpr std::array<std::string_view, 9> route_names{
-    "emit", "join", "leave", "disconnect", "batch", "ask", "sockets", "count", "presence"};
+inline constexpr std::array<std::string_view, 10> route_names{
+    "emit",   "join", "leave",   "disconnect", "batch",
+    "revoke", "ask",  "sockets", "count",      "presence"};
 
 struct command {
   route op = route::emit;
@@ -45,6 +48,8 @@ struct command {
   std::chrono::milliseconds timeout{5'000};
   std::size_t limit = 1'000;
   std::string room{};
+  std::string user{};
+  std::optional<double> until{};  // seconds since 1970
 
   [[nodiscard]] bool selects_nobody() const { return !all && to.empty(); }
 };

@@ -97,6 +97,19 @@ task<std::string> answer_when_applied(context& app, const std::vector<command>& 
   co_return with_completeness(object_writer().add("ok", true), found);
 }
 
+task<std::string> answer_when_revoked(context& app, const names& unconfirmed) {
+  // Those nodes have had their time.
+  const seconds timeout(unconfirmed.empty() ? 5 : 1);
+  auto confirming = app.io.sockets().all().timeout(timeout).when_applied();
+  applied_commands found = co_await confirming;
+  for (const auto& name : unconfirmed) {
+    if (std::ranges::count(found.gone, name) != 0) continue;
+    found.complete = false;
+    if (std::ranges::count(found.missing, name) == 0) found.missing.push_back(name);
+  }
+  co_return with_completeness(object_writer().add("ok", true), found);
+}
+
 broadcast_operator selection_of(server& io, const command& of) {
   broadcast_operator selected = io.sockets().all().to(of.to);
   return of.except.empty() ? selected : selected.except(of.except);

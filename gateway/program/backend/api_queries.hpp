@@ -18,4 +18,8 @@ namespace gossamer::backend {
 /// commands, which were sent on this lane. Both arguments must outlive the task.
 [[nodiscard]] task<std::string> answer_when_applied(context& app, const std::vector<command>& sent);
 
+/// The answer to `revoke`, when all nodes have disconnected the user. The `unconfirmed` ones lack
+/// the revocation itself.
+[[nodiscard]] task<std::string> answer_when_revoked(context& app, const names& unconfirmed);
+
 }  // namespace gossamer::backend

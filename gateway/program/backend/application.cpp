@@ -3,39 +3,17 @@
 #include "gateway/program/backend/admission.hpp"
 #include "gateway/program/backend/api.hpp"
 #include "gateway/program/backend/client_events.hpp"
-#include "gateway/program/backend/client_state.hpp"
 #include "gateway/program/backend/context.hpp"
 #include "gateway/program/backend/removals.hpp"
+#include "gateway/program/backend/room_presence.hpp"
 
 namespace gossamer::backend {
 namespace {
 
-void enter_presence(const context& app, const socket& who, std::string_view room) {
-  if (!matches(app.how.presence_rooms, room) || room == who.id()) return;
-  if (const auto& user = state_of(who).allowed.user) {
-    const auto* const info = who.data().if_contains("info");
-    app.online->track(who, room, *user, info == nullptr ? boost::json::object() : *info);
-  }
-  app.online->subscribe(who, room);
-}
-
-void serve_presence(const context_ptr& app) {
-  auto all = app->io.sockets();
-  // Middleware joins rooms before the socket can get events.
-  all.on_connection([app](const socket& who) {
-    for (const auto& room : who.rooms()) enter_presence(*app, who, room);
-  });
-  all.on_join_room([app](std::string_view room, const socket& who) {
-    if (who.connected()) enter_presence(*app, who, room);
-  });
-  all.on_leave_room(
-      [app](std::string_view room, const socket& who) { app->online->leave(who, room); });
-}
-
-// The notice has no arguments, so clients learn nothing about the nodes. If the queue of a lane is
+// The notice is empty, so clients learn nothing about the nodes. If the queue of a lane is
 // full, the notice is repeated.
 void tell_of_gap(const context_ptr& app, const std::shared_ptr<bool>& will_repeat) {
-  if (app->io.local().emit("gossamer:gap") != gossamer::errc::lane_full ||
+  if (app->io.local().emit("gossamer:gap", args("{}", 1)) != gossamer::errc::lane_full ||
       std::exchange(*will_repeat, true))
     return;
   (void)app->io.after(seconds(1), [app, will_repeat] {
@@ -64,6 +42,7 @@ application::application(server& io, const settings& how, const server_facts& fa
   const secrets all = load_secrets(how);
   context_ = std::make_shared<context>(io, how, facts, all);
   io.add_metrics(context_->metrics.registry());
+  io.add_metrics(revocation_gauge(context_->revoked));
   serve_admission(context_);
   serve_removals(context_);
   serve_client_events(context_);
@@ -73,7 +52,6 @@ application::application(server& io, const settings& how, const server_facts& fa
 }
 
 application::~application() {
-  context_->keys.stop();
   if (context_->hooks) context_->hooks->stop({});
 }
 

@@ -5,6 +5,7 @@
 #include "gateway/program/backend/event_sequence.hpp"
 #include "gateway/program/backend/json_fields.hpp"
 #include "gateway/program/backend/removals.hpp"
+#include "gateway/program/backend/whisper.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -38,9 +39,10 @@ denial forbidden(const char* why = "this room is not allowed") {
 
 // -- the events of gossamer -----------------------------------------------------------------------
 
-bool is_in(const socket& who, const std::string& room) {
-  const names rooms = who.rooms();
-  return std::ranges::find(rooms, room) != rooms.end();
+event_sequence& sequence_of(const socket& who) {
+  auto& events = state_of(who).events;
+  if (events == nullptr) events = std::make_shared<event_sequence>(who);
+  return *events;
 }
 
 task<hook_reply> ask_join_hook(context& app, const socket& who, const std::string& room) {
@@ -73,6 +75,7 @@ task<std::optional<denial>> join_room(context& app, const socket& who, const std
   if (needs_hook) {
     const hook_reply reply = co_await ask_join_hook(app, who, room);
     if (reply.result != hook_result::ok) co_return reply.as_denial();
+    send_initial_events(who, reply.events);
   }
   auto joining = who.join_synced(room);
   co_await joining;
@@ -90,6 +93,7 @@ task<std::optional<denial>> handle(context& app, const socket& who, const client
     co_return denial(failure{"bad_arguments", "the argument must be a room of 1 to 255 bytes"});
   }
   if (event.kind == event_kind::join) co_return co_await join_room(app, who, *given);
+  (void)sequence_of(who).rooms_to_leave().extract(*given);
   if (*given == who.id() || is_user_room(*given)) co_return forbidden();
   // Since its removal, the API or the hook must have put the socket back.
   if (is_in(who, *given)) state_of(who).removed().allow(*given);
@@ -123,10 +127,35 @@ void run_event_hook(context& app, std::string_view shown, std::uint64_t position
 
 // -- arrival --------------------------------------------------------------------------------------
 
-event_sequence& sequence_of(const socket& who) {
-  auto& events = state_of(who).events;
-  if (events == nullptr) events = std::make_shared<event_sequence>(who);
-  return *events;
+bool is_within(event_rates& rates, const socket& who) {
+  const auto& user = state_of(who).allowed.user;
+  return rates.allows(user ? room_of_user(*user) : who.id(), clock::now());
+}
+
+void refuse_on_arrival(const context& app, const ack& answer, const failure& why) {
+  app.metrics.count_refused_event(why.code);
+  answer(error_ack(json_of(why)));
+}
+
+/// A whisper overtakes the events that wait, so a leave among them counts already.
+std::optional<failure> pass_whisper(context& app, const socket& who, const args& sent) {
+  if (!is_within(app.whisper_rates, who))
+    return failure{"too_fast", "too many whispers, wait a moment"};
+  const client_state& state = state_of(who);
+  const auto read = read_whisper(sent, state.allowed.user, app.how);
+  if (!read) return read.error();
+  if (!is_in(who, read->room) ||
+      (state.events != nullptr && state.events->rooms_to_leave().contains(read->room))) {
+    return failure{"forbidden", "this socket is not in the room"};
+  }
+  (void)who.to(read->room).volatile_().emit("gossamer:whisper", read->delivered);
+  return std::nullopt;
+}
+
+void receive_whisper(context& app, const socket& who, const args& sent, const ack& answer) {
+  if (const auto refused = pass_whisper(app, who, sent))
+    return refuse_on_arrival(app, answer, *refused);
+  if (answer.wanted()) answer(args(R"({"ok":true})", 1));
 }
 
 /// False at a bound.
@@ -140,8 +169,8 @@ bool reserve_place(context& app, const socket& who, client_event& event) {
 }
 
 std::optional<failure> check_arrival(context& app, const socket& who, client_event& event) {
-  const auto& user = state_of(who).allowed.user;
-  if (!app.rates.allows(user ? room_of_user(*user) : who.id(), clock::now())) {
+  const bool changes_rooms = event.kind == event_kind::join || event.kind == event_kind::leave;
+  if (!is_within(changes_rooms ? app.join_rates : app.rates, who)) {
     return failure{"too_fast", "too many events, wait a moment"};
   }
   if (!event.arguments.attachments().empty()) {
@@ -158,8 +187,11 @@ std::optional<failure> check_arrival(context& app, const socket& who, client_eve
 
 void receive(const context_ptr& app, const socket& who, client_event event) {
   if (const auto refused = check_arrival(*app, who, event)) {
-    app->metrics.count_refused_event(refused->code);
-    return (void)event.answer(error_ack(json_of(*refused)));
+    return refuse_on_arrival(*app, event.answer, *refused);
+  }
+  if (event.kind == event_kind::leave) {
+    const auto room = event.arguments.get<std::string>(0);
+    if (room && is_room_name(*room)) sequence_of(who).rooms_to_leave().insert(*room);
   }
   sequence_of(who).push([app, who, event = std::move(event), arrival = app->removals.position()](
                             const std::string* gone, turn current) mutable {
@@ -211,6 +243,7 @@ task<> report_disconnect(const context_ptr& app, const socket& who, disconnect_r
 void serve_client_events(const context_ptr& app) {
   auto all = app->io.sockets();
   all.on_any([app](const socket& who, std::string_view name, args arguments, ack answer) {
+    if (name == "gossamer:whisper") return receive_whisper(*app, who, arguments, answer);
     receive(app, who,
             {kind_of(*app, name), std::string(name), std::move(arguments), std::move(answer)});
   });

@@ -1,8 +1,8 @@
-// What clients send: `gossamer:join`, `gossamer:leave`, `gossamer:refresh`, the events for the
-// backend, and at last their disconnect.
+// What clients send: `gossamer:join`, `gossamer:leave`, `gossamer:refresh`, `gossamer:whisper`, the
+// events for the backend, and at last their disconnect.
 //
-// Limits: `user_events_max`, and `waiting_events_max` for each socket. Further events get an error
-// at once.
+// Limits: the three rates of a user, and `waiting_events_max` for each socket. Further events get
+// an error at once.
 #pragma once
 
 #include "gateway/program/backend/context.hpp"

@@ -9,7 +9,6 @@
 namespace gossamer::backend {
 namespace {
 
-constexpr double announced_seconds_before = 30;
 // Timers do not follow a wall clock that is set.
 constexpr double timer_seconds_max = 600;
 
@@ -25,6 +24,21 @@ names counted_rooms(const socket& who) {
   return rooms;
 }
 
+bool is_in(const socket& who, std::string_view room) {
+  const names rooms = who.rooms();
+  return std::ranges::find(rooms, room) != rooms.end();
+}
+
+void send_initial_events(const socket& who, const initial_events& all) {
+  for (const auto& one : all) who.emit(one.name, one.arguments);
+}
+
+void tell_left(const socket& who, const std::string& room, const char* reason) {
+  who.emit(
+      "gossamer:left",
+      args(object_writer().add("room", room).add("reason", std::string_view(reason)).finish(), 1));
+}
+
 double wall_seconds() {
   return static_cast<double>(wall_microseconds()) / 1e6;
 }
@@ -37,9 +51,9 @@ void watch_expiry(server& io, const socket& who) {
   if (!exp) return;
   const double left = *exp - wall_seconds();
   if (left <= 0) return (void)who.close_connection();
-  const bool is_near = left <= announced_seconds_before;
+  const bool is_near = left <= state.notice_seconds;
   const std::chrono::duration<double> wait(
-      is_near ? left : std::min(left - announced_seconds_before, timer_seconds_max));
+      is_near ? left : std::min(left - state.notice_seconds, timer_seconds_max));
   state.expiry =
       io.after(std::chrono::ceil<milliseconds>(wait), [&io, who] { watch_expiry(io, who); });
   // Only once, or a client that refreshes with the same token would do so without a pause.

@@ -3,7 +3,7 @@
 // Runs on: the socket's lane.
 #pragma once
 
-#include "gateway/program/backend/grant.hpp"
+#include "gateway/program/backend/hook_messages.hpp"
 #include "gossamer/server.hpp"
 
 #include <memory>
@@ -23,6 +23,8 @@ struct client_state {
   names last_rooms{};  // from the disconnect on
   pending_call expiry{};
   std::optional<double> announced_exp{};
+  double notice_seconds = 0;
+  initial_events first_events{};             // until the socket is connected
   std::shared_ptr<event_sequence> events{};  // from the first one on
 
   [[nodiscard]] backend::removed_rooms& removed() {
@@ -38,6 +40,11 @@ BOOST_DESCRIBE_STRUCT(client_state, (), (allowed, tokens, removed_rooms, last_ro
 [[nodiscard]] std::string socket_json(const socket& who);
 /// Those that `socket_rooms_max` counts.
 [[nodiscard]] names counted_rooms(const socket& who);
+
+[[nodiscard]] bool is_in(const socket& who, std::string_view room);
+void send_initial_events(const socket& who, const initial_events& all);
+/// Sends `gossamer:left`.
+void tell_left(const socket& who, const std::string& room, const char* reason);
 
 /// Seconds since 1970.
 [[nodiscard]] double wall_seconds();

@@ -4,15 +4,17 @@
 #include "gateway/program/backend/counters.hpp"
 #include "gateway/program/backend/event_rates.hpp"
 #include "gateway/program/backend/hook_client.hpp"
-#include "gateway/program/backend/key_store.hpp"
 #include "gateway/program/backend/recent_removals.hpp"
 #include "gossamer/presence.hpp"
+#include "gossamer/revocations.hpp"
+#include "gossamer/tokens.hpp"
 #include "gossamer/waiting.hpp"
 
 #include <atomic>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <utility>
 
@@ -23,13 +25,21 @@ struct context {
       : io(its_server),
         how(std::move(its_settings)),
         facts(std::move(its_facts)),
-        keys(how, all.tokens, facts.log),
+        revoked(io, how.revocations_max),
         rates(how.user_events_max),
+        join_rates(how.joins_per_second()),
+        whisper_rates(how.user_whispers_max),
         queue_bytes(how.hook_queue_bytes_max) {
+    try {
+      if (how.has_keys()) checker.emplace(how.token_rules(all.tokens, facts.log));
+    } catch (const std::invalid_argument& wrong) {
+      throw std::invalid_argument(std::string("auth_") + wrong.what());
+    }
     if (!how.hooks.empty())
-      hooks.emplace(how, all.hooks, facts.body_bytes_max, queue_bytes, metrics, facts.log);
+      hooks.emplace(how, all, facts.body_bytes_max, queue_bytes, metrics, facts.log);
     if (!how.presence_rooms.empty()) {
-      online.emplace(io, "backend", presence_options{how.presence_linger});
+      online.emplace(io, "backend",
+                     presence_options{.linger = how.presence_linger, .lists_updates = true});
     }
   }
 
@@ -47,8 +57,11 @@ struct context {
   const settings how;
   const server_facts facts;
   const counters metrics;
-  key_store keys;
+  std::optional<token_checker> checker;
+  const revocations revoked;
   event_rates rates;
+  event_rates join_rates;
+  event_rates whisper_rates;
   recent_removals removals;
   std::mutex counting_sockets;  // from the count of a user's sockets until the new one has joined
   std::atomic<bool> has_warned_of_audience{false};

@@ -8,7 +8,27 @@ prometheus::Family<prometheus::Counter>& family(prometheus::Registry& in, const 
   return prometheus::BuildCounter().Name(name).Help(help).Register(in);
 }
 
+class revoked_users final : public prometheus::Collectable {
+ public:
+  explicit revoked_users(revocations list) : list_(std::move(list)) {}
+  std::vector<prometheus::MetricFamily> Collect() const override {
+    prometheus::ClientMetric size;
+    size.gauge.value = static_cast<double>(list_.size());
+    return {{"gossamer_revoked_users",
+             "Users whose tokens are revoked.",
+             prometheus::MetricType::Gauge,
+             {size}}};
+  }
+
+ private:
+  const revocations list_;
+};
+
 }  // namespace
+
+std::shared_ptr<prometheus::Collectable> revocation_gauge(revocations list) {
+  return std::make_shared<revoked_users>(std::move(list));
+}
 
 counters::counters()
     : api_(family(*registry_, "gossamer_api_requests_total", "Requests to the HTTP API.")),

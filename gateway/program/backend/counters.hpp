@@ -2,6 +2,7 @@
 #pragma once
 
 #include "gateway/program/backend/hook_messages.hpp"
+#include "gossamer/revocations.hpp"
 
 #include <array>
 #include <memory>
@@ -11,6 +12,9 @@
 #include <string_view>
 
 namespace gossamer::backend {
+
+/// Shows the size of the list.
+[[nodiscard]] std::shared_ptr<prometheus::Collectable> revocation_gauge(revocations list);
 
 class counters {
  public:

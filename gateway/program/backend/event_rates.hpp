@@ -1,4 +1,4 @@
-// The option `user_events_max`. Any thread.
+// A limit such as `user_events_max`. Any thread.
 //
 // Limits: it remembers a sender for a second or two after its last event.
 #pragma once

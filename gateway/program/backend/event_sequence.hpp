@@ -15,6 +15,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 
 namespace gossamer::backend {
@@ -36,6 +37,8 @@ class event_sequence : public std::enable_shared_from_this<event_sequence> {
     if (share_ == nullptr) share_ = std::make_shared<std::size_t>(0);
     return share_;
   }
+  /// The rooms of the leaves that wait. Runs on: the socket's lane.
+  [[nodiscard]] std::multiset<std::string>& rooms_to_leave() { return rooms_to_leave_; }
   /// Runs on: the socket's lane, until `close`.
   void push(step what);
   /// The socket disconnects. Runs on: its lane.
@@ -47,6 +50,7 @@ class event_sequence : public std::enable_shared_from_this<event_sequence> {
 
   const socket who_;
   byte_budget::share share_;
+  std::multiset<std::string> rooms_to_leave_;
   mutable std::mutex mutex_;
   std::list<step> waiting_;
   std::optional<std::string> gone_;

@@ -1,37 +1,20 @@
 #include "gateway/program/backend/grant.hpp"
 
-#include "gossamer/json_codec.hpp"
+#include "gateway/program/backend/json_fields.hpp"
+#include "gateway/tokens/claims.hpp"
 
 #include <algorithm>
-#include <cmath>
 
 namespace gossamer::backend {
 namespace {
 
 constexpr std::size_t room_bytes_max = 255;
-constexpr std::size_t user_bytes_max = 128;
 constexpr std::size_t info_bytes_max = 1024;
 constexpr std::size_t data_bytes_max = 4096;
 
-bool read_user(json_reader& in, std::optional<std::string>& out) {
-  auto& user = out.emplace();
-  if (in.next() == json_kind::number) {
-    user = in.take();
-    if (user.find_first_of(".eE") != std::string::npos) return in.fail("must be an integer");
-  } else if (!in.string(user, "string or integer")) {
-    return false;
-  }
-  return (!user.empty() && user.size() <= user_bytes_max) || in.fail("must have 1 to 128 bytes");
-}
-
-bool read_exp(json_reader& in, double& out) {
-  if (!in.number(out)) return false;
-  // Today in milliseconds. Such a grant would never expire.
-  if (out >= 1e12 && out < 5e12) return in.fail("must be in seconds, not milliseconds");
-  return std::isfinite(out) || in.fail("is too large");
-}
-
 bool read_object(json_reader& in, boost::json::object& out, std::size_t bytes_max) {
+  out.clear();
+  if (take_empty_array(in)) return true;
   if (!in.value(out)) return false;
   const std::string text = to_json(out);
   // An infinite number becomes null, as it is shown everywhere.
@@ -65,8 +48,10 @@ bool read_rooms(json_reader& in, names& out, bool allows_user_rooms) {
 }
 
 bool read_grant_field(json_reader& in, std::string_view name, grant& into) {
-  if (name == "sub") return read_user(in, into.user);
-  if (name == "exp") return read_exp(in, into.exp.emplace());
+  if (take_null(in)) return true;
+  if (name == "sub") return tokens::read_user(in, into.user.emplace());
+  if (name == "iat") return tokens::read_iat(in, into.iat);
+  if (name == "exp") return tokens::read_exp(in, into.exp.emplace());
   if (name == "join") return read_rooms(in, into.join, true);
   if (name == "info") return read_object(in, into.info, info_bytes_max);
   if (name == "data") return read_object(in, into.data, data_bytes_max);
@@ -75,6 +60,22 @@ bool read_grant_field(json_reader& in, std::string_view name, grant& into) {
   std::ranges::sort(into.rooms);
   into.rooms.erase(std::unique(into.rooms.begin(), into.rooms.end()), into.rooms.end());
   return true;
+}
+
+outcome<grant> grant_of(const token& checked) {
+  grant made;
+  json_reader in(checked.claims_json);
+  const bool is_read = in.each_member([&](std::string_view name) {
+    return name == "sub" ? !in.take().empty() : read_grant_field(in, name, made);
+  });
+  if (!is_read) return tokens::invalid_token(in.take_error().message());
+  if (!checked.user.empty()) made.user = checked.user;
+  return made;
+}
+
+double notice_seconds(double exp, std::optional<double> iat, double now) {
+  constexpr double seconds_max = 30;
+  return std::min(seconds_max, (exp - std::min(now, iat.value_or(now))) / 3);
 }
 
 bool matches(std::span<const std::string> patterns, std::string_view room) {

@@ -5,6 +5,7 @@
 
 #include "gossamer/errc.hpp"
 #include "gossamer/json.hpp"
+#include "gossamer/token.hpp"
 
 #include <boost/describe/class.hpp>
 #include <boost/json/object.hpp>
@@ -37,13 +38,20 @@ BOOST_DESCRIBE_STRUCT(permissions, (), (user, exp, rooms, join))
 struct grant : permissions {
   boost::json::object info{};
   boost::json::object data{};
+  std::optional<double> iat{};  // seconds since 1970
 };
 
+/// Errors: token_invalid.
+[[nodiscard]] outcome<grant> grant_of(const token& checked);
 /// Takes the value of one member of a token or a reply, and skips it unless it is a field of a
 /// grant. False for a wrong type or size.
 [[nodiscard]] bool read_grant_field(json_reader& in, std::string_view name, grant& into);
 /// Takes a list of room names.
 [[nodiscard]] bool read_rooms(json_reader& in, names& out, bool allows_user_rooms);
+
+/// How many seconds before `exp` the client is told: 30, or a third of the grant's life. That
+/// begins at `iat`, or else now.
+[[nodiscard]] double notice_seconds(double exp, std::optional<double> iat, double now);
 
 [[nodiscard]] bool is_room_name(std::string_view name);
 [[nodiscard]] inline bool is_user_room(std::string_view room) {

@@ -14,11 +14,11 @@ constexpr seconds warning_interval{5};
 
 }  // namespace
 
-hook_client::hook_client(const settings& how, std::vector<std::string> keys,
-                         std::size_t reply_bytes_max, byte_budget waiting, const counters& metrics,
-                         logger log)
+hook_client::hook_client(const settings& how, const secrets& all, std::size_t reply_bytes_max,
+                         byte_budget waiting, const counters& metrics, logger log)
     : how_(how),
-      keys_(std::move(keys)),
+      keys_(all.hooks),
+      static_headers_(all.hook_headers),
       metrics_(metrics),
       log_(std::move(log)),
       waiting_(std::move(waiting)),
@@ -132,17 +132,19 @@ void hook_client::start(hook_request request, time_point now) {
   if (sent->type != hook_type::disconnect) sent->reserved.reset();
   if (sent->revise) sent->revise(sent->body);
   const std::string timestamp = std::to_string(wall_microseconds() / 1'000'000);
-  http_.start(sent->body,
-              {"content-type: application/json", "accept: application/json",
-               "webhook-id: " + sent->id, "webhook-timestamp: " + timestamp,
-               "webhook-signature: " + webhook_signature(keys_, sent->id, timestamp, sent->body)},
-              std::chrono::ceil<milliseconds>(sent->deadline - now),
-              [this, sent](http_answer answer) { end(std::move(*sent), std::move(answer)); });
+  std::vector<std::string> headers{
+      "content-type: application/json", "accept: application/json", "webhook-id: " + sent->id,
+      "webhook-timestamp: " + timestamp,
+      "webhook-signature: " + webhook_signature(keys_, sent->id, timestamp, sent->body)};
+  headers.insert(headers.end(), static_headers_.begin(), static_headers_.end());
+  http_.start(sent->body, headers, std::chrono::ceil<milliseconds>(sent->deadline - now),
+              [this, sent](const outbound::http_answer& answer) { end(std::move(*sent), answer); });
 }
 
-void hook_client::end(hook_request request, http_answer answer) {
+void hook_client::end(hook_request request, const outbound::http_answer& answer) {
   hook_reply reply{answer.is_timeout ? hook_result::timeout : hook_result::failed, answer.problem};
-  if (answer.status != 0) reply = read_reply(request.type, answer.status, std::move(answer.body));
+  if (answer.status != 0) reply = read_reply(request.type, answer.status, answer.body);
+  if (!answer.redirect.empty()) reply.problem = answer.status_text();
   note(request.type, reply);
   std::unique_lock lock(mutex_);
   const auto ended = queue_.end(std::move(request), reply.result != hook_result::ok, clock::now());

@@ -5,10 +5,10 @@
 // `hook_queue_bytes_max`; of that, `disconnect` requests take at most half.
 #pragma once
 
+#include "gateway/outbound/http_client.hpp"
 #include "gateway/program/backend/byte_budget.hpp"
 #include "gateway/program/backend/counters.hpp"
 #include "gateway/program/backend/hook_queue.hpp"
-#include "gateway/program/backend/http_client.hpp"
 #include "gossamer/log.hpp"
 #include "runtime/base/random.hpp"
 
@@ -27,7 +27,7 @@ namespace gossamer::backend {
 class hook_client {
  public:
   /// `how` and `metrics` must outlive it.
-  hook_client(const settings& how, std::vector<std::string> keys, std::size_t reply_bytes_max,
+  hook_client(const settings& how, const secrets& all, std::size_t reply_bytes_max,
               byte_budget waiting, const counters& metrics, logger log);
   hook_client(const hook_client&) = delete;
   hook_client& operator=(const hook_client&) = delete;
@@ -46,16 +46,17 @@ class hook_client {
   /// False when the client has stopped.
   [[nodiscard]] bool turn();
   void start(hook_request request, time_point now);
-  void end(hook_request request, http_answer answer);
+  void end(hook_request request, const outbound::http_answer& answer);
   void note(hook_type type, const hook_reply& reply);
 
   const settings& how_;
   const std::vector<std::string> keys_;
+  const std::vector<std::string> static_headers_;
   const counters& metrics_;
   const logger log_;
   const byte_budget waiting_;
   std::atomic<time_point> next_warning_{};
-  http_client http_;
+  outbound::http_client http_;
   kernel_random random_;  // only on the thread
 
   std::mutex mutex_;

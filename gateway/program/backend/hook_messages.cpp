@@ -2,7 +2,6 @@
 
 #include "gateway/program/backend/json_fields.hpp"
 #include "gossamer/ascii.hpp"
-#include "runtime/base/plain_text.hpp"
 #include "runtime/base/utf8.hpp"
 
 #include <algorithm>
@@ -39,9 +38,8 @@ object_writer& begin_body(object_writer&& out, hook_type type, std::string_view 
 }
 
 bool read_refusal(json_reader& in, hook_reply& into) {
-  if (in.next() == json_kind::null) return !in.take().empty();
   boost::json::object error;
-  if (!in.value(error)) return false;
+  if (!take_empty_array(in) && !in.value(error)) return false;
   const auto* const code = error["code"].if_string();
   if (code == nullptr || code->empty()) error["code"] = "forbidden";
   if (!error["message"].is_string()) error["message"] = "the backend has refused it";
@@ -88,8 +86,36 @@ bool means_no(std::string_view name, std::string_view value) {
                           R"("refused")", R"("fail")", R"("failed")", R"("failure")"});
 }
 
+bool read_initial_event(json_reader& in, initial_event& into) {
+  const bool is_read = in.each_member([&](std::string_view name) {
+    if (name != "event" && name != "args") return false;
+    return take_null(in) ||
+           (name == "event" ? read_event(in, into.name) : read_arguments(in, into.arguments));
+  });
+  return is_read && !into.name.empty();
+}
+
+// A backend of release 0.3 may use the member `events` for something else, so that is no failure.
+void read_initial_events(std::string_view json, hook_reply& into) {
+  constexpr std::size_t count_max = 1000;
+  json_reader in(json);
+  into.events.clear();
+  if (in.each_item([&](std::size_t index) {
+        return index < count_max && read_initial_event(in, into.events.emplace_back());
+      }))
+    return;
+  into.events.clear();
+  into.problem =
+      R"(the reply's events are ignored: they must be up to 1000 of {"event":NAME,"args":[...]}, without reserved names)";
+}
+
 bool read_reply_member(json_reader& in, std::string_view name, hook_type type, hook_reply& reply,
                        grant& checked) {
+  if (take_null(in)) return true;
+  if (name == "events" && type != hook_type::event) {
+    read_initial_events(in.take(), reply);
+    return true;
+  }
   if (name == "error") return read_refusal(in, reply);
   if (type == hook_type::connect) return read_grant_field(in, name, checked);
   if (type == hook_type::event && name == "ack") return read_arguments(in, reply.ack);
@@ -216,7 +242,7 @@ denial hook_reply::as_denial() const {
   return made;
 }
 
-hook_reply read_reply(hook_type type, long status, std::string body) {
+hook_reply read_reply(hook_type type, long status, std::string_view body) {
   if (status == 401 || status == 403) {
     return failed("status " + std::to_string(status) +
                   "; check the hook secret and the CSRF filter, or to refuse, answer 200 with an "
@@ -224,11 +250,12 @@ hook_reply read_reply(hook_type type, long status, std::string body) {
   }
   if (status < 200 || status > 299) return failed("status " + std::to_string(status));
   hook_reply reply{hook_result::ok};
-  if (type == hook_type::disconnect || stripped(body).empty()) return reply;
-  if (!is_json_object(body)) return failed("the reply is no JSON object");
+  if (type == hook_type::disconnect || tokens::bare_text(body).empty()) return reply;
+  const auto json = object_text(body);
+  if (!json) return failed("the reply is no JSON object");
   grant checked;
   std::optional<std::string> misspelt;  // the name of the first member that means no
-  const std::string_view all(body);
+  const std::string_view all = *json;
   json_reader in(all);
   const bool is_read = in.each_member([&](std::string_view name) {
     in.next();
@@ -247,7 +274,7 @@ hook_reply read_reply(hook_type type, long status, std::string body) {
         R"( seems to mean no; to refuse, answer 200 with {"error":{"code":"forbidden"}})");
   }
   if (!is_read) return failed("the reply's " + in.take_error().message());
-  if (type == hook_type::connect) reply.body = std::move(body);
+  if (type == hook_type::connect) reply.body = all;
   return reply;
 }
 

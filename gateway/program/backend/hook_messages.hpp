@@ -16,6 +16,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace gossamer::backend {
 
@@ -64,17 +65,25 @@ struct denial {
   bool is_temporary = false;
 };
 
+/// An event that a reply gives the socket as its initial state.
+struct initial_event {
+  std::string name;
+  args arguments;
+};
+using initial_events = std::vector<initial_event>;
+
 struct hook_reply {
   hook_result result = hook_result::failed;
-  std::string problem{};  // of a failure, for the log; has no part of the body
+  std::string problem{};  // for the log; has no part of the body
   denial refusal{};
   std::string body{};  // of `connect`, for `apply_reply`
   args ack{};
+  initial_events events{};
 
   /// For any result but `ok`.
   [[nodiscard]] denial as_denial() const;
 };
-[[nodiscard]] hook_reply read_reply(hook_type type, long status, std::string body);
+[[nodiscard]] hook_reply read_reply(hook_type type, long status, std::string_view body);
 /// Replaces the fields that a good reply to `connect` has.
 void apply_reply(const hook_reply& reply, grant& to);
 

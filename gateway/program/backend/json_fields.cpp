@@ -1,12 +1,14 @@
 #include "gateway/program/backend/json_fields.hpp"
 
+#include "gossamer/event_names.hpp"
 #include "runtime/base/plain_text.hpp"
-#include "runtime/base/utf8.hpp"
 
 namespace gossamer::backend {
 
-bool is_json_object(std::string_view text) {
-  return stripped(text).starts_with('{') && is_utf8(text) && is_json(text);
+bool read_event(json_reader& in, std::string& out) {
+  if (!in.string(out)) return false;
+  if (out.empty()) return in.fail("must not be empty");
+  return (!is_reserved_event_name(out) && !out.starts_with("gossamer:")) || in.fail("is reserved");
 }
 
 bool read_arguments(json_reader& in, args& out) {

@@ -3,6 +3,7 @@
 // Pure.
 #pragma once
 
+#include "gateway/tokens/foreign_json.hpp"
 #include "gossamer/errc.hpp"
 #include "gossamer/json_codec.hpp"
 
@@ -17,8 +18,12 @@ struct raw_json {
   std::string_view text;
 };
 
-/// True for one JSON object in UTF-8.
-[[nodiscard]] bool is_json_object(std::string_view text);
+using tokens::object_text;
+using tokens::take_empty_array;
+using tokens::take_null;
+
+/// Takes the name of an event that the backend may send.
+[[nodiscard]] bool read_event(json_reader& in, std::string& out);
 /// Takes an array as the arguments of an event.
 [[nodiscard]] bool read_arguments(json_reader& in, args& out);
 [[nodiscard]] std::string array_of(const args& items);

@@ -37,7 +37,19 @@ void serve_removals(const context_ptr& app) {
       app->removals.add({command.to.empty(), command.to, command.except, command.rooms});
     }
     if (!command.rooms) return;
-    for (const socket& who : selected) forbid_rooms(*app, who, command);
+    const std::set<std::string_view> removed(command.rooms->begin(), command.rooms->end());
+    for (const socket& who : selected) {
+      for (const auto& room : who.rooms()) {
+        if (removed.contains(room)) tell_left(who, room, "leave");
+      }
+      forbid_rooms(*app, who, command);
+    }
+  });
+  // These sockets have come since the command to disconnect, or this node has missed that command.
+  // Admission decides which of them may return.
+  app->revoked.on_revoke([app](const std::string& user) {
+    const std::string room = room_of_user(user);
+    if (app->io.sockets().room_size(room) != 0) (void)app->io.local().to(room).close_connections();
   });
 }
 

@@ -1,5 +1,5 @@
-// Keeps the API's `leave` and `disconnect` in force: against a client that joins again, and against
-// the replies of hooks that were asked before.
+// Keeps the API's `leave`, `disconnect` and `revoke` in force: against a client that joins again,
+// and against the replies of hooks that were asked before.
 #pragma once
 
 #include "gateway/program/backend/context.hpp"

@@ -1,55 +1,22 @@
 #include "gateway/program/backend/settings.hpp"
 
+#include "gateway/outbound/url.hpp"
 #include "gateway/program/backend/crypto.hpp"
 #include "gossamer/ascii.hpp"
 #include "runtime/base/plain_text.hpp"
 #include "runtime/base/small_file.hpp"
 
 #include <algorithm>
-#include <arpa/inet.h>
 #include <array>
-#include <curl/curl.h>
 #include <fmt/format.h>
-#include <memory>
 #include <sstream>
 #include <stdexcept>
-#include <system_error>
 
 namespace gossamer::backend {
 namespace {
 
 constexpr std::array<std::string_view, 4> hook_names{"connect", "join", "event", "disconnect"};
 constexpr std::size_t secrets_max = 16;
-
-std::string part_of(CURLU* url, CURLUPart which) {
-  char* found = nullptr;
-  if (curl_url_get(url, which, &found, 0) != CURLUE_OK) return {};
-  const std::unique_ptr<char, void (*)(void*)> owner(found, &curl_free);
-  return lower_case(found);
-}
-
-bool is_loopback(const std::string& host) {
-  in_addr number{};
-  const bool is_ipv4 = inet_pton(AF_INET, host.c_str(), &number) == 1;
-  return host == "localhost" || host == "[::1]" || (is_ipv4 && host.starts_with("127."));
-}
-
-// By libcurl's parser, because that one will choose the host.
-std::optional<std::string> fault_of_url(std::string_view name, const std::string& text,
-                                        bool needs_tls) {
-  const std::unique_ptr<CURLU, void (*)(CURLU*)> url(curl_url(), &curl_url_cleanup);
-  if (!is_url(text) || curl_url_set(url.get(), CURLUPART_URL, text.c_str(), 0) != CURLUE_OK) {
-    return fmt::format("{}: must be a URL as https://example.org/path", name);
-  }
-  if (!(part_of(url.get(), CURLUPART_USER) + part_of(url.get(), CURLUPART_PASSWORD)).empty()) {
-    return fmt::format("{}: must have no user and no password", name);
-  }
-  if (needs_tls && part_of(url.get(), CURLUPART_SCHEME) != "https" &&
-      !is_loopback(part_of(url.get(), CURLUPART_HOST))) {
-    return fmt::format("{}: must be https, except on a loopback address", name);
-  }
-  return std::nullopt;
-}
 
 std::optional<std::string> contradiction_of_hooks(const settings& of,
                                                   std::chrono::milliseconds connect_timeout) {
@@ -65,7 +32,7 @@ std::optional<std::string> contradiction_of_hooks(const settings& of,
   const bool waits = !of.hooks.empty() || !of.auth_jwks.empty();
   if (waits && of.hook_timeout >= connect_timeout)
     return "hook_timeout: must be below connect_timeout";
-  return of.hooks.empty() ? std::nullopt : fault_of_url("hook_url", of.hook_url, false);
+  return of.hooks.empty() ? std::nullopt : outbound::fault_of_url("hook_url", of.hook_url, false);
 }
 
 struct secret_source {
@@ -100,6 +67,10 @@ std::vector<std::string> load(const secret_source& from, Decode decode) try {
   throw std::invalid_argument(fmt::format("{}_file {}: {}", from.name, from.file, wrong.what()));
 }
 
+bool is_printable(char c) {
+  return c >= ' ' && c <= '~';
+}
+
 std::optional<std::string> kept_if(bool is_good, std::string_view text) {
   return is_good ? std::optional<std::string>(text) : std::nullopt;
 }
@@ -120,9 +91,42 @@ bool settings::has_hook(hook_type type) const {
   return std::ranges::find(hooks, text(type)) != hooks.end();
 }
 
-bool is_url(std::string_view text) {
-  const std::string begin = lower_case(text.substr(0, 8));
-  return begin.starts_with("http://") || begin == "https://";
+// Release 0.3 counts joins as events, so the default is never below the limit of those.
+std::size_t settings::joins_per_second() const {
+  constexpr std::size_t usual = 500;
+  return user_joins_max != 0 || user_events_max == 0 ? user_joins_max
+                                                     : std::max(usual, user_events_max);
+}
+
+token_options settings::token_rules(std::vector<std::string> token_secrets, logger log) const {
+  auto audience = auth_audience;
+  // A flag or a variable with one audience that has commas reads as a list.
+  if (audience.size() > 1) {
+    for (const char* comma : {",", ", "})
+      audience.push_back(fmt::format("{}", fmt::join(auth_audience, comma)));
+  }
+  return {.secrets = std::move(token_secrets),
+          .jwks = auth_jwks,
+          .issuer = auth_issuer,
+          .audience = std::move(audience),
+          .user_claim = auth_user_claim,
+          .needs_user = !has_hook(hook_type::connect),
+          .timeout = hook_timeout,
+          .log = std::move(log)};
+}
+
+bool is_static_header(std::string_view line) {
+  constexpr std::array<std::string_view, 10> reserved{
+      "accept",           "connection", "content-length",
+      "content-type",     "expect",     "transfer-encoding",
+      "upgrade",          "webhook-id", "webhook-signature",
+      "webhook-timestamp"};
+  const std::size_t colon = line.find(':');
+  if (colon == 0 || colon == std::string_view::npos) return false;
+  const std::string name = lower_case(line.substr(0, colon));
+  return name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") == std::string::npos &&
+         std::ranges::count(reserved, name) == 0 && !stripped(line.substr(colon + 1)).empty() &&
+         std::ranges::all_of(line, is_printable);
 }
 
 std::optional<std::string> hook_key_of(std::string_view secret) {
@@ -133,7 +137,6 @@ std::optional<std::string> hook_key_of(std::string_view secret) {
 }
 
 bool is_api_key(std::string_view text) {
-  const auto is_printable = [](char c) { return c >= ' ' && c <= '~'; };
   return text.size() >= secret_bytes_min && stripped(text) == text &&
          std::ranges::all_of(text, is_printable);
 }
@@ -145,14 +148,18 @@ std::optional<std::string> contradiction_in(const settings& of,
     return "app backend would admit nobody: give auth_secret, auth_jwks, the hook connect or "
            "auth_anonymous";
   }
-  if (!of.auth_jwks.empty() && (of.auth_issuer.empty() || of.auth_audience.empty())) {
-    return "auth_jwks: needs auth_issuer and auth_audience, or tokens for other applications would "
-           "pass";
-  }
-  return is_url(of.auth_jwks) ? fault_of_url("auth_jwks", of.auth_jwks, true) : std::nullopt;
+  std::vector<std::string> given;
+  if (!of.auth_secret.empty()) given.push_back(of.auth_secret);
+  return tokens::fault_in(of.token_rules(std::move(given), {}), "auth_");
 }
 
 secrets load_secrets(const settings& of) {
+  auto headers = load({"hook_static_headers",
+                       {},
+                       of.hook_static_headers_file,
+                       "Name: value, of a field that gossamer does not set"},
+                      [](std::string_view text) { return kept_if(is_static_header(text), text); });
+  headers.insert(headers.end(), of.hook_static_headers.begin(), of.hook_static_headers.end());
   return {
       load({"auth_secret", of.auth_secret, of.auth_secret_file, "at least 32 bytes"},
            [](std::string_view text) { return kept_if(text.size() >= secret_bytes_min, text); }),
@@ -160,14 +167,8 @@ secrets load_secrets(const settings& of) {
             "whsec_ and the base64 of 24 to 64 bytes"},
            hook_key_of),
       load({"api_key", of.api_key, of.api_key_file, "at least 32 printable ASCII characters"},
-           [](std::string_view text) { return kept_if(is_api_key(text), text); })};
-}
-
-std::string read_text_file(const std::string& path) {
-  const auto content = read_whole_file(path, file_bytes_max);
-  if (content) return plain_text(*content);
-  const bool is_large = content.error() == boost::system::errc::file_too_large;
-  throw std::runtime_error(is_large ? "is larger than 1 MiB" : content.error().message());
+           [](std::string_view text) { return kept_if(is_api_key(text), text); }),
+      std::move(headers)};
 }
 
 }  // namespace gossamer::backend

@@ -1,6 +1,7 @@
 // The options of backend mode. docs/reference/backends.md describes them.
 #pragma once
 
+#include "gateway/tokens/option_rules.hpp"
 #include "gossamer/log.hpp"
 
 #include <chrono>
@@ -13,7 +14,7 @@
 
 namespace gossamer::backend {
 
-inline constexpr std::size_t secret_bytes_min = 32;
+using tokens::secret_bytes_min;
 
 enum class hook_type : std::uint8_t { connect, join, event, disconnect };
 [[nodiscard]] std::string_view text(hook_type type);
@@ -24,9 +25,12 @@ struct settings {
   std::string auth_secret_file{};
   std::string auth_jwks{};
   std::string auth_issuer{};
-  std::string auth_audience{};
+  std::vector<std::string> auth_audience{};
+  std::string auth_user_claim = "sub";
   bool auth_anonymous = false;
   std::vector<std::string> join_rooms{};
+  std::vector<std::string> whisper_rooms{};
+  std::size_t whisper_bytes_max = 4096;
   std::vector<std::string> presence_rooms{};
   std::chrono::milliseconds presence_linger{5'000};
   std::vector<std::string> hooks{};
@@ -34,6 +38,8 @@ struct settings {
   std::string hook_secret{};
   std::string hook_secret_file{};
   std::vector<std::string> hook_headers{};
+  std::vector<std::string> hook_static_headers{};
+  std::string hook_static_headers_file{};
   std::chrono::milliseconds hook_timeout{5'000};
   std::size_t hook_requests_max = 32;
   std::size_t hook_queue_bytes_max = std::size_t{64} << 20U;
@@ -42,11 +48,17 @@ struct settings {
   std::size_t socket_rooms_max = 128;
   std::size_t user_sockets_max = 0;
   std::size_t user_events_max = 100;
+  std::size_t user_joins_max = 0;
+  std::size_t user_whispers_max = 100;
+  std::size_t revocations_max = 100'000;
 
   [[nodiscard]] bool has_keys() const {
     return !auth_secret.empty() || !auth_secret_file.empty() || !auth_jwks.empty();
   }
   [[nodiscard]] bool has_hook(hook_type type) const;
+  /// What `user_joins_max` amounts to. 0: no limit.
+  [[nodiscard]] std::size_t joins_per_second() const;
+  [[nodiscard]] token_options token_rules(std::vector<std::string> token_secrets, logger log) const;
 };
 
 /// What backend mode must know of the server's options.
@@ -56,8 +68,8 @@ struct server_facts {
   logger log{};
 };
 
-/// True for `http://` and `https://`, in any case.
-[[nodiscard]] bool is_url(std::string_view text);
+/// True for `Name: value`, unless gossamer or HTTP itself sets that field.
+[[nodiscard]] bool is_static_header(std::string_view line);
 /// The key in `whsec_…`. Empty unless it has 24 to 64 bytes.
 [[nodiscard]] std::optional<std::string> hook_key_of(std::string_view secret);
 /// True if the text can be an `api_key`: long enough, and fit for a header.
@@ -72,12 +84,9 @@ struct secrets {
   std::vector<std::string> tokens;
   std::vector<std::string> hooks;  // decoded
   std::vector<std::string> api_keys;
+  std::vector<std::string> hook_headers;
 };
 /// Errors: throws std::invalid_argument, which names the option, the file and the line.
 [[nodiscard]] secrets load_secrets(const settings& of);
-
-inline constexpr std::size_t file_bytes_max = std::size_t{1} << 20U;
-/// The content in UTF-8. Errors: throws std::runtime_error with the reason.
-[[nodiscard]] std::string read_text_file(const std::string& path);
 
 }  // namespace gossamer::backend

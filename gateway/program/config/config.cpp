@@ -125,6 +125,9 @@ checked<std::vector<given_value>> read_file(std::string_view text, std::string_v
     if (which == nullptr) return unknown_key(place, key.str());
     auto texts = texts_of(node, which->value);
     if (key == "cookie" && node.is_string()) texts.emplace(1, node.as_string()->get());
+    if (key == "auth_audience" && node.is_string()) {
+      std::erase(texts.emplace(1, node.as_string()->get()), "");
+    }
     if (key != which->name && table.contains(which->name)) {
       return problem{
           fmt::format("{}: {} is another name of {}, give one", place, key.str(), which->name)};

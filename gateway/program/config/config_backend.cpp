@@ -39,22 +39,32 @@ constexpr allowed_values header_names{.words = "names of header fields, as cooki
                                           return c > ' ' && c < 0x7f && c != ':' && c != ',';
                                         });
                                       }};
+constexpr allowed_values header_lines{.words = "Name: value, of fields that gossamer does not set",
+                                      .accepts = backend::is_static_header,
+                                      .is_secret = true};
 constexpr allowed_values limit_or_none{0, 100'000'000};
 
 }  // namespace
 
 std::vector<option> backend_options(backend::settings& of) {
   return {
-      {"auth_secret", &of.auth_secret, token_secret, "the key of HS256 tokens"},
-      {"auth_secret_file", &of.auth_secret_file, secrets_file, "keys of HS256 tokens"},
+      {"auth_secret", &of.auth_secret, token_secret, "the key of HS256, HS384 and HS512 tokens"},
+      {"auth_secret_file", &of.auth_secret_file, secrets_file, "keys of such tokens"},
       {"auth_jwks",
        &of.auth_jwks,
-       {.words = "a file or an https URL"},
-       "the keys of RS256 and ES256 tokens"},
+       {.words = "a JWKS or PEM file, or the https URL of a JWKS"},
+       "the public keys of tokens"},
       {"auth_issuer", &of.auth_issuer, any_text, "the iss that tokens must have"},
-      {"auth_audience", &of.auth_audience, any_text, "the aud that tokens must have"},
+      {"auth_audience",
+       &of.auth_audience,
+       {.words = "texts"},
+       "tokens must have one of these in aud, or without that in client_id or azp"},
+      {"auth_user_claim", &of.auth_user_claim, any_text, "the claim that names the user"},
       {"auth_anonymous", &of.auth_anonymous, {}, "admit clients without a user"},
       {"join_rooms", &of.join_rooms, room_patterns, "rooms that every client may join"},
+      {"whisper_rooms", &of.whisper_rooms, room_patterns,
+       "rooms whose members may send to each other"},
+      {"whisper_bytes_max", &of.whisper_bytes_max, {1, 1'000'000, "bytes"}, "size of a whisper"},
       {"presence_rooms", &of.presence_rooms, room_patterns, "rooms with a list of their users"},
       {"presence_linger",
        &of.presence_linger,
@@ -66,6 +76,9 @@ std::vector<option> backend_options(backend::settings& of) {
       {"hook_secret_file", &of.hook_secret_file, secrets_file, "secrets that sign hooks"},
       {"hook_headers", &of.hook_headers, header_names,
        "fields of the handshake that the hook connect gets"},
+      {"hook_static_headers", &of.hook_static_headers, header_lines, "header fields of each hook"},
+      {"hook_static_headers_file", &of.hook_static_headers_file, secrets_file,
+       "more such fields, which may have commas"},
       {"hook_timeout",
        &of.hook_timeout,
        {1, std::numeric_limits<std::int32_t>::max(), "milliseconds"},
@@ -85,6 +98,11 @@ std::vector<option> backend_options(backend::settings& of) {
        "sockets of a user in the cluster; 0: no limit"},
       {"user_events_max", &of.user_events_max, limit_or_none,
        "events of a user in a second on a node; 0: no limit"},
+      {"user_joins_max", &of.user_joins_max, limit_or_none,
+       "the same for joins and leaves; 0: 500, or what user_events_max allows if that is more"},
+      {"user_whispers_max", &of.user_whispers_max, limit_or_none,
+       "the same for whispers; 0: no limit"},
+      {"revocations_max", &of.revocations_max, {1, 1'000'000}, "users that are revoked at a time"},
   };
 }
 

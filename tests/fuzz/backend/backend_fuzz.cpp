@@ -1,15 +1,20 @@
-// Each input is an API body, a hook reply, claims, a key set and a token.
+// Each input is an API body, a hook reply, claims, a key set, a token and a whisper.
 #include "gateway/program/backend/api_commands.hpp"
 #include "gateway/program/backend/hook_messages.hpp"
 #include "gateway/program/backend/json_fields.hpp"
-#include "gateway/program/backend/key_set.hpp"
-#include "gateway/program/backend/token.hpp"
+#include "gateway/program/backend/whisper.hpp"
+#include "gateway/tokens/claims.hpp"
+#include "gateway/tokens/key_set.hpp"
 #include "runtime/base/check.hpp"
 
 #include <algorithm>
 
 namespace gossamer::backend {
 namespace {
+
+bool is_json_object(std::string_view text) {
+  return object_text(text) == text;
+}
 
 void check_grant(const grant& read) {
   GOSSAMER_CHECK(std::ranges::none_of(read.rooms, is_user_room));
@@ -20,7 +25,7 @@ void check_grant(const grant& read) {
 }
 
 void as_reply(hook_type type, std::string_view input) {
-  const hook_reply reply = read_reply(type, 200, std::string(input));
+  const hook_reply reply = read_reply(type, 200, input);
   if (reply.result != hook_result::ok) {
     GOSSAMER_CHECK(is_json_object(reply.as_denial().json));
     return;
@@ -40,13 +45,29 @@ void as_api_body(route of, std::string_view input) {
   }
 }
 
+void as_whisper(std::string_view input) {
+  args sent;
+  json_reader in(input);
+  if (!is_json(input) || !read_arguments(in, sent)) return;
+  const auto read = read_whisper(sent, "ada", {.whisper_rooms = {"*"}});
+  if (!read) return;
+  json_reader delivered(read->delivered.items());
+  GOSSAMER_CHECK(delivered.each_member(
+      [&](std::string_view name) { return delivered.take() == R"("ada")" || name != "user"; }));
+}
+
 void fuzz(std::string_view input) {
   for (const auto type : {hook_type::connect, hook_type::event}) as_reply(type, input);
   for (std::size_t i = 0; i < route_names.size(); ++i) as_api_body(static_cast<route>(i), input);
-  if (const auto claims = read_claims(input, {}, 1)) check_grant(*claims);
-  static const key_set secrets(std::vector{std::string(32, 's'), std::string(32, 't')});
-  GOSSAMER_CHECK(secrets.verify(input).is != verification::status::good);
-  (void)secrets.with_jwks(input);
+  (void)tokens::read_claims(input, {.issuer = "i", .audience = {"a"}}, 1);
+  if (const auto claims = tokens::read_claims(input, {}, 1)) {
+    if (const auto granted = grant_of(*claims)) check_grant(*granted);
+  }
+  as_whisper(input);
+  (void)is_static_header(input);
+  static const tokens::key_set secrets(std::vector{std::string(32, 's'), std::string(32, 't')});
+  GOSSAMER_CHECK(secrets.verify(input).is != tokens::verification::status::good);
+  (void)secrets.with_public_keys(input);
   (void)hook_key_of(input);
 }
 

@@ -13,6 +13,7 @@ TABLE = {
     "runtime/cluster": (("runtime/base", "runtime/membership", "runtime/directory"), ()),
     "runtime/handover": (("runtime/base", "runtime/directory", "runtime/cluster"), ()),
     "runtime/tracking": (("runtime/base", "runtime/cluster"), ()),
+    "runtime/revocation": (("runtime/base", "runtime/directory", "runtime/cluster"), ()),
     "runtime/lanes": (("runtime/base",), ("asio", "caf", "thread")),
     "runtime/net": (("runtime/base", "runtime/membership", "runtime/lanes"), ("thread",)),
     "runtime/discovery": (("runtime/base", "runtime/membership", "runtime/lanes", "runtime/net"), ("thread",)),
@@ -54,20 +55,23 @@ TABLE = {
     "gateway/cluster": ("...", ("asio", "openssl", "json", "thread")),
     "gateway/ops": ("...", ("asio", "beast", "openssl", "json", "prometheus", "thread")),
     "gateway/server": ("...", ("asio", "beast", "openssl", "json", "thread")),
+    "gateway/outbound": (("runtime/base",), ("web",)),
+    "gateway/tokens": ("...", ("json", "openssl", "thread")),
     "gateway/testing": ("...", ("json", "thread")),
     "gateway/program/chat": ("...", ()),
     "gateway/program/bench": ("...", ("beast", "openssl", "json", "programs", "thread")),
-    "gateway/program/backend": ("...", ("json", "openssl", "prometheus", "web", "thread")),
+    "gateway/program/backend": ("...", ("json", "openssl", "prometheus", "thread")),
     "gateway/program/config": ("...", ("json", "programs", "thread")),
     "gateway/program/supervisor": ("...", ("json", "programs", "thread")),
     "gateway/program/cli": ("...", ("json", "programs", "thread")),
     "gateway/program": ("...", ("json", "programs", "thread")),
 }
-# They include only public headers and runtime/base, as a program could.
+SERVERLESS = ("runtime/base", "gateway/outbound", "gateway/tokens")
+# They reach the server only through public headers, as a program could, and may include the folders of SERVERLESS.
 ON_PUBLIC_API = ("gateway/program/backend", "gateway/program/chat")
 PARTS = {f"runtime/links/{part}": "runtime/links" for part in ("basp", "crypto", "legacy")}
 PURE = ("runtime/membership", "runtime/directory", "runtime/cluster", "runtime/handover", "runtime/tracking",
-        "actors/socketio", "gateway/engineio", "gateway/websocket")
+        "runtime/revocation", "actors/socketio", "gateway/engineio", "gateway/websocket")
 
 # Names of others that not every folder may include: the first that matches counts.
 RESTRICTED = [
@@ -82,7 +86,7 @@ RESTRICTED = [
     ("openssl", re.compile(r"openssl/")),
     ("compression", re.compile(r"(zlib\.h|brotli/)")),
     ("prometheus", re.compile(r"prometheus/")),
-    ("web", re.compile(r"(curl/|cjose/)")),
+    ("web", re.compile(r"curl/")),
     ("programs", re.compile(r"(CLI/|toml\+\+/|spdlog/)")),
     ("files", re.compile(r"unistd\.h$")),
     ("thread", re.compile(r"(thread|mutex|shared_mutex|condition_variable|future|semaphore|latch"
@@ -145,7 +149,7 @@ def check_file(tree, name):
         found = tree.resolve(name, what)
         if found:
             target = folder_of(found) or found.split("/")[0]
-            is_public = "/include/gossamer/" in found or target in (folder, "runtime/base")
+            is_public = "/include/gossamer/" in found or target in (folder, *SERVERLESS)
             if target not in ours or (folder in ON_PUBLIC_API and not is_public):
                 problems.append(f"{name}:{line}: {folder} may not include {what} (of {target})")
         elif what.startswith(tuple(f"{top}/" for top in (*CODE, "gossamer"))):

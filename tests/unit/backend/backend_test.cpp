@@ -4,9 +4,7 @@
 #include "gateway/program/backend/crypto.hpp"
 #include "gateway/program/backend/hook_queue.hpp"
 #include "gateway/program/backend/idempotency_table.hpp"
-#include "gateway/program/backend/key_set.hpp"
 #include "gateway/program/backend/recent_removals.hpp"
-#include "gateway/program/backend/token.hpp"
 #include "gossamer/json_codec.hpp"
 
 #include <gtest/gtest.h>
@@ -22,49 +20,22 @@ using namespace std::chrono_literals;
 
 constexpr time_point t0 = time_point{} + 1h;
 
-TEST(BackendToken, HasLeewayForNbfAndNoneForExp) {
-  const auto code_at = [](double now) {
-    const auto read = read_claims(R"({"sub":"1","nbf":1000,"exp":2000.5})", {}, now);
-    return read ? "good" : read.error().code;
-  };
-  EXPECT_EQ(code_at(969), "token_invalid");
-  EXPECT_EQ(code_at(970), "good");
-  EXPECT_EQ(code_at(2000.4), "good");
-  EXPECT_EQ(code_at(2000.5), "token_expired");
+TEST(BackendGrant, ShowsAnInfiniteNumberAsNull) {
+  EXPECT_TRUE(grant_of({.claims_json = R"({"info":{"x":1e999}})"})->info.at("x").is_null());
 }
 
-TEST(BackendToken, KeepsAllDigitsOfAnIntegerUser) {
-  EXPECT_EQ(read_claims(R"({"sub":123456789012345678901,"exp":2})", {}, 1)->user,
-            "123456789012345678901");
-  EXPECT_FALSE(read_claims(R"({"sub":"1","exp":1e999})", {}, 1));
+TEST(BackendGrant, GivesNoticeAt30SecondsOrAThirdOfItsLife) {
+  EXPECT_EQ(notice_seconds(1009, 1000, 1004), 3);
+  EXPECT_EQ(notice_seconds(1009, std::nullopt, 1003), 2);
+  EXPECT_EQ(notice_seconds(1009, 1020, 1003), 2) << "the issuer's clock is ahead";
+  EXPECT_EQ(notice_seconds(4600, 1000, 4590), 30);
 }
 
-TEST(BackendToken, ShowsAnInfiniteNumberAsNull) {
-  EXPECT_TRUE(
-      read_claims(R"({"sub":"1","exp":2,"info":{"x":1e999}})", {}, 1)->info.at("x").is_null());
-}
-
-std::string rsa_key_set(const std::string& modulus, const std::string& exponent) {
-  return R"({"keys":[{"kty":"RSA","n":")" + modulus + R"(","e":")" + exponent + R"("}]})";
-}
-
-TEST(BackendKeySet, TakesPaddedNumbersAndRefusesMalformedOnes) {
-  const key_set none(std::vector<std::string>{});
-  const std::string modulus = std::string(341, '_') + "w";  // 2048 bits
-  EXPECT_TRUE(none.with_jwks(rsa_key_set(modulus, "AQAB")));
-  EXPECT_TRUE(none.with_jwks(rsa_key_set(modulus + "==", "AQAB")));
-  for (const char* number : {"A=AB", "A===", "AQABA===", "====", "A", "", "AQ B", "AQ+/"}) {
-    EXPECT_FALSE(none.with_jwks(rsa_key_set(modulus, number))) << number;
-    EXPECT_FALSE(none.with_jwks(rsa_key_set(number, "AQAB"))) << number;
-  }
-}
-
-TEST(BackendKeySet, RefusesATokenWithAMalformedPart) {
-  const key_set secret(std::vector{std::string(32, 's')});
-  for (const char* token : {"A=AB.e30.AAAA", "e30.A===.AAAA", "e30.e30.A", "e30..AAAA", ".", "e30",
-                            "e30.e30.e30.AAAA", "e30.e30.", ""}) {
-    EXPECT_EQ(secret.verify(token).is, verification::status::bad) << token;
-  }
+TEST(BackendSettings, AllowNoFewerJoinsThanEventsByDefault) {
+  EXPECT_EQ(settings{}.joins_per_second(), 500U);
+  EXPECT_EQ(settings{.user_events_max = 0}.joins_per_second(), 0U);
+  EXPECT_EQ(settings{.user_events_max = 900}.joins_per_second(), 900U);
+  EXPECT_EQ(settings{.user_joins_max = 5}.joins_per_second(), 5U);
 }
 
 TEST(BackendCrypto, DecodesOnlyBase64) {

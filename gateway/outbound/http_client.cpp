@@ -1,5 +1,6 @@
-#include "gateway/program/backend/http_client.hpp"
+#include "gateway/outbound/http_client.hpp"
 
+#include "gateway/outbound/url.hpp"
 #include "runtime/base/check.hpp"
 
 #include <algorithm>
@@ -8,7 +9,7 @@
 #include <stdexcept>
 #include <utility>
 
-namespace gossamer::backend {
+namespace gossamer::outbound {
 namespace {
 
 constexpr milliseconds poll_max{60'000};
@@ -22,6 +23,11 @@ long idle_connection_limit() {
 }
 
 }  // namespace
+
+std::string http_answer::status_text() const {
+  return "status " + std::to_string(status) +
+         (redirect.empty() ? "" : ", a redirect to " + redirect);
+}
 
 struct http_client::transfer {
   explicit transfer(std::size_t its_bytes_max) : bytes_max(its_bytes_max) {}
@@ -124,6 +130,9 @@ void http_client::finish(transfer& one, int code) {
   http_answer answer{0, std::exchange(one.body, {}), {}, code == CURLE_OPERATION_TIMEDOUT};
   if (code == CURLE_OK) {
     curl_easy_getinfo(one.easy, CURLINFO_RESPONSE_CODE, &answer.status);
+    char* target = nullptr;
+    curl_easy_getinfo(one.easy, CURLINFO_REDIRECT_URL, &target);
+    if (target != nullptr) answer.redirect = url_for_log(target);
   } else {
     answer.problem = code == CURLE_WRITE_ERROR ? "the reply is too large"
                      : code == CURLE_ABORTED_BY_CALLBACK
@@ -161,4 +170,4 @@ void http_client::wake() {
   curl_multi_wakeup(multi_);
 }
 
-}  // namespace gossamer::backend
+}  // namespace gossamer::outbound

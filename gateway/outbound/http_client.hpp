@@ -16,13 +16,17 @@
 #include <string_view>
 #include <vector>
 
-namespace gossamer::backend {
+namespace gossamer::outbound {
 
 struct http_answer {
   long status = 0;  // 0: there is no answer
   std::string body{};
   std::string problem{};  // why there is none; has no part of the URL
   bool is_timeout = false;
+  std::string redirect{};  // its target, without the parts that may be secret
+
+  /// `status 404`, or `status 301, a redirect to URL`.
+  [[nodiscard]] std::string status_text() const;
 };
 
 class http_client {
@@ -60,4 +64,4 @@ class http_client {
   std::vector<transfer*> idle_;
 };
 
-}  // namespace gossamer::backend
+}  // namespace gossamer::outbound

@@ -1,0 +1,183 @@
+#include "gateway/cluster/revocation_host.hpp"
+
+#include "actors/table/callback_scope.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace gossamer::detail {
+namespace {
+
+constexpr std::string_view revocation_service = "revocations";
+
+failure stopping_node() {
+  return {"unavailable", "this node stops"};
+}
+
+}  // namespace
+
+revocation_host::revocation_host(std::size_t users_max, lane_group& lanes,
+                                 std::shared_ptr<cluster::service_channel> nodes,
+                                 cluster_handle members)
+    : service_(lanes.service().shared_from_this()),
+      first_(lanes.at(std::size_t{0}).shared_from_this()),
+      members_(std::move(members)),
+      lanes_(lanes),
+      nodes_(std::move(nodes)),
+      core_(users_max) {}
+
+void revocation_host::start() {
+  if (nodes_ != nullptr) return nodes_->serve(revocation_service, shared_from_this());
+  const std::lock_guard lock(mutex_);
+  core_.set_roster({{}, true}, {});
+  post_turn();
+}
+
+void revocation_host::close() {
+  std::unique_lock lock(mutex_);
+  is_closed_ = true;
+  const auto handlers = std::exchange(handlers_, {});  // They are destroyed without the lock.
+  const auto calls = std::exchange(calls_, {});
+  const auto checks = std::exchange(checks_, {});
+  lock.unlock();
+  for (const auto& done : calls) done(stopping_node());
+  for (const auto& one : checks) one.done();
+  (void)service_->post([self = shared_from_this()] {
+    self->cancel();
+    self->nodes_.reset();
+  });
+}
+
+void revocation_host::revoke(std::string user, revocation::wall_time until, call_handler done) {
+  std::unique_lock lock(mutex_);
+  failure why;
+  if (user.empty() || user.size() > revocation::entry_table::user_bytes_max) {
+    why = {"bad_arguments", "the user must have 1 to 128 bytes"};
+  } else if (is_closed_) {
+    why = stopping_node();
+  } else if (!core_.takes_calls()) {
+    why = {"unavailable", "too many revocations wait for other nodes"};
+  } else if (!core_.revoke(std::move(user), until, lanes_.now(), wall_microseconds())) {
+    why = {"too_many_revocations", "the list of revoked users is full"};
+  } else {
+    calls_.push_back(std::move(done));
+    return post_turn();
+  }
+  lock.unlock();
+  done(why);
+}
+
+std::optional<bool> revocation_host::covers(std::string_view user,
+                                            std::optional<double> iat) const {
+  const std::lock_guard lock(mutex_);
+  if (is_closed_ || !core_.is_current()) return std::nullopt;
+  return core_.table().covers(user, iat, wall_microseconds());
+}
+
+void revocation_host::await_list(std::function<void()> done) {
+  std::unique_lock lock(mutex_);
+  if (!is_closed_ && checks_.size() < waiting_max) {
+    checks_.push_back({lanes_.now() + wait_time_max, std::move(done)});
+    return post_turn();
+  }
+  lock.unlock();
+  done();
+}
+
+void revocation_host::add_handler(user_handler handler) {
+  const std::lock_guard lock(mutex_);
+  if (!is_closed_) handlers_.push_back(std::move(handler));
+}
+
+std::size_t revocation_host::size() const {
+  const std::lock_guard lock(mutex_);
+  return core_.table().active_count();
+}
+
+bool revocation_host::may_leave() const {
+  const std::lock_guard lock(mutex_);
+  return core_.may_leave();
+}
+
+// Members that are down, but may return, are not in the roster.
+std::vector<std::string> revocation_host::names_of(const std::vector<node_id>& missing) const {
+  std::vector<std::string> names = members_.status().missing;
+  const auto all = missing.empty() ? std::vector<member>() : members_.members();
+  for (const node_id& id : missing) {
+    const auto found = std::ranges::find(all, id.text(), &member::id);
+    if (found == all.end()) {
+      names.push_back(id.text());
+    } else if (found->state != member_state::left && std::ranges::count(names, found->name) == 0) {
+      names.push_back(found->name);
+    }
+  }
+  return names;
+}
+
+void revocation_host::run_on_first_lane(callbacks all) {
+  if (all.empty()) return;
+  (void)first_->post([self = shared_from_this(), all = std::move(all)](lane& here) {
+    const callback_scope scope(here);
+    for (const auto& one : all) one();
+  });
+}
+
+// -- the service lane -----------------------------------------------------------------------------
+
+template <class Step>
+void revocation_host::turn(Step step) {
+  const time_point now = service_->now();
+  std::unique_lock lock(mutex_);
+  if (is_closed_) return;
+  step(now);
+  auto todo = core_.tick(now, wall_microseconds());
+  callbacks due;
+  if (!todo.revoked.empty()) {
+    due.emplace_back([handlers = handlers_, users = std::move(todo.revoked)] {
+      for (const auto& handler : handlers) std::ranges::for_each(users, handler);
+    });
+  }
+  for (auto& missing : todo.ended_calls) {
+    due.emplace_back([this, done = std::move(calls_.front()), missing = std::move(missing)] {
+      done(names_of(missing));
+    });
+    calls_.pop_front();
+  }
+  for (; !checks_.empty() && (core_.is_current() || checks_.front().until <= now);
+       checks_.pop_front()) {
+    due.push_back(std::move(checks_.front().done));
+  }
+  const time_point wake =
+      checks_.empty() ? core_.wake() : std::min(core_.wake(), checks_.front().until);
+  lock.unlock();
+  wake == time_point::max() ? cancel() : service_->arm(*this, wake);
+  run_on_first_lane(std::move(due));
+  for (const auto& [to, message] : todo.messages)
+    nodes_->send(revocation_service, to, encode(message));
+}
+
+void revocation_host::post_turn() {
+  if (std::exchange(is_turn_posted_, true)) return;
+  (void)service_->post([self = shared_from_this()] {
+    self->turn([&self](time_point) { self->is_turn_posted_ = false; });
+  });
+}
+
+void revocation_host::on_timer(time_point) {
+  turn([](time_point) {});
+}
+
+void revocation_host::on_roster(const cluster::roster& members) {
+  turn([&](time_point now) { core_.set_roster(members, now); });
+}
+
+void revocation_host::on_message(const node_id& from, bytes message) {
+  const auto read = revocation::decode(message.view());
+  if (read) turn([&](time_point now) { core_.receive(from, *read, now, wall_microseconds()); });
+}
+
+void revocation_host::on_lost(const node_id& who) {
+  turn([&](time_point) { core_.lost(who); });
+}
+
+}  // namespace gossamer::detail

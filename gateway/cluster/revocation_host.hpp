@@ -1,0 +1,86 @@
+// Drives a server's `revocation::replica` for <gossamer/revocations.hpp>.
+//
+// Runs on: any thread. The replica is under a mutex, and only the service lane calls its `tick`.
+// Callbacks are called without the mutex, on the first lane or at once. Limits: `waiting_max`
+// checks wait, for `wait_time_max` each.
+#pragma once
+
+#include "gossamer/cluster.hpp"
+#include "gossamer/errc.hpp"
+#include "runtime/lanes/lane_group.hpp"
+#include "runtime/revocation/replica.hpp"
+
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace gossamer::detail {
+
+class revocation_host final : public cluster::service,
+                              private timer,
+                              public std::enable_shared_from_this<revocation_host> {
+ public:
+  static constexpr std::size_t waiting_max = 100'000;
+  static constexpr seconds wait_time_max{5};
+  using call_handler = std::function<void(outcome<std::vector<std::string>>)>;
+  using user_handler = std::function<void(const std::string&)>;
+
+  /// `nodes` may be null.
+  revocation_host(std::size_t users_max, lane_group& lanes,
+                  std::shared_ptr<cluster::service_channel> nodes, cluster_handle members);
+  ~revocation_host() override = default;
+  /// Call it once, before the rest.
+  void start();
+  /// Ends all that waits. Call it while the lanes run.
+  void close();
+
+  void revoke(std::string user, revocation::wall_time until, call_handler done);
+  /// Empty while the list is not current.
+  [[nodiscard]] std::optional<bool> covers(std::string_view user, std::optional<double> iat) const;
+  /// Calls `done` when the list is current, or at a limit.
+  void await_list(std::function<void()> done);
+  void add_handler(user_handler handler);
+  [[nodiscard]] std::size_t size() const;
+  [[nodiscard]] bool may_leave() const;
+
+ private:
+  using callbacks = std::vector<std::function<void()>>;
+  struct waiting_check {
+    time_point until;
+    std::function<void()> done;
+  };
+
+  /// Call it under the mutex.
+  void post_turn();
+  [[nodiscard]] std::vector<std::string> names_of(const std::vector<node_id>& missing) const;
+  void run_on_first_lane(callbacks all);
+
+  // Run on: the service lane.
+  template <class Step>
+  void turn(Step step);
+  void on_timer(time_point now) override;
+  void on_roster(const cluster::roster& now) override;
+  void on_message(const node_id& from, bytes message) override;
+  void on_lost(const node_id& who) override;
+
+  const std::shared_ptr<lane> service_;
+  const std::shared_ptr<lane> first_;
+  const cluster_handle members_;
+  lane_group& lanes_;                                // only until `close`
+  std::shared_ptr<cluster::service_channel> nodes_;  // only on the service lane, once started
+
+  mutable std::mutex mutex_;
+  revocation::replica core_;
+  std::deque<call_handler> calls_;
+  std::deque<waiting_check> checks_;
+  std::vector<user_handler> handlers_;
+  bool is_turn_posted_ = false;
+  bool is_closed_ = false;
+};
+
+}  // namespace gossamer::detail

@@ -1,0 +1,63 @@
+// The users whose tokens are revoked, on all nodes of the cluster.
+//
+//     const gossamer::revocations revoked(io);
+//     co_await revoked.revoke("ada", std::chrono::system_clock::now() + std::chrono::hours(24));
+//     const auto is_refused = co_await revoked.covers(token.user, token.iat);  // on any node
+//
+// Each node keeps the whole list in memory. docs/api/tokens.md has the guarantees.
+#pragma once
+
+#include "gossamer/server.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace gossamer {
+
+/// A cheap value, which may outlive the server. Any thread.
+class revocations {
+ public:
+  using wall_time = std::chrono::sys_time<std::chrono::microseconds>;
+
+  /// At most `users_max` users are revoked at a time. Errors: throws std::invalid_argument unless
+  /// that is 1 to 1,000,000, and std::logic_error if the server has a list already, or stops.
+  explicit revocations(server& io, std::size_t users_max = 100'000);
+
+  /// Revokes, until that time, the tokens that the user has now. The later of two calls wins, so a
+  /// time in the past lifts a revocation. Waits up to 5 s for the other nodes, and returns the
+  /// names of those that have not confirmed it. Errors: too_many_revocations; bad_arguments unless
+  /// the user has 1 to 128 bytes; unavailable if the server stops or 65,536 calls wait.
+  template <class Duration>
+  [[nodiscard]] task<outcome<std::vector<std::string>>> revoke(
+      std::string user, std::chrono::sys_time<Duration> until) const {
+    return set(std::move(user), std::chrono::floor<wall_time::duration>(until));
+  }
+  /// True if the user is revoked, and `iat`, in seconds since 1970, is empty or not after that
+  /// call. Waits while a node that has joined or returned fetches the list. Errors: unavailable
+  /// after 5 s of that, or if the server stops; let the client try again.
+  [[nodiscard]] task<outcome<bool>> covers(std::string user, std::optional<double> iat) const;
+  /// The number of revoked users. Up to a second old.
+  [[nodiscard]] std::size_t size() const;
+  /// Calls `handler(user)` when this node learns of a revocation, which may be long after the call.
+  /// Runs on: the first lane.
+  template <class Handler>
+  void on_revoke(Handler handler) const {
+    add_handler(detail::callback(in_, "revocation", std::move(handler)));
+  }
+
+ private:
+  [[nodiscard]] task<outcome<std::vector<std::string>>> set(std::string user,
+                                                            wall_time until) const;
+  void add_handler(std::function<void(const std::string&)> handler) const;
+
+  detail::nsp_ref in_;
+  std::shared_ptr<detail::revocation_host> host_;
+};
+
+}  // namespace gossamer

@@ -1,0 +1,28 @@
+// The event `gossamer:whisper`, from a client to the other members of a room.
+//
+// Pure.
+#pragma once
+
+#include "gateway/program/backend/settings.hpp"
+#include "gossamer/args.hpp"
+#include "gossamer/errc.hpp"
+
+#include <optional>
+#include <string>
+
+namespace gossamer::backend {
+
+struct whisper {
+  std::string room;
+  /// `{"room","user","event","args"}`. It is one object, because socket.io-client takes a last
+  /// argument that is a string for its recovery offset.
+  args delivered;
+};
+
+/// `sent` is `room, event, ...args`. The caller checks that the sender is in the room.
+/// Errors: bad_arguments, too_large, forbidden.
+[[nodiscard]] outcome<whisper> read_whisper(const args& sent,
+                                            const std::optional<std::string>& user,
+                                            const settings& rules);
+
+}  // namespace gossamer::backend

@@ -1,0 +1,125 @@
+#include "gateway/tokens/claims.hpp"
+
+#include "gateway/tokens/foreign_json.hpp"
+#include "gossamer/json_codec.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+#include <vector>
+
+namespace gossamer::tokens {
+namespace {
+
+constexpr std::size_t user_bytes_max = 128;
+
+bool read_id(json_reader& in, std::string& out) {
+  if (in.next() != json_kind::number) return in.string(out, "string or integer");
+  out = in.take();
+  return out.find_first_of(".eE") == std::string::npos || in.fail("must be an integer");
+}
+
+struct registered_claims {
+  std::optional<double> exp, iat;
+  double nbf = 0;
+  std::string iss;
+  std::vector<std::string> aud;
+  std::string_view client_id, azp;  // They stay JSON, because they count only without `aud`.
+
+  bool read(json_reader& in, std::string_view name, const token_options& rules) {
+    if (name == "exp") return read_exp(in, exp.emplace());
+    if (name == "iat") return read_iat(in, iat);
+    if (name == "nbf") return in.number(nbf);
+    if (name == "iss" && !rules.issuer.empty()) return in.string(iss);
+    if (name == "aud" && !rules.audience.empty()) {
+      aud.clear();
+      const auto read_one = [&](std::size_t) { return read_id(in, aud.emplace_back()); };
+      return in.next() == json_kind::array ? in.each_item(read_one) : read_one(0);
+    }
+    const std::string_view value = in.take();
+    if (name == "client_id") client_id = value;
+    if (name == "azp") azp = value;
+    return true;
+  }
+
+  /// Null if the token is for one of these.
+  [[nodiscard]] const char* audience_fault(const std::vector<std::string>& expected) const {
+    const auto is_expected = [&](const std::string& one) {
+      return std::ranges::count(expected, one) != 0;
+    };
+    const auto is_other = [&](std::string_view json) {
+      json_reader in(json);
+      std::string id;
+      return !json.empty() && !(read_id(in, id) && is_expected(id));
+    };
+    if (expected.empty() || std::ranges::any_of(aud, is_expected)) return nullptr;
+    if (!aud.empty()) return "aud is not the expected audience";
+    if (client_id.empty() && azp.empty()) return "aud is missing, and so are client_id and azp";
+    if (is_other(client_id)) return "client_id is not the expected audience";
+    return is_other(azp) ? "azp is not the expected audience" : nullptr;
+  }
+};
+
+}  // namespace
+
+bool read_user(json_reader& in, std::string& out) {
+  return read_id(in, out) &&
+         ((!out.empty() && out.size() <= user_bytes_max) || in.fail("must have 1 to 128 bytes"));
+}
+
+bool read_exp(json_reader& in, double& out) {
+  if (!in.number(out)) return false;
+  // Today in milliseconds. Such a token would never expire.
+  if (out >= 1e12 && out < 5e12) return in.fail("must be in seconds, not milliseconds");
+  return std::isfinite(out) || in.fail("is too large");
+}
+
+bool read_iat(json_reader& in, std::optional<double>& out) {
+  if (!json_reader(in.take()).number(out.emplace()) || !std::isfinite(*out)) out.reset();
+  return true;
+}
+
+failure invalid_token(std::string_view why) {
+  return {"token_invalid", "the token is invalid: " + std::string(why)};
+}
+
+failure expired_token() {
+  return {"token_expired", "the token has expired"};
+}
+
+bool has_audience(std::string_view claims) {
+  if (claims.find(R"("aud")") == std::string_view::npos) return false;
+  json_reader in(claims);
+  return !in.each_member([&](std::string_view name) {
+    return take_null(in) || (name != "aud" && !in.take().empty());
+  });
+}
+
+outcome<token> read_claims(std::string_view payload, const token_options& rules, double now) {
+  const auto json = object_text(payload);
+  if (!json) return invalid_token("its claims are no JSON object");
+  std::string user;
+  registered_claims has;
+  json_reader in(*json);
+  const bool is_read = in.each_member([&](std::string_view name) {
+    if (take_null(in)) return true;
+    if (name == rules.user_claim) {
+      const auto begin = in.position();
+      if (!read_user(in, user)) return false;
+      in.rewind(begin);  // The claim may have a second meaning, as client_id has.
+    }
+    return has.read(in, name, rules);
+  });
+  if (!is_read) return invalid_token(in.take_error().message());
+  if (user.empty() && rules.needs_user) return invalid_token(rules.user_claim + " is missing");
+  if (!has.exp) return invalid_token("exp is missing");
+  if (has.iss != rules.issuer) return invalid_token("iss is not the expected issuer");
+  if (const char* const fault = has.audience_fault(rules.audience)) return invalid_token(fault);
+  if (*has.exp <= now) return expired_token();
+  if (has.nbf > now + clock_leeway) return invalid_token("nbf is in the future");
+  // An iat in milliseconds would be after every revocation.
+  if (has.iat > now + clock_leeway) has.iat.reset();
+  return token{std::move(user), *has.exp, has.iat, std::string(*json)};
+}
+
+}  // namespace gossamer::tokens

@@ -1,0 +1,35 @@
+// The claims of a JWT whose signature is good. Times are in seconds since 1970.
+//
+// Pure.
+#pragma once
+
+#include "gossamer/errc.hpp"
+#include "gossamer/json.hpp"
+#include "gossamer/token.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace gossamer::tokens {
+
+/// An issuer's clock may be so many seconds ahead.
+inline constexpr double clock_leeway = 30;
+
+/// Errors: token_invalid, token_expired. Their messages name the claim and repeat no value.
+[[nodiscard]] outcome<token> read_claims(std::string_view payload, const token_options& rules,
+                                         double now);
+
+/// Takes a string or an integer of 1 to 128 bytes.
+[[nodiscard]] bool read_user(json_reader& in, std::string& out);
+[[nodiscard]] bool read_exp(json_reader& in, double& out);
+/// Takes any value, and keeps it if it is a number.
+[[nodiscard]] bool read_iat(json_reader& in, std::optional<double>& out);
+
+[[nodiscard]] failure invalid_token(std::string_view why);
+[[nodiscard]] failure expired_token();
+
+/// True if valid claims say for which application they are.
+[[nodiscard]] bool has_audience(std::string_view claims);
+
+}  // namespace gossamer::tokens

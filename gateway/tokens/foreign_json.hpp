@@ -1,0 +1,23 @@
+// Reads JSON as other languages write it: with a byte order mark, with null for a member that is
+// absent, and with PHP's `[]` for an empty object.
+//
+// Pure.
+#pragma once
+
+#include "gossamer/json.hpp"
+
+#include <optional>
+#include <string_view>
+
+namespace gossamer::tokens {
+
+/// The text without a byte order mark, and without white space around it.
+[[nodiscard]] std::string_view bare_text(std::string_view text);
+/// Plain JSON for this object. Empty unless the text is one object in UTF-8.
+[[nodiscard]] std::optional<std::string_view> object_text(std::string_view text);
+/// Takes the next value only if it is null.
+[[nodiscard]] bool take_null(json_reader& in);
+/// Takes the next value only if it is `[]`.
+[[nodiscard]] bool take_empty_array(json_reader& in);
+
+}  // namespace gossamer::tokens

@@ -1,0 +1,108 @@
+#include "gateway/tokens/key_set.hpp"
+
+#include "gateway/tokens/foreign_json.hpp"
+#include "gossamer/json_codec.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <fmt/format.h>
+#include <utility>
+
+namespace gossamer::tokens {
+namespace {
+
+using status = verification::status;
+
+failure too_many_keys() {
+  return {"bad_jwks", "has over 100 keys"};
+}
+
+outcome<std::vector<verifying_key>> keys_in(std::string_view text) {
+  const auto read = from_json<boost::json::object>(bare_text(text));
+  if (!read && text.find("-----BEGIN ") != std::string_view::npos)
+    return verifying_key::of_pem(text);
+  const auto* const list = read ? read->if_contains("keys") : nullptr;
+  if (list == nullptr || !list->is_array()) {
+    return failure{"bad_jwks", R"(is no key set: it must be JSON as {"keys":[...]}, or PEM)"};
+  }
+  if (list->get_array().size() > key_set::public_keys_max) return too_many_keys();
+  std::vector<verifying_key> all;
+  for (const auto& one : list->get_array()) {
+    auto usable = one.is_object() ? verifying_key::of_jwk(one.get_object()) : std::nullopt;
+    if (usable) all.push_back(std::move(*usable));
+  }
+  return all;
+}
+
+verification unknown_algorithm(std::string name) {
+  constexpr std::size_t shown_bytes_max = 20;
+  name.resize(std::min(name.size(), shown_bytes_max));
+  std::ranges::replace_if(
+      name, [](unsigned char c) { return c > 'z' || (std::isalnum(c) == 0 && c != '-'); }, '?');
+  return {status::bad,
+          fmt::format(
+              "alg '{}' is not supported; use HS, RS, PS or ES with 256, 384 or 512 bits, or EdDSA",
+              name)};
+}
+
+}  // namespace
+
+key_set::key_set(std::span<const std::string> secrets) {
+  for (const auto& one : secrets) keys_.push_back(verifying_key::of_secret(one));
+}
+
+outcome<key_set> key_set::with_public_keys(std::string_view text) const {
+  const auto found = keys_in(text);
+  if (!found) return found.error();
+  if (found->size() > public_keys_max) return too_many_keys();
+  if (found->empty()) {
+    return failure{"bad_jwks",
+                   "has no key for signatures: a public key of RSA (2048 bits or more), P-256, "
+                   "P-384, P-521, Ed25519 or Ed448"};
+  }
+  key_set made = *this;
+  std::erase_if(made.keys_, [](const verifying_key& one) { return one.is_public(); });
+  made.keys_.insert(made.keys_.end(), found->begin(), found->end());
+  return made;
+}
+
+verification key_set::lack_of_key(const algorithm& used, const std::string& id) const {
+  if (std::ranges::any_of(keys_, [&id](const auto& one) { return one.id() == id; })) {
+    return {status::bad, fmt::format("the key with its kid does not allow alg {}", used.name)};
+  }
+  const bool may_come = used.key != key_kind::secret &&
+                        (!id.empty() || std::ranges::none_of(keys_, &verifying_key::is_public));
+  return {
+      may_come ? status::unknown_key : status::bad,
+      fmt::format("there is no key for its alg {}{}", used.name, id.empty() ? "" : " and its kid")};
+}
+
+verification key_set::verify(std::string_view token) const {
+  const std::size_t first_dot = token.find('.');
+  const std::size_t last_dot = token.rfind('.');
+  const auto header_json = from_base64url(token.substr(0, first_dot));
+  if (first_dot == last_dot || !header_json) return {};
+  const auto header = from_json<boost::json::object>(bare_text(header_json->view()));
+  if (!header) return {};
+  // RFC 7515, 4.1.11.
+  if (text_at(*header, "crit"))
+    return {status::bad, "its header has crit, and no extension is supported"};
+  const std::string name = text_at(*header, "alg").value_or("");
+  const algorithm* const used = find_algorithm(name);
+  if (used == nullptr) return unknown_algorithm(name);
+  const auto payload = from_base64url(token.substr(first_dot + 1, last_dot - first_dot - 1));
+  const auto signature = from_base64url(token.substr(last_dot + 1));
+  if (!payload || !signature) return {};
+  const std::string id = text_at(*header, "kid").value_or("");
+  bool has_key = false;
+  for (const auto& one : keys_) {
+    if (!one.allows(*used) || (!id.empty() && one.id() && one.id() != id)) continue;
+    if (one.verifies(*used, token.substr(0, last_dot), signature->view()))
+      return {status::good, {}, *payload};
+    has_key = true;
+  }
+  return has_key ? verification{status::bad, "its signature matches no key"}
+                 : lack_of_key(*used, id);
+}
+
+}  // namespace gossamer::tokens

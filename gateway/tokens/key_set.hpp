@@ -1,0 +1,47 @@
+// The keys that sign tokens. A token can only choose among them, by `alg` and `kid`.
+//
+// Pure. Copies share the keys, and any thread may verify.
+#pragma once
+
+#include "gateway/tokens/verifying_key.hpp"
+#include "gossamer/errc.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace gossamer::tokens {
+
+struct verification {
+  enum class status : std::uint8_t {
+    good,
+    bad,
+    unknown_key,  // it is for a public key that this set lacks
+  };
+  status is = status::bad;
+  std::string problem = "it is no JWT";
+  bytes payload{};
+};
+
+class key_set {
+ public:
+  static constexpr std::size_t public_keys_max = 100;
+
+  explicit key_set(std::span<const std::string> secrets);
+  /// These secrets with the keys of a JWKS or a PEM file. It ignores those that are not usable.
+  /// Errors: neither format, no usable key, or too many.
+  [[nodiscard]] outcome<key_set> with_public_keys(std::string_view text) const;
+
+  /// `token` is a JWS in the compact form.
+  [[nodiscard]] verification verify(std::string_view token) const;
+
+ private:
+  [[nodiscard]] verification lack_of_key(const algorithm& used, const std::string& id) const;
+
+  std::vector<verifying_key> keys_;
+};
+
+}  // namespace gossamer::tokens

@@ -1,0 +1,103 @@
+#include "gateway/tokens/key_store.hpp"
+
+#include "gateway/outbound/url.hpp"
+#include "runtime/base/plain_text.hpp"
+#include "runtime/base/small_file.hpp"
+
+#include <stdexcept>
+#include <utility>
+
+namespace gossamer::tokens {
+
+key_store::key_store(token_options how)
+    : how_(std::move(how)), keys_(std::make_shared<const key_set>(how_.secrets)) {
+  if (outbound::is_url(how_.jwks)) {
+    http_.emplace(how_.jwks, 1, text_file_bytes_max);
+    is_loading_ = true;
+  } else if (!how_.jwks.empty()) {
+    try {
+      load();
+    } catch (const std::runtime_error& wrong) {
+      throw std::invalid_argument("jwks " + how_.jwks + ": " + wrong.what());
+    }
+  }
+}
+
+std::shared_ptr<key_store> key_store::start(token_options how) {
+  auto store = std::make_shared<key_store>(std::move(how));
+  if (store->how_.jwks.empty()) return store;
+  store->thread_ = std::thread([store] { store->work(); });
+  return {store.get(), [store](key_store*) { store->stop(); }};
+}
+
+std::shared_ptr<const key_set> key_store::keys() const {
+  const std::lock_guard lock(mutex_);
+  return keys_;
+}
+
+void key_store::reload(std::function<void(bool)> done) {
+  {
+    const std::lock_guard lock(mutex_);
+    const time_point now = clock::now();
+    if (!is_loading_ && !how_.jwks.empty() && now >= next_request_) {
+      next_request_ = now + retry_interval;
+      is_loading_ = true;
+      changed_.notify_one();
+    }
+    if (is_loading_ && !is_stopping_ && waiting_.size() < waiting_max) {
+      return waiting_.push_back(std::move(done));
+    }
+  }
+  done(false);
+}
+
+void key_store::stop() {
+  {
+    const std::lock_guard lock(mutex_);
+    is_stopping_ = true;
+  }
+  changed_.notify_one();
+  if (http_) http_->wake();
+  thread_.get_id() == std::this_thread::get_id() ? thread_.detach() : thread_.join();
+}
+
+void key_store::work() {
+  for (bool is_loaded = true; !is_stopping_;) {
+    std::unique_lock lock(mutex_);
+    changed_.wait_for(lock, is_loaded ? reload_interval : retry_interval,
+                      [this] { return is_loading_ || is_stopping_; });
+    is_loading_ = true;
+    lock.unlock();
+    try {
+      if (!is_stopping_) load();
+      is_loaded = true;
+    } catch (const std::runtime_error& wrong) {
+      if (!is_stopping_) how_.log.warn("auth_jwks not loaded reason={}", wrong.what());
+      is_loaded = false;
+    }
+    lock.lock();
+    is_loading_ = false;
+    const auto waiting = std::exchange(waiting_, {});
+    lock.unlock();
+    for (const auto& done : waiting) done(is_loaded);
+  }
+}
+
+void key_store::load() {
+  auto next = keys()->with_public_keys(http_ ? download() : read_text_file(how_.jwks));
+  if (!next) throw std::runtime_error(next.error().message);
+  const std::lock_guard lock(mutex_);
+  keys_ = std::make_shared<const key_set>(std::move(*next));
+}
+
+std::string key_store::download() {
+  std::optional<outbound::http_answer> answer;
+  http_->start({}, {"accept: application/jwk-set+json, application/json"}, how_.timeout,
+               [&answer](outbound::http_answer got) { answer = std::move(got); });
+  while (!answer) is_stopping_ ? http_->abort() : http_->run(time_point::max());
+  if (answer->status == 0) throw std::runtime_error(answer->problem);
+  if (answer->status != 200) throw std::runtime_error(answer->status_text());
+  return plain_text(answer->body);
+}
+
+}  // namespace gossamer::tokens

@@ -1,0 +1,62 @@
+// The current keys for tokens. It loads `jwks` again and again, and keeps the last good set.
+//
+// Runs on: any thread. With `jwks` it has a thread of its own.
+#pragma once
+
+#include "gateway/outbound/http_client.hpp"
+#include "gateway/tokens/key_set.hpp"
+#include "gossamer/token.hpp"
+
+#include <atomic>
+#include <condition_variable>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+namespace gossamer::tokens {
+
+class key_store {
+ public:
+  static constexpr seconds reload_interval{300};
+  /// Between reloads for unknown keys, and after a failure.
+  static constexpr seconds retry_interval{10};
+  static constexpr std::size_t waiting_max = 10'000;
+
+  /// The thread ends with the last copy of the result, which a handler of `reload` may own.
+  /// Errors: throws std::invalid_argument if `jwks` is a bad file.
+  [[nodiscard]] static std::shared_ptr<key_store> start(token_options how);
+  /// Only for `start`.
+  explicit key_store(token_options how);
+
+  [[nodiscard]] const token_options& options() const { return how_; }
+  [[nodiscard]] std::shared_ptr<const key_set> keys() const;
+  /// A token needs a key that the set lacks. Calls `done(true)` after a reload, and `done(false)`
+  /// if that fails or there can be none now.
+  void reload(std::function<void(bool)> done);
+
+ private:
+  void work();
+  void stop();
+  /// Errors: throws std::runtime_error with the reason.
+  void load();
+  [[nodiscard]] std::string download();
+
+  const token_options how_;
+  std::optional<outbound::http_client> http_;
+  std::atomic<bool> is_stopping_{false};
+
+  mutable std::mutex mutex_;
+  std::condition_variable changed_;
+  std::shared_ptr<const key_set> keys_;
+  std::vector<std::function<void(bool)>> waiting_;
+  bool is_loading_ = false;
+  time_point next_request_{};
+
+  std::thread thread_;
+};
+
+}  // namespace gossamer::tokens

@@ -1,0 +1,107 @@
+#include "gossamer/tokens.hpp"
+
+#include "gateway/tokens/claims.hpp"
+#include "gateway/tokens/foreign_json.hpp"
+#include "gateway/tokens/key_store.hpp"
+#include "gateway/tokens/option_rules.hpp"
+#include "gossamer/ascii.hpp"
+#include "gossamer/waiting.hpp"
+
+#include <stdexcept>
+#include <utility>
+
+namespace gossamer {
+namespace {
+
+constexpr std::size_t token_bytes_max = 8192;
+constexpr const char* keys_unavailable = "keys_unavailable";
+
+std::string_view without_scheme(std::string_view text) {
+  constexpr std::string_view scheme = "bearer ";
+  text = tokens::bare_text(text);
+  return lower_case(text.substr(0, scheme.size())) == scheme
+             ? tokens::bare_text(text.substr(scheme.size()))
+             : text;
+}
+
+task<outcome<token>> check_with(std::shared_ptr<tokens::key_store> store, std::string given) {
+  using status = tokens::verification::status;
+  const std::string_view text = without_scheme(given);
+  if (text.size() > token_bytes_max) co_return tokens::invalid_token("it has more than 8 KiB");
+  tokens::verification checked = store->keys()->verify(text);
+  if (checked.is == status::unknown_key && !store->options().jwks.empty()) {
+    const bool is_loaded =
+        co_await completion<bool>([&](auto done) { store->reload(std::move(done)); });
+    checked = store->keys()->verify(text);
+    if (checked.is == status::unknown_key && !is_loaded) {
+      co_return failure{keys_unavailable,
+                        "the token's key is unknown, and the keys cannot be loaded now"};
+    }
+  }
+  if (checked.is != status::good) co_return tokens::invalid_token(checked.problem);
+  co_return tokens::read_claims(checked.payload.view(), store->options(),
+                                static_cast<double>(wall_microseconds()) / 1e6);
+}
+
+refusal refusal_for(const failure& why) {
+  return {why.code, to_json(boost::json::object{{"code", why.code}, {"message", why.message}})};
+}
+
+task<> guard_socket(token_checker by, socket who, next proceed) {
+  const handshake asked = who.handshake();
+  // The clients of Engine.IO 3 have no `auth`.
+  auto text = who.revision() == 3 ? asked.query("token") : asked.auth<std::string>("token");
+  if (!text) co_return proceed(refusal_for({"unauthorized", "there is no token in auth.token"}));
+  auto checking = by.check(std::move(*text));
+  outcome<token> checked = co_await checking;
+  if (checked) co_return proceed(admit(std::move(*checked)));
+  if (checked.error().code != keys_unavailable) co_return proceed(refusal_for(checked.error()));
+  who.close_connection();
+}
+
+task<> guard_route(token_checker by, http::routed_request request, http::responder response,
+                   http::route_next pass_on) {
+  auto text = request.header("authorization");
+  if (!text) {
+    response.header("WWW-Authenticate", "Bearer");
+    co_return pass_on(http::error(401, "unauthorized", "there is no Authorization: Bearer TOKEN"));
+  }
+  auto checking = by.check(std::move(*text));
+  outcome<token> checked = co_await checking;
+  if (checked) {
+    request.attach(std::move(*checked));
+    co_return pass_on();
+  }
+  const failure why = checked.error();
+  if (why.code == keys_unavailable) co_return pass_on(http::error(503, why.code, why.message));
+  response.header("WWW-Authenticate", R"(Bearer error="invalid_token")");
+  pass_on(http::error(401, why.code, why.message));
+}
+
+}  // namespace
+
+token_checker::token_checker(token_options how) {
+  if (how.secrets.empty() && how.jwks.empty())
+    throw std::invalid_argument("secrets or jwks: tokens need one of them");
+  if (const auto fault = tokens::fault_in(how, "")) throw std::invalid_argument(*fault);
+  keys_ = tokens::key_store::start(std::move(how));
+}
+
+task<outcome<token>> token_checker::check(std::string text) const {
+  return check_with(keys_, std::move(text));
+}
+
+std::function<task<>(socket, next)> token_checker::for_sockets() const {
+  return [self = *this](const socket& who, const next& proceed) {
+    return guard_socket(self, who, proceed);
+  };
+}
+
+http::route_function token_checker::for_routes() const {
+  return [self = *this](const http::routed_request& request, http::responder& response,
+                        const http::route_next& pass_on) {
+    return guard_route(self, request, response, pass_on);
+  };
+}
+
+}  // namespace gossamer

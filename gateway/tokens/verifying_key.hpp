@@ -1,0 +1,69 @@
+// One key for the signatures of tokens (RFC 7518 and 8037). OpenSSL imports it and checks them.
+//
+// The key decides the algorithms: HS for a secret, RS and PS for RSA with at least 2048 bits, the
+// ES of its curve, and EdDSA for Ed25519 and Ed448. A JWK with `alg` allows only that one.
+//
+// Pure. Copies share the key, and any thread may verify.
+#pragma once
+
+#include "gossamer/bytes.hpp"
+
+#include <boost/json/object.hpp>
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+struct evp_pkey_st;
+
+namespace gossamer::tokens {
+
+enum class key_kind : std::uint8_t { secret, rsa, p256, p384, p521, edwards };
+
+struct algorithm {
+  std::string_view name;
+  key_kind key;
+  const char* digest;  // OpenSSL's name; null for EdDSA
+};
+/// Null for an unknown name, such as `none`.
+[[nodiscard]] const algorithm* find_algorithm(std::string_view name);
+
+/// Empty unless the text is base64url without padding, of at least one byte.
+[[nodiscard]] std::optional<bytes> from_base64url(std::string_view text);
+/// A member of a JWK or a header. Absent for null, and empty for any other value that is no string.
+[[nodiscard]] std::optional<std::string> text_at(const boost::json::object& in,
+                                                 std::string_view name);
+
+class verifying_key {
+ public:
+  [[nodiscard]] static verifying_key of_secret(std::string secret);
+  /// Empty unless it is a usable public key for signatures.
+  [[nodiscard]] static std::optional<verifying_key> of_jwk(const boost::json::object& jwk);
+  /// The usable public keys and certificates. Of a chain of certificates, only the first counts.
+  [[nodiscard]] static std::vector<verifying_key> of_pem(std::string_view text);
+
+  [[nodiscard]] bool is_public() const { return kind_ != key_kind::secret; }
+  [[nodiscard]] const std::optional<std::string>& id() const { return id_; }
+  [[nodiscard]] bool allows(const algorithm& used) const {
+    return used.key == kind_ && (only_ == nullptr || only_ == &used);
+  }
+  /// Call it only with an algorithm that the key `allows`.
+  [[nodiscard]] bool verifies(const algorithm& used, std::string_view input,
+                              std::string_view signature) const;
+
+ private:
+  verifying_key() = default;
+  /// Takes the ownership of `key`, which may be null.
+  [[nodiscard]] static std::optional<verifying_key> adopt(evp_pkey_st* key);
+
+  key_kind kind_ = key_kind::secret;
+  const algorithm* only_ = nullptr;
+  std::optional<std::string> id_;
+  std::string secret_;
+  std::shared_ptr<evp_pkey_st> key_;
+};
+
+}  // namespace gossamer::tokens
