@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Puts the official browser client of Socket.IO, every bundle of it, into a folder:
+# Puts the official browser client of Socket.IO, every bundle of it, and gossamer's client module into a folder:
 #
 #   deploy/client/fetch.sh [FOLDER]     default: build/client
 #
-# The bundles come from npm by the lock file beside this script; nothing happens if they are there.
+# The bundles come from npm by the lock file beside this script, unless they are there.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -11,6 +11,7 @@ folder=${1:-$here/../../build/client}
 bundles=(socket.io.js socket.io.min.js socket.io.esm.min.js socket.io.msgpack.min.js)
 
 mkdir -p "$folder"
+cp "$here/gossamer.mjs" "$here/gossamer.d.mts" "$folder"
 if cmp -s "$here/package-lock.json" "$folder/.lock"; then
   exit 0
 fi

@@ -1,0 +1,382 @@
+// The client module of deploy/client, and the two programs of docs/client.md.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { describe } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
+import { connect } from '../../../deploy/client/gossamer.mjs';
+import { releases } from '../lib/deps.mjs';
+import { never_ms, patience_ms, until, within } from '../lib/server.mjs';
+import { api, argumentsOf, heard, now, roomsOf, scene, sign } from './lib.mjs';
+
+const slowness = Number(process.env.TEST_SLOWNESS ?? 1);
+const quickly = { reconnection: true, reconnectionDelay: 20, reconnectionDelayMax: 80 };
+const recovery = { connection_state_recovery: true };
+const ok = { ok: true };
+
+const token = (claims) => sign({ sub: 'ada', join: ['doc:*'], ...claims });
+/** This token is so near the end of a long life that its notice comes at once. */
+const expiring = () => token({ iat: now() - 3600, exp: now() + 30 });
+const expired = () => token({ exp: now() - 1 });
+const renewed = () => token({ data: { renewed: true } });
+const failing = () => { throw new Error('502'); };
+const hanging = () => new Promise(() => {});
+const badGateway = (response) => void response.writeHead(502).end('<h1>Bad Gateway</h1>');
+
+/** Returns a function that takes the next step at each call, and repeats the last one. */
+function inTurn(...steps) {
+  const next = (...args) => steps[Math.min(next.calls.push({ args, time: performance.now() }), steps.length) - 1](...args);
+  return Object.assign(next, { calls: [] });
+}
+
+/** Returns a promise that its `open` resolves. */
+function gate() {
+  let open;
+  return Object.assign(new Promise((resolve) => { open = resolve; }), { open });
+}
+
+async function becomes(read, expected) {
+  let found;
+  await until(async () => isDeepStrictEqual(found = await read(), expected),
+    () => `${JSON.stringify(expected)} in place of ${JSON.stringify(found)}`);
+}
+
+const answerOf = (promise) => within(patience_ms, promise, 'an answer');
+const codeOf = async (promise) => (await answerOf(promise)).error?.code;
+const codes = (failures) => failures.map(({ code }) => code);
+const reasons = (events) => events.map(({ reason }) => reason);
+const isRenewed = async (node) => (await api(node, 'sockets', { all: true })).sockets[0]?.data.renewed;
+
+/** Starts a client. `told` records its events, and `sent` what it emits. */
+function open(stage, node, options = {}, socketOptions = {}) {
+  const socket = stage.open(node, undefined, { ...quickly, ...socketOptions });
+  const client = connect(socket, { fetchToken: () => token(), tokenTimeout: never_ms, ...options });
+  const told = { state: [], load: [], left: [], whisper: [], presence: [], warning: [], stopped: [] };
+  for (const [name, values] of Object.entries(told)) client.on(name, (value) => values.push(value));
+  const sent = [];
+  socket.onAnyOutgoing((...args) => sent.push(args.join(' ')));
+  const online = () => becomes(() => client.state, 'online');
+  /** Breaks the transport, calls `meanwhile` before the next one opens, and waits for the new connection. */
+  async function interrupt(meanwhile = () => {}) {
+    const closed = new Promise((resolve) => { socket.once('disconnect', resolve); });
+    socket.io.engine.close();
+    await within(patience_ms, closed, 'the disconnect');
+    await meanwhile();
+    await online();
+  }
+  return { socket, client, told, sent, online, interrupt };
+}
+
+describe('tokens', () => {
+  scene('a failing token route is tried again after pauses that grow up to a bound', async (stage) => {
+    // Without the bound, the last of these pauses would take minutes.
+    const fetchToken = inTurn(() => undefined, () => '', ...Array(13).fill(failing), () => token());
+    const { told } = open(stage, await stage.start(), { fetchToken }, { autoConnect: false });
+    await becomes(() => reasons(told.load), ['start']);
+    assert.deepEqual(codes(told.warning), Array(15).fill('token_unavailable'));
+    assert.deepEqual(told.state, ['online']);
+    assert.ok(fetchToken.calls[15].time - fetchToken.calls[0].time > 13 * 40);
+  });
+
+  scene('a call that hangs is aborted and repeated', async (stage) => {
+    const good = await token();
+    const fetchToken = inTurn(hanging, () => good);
+    const { told, online } = open(stage, await stage.start(), { fetchToken, tokenTimeout: 50 });
+    await online();
+    assert.deepEqual(told.warning, [{ code: 'token_unavailable', message: 'no token within 50 ms' }]);
+    assert.ok(fetchToken.calls[0].args[0].aborted);
+  });
+
+  scene('a token for a transport that has closed is not sent on the next one', async (stage) => {
+    const node = await stage.start();
+    const late = gate();
+    const fetchToken = inTurn(() => late, () => {
+      late.open('no token');
+      return token();
+    });
+    const { socket, told, interrupt } = open(stage, node, { fetchToken });
+    await becomes(() => fetchToken.calls.length, 1);
+    await interrupt();
+    await heard(node, [socket]);
+    assert.deepEqual([told.state, told.warning], [['online'], []]);
+  });
+
+  scene('an expired token is replaced, after growing pauses', async (stage) => {
+    const fetchToken = inTurn(...Array(5).fill(expired), () => token());
+    const { told, online } = open(stage, await stage.start(), { fetchToken });
+    await online();
+    assert.deepEqual(codes(told.warning), Array(5).fill('token_expired'));
+    assert.ok(fetchToken.calls[5].time - fetchToken.calls[0].time > 3 * 40);
+  });
+
+  scene('an admission that arrives as the connection breaks does not count', async (stage) => {
+    const fetchToken = inTurn(() => token(), expired, () => token());
+    const { socket, told } = open(stage, await stage.start(recovery), { fetchToken });
+    socket.io.once('open', () => queueMicrotask(() => socket.io.engine.once('data', () => socket.io.engine.close())));
+    await becomes(() => reasons(told.load), ['start']);
+    assert.deepEqual([told.state, codes(told.warning)], [['online'], ['token_expired']]);
+  });
+
+  scene('a refresh outlasts a failing route, a cached token, an expired one and a failing hook', async (stage) => {
+    const backend = await stage.backend('connect', inTurn(() => ({}), (_, response) => badGateway(response), () => ({})));
+    const node = await stage.start(backend.options);
+    const first = await expiring();
+    const fetchToken = inTurn(() => first, failing, () => first, expired, renewed);
+    const { socket, told } = open(stage, node, { fetchToken });
+    await until(() => isRenewed(node), 'the new grant');
+    await heard(node, [socket]);
+    assert.deepEqual(codes(told.warning), ['token_unavailable', 'token_expired', 'backend_unavailable']);
+    assert.deepEqual([told.state, fetchToken.calls.length], [['online'], 6]);
+  });
+
+  scene('short tokens are refreshed once each, on one connection', async (stage) => {
+    const life = 2 * slowness;
+    const short = () => token({ iat: Date.now() / 1000, exp: Date.now() / 1000 + life });
+    const fetchToken = inTurn(expiring, short, renewed);
+    const node = await stage.start();
+    const { told } = open(stage, node, { fetchToken });
+    await becomes(() => fetchToken.calls.length, 3);
+    await until(() => isRenewed(node), 'the new grant');
+    assert.deepEqual([told.state, fetchToken.calls.length], [['online'], 3]);
+    assert.ok(fetchToken.calls[2].time - fetchToken.calls[1].time > life * 500);
+  });
+
+  scene('a refused refresh is a warning', async (stage) => {
+    const node = await stage.start();
+    const { socket, told } = open(stage, node, { fetchToken: inTurn(expiring, () => token({ sub: 'grace' })) });
+    await until(() => told.warning.length > 0, 'a warning');
+    await heard(node, [socket]);
+    assert.deepEqual([codes(told.warning), told.state], [['user_changed'], ['online']]);
+  });
+
+  scene('without tokens, the hook gets the auth object and renews the grant', async (stage) => {
+    const backend = await stage.backend('connect', ({ refresh }) =>
+      ({ sub: 'ada', exp: Date.now() / 1000 + (refresh ? 3600 : 2 * slowness), data: { renewed: refresh } }));
+    const node = await stage.start({ ...backend.options, auth_secret: undefined });
+    open(stage, node, { fetchToken: undefined }, { auth: { tenant: 7 } });
+    await until(() => isRenewed(node), 'the new grant');
+    assert.deepEqual(backend.calls[0].auth, { tenant: 7 });
+  });
+});
+
+describe('the end of a client', () => {
+  scene('a refusal or a sign-out stops it after one attempt, and answers its joins', async (stage) => {
+    const node = await stage.start();
+    const connected = open(stage, node);
+    await connected.online();
+    await api(node, 'revoke', { user: 'ada' });
+    await becomes(() => codes(connected.told.stopped), ['disconnected']);
+    for (const [code, given] of [['token_revoked', await token()], ['token_invalid', 'no token'], ['signed_out', null]]) {
+      const fetchToken = inTurn(() => given);
+      const { socket, client, told } = open(stage, node, { fetchToken });
+      assert.equal(await codeOf(client.join('doc:1')), 'stopped');
+      assert.equal(await codeOf(client.join('doc:2')), 'stopped');
+      assert.deepEqual([codes(told.stopped), told.state, socket.active], [[code], ['stopped'], false]);
+      assert.equal(fetchToken.calls.length, 1);
+    }
+  });
+
+  scene('close() ends all retries', async (stage) => {
+    const node = await stage.start();
+    for (const steps of [[failing], [expired], [expiring, failing]]) {
+      const fetchToken = inTurn(...steps);
+      const { socket, client, told } = open(stage, node, { fetchToken });
+      client.on('warning', () => client.close());
+      await becomes(() => codes(told.stopped), ['closed']);
+      // The pauses of this other client are longer than the one that was due.
+      await open(stage, node, { fetchToken: inTurn(failing, failing, () => token()) }).online();
+      assert.deepEqual([socket.active, fetchToken.calls.length], [false, steps.length]);
+    }
+  });
+
+  scene('it stops when its socket gives up', async (stage) => {
+    const url = await stage.serve((_, response) => badGateway(response));
+    for (const options of [{ reconnection: false }, { reconnectionAttempts: 2 }]) {
+      const { socket, told } = open(stage, { url }, {}, options);
+      await becomes(() => codes(told.stopped), ['unreachable']);
+      assert.throws(() => connect(socket), /must be new/);
+    }
+  });
+});
+
+describe('rooms', () => {
+  for (const transport of ['websocket', 'polling']) {
+    scene(`a new session rejoins its rooms before the load, by ${transport}`, async (stage) => {
+      const backend = await stage.backend('join', () => ({ events: [{ event: 'welcome', args: [1] }] }));
+      const node = await stage.start(backend.options);
+      const { socket, client, told, interrupt } = open(stage, node, {}, { transports: [transport] });
+      const welcomes = [];
+      client.on('load', () => welcomes.push(argumentsOf(socket, 'welcome').length));
+      const joins = ['team:1', 'team:1', 'doc:2'].map((room) => client.join(room));
+      assert.deepEqual(await answerOf(Promise.all(joins)), [ok, ok, ok]);
+      assert.deepEqual(await answerOf(client.leave('doc:2')), ok);
+      await interrupt();
+      await becomes(() => reasons(told.load), ['start', 'session']);
+      assert.deepEqual(welcomes, [1, 2]);
+      assert.deepEqual(await roomsOf(node, socket), ['team:1', 'user:ada']);
+    });
+  }
+
+  for (const recovers of [true, false]) {
+    scene(`joins and leaves in flight are repeated ${recovers ? 'after a recovery' : 'in a new session'}`, async (stage) => {
+      const held = gate();
+      const backend = await stage.backend('join', () => held);
+      const node = await stage.start({ ...backend.options, connection_state_recovery: recovers });
+      const { socket, client, told, sent, interrupt } = open(stage, node);
+      await answerOf(Promise.all([client.join('doc:kept'), client.join('doc:old')]));
+      const calls = [client.join('team:1'), client.leave('doc:old')];
+      await becomes(() => backend.calls.length, 1);
+      await interrupt(() => calls.push(client.join('doc:new')));
+      held.open({});
+      assert.deepEqual(await answerOf(Promise.all(calls)), [ok, ok, ok]);
+      assert.deepEqual(await roomsOf(node, socket), ['doc:kept', 'doc:new', 'team:1', 'user:ada']);
+      assert.deepEqual(reasons(told.load), recovers ? ['start'] : ['start', 'session']);
+      assert.equal(sent.filter((one) => one.endsWith('doc:kept')).length, recovers ? 1 : 2);
+    });
+  }
+
+  scene('the last call for a room wins, also over the rate limit', async (stage) => {
+    const node = await stage.start({ user_joins_max: 3 });
+    const { socket, client, told, online } = open(stage, node);
+    await online();
+    const calls = ['join', 'leave', 'join', 'leave', 'join', 'leave'].map((verb) => client[verb]('doc:1'));
+    calls.push(client.join('doc:2'));
+    assert.deepEqual(await Promise.all(calls.map(codeOf)), [...Array(5).fill('cancelled'), undefined, undefined]);
+    assert.deepEqual(await roomsOf(node, socket), ['doc:2', 'user:ada']);
+    assert.deepEqual(told.left, []);
+  });
+
+  scene('a failing join does not hold up the load, and causes another when it succeeds', async (stage) => {
+    const backend = await stage.backend('join', (_, response) => badGateway(response));
+    const { client, told } = open(stage, await stage.start(backend.options));
+    const joined = client.join('team:1');
+    await until(() => told.warning.length > 1, 'two failures');
+    assert.deepEqual(reasons(told.load), ['start']);
+    backend.reply = () => ({});
+    assert.deepEqual(await answerOf(joined), ok);
+    await becomes(() => reasons(told.load), ['start', 'late_join']);
+  });
+
+  scene('a room is forgotten after a refusal, a removal or a refused rejoin', async (stage) => {
+    const node = await stage.start();
+    const fetchToken = inTurn(() => token({ join: ['doc:*', 'team:1'] }), () => token());
+    const { client, told, sent, interrupt } = open(stage, node, { fetchToken });
+    await answerOf(Promise.all([client.join('doc:1'), client.join('team:1')]));
+    assert.equal(await codeOf(client.join('team:2')), 'forbidden');
+    await api(node, 'leave', { to: ['user:ada'], rooms: ['doc:1'] });
+    await becomes(() => told.left.length, 2);
+    sent.length = 0;
+    await interrupt();
+    await becomes(() => told.left.map(({ room, reason }) => `${room} ${reason}`),
+      ['team:2 forbidden', 'doc:1 leave', 'team:1 forbidden']);
+    await interrupt();
+    assert.deepEqual(sent, ['gossamer:join team:1']);
+  });
+
+  scene('a removal that crosses a join leaves the decision to the server', async (stage) => {
+    const held = gate();
+    const backend = await stage.backend('join,event', () => held);
+    const node = await stage.start(backend.options);
+    const fetchToken = inTurn(() => token({ rooms: ['team:1'] }), () => token());
+    const { socket, client, online, interrupt } = open(stage, node, { fetchToken });
+    await online();
+    socket.emit('slow');
+    const joined = client.join('team:1');
+    await api(node, 'leave', { to: ['user:ada'], rooms: ['team:1'] });
+    await becomes(() => argumentsOf(socket, 'gossamer:left').length, 1);
+    held.open({});
+    assert.deepEqual(await answerOf(joined), ok);
+    await interrupt();
+    await becomes(() => roomsOf(node, socket), ['team:1', 'user:ada']);
+  });
+});
+
+describe('events', () => {
+  scene('an event that arrives as the connection breaks is seen once', async (stage) => {
+    const node = await stage.start(recovery);
+    const { socket, told, online } = open(stage, node);
+    await online();
+    socket.io.engine.once('data', () => socket.io.engine.close());
+    await api(node, 'emit', { all: true, event: 'news', args: [1] });
+    await becomes(() => told.state, ['online', 'connecting', 'online']);
+    assert.deepEqual([socket.recovered, argumentsOf(socket, 'news')], [true, [1]]);
+  });
+
+  scene('a gap causes a load, and a removed listener hears nothing', async (stage) => {
+    const { socket, client, told, online } = open(stage, await stage.start());
+    client.on('load', assert.fail)();
+    await online();
+    // A real gap needs a partition, so the test feeds its packet to the client.
+    socket.io.engine.emit('data', '2["gossamer:gap",{}]');
+    await becomes(() => reasons(told.load), ['start', 'gap']);
+  });
+
+  scene('whispers reach the other members, and are not kept for later', async (stage) => {
+    const node = await stage.start({ ...recovery, whisper_rooms: 'doc:*' });
+    const [ada, grace] = ['ada', 'grace'].map((sub) => open(stage, node, { fetchToken: () => token({ sub, rooms: ['doc:1'] }) }));
+    assert.equal(await codeOf(ada.client.whisper('doc:1', 'early')), 'offline');
+    await Promise.all([ada.online(), grace.online()]);
+    assert.deepEqual(ada.sent, []);
+    assert.equal(await codeOf(ada.client.whisper('doc:2', 'cursor')), 'forbidden');
+    const args = [Buffer.from([1, 2]), 'text'];
+    assert.deepEqual(await answerOf(ada.client.whisper('doc:1', 'cursor', ...args)), ok);
+    await becomes(() => grace.told.whisper, [{ room: 'doc:1', user: 'ada', event: 'cursor', args }]);
+    await grace.interrupt();
+    assert.deepEqual([grace.socket.recovered, ada.told.whisper], [true, []]);
+  });
+
+  scene('presence lists follow their rooms', async (stage) => {
+    const node = await stage.start({ presence_rooms: 'doc:*', presence_linger: 0 });
+    const rooms = ['doc:left', 'doc:removed', 'doc:lost'];
+    const { client, told, interrupt } = open(stage, node, { fetchToken: inTurn(() => token({ rooms }), () => token()) });
+    const lists = (room, ...users) => becomes(() => client.presence(room), { room, count: users.length, users });
+    const ada = { user: 'ada', info: {} };
+    client.join('doc:1');
+    for (const room of ['doc:1', ...rooms]) await lists(room, ada);
+    const grace = await stage.connect(node, { sub: 'grace', rooms: ['doc:1'], info: { hue: 7 } });
+    await lists('doc:1', ada, { user: 'grace', info: { hue: 7 } });
+    grace.disconnect();
+    await lists('doc:1', ada);
+
+    const ends = [() => client.leave(rooms[0]), () => api(node, 'leave', { all: true, rooms: [rooms[1]] }), interrupt];
+    for (const [index, room] of rooms.entries()) {
+      await answerOf(ends[index]());
+      await becomes(() => client.presence(room), undefined);
+      assert.deepEqual(told.presence.findLast((list) => list.room === room), { room, count: 0, users: [] });
+    }
+    await lists('doc:1', ada);
+  });
+});
+
+describe('docs/client.md', () => {
+  const page = fs.readFileSync(new URL('../../../docs/client.md', import.meta.url), 'utf8');
+  const [withModule, byHand] = [...page.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code.replace(/^import .*/gm, ''));
+
+  for (const [name, code, rooms] of [['with the module', withModule, ['doc:7:1']], ['without the module', byHand, []]]) {
+    scene(`the program ${name} survives a 502 at the start and at a reconnect, and refreshes`, async (stage) => {
+      const node = await stage.start();
+      const route = inTurn(badGateway, expiring, renewed, badGateway, renewed, () => 'no token');
+      const site = await stage.serve(async (_, response) => {
+        const text = await route(response);
+        if (text) response.end(text);
+      });
+      const calls = [];
+      const scope = {
+        connect,
+        url: node.url,
+        io: (url, options) => releases[0].io(url, { ...quickly, forceNew: true, ...options }),
+        fetch: (path, options) => fetch(site + path, options),
+        loadState: () => calls.push('load'),
+        showLogin: (why) => calls.push(why),
+      };
+      const socket = new Function(...Object.keys(scope), `${code}return socket;`)(...Object.values(scope));
+      stage.after(() => socket.disconnect());
+      await until(() => isRenewed(node), 'the new grant');
+      await becomes(() => calls, ['load']);
+      await api(node, 'disconnect', { all: true, reconnect: true });
+      await becomes(() => calls, ['load', 'load']);
+      assert.deepEqual(await roomsOf(node, socket), [...rooms, 'user:ada']);
+      await api(node, 'disconnect', { all: true, reconnect: true });
+      await becomes(() => calls, ['load', 'load', 'token_invalid']);
+    });
+  }
+});
