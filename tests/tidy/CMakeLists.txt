@@ -1,5 +1,5 @@
 # The house style as tests. Each is one check of tidy.py on the tracked files.
-foreach(check format shell layers lengths parity shape)
+foreach(check format shell layers lengths parity shape client)
   gossamer_suite(tidy_${check} COMMAND ${python} tidy.py ${check} LABEL tidy)
 endforeach()
 foreach(check eslint ruff types)

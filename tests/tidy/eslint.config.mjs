@@ -13,7 +13,8 @@ export default [
       'prefer-const': 'error',
     },
   },
-  { ignores: ['**/web/**'], languageOptions: { globals: globals.nodeBuiltin } },
+  { ignores: ['**/web/**', 'deploy/client/**'], languageOptions: { globals: globals.nodeBuiltin } },
+  { files: ['deploy/client/**'], languageOptions: { globals: globals['shared-node-browser'] } },
   { files: ['**/*.cjs'], languageOptions: { globals: globals.node } },
   { files: ['**/web/**', 'tests/browser/**'], languageOptions: { globals: globals.browser } },
 ];

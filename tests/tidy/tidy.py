@@ -19,6 +19,7 @@ CHECKS = {
     "eslint": scripts.eslint,
     "ruff": scripts.ruff,
     "types": scripts.types,
+    "client": scripts.client,
     "headers": headers.check,
     "layers": layers.check,
     "lengths": lengths.check,

@@ -33,8 +33,8 @@ def python(tree):
     return sources(tree, "python", ".py")
 
 
-def eslint(tree):
-    names = javascript(tree)
+def eslint(tree, names=None):
+    names = names or javascript(tree)
     print(f"eslint: {len(names)} files")
     command = [find("node"), installed(NODE_TOOLS / "eslint/bin/eslint.js"), "--config", HERE / "eslint.config.mjs",
                "--max-warnings=0"]
@@ -49,7 +49,7 @@ def ruff(tree):
     return problems_of([*command, *names], tree.root) if names else []
 
 
-def tsc(tree, names):
+def tsc(tree, names, library_check="--skipLibCheck"):
     def is_exempt(problem):
         """tsc also checks imported files. Syntax errors (TS1xxx) always count, because they stop the type check."""
         match = DIAGNOSTIC.match(problem)
@@ -57,7 +57,7 @@ def tsc(tree, names):
 
     print(f"tsc: {len(names)} files")
     command = [find("node"), installed(NODE_TOOLS / "typescript/bin/tsc"), "--allowJs", "--checkJs", "--strict", "--noEmit",
-               "--skipLibCheck", "--pretty", "false", "--target", "es2022", "--module", "preserve",
+               library_check, "--pretty", "false", "--target", "es2022", "--module", "preserve",
                "--moduleDetection", "force", "--typeRoots", NODE_TOOLS / "@types", "--types", "node",
                "--baseUrl", NODE_TOOLS]  # where the examples find the types of their packages
     problems = problems_of([*command, *names], tree.root, findings=(1, 2)) if names else []
@@ -75,6 +75,13 @@ def mypy(tree, names):
         group = [name for name in names if Path(name).parent == folder]
         problems += problems_of([*command, *group], tree.root, env={**os.environ, "PYTHONPATH": str(PYTHON_TOOLS)})
     return problems
+
+
+def client(tree):
+    """Checks the client module alone, which is quick enough for every run. Unlike `types`, this also checks its declarations."""
+    names = ["deploy/client/gossamer.mjs"]
+    installed(tree.root / "deploy/client/node_modules/socket.io-client")
+    return eslint(tree, names) + tsc(tree, names, "--skipDefaultLibCheck")
 
 
 def types(tree):
