@@ -45,7 +45,8 @@ def token() -> ResponseReturnValue:
     user = text_field(request.get_json(), "name", 24)
     if user is None:
         return refusal("bad_name", "A name has 1 to 24 characters."), 400
-    claims = {"sub": user, "rooms": ["online"], "exp": int(time.time()) + 300}
+    now = int(time.time())
+    claims = {"sub": user, "rooms": ["online"], "iat": now, "exp": now + 300}
     return {"token": jwt.encode(claims, AUTH_SECRET, algorithm="HS256"), "url": SOCKET_URL}
 
 

@@ -41,6 +41,7 @@ app.post('/token', express.json(), async (request, response) => {
   if (!isText(user, 24)) return response.status(400).json(refusal('bad_name', 'A name has 1 to 24 characters.'));
   const token = await new SignJWT({ sub: user, rooms: ['online'] })
     .setProtectedHeader({ alg: 'HS256' })
+    .setIssuedAt()
     .setExpirationTime('5m')
     .sign(Buffer.from(GOSSAMER_AUTH_SECRET));
   return response.json({ token, url: SOCKET_URL });

@@ -3,7 +3,7 @@
 //
 // GOSSAMER_BIN is the server program. With SCREENSHOT_DIR set, backend.png is written there.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import fs from 'node:fs';
@@ -45,8 +45,10 @@ const site = local(backendPort);
 let fleet;
 let browser;
 let context;
+let tokenRouteFails = () => false;
+const pageErrors = [];
 
-/** Starts a program and waits until `isReady(output)`. Returns its stop(), which gives the exit code and the output. */
+/** Starts a program and waits until `isReady(output)`. The result's stop() gives the exit code and the output. */
 async function start([program, ...args], env, isReady) {
   const child = spawn(program, args, { env: { ...process.env, ...secrets, ...env }, stdio: ['ignore', 'pipe', 'pipe'] });
   process.once('exit', () => child.kill('SIGTERM'));
@@ -67,7 +69,17 @@ async function start([program, ...args], env, isReady) {
     await stop();
     throw error;
   }
-  return { stop };
+  return { stop, signal: (name) => child.kill(name), output: () => output };
+}
+
+/** Makes a client folder whose bundles are up to date, so that fetch.sh needs no registry to add the module. */
+function makeClientFolder() {
+  const client = path.join(folder, 'client');
+  const bundle = 'socket.io.esm.min.js';
+  fs.cpSync(file(`tests/clients/node_modules/socket.io-client/dist/${bundle}`), path.join(client, bundle));
+  fs.cpSync(file('deploy/client/package-lock.json'), path.join(client, '.lock'));
+  execFileSync(file('deploy/client/fetch.sh'), [client]);
+  return client;
 }
 
 async function post(url, body, headers = {}) {
@@ -97,10 +109,12 @@ function postHook(event, args, secret, time = new Date()) {
 /** Opens a tab that connects to the given node, and logs in. `replaceToken` may change each token of the backend. */
 async function logIn(name, node, replaceToken = (token) => token, prepare = () => {}) {
   const page = await context.newPage();
+  page.on('pageerror', (error) => pageErrors.push(error));
   await prepare(page);
   await page.route('**/token', async (route) => {
+    if (tokenRouteFails()) return route.fulfill({ status: 502, body: '<h1>Bad Gateway</h1>' });
     const { status, body } = await post(`${site}/token`, route.request().postDataJSON());
-    await route.fulfill({ status, json: { token: await replaceToken(body.token), url: local(nodePorts + node) } });
+    return route.fulfill({ status, json: { token: await replaceToken(body.token), url: local(nodePorts + node) } });
   });
   await page.goto(site);
   await page.locator('#name').fill(name);
@@ -128,13 +142,22 @@ async function notify(page, to, text, result = `Sent to ${to}.`) {
   await shows(page, '#result', [result]);
 }
 
+/** Types until the other tab shows it, because a whisper may be lost and its hint does not last. */
+async function typeFor(page, name, watcher) {
+  await page.bringToFront();
+  await until(async () => {
+    await page.locator('#text').fill('One more thing');
+    return watcher.locator('.person', { hasText: name }).getByText('typing…').isVisible();
+  }, `the hint that ${name} types`);
+}
+
 describe('examples/backend', () => {
   before(async () => {
     fleet = await start([
       process.env.GOSSAMER_BIN, 'cluster', '--nodes=3', '--host=127.0.0.1', `--port=${sharedPort}`, `--node-ports=${nodePorts}`,
       `--ops-port=${await freePorts(3)}`, `--cluster-port=${await freePorts(3)}`, '--drain-time=0',
       `--config=${file('examples/backend/gossamer.toml')}`, '--',
-      `--client-dir=${file('tests/clients/node_modules/socket.io/client-dist')}`, `--cors-origins=${site}`,
+      `--client-dir=${makeClientFolder()}`, `--cors-origins=${site}`,
       `--hook-url=${site}/hooks`, `--hook-timeout=${patience_ms}`, '--presence-linger=100',
     ], { XDG_RUNTIME_DIR: folder }, (output) => output.includes('all 3 nodes are up'));
     browser = await launch();
@@ -146,6 +169,7 @@ describe('examples/backend', () => {
     const end = await fleet?.stop();
     fs.rmSync(folder, { recursive: true, force: true });
     if (end) assert.equal(end.code, 0, end.output);
+    assert.deepEqual(pageErrors, []);
   });
 
   for (const [name, command] of Object.entries(backends)) {
@@ -167,14 +191,14 @@ describe('examples/backend', () => {
       });
 
       it('a user logs in, and a token that expires is replaced on the same socket', async () => {
-        // The tokens for the login and for `auth` get 30 s, so gossamer warns at once. `data` tells them from the next one.
+        // The tokens for the login and the connection are near their end, so gossamer warns at once. `data` marks them.
         let issued = 0;
         let first;
         ada = await logIn('Ada', 0, async (token) => {
           if (++issued === 3) await until(async () => ([first] = await socketsOf('Ada') ?? []).length === 1, 'a socket of Ada');
           if (issued >= 3) return token;
           return new SignJWT({ ...decodeJwt(token), data: { short: true } }).setProtectedHeader({ alg: 'HS256' })
-            .setExpirationTime('30s').sign(Buffer.from(secrets.GOSSAMER_AUTH_SECRET));
+            .setIssuedAt(decodeJwt(token).iat - 300).setExpirationTime('30s').sign(Buffer.from(secrets.GOSSAMER_AUTH_SECRET));
         });
         await until(() => first, 'the request for a new token');
         assert.deepEqual(first.data, { short: true });
@@ -196,6 +220,14 @@ describe('examples/backend', () => {
         await notify(ada, markup, 'later');
         await notify(ada, 'Ada', 'later');
         for (const page of [ada, third]) await shows(page, '#inbox .text', ['later']);
+      });
+
+      it('users on other nodes see who types, until that ends', async () => {
+        for (const page of [grace, third]) await typeFor(ada, 'Ada', page);
+        assert.equal(await ada.locator('.typing').count(), 0);
+        // One run clears the text, and the other lets the hint end by itself.
+        if (name === 'Express') await ada.locator('#text').clear();
+        for (const page of [grace, third]) await shows(page, '.typing', []);
       });
 
       it('markup stays text, and a long word fits on a phone', async () => {
@@ -261,6 +293,46 @@ describe('examples/backend', () => {
         await page.close();
       });
 
+      if (name === 'Express') {
+        it('the tabs keep their sessions through a roll during which the token route fails for 3 s', async () => {
+          const sockets = () => Promise.all(['Ada', 'Grace', markup].map(socketsOf));
+          const earlier = await sockets();
+          const failures = [];
+          tokenRouteFails = () => (failures.length === 0 || Date.now() - failures[0] < 3000) && failures.push(Date.now()) > 0;
+          fleet.signal('SIGHUP');
+          await until(() => failures.length > 0, 'a failure of the token route');
+          // Ada's node is replaced first, so she is away now.
+          const missed = { to: ['user:Ada'], event: 'notification', args: [{ from: 'Grace', text: 'during' }] };
+          const authorization = `Bearer ${secrets.GOSSAMER_API_KEY}`;
+          await until(() => post(`${local(sharedPort)}/api/v1/emit`, missed, { authorization, 'idempotency-key': 'roll' })
+            .then(({ status }) => status === 200, () => false), 'an emit during the roll');
+          await until(() => fleet.output().includes('all nodes were replaced'), () => `the end of the roll\n${fleet.output()}`);
+          await until(async () => isDeepStrictEqual(await sockets(), earlier), 'the same sockets');
+
+          const tabs = [ada, grace, gracePhone, third];
+          for (const page of tabs) {
+            await shows(page, '#state, #missed', ['online', '']);
+            await lists(page, [markup, 'Ada', 'Grace']);
+          }
+          await typeFor(grace, 'Grace', ada);
+          await notify(grace, 'Ada', 'after');
+          await shows(ada, '#inbox .text', ['after', 'during', 'signed', 'later']);
+          assert.ok(failures.length <= 4 * tabs.length, `${failures.length} requests in 3 s`);
+        });
+      }
+
+      it('a revoked user is stopped, and gets in again with a later token', async () => {
+        const user = `Mary of ${name}`;
+        const page = await logIn(user, 1);
+        await post(`${local(nodePorts)}/api/v1/revoke`, { user }, { authorization: `Bearer ${secrets.GOSSAMER_API_KEY}` });
+        const revoked = Date.now() / 1000;
+        await shows(page, '#state', ['stopped: disconnected']);
+        await until(async () => decodeJwt((await post(`${site}/token`, { name: user })).body.token).iat > revoked, 'a later iat');
+        await page.reload();
+        await shows(page, '#state', ['online']);
+        await page.close();
+      });
+
       it('a user leaves the list with their last tab', async () => {
         await gracePhone.close();
         await until(async () => (await socketsOf('Grace'))?.length === 1, 'one socket of Grace');
@@ -285,6 +357,8 @@ describe('examples/backend', () => {
           await notify(others[0], 'Ada', 'The build is green on all three nodes.');
           await notify(others[1], 'Ada', 'I checked the numbers. Can you look at the last table?');
           await notify(page, 'Katherine', 'Looking now.');
+          await typeFor(others[0], 'Grace', page);
+          await page.bringToFront();
           await page.screenshot({ path: path.join(process.env.SCREENSHOT_DIR, 'backend.png') });
         });
       }

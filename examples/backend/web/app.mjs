@@ -1,5 +1,8 @@
 // The page of both backends. No framework and no build step; text from users only ever becomes text nodes.
+/** @import { Client, Events, Presence } from '../../../deploy/client/gossamer.mjs' */
 const inboxMax = 100;
+const typingRepeatMs = 1000;
+const typingShownMs = 3000;
 
 /** @param {string} id */
 const $ = (id) => /** @type {HTMLInputElement} */ (document.getElementById(id));
@@ -29,21 +32,39 @@ function face(user) {
 /** @type {Map<string, HTMLElement>} The rows of the online list. Rows stay in place, and so keep their selection and focus. */
 const people = new Map();
 
-/** @type {(joined: {user: string}[], left: string[], count: number) => void} */
-function updatePeople(joined, left, count) {
-  for (const user of left) {
-    people.get(user)?.remove();
+/** @param {Presence} list */
+function showPeople({ users, count }) {
+  const present = new Set(users.map(({ user }) => user));
+  for (const [user, row] of people) {
+    if (present.has(user)) continue;
+    row.remove();
     people.delete(user);
   }
-  for (const { user } of joined) {
+  for (const user of present) {
     if (people.has(user)) continue;
     const choice = Object.assign(document.createElement('input'), { type: 'radio', name: 'to', value: user, required: true });
-    const row = element('label', 'person', face(user), element('span', 'name', user), choice);
+    choice.ariaLabel = user;
+    const row = element('label', 'person', face(user), element('span', 'name', user), element('span', 'hint', 'typing…'), choice);
     const [next] = [...people.keys()].filter((other) => other > user).sort();
     $('people').insertBefore(row, people.get(next) ?? null);
     people.set(user, row);
   }
   $('count').textContent = String(count);
+}
+
+/** @type {WeakMap<HTMLElement, number>} */
+const typingTimers = new WeakMap();
+
+/**
+ * The whisper that ends the typing can be lost, so the hint also ends by itself.
+ * @param {Events['whisper']} whisper
+ */
+function showTyping({ user, event, args }) {
+  const row = people.get(user ?? '');
+  if (!row || event !== 'typing') return;
+  row.classList.toggle('typing', args[0] === true);
+  clearTimeout(typingTimers.get(row));
+  typingTimers.set(row, window.setTimeout(() => row.classList.remove('typing'), typingShownMs));
 }
 
 /** @param {{from: string, text: string}} notification */
@@ -74,12 +95,13 @@ function showResult(text, failed) {
 
 // ---- the backend and gossamer ----
 
-/** @type {(name: string) => Promise<{token: string, url: string}>} */
-async function fetchToken(name) {
+/** @type {(name: string, signal?: AbortSignal) => Promise<{token: string, url: string}>} */
+async function fetchToken(name, signal) {
   const response = await fetch('/token', {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ name }),
+    signal,
   });
   const answer = await response.json();
   if (!response.ok) throw new Error(answer.error.message);
@@ -87,66 +109,54 @@ async function fetchToken(name) {
 }
 
 /**
- * The official client, which gossamer serves. With a bundler, this is `import { io } from 'socket.io-client'`.
+ * Loads the official client and the client module, which gossamer serves. With a bundler, these are ordinary imports.
  * @param {string} url
+ * @returns {Promise<[{io: Function}, typeof import('../../../deploy/client/gossamer.mjs')]>}
  */
-async function loadClient(url) {
-  await new Promise((resolve, reject) => {
-    const script = document.createElement('script');
-    script.src = `${url}/socket.io/socket.io.min.js`;
-    script.onload = resolve;
-    script.onerror = () => reject(new Error(`Cannot load ${script.src}`));
-    document.head.append(script);
-  });
-  return Reflect.get(window, 'io');
+async function loadModules(url) {
+  try {
+    return await Promise.all([import(`${url}/socket.io/socket.io.esm.min.js`), import(`${url}/socket.io/gossamer.mjs`)]);
+  } catch {
+    throw new Error(`Cannot load the client from ${url}. Start gossamer, and reload this page.`);
+  }
+}
+
+/**
+ * Everyone who is online gets these whispers, so they hold neither the recipient nor the text.
+ * @param {Client} client
+ */
+function whisperTyping(client) {
+  let quietUntil = 0;
+  /** @param {boolean} isTyping */
+  function whisper(isTyping) {
+    if (isTyping && performance.now() < quietUntil) return;
+    quietUntil = isTyping ? performance.now() + typingRepeatMs : 0;
+    client.whisper('online', 'typing', isTyping);
+  }
+  $('text').addEventListener('input', () => whisper($('text').value !== ''));
+  $('notify').addEventListener('submit', () => whisper(false));
 }
 
 /** @param {string} name */
 async function connect(name) {
   const { url } = await fetchToken(name);
-  const io = await loadClient(url);
-  const socket = io(url, {
-    transports: ['websocket', 'polling'],
-    tryAllTransports: true,
-    // Runs before each connection, so a client that was away never presents an old token.
-    async auth(/** @type {(auth: object) => void} */ send) {
-      const { engine } = socket.io;
-      try {
-        const { token } = await fetchToken(name);
-        if (engine === socket.io.engine) send({ token });
-      } catch {
-        engine.close(); // the backend is away; the client tries again
-      }
-    },
-  });
+  const [{ io }, gossamer] = await loadModules(url);
+  const socket = io(url, { transports: ['websocket', 'polling'], tryAllTransports: true });
+  const client = gossamer.connect(socket, { fetchToken: async (signal) => (await fetchToken(name, signal)).token });
 
-  let wasConnected = false;
-  socket.on('connect', () => {
-    if (wasConnected && !socket.recovered) showGap();
-    wasConnected = true;
-    showState('online');
+  client.on('state', showState);
+  client.on('stopped', ({ code }) => showState(`stopped: ${code}`));
+  client.on('warning', console.warn);
+  client.on('load', ({ reason }) => {
+    if (reason !== 'start') showGap();
   });
-  socket.on('gossamer:gap', showGap);
-  // The client keeps an event that arrives as the connection breaks, although recovery sends it again.
-  socket.io.on('reconnect_attempt', () => { socket.receiveBuffer.length = 0; });
-  socket.on('disconnect', () => showState(socket.active ? 'connecting' : 'disconnected'));
-  socket.on('connect_error', (/** @type {Error} */ error) => {
-    showState(socket.active ? 'connecting' : `refused: ${error.message}`);
+  client.on('presence', (list) => {
+    // A new session begins with an empty list, which would take away the chosen recipient.
+    if (client.state !== 'connecting') showPeople(list);
   });
-
-  // If the refresh fails, gossamer closes the connection when the token expires, and `auth` runs again.
-  socket.on('gossamer:expiring', () => {
-    fetchToken(name).then(({ token }) => socket.emit('gossamer:refresh', token), console.warn);
-  });
-
-  socket.on('gossamer:presence', (/** @type {{users: {user: string}[], count: number}} */ { users, count }) => {
-    const present = new Set(users.map(({ user }) => user));
-    updatePeople(users, [...people.keys()].filter((user) => !present.has(user)), count);
-  });
-  socket.on('gossamer:presence_diff', (/** @type {{joined: {user: string}[], left: string[], count: number}} */ diff) => {
-    updatePeople(diff.joined, diff.left, diff.count);
-  });
+  client.on('whisper', showTyping);
   socket.on('notification', showNotification);
+  whisperTyping(client);
   return socket;
 }
 
