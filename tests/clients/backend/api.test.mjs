@@ -1,7 +1,7 @@
 // The HTTP API on three nodes. `api` checks each answer against the OpenAPI document.
 import assert from 'node:assert/strict';
 import { until } from '../lib/server.mjs';
-import { api, heard, openapi, operation, roomsOf, scene, schemaAt, secrets } from './lib.mjs';
+import { api, heard, now, openapi, operation, roomsOf, scene, schemaAt, secrets, sign } from './lib.mjs';
 
 const routes = Object.keys(openapi.paths).map((one) => one.split('/').pop());
 const exampleOf = (route) => openapi.paths[`/api/v1/${route}`].post.requestBody.content['application/json'].example;
@@ -20,6 +20,8 @@ scene('the server and the document agree about which requests are valid', async 
     'timeout',
     'limit',
     'room',
+    'user',
+    'until',
     'commands',
     'op',
     'other',
@@ -73,6 +75,88 @@ scene('requests without the key, and other wrong ones, do nothing', async (stage
   assert.deepEqual(await heard(node, [client]), [[]]);
   assert.equal(await node.metric('api_requests_total{route="emit",status="401"}'), 8);
   assert.equal(await node.metric('api_requests_total{route="other",status="404"}'), 1);
+});
+
+scene('the document has each route of the server', async (stage) => {
+  const { error } = await api(await stage.start(), 'other', {});
+  assert.deepEqual(error.message.replace('the routes are ', '').split(', ').sort(), [...routes].sort());
+});
+
+scene('an optional field that is null is absent', async (stage) => {
+  const node = await stage.start();
+  const clients = [await stage.connect(node, { sub: '1' }), await stage.connect(node, { sub: '2' })];
+  const unset = { to: null, all: null, except: null };
+  const first = { ...unset, to: ['user:1'] };
+  async function send(route, body, status = 200) {
+    assert.equal(schemaAt(`${operation(route)}/requestBody`)(body), status === 200, JSON.stringify(body));
+    const answer = await api(node, route, body);
+    assert.equal(answer.status, status, answer.text);
+    return answer;
+  }
+  await send('emit', { ...unset, event: 'nobody' }, 400);
+  await send('emit', { ...first, event: 'one', args: null, volatile: null });
+  await send('batch', { commands: [{ op: 'emit', ...unset, all: true, event: 'both', args: [null] }] });
+  assert.deepEqual(await heard(node, clients), [[['one'], ['both', null]], [['both', null]]]);
+  assert.equal((await send('sockets', { ...unset, all: true, limit: null })).sockets.length, 2);
+  clients[0].on('version', (answer) => answer(3));
+  assert.deepEqual((await send('ask', { ...first, event: 'version', args: null, timeout: null })).responses, [[3]]);
+
+  await send('disconnect', { ...first, reconnect: null });
+  await send('revoke', { user: '2', until: null });
+  await until(() => clients.every((one) => one.ends.length > 0), 'the disconnects');
+  for (const one of clients) assert.deepEqual(one.ends, ['io server disconnect']);
+  assert.equal(await stage.attempt(node, { token: await sign({ sub: '2' }) }), 'token_revoked');
+});
+
+scene('a byte order mark is ignored before a body, and kept in a string', async (stage) => {
+  const node = await stage.start({ presence_rooms: '*' });
+  const client = await stage.connect(node, { sub: '1' });
+  const mark = '\uFEFF';
+  for (const route of routes) assert.equal((await api(node, route, mark + JSON.stringify(exampleOf(route)))).status, 200, route);
+  const body = JSON.stringify({ all: true, event: 'x', args: [mark] });
+  for (const wrong of [mark, body + mark, Buffer.from(mark + body, 'utf16le')])
+    assert.equal((await api(node, 'emit', wrong)).status, 400);
+  await api(node, 'emit', `${mark}\r\n${body}`);
+  assert.deepEqual(await heard(node, [client]), [[['x', mark]]]);
+});
+
+scene('a wrong body of revoke names its field, and does nothing', async (stage) => {
+  const node = await stage.start();
+  const client = await stage.connect(node, { sub: '42' });
+  const isValid = schemaAt(`${operation('revoke')}/requestBody`);
+  const wrong = {
+    user: [undefined, null, '', 'x'.repeat(129), 42.5, true, ['42'], { id: 42 }],
+    until: [-1, 0.5, 3600, 1e9 - 1, 1e12, Date.now(), String(now() + 60), false, []],
+    to: [['user:42'], null],
+  };
+  for (const [field, values] of Object.entries(wrong)) {
+    for (const text of values.map((value) => JSON.stringify({ user: '42', [field]: value }))) {
+      const answer = await api(node, 'revoke', text);
+      assert.deepEqual([answer.status, isValid(JSON.parse(text))], [400, false], text);
+      assert.match(answer.error.message, new RegExp(`\\b${field}\\b`));
+    }
+  }
+  for (const text of ['[]', '{"user":42.0}', '{"user":42e0}', '{"user":"42","until":1e999}', `{"user":"${'é'.repeat(65)}"}`])
+    assert.equal((await api(node, 'revoke', text)).status, 400, text);
+  assert.equal((await api(node, 'batch', { commands: [{ op: 'revoke', user: '42' }] })).status, 400);
+  assert.deepEqual(await heard(node, [client]), [[]]);
+  assert.equal(await stage.attempt(node, { token: await sign({ sub: '42' }) }), true);
+
+  for (const body of [0, 1e9, now() + 0.5, 1e12 - 1].map((time) => ({ user: 'x'.repeat(128), until: time })))
+    assert.deepEqual([(await api(node, 'revoke', body)).status, isValid(body)], [200, true], String(body.until));
+});
+
+scene('a repeat of revoke does nothing after a success, and runs again after 507', async (stage) => {
+  const node = await stage.start({ revocations_max: 1 });
+  async function revoke(user) {
+    const { status, headers } = await api(node, 'revoke', { user }, { 'idempotency-key': `ban ${user}` });
+    return [status, headers.get('idempotent-replayed'), await stage.attempt(node, { token: await sign({ sub: String(user) }) })];
+  }
+  assert.deepEqual(await revoke(1), [200, null, 'token_revoked']);
+  assert.deepEqual(await revoke(2), [507, null, true]);
+  await api(node, 'revoke', { user: '1', until: 0 });
+  assert.deepEqual(await revoke(1), [200, 'true', true]);
+  assert.deepEqual(await revoke(2), [200, null, 'token_revoked']);
 });
 
 scene('without a key the API is off', async (stage) => {
@@ -151,6 +235,9 @@ scene('every route covers the cluster', async (stage) => {
   assert.deepEqual(await heard(c, clients), [inside, inside, []]);
   await api(c, 'leave', { all: true, rooms: ['team'] });
   assert.deepEqual(await roomsOf(c, clients[2]), ['user:2']);
+  const members = [clients[0], clients[2]];
+  await until(() => members.every((one) => one.events.length > 0), 'gossamer:left');
+  for (const one of members) assert.deepEqual(one.events.splice(0), [['gossamer:left', { room: 'team', reason: 'leave' }]]);
 
   await api(c, 'batch', {
     commands: [
