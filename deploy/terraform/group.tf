@@ -121,9 +121,9 @@ resource "aws_launch_template" "node" {
 
     precondition {
       condition = local.own_config || !contains(local.backend_given, "auth_jwks") || 0 == length(
-        setsubtract(["auth_issuer", "auth_audience"], local.backend_given)
+        setsubtract(local.jwks_is_url ? ["auth_issuer", "auth_audience"] : ["auth_audience"], local.backend_given)
       )
-      error_message = "config must set auth_issuer and auth_audience with auth_jwks, or tokens for other applications would pass."
+      error_message = "config must set auth_audience with auth_jwks, and auth_issuer with its URL, or tokens for other applications would pass."
     }
   }
 }

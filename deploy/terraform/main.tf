@@ -33,6 +33,7 @@ locals {
     "cluster_listen", "cluster_join", "cluster_label", "cluster_name", "cluster_advertise",
     "cluster_secret", "cluster_secret_file", "cluster_control_dir", "cluster_state_dir",
     "app", "hook_timeout", "auth_secret", "auth_secret_file", "hook_secret", "hook_secret_file", "api_key", "api_key_file",
+    "hook_static_headers", "hook_static_headers_file",
   ]
 
   settings = {

@@ -92,18 +92,18 @@ variable "serve_chat" {
 variable "backend" {
   description = "If set, nodes run the application backend instead of the chat. They read its secrets from these SSM parameters at boot."
   type = object({
-    auth_secret_parameter = optional(string)
-    hook_secret_parameter = optional(string)
-    api_key_parameter     = optional(string)
-    hook_timeout_seconds  = optional(number, 5)
+    auth_secret_parameter         = optional(string)
+    hook_secret_parameter         = optional(string)
+    hook_static_headers_parameter = optional(string)
+    api_key_parameter             = optional(string)
+    hook_timeout_seconds          = optional(number, 5)
   })
   default = null
 
   # The first / is required, or a secret that is given by mistake could pass for a name, and reach the user data.
   validation {
     condition = var.backend == null ? true : alltrue([
-      for name in [var.backend.auth_secret_parameter, var.backend.hook_secret_parameter, var.backend.api_key_parameter] :
-      name == null || can(regex("^(/[\\w.-]+)+$", name))
+      for field, name in var.backend : name == null || can(regex("^(/[\\w.-]+)+$", name)) if endswith(field, "_parameter")
     ])
     error_message = "backend must name SSM parameters, as /shop/api-key with its first /, not ARNs or the secrets themselves."
   }

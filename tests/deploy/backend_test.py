@@ -25,7 +25,8 @@ from program import Case, Running, environment, path, use_own_network  # noqa: E
 
 API_KEYS = [secrets.token_hex(16), secrets.token_hex(16)]
 SECRETS = {'auth': secrets.token_hex(16), 'hook': 'whsec_' + base64.b64encode(secrets.token_bytes(32)).decode(),
-           'api': '\n'.join(API_KEYS)}
+           'api': '\n'.join(API_KEYS), 'headers': f'X-Gateway-Key: {secrets.token_hex(16)}'}
+SECRET_OPTIONS = ('auth_secret', 'hook_secret', 'api_key', 'hook_static_headers')
 ANONYMOUS = 'config.app=backend,config.auth_anonymous=true'
 MOCKED_PLAN = '''mock_provider "aws" {
   source          = "./tests/mocks"
@@ -92,12 +93,13 @@ class Chart(Deployed):
     def test_the_manuals_values_run_the_backend(self):
         values = example('containers.md', 'yaml')
         output_of(self.run_helm('lint', '--strict', values=values))
-        pod, config = self.render(values=values)
+        pod, config = self.render('--set', 'backendSecret.keys.hookStaticHeaders=headers', values=values)
         (volume,) = [one for one in pod['volumes'] if one.get('secret', {}).get('secretName') == 'chat-backend']
         (mount,) = [one for one in pod['containers'][0]['volumeMounts'] if one['name'] == volume['name']]
         self.assertEqual((volume['secret']['defaultMode'], mount['readOnly']), (0o440, True))
         self.assertEqual({item['path']: item['key'] for item in volume['secret']['items']},
-                         {'auth_secret': 'auth', 'hook_secret': 'hook', 'api_key': 'api'})
+                         {'auth_secret': 'auth', 'hook_secret': 'hook', 'api_key': 'api', 'hook_static_headers': 'headers'})
+        self.assertIn(f'hook_static_headers_file = "{mount["mountPath"]}/hook_static_headers"', config)
         for item in volume['secret']['items']:
             self.file(item['path'], SECRETS[item['key']])
         file = self.file('gossamer.toml', config.replace(mount['mountPath'], str(self.folder)))
@@ -126,13 +128,27 @@ class Chart(Deployed):
             with self.subTest(setting):
                 self.render('--set', f'config.app=backend,{setting}')
 
+    def test_a_key_file_needs_no_issuer_and_options_reach_the_program(self):
+        key = sh('openssl', 'pkey', '-pubout', input=sh('openssl', 'genpkey', '-algorithm', 'ed25519'))
+        options = {'app': 'backend', 'auth_jwks': self.file('public.pem', key), 'auth_audience': ['shop', 'app'],
+                   'auth_user_claim': 'user_id', 'whisper_rooms': ['doc:*'], 'whisper_bytes_max': 512, 'revocations_max': 1000000}
+        file = self.file('gossamer.toml', self.render(values=json.dumps({'config': options}))[1])
+        shown = sh(path(), '--print-config', env=environment(GOSSAMER_CONFIG=file))
+        for name, value in options.items():
+            self.assertIn(f'{name} = {json.dumps(value)}', shown)
+
     def test_a_refusal_says_what_to_change(self):
         auth = 'backendSecret.existingSecret=mine,backendSecret.keys.authSecret=auth'
+        audience = 'config.app=backend,config.auth_audience=shop'
         for setting, words in (
                 ('config.app=shop', 'config/app'), ('config.app=backend', 'nobody would be admitted'),
                 (auth, 'set config.app to backend'), ('config.join_rooms={lobby}', 'set config.app to backend'),
-                *((f'{ANONYMOUS},config.{name}=x', f'config/{name}') for name in ('auth_secret', 'hook_secret', 'api_key')),
+                *((f'{ANONYMOUS},config.{name}=x', f'config/{name}') for name in SECRET_OPTIONS),
                 (f'{ANONYMOUS},env[0].name=GOSSAMER_API_KEY,env[0].value=x', 'would show GOSSAMER_API_KEY'),
+                (f'{ANONYMOUS},env[0].name=GOSSAMER_HOOK_STATIC_HEADERS,env[0].value=x', 'would show GOSSAMER_HOOK_STATIC'),
+                ('config.whisper_rooms={lobby}', 'set config.app to backend'),
+                (f'{audience},config.auth_jwks=https://login.example', 'config.auth_issuer'),
+                (f'{audience},env[0].name=GOSSAMER_AUTH_JWKS,env[0].value=HTTPS://login.example', 'config.auth_issuer'),
                 ('env[0].name=GOSSAMER_APP,env[0].value=backend', 'use config.app'),
                 (f'{ANONYMOUS},env[0].name=GOSSAMER_HOOK_TIMEOUT', 'use config.hook_timeout'),
                 (f'{ANONYMOUS},config.hook_timeout=5s', 'config/hook_timeout'),
@@ -152,7 +168,8 @@ class Module(Deployed):
     def user_data(self):
         home, tree = tools('terraform'), self.folder / 'module'
         shutil.copytree(MODULE, tree, ignore=shutil.ignore_patterns('.terraform*', '*.tfstate*', '*.tfvars*', '*.tftest.hcl'))
-        (tree / 'tests/manual.tftest.hcl').write_text(MOCKED_PLAN % example('aws.md', 'hcl'))
+        given = example('aws.md', 'hcl').replace('backend = {', 'backend = {\nhook_static_headers_parameter = "/shop/headers"')
+        (tree / 'tests/manual.tftest.hcl').write_text(MOCKED_PLAN % given)
         where = {'cwd': tree, 'env': {'HOME': str(self.folder), 'CHECKPOINT_DISABLE': '1', 'GOGC': '400'}, 'timeout': 900}
         sh(home / 'bin/terraform', 'init', f'-plugin-dir={home}/plugins', **where)
         events = map(json.loads, sh(home / 'bin/terraform', 'test', '-json', '-verbose', **where).splitlines())
@@ -169,7 +186,8 @@ class Module(Deployed):
         self.addCleanup(cloud.close)
         cloud.instances['127.0.0.1'] = fake.Instance('i-1', '127.0.0.1')
         cloud.parameters = {'/shop/auth-secret': SECRETS['auth'], '/shop/hook-secret': SECRETS['hook'],
-                            '/shop/api-key': SECRETS['api'], told['settings']['SECRET_PARAMETER']: secrets.token_hex()}
+                            '/shop/api-key': SECRETS['api'], '/shop/headers': SECRETS['headers'],
+                            told['settings']['SECRET_PARAMETER']: secrets.token_hex()}
         settings, units, credentials = (self.folder / name for name in ('settings.json', 'units', 'credentials'))
         settings.write_text(json.dumps(told['settings']))
         units.mkdir()
@@ -192,7 +210,7 @@ class Module(Deployed):
         self.assert_no_secret_in(printed + unit)
         variables = dict(one.split('=', 1) for one in printed.split('\0') if one.startswith('GOSSAMER_'))
         shown = sh(path(), '--print-config', env=environment(**variables))
-        for name in ('auth_secret', 'hook_secret', 'api_key'):
+        for name in SECRET_OPTIONS:
             self.assertIn(f'\n{name}_file = "{credentials / name}"', shown)
         self.assert_serves_the_backend(variables)
 

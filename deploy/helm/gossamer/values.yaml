@@ -38,6 +38,7 @@ backendSecret:
   keys:
     authSecret: ""  # verifies HS256 tokens
     hookSecret: ""  # signs hooks
+    hookStaticHeaders: ""  # lines of `Name: value` that each hook carries
     apiKey: ""  # turns the HTTP API on
 
 # The grace period of a pod is the sum of these, plus 15 s, plus config.hook_timeout with `app: backend`.

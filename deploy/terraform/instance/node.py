@@ -9,7 +9,7 @@ def main() -> None:
     credentials = Path(os.environ['CREDENTIALS_DIRECTORY'])
     node = json.loads((credentials / 'node.json').read_bytes())
     environment = {**os.environ, **node['environment'], 'GOSSAMER_CLUSTER_SECRET_FILE': str(credentials / 'secret')}
-    for name in ('auth_secret', 'hook_secret', 'api_key'):
+    for name in ('auth_secret', 'hook_secret', 'api_key', 'hook_static_headers'):
         if (credentials / name).exists():
             environment[f'GOSSAMER_{name.upper()}_FILE'] = str(credentials / name)
     config = credentials / 'config.toml'

@@ -173,3 +173,67 @@ run "key_set_without_an_audience" {
 
   expect_failures = [aws_launch_template.node]
 }
+
+run "key_file_without_an_issuer" {
+  command = plan
+
+  variables {
+    backend = {}
+    config  = <<-TOML
+      auth_jwks = "/etc/shop/public.pem"
+      auth_audience = ["https://shop.example", "app"]
+      auth_user_claim = "user_id"
+      whisper_rooms = ["doc:*"]
+      whisper_bytes_max = 512
+      revocations_max = 1000000
+    TOML
+  }
+}
+
+run "key_url_without_an_issuer" {
+  command = plan
+
+  variables {
+    backend = {}
+    config  = "auth_jwks = 'https://login.example/keys'\nauth_audience = 'shop'"
+  }
+
+  expect_failures = [aws_launch_template.node]
+}
+
+run "key_url_in_a_variable_without_an_issuer" {
+  command = plan
+
+  variables {
+    backend     = {}
+    config      = "auth_audience = 'shop'"
+    environment = { GOSSAMER_AUTH_JWKS = "HTTPS://login.example/keys" }
+  }
+
+  expect_failures = [aws_launch_template.node]
+}
+
+run "key_url_in_a_flag_without_an_issuer" {
+  command = plan
+
+  variables {
+    backend = {}
+    config  = "auth_audience = 'shop'"
+    command = ["/usr/bin/gossamer", "--auth-jwks", "https://login.example/keys"]
+  }
+
+  expect_failures = [aws_launch_template.node]
+}
+
+run "static_headers_in_the_user_data" {
+  command = plan
+
+  variables {
+    backend     = { hook_static_headers_parameter = "X-Api-Key: 0123" }
+    config      = "hook_static_headers = ['X-Api-Key: 0123']"
+    environment = { GOSSAMER_HOOK_STATIC_HEADERS = "X-Api-Key: 0123" }
+    command     = ["/usr/bin/gossamer", "--hook-static-headers=X-Api-Key: 0123"]
+  }
+
+  expect_failures = [var.backend, var.config, var.environment, var.command]
+}

@@ -1,7 +1,7 @@
 {{/* The keys of backendSecret that are set, as YAML, by the option that each holds. After --reuse-values, it may be absent. */}}
 {{- define "gossamer.backendKeys" -}}
 {{- $keys := dig "keys" dict (.Values.backendSecret | default dict) -}}
-{{- range $option, $name := dict "auth_secret" "authSecret" "hook_secret" "hookSecret" "api_key" "apiKey" }}
+{{- range $option, $name := dict "auth_secret" "authSecret" "hook_secret" "hookSecret" "api_key" "apiKey" "hook_static_headers" "hookStaticHeaders" }}
 {{- with get $keys $name }}
 {{ $option }}: {{ quote . }}
 {{- end }}
@@ -22,11 +22,13 @@
 {{- define "gossamer.checkBackend" -}}
 {{- $keys := include "gossamer.backendKeys" . | fromYaml -}}
 {{- $given := deepCopy (.Values.config | default dict) -}}
+{{- $jwks := $given.auth_jwks -}}
 {{- range .Values.env -}}
+{{- if eq .name "GOSSAMER_AUTH_JWKS" }}{{ $jwks = .value }}{{ end -}}
 {{- if has .name (list "GOSSAMER_APP" "GOSSAMER_HOOK_TIMEOUT") -}}
 {{- fail (printf "env must not set %s, on which the grace period depends: use config.%s" .name (trimPrefix "GOSSAMER_" .name | lower)) -}}
 {{- end -}}
-{{- if and .value (has .name (list "GOSSAMER_AUTH_SECRET" "GOSSAMER_HOOK_SECRET" "GOSSAMER_API_KEY")) -}}
+{{- if and .value (has .name (list "GOSSAMER_AUTH_SECRET" "GOSSAMER_HOOK_SECRET" "GOSSAMER_API_KEY" "GOSSAMER_HOOK_STATIC_HEADERS")) -}}
 {{- fail (printf "env would show %s in the Deployment: use backendSecret or valueFrom" .name) -}}
 {{- end -}}
 {{- if and (hasPrefix "GOSSAMER_" .name) (or .valueFrom (and .value (not (has (toString .value) (list "false" "0"))))) -}}
@@ -37,7 +39,7 @@
 {{- if ne (empty $keys) (empty (dig "existingSecret" "" (.Values.backendSecret | default dict))) -}}
 {{- fail "backendSecret needs both existingSecret and at least one of its keys" -}}
 {{- end -}}
-{{- range $option := list "auth_secret" "hook_secret" "api_key" -}}
+{{- range $option := list "auth_secret" "hook_secret" "api_key" "hook_static_headers" -}}
 {{- $hasFile := get $given (print $option "_file") -}}
 {{- if and $hasFile (hasKey $keys $option) -}}
 {{- fail (printf "%s_file must not be set, because backendSecret.keys supplies that file" $option) -}}
@@ -48,7 +50,7 @@
 {{- end -}}
 
 {{- if not (include "gossamer.isBackend" .) -}}
-{{- range list "auth_secret" "hook_secret" "api_key" "auth_jwks" "auth_anonymous" "hooks" "hook_url" "join_rooms" "presence_rooms" -}}
+{{- range list "auth_secret" "hook_secret" "api_key" "hook_static_headers" "auth_jwks" "auth_anonymous" "hooks" "hook_url" "join_rooms" "presence_rooms" "whisper_rooms" -}}
 {{- if get $given . -}}
 {{- fail (printf "the chat does not use %s: set config.app to backend" .) -}}
 {{- end -}}
@@ -61,8 +63,11 @@
 {{- if not (or $given.auth_secret $given.auth_jwks $given.auth_anonymous $connects) -}}
 {{- fail "nobody would be admitted: give backendSecret.keys.authSecret, config.auth_jwks, the hook connect or config.auth_anonymous" -}}
 {{- end -}}
-{{- if and $given.auth_jwks (not (and $given.auth_issuer $given.auth_audience)) -}}
-{{- fail "config.auth_jwks needs config.auth_issuer and config.auth_audience" -}}
+{{- if and $given.auth_jwks (not $given.auth_audience) -}}
+{{- fail "config.auth_jwks needs config.auth_audience" -}}
+{{- end -}}
+{{- if and (regexMatch `(?i)^https?://` (toString $jwks)) (not $given.auth_issuer) -}}
+{{- fail "a URL in config.auth_jwks needs config.auth_issuer" -}}
 {{- end -}}
 {{- end -}}
 {{- end }}
