@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { slowness } from '../../cluster/lib/wait.mjs';
 import { unique, until } from '../lib/server.mjs';
-import { api, heard, now, outcome, ownConnection, pause, roomsOf, scene, sign } from './lib.mjs';
+import { api, gate, heard, now, outcome, ownConnection, pause, roomsOf, scene, sign } from './lib.mjs';
 
 const refusal = { error: { code: 'banned', message: 'no' } };
 const applied = { ok: true, complete: true, missing: [], gone: [] };
@@ -14,15 +14,6 @@ const refresh = (client, token = client.auth.token) => outcome(client, 'gossamer
 const range = (length) => [...Array(length).keys()];
 const grantedRooms = async (node, client) => (await roomsOf(node, client)).filter((one) => !one.startsWith('user:'));
 const isAway = (node, id) => until(async () => (await api(node, 'count', { to: [id] })).count === 0, `the end of ${id}`);
-
-/** A promise with the function `open`, which fulfils it. */
-function gate() {
-  let open;
-  const opened = new Promise((resolve) => {
-    open = resolve;
-  });
-  return Object.assign(opened, { open });
-}
 
 /** The client leaves the room by itself, and asks for it again. */
 async function rejoin(client, room) {

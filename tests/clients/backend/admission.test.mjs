@@ -1,11 +1,10 @@
 // Who gets in, and into which rooms.
 import { exportJWK, exportSPKI, generateKeyPair } from 'jose';
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { createHmac, generateKeyPairSync } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
-import { environment } from '../../cluster/lib/launcher.mjs';
+import { slowness } from '../../cluster/lib/wait.mjs';
 import { oldReleases, releases } from '../lib/deps.mjs';
 import { event, until } from '../lib/server.mjs';
 import { api, heard, now, outcome, roomsOf, scene, secrets, sign, variables } from './lib.mjs';
@@ -35,6 +34,7 @@ scene('a token admits its user, and no other text does', async (stage) => {
     [true, 'plain', await sign(ada)],
     [true, 'an integer and audiences', await sign({ ...ada, sub: 42, aud: ['other', 'shop'], nbf: now() + 20 })],
     [true, 'made by hand', handmade({ alg: 'HS256' }, good)],
+    [true, 'crit null', handmade({ alg: 'HS256', crit: null }, good)],
     ['unauthorized', 'none', undefined],
     ['token_expired', 'expired', await sign({ ...ada, exp: now() - 1 })],
     ['too_many_rooms', 'rooms', await sign({ ...ada, rooms: ['a', 'b', 'c'] })],
@@ -43,7 +43,7 @@ scene('a token admits its user, and no other text does', async (stage) => {
       'no text': { sub: '42' },
       'alg none': `${part({ alg: 'none' })}.${part(good)}.`,
       'alg none with a signature': handmade({ alg: 'none' }, good),
-      HS512: await sign(ada, Buffer.from(secrets.auth), { alg: 'HS512' }),
+      'HS512 with the signature of HS256': handmade({ alg: 'HS512' }, good),
       'another key': await sign(ada, Buffer.alloc(32)),
       'other claims': `${head}.${part({ ...good, sub: '1' })}.${signature}`,
       'a cut signature': (await sign(ada)).slice(0, -3),
@@ -51,7 +51,7 @@ scene('a token admits its user, and no other text does', async (stage) => {
       'claims that are no object': handmade({ alg: 'HS256' }, '"42"'),
       'an extension': handmade({ alg: 'HS256', crit: ['b64'], b64: false }, good),
       ...Object.fromEntries(
-        ['b64', 7, null, true, []].map((crit) => [`crit ${JSON.stringify(crit)}`, handmade({ alg: 'HS256', crit }, good)]),
+        ['b64', 7, true, []].map((crit) => [`crit ${JSON.stringify(crit)}`, handmade({ alg: 'HS256', crit }, good)]),
       ),
       'no exp': handmade({ alg: 'HS256' }, ada),
       'exp as text': handmade({ alg: 'HS256' }, { ...good, exp: `${good.exp}` }),
@@ -65,7 +65,7 @@ scene('a token admits its user, and no other text does', async (stage) => {
       early: await sign({ ...ada, nbf: now() + 600 }),
       "another user's room": await sign({ ...ada, rooms: ['user:7'] }),
       'a large info': await sign({ ...ada, info: { name: 'x'.repeat(1024) } }),
-      'data as a list': await sign({ ...ada, data: [] }),
+      'data as a list': await sign({ ...ada, data: [1] }),
       'over 8 KiB': await sign({ ...ada, more: 'x'.repeat(8192) }),
     }).map((one) => ['token_invalid', ...one]),
   ])
@@ -180,13 +180,13 @@ scene('a key set is loaded again for an unknown key, but not for each one', asyn
   let keys = [first.jwk];
   const times = [];
   const url = await stage.serve((request, response) => response.end(times.push(Date.now()) && JSON.stringify({ keys })));
-  const node = await stage.start({ ...provider, auth_jwks: url, hook_timeout: 30_000 });
+  const node = await stage.start({ ...provider, auth_jwks: url, hook_timeout: 1500 * slowness });
   assert.equal(await stage.attempt(node, { token: await first.sign(ada) }), true);
   keys = [second.jwk];
   const began = Date.now();
   assert.equal(await stage.attempt(node, { token: await second.sign(ada) }), true);
-  for (const pair of [first, third, third, third])
-    assert.equal(await stage.attempt(node, { token: await pair.sign(ada) }), 'token_invalid');
+  const attempts = [first, third, third, third].map(async (pair) => stage.attempt(node, { token: await pair.sign(ada) }));
+  assert.deepEqual(await Promise.all(attempts), Array(4).fill('transport close'));
   assert.ok(times.length <= 2 + (Date.now() - began) / 10_000, `${times}`);
   assert.equal(await stage.attempt(node, { token: await sign(ada) }), true, 'the secret stays');
 });
@@ -257,9 +257,9 @@ scene('a refresh replaces the grant, or changes nothing', async (stage) => {
 scene('a client hears of its expiry, and is closed then unless it refreshes', async (stage) => {
   const node = await stage.start();
   const long = await sign({ sub: '1' });
-  const warned = await stage.connect(node, { sub: '3', exp: now() + 32 });
+  const warned = await stage.connect(node, { sub: '3', iat: now() - 3600, exp: now() + 32 });
   let exp;
-  const short = (sub) => (done) => sign({ sub, exp: (exp = now() + 5) }).then((token) => done({ token }));
+  const short = (sub) => (done) => sign({ sub, iat: now() - 3600, exp: (exp = now() + 5) }).then((token) => done({ token }));
   const refreshing = stage.open(node, short('1'), { reconnection: true, reconnectionDelay: 10 });
   refreshing.on('gossamer:expiring', () => refreshing.emit('gossamer:refresh', long, () => refreshing.ends.splice(0)));
   await until(() => refreshing.events.length > 0, 'the first notice');
@@ -287,12 +287,12 @@ scene('a user has limits on all nodes', async (stage) => {
   const third = await stage.connect(a, { sub: '42' });
   const began = Date.now();
   const results = await Promise.all(
-    [first, third].flatMap((one) => Array.from({ length: 50 }, () => outcome(one, 'gossamer:leave', 'x'))),
+    [first, third].flatMap((one) => Array.from({ length: 50 }, () => outcome(one, 'gossamer:refresh', token))),
   );
   const passed = results.filter((one) => one === true).length;
   assert.ok(passed >= 5 && passed <= 6 + (5 * (Date.now() - began)) / 1000, `${passed}`);
   assert.equal(await a.metric('client_events_refused_total{code="too_fast"}'), 100 - passed);
-  assert.equal(await outcome(other, 'gossamer:leave', 'x'), true);
+  assert.equal(await outcome(other, 'gossamer:refresh', other.auth.token), true);
 });
 
 scene('files hold several secrets, as editors save them', async (stage) => {
@@ -308,12 +308,6 @@ scene('files hold several secrets, as editors save them', async (stage) => {
 });
 
 scene('a wrong configuration exits with 2, names its cause, and shows no secret', async (stage) => {
-  const run = (options, ...flags) =>
-    spawnSync(stage.program, ['--port=0', '--ops-listen=', ...flags], {
-      env: environment(variables(options)),
-      encoding: 'utf8',
-      timeout: 30_000,
-    });
   const file = path.join(stage.folder, 'secrets');
   fs.writeFileSync(file, `${secrets.auth}\nhunter2\n`);
   const hooks = { hooks: 'event', hook_url: 'http://127.0.0.1:1', hook_secret: secrets.hook };
@@ -324,7 +318,8 @@ scene('a wrong configuration exits with 2, names its cause, and shows no secret'
     [{ api_key: 'hunter2' }, /api_key.*32/],
     [{ auth_secret_file: file }, /auth_secret_file .*line 2/],
     [{ api_key_file: `${file}.absent` }, /api_key_file .*No such file/],
-    [{ auth_jwks: file }, /needs auth_issuer and auth_audience/],
+    [{ auth_jwks: file }, /needs auth_audience/],
+    [{ auth_jwks: 'http://127.0.0.1:1', auth_audience: 'shop' }, /needs auth_issuer/],
     [{ ...provider, auth_jwks: file }, /auth_jwks .*no key set/],
     [{ ...provider, auth_jwks: 'http://keys.invalid/' }, /must be https/],
     ...Object.keys(hooks).map((name) => [{ ...hooks, [name]: undefined }, /all three or none/]),
@@ -334,12 +329,12 @@ scene('a wrong configuration exits with 2, names its cause, and shows no secret'
     [{ ...hooks, hook_timeout: 45_000 }, /below connect_timeout/],
     [{ join_rooms: 'a*b' }, /join_rooms/],
   ]) {
-    const { status, stderr } = run(options);
+    const { status, stderr } = stage.runToExit(options);
     assert.equal(status, 2, stderr);
     assert.match(stderr, cause);
     assert.ok(!stderr.includes('hunter2') && !stderr.includes(secrets.auth), stderr);
   }
-  const { status, stdout } = run(hooks, '--print-config');
+  const { status, stdout } = stage.runToExit(hooks, '--print-config');
   assert.equal(status, 0);
   assert.deepEqual(
     Object.values(secrets).filter((one) => stdout.includes(one)),

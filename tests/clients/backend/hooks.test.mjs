@@ -311,7 +311,7 @@ scene('what is no reply is a failure, and is never sent twice', async (stage) =>
     status: (response) => response.writeHead(403).end(JSON.stringify(refusal)),
     redirect: (response) => response.writeHead(307, { location: '/hook' }).end(),
     html: (response) => response.end('<html>'),
-    list: (response) => response.end('[]'),
+    list: (response) => response.end('[{}]'),
     'no UTF-8': (response) => response.end(Buffer.from('{"ack":["\xff"]}', 'latin1')),
     'wrong types': (response) => response.end('{"ack":5,"rooms":["user:7"]}'),
     'error as text': (response) => response.end('{"error":"no"}'),
@@ -345,6 +345,76 @@ scene('what is no reply is a failure, and is never sent twice', async (stage) =>
     ends,
     Object.keys(failures).map(() => ['transport close', true]),
   );
+});
+
+scene('in a reply, null is absent, [] is an empty object, and a BOM is nothing', async (stage) => {
+  let text;
+  const backend = await stage.backend('connect,join,event', (body, response) => void response.end(text));
+  const node = await stage.start(backend.options);
+  const claims = { sub: '42', rooms: ['team'], info: { name: 'Ada' }, data: { plan: 'pro' } };
+  const granted = { user: '42', rooms: ['doc:1', 'team', 'user:42'], info: claims.info, data: claims.data };
+  const fields = ['sub', 'exp', 'iat', 'rooms', 'join', 'info', 'data', 'events', 'error', 'ack'];
+  for (const [reply, changes, events = []] of [
+    [JSON.stringify(Object.fromEntries(fields.map((name) => [name, null])))],
+    ['[]'],
+    ['\ufeff'],
+    ['\ufeff\ufeff[ ]\r\n'],
+    ['\ufeff{"info":[],"data":[],"events":[]}', { info: {}, data: {} }],
+    ['{"events":[{"event":"state","args":null}]}', {}, [['state'], ['state']]],
+  ]) {
+    text = reply;
+    const client = await stage.connect(node, claims);
+    assert.equal(await outcome(client, 'gossamer:join', 'doc:1'), true, reply);
+    assert.deepEqual([await client.emitWithAck('order'), client.events], [undefined, events], reply);
+    assert.deepEqual(backend.calls.at(-1).socket, { id: client.id, ...granted, ...changes }, reply);
+  }
+  const auth = { token: await sign(claims) };
+  text = `\ufeff${JSON.stringify(refusal)}`;
+  assert.equal(await stage.attempt(node, auth), 'banned');
+  text = '{"error":[]}';
+  assert.equal(await stage.attempt(node, auth), 'forbidden');
+});
+
+scene('static headers go with each hook and nowhere else, and the log names the target of a redirect', async (stage) => {
+  let followed = 0;
+  const elsewhere = await stage.serve((request, response) => response.end(`${++followed}`));
+  const backend = await stage.backend('connect,join,event,disconnect', ({ type }, response) =>
+    type === 'event' ? void response.writeHead(308, { location: `${elsewhere}/hook/?key=hunter5` }).end() : {});
+  const options = {
+    ...backend.options,
+    hook_static_headers: 'X-Api-Key: hunter2,Authorization: Basic hunter3:x',
+    hook_static_headers_file: stage.file('headers', '\ufeffX-List: hunter4, b\r\n'),
+    log_level: 'debug',
+  };
+  const node = await stage.start(options);
+  const client = await stage.connect(node, { sub: '1' }, { extraHeaders: { 'X-Api-Key': 'of the client' } });
+  assert.equal(await outcome(client, 'gossamer:join', 'doc:1'), true);
+  assert.equal(await outcome(client, 'order'), 'backend_unavailable');
+  await node.stop();
+  assert.deepEqual(
+    backend.calls.map(({ type, request: { headers } }) => [type, headers['x-api-key'], headers.authorization, headers['x-list']]),
+    ['connect', 'join', 'event', 'disconnect'].map((type) => [type, 'hunter2', 'Basic hunter3:x', 'hunter4, b']),
+  );
+  await until(() => /stopped/.test(node.log), 'the end of the log');
+  assert.ok(node.log.includes(`hook failed type=event reason=status 308, a redirect to ${elsewhere}/hook/`), node.log);
+  assert.doesNotMatch(node.log, /hunter/);
+  assert.equal(followed, 0);
+
+  const toml = (name, value) => ({ hook_static_headers: undefined, config: stage.file(name, `hook_static_headers = ${value}`) });
+  for (const [expected, changes, ...flags] of [
+    [0, {}, '--print-config'],
+    [0, toml('list.toml', '["X-Key: hunter2"]'), '--print-config'],
+    [2, toml('text.toml', '"X-Key: hunter2"')],
+    [2, {}, '--hook-static-headers=hunter2'],
+    [2, { hook_static_headers: 'Webhook-Signature: hunter2' }],
+    [2, { hook_static_headers: 'X-Key: hunter2\r\nX-More: 1' }],
+    [2, { hook_static_headers_file: stage.file('wrong', 'hunter2\n') }],
+  ]) {
+    const { status, stdout, stderr } = stage.runToExit({ ...options, ...changes }, ...flags);
+    assert.equal(status, expected, stderr);
+    assert.match(stdout + stderr, /hook.static.headers/);
+    assert.doesNotMatch(stdout + stderr, /hunter/);
+  }
 });
 
 scene('a disconnect is tried again, counts the other nodes, and survives a stop', async (stage) => {

@@ -9,8 +9,9 @@ import fs from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
 import path from 'node:path';
-import { it } from 'node:test';
+import { after, before, describe, it } from 'node:test';
 import { Webhook } from 'standardwebhooks';
+import { environment } from '../../cluster/lib/launcher.mjs';
 import { Stage } from '../../cluster/lib/stage.mjs';
 import { releases } from '../lib/deps.mjs';
 import { event, patience_ms, until } from '../lib/server.mjs';
@@ -115,6 +116,31 @@ export async function heard(node, clients) {
   return clients.map((one) => one.events.splice(0).filter(([name]) => !name.startsWith('mark') && !name.startsWith('gossamer:')));
 }
 
+/** A promise with the function `open`, which fulfils it. */
+export function gate() {
+  let open;
+  const opened = new Promise((resolve) => {
+    open = resolve;
+  });
+  return Object.assign(opened, { open });
+}
+
+/** Closes the client's transport, and waits until the cluster has noticed that. */
+export async function goAway(node, client) {
+  const to = [client.id];
+  client.io.engine.close();
+  await until(async () => !client.connected && (await api(node, 'count', { to })).count === 0, 'the absence');
+}
+
+/** Connects the client again, to this node. Returns whether it has recovered, or else the message of its `connect_error`. */
+export async function comeBack(node, client) {
+  client.refusal = undefined;
+  client.io.uri = node.url;
+  client.connect();
+  await until(() => client.connected || client.refusal, 'the return');
+  return client.refusal?.message ?? client.recovered;
+}
+
 /** Sends SIGSTOP, and waits until each thread of the node has stopped. */
 export async function pause(node) {
   node.signal('SIGSTOP');
@@ -134,6 +160,23 @@ class Scene extends Stage {
     return this.node(variables(options));
   }
 
+  /** Starts a node that does not join the earlier ones. */
+  startAlone(options = {}) {
+    return this.start({ cluster_join: '', lanes: 1, ...options });
+  }
+
+  /** Runs the program with options or flags that make it exit at once. Returns its status and its output. */
+  runToExit(options, ...flags) {
+    const how = { env: environment(variables(options)), encoding: 'utf8', timeout: patience_ms };
+    return spawnSync(this.program, ['--port=0', '--ops-listen=', ...flags], how);
+  }
+
+  /** Writes a file that ends with the stage, and returns its path. */
+  file(name, content) {
+    fs.writeFileSync(path.join(this.folder, name), content);
+    return path.join(this.folder, name);
+  }
+
   nodesOf(count, options = {}) {
     return this.cluster(count, variables(options));
   }
@@ -148,6 +191,15 @@ class Scene extends Stage {
     await until(() => client.connected || client.refusal || client.ends.length > 0, 'an admission');
     const result = client.connected || (client.refusal?.message ?? client.ends[0]);
     if (client.refusal?.data) assert.equal(client.refusal.data.code, result);
+    client.disconnect();
+    return result;
+  }
+
+  /** Returns the socket as the API shows it if the client gets in, or else the `code` and `message` of its refusal. */
+  async admission(node, auth) {
+    const client = this.open(node, auth);
+    await until(() => client.connected || client.refusal, () => `an admission: ${client.ends}`);
+    const result = client.refusal?.data ?? (await api(node, 'sockets', { to: [client.id] })).sockets[0];
     client.disconnect();
     return result;
   }
@@ -220,3 +272,32 @@ export async function runScene(run) {
 
 /** The same as a case of the test runner. */
 export const scene = (name, run) => it(name, () => runScene(run));
+
+/** Declares cases that share their nodes. Each case gets the stage, and what `prepare(stage)` has returned. */
+export function sharedScene(title, prepare, cases) {
+  describe(title, () => {
+    const [prepared, finished] = [gate(), gate()];
+    let running;
+    before(() => {
+      running = runScene(async (stage) => {
+        prepared.open([stage, await prepare(stage)]);
+        await finished;
+      });
+      return Promise.race([prepared, running]);
+    });
+    after(() => {
+      finished.open();
+      return running;
+    });
+    for (const [name, run] of Object.entries(cases)) {
+      it(name, async () => {
+        const [stage, parts] = await Promise.race([prepared, running]);
+        await run(stage, parts).catch((error) => {
+          stage.failed = true;
+          console.log(stage.logs().slice(-4000));
+          throw error;
+        });
+      });
+    }
+  });
+}
