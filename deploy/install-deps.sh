@@ -45,7 +45,7 @@ packages=(
   "libboost$boost-dev" "libboost-json$boost-dev"
   libcaf-dev libcereal-dev libhiredis-dev libssl-dev libc-ares-dev zlib1g-dev libbrotli-dev
   libfmt-dev libspdlog-dev libcli11-dev libtomlplusplus-dev prometheus-cpp-dev libjemalloc-dev
-  libcurl4-openssl-dev libcjose-dev libjansson-dev
+  libcurl4-openssl-dev
 )
 # Debian 12's package of msgpack-cxx wants another Boost (1.74) than the one gossamer needs, and only one of them can
 # be installed. It consists of headers that do without Boost: they are taken out of the package.
@@ -65,7 +65,7 @@ if [[ $with_tests == yes ]]; then
     "clang-$clang" "clang-format-$clang" "clang-tidy-$clang" "libclang-rt-$clang-dev"
     shellcheck python3 git redis-server nginx haproxy jq openssl curl systemd iproute2 nftables procps
     python3-socketio python3-requests python3-websocket python3-pip python3-flask python3-jwt
-    ruby ruby-msgpack ruby-redis
+    python3-cryptography ruby ruby-msgpack ruby-redis
   )
   if [[ -n $chromium ]]; then
     packages+=("$chromium")
