@@ -30,8 +30,8 @@ gossamer_split_suite(cluster_traffic EXTENDED stop pause held faint resets
 gossamer_suite(cluster_balanced_traffic COMMAND ${traffic} order kill --balanced --clients 40 --rooms 20
   ENVIRONMENT ${server} TIER extended ${several_nodes})
 gossamer_split_suite(cluster_links EXTENDED pair_cut isolated_node blocked_lane overflow stopped_peer reconnect_policy
-  silent_join holder_stops held_partition late_commands seeds_restart members_min taken_name
-  LONG burst_direct burst_relayed burst_polling heavy_sender heavy_poller
+  silent_join holder_stops held_partition late_commands seeds_restart members_min taken_name revoked_in_pause
+  LONG burst_direct burst_relayed burst_polling heavy_sender heavy_poller revoked_in_partition
   COMMAND node links.mjs ENVIRONMENT ${server} ${program} LABEL cluster COST 200)
 # It takes two cores, because clients that get no CPU time during the burst are closed as slow.
 gossamer_suite(cluster_burst COMMAND node links.mjs burst_direct heavy_sender --jobs 1 ENVIRONMENT ${server} ${program}

@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { lateCommands, membersMin, seedsRestart, takenName } from './lib/backend_cases.mjs';
+import { lateCommands, membersMin, revokedInPartition, revokedInPause, seedsRestart, takenName } from './lib/backend_cases.mjs';
 import { Cluster } from './lib/cluster.mjs';
 import { blockedLane, holderStops, isolatedNode, overflow, pairCut, silentJoin, stoppedPeer } from './lib/gap_cases.mjs';
 import { Network, unshare, whyUnavailable } from './lib/network.mjs';
@@ -46,6 +46,8 @@ const cases = {
   seeds_restart: seedsRestart,
   members_min: membersMin,
   taken_name: takenName,
+  revoked_in_partition: revokedInPartition,
+  revoked_in_pause: revokedInPause,
 };
 
 function runHere(name) {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { api, argumentsOf, heard, roomsOf, runScene, variables } from '../../clients/backend/lib.mjs';
+import { api, argumentsOf, gate, heard, pause, roomsOf, runScene, sign, variables } from '../../clients/backend/lib.mjs';
 import { until } from './launcher.mjs';
 import { endless_ms, slowness, waitFor } from './wait.mjs';
 
@@ -68,6 +68,7 @@ export const lateCommands = inScene(async (stage, network) => {
   await callWithout([c], a, 'leave', { to: ['user:removed'], rooms: ['team'] });
   await callWithout([c], a, 'disconnect', { to: ['user:banned'] });
   await callWithout([c], a, 'join', { to: ['user:stays', 'user:revoked'], rooms: ['vault'] });
+  await callWithout([c], a, 'revoke', { user: 'absent' });
   await say('team', 'after');
   await say('vault', 'secret');
   for (const route of ['count', 'sockets']) await callWithout([c], b, route, { to: ['team'] });
@@ -169,4 +170,79 @@ export const takenName = inScene(async (stage) => {
   await assertRefuses(twin, 'emit', { all: true, event: 'refused' });
   for (const node of members) assert.equal((await node.readiness()).status, 200);
   await assertNoGaps(members);
+});
+
+const short_hold = { cluster_hold_time: 500, lanes: 1 };
+
+/** Waits until `node` has given up an event for `absent`. No later command is held for that member. */
+async function outlastHold(node, absent) {
+  await seesDown(node, 1);
+  await api(node, 'emit', { all: true, event: 'lost' });
+  await waitFor(() => node.log.includes(`messages for ${absent.name} were discarded`), `the end of the hold at ${node.name}`);
+}
+
+async function revoke(node, body) {
+  assert.equal((await api(node, 'revoke', body)).status, 200);
+}
+
+async function assertToldOfGap(client) {
+  await waitFor(() => argumentsOf(client, 'gossamer:gap').length > 0, 'the notice of the gap');
+  assert.deepEqual([client.ends, client.events[0]], [[], ['gossamer:gap', {}]]);
+}
+
+/** Node c is cut off beyond the hold, and both sides get calls meanwhile. */
+export const revokedInPartition = inScene(async (stage, network) => {
+  const nodes = await start(stage, ['a', 'b', 'c'], short_hold);
+  const [a, b, c] = nodes;
+  const [stays, onC, onB] = await Promise.all([[c, 'stays'], [c, 'by a'], [b, 'by c']].map(([node, sub]) =>
+    stage.connect(node, { sub })));
+  await revoke(a, { user: 'pardoned' });
+  network.cut(c, [a, b]);
+  await Promise.all([outlastHold(a, c), seesDown(b, 1), seesDown(c, 2)]);
+
+  await revoke(a, { user: 'by a' });
+  await revoke(c, { user: 'by c' });
+  await revoke(a, { user: 'pardoned', until: 0 });
+  await revoke(a, { user: 'lifted later' });
+  await revoke(c, { user: 'lifted later', until: 0 });
+  await revoke(a, { user: 'revoked later', until: 0 });
+  await revoke(c, { user: 'revoked later' });
+  assert.equal(await stage.attempt(c, stays.auth), true, 'a node that is cut off still admits users');
+  network.heal();
+
+  await waitFor(() => !onC.connected && !onB.connected, 'the end of the revoked sockets');
+  assert.deepEqual(onC.ends, ['transport close']);
+  await whole(stage, nodes);
+  for (const node of nodes) {
+    const attempt = async (sub) => stage.attempt(node, { token: await sign({ sub }) });
+    for (const sub of ['by a', 'by c', 'revoked later'])
+      assert.equal(await attempt(sub), 'token_revoked', `${sub} at ${node.name}`);
+    for (const sub of ['pardoned', 'lifted later']) assert.equal(await attempt(sub), true, `${sub} at ${node.name}`);
+  }
+  await assertToldOfGap(stays);
+});
+
+/** Node c is paused beyond the hold. When it goes on, connections and tokens of a user who was revoked meanwhile wait for it. */
+export const revokedInPause = inScene(async (stage) => {
+  const [a, b, c] = await start(stage, ['a', 'b', 'c'], short_hold);
+  const [stays, banned] = await Promise.all(['stays', 'banned'].map((sub) => stage.connect(c, { sub })));
+  const token = gate();
+  const open = () => stage.open(c, (send) => token.then(send), { reconnection: true, reconnectionDelay: 10 });
+  const waiting = [open(), open()];
+  await waitFor(() => waiting.every((one) => one.io.engine.readyState === 'open'), 'the transports');
+  await pause(c);
+  await Promise.all([outlastHold(a, c), seesDown(b, 1)]);
+  waiting.push(open(), open());
+  let admitted = 0;
+  for (const one of waiting) one.on('connect', () => admitted++);
+  await revoke(a, { user: 'banned' });
+  token.open(banned.auth);
+  assert.equal(await stage.attempt(b, banned.auth), 'token_revoked');
+  c.signal('SIGCONT');
+
+  await waitFor(() => !banned.connected && waiting.every((one) => one.refusal?.message === 'token_revoked'), 'the refusals');
+  assert.deepEqual(banned.ends, ['transport close']);
+  await assertToldOfGap(stays);
+  assert.equal(await stage.attempt(c, stays.auth), true);
+  assert.equal(admitted, 0, 'the node has admitted the user before it had the list');
 });
