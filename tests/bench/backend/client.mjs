@@ -1,5 +1,6 @@
 // A WebSocket client of either server. It checks the content and order of all that it gets.
 import { createRequire } from 'node:module';
+import { isDeepStrictEqual } from 'node:util';
 
 const { WebSocket } = createRequire(new URL('../../clients/', import.meta.url))('ws');
 const text = 'x'.repeat(64);
@@ -17,6 +18,7 @@ export class Client {
   #asked = new Map();
   #last_id = 1; // Centrifugo's connect command has this id
   #heard = 0;
+  #overheard = new Map(); // This counts the whispers of each sender.
 
   constructor(trial, user, room) {
     this.#trial = trial;
@@ -44,8 +46,19 @@ export class Client {
   /** Sends an event, and resolves when its payload has come back as the ack. */
   ask() {
     const id = ++this.#last_id;
-    this.send(this.#trial.server.ask(id, payloadOf(id)));
-    return new Promise((resolve) => { this.#asked.set(id, resolve); });
+    return this.#request(id, this.#trial.server.ask(id, payloadOf(id)), payloadOf(id));
+  }
+
+  /** Sends payload `n` to the client's room, and resolves at the ack. */
+  whisper(n) {
+    const { server } = this.#trial;
+    const id = ++this.#last_id;
+    return this.#request(id, server.whisper(id, this.room, payloadOf(n)), server.whisper_ack);
+  }
+
+  #request(id, frame, ack) {
+    this.send(frame);
+    return new Promise((resolve) => { this.#asked.set(id, { ack, resolve }); });
   }
 
   send(frame) {
@@ -66,11 +79,19 @@ export class Client {
     this.#trial.delivered(data.n);
   }
 
+  overheard(room, sender, data) {
+    if (room !== this.room) throw new Error(`a member of ${this.room} has got a whisper to ${room}`);
+    const n = this.#overheard.get(sender) ?? 0;
+    check(data, n);
+    this.#overheard.set(sender, n + 1);
+    this.#trial.whisperDelivered(sender, n, this);
+  }
+
   acked(id, data) {
-    const resolve = this.#asked.get(id);
+    const asked = this.#asked.get(id);
     if (!this.#asked.delete(id)) throw new Error(`nobody waits for ack ${id}`);
-    check(data, id);
+    if (!isDeepStrictEqual(data, asked.ack)) throw new Error(`ack ${id} is ${JSON.stringify(data)}`);
     this.#trial.seen.acks++;
-    resolve();
+    asked.resolve();
   }
 }

@@ -1,10 +1,11 @@
-// The four measurements. `measure(trial)` returns the `value`, and for CPU rows the share of `slow` operations.
+// The measurements. `measure(trial)` returns the `value`, and for CPU rows the share of `slow` operations.
 import fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 export const slow_ms = 100; // the time between two publishes
 const connects_at_once = 50;
 const tick_us = 10_000;
+const cursors = { rooms: 2, members: 10, hertz: 30 };
 
 /** User and system time in microseconds: `exact` of the threads that still run, `coarse` of all. */
 function cpuOf(pid) {
@@ -73,6 +74,14 @@ export const rowsOf = (settings) => [
     async measure(trial) {
       await connect(trial, 100);
       return cpuPer(trial, () => trial.ask(), 500, settings);
+    },
+  },
+  {
+    key: 'whisper', label: `Whisper to a room of ${cursors.members}, µs of CPU`, target: 0.5,
+    async measure(trial) {
+      const count = cursors.rooms * cursors.members;
+      await Promise.all(Array.from({ length: count }, (_, i) => trial.connect(`board${i % cursors.rooms}`)));
+      return cpuPer(trial, () => trial.whisper(), count * cursors.hertz, settings);
     },
   },
   {

@@ -7,6 +7,7 @@ import path from 'node:path';
 
 const host = '127.0.0.1';
 const event = 'note';
+const whisper_event = 'gossamer:whisper';
 const token_secret = crypto.randomBytes(16).toString('hex');
 const api_key = crypto.randomBytes(16).toString('hex');
 const hook_secret = crypto.randomBytes(32);
@@ -19,19 +20,29 @@ function tokenOf(user, claims) {
   return `${signed}.${hmac(token_secret, signed, 'base64url')}`;
 }
 
+function readWhisper(frame, client) {
+  const [, got] = JSON.parse(frame.slice(2));
+  if (got.event !== event) throw new Error(`unexpected whisper ${frame}`);
+  client.overheard(got.room, got.user, got.args[0]);
+}
+
 const gossamer = {
   name: 'gossamer',
   command: ({ port, hook_url }) => [
     process.env.SERVER_BIN, '--app', 'backend', '--lanes', '1', '--host', host, '--port', String(port), '--ops-listen', '',
-    '--log-level', 'warn', '--auth-secret', token_secret, '--api-key', api_key,
+    '--log-level', 'warn', '--auth-secret', token_secret, '--api-key', api_key, '--whisper-rooms', 'board*',
     '--hooks', 'event', '--hook-url', hook_url, '--hook-secret', `whsec_${hook_secret.toString('base64')}`,
   ],
   path: '/socket.io/?EIO=4&transport=websocket',
   ownRoom: (user) => `user:${user}`,
   opened() {},
   ask: (id, data) => `42${id}${JSON.stringify([event, data])}`,
+  whisper: (id, room, data) => `42${id}${JSON.stringify([whisper_event, room, event, data])}`,
+  whisper_ack: { ok: true },
+  echoes_whispers: false,
   read(frame, client) {
     if (frame.startsWith(`42["${event}",`)) client.heard(JSON.parse(frame.slice(2))[1]);
+    else if (frame.startsWith(`42["${whisper_event}",`)) readWhisper(frame, client);
     else if (frame.startsWith('43')) client.acked(parseInt(frame.slice(2), 10), JSON.parse(frame.slice(frame.indexOf('[')))[0]);
     else if (frame.startsWith('40')) client.admitted();
     else if (frame.startsWith('0')) client.send(`40{"token":"${tokenOf(client.user, { rooms: [client.room] })}"}`);
@@ -61,6 +72,7 @@ const centrifugo = {
       http_server: { address: host, port },
       http_api: { key: api_key },
       client: { token: { hmac_secret_key: token_secret }, subscribe_to_user_personal_channel: { enabled: true } },
+      channel: { without_namespace: { allow_publish_for_subscriber: true } },
       rpc: { proxy: { endpoint: hook_url }, without_namespace: { proxy_enabled: true } },
     }));
     return [process.env.CENTRIFUGO, '--config', file];
@@ -71,10 +83,16 @@ const centrifugo = {
     client.send(JSON.stringify({ id: 1, connect: { token: tokenOf(client.user, { channels: [client.room] }) } }));
   },
   ask: (id, data) => JSON.stringify({ id, rpc: { method: event, data } }),
+  whisper: (id, channel, data) => JSON.stringify({ id, publish: { channel, data } }),
+  whisper_ack: {},
+  echoes_whispers: true,
   read(frame, client) {
     for (const line of frame.split('\n')) {
       const message = JSON.parse(line);
-      if (message.push?.pub) client.heard(message.push.pub.data);
+      const publication = message.push?.pub;
+      if (publication?.info) client.overheard(message.push.channel, publication.info.user, publication.data);
+      else if (publication) client.heard(publication.data);
+      else if (message.publish) client.acked(message.id, message.publish);
       else if (message.rpc) client.acked(message.id, message.rpc.data);
       else if (message.connect) client.admitted();
       else if (line === '{}') client.send('{}');

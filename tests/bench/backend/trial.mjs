@@ -30,6 +30,7 @@ export class Trial {
   seen = { connects: 0, deliveries: 0, hooks: 0, acks: 0 };
   #expected = { ...this.seen };
   #publications = [];
+  #whispers = new Map();
   #agent = new http.Agent({ keepAlive: true, maxSockets: 1 }); // both servers keep the order of one connection
   #backend = http.createServer({ keepAliveTimeout: 0 }, (request, response) => this.#hook(request, response).catch(this.fail));
   #child;
@@ -64,9 +65,9 @@ export class Trial {
     return this.#child.pid;
   }
 
-  /** Connects a new user, whose token names the common room. */
-  connect() {
-    const client = new Client(this, String(100_000 + this.clients.length), room);
+  /** Connects a new user, whose token names one room: by default the common one. */
+  connect(into = room) {
+    const client = new Client(this, String(100_000 + this.clients.length), into);
     this.clients.push(client);
     this.#expected.connects++;
     return this.#inTime(client.connect());
@@ -84,6 +85,25 @@ export class Trial {
   ask() {
     this.#expected.hooks++;
     return this.#inTime(this.clients[this.#expected.acks++ % this.clients.length].ask());
+  }
+
+  /** The next client whispers to its room. Resolves when it has the ack, and all recipients have the whisper. */
+  whisper() {
+    const sender = this.clients[this.#whispers.size % this.clients.length];
+    const n = Math.floor(this.#whispers.size / this.clients.length);
+    const missing = new Set(this.clients.filter((one) => one.room === sender.room));
+    if (!this.server.echoes_whispers) missing.delete(sender);
+    const delivered = new Promise((resolve) => { this.#whispers.set(`${sender.user} ${n}`, { missing, resolve }); });
+    this.#expected.deliveries += missing.size;
+    this.#expected.acks++;
+    return this.#inTime(Promise.all([sender.whisper(n), delivered]));
+  }
+
+  whisperDelivered(sender, n, recipient) {
+    const whisper = this.#whispers.get(`${sender} ${n}`);
+    if (!whisper?.missing.delete(recipient)) throw new Error(`whisper ${n} of user ${sender} is not for user ${recipient.user}`);
+    this.seen.deliveries++;
+    if (whisper.missing.size === 0) whisper.resolve();
   }
 
   delivered(n) {
