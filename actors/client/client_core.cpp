@@ -31,6 +31,7 @@ args auth_of_payload(const socketio::packet& packet) {
 client_core::client_core(acceptor& from, engine_session& session)
     : acceptor_(from), session_(session), guard_(std::make_unique<join_guard>(*this)) {
   auto& home = session_.home();
+  guard_->opened_at = home.now();
   home.arm(*guard_, home.now() + server().options().connect_timeout);
 }
 
@@ -402,7 +403,8 @@ void client_core::make_child(entry& one) {
 void client_core::claim_session(entry& one) {
   auto& join = *one.pending;
   const auto here = session_.home().index();
-  join.ticket->presented_at = session_.home().now();
+  // The CONNECT may have lain unread during a pause, while its client has gone on to another node.
+  join.ticket->presented_at = guard_ != nullptr ? guard_->opened_at : session_.home().now();
   const auto request_number = ask(join);
   server().recovering->claim(
       *join.found, here, *join.ticket,

@@ -42,6 +42,7 @@ struct client_core::join_guard final : timer {
       owner.session_.close(disconnect_reason::forced_close);
   }
   client_core& owner;
+  time_point opened_at;
 };
 
 // A namespace that the server has just left. The client may have sent more packets before it knew.

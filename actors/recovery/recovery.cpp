@@ -405,8 +405,6 @@ namespace {
 
 // The turns that a lane runs before it closes an old connection.
 constexpr int looks_max = 4;
-// The largest error of a time that comes from another lane or node.
-constexpr milliseconds clock_error{250};
 
 }  // namespace
 
@@ -463,9 +461,11 @@ recovery::claim_result recovery::reserve(lane_index here, const nsp_core& nsp,
   const auto* session = part(here).away.find(ticket.pid);
   if (session == nullptr) return claim_result::elsewhere;
   auto& held = away_state::of(*session);
-  if (held.is_moving) return claim_result::moving;
-  if (&held.nsp == &nsp && !is_outdated(ticket, *session) && !std::exchange(held.claimed, true))
+  if (held.delays(ticket)) return claim_result::try_later;
+  if (&held.nsp == &nsp && !is_outdated(ticket, *session) && !std::exchange(held.claimed, true)) {
+    held.claimed_at = ticket.presented_at;
     return claim_result::yes;
+  }
   counts_.unknown.fetch_add(1, std::memory_order_relaxed);
   return claim_result::no;
 }
@@ -476,10 +476,24 @@ void recovery::claim(nsp_core& nsp, lane_index here, const return_ticket& ticket
     return node_sides_[static_cast<std::size_t>(here)]->claim(nsp, ticket, std::move(is_waiting),
                                                               std::move(done));
   }
-  claim_on_lanes(nsp, here, ticket, [this, done = std::move(done)](claim_result found) {
-    if (found == claim_result::elsewhere) counts_.unknown.fetch_add(1, std::memory_order_relaxed);
-    done(found == claim_result::yes);
-  });
+  claim_on_lanes(
+      nsp, here, ticket,
+      [this, &nsp, here, ticket, is_waiting = std::move(is_waiting),
+       done = std::move(done)](claim_result found) {
+        lane_part& mine = part(here);
+        if (found == claim_result::try_later && mine.now() < ticket.presented_at + fetch_max) {
+          const auto again = [=, this, &nsp](claim_result) {
+            is_waiting() ? claim(nsp, here, ticket, is_waiting, done) : done(false);
+          };
+          auto pause = std::make_unique<arrival>(*this, here, ++mine.last_arrival, again);
+          pause->at_timeout = found;
+          mine.home().arm(*pause, 2 * handover::session_handover::retry_pause);
+          return (void)mine.arrivals.emplace(mine.last_arrival, std::move(pause));
+        }
+        if (found >= claim_result::elsewhere)
+          counts_.unknown.fetch_add(1, std::memory_order_relaxed);
+        done(found == claim_result::yes);
+      });
 }
 
 void recovery::claim_on_lanes(nsp_core& nsp, lane_index here, const return_ticket& ticket,
@@ -569,6 +583,7 @@ void recovery::receive(const std::shared_ptr<move>& moving) {
     auto held = std::make_shared<away_state>(*moving->nsp, moving->to, moving->id,
                                              std::move(moving->rooms));
     held->claimed = true;
+    held->claimed_at = moving->ticket.presented_at;
     session->holds = std::move(held);
     moving->end = ++stamp_;
     moved_[session->pid] = moved_[session->id] = moving->to;

@@ -223,8 +223,9 @@ class recovery {
   struct move;
   class node_side;
   class node_service;
-  /// `elsewhere`: no lane has the session. `moving`: it is on its way between two nodes.
-  enum class claim_result : std::uint8_t { yes, no, elsewhere, moving };
+  /// `elsewhere`: no lane has the session. `try_later`: it moves between two nodes, or an earlier
+  /// attempt holds it.
+  enum class claim_result : std::uint8_t { yes, no, elsewhere, try_later };
 
   [[nodiscard]] lane_part& part(lane_index lane) const;
   /// The session has its `until` and its `away_state`.

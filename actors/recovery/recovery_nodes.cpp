@@ -231,7 +231,8 @@ void recovery::node_side::send_barrier(const node_id& to, const std::string& nsp
 void recovery::node_side::claim(nsp_core& nsp, const return_ticket& ticket,
                                 std::function<bool()> is_waiting, std::function<void(bool)> done) {
   const auto number = ++last_client_;
-  clients_.emplace(number, waiting_client{&nsp, ticket, std::move(is_waiting), std::move(done)});
+  clients_.emplace(
+      number, waiting_client{&nsp, ticket, home_.now(), std::move(is_waiting), std::move(done)});
   try_claim(number);
   finish_turn();
 }
@@ -252,7 +253,7 @@ void recovery::node_side::try_claim(std::uint64_t number) {
 void recovery::node_side::claimed_on_lanes(std::uint64_t number, claim_result found) {
   waiting_client& client = clients_.at(number);
   client.is_on_lanes = false;
-  if (found == claim_result::moving) return fetched(number, fetch_result::try_later);
+  if (found == claim_result::try_later) return fetched(number, fetch_result::try_later);
   if (found != claim_result::elsewhere) return end_claim(number, found == claim_result::yes);
   const auto& [pid, offset, presented_at] = client.ticket;
   core_.fetch({client.nsp->name(), pid, offset, presented_at}, number, home_.now());
@@ -272,8 +273,7 @@ bool recovery::node_side::is_awaited(const session_id& pid) const {
 void recovery::node_side::fetched(std::uint64_t waiter, fetch_result how) {
   const auto client = clients_.find(waiter);
   if (client == clients_.end()) return;
-  if (how == fetch_result::unanswered &&
-      home_.now() < client->second.ticket.presented_at + search_max)
+  if (how == fetch_result::unanswered && home_.now() < client->second.since + search_max)
     how = fetch_result::try_later;
   if (how != fetch_result::try_later) return void(fetched_.emplace_back(waiter, how));
   to_try_again_.push_back(waiter);
@@ -291,8 +291,7 @@ void recovery::node_side::finish_turn() {
   }
   if (when_left_ && core_.has_left()) std::exchange(when_left_, nullptr)();
   auto due = std::min({core_.wake(), try_again_at_, expire_received_at_});
-  if (!clients_.empty())
-    due = std::min(due, clients_.begin()->second.ticket.presented_at + fetch_max);
+  if (!clients_.empty()) due = std::min(due, clients_.begin()->second.since + fetch_max);
   if (due != time_point::max()) home_.arm(*this, due);
 }
 
@@ -305,7 +304,7 @@ void recovery::node_side::on_timer(time_point now) {
     for (const auto number : std::exchange(to_try_again_, {})) try_claim(number);
   }
   for (const auto& [number, client] : clients_) {
-    if (client.ticket.presented_at + fetch_max > now) break;
+    if (client.since + fetch_max > now) break;
     if (!client.is_on_lanes) fetched_.emplace_back(number, fetch_result::absent);
   }
   finish_turn();
@@ -371,8 +370,8 @@ std::variant<offered_session, fetch_result> recovery::node_side::reserve(
   auto* const session = part_.away.find(claim.pid);
   if (session == nullptr) return fetch_result::absent;
   const auto& held = away_state::of(*session);
-  if (held.is_moving) return fetch_result::try_later;
   const return_ticket ticket = ticket_in(claim);
+  if (held.delays(ticket)) return fetch_result::try_later;
   if (held.claimed || held.nsp.name() != claim.nsp || is_outdated(ticket, *session) ||
       !can_move(held.data, home_.log())) {
     return fetch_result::absent;

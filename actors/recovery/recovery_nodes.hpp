@@ -53,6 +53,7 @@ class recovery::node_side final : private handover::session_handover::host, priv
   struct waiting_client {
     nsp_core* nsp;
     return_ticket ticket;
+    time_point since;
     std::function<bool()> is_waiting;
     std::function<void(bool)> done;
     bool is_on_lanes = false;  // which have their own deadline

@@ -18,6 +18,9 @@
 
 namespace gossamer::detail {
 
+/// The largest error of a time that comes from another lane or node.
+inline constexpr milliseconds clock_error{250};
+
 // What a lane holds for a session that is away.
 struct recovery::away_state {
   nsp_core& nsp;
@@ -28,6 +31,7 @@ struct recovery::away_state {
   bool is_moving = false;      // It moves between two nodes, so other claims wait.
   bool is_offered = false;     // Another lane or node has a copy of its rooms.
   bool awaits_notice = false;  // It was offered before the application was told of a gap.
+  time_point claimed_at{};     // when the attempt began that has claimed it
 
   away_state(nsp_core& its_nsp, lane_index lane, const socket_id& its_id,
              std::vector<rooms::room_ptr> its_rooms)
@@ -42,6 +46,11 @@ struct recovery::away_state {
     room->promise(here);
     if (const auto& nodes = nsp.server().nodes)
       nodes->room_changed(nsp.name(), room->name(), directory::joiner::members, true);
+  }
+  /// A later attempt waits for the admission of an earlier one, whose connection may be dead, and
+  /// then replaces it.
+  [[nodiscard]] bool delays(const return_ticket& ticket) const {
+    return is_moving || (claimed && ticket.presented_at > claimed_at + clock_error);
   }
   [[nodiscard]] static away_state& of(const recovery_session& session) {
     return *static_cast<away_state*>(session.holds.get());
@@ -70,20 +79,22 @@ struct recovery::away_state {
   const socket_id id_;
 };
 
-// A client that waits for the lane that has its session.
+// A client that waits for the lane that has its session, or for its next try.
 struct recovery::arrival final : timer {
   arrival(recovery& its_owner, lane_index here, std::uint64_t its_number,
           std::function<void(claim_result)> answer)
       : owner(its_owner), lane(here), number(its_number), done(std::move(answer)) {}
   void on_timer(time_point) override {
     const callback_scope scope(owner.server_.lanes().at(lane));
-    owner.counts_.unknown.fetch_add(1, std::memory_order_relaxed);
-    owner.answer(lane, number, claim_result::no);  // destroys this
+    if (at_timeout == claim_result::no)
+      owner.counts_.unknown.fetch_add(1, std::memory_order_relaxed);
+    owner.answer(lane, number, at_timeout);  // destroys this
   }
   recovery& owner;
   const lane_index lane;
   const std::uint64_t number;
   std::function<void(claim_result)> done;
+  claim_result at_timeout = claim_result::no;
 };
 
 struct recovery::lane_part final : timer {

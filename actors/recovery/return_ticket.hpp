@@ -21,7 +21,7 @@ inline constexpr recovery_offset no_offset = 0;
 struct return_ticket {
   session_id pid;
   recovery_offset offset = no_offset;
-  time_point presented_at{};  // when its claim began; empty if that is unknown
+  time_point presented_at{};  // when its attempt began; empty if that is unknown
 };
 
 struct presented_ticket {

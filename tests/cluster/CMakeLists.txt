@@ -45,7 +45,7 @@ gossamer_split_suite(cluster_handover EXTENDED round_robin tour roll roll_in_pla
 # With sanitizers its nodes fill two cores. Beside another suite, moves would run into their timeout.
 set_tests_properties(cluster_handover_extended PROPERTIES PROCESSORS 4)
 gossamer_long(handover COMMAND node handover.mjs round_robin roll kill --clients 3000 ENVIRONMENT ${moving})
-gossamer_suite(cluster_recovery COMMAND node recovery.mjs quiet_roll shared_events second_attempt --scale 20
+gossamer_suite(cluster_recovery COMMAND node recovery.mjs quiet_roll shared_events second_attempt stale_attempt --scale 20
   ENVIRONMENT ${program} TIER extended LABEL cluster PROCESSORS 4)
 gossamer_long(cluster_recovery COMMAND node recovery.mjs {filter} ENVIRONMENT ${program})
 if(TARGET documents)

@@ -5,12 +5,13 @@
 // `--scale` divides the clients of `shared_events`, and the bytes that they may take, by N.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { api, argumentsOf, openClient, sign, variables } from '../clients/backend/lib.mjs';
+import { api, argumentsOf, openClient, pause, sign, variables } from '../clients/backend/lib.mjs';
 import { isAlive, metric, nameOf, patience_ms, program, until } from './lib/launcher.mjs';
 import { runCases } from './lib/stage.mjs';
 import { slowness } from './lib/wait.mjs';
 
 const wave_size = 100;
+const reconnection_delay_ms = 1000;
 const recovering = (options) => variables({ connection_state_recovery: true, ping_timeout: patience_ms, ...options });
 const range = (count) => Array.from({ length: count }, (_, i) => i);
 const all = (clients, holds, what) =>
@@ -175,6 +176,24 @@ const cases = {
     closeAll(attempts);
     return node.stop();
   }, ['source', 'third']),
+
+  /** The CONNECT of an attempt lies unread at a paused node, until its client has recovered at another. */
+  async stale_attempt(stage) {
+    const [source, paused] = await stage.cluster(2, recovering());
+    const [client] = await arrive(stage, source, 1);
+    client.io.engine.close();
+    let present;
+    const stale = openClient(stage, paused, (send) => { present = send; });
+    await until(() => present, 'the transport');
+    await pause(paused);
+    present({ ...client.auth, pid: client._pid });
+    await sleep(reconnection_delay_ms);
+    await connect(source, [client]);
+    paused.signal('SIGCONT');
+    await until(() => stale.connected, 'the answer to the stale attempt');
+    assert.notEqual(stale.id, client.id);
+    assert.deepEqual([client.recovered, client.connected], [true, true]);
+  },
 
   hung_roll: (stage) => rollWithHungNode(stage, []),
   hung_roll_in_place: (stage) => rollWithHungNode(stage, ['--roll-in-place']),

@@ -1,7 +1,8 @@
 // Recovery of clients that have had no event in their session. A backend's clients get none unless it sends one.
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../lib/server.mjs';
-import { api, heard, outcome, scene } from './lib.mjs';
+import { api, comeBack, gate, goAway, heard, outcome, scene } from './lib.mjs';
 
 const options = { connection_state_recovery: true };
 
@@ -83,3 +84,26 @@ scene('a client that the API has put into a room while it was away gets its even
     assert.deepEqual((await heard(node, [client]))[0].map(([name]) => name), ['away', 'back']);
   }
 });
+
+for (const where of ['a lone node', 'another node']) {
+  scene(`a second attempt at ${where} replaces a dead one that waits for the connect hook`, async (stage) => {
+    const reconnection_delay_ms = 500;
+    const reply = gate();
+    const backend = await stage.backend('connect', ({ auth }) => (auth.isDead ? reply.then(() => ({})) : {}));
+    const all = { ...options, ...backend.options };
+    const [first, second = first] =
+      where === 'a lone node' ? [await stage.start({ ...all, cluster_listen: '' })] : await stage.nodesOf(2, all);
+    const client = await stage.connect(first, { sub: '1' });
+    await goAway(first, client);
+    await api(first, 'emit', { to: ['user:1'], event: 'missed' });
+    stage.open(first, { ...client.auth, pid: client._pid, isDead: true });
+    await until(() => backend.calls.length === 2, 'the hook of the first attempt');
+    await sleep(reconnection_delay_ms);
+    const returned = comeBack(second, client);
+    await until(() => client.io.engine.id, 'the second attempt');
+    await api(second, 'count', { all: true });
+    reply.open();
+    assert.equal(await returned, true);
+    assert.deepEqual((await heard(second, [client]))[0].map(([name]) => name), ['missed']);
+  });
+}
