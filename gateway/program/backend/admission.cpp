@@ -143,7 +143,8 @@ task<> ask_connect_hook(context& app, const socket& who, const credentials& give
     into.later_removals = range;
     return is_outdated(app, who, combined, range);
   };
-  const hook_reply reply = co_await ask_for_access(app, hook_type::connect, who, body, check);
+  const hook_reply reply =
+      co_await ask_for_access(app, hook_type::connect, who, into.granted.user, body, check);
   if (reply.result == hook_result::ok) {
     into.granted = std::move(combined);
     into.reply = reply;

@@ -23,6 +23,7 @@ struct client_event {
   args arguments;
   ack answer;
   std::shared_ptr<void> reserved{};  // while it waits
+  std::string user{};
 };
 
 event_kind kind_of(const context& app, std::string_view name) {
@@ -55,7 +56,8 @@ task<hook_reply> ask_join_hook(context& app, const socket& who, const std::strin
   const std::function is_outdated = [&](const hook_reply&, const removal_range& range) {
     return app.removals.affect(range, rooms);
   };
-  co_return co_await ask_for_access(app, hook_type::join, who, body, is_outdated);
+  const auto user = state_of(who).allowed.user;
+  co_return co_await ask_for_access(app, hook_type::join, who, user, body, is_outdated);
 }
 
 task<std::optional<denial>> join_room(context& app, const socket& who, const std::string& room) {
@@ -114,6 +116,7 @@ void run_own_event(const context_ptr& app, const socket& who, client_event event
 void run_event_hook(context& app, std::string_view shown, std::uint64_t position,
                     const client_event& event, turn current) {
   hook_request request{hook_type::event};
+  request.user = event.user;
   request.body = event_body(shown, event.name, event.arguments, event.answer.wanted());
   request.revise = [&removals = app.removals, position](std::string& body) {
     if (removals.position() == position) return;
@@ -193,6 +196,7 @@ void receive(const context_ptr& app, const socket& who, client_event event) {
     const auto room = event.arguments.get<std::string>(0);
     if (room && is_room_name(*room)) sequence_of(who).rooms_to_leave().insert(*room);
   }
+  event.user = state_of(who).allowed.user.value_or("");
   sequence_of(who).push([app, who, event = std::move(event), arrival = app->removals.position()](
                             const std::string* gone, turn current) mutable {
     event.reserved.reset();

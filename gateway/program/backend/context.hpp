@@ -39,17 +39,19 @@ struct context {
       hooks.emplace(how, all, facts.body_bytes_max, queue_bytes, metrics, facts.log);
     if (!how.presence_rooms.empty()) {
       online.emplace(io, "backend",
-                     presence_options{.linger = how.presence_linger, .lists_updates = true});
+                     presence_options{.linger = how.presence_linger, .sends_updates = true});
     }
   }
 
   /// Not sent if the socket ends first. Runs on: its lane.
-  [[nodiscard]] task<hook_reply> call_hook(hook_type type, socket who, std::string body) {
+  [[nodiscard]] task<hook_reply> call_hook(hook_type type, socket who, std::string user,
+                                           std::string body) {
     co_return co_await completion<hook_reply>([&](auto done) {
       hooks->send({.type = type,
                    .body = std::move(body),
                    .done = std::move(done),
-                   .abandoned = who.stop_token()});
+                   .abandoned = who.stop_token(),
+                   .user = std::move(user)});
     });
   }
 

@@ -31,7 +31,7 @@ void hook_client::send(hook_request request) {
   const std::size_t size =
       request.body.capacity() + (type == hook_type::connect ? admission_bytes : 0);
   std::unique_lock lock(mutex_);
-  const bool waits = type == hook_type::disconnect || !queue_.is_free();
+  const bool waits = type == hook_type::disconnect || !queue_.is_free(request.user);
   if (type == hook_type::disconnect) {
     request.reserved = waiting_.reserve_optional(size);
   } else if (waits) {
@@ -102,7 +102,8 @@ bool hook_client::turn() {
   if (has_stopped_) return false;
   if (const auto late = queue_.take_late(now)) {
     lock.unlock();
-    const hook_reply reply{hook_result::timeout, "all of hook_requests_max were in use"};
+    const hook_reply reply{hook_result::timeout,
+                           "all of hook_requests_max were in use, or half of them by this user"};
     note(late->type, reply);
     late->done(reply);
     return true;

@@ -5,6 +5,9 @@
 // arrival, every request of a long overload would start too late. `disconnect` takes at most half
 // of the connections, and is tried four times.
 //
+// The sockets of one user take at most half of the connections too. Their further requests enter
+// the queue when earlier ones end, which is before their own time is over.
+//
 // Pure. The caller bounds the bytes.
 #pragma once
 
@@ -14,6 +17,7 @@
 #include <cstddef>
 #include <deque>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -33,6 +37,7 @@ struct hook_request {
   time_point deadline{};
   std::size_t attempts = 0;
   std::function<void(std::string& body)> revise{};  // just before it is sent; may be empty
+  std::string user{};                               // empty if it is unknown, and for `disconnect`
 };
 
 class hook_queue {
@@ -40,8 +45,8 @@ class hook_queue {
   hook_queue(std::size_t requests_max, duration timeout)
       : requests_max_(requests_max), timeout_(timeout) {}
 
-  /// True if a request that is pushed now need not wait for others.
-  [[nodiscard]] bool is_free() const { return running_ + urgent_.size() < requests_max_; }
+  /// True if a request of this user that is pushed now need not wait for others.
+  [[nodiscard]] bool is_free(const std::string& user = {}) const;
   [[nodiscard]] bool is_idle() const {
     return running_ == 0 && urgent_.empty() && disconnects_.empty();
   }
@@ -62,11 +67,19 @@ class hook_queue {
   [[nodiscard]] std::vector<hook_request> take_all();
 
  private:
+  struct user_requests {
+    std::size_t entered = 0;  // They are in `urgent_`, or running.
+    std::list<hook_request> deferred;
+  };
+
+  [[nodiscard]] std::size_t half() const { return (requests_max_ + 1) / 2; }
+  void release(const std::string& user);
   [[nodiscard]] time_point next_disconnect_at() const;
 
   const std::size_t requests_max_;
   const duration timeout_;
-  std::deque<hook_request> urgent_;
+  std::deque<hook_request> urgent_;  // by deadline
+  std::map<std::string, user_requests> users_;
   std::multimap<time_point, hook_request> disconnects_;  // by when they are due
   std::size_t running_ = 0;
   std::size_t running_disconnects_ = 0;

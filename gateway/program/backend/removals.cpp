@@ -65,12 +65,13 @@ error_code announce(context& app, const removal& command) {
 }
 
 task<hook_reply> ask_for_access(
-    context& app, hook_type type, const socket& who, const std::function<std::string()>& body,
+    context& app, hook_type type, const socket& who, const std::optional<std::string>& user,
+    const std::function<std::string()>& body,
     const std::function<bool(const hook_reply&, const removal_range&)>& is_outdated) {
   std::set<removal> repeated;  // came during each request so far
   for (int request = 1; request <= requests_max; ++request) {
     removal_range range{app.removals.position()};
-    auto asking = app.call_hook(type, who, body());
+    auto asking = app.call_hook(type, who, user.value_or(""), body());
     hook_reply reply = co_await asking;
     if (who.stop_token().stop_requested()) co_return hook_reply{hook_result::dropped};
     if (reply.result != hook_result::ok || !is_outdated(reply, range)) co_return reply;

@@ -27,7 +27,8 @@ void serve_removals(const context_ptr& app);
 /// them itself, for example to end the user's other sockets. `body()` makes each request. All
 /// arguments must outlive the task. Runs on: the socket's lane.
 [[nodiscard]] task<hook_reply> ask_for_access(
-    context& app, hook_type type, const socket& who, const std::function<std::string()>& body,
+    context& app, hook_type type, const socket& who, const std::optional<std::string>& user,
+    const std::function<std::string()>& body,
     const std::function<bool(const hook_reply&, const removal_range&)>& is_outdated);
 
 }  // namespace gossamer::backend

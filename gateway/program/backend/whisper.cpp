@@ -6,16 +6,31 @@
 #include <utility>
 
 namespace gossamer::backend {
+namespace {
+
+/// False for a value that would break the parser of some receiver. socket.io-parser 4.0 calls
+/// `hasOwnProperty` on each object of a binary packet.
+bool is_readable(json_reader& in, int depth, bool is_binary) {
+  constexpr int depth_max = 64;
+  const json_kind kind = in.next();
+  if (kind != json_kind::array && kind != json_kind::object) return !in.take().empty();
+  if (depth > depth_max) return false;
+  const auto is_next_readable = [&](std::size_t) { return is_readable(in, depth + 1, is_binary); };
+  if (kind == json_kind::array) return in.each_item(is_next_readable);
+  return in.each_member([&](std::string_view name) {
+    return !(is_binary && name == "hasOwnProperty") && is_next_readable(0);
+  });
+}
+
+}  // namespace
 
 outcome<whisper> read_whisper(const args& sent, const std::optional<std::string>& user,
                               const settings& rules) {
-  // The receivers' socket.io-parser closes their connection for more.
-  constexpr std::size_t attachments_max = 10;
   std::size_t size = sent.items().size();
   for (const bytes& one : sent.attachments()) size += one.size();
-  if (size > rules.whisper_bytes_max || sent.attachments().size() > attachments_max) {
-    return failure{"too_large", "a whisper has at most " + std::to_string(rules.whisper_bytes_max) +
-                                    " bytes and 10 binary values"};
+  if (size > rules.whisper_bytes_max) {
+    return failure{"too_large",
+                   "a whisper has at most " + std::to_string(rules.whisper_bytes_max) + " bytes"};
   }
   auto room = sent.get<std::string>(0);
   const auto event = sent.get<std::string>(1);
@@ -24,15 +39,19 @@ outcome<whisper> read_whisper(const args& sent, const std::optional<std::string>
   }
   if (!matches(rules.whisper_rooms, *room))
     return failure{"forbidden", "this room is not among whisper_rooms"};
+  const std::string rest = array_of(sent.from(2));
+  json_reader in(rest);
+  if (!is_readable(in, 0, !sent.attachments().empty())) {
+    return failure{
+        "bad_arguments",
+        "the arguments are nested over 64 deep, or have binary data and the key hasOwnProperty"};
+  }
   const std::string json = object_writer()
                                .add("room", *room)
                                .add("user", user)
                                .add("event", *event)
-                               .add("args", raw_json{array_of(sent.from(2))})
+                               .add("args", raw_json{rest})
                                .finish();
-  // Other nodes would refuse what the two further levels make too deep.
-  if (!is_json("[" + json + "]"))
-    return failure{"bad_arguments", "the arguments are nested too deeply"};
   return whisper{std::move(*room), args(json, 1, sent.attachments())};
 }
 

@@ -5,6 +5,7 @@
 #include "gateway/program/backend/hook_queue.hpp"
 #include "gateway/program/backend/idempotency_table.hpp"
 #include "gateway/program/backend/recent_removals.hpp"
+#include "gateway/program/backend/whisper.hpp"
 #include "gossamer/json_codec.hpp"
 
 #include <gtest/gtest.h>
@@ -36,6 +37,18 @@ TEST(BackendSettings, AllowNoFewerJoinsThanEventsByDefault) {
   EXPECT_EQ(settings{.user_events_max = 0}.joins_per_second(), 0U);
   EXPECT_EQ(settings{.user_events_max = 900}.joins_per_second(), 900U);
   EXPECT_EQ(settings{.user_joins_max = 5}.joins_per_second(), 5U);
+}
+
+TEST(BackendWhisper, RefusesWhatAReceiverCouldNotParse) {
+  const auto passes = [](const std::string& json, const std::vector<bytes>& binary) {
+    return read_whisper(args(R"("room","event",)" + json, 3, binary), "ada",
+                        {.whisper_rooms = {"room"}})
+        .has_value();
+  };
+  EXPECT_TRUE(passes(std::string(64, '[') + std::string(64, ']'), {}));
+  EXPECT_FALSE(passes(std::string(65, '[') + std::string(65, ']'), {}));
+  EXPECT_TRUE(passes(R"({"hasOwnProperty":1})", {}));
+  EXPECT_FALSE(passes(R"([{"hasOwn\u0050roperty":{"_placeholder":true,"num":0}}])", {bytes("x")}));
 }
 
 TEST(BackendCrypto, DecodesOnlyBase64) {
@@ -97,6 +110,19 @@ TEST(BackendHookQueue, TimesARequestFromItsArrival) {
   EXPECT_TRUE(queue.end(std::move(first.value()), true, t0 + 5s)) << "no retry";
   EXPECT_EQ(queue.take_late(t0 + 5s).value().id, "second");
   EXPECT_EQ(queue.start_next(t0 + 5s).value().deadline, t0 + 7s);
+}
+
+TEST(BackendHookQueue, GivesOneUserAtMostHalfAndStillTimesTheRest) {
+  hook_queue queue(2, 5s);
+  for (int i = 0; i < 4; ++i) queue.push({.id = std::to_string(i), .user = "many"}, t0);
+  auto running = queue.start_next(t0);
+  EXPECT_FALSE(queue.start_next(t0) || queue.is_free("many"));
+  queue.push({.id = "other", .user = "one"}, t0);
+  EXPECT_EQ(queue.end(queue.start_next(t0).value(), false, t0).value().id, "other");
+  (void)queue.end(std::move(running.value()), false, t0 + 1s);
+  EXPECT_EQ(queue.end(queue.start_next(t0 + 1s).value(), true, t0 + 5s).value().id, "1");
+  for (const char* id : {"2", "3"}) EXPECT_EQ(queue.take_late(t0 + 5s).value().id, id);
+  EXPECT_TRUE(queue.is_idle() && queue.is_free("many"));
 }
 
 TEST(BackendHookQueue, KeepsAnsweringInALongOverload) {
