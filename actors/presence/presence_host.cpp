@@ -43,7 +43,7 @@ std::size_t cost_of(const presence_publication& publication) {
 }  // namespace
 
 presence_host::presence_host(std::string name, milliseconds linger, std::size_t snapshot_users_max,
-                             bool lists_updates, lane_group& lanes,
+                             bool sends_updates, lane_group& lanes,
                              std::shared_ptr<cluster::service_channel> nodes)
     : name_(std::move(name)),
       service_name_("presence " + name_),
@@ -51,7 +51,7 @@ presence_host::presence_host(std::string name, milliseconds linger, std::size_t 
       service_(lanes.service().shared_from_this()),
       nodes_(std::move(nodes)),
       core_(linger),
-      limiter_(std::max(snapshot_users_max, complete_diffs_users_max), lists_updates) {
+      limiter_(std::max(snapshot_users_max, complete_diffs_users_max), sends_updates) {
   for (std::size_t i = 0; i < lanes.size(); ++i) parts_.push_back({lanes.at(i).shared_from_this()});
 }
 

@@ -34,7 +34,7 @@ class presence_host final : public cluster::service,
 
   /// `nodes` may be null.
   presence_host(std::string name, milliseconds linger, std::size_t snapshot_users_max,
-                bool lists_updates, lane_group& lanes,
+                bool sends_updates, lane_group& lanes,
                 std::shared_ptr<cluster::service_channel> nodes);
   ~presence_host() override = default;
   /// Call it once, before the rest.

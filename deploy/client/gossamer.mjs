@@ -333,12 +333,14 @@ class SocketClient {
     this.#tell('presence', list);
   }
 
-  /** @param {{room: string, count: number, joined: PresentUser[], left: string[]}} diff */
-  #changeList({ room, count, joined, left }) {
+  /** @param {{room: string, count: number, joined: PresentUser[], left: string[], updated?: PresentUser[]}} diff */
+  #changeList({ room, count, joined, left, updated = [] }) {
     const list = this.#lists.get(room);
     if (!list) return;
     const changed = new Set([...left, ...joined.map(({ user }) => user)]);
-    this.#setList({ room, count, users: [...list.users.filter(({ user }) => !changed.has(user)), ...joined] });
+    const newer = new Map(updated.map((one) => [one.user, one]));
+    const kept = list.users.filter(({ user }) => !changed.has(user)).map((one) => newer.get(one.user) ?? one);
+    this.#setList({ room, count, users: [...kept, ...joined] });
   }
 
   /** @param {string} room */

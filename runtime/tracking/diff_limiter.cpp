@@ -14,30 +14,16 @@ void diff_limiter::note(large_room& room, const presence_change& change) const {
   room.left.insert(change.left.begin(), change.left.end());
 }
 
-void diff_limiter::list_updated(std::vector<std::string>& rooms_to_list, time_point now) {
-  std::erase_if(updated_, [now](const auto& one) {
-    return one.second.count == 0 && one.second.next_at <= now;
-  });
-  for (auto& [name, room] : updated_) {
-    if (room.next_at <= now) {
-      rooms_to_list.push_back(name);
-      room = {0, now + static_cast<duration::rep>(room.count) * update_interval_per_user};
-    } else if (room.count != 0) {
-      wake_ = std::min(wake_, room.next_at);
-    }
-  }
-}
-
 diff_limiter::for_subscribers diff_limiter::pass(std::span<const presence_change> changes,
                                                  time_point now) {
   for_subscribers made;
   for (const presence_change& one : changes) {
-    if (lists_updates_ && !one.updated.empty()) updated_[one.room].count = one.count;
-    if (one.joined.empty() && one.left.empty()) continue;
+    const bool has_other_users = !one.joined.empty() || !one.left.empty();
     if (one.count > users_max_ + users_max_ / 10 || rooms_.contains(one.room)) {
-      note(rooms_[one.room], one);
-    } else {
+      if (has_other_users) note(rooms_[one.room], one);
+    } else if (has_other_users || (sends_updates_ && !one.updated.empty())) {
       made.diffs.push_back(one);
+      if (!sends_updates_) made.diffs.back().updated.clear();
     }
   }
   wake_ = time_point::max();
@@ -64,7 +50,6 @@ diff_limiter::for_subscribers diff_limiter::pass(std::span<const presence_change
     room.left.clear();
     if (is_small) rooms_.erase(here);
   }
-  list_updated(made.rooms_to_list, now);
   return made;
 }
 

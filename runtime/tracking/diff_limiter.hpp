@@ -26,17 +26,16 @@ class diff_limiter {
   /// The time between the differences of a large room, for each `users_max` users.
   static constexpr milliseconds interval_per_size{250};
   static constexpr seconds interval_max{5};
-  /// The time between the lists that show changes of info, for each user of the room.
-  static constexpr milliseconds update_interval_per_user{5};
 
   struct for_subscribers {
     std::vector<presence_change> diffs;
     std::vector<std::string> rooms_to_list;
   };
 
-  /// `users_max` is not 0. With `lists_updates`, a change of info causes a new list.
-  explicit diff_limiter(std::size_t users_max, bool lists_updates = false)
-      : users_max_(users_max), lists_updates_(lists_updates) {}
+  /// `users_max` is not 0. With `sends_updates`, the differences of small rooms have changes of
+  /// info.
+  explicit diff_limiter(std::size_t users_max, bool sends_updates = false)
+      : users_max_(users_max), sends_updates_(sends_updates) {}
 
   /// Takes the changes of a publication, which may be none, and returns what to send with it.
   [[nodiscard]] for_subscribers pass(std::span<const presence_change> changes, time_point now);
@@ -51,17 +50,11 @@ class diff_limiter {
     bool needs_list = false;
     time_point next_at = time_point::min();
   };
-  struct updated_room {
-    std::size_t count = 0;  // 0: its subscribers have the last change
-    time_point next_at = time_point::min();
-  };
 
   void note(large_room& room, const presence_change& change) const;
-  void list_updated(std::vector<std::string>& rooms_to_list, time_point now);
 
   const std::size_t users_max_;
-  const bool lists_updates_;
-  std::map<std::string, updated_room> updated_;
+  const bool sends_updates_;
   std::map<std::string, large_room> rooms_;
   time_point wake_ = time_point::max();
 };

@@ -49,6 +49,7 @@ std::string json_of(const presence_change& change) {
   auto out = head_of(change.room, change.count);
   append_list(out, "joined", change.joined);
   append_list(out, "left", change.left);
+  if (!change.updated.empty()) append_list(out, "updated", change.updated);
   return out += '}';
 }
 

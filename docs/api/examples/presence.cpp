@@ -11,9 +11,9 @@ using ApiPresence = site;
 
 TEST_F(ApiPresence, Lists) {
   // example: presence_options::linger, presence_options::snapshot_users_max
-  // example: presence_options::lists_updates
+  // example: presence_options::sends_updates
   const gossamer::presence online(
-      io, "online", {.linger = 10ms, .snapshot_users_max = 100, .lists_updates = true});
+      io, "online", {.linger = 10ms, .snapshot_users_max = 100, .sends_updates = true});
   // end
   // example: presence::track, presence::subscribe, presence::leave
   io.on("enter", [online](gossamer::socket s, std::string user) {

@@ -31,9 +31,8 @@ struct presence_options {
   /// A subscriber's first event lists so many users. In a room that has more than this and more
   /// than 1,000, the differences are rarer and may name nobody who has joined.
   std::size_t snapshot_users_max = 1'000;
-  /// Subscribers get a new list after a user's info has changed, at most every 5 ms for each user
-  /// in the room.
-  bool lists_updates = false;
+  /// The differences name the users whose info has changed, in `updated`.
+  bool sends_updates = false;
 };
 
 /// A cheap value, which may outlive the server. Methods marked *lane* work only in a callback of

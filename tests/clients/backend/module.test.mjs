@@ -334,6 +334,8 @@ describe('events', () => {
     for (const room of ['doc:1', ...rooms]) await lists(room, ada);
     const grace = await stage.connect(node, { sub: 'grace', rooms: ['doc:1'], info: { hue: 7 } });
     await lists('doc:1', ada, { user: 'grace', info: { hue: 7 } });
+    grace.emit('gossamer:refresh', await sign({ sub: 'grace', rooms: ['doc:1'], info: { hue: 8 } }));
+    await lists('doc:1', ada, { user: 'grace', info: { hue: 8 } });
     grace.disconnect();
     await lists('doc:1', ada);
 

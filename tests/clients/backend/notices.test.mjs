@@ -103,7 +103,8 @@ sharedScene('two nodes with hooks, presence and recovery', startCluster, {
     const watchers = await Promise.all([a, b].map((node) => stage.connect(node, { sub: 'bob', rooms: [room, joined] })));
     async function assertShown(name, where) {
       const nameIn = (users) => users.findLast(({ user }) => user === 'ada')?.info.name;
-      const toldTo = (client) => client.events.flatMap(([, news]) => (news.room === where ? (news.users ?? news.joined) : []));
+      const toldTo = (client) =>
+        client.events.flatMap(([, news]) => (news.room === where ? (news.users ?? news.updated ?? news.joined) : []));
       await until(() => [first, ...watchers].every((one) => nameIn(toldTo(one)) === name), `the name ${name}`);
       for (const node of [a, b]) assert.equal(nameIn((await api(node, 'presence', { room: where })).users), name);
     }

@@ -128,16 +128,15 @@ TEST(DiffLimiter, LeavesNobodyListedWhoHasLeftAndIsExactForSmallRooms) {
   }
 }
 
-TEST(PresenceDiffLimiter, ListsUpdatesOnlyIfAskedAndTheMoreSeldomTheLargerTheRoom) {
-  const std::vector<presence_change> update{{"room", 200, {}, {{"ada", "1"}}, {}}};
-  const time_point start{};
-  EXPECT_TRUE(diff_limiter(1000).pass(update, start).rooms_to_list.empty());
-  diff_limiter limiter(1000, true);
-  EXPECT_EQ(limiter.pass(update, start).rooms_to_list.size(), 1U);
-  EXPECT_TRUE(limiter.pass(update, start + milliseconds(50)).rooms_to_list.empty());
-  EXPECT_EQ(limiter.wake(), start + seconds(1));
-  EXPECT_EQ(limiter.pass({}, start + seconds(1)).rooms_to_list.size(), 1U);
-  EXPECT_TRUE(limiter.pass({}, start + seconds(9)).rooms_to_list.empty());
+TEST(PresenceDiffLimiter, SendsUpdatesOnlyIfAskedAndOnlyForSmallRooms) {
+  std::vector<presence_change> update{{"room", 200, {}, {{"ada", "1"}}, {}}};
+  EXPECT_TRUE(diff_limiter(1000).pass(update, {}).diffs.empty());
+  EXPECT_TRUE(diff_limiter(100, true).pass(update, {}).diffs.empty());
+  EXPECT_EQ(
+      json_of(diff_limiter(1000, true).pass(update, {}).diffs.at(0)),
+      R"({"room":"room","count":200,"joined":[],"left":[],"updated":[{"user":"ada","info":1}]})");
+  update[0].left = {"bob"};
+  EXPECT_TRUE(diff_limiter(1000).pass(update, {}).diffs.at(0).updated.empty());
 }
 
 }  // namespace
