@@ -74,7 +74,9 @@ verification key_set::lack_of_key(const algorithm& used, const std::string& id) 
                         (!id.empty() || std::ranges::none_of(keys_, &verifying_key::is_public));
   return {
       may_come ? status::unknown_key : status::bad,
-      fmt::format("there is no key for its alg {}{}", used.name, id.empty() ? "" : " and its kid")};
+      fmt::format("there is no key for its alg {}{}", used.name, id.empty() ? "" : " and its kid"),
+      {},
+      id};
 }
 
 verification key_set::verify(std::string_view token) const {

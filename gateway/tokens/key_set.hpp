@@ -24,6 +24,7 @@ struct verification {
   status is = status::bad;
   std::string problem = "it is no JWT";
   bytes payload{};
+  std::string key_id{};  // of an unknown key
 };
 
 class key_set {

@@ -35,7 +35,8 @@ std::shared_ptr<const key_set> key_store::keys() const {
   return keys_;
 }
 
-void key_store::reload(std::function<void(bool)> done) {
+void key_store::reload(const std::string& key_id, std::function<void(bool)> done) {
+  bool is_lacking = false;
   {
     const std::lock_guard lock(mutex_);
     const time_point now = clock::now();
@@ -47,8 +48,10 @@ void key_store::reload(std::function<void(bool)> done) {
     if (is_loading_ && !is_stopping_ && waiting_.size() < waiting_max) {
       return waiting_.push_back(std::move(done));
     }
+    is_lacking = lacking_.contains(key_id);
+    if (put_off_.size() < put_off_max) put_off_.insert(key_id);
   }
-  done(false);
+  done(is_lacking);
 }
 
 void key_store::stop() {
@@ -77,6 +80,8 @@ void key_store::work() {
     }
     lock.lock();
     is_loading_ = false;
+    lacking_ = std::exchange(put_off_, {});
+    if (!is_loaded) lacking_.clear();
     const auto waiting = std::exchange(waiting_, {});
     lock.unlock();
     for (const auto& done : waiting) done(is_loaded);

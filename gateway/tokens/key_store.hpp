@@ -13,6 +13,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -25,6 +26,7 @@ class key_store {
   /// Between reloads for unknown keys, and after a failure.
   static constexpr seconds retry_interval{10};
   static constexpr std::size_t waiting_max = 10'000;
+  static constexpr std::size_t put_off_max = 256;
 
   /// The thread ends with the last copy of the result, which a handler of `reload` may own.
   /// Errors: throws std::invalid_argument if `jwks` is a bad file.
@@ -36,7 +38,9 @@ class key_store {
   [[nodiscard]] std::shared_ptr<const key_set> keys() const;
   /// A token needs a key that the set lacks. Calls `done(true)` after a reload, and `done(false)`
   /// if that fails or there can be none now.
-  void reload(std::function<void(bool)> done);
+  /// If a reload has succeeded since this `key_id` was last put off, the answer is true at once.
+  /// Otherwise only one client in each interval would learn that its key is retired.
+  void reload(const std::string& key_id, std::function<void(bool)> done);
 
  private:
   void work();
@@ -55,6 +59,8 @@ class key_store {
   std::vector<std::function<void(bool)>> waiting_;
   bool is_loading_ = false;
   time_point next_request_{};
+  std::set<std::string> put_off_;  // the key ids since the last reload
+  std::set<std::string> lacking_;  // those before it, if it has succeeded
 
   std::thread thread_;
 };

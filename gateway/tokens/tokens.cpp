@@ -30,8 +30,8 @@ task<outcome<token>> check_with(std::shared_ptr<tokens::key_store> store, std::s
   if (text.size() > token_bytes_max) co_return tokens::invalid_token("it has more than 8 KiB");
   tokens::verification checked = store->keys()->verify(text);
   if (checked.is == status::unknown_key && !store->options().jwks.empty()) {
-    const bool is_loaded =
-        co_await completion<bool>([&](auto done) { store->reload(std::move(done)); });
+    const bool is_loaded = co_await completion<bool>(
+        [&](auto done) { store->reload(checked.key_id, std::move(done)); });
     checked = store->keys()->verify(text);
     if (checked.is == status::unknown_key && !is_loaded) {
       co_return failure{keys_unavailable,

@@ -276,9 +276,12 @@ describe('cases that wait for timers of the node', { concurrency: true }, () => 
     const client = stage.open(node, newer, { reconnection: true, reconnectionDelay: 10 });
     await until(() => client.ends.length > 0 && /auth_jwks not loaded .*503/.test(node.log), 'a failed load');
     assert.equal(await stage.attempt(node, older), true, 'the last good set stays');
+    const retired = { token: await sign(ada, keys.ed448.signing, { alg: 'EdDSA', kid: 'retired' }) };
+    const latecomers = [0, 1, 2].map(() => stage.open(node, retired, { reconnection: true }));
     served = 'ed448';
     await until(() => client.connected || client.refusal, 'the end of the cooldown');
     assert.deepEqual([client.refusal, [...new Set(client.ends)]], [undefined, ['transport close']]);
+    await until(() => latecomers.every((one) => one.refusal?.message === 'token_invalid'), 'the verdict on a retired key');
   });
 
   scene('a token of 10 s is refreshed in its last third, without a disconnect or a loop', async (stage) => {

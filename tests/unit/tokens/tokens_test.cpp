@@ -64,7 +64,7 @@ TEST(TokenClaims, ComparesClientIdAndAzpOnlyWithoutAud) {
 
 TEST(TokenClaims, TakesAnImplausibleIatAsNone) {
   const auto iat_of = [](const std::string& json) {
-    return read_claims(R"({"sub":"1","exp":2000,"iat":)" + json + "}", {}, 1000).value().iat;
+    return read_claims(R"({"sub":"1","exp":2000,"iat":)" + json + "}", {}, 1000)->iat;
   };
   EXPECT_EQ(iat_of("1030"), 1030);
   for (const char* json : {"1031", "1e999", "null", R"("999")", "[999]"})
