@@ -11,7 +11,7 @@ add_library(gossamer_gateway STATIC
   server/readiness.cpp server/rebalancer.cpp server/server.cpp server/server_life.cpp server/server_listen.cpp
   server/server_parts.cpp server/server_polling.cpp server/server_presence.cpp server/shared_port.cpp
   server/signal_wakes.cpp server/state_registry.cpp server/stop_sequence.cpp server/stop_signals.cpp
-  server/supervisor_notifier.cpp server/revocations.cpp)
+  server/supervisor_notifier.cpp server/revocations.cpp cluster/revocation_file.cpp)
 gossamer_library(gossamer_gateway)
 target_compile_definitions(gossamer_gateway PRIVATE GOSSAMER_VERSION="${gossamer_VERSION}")
 target_link_libraries(gossamer_gateway PUBLIC gossamer_actors gossamer_transport gossamer_routing gossamer_ops gossamer_redis_bridge

@@ -94,6 +94,36 @@ std::size_t revocation_host::size() const {
   return core_.table().active_count();
 }
 
+void revocation_host::merge(const std::vector<revocation::entry>& all) {
+  for (const auto& one : all) {
+    const std::lock_guard lock(mutex_);
+    core_.merge({one}, wall_microseconds());
+  }
+}
+
+std::vector<revocation::entry> revocation_host::entries() const {
+  std::vector<revocation::entry> all;
+  for (std::size_t i = 0; i < revocation::entry_table::bucket_count; ++i) {
+    const std::lock_guard lock(mutex_);
+    core_.table().append_bucket(i, all);
+  }
+  return all;
+}
+
+revocation::entry_table::digest_list revocation_host::digests() const {
+  const std::lock_guard lock(mutex_);
+  return core_.table().digests();
+}
+
+void revocation_host::leave() {
+  if (nodes_ != nullptr) nodes_->set_leaving(revocation_service);
+}
+
+bool revocation_host::is_handed_over() const {
+  const std::lock_guard lock(mutex_);
+  return core_.is_handed_over();
+}
+
 bool revocation_host::may_leave() const {
   const std::lock_guard lock(mutex_);
   return core_.may_leave();

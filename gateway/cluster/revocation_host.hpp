@@ -46,7 +46,17 @@ class revocation_host final : public cluster::service,
   void await_list(std::function<void()> done);
   void add_handler(user_handler handler);
   [[nodiscard]] std::size_t size() const;
+
+  /// Makes the peers pull once more. Call it before `close`.
+  void leave();
+  // `revocation::replica` describes these.
   [[nodiscard]] bool may_leave() const;
+  [[nodiscard]] bool is_handed_over() const;
+
+  // These are for the file, and never hold the mutex for long.
+  void merge(const std::vector<revocation::entry>& all);
+  [[nodiscard]] std::vector<revocation::entry> entries() const;
+  [[nodiscard]] revocation::entry_table::digest_list digests() const;
 
  private:
   using callbacks = std::vector<std::function<void()>>;
@@ -72,7 +82,7 @@ class revocation_host final : public cluster::service,
   const std::shared_ptr<lane> first_;
   const cluster_handle members_;
   lane_group& lanes_;                                // only until `close`
-  std::shared_ptr<cluster::service_channel> nodes_;  // only on the service lane, once started
+  std::shared_ptr<cluster::service_channel> nodes_;  // The service lane resets it after `close`.
 
   mutable std::mutex mutex_;
   revocation::replica core_;

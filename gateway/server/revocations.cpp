@@ -34,7 +34,8 @@ task<outcome<bool>> is_revoked_at(revocation_host_ptr host, std::string user,
 
 revocations::revocations(server& io, std::size_t users_max)
     : in_(io.sockets().ref()),
-      host_(io.parts_->registry.add_revocations(users_max, io.cluster())) {}
+      host_(io.parts_->registry.add_revocations(users_max, io.cluster(),
+                                                io.parts_->settings.cluster.state_dir)) {}
 
 task<unconfirmed_nodes> revocations::set(std::string user, wall_time until) const {
   const auto end = std::max(until, wall_time()).time_since_epoch().count();

@@ -3,7 +3,7 @@
 #include "actors/entities/entity_host.hpp"
 #include "actors/presence/presence_host.hpp"
 #include "actors/recovery/recovery.hpp"
-#include "gateway/cluster/revocation_host.hpp"
+#include "gateway/cluster/revocation_file.hpp"
 
 #include <algorithm>
 #include <future>
@@ -64,21 +64,25 @@ std::shared_ptr<presence_host> state_registry::add_presence(std::string name,
   if (wrong != nullptr) throw std::invalid_argument("gossamer: presence '" + name + "': " + wrong);
   auto made =
       std::make_shared<presence_host>(std::move(name), how.linger, how.snapshot_users_max,
-                                      how.lists_updates, table_.lanes(), cluster_.services());
+                                      how.sends_updates, table_.lanes(), cluster_.services());
   made->start();
   return presences_.emplace_back(std::move(made));
 }
 
 std::shared_ptr<revocation_host> state_registry::add_revocations(std::size_t users_max,
-                                                                 cluster_handle members) {
+                                                                 cluster_handle members,
+                                                                 const std::string& state_dir) {
   const std::lock_guard lock(mutex_);
   if (ready_.is_draining()) throw std::logic_error("gossamer: revocations: the server stops");
   if (revocations_ != nullptr)
     throw std::logic_error("gossamer: revocations: a server has only one list");
   if (users_max == 0 || users_max > 1'000'000)
     throw std::invalid_argument("gossamer: revocations: users_max must be 1 to 1000000");
-  revocations_ = std::make_shared<revocation_host>(users_max, table_.lanes(), cluster_.services(),
-                                                   std::move(members));
+  auto made = std::make_shared<revocation_host>(users_max, table_.lanes(), cluster_.services(),
+                                                std::move(members));
+  if (!state_dir.empty())
+    revocation_file_ = std::make_shared<revocation_file>(state_dir, made, log_);
+  revocations_ = std::move(made);
   revocations_->start();
   return revocations_;
 }
@@ -93,6 +97,8 @@ std::vector<std::shared_ptr<entity_host>> state_registry::entity_types() const {
 void state_registry::begin_handover() {
   if (auto* const sessions = table_.recovering) sessions->stop_taking();
   for (const auto& one : entity_types()) one->leave();
+  const std::lock_guard lock(mutex_);
+  if (revocations_ != nullptr) revocations_->leave();
 }
 
 std::vector<std::string> state_registry::finish_handover(milliseconds at_most) {
@@ -138,13 +144,16 @@ void state_registry::close_lists() {
   std::unique_lock lock(mutex_);
   for (const auto& one : presences_) one->close();
   const auto revoked = std::move(revocations_);
+  const auto file = std::move(revocation_file_);  // Its end saves the last changes.
   lock.unlock();
   if (revoked == nullptr) return;
   const auto until = clock::now() + handover_time_;
   while (!revoked->may_leave() && clock::now() < until)
     table_.lanes().wait_until(clock::now() + milliseconds(5));
-  if (!revoked->may_leave())
-    log_.warn("no other node has taken the list of revoked users within cluster_handover_time");
+  if (file == nullptr && revoked->size() != 0 && !revoked->is_handed_over()) {
+    log_.warn("no other node has taken the {} revoked users; set cluster_state_dir to keep them",
+              revoked->size());
+  }
   revoked->close();
 }
 

@@ -23,6 +23,7 @@ namespace gossamer::detail {
 
 struct entity_definition;
 class entity_host;
+class revocation_file;
 
 class state_registry {
  public:
@@ -43,7 +44,8 @@ class state_registry {
                                                             const presence_options& how);
   /// Errors: as the constructor of `revocations`.
   [[nodiscard]] std::shared_ptr<revocation_host> add_revocations(std::size_t users_max,
-                                                                 cluster_handle members);
+                                                                 cluster_handle members,
+                                                                 const std::string& state_dir);
   [[nodiscard]] std::vector<std::shared_ptr<entity_host>> entity_types() const;
 
   /// Takes no more sessions from other nodes, and begins to move the entities away.
@@ -68,6 +70,7 @@ class state_registry {
   std::vector<std::shared_ptr<entity_host>> entities_;
   std::vector<std::shared_ptr<presence_host>> presences_;
   std::shared_ptr<revocation_host> revocations_;
+  std::shared_ptr<revocation_file> revocation_file_;
 };
 
 }  // namespace gossamer::detail

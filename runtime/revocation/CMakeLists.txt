@@ -1,3 +1,3 @@
 add_library(gossamer_revocation STATIC entry_table.cpp replica.cpp replica_codec.cpp)
 gossamer_library(gossamer_revocation)
-target_link_libraries(gossamer_revocation PUBLIC gossamer_cluster)
+target_link_libraries(gossamer_revocation PUBLIC gossamer_cluster gossamer_directory)

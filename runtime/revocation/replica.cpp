@@ -6,6 +6,14 @@ namespace gossamer::revocation {
 
 using cluster::service_state;
 
+namespace {
+
+bool may_serve(const cluster::roster::peer* member) {
+  return member != nullptr && (member->serves() || member->state == service_state::unknown);
+}
+
+}  // namespace
+
 bool replica::retry_timer::fires(time_point now) {
   constexpr seconds pause_max{8};
   if (now < due) return false;
@@ -28,19 +36,25 @@ void replica::begin_pull(peer& from) {
 }
 
 void replica::set_roster(const cluster::roster& members, time_point now) {
-  const bool may_lack = members.merges != roster_.merges || members.self != roster_.self ||
-                        members.has_joined != roster_.has_joined;
+  // A peer that goes in the middle of a pull may have given the rest to one that has answered
+  // before.
+  const bool is_cut_short = !is_current_ && std::ranges::any_of(peers_, [&](const auto& one) {
+    return one.second.buckets_left != 0 && !may_serve(members.find(one.first));
+  });
+  const bool may_lack = is_cut_short || members.merges != roster_.merges ||
+                        members.self != roster_.self || members.has_joined != roster_.has_joined;
   roster_ = members;
   is_current_ = is_current_ && !may_lack;
   auto before = std::exchange(peers_, {});
   for (const auto& member : members.peers) {
-    if (!member.serves() && member.state != service_state::unknown) continue;
+    if (!may_serve(&member)) continue;
     const auto known = before.find(member.id);
     // Pulls from different peers begin at different buckets, so most buckets come only once.
     peer& one = peers_[member.id] =
         known != before.end() ? known->second
                               : peer{.next_bucket = static_cast<std::uint8_t>(member.id.low)};
-    if (known != before.end() && !may_lack) continue;
+    const bool was_leaving = std::exchange(one.is_leaving, member.state == service_state::leaving);
+    if (known != before.end() && !may_lack && was_leaving == one.is_leaving) continue;
     begin_pull(one);
     one.heard_at = now;
   }
@@ -84,9 +98,9 @@ void replica::receive(const node_id& from, const message& what, time_point now, 
     sender.acked = ack->number;
     sender.next_push = {};
   } else if (const auto* const asked = std::get_if<pull>(&what)) {
-    pull_answer made = answer(*asked);
-    sender.has_copy |= made.bucket_count == asked->digests.size();
-    todo_.messages.emplace_back(from, std::move(made));
+    todo_.messages.emplace_back(from, answer(*asked));
+  } else if (std::holds_alternative<pull_done>(what)) {
+    sender.has_copy = true;
   } else {
     const auto& got = std::get<pull_answer>(what);
     merge(got.entries, date);
@@ -97,6 +111,8 @@ void replica::receive(const node_id& from, const message& what, time_point now, 
     sender.next_pull = {};
     sender.heard_at = now;
     has_list_ |= sender.buckets_left == 0 && got.has_list;
+    if (sender.buckets_left == 0 && sender.is_leaving)
+      todo_.messages.emplace_back(from, pull_done{});
   }
 }
 
@@ -173,11 +189,16 @@ replica::effects replica::tick(time_point now, wall_time date) {
   return std::exchange(todo_, {});
 }
 
-bool replica::may_leave() const {
-  return table_.size() == 0 || peers_.empty() ||
-         std::ranges::any_of(peers_, [this](const auto& one) {
-           return one.second.has_copy && (calls_.empty() || one.second.acked == last_call_);
+bool replica::is_handed_over() const {
+  return table_.size() == 0 || std::ranges::any_of(peers_, [this](const auto& each) {
+           const peer& one = each.second;
+           return one.has_copy && !one.is_leaving && (calls_.empty() || one.acked == last_call_);
          });
+}
+
+bool replica::may_leave() const {
+  return is_handed_over() ||
+         std::ranges::all_of(peers_, [](const auto& one) { return one.second.is_leaving; });
 }
 
 }  // namespace gossamer::revocation

@@ -52,6 +52,8 @@ class replica {
   void set_roster(const cluster::roster& members, time_point now);
   void receive(const node_id& from, const message& what, time_point now, wall_time date);
   void lost(const node_id& who);
+  /// Takes entries of another node or of a file.
+  void merge(const std::vector<entry>& entries, wall_time date);
 
   [[nodiscard]] effects tick(time_point now, wall_time date);
   [[nodiscard]] time_point wake() const { return wake_; }
@@ -60,7 +62,9 @@ class replica {
   /// False from the start, and from the end of a partition or a pause, until the node has pulled
   /// what its peers know.
   [[nodiscard]] bool is_current() const { return is_current_; }
-  /// False while entries would be lost with this node, although a peer can take them.
+  /// True if a peer that stays has all entries, or if there are none.
+  [[nodiscard]] bool is_handed_over() const;
+  /// The same, or no peer stays.
   [[nodiscard]] bool may_leave() const;
 
  private:
@@ -83,11 +87,11 @@ class replica {
     std::size_t buckets_left = 0;
     retry_timer next_pull{};
     time_point heard_at{};
-    bool has_copy = false;  // It has pulled all buckets from this node.
+    bool has_copy = false;  // It has pulled all buckets since this node began to leave.
+    bool is_leaving = false;
   };
 
   void begin_pull(peer& from);
-  void merge(const std::vector<entry>& entries, wall_time date);
   [[nodiscard]] pull_answer answer(const pull& asked) const;
   void send_requests(const node_id& id, peer& to, time_point now);
   void end_calls(time_point now);

@@ -1,4 +1,5 @@
-// The messages between the replicas of a list. docs/internals/wire/revocations.md has their bytes.
+// The messages between the replicas of a list, and its file. docs/internals/wire/revocations.md has
+// their bytes.
 //
 // Pure.
 #pragma once
@@ -8,6 +9,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
@@ -35,10 +37,16 @@ struct pull_answer {
   bool has_list = false;           // The sender has been current before.
   std::vector<entry> entries{};
 };
-using message = std::variant<push, push_ack, pull, pull_answer>;
+/// Tells a node that leaves that the sender has pulled all its buckets since.
+struct pull_done {};
+using message = std::variant<push, push_ack, pull, pull_answer, pull_done>;
 
 [[nodiscard]] bytes encode(const message& what);
 /// Empty if the input is malformed, or of an unknown kind.
 [[nodiscard]] std::optional<message> decode(std::string_view input);
+
+[[nodiscard]] std::string encode_file(const std::vector<entry>& entries);
+/// Empty if the file is cut off, or of another format.
+[[nodiscard]] std::optional<std::vector<entry>> decode_file(std::string_view content);
 
 }  // namespace gossamer::revocation

@@ -4,7 +4,8 @@
 //     co_await revoked.revoke("ada", std::chrono::system_clock::now() + std::chrono::hours(24));
 //     const auto is_refused = co_await revoked.covers(token.user, token.iat);  // on any node
 //
-// Each node keeps the whole list in memory. docs/api/tokens.md has the guarantees.
+// Each node keeps the whole list in memory, and in `cluster_options::state_dir` if that is set.
+// docs/api/tokens.md has the guarantees.
 #pragma once
 
 #include "gossamer/server.hpp"
@@ -26,7 +27,8 @@ class revocations {
   using wall_time = std::chrono::sys_time<std::chrono::microseconds>;
 
   /// At most `users_max` users are revoked at a time. Errors: throws std::invalid_argument unless
-  /// that is 1 to 1,000,000, and std::logic_error if the server has a list already, or stops.
+  /// that is 1 to 1,000,000 and the saved list can be read, and std::logic_error if the server has
+  /// a list already, or stops.
   explicit revocations(server& io, std::size_t users_max = 100'000);
 
   /// Revokes, until that time, the tokens that the user has now. The later of two calls wins, so a

@@ -2,6 +2,7 @@
 //
 // ALL_ROLLS=1 adds the slower rolls of several nodes.
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import { Fleet, patience_ms } from '../../cluster/lib/launcher.mjs';
 import { poll } from '../lib/poll.mjs';
 import { unique, until } from '../lib/server.mjs';
@@ -222,6 +223,26 @@ scene('the list reaches a new node before its first client, also after a crash o
   const c = await joinAt(b, 'last');
   for (const user of ['early', 'last', 'pardoned'])
     await assertAtAll(stage, [b, c], await authOf(user), user === 'pardoned' || revoked, user);
+});
+
+scene('a lone node keeps the list in its state folder, through a crash and a stop', async (stage) => {
+  const options = { lanes: 1, cluster_listen: '', cluster_join: '', cluster_state_dir: `${stage.folder}/state` };
+  const file = `${options.cluster_state_dir}/revocations`;
+  let node = await stage.start(options);
+  for (const user of ['pardoned', 'early']) await revoke(node, user);
+  await until(() => fs.existsSync(file) && fs.readFileSync(file).includes('early'), 'the file');
+  await node.stop('SIGKILL');
+  node = await stage.start(options);
+  await revoke(node, 'pardoned', 0);
+  await revoke(node, 'last');
+  await node.stop();
+  node = await stage.start(options);
+  for (const user of ['early', 'last', 'pardoned'])
+    await assertAtAll(stage, [node], await authOf(user), user === 'pardoned' || revoked, user);
+  await node.stop();
+  fs.truncateSync(file, fs.statSync(file).size - 1);
+  node = await stage.launch(variables(options));
+  await until(() => !node.alive() && node.log.includes(`${file}: is damaged`), () => node.log);
 });
 
 const rolls = [['one node', 1]];

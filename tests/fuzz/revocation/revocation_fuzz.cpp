@@ -13,6 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (std::string_view left(reinterpret_cast<const char*>(data), size); !left.empty();) {
     const std::string_view part = left.substr(0, left.find('\xff'));
     left.remove_prefix(std::min(left.size(), part.size() + 1));
+    (void)revocation::decode_file("gossamer revocations 1\n" + std::string(part));
     const auto message = revocation::decode(part);
     if (!message) continue;
     (void)node.revoke("a", 50, now, date);

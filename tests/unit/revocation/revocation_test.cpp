@@ -52,6 +52,15 @@ TEST(RevocationCodec, KeepsItsBytes) {
   EXPECT_EQ(encode(pull_answer{5, 2, true}).view(), "\3\5\2\1\0"sv);
 }
 
+TEST(RevocationCodec, ReadsTheFirstFormatOfTheFileOnlyWhole) {
+  const std::string_view file = "gossamer revocations 1\n\2\1a\2\3\1b\4\0"sv;
+  const std::vector<entry> entries{{"a", 2, 3}, {"b", 4, 0}};
+  EXPECT_EQ(decode_file(file), entries);
+  EXPECT_EQ(encode_file(entries), file);
+  for (std::size_t size = 0; size < file.size(); ++size)
+    EXPECT_FALSE(decode_file(file.substr(0, size))) << size;
+}
+
 /// Nodes that are all members. A message takes one step of 50 ms.
 struct network {
   explicit network(std::uint64_t count) {
@@ -68,7 +77,9 @@ struct network {
       cluster::roster members{id_of(index), true, {}, merges};
       for (const auto& other : nodes) {
         if (other.first != index)
-          members.peers.push_back({id_of(other.first), cluster::service_state::present});
+          members.peers.push_back({id_of(other.first), other.first < leaving_count
+                                                           ? cluster::service_state::leaving
+                                                           : cluster::service_state::present});
       }
       node.set_roster(members, now);
     }
@@ -113,6 +124,7 @@ struct network {
   std::vector<std::vector<node_id>> ended;
   time_point now{};
   wall_time date = second;
+  std::uint64_t leaving_count = 0;  // of the first nodes
   std::uint64_t merges = 0;
   std::size_t message_count = 0;
   std::size_t pulled_count = 0;
@@ -147,9 +159,30 @@ TEST(RevocationReplica, IsCurrentOnlyWithTheWholeListAndFetchesItAboutOnce) {
   EXPECT_LT(all.pulled_count, 2 * 8000U);
 }
 
+TEST(RevocationReplica, LosesNothingWhenAllOldNodesLeaveAtOnce) {
+  network all(2);
+  for (int i = 0; i < 8000; ++i) all.revoke(0, std::to_string(i));
+  all.run(2s);
+  all.drops = [](auto from, auto to) { return from < 2 && to == 3; };
+  all.leaving_count = 2;
+  all.start(2);
+  all.start(3);
+  for (int i = 0; i < 100; ++i) {
+    all.step();
+    std::erase_if(all.nodes,
+                  [](const auto& one) { return one.first < 2 && one.second.may_leave(); });
+    all.tell_members();
+    for (const auto& [index, node] : all.nodes)
+      ASSERT_TRUE(!node.is_current() || node.table().size() == 8000) << index;
+  }
+  EXPECT_EQ(all.nodes.size(), 2U);
+  EXPECT_TRUE(all.nodes.at(3).is_current());
+}
+
 TEST(RevocationReplica, WaitsForASilentPeerOnlyIfNoOtherHasTheList) {
   network all(1);
   all.revoke(0, "ada");
+  all.leaving_count = 1;
   all.isolate(0);
   all.start(1);
   all.start(2);
