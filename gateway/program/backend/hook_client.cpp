@@ -103,7 +103,7 @@ bool hook_client::turn() {
   if (const auto late = queue_.take_late(now)) {
     lock.unlock();
     const hook_reply reply{hook_result::timeout,
-                           "all of hook_requests_max were in use, or half of them by this user"};
+                           "all of hook_requests_max were in use, or most of them by this user"};
     note(late->type, reply);
     late->done(reply);
     return true;

@@ -21,7 +21,7 @@ hook_request take_first(std::deque<hook_request>& from) {
 bool hook_queue::is_free(const std::string& user) const {
   const auto own = users_.find(user);
   return running_ + urgent_.size() < requests_max_ &&
-         (own == users_.end() || own->second.entered < half());
+         (own == users_.end() || own->second.entered < user_share());
 }
 
 void hook_queue::push(hook_request request, time_point now) {
@@ -30,7 +30,7 @@ void hook_queue::push(hook_request request, time_point now) {
   request.deadline = now + timeout_;
   if (!request.user.empty()) {
     user_requests& own = users_[request.user];
-    if (own.entered == half()) return own.deferred.push_back(std::move(request));
+    if (own.entered == user_share()) return own.deferred.push_back(std::move(request));
     ++own.entered;
   }
   urgent_.push_back(std::move(request));
@@ -58,7 +58,7 @@ std::optional<hook_request> hook_queue::take_late(time_point now) {
 }
 
 time_point hook_queue::next_disconnect_at() const {
-  const std::size_t share = is_hurried_ ? requests_max_ : half();
+  const std::size_t share = is_hurried_ ? requests_max_ : (requests_max_ + 1) / 2;
   if (disconnects_.empty() || running_ >= requests_max_ || running_disconnects_ >= share) {
     return time_point::max();
   }

@@ -5,8 +5,8 @@
 // arrival, every request of a long overload would start too late. `disconnect` takes at most half
 // of the connections, and is tried four times.
 //
-// The sockets of one user take at most half of the connections too. Their further requests enter
-// the queue when earlier ones end, which is before their own time is over.
+// The sockets of one user leave a quarter of the connections to others. Their further requests
+// enter the queue when earlier ones end, which is before their own time is over.
 //
 // Pure. The caller bounds the bytes.
 #pragma once
@@ -72,7 +72,7 @@ class hook_queue {
     std::list<hook_request> deferred;
   };
 
-  [[nodiscard]] std::size_t half() const { return (requests_max_ + 1) / 2; }
+  [[nodiscard]] std::size_t user_share() const { return requests_max_ - requests_max_ / 4; }
   void release(const std::string& user);
   [[nodiscard]] time_point next_disconnect_at() const;
 

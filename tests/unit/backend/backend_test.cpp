@@ -112,16 +112,19 @@ TEST(BackendHookQueue, TimesARequestFromItsArrival) {
   EXPECT_EQ(queue.start_next(t0 + 5s).value().deadline, t0 + 7s);
 }
 
-TEST(BackendHookQueue, GivesOneUserAtMostHalfAndStillTimesTheRest) {
-  hook_queue queue(2, 5s);
-  for (int i = 0; i < 4; ++i) queue.push({.id = std::to_string(i), .user = "many"}, t0);
-  auto running = queue.start_next(t0);
-  EXPECT_FALSE(queue.start_next(t0) || queue.is_free("many"));
+TEST(BackendHookQueue, KeepsAQuarterFromOneUserAndStillTimesThatUsersRequests) {
+  hook_queue queue(4, 5s);
+  for (int i = 0; i < 6; ++i) queue.push({.id = std::to_string(i), .user = "many"}, t0);
+  std::vector<hook_request> running;
+  while (auto next = queue.start_next(t0)) running.push_back(std::move(*next));
+  ASSERT_EQ(running.size(), 3U);
+  EXPECT_FALSE(queue.is_free("many"));
   queue.push({.id = "other", .user = "one"}, t0);
   EXPECT_EQ(queue.end(queue.start_next(t0).value(), false, t0).value().id, "other");
-  (void)queue.end(std::move(running.value()), false, t0 + 1s);
-  EXPECT_EQ(queue.end(queue.start_next(t0 + 1s).value(), true, t0 + 5s).value().id, "1");
-  for (const char* id : {"2", "3"}) EXPECT_EQ(queue.take_late(t0 + 5s).value().id, id);
+  (void)queue.end(running[0], false, t0 + 1s);
+  running[0] = queue.start_next(t0 + 1s).value();
+  for (const auto& one : running) (void)queue.end(one, true, t0 + 5s);
+  for (const char* id : {"4", "5"}) EXPECT_EQ(queue.take_late(t0 + 5s).value().id, id);
   EXPECT_TRUE(queue.is_idle() && queue.is_free("many"));
 }
 
