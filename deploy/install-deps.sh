@@ -61,7 +61,7 @@ fi
 if [[ $with_tests == yes ]]; then
   packages+=(
     libgtest-dev libgmock-dev googletest libbenchmark-dev libsqlitecpp-dev
-    "libboost-url$boost-dev"  # for the earlier releases that the roll tests build
+    "libboost-url$boost-dev" libcjose-dev libjansson-dev  # for the earlier releases that the roll tests build
     "clang-$clang" "clang-format-$clang" "clang-tidy-$clang" "libclang-rt-$clang-dev"
     shellcheck python3 git redis-server nginx haproxy jq openssl curl systemd iproute2 nftables procps
     python3-socketio python3-requests python3-websocket python3-pip python3-flask python3-jwt
