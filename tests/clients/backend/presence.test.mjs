@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { until } from '../../cluster/lib/launcher.mjs';
 import { WebSocket } from '../lib/deps.mjs';
 import { event } from '../lib/server.mjs';
-import { api, argumentsOf, heard, outcome, roomsOf, scene, sign, variables } from './lib.mjs';
+import { api, heard, outcome, roomsOf, scene, sign, variables } from './lib.mjs';
 
 const room = 'team:7';
 const member = (sub, more) => ({ sub, rooms: [room], ...more });
@@ -64,7 +64,8 @@ scene('a socket gets the list however it enters, and then the differences', asyn
   assert.equal(await outcome(max, 'gossamer:refresh', await sign(member('max'))), true);
   const tab = await stage.connect(b, member('ada', { info: { name: 'Countess' } }));
   await seen([ada, guest, bob, eve, max, tab], ['ada', 'bob', 'eve', 'max']);
-  const hasNewInfo = (one) => argumentsOf(one, 'gossamer:presence').at(-1).users.some(({ info }) => info.name === 'Countess');
+  const hasNewInfo = (one) =>
+    one.events.some(([, news]) => (news.users ?? news.updated)?.some(({ info }) => info.name === 'Countess'));
   await until(() => [ada, guest, bob, eve, max, tab].every(hasNewInfo), 'the info of the new socket');
   assert.deepEqual((await api(b, 'presence', { room })).users[0], { user: 'ada', info: { name: 'Countess' } });
 
