@@ -37,7 +37,9 @@ std::string revocation_file::load() {
     throw std::invalid_argument(path_ +
                                 ": is damaged or of a later release; remove it, and the node takes "
                                 "the revoked users from its peers");
-  list_->merge(*entries);
+  if (!list_->merge(*entries))
+    throw std::invalid_argument(path_ +
+                                ": has more revoked users than their limit allows; raise that");
   return std::move(*content);
 }
 

@@ -94,11 +94,15 @@ std::size_t revocation_host::size() const {
   return core_.table().active_count();
 }
 
-void revocation_host::merge(const std::vector<revocation::entry>& all) {
+bool revocation_host::merge(const std::vector<revocation::entry>& all) {
   for (const auto& one : all) {
     const std::lock_guard lock(mutex_);
     core_.merge({one}, wall_microseconds());
   }
+  return std::ranges::all_of(all, [this](const revocation::entry& one) {
+    const std::lock_guard lock(mutex_);
+    return one.until <= wall_microseconds() || core_.table().has(one.user);
+  });
 }
 
 std::vector<revocation::entry> revocation_host::entries() const {

@@ -54,7 +54,8 @@ class revocation_host final : public cluster::service,
   [[nodiscard]] bool is_handed_over() const;
 
   // These are for the file, and never hold the mutex for long.
-  void merge(const std::vector<revocation::entry>& all);
+  /// False if the list has had to drop a revoked user at its bound.
+  [[nodiscard]] bool merge(const std::vector<revocation::entry>& all);
   [[nodiscard]] std::vector<revocation::entry> entries() const;
   [[nodiscard]] revocation::entry_table::digest_list digests() const;
 

@@ -51,6 +51,7 @@ class entry_table {
 
   /// True if a token of the user with this `iat`, in seconds, is revoked.
   [[nodiscard]] bool covers(std::string_view user, std::optional<double> iat, wall_time now) const;
+  [[nodiscard]] bool has(std::string_view user) const { return find(user) != nullptr; }
   /// The revoked users, as of the last `expire`.
   [[nodiscard]] std::size_t active_count() const { return active_.size(); }
   [[nodiscard]] std::size_t size() const { return active_.size() + ended_.size(); }

@@ -37,8 +37,8 @@ class revocations {
   /// the user has 1 to 128 bytes; unavailable if the server stops or 65,536 calls wait.
   template <class Duration>
   [[nodiscard]] task<outcome<std::vector<std::string>>> revoke(
-      std::string user, std::chrono::sys_time<Duration> until) const {
-    return set(std::move(user), std::chrono::floor<wall_time::duration>(until));
+      const std::string& user, std::chrono::sys_time<Duration> until) const {
+    return set(user, std::chrono::floor<wall_time::duration>(until));
   }
   /// True if the user is revoked, and `iat`, in seconds since 1970, is empty or not after that
   /// call. Waits while a node that has joined or returned fetches the list. Errors: unavailable

@@ -52,6 +52,11 @@ http::error unavailable(const std::string& why) {
   return {503, "unavailable", why};
 }
 
+http::error error_of_revoke(const failure& why) {
+  if (why.code != "too_many_revocations") return unavailable(why.message);
+  return {507, why.code, "revocations_max is reached: the user is disconnected, but not revoked"};
+}
+
 /// Returns the nodes that have not confirmed the revocation. The disconnect goes first, so that
 /// clients see it, and not the close that follows the revocation at each node.
 task<http::reply<names>> revoke(context& app, const command& asked) {
@@ -65,10 +70,7 @@ task<http::reply<names>> revoke(context& app, const command& asked) {
   const outcome<names> unconfirmed = co_await revoking;
   if (failed) co_return unavailable("it may be partly applied: " + failed.message());
   if (unconfirmed) co_return *unconfirmed;
-  if (unconfirmed.error().code != "too_many_revocations")
-    co_return unavailable(unconfirmed.error().message);
-  co_return http::error(507, "too_many_revocations",
-                        "revocations_max is reached: the user is disconnected, but not revoked");
+  co_return error_of_revoke(unconfirmed.error());
 }
 
 task<http::reply<names>> run_commands(context& app, route of,

@@ -239,7 +239,10 @@ scene('a lone node keeps the list in its state folder, through a crash and a sto
   node = await stage.start(options);
   for (const user of ['early', 'last', 'pardoned'])
     await assertAtAll(stage, [node], await authOf(user), user === 'pardoned' || revoked, user);
+  await revoke(node, 'third');
   await node.stop();
+  node = await stage.launch(variables({ ...options, revocations_max: 1 }));
+  await until(() => !node.alive() && node.log.includes(`${file}: has more revoked users`), () => node.log);
   fs.truncateSync(file, fs.statSync(file).size - 1);
   node = await stage.launch(variables(options));
   await until(() => !node.alive() && node.log.includes(`${file}: is damaged`), () => node.log);
