@@ -204,7 +204,11 @@ std::string effective_settings::print() const {
   for (const auto& one : all_options(copy)) {
     const auto place = places_.find(one.name);
     const bool hidden = one.allowed.is_secret && place != places_.end();
-    const auto value = hidden ? "\"(secret)\"" : shown(one.value);
+    std::string value = hidden ? "\"(secret)\"" : shown(one.value);
+    // A single audience is a text, as release 0.3 and its users' scripts read it.
+    if (const auto& audience = copy.backend.auth_audience;
+        one.name == "auth_audience" && audience.size() <= 1)
+      value = in_quotes(audience.empty() ? "" : audience.front());
     out += fmt::format("{:<60} # {}\n", fmt::format("{} = {}", one.name, value),
                        place == places_.end() ? "default" : place->second);
   }
