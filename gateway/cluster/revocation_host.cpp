@@ -207,7 +207,11 @@ void revocation_host::on_roster(const cluster::roster& members) {
 
 void revocation_host::on_message(const node_id& from, bytes message) {
   const auto read = revocation::decode(message.view());
-  if (read) turn([&](time_point now) { core_.receive(from, *read, now, wall_microseconds()); });
+  const std::lock_guard lock(mutex_);
+  if (!read || is_closed_) return;
+  core_.receive(from, *read, service_->now(), wall_microseconds());
+  // One turn follows all messages that have come together, because it looks at each peer.
+  post_turn();
 }
 
 void revocation_host::on_lost(const node_id& who) {

@@ -40,7 +40,7 @@ void key_store::reload(const std::string& key_id, std::function<void(bool)> done
   {
     const std::lock_guard lock(mutex_);
     const time_point now = clock::now();
-    if (!is_loading_ && !how_.jwks.empty() && now >= next_request_) {
+    if (!is_loading_ && now >= next_request_) {
       next_request_ = now + retry_interval;
       is_loading_ = true;
       changed_.notify_one();

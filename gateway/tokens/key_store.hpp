@@ -40,6 +40,7 @@ class key_store {
   /// if that fails or there can be none now.
   /// If a reload has succeeded since this `key_id` was last put off, the answer is true at once.
   /// Otherwise only one client in each interval would learn that its key is retired.
+  /// Call it only if there is a `jwks`.
   void reload(const std::string& key_id, std::function<void(bool)> done);
 
  private:

@@ -13,9 +13,9 @@ constexpr event<removal> removal_event{"gossamer:removal"};
 constexpr int requests_max = 3;
 
 // A command for all sockets empties a room. It does not shut out those that were never in it.
-void forbid_rooms(const context& app, const socket& who, const socket_removal& command) {
+void forbid_rooms(const context& app, const socket& who, const names& present,
+                  const socket_removal& command) {
   client_state& state = state_of(who);
-  const names present = command.to.empty() ? who.rooms() : names();
   for (const auto& room : *command.rooms) {
     if (command.to.empty() && std::ranges::find(present, room) == present.end()) continue;
     if (rule_for(room, state.allowed, app.how.join_rooms) != join_rule::allowed) continue;
@@ -39,10 +39,11 @@ void serve_removals(const context_ptr& app) {
     if (!command.rooms) return;
     const std::set<std::string_view> removed(command.rooms->begin(), command.rooms->end());
     for (const socket& who : selected) {
-      for (const auto& room : who.rooms()) {
+      const names present = who.rooms();
+      for (const auto& room : present) {
         if (removed.contains(room)) tell_left(who, room, "leave");
       }
-      forbid_rooms(*app, who, command);
+      forbid_rooms(*app, who, present, command);
     }
   });
   // These sockets have come since the command to disconnect, or this node has missed that command.

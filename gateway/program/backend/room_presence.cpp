@@ -1,6 +1,7 @@
 #include "gateway/program/backend/room_presence.hpp"
 
 #include "gateway/program/backend/client_state.hpp"
+#include "gateway/program/backend/json_fields.hpp"
 
 namespace gossamer::backend {
 namespace {
@@ -9,9 +10,9 @@ void enter_presence(const context& app, const socket& who, std::string_view room
   if (!matches(app.how.presence_rooms, room) || room == who.id()) return;
   if (const auto& user = state_of(who).allowed.user) {
     const auto* const info = who.data().if_contains("info");
-    const boost::json::value shown = info == nullptr ? boost::json::object() : *info;
-    app.online->track(who, room, *user, shown);
-    app.online->update(who, room, shown);
+    const std::string shown = info == nullptr ? "{}" : to_json(*info);
+    app.online->track(who, room, *user, raw_json{shown});
+    app.online->update(who, room, raw_json{shown});
   }
   app.online->subscribe(who, room);
 }
