@@ -27,8 +27,8 @@ export class Client {
   }
 
   /** Resolves when the server has accepted the token. */
-  connect() {
-    const { server, port, fail } = this.#trial;
+  connect(port) {
+    const { server, fail } = this.#trial;
     this.#socket = new WebSocket(`ws://127.0.0.1:${port}${server.path}`, { perMessageDeflate: false });
     this.#socket.on('open', () => server.opened(this));
     this.#socket.on('error', fail);
@@ -74,9 +74,9 @@ export class Client {
     this.#admit();
   }
 
-  heard(data) {
+  heard(data, position) {
     check(data, this.#heard++);
-    this.#trial.delivered(data.n);
+    this.#trial.delivered(this.room, data.n, position);
   }
 
   overheard(room, sender, data) {

@@ -31,7 +31,7 @@ async function measure(row, repetitions, folder) {
   const runs = new Map(servers.map((server) => [server, []]));
   for (let i = 1; i <= repetitions; i++) {
     for (const server of i % 2 === 1 ? servers : [...servers].reverse()) {
-      const run = await new Trial(server).run(row.measure, folder);
+      const run = await new Trial(server, row.nodes).run(row.measure, folder);
       const note = isBehind(run) ? `, ${Math.round(run.slow * 100)}% slow` : '';
       console.error(`${row.key}, ${server.name}, run ${i} of ${repetitions}: ${figure(run.value)}${note}`);
       runs.get(server).push(run);

@@ -1,11 +1,13 @@
 // The measurements. `measure(trial)` returns the `value`, and for CPU rows the share of `slow` operations.
 import fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { history_size } from './servers.mjs';
 
 export const slow_ms = 100; // the time between two publishes
 const connects_at_once = 50;
 const tick_us = 10_000;
 const cursors = { rooms: 2, members: 10, hertz: 30 };
+const chats = { rooms: 30, members: 10, rate: 300 };
 
 /** User and system time in microseconds: `exact` of the threads that still run, `coarse` of all. */
 function cpuOf(pid) {
@@ -39,18 +41,33 @@ async function steadily(trial, operation, rate, seconds) {
 
 async function cpuPer(trial, operation, rate, { warm_up, seconds }) {
   await steadily(trial, operation, rate, warm_up);
-  const before = cpuOf(trial.pid);
+  const before = trial.pids.map(cpuOf);
   const times = await steadily(trial, operation, rate, seconds);
-  const after = cpuOf(trial.pid);
-  const [exact, coarse] = [after.exact - before.exact, after.coarse - before.coarse];
-  if (Math.abs(exact - coarse) > 3 * tick_us) throw new Error(`schedstat counts ${exact} µs, but stat ${coarse} µs`);
-  return { value: exact / times.length, slow: times.filter((time) => time > slow_ms).length / times.length };
+  let total = 0;
+  for (const [i, after] of trial.pids.map(cpuOf).entries()) {
+    const [exact, coarse] = [after.exact - before[i].exact, after.coarse - before[i].coarse];
+    if (Math.abs(exact - coarse) > 3 * tick_us) throw new Error(`schedstat counts ${exact} µs, but stat ${coarse} µs`);
+    total += exact;
+  }
+  return { value: total / times.length, slow: times.filter((time) => time > slow_ms).length / times.length };
 }
 
 /** Shows that all clients are in the common room, and that the last is in its own. */
 async function checkRooms(trial) {
   await trial.publish();
   await trial.publish(trial.server.ownRoom(trial.clients.at(-1).user), 1);
+}
+
+/** Fills the histories first, so that each measured entry also displaces one. */
+async function cpuPerEntry(trial, settings) {
+  const rooms = Array.from({ length: chats.rooms }, (_, i) => `chat${i}`);
+  for (const room of rooms) await Promise.all(Array.from({ length: chats.members }, () => trial.connect(room)));
+  let turn = 0;
+  const append = () => trial.append(rooms[turn++ % rooms.length], chats.members);
+  for (let i = 0; i < history_size; i++) await Promise.all(rooms.map(append));
+  const result = await cpuPer(trial, append, chats.rate, settings);
+  for (const room of rooms) await trial.checkHistory(room);
+  return result;
 }
 
 export const rowsOf = (settings) => [
@@ -90,12 +107,16 @@ export const rowsOf = (settings) => [
       const residentWith = async (more) => {
         await connect(trial, more);
         await sleep(settings.idle_seconds * 1000);
-        return residentBytes(trial.pid);
+        return residentBytes(trial.pids[0]);
       };
       const before = await residentWith(200);
       const after = await residentWith(settings.idle_clients);
       await checkRooms(trial);
       return { value: (after - before) / settings.idle_clients };
     },
+  },
+  {
+    key: 'history', label: `Publish with history to a room of ${chats.members} on 3 nodes, µs of CPU`, target: 0.5, nodes: 3,
+    measure: (trial) => cpuPerEntry(trial, settings),
   },
 ];

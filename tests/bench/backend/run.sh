@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Compares `gossamer --app backend` with Centrifugo, and prints a Markdown table. README.md has the settings.
 #
-#   run.sh [--quick] [publish] [connect] [hook] [whisper] [memory]
+#   run.sh [--quick] [publish] [connect] [hook] [whisper] [memory] [history]
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../../.." && pwd)

@@ -1,4 +1,4 @@
-// One run: a fresh server, its hook backend, and the operations that a row can do with them.
+// One run: a fresh server or cluster, its hook backend, and the operations that a row can do with them.
 import { once } from 'node:events';
 import http from 'node:http';
 import net from 'node:net';
@@ -8,10 +8,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { launch } from '../compare/launch.mjs';
 import { Client, payloadOf } from './client.mjs';
+import { history_size } from './servers.mjs';
 
 const host = '127.0.0.1';
 const room = 'lobby';
 const patience_ms = 30_000; // for one operation
+const discovery_ms = 3000; // for the nodes of a cluster to find each other
 const stragglers_ms = 100; // for anything that comes twice
 
 async function untilListening(port, child) {
@@ -29,14 +31,17 @@ export class Trial {
   clients = [];
   seen = { connects: 0, deliveries: 0, hooks: 0, acks: 0 };
   #expected = { ...this.seen };
-  #publications = [];
+  #publications = new Map(); // This has a list for each room that a token names.
   #whispers = new Map();
   #agent = new http.Agent({ keepAlive: true, maxSockets: 1 }); // both servers keep the order of one connection
   #backend = http.createServer({ keepAliveTimeout: 0 }, (request, response) => this.#hook(request, response).catch(this.fail));
-  #child;
+  #children = [];
+  #ports = [];
+  #node_count;
   #failure;
 
-  constructor(server) {
+  constructor(server, node_count = 1) {
+    this.#node_count = node_count;
     this.server = server;
     this.#failure = new Promise((_, reject) => { this.fail = reject; });
     this.#failure.catch(() => {}); // closing the clients in the end also calls `fail`
@@ -56,13 +61,13 @@ export class Trial {
     } finally {
       for (const client of this.clients) client.close();
       this.#agent.destroy();
-      await this.#child?.stop();
+      for (const child of this.#children.toReversed()) await child.stop();
       this.#backend.close();
     }
   }
 
-  get pid() {
-    return this.#child.pid;
+  get pids() {
+    return this.#children.map(({ pid }) => pid);
   }
 
   /** Connects a new user, whose token names one room: by default the common one. */
@@ -70,15 +75,30 @@ export class Trial {
     const client = new Client(this, String(100_000 + this.clients.length), into);
     this.clients.push(client);
     this.#expected.connects++;
-    return this.#inTime(client.connect());
+    if (!this.#publications.has(into)) this.#publications.set(into, []);
+    return this.#inTime(client.connect(this.#portAt(this.clients.length)));
   }
 
   /** Publishes through the API, and resolves when all `recipients` have the event. */
   publish(to = room, recipients = this.clients.length) {
-    const n = this.#publications.length;
-    const delivered = new Promise((resolve) => { this.#publications.push({ missing: recipients, resolve }); });
-    this.#expected.deliveries += recipients;
+    const { n, delivered } = this.#expect(room, recipients);
     return this.#inTime(Promise.all([this.#post(this.server.publication(to, payloadOf(n))), delivered]));
+  }
+
+  /** Adds an entry to a room's history through the next node. All `recipients` must get it with the position of the answer. */
+  async append(to, recipients) {
+    const previous = this.#publications.get(to).at(-1);
+    const { n, delivered, positions } = this.#expect(to, recipients);
+    await previous?.delivered; // Requests to different nodes have no order.
+    const [answer] = await this.#inTime(Promise.all([this.#post(this.server.entry(to, payloadOf(n)), n), delivered]));
+    const position = this.server.positionOf(answer);
+    if (!position || positions.some((one) => one !== position)) throw new Error(`entry ${position} has come as ${positions}`);
+  }
+
+  async checkHistory(of) {
+    const kept = this.server.payloadsOf(await this.#inTime(this.#post(this.server.history(of))));
+    const latest = this.#publications.get(of).slice(-history_size).map(({ n }) => payloadOf(n));
+    if (!isDeepStrictEqual(kept, latest)) throw new Error(`the history of ${of} differs from its latest entries`);
   }
 
   /** A round trip from the next client through the hook. */
@@ -106,18 +126,44 @@ export class Trial {
     if (whisper.missing.size === 0) whisper.resolve();
   }
 
-  delivered(n) {
+  delivered(to, n, position) {
+    const { positions, recipients, resolve } = this.#publications.get(to)[n];
     this.seen.deliveries++;
-    if (--this.#publications[n].missing === 0) this.#publications[n].resolve();
+    if (positions.push(position) === recipients) resolve();
+  }
+
+  #expect(to, recipients) {
+    const earlier = this.#publications.get(to);
+    const publication = { n: earlier.length, recipients, positions: [] };
+    publication.delivered = new Promise((resolve) => { publication.resolve = resolve; });
+    earlier.push(publication);
+    this.#expected.deliveries += recipients;
+    return publication;
+  }
+
+  #portAt(turn) {
+    return this.#ports[turn % this.#ports.length];
   }
 
   async #start(folder) {
     await once(this.#backend.listen(0, host), 'listening');
-    this.port = await freePorts(1);
-    const command = this.server.command({ port: this.port, hook_url: `http://${host}:${this.#backend.address().port}/`, folder });
-    // `launch` waits for a word that Centrifugo does not print. The port tells when a server is ready.
-    this.#child = await launch(['sh', '-c', 'echo READY; exec "$@" >&2', 'sh', ...command], { ...this.server.env });
-    await untilListening(this.port, this.#child);
+    const hook_url = `http://${host}:${this.#backend.address().port}/`;
+    while (this.#ports.length < this.#node_count) this.#ports.push(await freePorts(2));
+    const cluster = this.#node_count > 1 ? { ports: this.#ports } : undefined;
+    if (cluster && this.server.needs_redis) cluster.redis_port = await this.#startRedis(folder);
+    for (const port of this.#ports) {
+      const command = this.server.command({ port, hook_url, folder, cluster });
+      // `launch` waits for a word that Centrifugo does not print. The port tells when a server is ready.
+      this.#children.push(await launch(['sh', '-c', 'echo READY; exec "$@" >&2', 'sh', ...command], { ...this.server.env }));
+      await untilListening(port, this.#children.at(-1));
+    }
+    if (cluster) await sleep(discovery_ms);
+  }
+
+  async #startRedis(folder) {
+    const port = await freePorts(1);
+    this.#children.push(await launch(['redis-server', '--bind', host, '--port', `${port}`, '--dir', folder, '--save', ''], {}));
+    return port;
   }
 
   #inTime(operation) {
@@ -125,16 +171,17 @@ export class Trial {
     return operation.finally(() => clearTimeout(timer));
   }
 
-  async #post({ path, headers, body }) {
+  async #post({ path, body }, turn = 0) {
     const request = http.request({
-      host, port: this.port, path, method: 'POST', agent: this.#agent,
-      headers: { ...headers, 'content-type': 'application/json' },
+      host, port: this.#portAt(turn), path, method: 'POST', agent: this.#agent,
+      headers: { ...this.server.api_headers, 'content-type': 'application/json' },
     });
     const [response] = await once(request.end(JSON.stringify(body)), 'response');
     const answer = await text(response);
-    if (response.statusCode !== 200 || !this.server.isPublished(JSON.parse(answer))) {
+    if (response.statusCode !== 200 || !this.server.isSuccess(JSON.parse(answer))) {
       throw new Error(`the API has answered ${response.statusCode} ${answer}`);
     }
+    return JSON.parse(answer);
   }
 
   async #hook(request, response) {

@@ -6,23 +6,21 @@
 // measured by the wall clock, so the nodes and this script need cores of their own. A node is sampled until it ends, so the
 // figures of the one that stops lack its last moments. Exits with 1 unless all sessions recover.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { api, runScene, sign } from '../../clients/backend/lib.mjs';
 import { WebSocket } from '../../clients/lib/deps.mjs';
 import { within } from '../../clients/lib/server.mjs';
-import { get, patience_ms, until } from '../../cluster/lib/launcher.mjs';
+import { patience_ms, until } from '../../cluster/lib/launcher.mjs';
+import { longestTurns, printRow, sample } from './measure.mjs';
 
 const wave_size = 200;
 const broadcast_count = 100;
 const removal_count = 1000;
-const tick_ms = 10; // The unit of CPU time in /proc.
 
 const { values } = parseArgs({
   options: { sessions: { type: 'string', default: '10000,100000' }, lanes: { type: 'string', default: '2' } },
 });
-const printRow = (...cells) => console.log(cells.map((cell) => String(cell).padStart(13)).join(''));
 
 /** Connects on a bare WebSocket, and resets it after the answer to CONNECT. Returns the pid and the count of missed events. */
 function visit(node, auth) {
@@ -45,35 +43,6 @@ function visit(node, auth) {
 
 async function inWaves(items, act) {
   for (let first = 0; first < items.length; first += wave_size) await Promise.all(items.slice(first, first + wave_size).map(act));
-}
-
-/** What can still be read of a node, which may be ending. */
-async function sample(node) {
-  const found = {};
-  try {
-    const read = (file) => readFileSync(`/proc/${node.pid}/${file}`, 'utf8');
-    const [user, system] = read('stat').split(') ')[1].split(' ').slice(11, 13).map(Number);
-    found.cpu_ms = (user + system) * tick_ms;
-    found.rss_bytes = 1024 * Number(/VmRSS:\s*(\d+)/.exec(read('status'))[1]);
-    const { body } = await get(node.port + 1, '/metrics');
-    const series = (name) => [...body.matchAll(new RegExp(`^gossamer_${name}{\\w+="(.*)"} (.*)`, 'gm'))]
-      .map(([, label, value]) => ({ label, value: Number(value) }));
-    const longest = series('lane_longest_turn_seconds');
-    found.service_ms = 1000 * longest.find(({ label }) => label === 'service').value;
-    found.lane_ms = 1000 * Math.max(...longest.filter(({ label }) => label !== 'service').map(({ value }) => value));
-    found.buckets = series('lane_turn_seconds_bucket');
-  } catch (error) {
-    if (!node.isStopping) throw error;
-  }
-  return found;
-}
-
-/** The longest turns of the clients' lanes and of the service lane. They are exact if they are records, and else bounds. */
-function longestTurns(before, after) {
-  const turns = after.buckets.map(({ value }, i) => value - before.buckets[i].value);
-  const bucket_ms = 1000 * Number(after.buckets[turns.indexOf(turns.at(-1))].label.replace('+Inf', 'Infinity'));
-  return [['lane_ms', bucket_ms], ['service_ms', Infinity]].map(([name, bound]) =>
-    (after[name] > before[name] ? after[name].toFixed(1) : `<=${Math.min(bound, after[name]).toFixed(1)}`));
 }
 
 /** Runs `work`, and prints a row for each node. `count` is the number of things that it does. */

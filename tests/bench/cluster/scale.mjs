@@ -7,7 +7,6 @@
 // `--lanes`. The PROGRAM `node` is node_backend.mjs with a redis-server, whose time counts too. The time that the idle cluster
 // takes is subtracted. `--crowd` instead lets so many users join one presence room. Exits with 1 if an operation fails.
 import assert from 'node:assert/strict';
-import { readFileSync, readdirSync } from 'node:fs';
 import http from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -17,6 +16,7 @@ import { WebSocket } from '../../clients/lib/deps.mjs';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { startProgram, within } from '../../clients/lib/server.mjs';
 import { patience_ms, until } from '../../cluster/lib/launcher.mjs';
+import { costMeter, inParallel, printRow } from './measure.mjs';
 
 const room_size = 10;
 const lone_count = 50;
@@ -34,7 +34,6 @@ const { values, positionals: programs } = parseArgs({
 });
 assert.ok(!(values.crowd && programs.includes('node')), '--crowd waits for exact counts, which `node` does not promise');
 const numbers = (list) => list.split(',').map(Number);
-const printRow = (...cells) => console.log(cells.map((cell) => String(cell).padStart(13)).join(''));
 const agent = new http.Agent({ keepAlive: true });
 
 /** A client on a bare WebSocket, because official clients would take the CPU from the nodes. */
@@ -90,17 +89,7 @@ async function clientsOf(stage, count, prefix = 'u') {
   return clients;
 }
 
-function cpuMicroseconds(pids) {
-  const files = pids.flatMap((pid) => readdirSync(`/proc/${pid}/task`).map((id) => `/proc/${pid}/task/${id}/schedstat`));
-  return files.reduce((sum, file) => sum + parseInt(readFileSync(file, 'utf8'), 10), 0) / 1000;
-}
-
-async function forEach(clients, operation) {
-  const left = clients.entries();
-  await Promise.all(Array.from({ length: Number(values['in-flight']) }, async () => {
-    for (const [i, client] of left) await operation(client, i);
-  }));
-}
+const forEach = (clients, operation) => inParallel(Number(values['in-flight']), clients, operation);
 
 async function startGossamer(stage, { count, lanes }) {
   const nodes = await stage.nodesOf(count, { lanes, connection_state_recovery: true, presence_rooms: 'team:*' });
@@ -140,16 +129,7 @@ async function startNodeWithRedis(stage, { count }) {
 /** Starts the nodes. `cost(work)` gives the microseconds of CPU time beyond those of the idle cluster. */
 async function startCluster(stage, shape) {
   const { nodes, pids, recovers } = await (stage.program === 'node' ? startNodeWithRedis : startGossamer)(stage, shape);
-  let idle_per_ms = 0;
-  async function cost(work) {
-    const [before, began] = [cpuMicroseconds(pids), performance.now()];
-    await work();
-    await sleep(500); // The nodes still confirm and publish.
-    return cpuMicroseconds(pids) - before - idle_per_ms * (performance.now() - began);
-  }
-  await sleep(5000); // Gossip still spreads the last joins.
-  idle_per_ms = await cost(() => sleep(2000)) / 2500;
-  return { cost, recovers, at: (i) => nodes[i % nodes.length] };
+  return { cost: await costMeter(pids), recovers, at: (i) => nodes[i % nodes.length] };
 }
 
 /** The median time of connects that follow each other without a pause. */
