@@ -45,20 +45,12 @@ std::size_t cost_of(const presence_publication& publication) {
 presence_host::presence_host(std::string name, milliseconds linger, std::size_t snapshot_users_max,
                              bool sends_updates, lane_group& lanes,
                              std::shared_ptr<cluster::service_channel> nodes)
-    : name_(std::move(name)),
-      service_name_("presence " + name_),
+    : service_driver("presence " + name, lanes, std::move(nodes)),
+      name_(std::move(name)),
       snapshot_users_max_(snapshot_users_max),
-      service_(lanes.service().shared_from_this()),
-      nodes_(std::move(nodes)),
       core_(linger),
       limiter_(std::max(snapshot_users_max, complete_diffs_users_max), sends_updates) {
   for (std::size_t i = 0; i < lanes.size(); ++i) parts_.push_back({lanes.at(i).shared_from_this()});
-}
-
-void presence_host::start() {
-  if (nodes_ != nullptr) return nodes_->serve(service_name_, shared_from_this());
-  const std::lock_guard lock(mutex_);
-  core_.set_roster({{}, true}, {});
 }
 
 void presence_host::close() {
@@ -66,10 +58,7 @@ void presence_host::close() {
   const std::lock_guard lock(mutex_);
   is_closed_ = true;
   ended.swap(handlers_);
-  (void)service_->post([self = shared_from_this()] {
-    self->cancel();
-    self->nodes_.reset();
-  });
+  end_turns();
 }
 
 void presence_host::add_handler(change_handler handler) {
@@ -86,14 +75,9 @@ presence_list presence_host::list(std::string_view room, std::size_t limit) cons
 
 template <class Step>
 void presence_host::change(Step step) {
-  {
-    const std::lock_guard lock(mutex_);
-    step();
-    if (is_closed_ || std::exchange(is_turn_posted_, true)) return;
-  }
-  (void)service_->post([self = shared_from_this()] {
-    self->turn([&self](time_point) { self->is_turn_posted_ = false; });
-  });
+  const std::lock_guard lock(mutex_);
+  step();
+  if (!is_closed_) request_turn();
 }
 
 presence_host::lane_part& presence_host::part_of(const socket_ref& who) {
@@ -105,9 +89,9 @@ presence_host::socket_rooms* presence_host::enter(const socket_ref& who) {
   if (socket == nullptr || socket->state != socket_state::connected) return nullptr;
   const auto [at, is_new] = part_of(who).sockets.try_emplace(who.slot);
   if (!is_new) return &at->second;
-  on_disconnect(who, [self = shared_from_this()](const socket_ref& gone, disconnect_reason) {
-    const auto rooms = self->part_of(gone).sockets.extract(gone.slot);
-    for (const auto& [room, user] : rooms.mapped()) self->end_entry(gone, room, user);
+  on_disconnect(who, [this, self = shared_from_this()](const socket_ref& gone, disconnect_reason) {
+    const auto rooms = part_of(gone).sockets.extract(gone.slot);
+    for (const auto& [room, user] : rooms.mapped()) end_entry(gone, room, user);
   });
   return &at->second;
 }
@@ -178,12 +162,9 @@ void presence_host::leave(const socket_ref& who, std::string_view room) {
 
 // -- the service lane -----------------------------------------------------------------------------
 
-template <class Step>
-void presence_host::turn(Step step) {
-  const time_point now = service_->now();
+time_point presence_host::turn(time_point now) {
   std::unique_lock lock(mutex_);
-  if (is_closed_) return;
-  step(now);
+  if (is_closed_) return time_point::max();
   if (limiter_.wake() <= now) core_.want_publication();
   auto todo = core_.tick(now);
   const auto publication = todo.published ? publication_of(*todo.published, now) : nullptr;
@@ -191,13 +172,12 @@ void presence_host::turn(Step step) {
   const time_point due =
       limiter_.wake() <= now ? core_.wake() : std::min(core_.wake(), limiter_.wake());
   lock.unlock();
-  due == time_point::max() ? cancel() : service_->arm(*this, due);
-  for (const auto& [to, message] : todo.messages) {
-    nodes_->send(service_name_, to, encode(message));
+  for (const auto& [to, message] : todo.messages) send(to, encode(message));
+  if (publication != nullptr) {
+    publish(publication);
+    call_handlers(std::move(*todo.published));
   }
-  if (publication == nullptr) return;
-  publish(publication);
-  call_handlers(std::move(*todo.published));
+  return due;
 }
 
 std::shared_ptr<const presence_publication> presence_host::publication_of(
@@ -219,9 +199,9 @@ void presence_host::publish(const std::shared_ptr<const presence_publication>& p
   const std::size_t cost = cost_of(*publication);
   for (auto& part : parts_) {
     const auto posted = part.home->post(
-        [self = shared_from_this(), &part, publication] {
+        [this, self = shared_from_this(), &part, publication] {
           const callback_scope scope(*part.home);
-          part.subscribers.deliver(*publication, self->list_request());
+          part.subscribers.deliver(*publication, list_request());
         },
         cost, post_kind::data);
     // The number of the next publication tells the lane what it has missed.
@@ -246,22 +226,18 @@ void presence_host::call_handlers(std::vector<presence_change> changes) {
       cost);
 }
 
-void presence_host::on_timer(time_point) {
-  turn([](time_point) {});
-}
-
 void presence_host::on_roster(const cluster::roster& members) {
-  turn([&](time_point now) { core_.set_roster(members, now); });
+  change([&] { core_.set_roster(members, service_lane().now()); });
 }
 
 void presence_host::on_message(const node_id& from, bytes message) {
   auto read = tracking::decode_presence_message(message.view());
   // One turn follows all messages that have come together, because it looks at each peer.
-  if (read) change([&] { core_.receive(from, std::move(*read), service_->now()); });
+  if (read) change([&] { core_.receive(from, std::move(*read), service_lane().now()); });
 }
 
 void presence_host::on_lost(const node_id& who) {
-  turn([&](time_point) { core_.lost(who); });
+  change([&] { core_.lost(who); });
 }
 
 }  // namespace gossamer::detail

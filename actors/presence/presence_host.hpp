@@ -7,8 +7,7 @@
 #pragma once
 
 #include "actors/presence/subscribers.hpp"
-#include "runtime/cluster/service.hpp"
-#include "runtime/lanes/lane_group.hpp"
+#include "runtime/node/service_driver.hpp"
 #include "runtime/tracking/diff_limiter.hpp"
 #include "runtime/tracking/tracker.hpp"
 
@@ -26,9 +25,7 @@
 
 namespace gossamer::detail {
 
-class presence_host final : public cluster::service,
-                            private timer,
-                            public std::enable_shared_from_this<presence_host> {
+class presence_host final : public node::service_driver {
  public:
   using change_handler = std::function<void(const presence_change&)>;
 
@@ -36,9 +33,6 @@ class presence_host final : public cluster::service,
   presence_host(std::string name, milliseconds linger, std::size_t snapshot_users_max,
                 bool sends_updates, lane_group& lanes,
                 std::shared_ptr<cluster::service_channel> nodes);
-  ~presence_host() override = default;
-  /// Call it once, before the rest.
-  void start();
   /// Nothing is sent or published any more. Call it while the lanes run.
   void close();
   [[nodiscard]] const std::string& name() const { return name_; }
@@ -71,25 +65,20 @@ class presence_host final : public cluster::service,
   [[nodiscard]] presence_subscribers::list_request list_request();
 
   // Run on: the service lane.
-  template <class Step>
-  void turn(Step step);
+  time_point turn(time_point now) override;
   /// Call it under the mutex.
   [[nodiscard]] std::shared_ptr<const presence_publication> publication_of(
       const std::vector<presence_change>& changes, time_point now);
   void publish(const std::shared_ptr<const presence_publication>& publication);
   void call_handlers(std::vector<presence_change> changes);
-  void on_timer(time_point now) override;
   void on_roster(const cluster::roster& now) override;
   void on_message(const node_id& from, bytes message) override;
   void on_lost(const node_id& who) override;
   [[nodiscard]] bool is_paced() const override { return true; }
 
   const std::string name_;
-  const std::string service_name_;
   const std::size_t snapshot_users_max_;
-  const std::shared_ptr<lane> service_;
   std::vector<lane_part> parts_;
-  std::shared_ptr<cluster::service_channel> nodes_;  // only on the service lane, once started
 
   mutable std::mutex mutex_;
   tracking::tracker core_;
@@ -97,7 +86,6 @@ class presence_host final : public cluster::service,
   std::set<std::string, std::less<>> wanted_lists_;
   std::uint64_t last_publication_ = 0;
   std::vector<change_handler> handlers_;
-  bool is_turn_posted_ = false;
   bool is_closed_ = false;
 };
 

@@ -8,8 +8,6 @@
 namespace gossamer::detail {
 namespace {
 
-constexpr std::string_view revocation_service = "revocations";
-
 failure stopping_node() {
   return {"unavailable", "this node stops"};
 }
@@ -19,19 +17,11 @@ failure stopping_node() {
 revocation_host::revocation_host(std::size_t users_max, lane_group& lanes,
                                  std::shared_ptr<cluster::service_channel> nodes,
                                  cluster_handle members)
-    : service_(lanes.service().shared_from_this()),
+    : service_driver("revocations", lanes, std::move(nodes)),
       first_(lanes.at(std::size_t{0}).shared_from_this()),
       members_(std::move(members)),
       lanes_(lanes),
-      nodes_(std::move(nodes)),
       core_(users_max) {}
-
-void revocation_host::start() {
-  if (nodes_ != nullptr) return nodes_->serve(revocation_service, shared_from_this());
-  const std::lock_guard lock(mutex_);
-  core_.set_roster({{}, true}, {});
-  post_turn();
-}
 
 void revocation_host::close() {
   std::unique_lock lock(mutex_);
@@ -42,10 +32,7 @@ void revocation_host::close() {
   lock.unlock();
   for (const auto& done : calls) done(stopping_node());
   for (const auto& one : checks) one.done();
-  (void)service_->post([self = shared_from_this()] {
-    self->cancel();
-    self->nodes_.reset();
-  });
+  end_turns();
 }
 
 void revocation_host::revoke(std::string user, revocation::wall_time until, call_handler done) {
@@ -61,7 +48,7 @@ void revocation_host::revoke(std::string user, revocation::wall_time until, call
     why = {"too_many_revocations", "the list of revoked users is full"};
   } else {
     calls_.push_back(std::move(done));
-    return post_turn();
+    return request_turn();
   }
   lock.unlock();
   done(why);
@@ -69,16 +56,18 @@ void revocation_host::revoke(std::string user, revocation::wall_time until, call
 
 std::optional<bool> revocation_host::covers(std::string_view user,
                                             std::optional<double> iat) const {
+  const bool is_cut_off = members_.status().lacks_members;
   const std::lock_guard lock(mutex_);
   if (is_closed_ || !core_.is_current()) return std::nullopt;
-  return core_.table().covers(user, iat, wall_microseconds());
+  if (core_.table().covers(user, iat, wall_microseconds())) return true;
+  return is_cut_off ? std::nullopt : std::optional(false);
 }
 
 void revocation_host::await_list(std::function<void()> done) {
   std::unique_lock lock(mutex_);
   if (!is_closed_ && checks_.size() < waiting_max) {
     checks_.push_back({lanes_.now() + wait_time_max, std::move(done)});
-    return post_turn();
+    return request_turn();
   }
   lock.unlock();
   done();
@@ -119,10 +108,6 @@ revocation::entry_table::digest_list revocation_host::digests() const {
   return core_.table().digests();
 }
 
-void revocation_host::leave() {
-  if (nodes_ != nullptr) nodes_->set_leaving(revocation_service);
-}
-
 bool revocation_host::is_handed_over() const {
   const std::lock_guard lock(mutex_);
   return core_.is_handed_over();
@@ -158,12 +143,9 @@ void revocation_host::run_on_first_lane(callbacks all) {
 
 // -- the service lane -----------------------------------------------------------------------------
 
-template <class Step>
-void revocation_host::turn(Step step) {
-  const time_point now = service_->now();
+time_point revocation_host::turn(time_point now) {
   std::unique_lock lock(mutex_);
-  if (is_closed_) return;
-  step(now);
+  if (is_closed_) return time_point::max();
   auto todo = core_.tick(now, wall_microseconds());
   callbacks due;
   if (!todo.revoked.empty()) {
@@ -184,38 +166,30 @@ void revocation_host::turn(Step step) {
   const time_point wake =
       checks_.empty() ? core_.wake() : std::min(core_.wake(), checks_.front().until);
   lock.unlock();
-  wake == time_point::max() ? cancel() : service_->arm(*this, wake);
   run_on_first_lane(std::move(due));
-  for (const auto& [to, message] : todo.messages)
-    nodes_->send(revocation_service, to, encode(message));
-}
-
-void revocation_host::post_turn() {
-  if (std::exchange(is_turn_posted_, true)) return;
-  (void)service_->post([self = shared_from_this()] {
-    self->turn([&self](time_point) { self->is_turn_posted_ = false; });
-  });
-}
-
-void revocation_host::on_timer(time_point) {
-  turn([](time_point) {});
+  for (const auto& [to, message] : todo.messages) send(to, encode(message));
+  return wake;
 }
 
 void revocation_host::on_roster(const cluster::roster& members) {
-  turn([&](time_point now) { core_.set_roster(members, now); });
+  const std::lock_guard lock(mutex_);
+  core_.set_roster(members, service_lane().now());
+  request_turn();
 }
 
 void revocation_host::on_message(const node_id& from, bytes message) {
   const auto read = revocation::decode(message.view());
   const std::lock_guard lock(mutex_);
   if (!read || is_closed_) return;
-  core_.receive(from, *read, service_->now(), wall_microseconds());
+  core_.receive(from, *read, service_lane().now(), wall_microseconds());
   // One turn follows all messages that have come together, because it looks at each peer.
-  post_turn();
+  request_turn();
 }
 
 void revocation_host::on_lost(const node_id& who) {
-  turn([&](time_point) { core_.lost(who); });
+  const std::lock_guard lock(mutex_);
+  core_.lost(who);
+  request_turn();
 }
 
 }  // namespace gossamer::detail

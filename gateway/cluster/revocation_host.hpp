@@ -7,7 +7,7 @@
 
 #include "gossamer/cluster.hpp"
 #include "gossamer/errc.hpp"
-#include "runtime/lanes/lane_group.hpp"
+#include "runtime/node/service_driver.hpp"
 #include "runtime/revocation/replica.hpp"
 
 #include <cstddef>
@@ -21,9 +21,7 @@
 
 namespace gossamer::detail {
 
-class revocation_host final : public cluster::service,
-                              private timer,
-                              public std::enable_shared_from_this<revocation_host> {
+class revocation_host final : public node::service_driver {
  public:
   static constexpr std::size_t waiting_max = 100'000;
   static constexpr seconds wait_time_max{5};
@@ -33,14 +31,11 @@ class revocation_host final : public cluster::service,
   /// `nodes` may be null.
   revocation_host(std::size_t users_max, lane_group& lanes,
                   std::shared_ptr<cluster::service_channel> nodes, cluster_handle members);
-  ~revocation_host() override = default;
-  /// Call it once, before the rest.
-  void start();
   /// Ends all that waits. Call it while the lanes run.
   void close();
 
   void revoke(std::string user, revocation::wall_time until, call_handler done);
-  /// Empty while the list is not current.
+  /// Empty while the list is not current, or may lack the user because the node is cut off.
   [[nodiscard]] std::optional<bool> covers(std::string_view user, std::optional<double> iat) const;
   /// Calls `done` when the list is current, or at a limit.
   void await_list(std::function<void()> done);
@@ -48,7 +43,7 @@ class revocation_host final : public cluster::service,
   [[nodiscard]] std::size_t size() const;
 
   /// Makes the peers pull once more. Call it before `close`.
-  void leave();
+  void leave() const { set_leaving(); }
   // `revocation::replica` describes these.
   [[nodiscard]] bool may_leave() const;
   [[nodiscard]] bool is_handed_over() const;
@@ -66,31 +61,24 @@ class revocation_host final : public cluster::service,
     std::function<void()> done;
   };
 
-  /// Call it under the mutex.
-  void post_turn();
   [[nodiscard]] std::vector<std::string> names_of(const std::vector<node_id>& missing) const;
   void run_on_first_lane(callbacks all);
 
   // Run on: the service lane.
-  template <class Step>
-  void turn(Step step);
-  void on_timer(time_point now) override;
+  time_point turn(time_point now) override;
   void on_roster(const cluster::roster& now) override;
   void on_message(const node_id& from, bytes message) override;
   void on_lost(const node_id& who) override;
 
-  const std::shared_ptr<lane> service_;
   const std::shared_ptr<lane> first_;
   const cluster_handle members_;
-  lane_group& lanes_;                                // only until `close`
-  std::shared_ptr<cluster::service_channel> nodes_;  // The service lane resets it after `close`.
+  lane_group& lanes_;  // only until `close`
 
   mutable std::mutex mutex_;
   revocation::replica core_;
   std::deque<call_handler> calls_;
   std::deque<waiting_check> checks_;
   std::vector<user_handler> handlers_;
-  bool is_turn_posted_ = false;
   bool is_closed_ = false;
 };
 

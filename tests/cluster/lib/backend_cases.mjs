@@ -131,7 +131,7 @@ export const seedsRestart = inScene(async (stage, network) => {
 
 /** Each node needs one other. Node a has none at its start, and none while it is cut off. */
 export const membersMin = inScene(async (stage, network) => {
-  const options = { cluster_members_min: 2, lanes: 1 };
+  const options = { cluster_members_min: 2, lanes: 1, hook_timeout: 100 };
   const a = await launch(stage, 'a', [], options);
   await isUnready(a, 'cluster_members_min');
   await assertRefuses(a, 'count', { all: true });
@@ -142,6 +142,7 @@ export const membersMin = inScene(async (stage, network) => {
   network.cut(a, [b, c]);
   await isUnready(a, 'cluster_members_min');
   await assertRefuses(a, 'emit', { all: true, event: 'refused' });
+  assert.equal(await stage.attempt(a, { token: await sign({ sub: 'perhaps revoked' }) }), 'transport close');
   await seesDown(b, 1);
   assert.equal((await b.readiness()).status, 200);
   assert.equal((await api(b, 'emit', { all: true, event: 'accepted' })).status, 200);
