@@ -3,6 +3,7 @@
 #include "actors/sending/emit.hpp"
 #include "actors/table/server_core.hpp"
 
+#include <type_traits>
 #include <utility>
 
 namespace gossamer::detail {
@@ -30,7 +31,12 @@ void presence_subscribers::send(std::string_view event, const Content& publicati
     if (wants(one.first)) receivers.push_back(one.who);
   }
   if (receivers.empty()) return;
-  const std::string json = json_of(publication);
+  std::string json;
+  if constexpr (std::is_same_v<Content, presence_change>) {
+    json = json_with_updates(publication);
+  } else {
+    json = json_of(publication);
+  }
   nsp_ref encoded_for;
   result<socketio::frame_set> frames = make_error_code(errc::disconnected);
   for (const auto& who : receivers) {

@@ -49,6 +49,12 @@ std::string json_of(const presence_change& change) {
   auto out = head_of(change.room, change.count);
   append_list(out, "joined", change.joined);
   append_list(out, "left", change.left);
+  return out += '}';
+}
+
+std::string detail::json_with_updates(const presence_change& change) {
+  auto out = json_of(change);
+  out.pop_back();
   if (!change.updated.empty()) append_list(out, "updated", change.updated);
   return out += '}';
 }

@@ -132,8 +132,9 @@ TEST(PresenceDiffLimiter, SendsUpdatesOnlyIfAskedAndOnlyForSmallRooms) {
   std::vector<presence_change> update{{"room", 200, {}, {{"ada", "1"}}, {}}};
   EXPECT_TRUE(diff_limiter(1000).pass(update, {}).diffs.empty());
   EXPECT_TRUE(diff_limiter(100, true).pass(update, {}).diffs.empty());
+  EXPECT_EQ(json_of(update.at(0)).find("updated"), std::string::npos);
   EXPECT_EQ(
-      json_of(diff_limiter(1000, true).pass(update, {}).diffs.at(0)),
+      detail::json_with_updates(diff_limiter(1000, true).pass(update, {}).diffs.at(0)),
       R"({"room":"room","count":200,"joined":[],"left":[],"updated":[{"user":"ada","info":1}]})");
   update[0].left = {"bob"};
   EXPECT_TRUE(diff_limiter(1000).pass(update, {}).diffs.at(0).updated.empty());

@@ -30,8 +30,12 @@ struct presence_change {
 
 /// The argument of `gossamer:presence`: `{"room","count","users":[{"user","info"}]}`.
 [[nodiscard]] std::string json_of(const presence_list& list);
-/// The argument of `gossamer:presence_diff`: `{"room","count","joined","left"}`, and `updated` if
-/// there are any.
+/// The argument of `gossamer:presence_diff`: `{"room","count","joined","left"}`.
 [[nodiscard]] std::string json_of(const presence_change& change);
+
+namespace detail {
+/// The same, with `updated` if there are any.
+[[nodiscard]] std::string json_with_updates(const presence_change& change);
+}  // namespace detail
 
 }  // namespace gossamer
