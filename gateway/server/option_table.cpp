@@ -344,7 +344,7 @@ std::optional<std::int64_t> number_in(const option_value& value) {
 }
 
 std::string allowed_text(const option& which) {
-  const auto& [min, max, words, accepts, is_secret, keeps_blanks] = which.allowed;
+  const auto& [min, max, words, accepts, is_secret, keeps_blanks, is_text_or_list] = which.allowed;
   if (std::holds_alternative<bool*>(which.value)) return "true or false";
   if (!number_in(which.value)) return std::string(words);
   return fmt::format("{} to {}{}{}{}{}", min, max, words.empty() ? "" : " ", words,

@@ -32,6 +32,8 @@ struct allowed_values {
   bool (*accepts)(std::string_view text) = nullptr;  // checks a text, or each one of a list
   bool is_secret = false;                            // never print the value
   bool keeps_blanks = false;                         // see `texts_in`
+  /// A list that may be given as one text, and is shown so. Commas do not separate its items.
+  bool is_text_or_list = false;
 };
 
 struct option {
@@ -51,7 +53,7 @@ struct option {
 [[nodiscard]] bool set_value(const option& which, const std::vector<std::string>& texts);
 /// The texts in an environment variable, without white space around them unless the option
 /// `keeps_blanks`. Commas separate the items of a list; empty items are left out, so an empty text
-/// is an empty list.
+/// is an empty list. With `is_text_or_list`, line breaks separate them.
 [[nodiscard]] std::vector<std::string> texts_in(std::string_view variable, const option& of);
 /// The value is not allowed: `ping_interval = 'x': must be ...`, for an option that is called
 /// `name` there. Secrets are not repeated.

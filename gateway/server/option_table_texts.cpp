@@ -59,9 +59,10 @@ std::vector<std::string> texts_in(std::string_view variable, const option& of) {
   }
   std::vector<std::string> items;
   while (!variable.empty()) {
-    const auto comma = std::min(variable.find(','), variable.size());
-    if (const auto one = stripped(variable.substr(0, comma)); !one.empty()) items.emplace_back(one);
-    variable.remove_prefix(std::min(comma + 1, variable.size()));
+    const auto end =
+        std::min(variable.find(of.allowed.is_text_or_list ? '\n' : ','), variable.size());
+    if (const auto one = stripped(variable.substr(0, end)); !one.empty()) items.emplace_back(one);
+    variable.remove_prefix(std::min(end + 1, variable.size()));
   }
   return items;
 }

@@ -99,16 +99,10 @@ std::size_t settings::joins_per_second() const {
 }
 
 token_options settings::token_rules(std::vector<std::string> token_secrets, logger log) const {
-  auto audience = auth_audience;
-  // A flag or a variable with one audience that has commas reads as a list.
-  if (audience.size() > 1) {
-    for (const char* comma : {",", ", "})
-      audience.push_back(fmt::format("{}", fmt::join(auth_audience, comma)));
-  }
   return {.secrets = std::move(token_secrets),
           .jwks = auth_jwks,
           .issuer = auth_issuer,
-          .audience = std::move(audience),
+          .audience = auth_audience,
           .user_claim = auth_user_claim,
           .needs_user = !has_hook(hook_type::connect),
           .timeout = hook_timeout,

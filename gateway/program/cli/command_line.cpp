@@ -47,7 +47,8 @@ CLI::Option* add_table_flag(CLI::App& app, const option& one) {
       names, [](const auto&) { return true; }, help);
   flag->type_name(number_in(one.value) ? "NUMBER" : "TEXT");
   if (std::holds_alternative<std::vector<std::string>*>(one.value)) {
-    flag->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)->delimiter(',');
+    flag->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+    if (!one.allowed.is_text_or_list) flag->delimiter(',');
   }
   return flag;
 }

@@ -125,7 +125,7 @@ checked<std::vector<given_value>> read_file(std::string_view text, std::string_v
     if (which == nullptr) return unknown_key(place, key.str());
     auto texts = texts_of(node, which->value);
     if (key == "cookie" && node.is_string()) texts.emplace(1, node.as_string()->get());
-    if (key == "auth_audience" && node.is_string()) {
+    if (which->allowed.is_text_or_list && node.is_string()) {
       std::erase(texts.emplace(1, node.as_string()->get()), "");
     }
     if (key != which->name && table.contains(which->name)) {
@@ -205,10 +205,10 @@ std::string effective_settings::print() const {
     const auto place = places_.find(one.name);
     const bool hidden = one.allowed.is_secret && place != places_.end();
     std::string value = hidden ? "\"(secret)\"" : shown(one.value);
-    // A single audience is a text, as release 0.3 and its users' scripts read it.
-    if (const auto& audience = copy.backend.auth_audience;
-        one.name == "auth_audience" && audience.size() <= 1)
-      value = in_quotes(audience.empty() ? "" : audience.front());
+    if (one.allowed.is_text_or_list) {
+      const auto& texts = *std::get<std::vector<std::string>*>(one.value);
+      if (texts.size() <= 1) value = in_quotes(texts.empty() ? "" : texts.front());
+    }
     out += fmt::format("{:<60} # {}\n", fmt::format("{} = {}", one.name, value),
                        place == places_.end() ? "default" : place->second);
   }

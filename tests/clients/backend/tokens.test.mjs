@@ -12,7 +12,7 @@ import { api, heard, now, outcome, scene, sharedScene, sign, variables } from '.
 const bom = '\ufeff';
 const invalid = 'token_invalid';
 const ada = { sub: '42', iss: 'issuer', aud: 'shop' };
-const provider = { auth_issuer: 'issuer', auth_audience: 'shop,admin' };
+const provider = { auth_issuer: 'issuer', auth_audience: 'shop\nadmin' };
 const encoded = (value) => Buffer.from(JSON.stringify(value)).toString('base64url');
 
 // The kind of each key is also its kid.
@@ -196,9 +196,11 @@ scene('auth_audience is a text or a list in TOML, a flag or a variable', async (
     [['shop'], config('text', '"shop"')],
     [['CN=a,O=b'], config('comma', '"CN=a,O=b"')],
     [['shop', 'admin'], config('list', '["shop", "admin"]')],
-    [['shop', 'admin'], ['--auth-audience', 'shop,admin']],
+    [['shop', 'admin'], ['--auth-audience', 'shop', '--auth-audience', 'admin']],
+    [['CN=a,O=b'], ['--auth-audience', 'CN=a,O=b']],
+    [['CN=a,O=b'], [], 'CN=a,O=b'],
     [['admin'], ['--auth-audience=admin'], 'shop'],
-    [['shop', 'admin'], [], 'shop,admin'],
+    [['shop', 'admin'], [], 'shop\nadmin'],
   ]) {
     const env = { ...variables({ auth_audience, lanes: 1, log_level: 'error' }), GOSSAMER_PROGRAM: undefined };
     const node = await startProgram([stage.program, '--port=0', '--ops-listen=', ...flags], env);
