@@ -39,8 +39,7 @@ task<outcome<token>> check_with(std::shared_ptr<tokens::key_store> store, std::s
     }
   }
   if (checked.is != status::good) co_return tokens::invalid_token(checked.problem);
-  co_return tokens::read_claims(checked.payload.view(), store->options(),
-                                static_cast<double>(wall_microseconds()) / 1e6);
+  co_return tokens::read_claims(checked.payload.view(), store->options(), wall_seconds());
 }
 
 refusal refusal_for(const failure& why) {

@@ -17,4 +17,8 @@ inline std::uint64_t wall_microseconds() {
       std::chrono::duration_cast<std::chrono::microseconds>(now).count());
 }
 
+inline double wall_seconds() {
+  return static_cast<double>(wall_microseconds()) / 1e6;
+}
+
 }  // namespace gossamer

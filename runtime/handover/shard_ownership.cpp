@@ -1,9 +1,5 @@
 #include "runtime/handover/shard_ownership.hpp"
 
-#include "runtime/directory/key.hpp"
-#include "runtime/directory/key_owner.hpp"
-
-#include <string>
 #include <utility>
 
 namespace gossamer::handover {
@@ -49,26 +45,8 @@ void shard_ownership::leave(time_point now) {
 }
 
 void shard_ownership::change_view(time_point now) {
-  std::map<node_id, bool> hosts{{roster_.self, is_leaving_}};
-  for (const auto& one : roster_.peers) {
-    if (one.serves()) hosts[one.id] = one.state == service_state::leaving;
-  }
-  const bool all_leave = std::ranges::all_of(hosts, [](const auto& one) { return one.second; });
-  std::string described;
-  std::vector<std::string> names;
-  std::vector<node_id> ids;
-  for (const auto& [id, leaves] : hosts) {
-    described += id.text() + (leaves ? '-' : '+');
-    if (leaves && !all_leave) continue;
-    names.push_back(id.text());
-    ids.push_back(id);
-  }
-  const auto digest = directory::siphash({}, described);
-  for (std::size_t i = 0; i < shard_count && digest != digest_; ++i) {
-    const auto* const owner = directory::owner_of(std::to_string(i), names);
-    shards_[i].owner = ids[static_cast<std::size_t>(owner - names.data())];
-  }
-  digest_ = digest;
+  placement_.update(roster_, is_leaving_);
+  for (std::size_t i = 0; i < shard_count; ++i) shards_[i].owner = placement_.holders_of(i).front();
   start_again(now);
 }
 
@@ -116,7 +94,7 @@ void shard_ownership::tick(time_point now) {
 void shard_ownership::claim(time_point now) {
   claim_at_ = time_point::max();
   if (is_closed_ || !roster_.has_joined || roster_.any(service_state::unknown)) return;
-  shard_claim made{++round_, digest_, {}};
+  shard_claim made{++round_, placement_.digest(), {}};
   for (std::size_t i = 0; i < shard_count; ++i) {
     shard_state& one = shards_[i];
     if (one.owner != roster_.self || one.is_settled || one.is_busy()) continue;
@@ -136,7 +114,7 @@ void shard_ownership::on(const node_id& from, const shard_claim& m, time_point) 
   clock_ = std::max(clock_ + 1, host_.wall_microseconds());
   claim_answer answer{m.round, clock_};
   for (const shard_index i : m.shards) {
-    if (m.digest != digest_ || shards_[i].is_busy()) {
+    if (m.digest != placement_.digest() || shards_[i].is_busy()) {
       answer.busy.push_back(i);
     } else if (shards_[i].is_held) {
       answer.held.push_back(i);

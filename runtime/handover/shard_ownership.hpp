@@ -24,6 +24,7 @@
 #include "runtime/base/time.hpp"
 #include "runtime/cluster/service.hpp"
 #include "runtime/handover/entity_codec.hpp"
+#include "runtime/handover/shard_placement.hpp"
 
 #include <algorithm>
 #include <array>
@@ -121,7 +122,7 @@ class shard_ownership {
 
   host& host_;
   cluster::roster roster_;
-  std::uint64_t digest_ = 0;
+  shard_placement placement_{1};
   std::array<shard_state, shard_count> shards_;
   std::uint64_t clock_ = 0;
   std::uint64_t round_ = 0;

@@ -39,10 +39,6 @@ void tell_left(const socket& who, const std::string& room, const char* reason) {
       args(object_writer().add("room", room).add("reason", std::string_view(reason)).finish(), 1));
 }
 
-double wall_seconds() {
-  return static_cast<double>(wall_microseconds()) / 1e6;
-}
-
 void watch_expiry(server& io, const socket& who) {
   if (!who.connected()) return;
   client_state& state = state_of(who);

@@ -5,6 +5,7 @@
 
 #include "gateway/program/backend/hook_messages.hpp"
 #include "gossamer/server.hpp"
+#include "runtime/base/time.hpp"
 
 #include <memory>
 #include <optional>
@@ -46,8 +47,6 @@ void send_initial_events(const socket& who, const initial_events& all);
 /// Sends `gossamer:left`.
 void tell_left(const socket& who, const std::string& room, const char* reason);
 
-/// Seconds since 1970.
-[[nodiscard]] double wall_seconds();
 /// Announces the socket's `exp` once, and closes its connection then. Call it after each change.
 void watch_expiry(server& io, const socket& who);
 

@@ -14,8 +14,8 @@ plant(session_handover.cpp "|| awaits_barriers(one, now))"
 # 303: a target keeps the events before the barriers
 plant(session_handover.cpp "std::move(one.states), one.stamps," "std::move(one.states), planted(303) ? barrier_stamps{} : one.stamps,")
 # 304: no node answers that a shard is busy
-plant(shard_ownership.cpp "if (m.digest != digest_ || shards_[i].is_busy())"
-  "if (!planted(304) && (m.digest != digest_ || shards_[i].is_busy()))")
+plant(shard_ownership.cpp "if (m.digest != placement_.digest() || shards_[i].is_busy())"
+  "if (!planted(304) && (m.digest != placement_.digest() || shards_[i].is_busy()))")
 # 305: a new term ignores the terms of others
 plant(shard_ownership.cpp "      one.term = clock_;" "      one.term = planted(305) ? round_ : clock_;")
 # 306: a call without an answer is sent again

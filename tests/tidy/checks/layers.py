@@ -14,6 +14,8 @@ TABLE = {
     "runtime/handover": (("runtime/base", "runtime/directory", "runtime/cluster"), ()),
     "runtime/tracking": (("runtime/base", "runtime/cluster"), ()),
     "runtime/revocation": (("runtime/base", "runtime/directory", "runtime/cluster"), ()),
+    "runtime/replication": (("runtime/base", "runtime/cluster", "runtime/handover"), ()),
+    "runtime/history": (("runtime/base", "runtime/directory", "runtime/replication"), ()),
     "runtime/lanes": (("runtime/base",), ("asio", "caf", "thread")),
     "runtime/net": (("runtime/base", "runtime/membership", "runtime/lanes"), ("thread",)),
     "runtime/discovery": (("runtime/base", "runtime/membership", "runtime/lanes", "runtime/net"), ("thread",)),
@@ -54,6 +56,7 @@ TABLE = {
     "gateway/admin": ("...", ("json", "thread")),
     "gateway/cluster": ("...", ("asio", "openssl", "json", "thread")),
     "gateway/ops": ("...", ("asio", "beast", "openssl", "json", "prometheus", "thread")),
+    "gateway/history": ("...", ("json", "prometheus", "thread")),
     "gateway/server": ("...", ("asio", "beast", "openssl", "json", "thread")),
     "gateway/outbound": (("runtime/base",), ("web",)),
     "gateway/tokens": ("...", ("json", "openssl", "thread")),
@@ -71,7 +74,7 @@ SERVERLESS = ("runtime/base", "gateway/outbound", "gateway/tokens")
 ON_PUBLIC_API = ("gateway/program/backend", "gateway/program/chat")
 PARTS = {f"runtime/links/{part}": "runtime/links" for part in ("basp", "crypto", "legacy")}
 PURE = ("runtime/membership", "runtime/directory", "runtime/cluster", "runtime/handover", "runtime/tracking",
-        "runtime/revocation", "actors/socketio", "gateway/engineio", "gateway/websocket")
+        "runtime/revocation", "runtime/replication", "runtime/history", "actors/socketio", "gateway/engineio", "gateway/websocket")
 
 # Names of others that not every folder may include: the first that matches counts.
 RESTRICTED = [

@@ -1,0 +1,65 @@
+// The calls of one node. Each goes to its shard's owner, and again on each new route, in the order
+// in which they were made.
+//
+// Pure. Limits: a shard has `window` units under way. A call is `overloaded` if `bytes_max` wait,
+// unless its own shard has little of that. After `timeout`, a call is `unavailable`, or
+// `outcome_unknown` if it is a write that was sent.
+#pragma once
+
+#include "runtime/history/log_server.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <utility>
+
+namespace gossamer::room_history {
+
+/// It must not call the router.
+using reply_handler = std::function<void(reply)>;
+
+class call_router {
+ public:
+  static constexpr seconds timeout{15};
+  static constexpr std::size_t window = 256;
+  static constexpr std::size_t bytes_max = std::size_t{64} << 20U;
+
+  call_router(const replication::shard_replication& copies, message_sender send)
+      : copies_(copies), send_(std::move(send)) {}
+
+  void call(request what, reply_handler done, time_point now);
+  void on(const node_id& from, reply m, time_point now);
+  void on_route(shard_index shard, time_point now);
+  void tick(time_point now);
+  [[nodiscard]] time_point wake() const { return check_at_; }
+  /// True if a write has no answer yet.
+  [[nodiscard]] bool has_writes() const { return write_count_ != 0; }
+
+ private:
+  struct open_call {
+    request what;
+    reply_handler done;  // Empty after its timeout. A call that was sent still uses the window.
+    time_point began;
+  };
+  struct shard_calls {
+    std::list<open_call> sent;
+    std::list<open_call> waiting;
+    std::size_t units = 0;
+    std::size_t size_bytes = 0;
+  };
+
+  void send_waiting(shard_index shard, time_point now);
+  void finish(shard_calls& in, open_call& one, reply answer);
+
+  const replication::shard_replication& copies_;
+  const message_sender send_;
+  std::array<shard_calls, shard_count> shards_;
+  std::uint64_t last_number_ = 0;
+  std::size_t size_bytes_ = 0;
+  std::size_t write_count_ = 0;
+  time_point check_at_ = time_point::max();
+};
+
+}  // namespace gossamer::room_history

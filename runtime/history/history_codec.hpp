@@ -1,0 +1,129 @@
+// The messages of room history; docs/internals/wire/history.md describes them.
+//
+// Pure. Errors: a decoder's result is empty for malformed input, and for an inconsistent slice.
+#pragma once
+
+#include "runtime/history/log_head.hpp"
+#include "runtime/replication/messages.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace gossamer::room_history {
+
+using replication::shard_count;
+using replication::shard_index;
+
+enum class operation : std::uint8_t {
+  append,  // without content, a `forget`
+  find,    // looks only for the id
+  read_last,
+  read_since,
+  read_before,
+  fetch,  // reads for a lane, which then watches the room
+};
+
+struct request {
+  static constexpr std::uint64_t none = ~std::uint64_t{0};
+
+  operation op = operation::append;
+  std::string room{};
+  entry added{};
+  // A fetch gets the entries after `at.offset`, the last `count`, and those since `from_time`.
+  position at{};
+  std::uint64_t count = 0;
+  wall_time from_time = 0;
+  wall_time asked_at = 0;  // by the same clock as `from_time`
+  std::uint8_t lane = 0;
+  // `call_router` sets the rest.
+  std::uint64_t number = 0;
+  std::uint64_t term = 0;
+  std::uint64_t repeated_after = 0;  // microseconds since the call; 0 in the first attempt
+};
+
+enum class reply_status : std::uint8_t {
+  ok,
+  repeated,
+  key_reused,
+  not_found,
+  entries_removed,
+  unknown_position,
+  provisional,  // The shard began empty, and nodes that may have its rooms may return.
+  overloaded,
+  unavailable,
+  outcome_unknown,
+};
+
+struct reply {
+  reply_status status = reply_status::ok;
+  log_slice found{};
+  std::uint64_t last = 0;  // the offset of the last entry in `found`
+  wall_time lag = 0;       // The owner's clock is at least so far behind `asked_at`.
+  std::uint64_t number = 0;
+  shard_index shard = 0;
+};
+
+/// The newest entry of a room, for the lanes that watch it.
+struct push {
+  std::string room;
+  std::uint64_t term = 0;
+  std::uint64_t lanes = 0;  // one bit for each
+  log_slice news;
+  [[nodiscard]] std::size_t cost_bytes() const;
+};
+
+struct unwatch {
+  std::string room;
+  std::uint8_t lane = 0;
+};
+
+/// The receiver of pushes has taken so many more bytes of them.
+struct push_credit {
+  std::uint64_t size_bytes = 0;
+};
+
+/// The sender has left pushes out.
+struct pushes_skipped {};
+
+using message =
+    replication::messages_with<request, reply, push, unwatch, push_credit, pushes_skipped>;
+
+[[nodiscard]] bytes encode(const message& what);
+[[nodiscard]] std::optional<message> decode(std::string_view input);
+
+/// What a shard knows of the rooms that it lacks.
+struct shard_times {
+  wall_time origin = 0;   // 0 until the copy is complete
+  wall_time evicted = 0;  // Logs that ended by this time are gone.
+  wall_time newest = 0;
+};
+
+struct named_slice {
+  std::string room;
+  log_slice log;
+};
+
+/// A page of a shard, or one write.
+struct shard_data {
+  shard_times times;
+  bool has_whole_logs = false;
+  std::vector<named_slice> rooms{};
+};
+
+[[nodiscard]] bytes encode(const shard_data& what);
+[[nodiscard]] std::optional<shard_data> decode_shard_data(std::string_view input);
+
+/// The content of an entry.
+struct stored_event {
+  bytes json;  // an array of the name and the arguments
+  std::vector<bytes> attachments;
+  std::string except;  // the id of a socket that does not get it
+};
+
+[[nodiscard]] bytes encode(const stored_event& what);
+[[nodiscard]] std::optional<stored_event> decode_event(std::string_view input);
+
+}  // namespace gossamer::room_history

@@ -1,0 +1,83 @@
+// The room history of one node, as a service of the cluster.
+//
+//     call ──> call_router ══ request ══> log_server ──> log_store ══ update ══> the replicas
+//     done <── call_router <══ reply ════ log_server <══════════ confirmation ══╝
+//     each lane's reader_table <══ push ══╝
+//
+// Pure. The host and the handlers must not call it from their own functions.
+#pragma once
+
+#include "runtime/history/call_router.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+
+namespace gossamer::room_history {
+
+class history_node final : private replication::shard_replication::host {
+ public:
+  /// Each lane must get these calls and the replies to its fetches in their order.
+  class host {
+   public:
+    /// Never called for this node.
+    virtual void send(const node_id& to, bytes encoded) = 0;
+    /// For `reader_table::pushed` of the lanes that it names.
+    virtual void deliver(push news) = 0;
+    /// For `reader_table::interrupted` of all lanes.
+    virtual void interrupted(shard_index shard) = 0;
+
+   protected:
+    ~host() = default;
+  };
+
+  history_node(host& owner, const log_limits& limits, std::uint64_t seed);
+  history_node(const history_node&) = delete;
+  history_node& operator=(const history_node&) = delete;
+  ~history_node() = default;
+
+  /// The other functions work at this time.
+  void set_time(time_point now, wall_time wall);
+  void set_roster(const cluster::roster& now) { copies_.set_roster(now); }
+  void lost(const node_id& who) { copies_.lost(who); }
+  void receive(const node_id& from, std::string_view encoded);
+  /// A write without an id gets one.
+  void call(request what, reply_handler done);
+  void end_watch(unwatch what);
+  /// Does a bounded part of what is due, and returns the time for the next call. Also call it soon
+  /// after the other functions.
+  [[nodiscard]] time_point tick();
+
+  /// See `shard_replication::leave`.
+  void leave() { copies_.leave(); }
+  [[nodiscard]] bool has_left() const { return copies_.has_left() && !calls_.has_writes(); }
+  /// Ends the open calls as their timeout does.
+  void end_calls() { calls_.tick(time_point::max()); }
+
+  [[nodiscard]] const replication::shard_replication& copies() const { return copies_; }
+  [[nodiscard]] const log_store::totals& counts() const { return store_.counts(); }
+
+ private:
+  void send(const node_id& to, const replication::message& what) override;
+  void on_confirmed(shard_index shard) override { server_.on_confirmed(shard); }
+  void on_term(shard_index shard) override { server_.on_term(shard); }
+  void on_route(shard_index shard) override;
+  void on_loss(const node_id& who) override;
+
+  void transmit(const node_id& to, message what);
+  void dispatch(const node_id& from, message& what);
+  void take_push(const node_id& from, push news);
+
+  history_node::host& host_;
+  seeded_random random_;
+  time_point now_{};
+  log_store store_;
+  replication::shard_replication copies_;
+  log_server server_;
+  call_router calls_;
+  std::deque<message> to_self_;
+  std::map<node_id, std::size_t> owed_credit_;
+};
+
+}  // namespace gossamer::room_history

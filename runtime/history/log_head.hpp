@@ -1,0 +1,90 @@
+// Positions in a room's log, and all of the log but its entries.
+//
+// Entries have the offsets 1, 2, ... An *epoch* is the run of them that one owner has added in one
+// term, so two logs that have the same position have the same entries up to it.
+//
+// Pure.
+#pragma once
+
+#include "gossamer/bytes.hpp"
+#include "runtime/base/time.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace gossamer::room_history {
+
+/// Microseconds since 1970. Within a shard, the times of entries grow.
+using wall_time = std::uint64_t;
+inline constexpr wall_time wall_second = 1'000'000;
+
+struct log_limits {
+  std::size_t size = 100;
+  wall_time age = 3600 * wall_second;
+  std::size_t bytes_max = std::size_t{256} << 20U;
+  std::size_t copies = 2;
+};
+
+/// With the offset 0, `epoch` is a time up to which the room had no entry. So an empty room needs
+/// no state.
+struct position {
+  std::uint64_t epoch = 0;
+  std::uint64_t offset = 0;
+  bool operator==(const position&) const = default;
+};
+
+enum class position_fault : std::uint8_t { malformed, other_room };
+[[nodiscard]] std::string text_of(const position& at, std::string_view room);
+[[nodiscard]] std::variant<position, position_fault> read_position(std::string_view text,
+                                                                   std::string_view room);
+
+struct entry {
+  wall_time time = 0;
+  std::uint64_t id = 0;      // A request with this id is a repeat.
+  std::uint64_t digest = 0;  // of the content, if the id comes from the publisher's key
+  std::uint64_t number = 0;  // for the application
+  bytes content{};
+};
+
+struct epoch {
+  std::uint64_t id = 0;
+  std::uint64_t first = 0;
+};
+
+struct log_head {
+  std::uint64_t first = 1;      // the oldest entry that has its content
+  std::uint64_t end = 0;        // the newest entry
+  std::uint64_t answered = 0;   // the newest one that may have been answered
+  std::uint64_t base = 0;       // the latest `forget`, which takes an offset too
+  std::uint64_t number = 0;     // of the newest entry
+  wall_time origin = 0;         // The shard knows nothing from before this time.
+  wall_time evicted = 0;        // An earlier log of the room may have had entries up to this time.
+  wall_time born = 0;           // of the entry 1
+  wall_time time = 0;           // of the newest entry, or without one of the shard's newest
+  wall_time forgotten = 0;      // of the latest `forget`
+  wall_time removed = 0;        // of the newest entry that has lost its content
+  wall_time dropped = 0;        // of the newest entry whose id is gone too
+  std::vector<epoch> epochs{};  // ascending; the oldest ones may be missing
+
+  [[nodiscard]] position position_at(std::uint64_t offset) const;
+  /// True if the position is on this branch, even if later entries are removed.
+  [[nodiscard]] bool has(const position& at) const;
+  /// The offset after which the last `count` entries begin.
+  [[nodiscard]] std::uint64_t before_last(std::uint64_t count) const;
+  /// The last offset that both logs are known to share.
+  [[nodiscard]] std::uint64_t fork_with(const log_head& other) const;
+};
+
+/// A head with consecutive entries. Unless said otherwise, the last one is that at `head.end`.
+struct log_slice {
+  log_head head{};
+  std::vector<entry> entries{};
+  /// False if the offsets contradict each other.
+  [[nodiscard]] bool is_consistent() const;
+};
+
+}  // namespace gossamer::room_history

@@ -1,0 +1,86 @@
+// Answers the requests for the shards that this node serves, and pushes new entries to the lanes
+// that watch their rooms.
+//
+// A reply or a push waits until the replicas have all earlier writes of its shard. So nobody sees
+// an entry that a crash could take back. The end of a term discards them and the shard's watchers;
+// callers and lanes then repeat their requests.
+//
+// Pure. Limits: the callers' windows bound what waits. A node that owes credit for
+// `pushed_bytes_max` gets no pushes, and later `pushes_skipped`.
+#pragma once
+
+#include "runtime/history/log_store.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <map>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+namespace gossamer::room_history {
+
+/// Sends a message to a node, which may be this one. It does not call back.
+using message_sender = std::function<void(const node_id& to, message what)>;
+
+class log_server {
+ public:
+  static constexpr std::size_t pushed_bytes_max = std::size_t{8} << 20U;
+  /// For so long after a takeover, logs may exceed their size. The publishes that have waited would
+  /// otherwise remove entries before the readers' lanes have fetched them.
+  static constexpr wall_time catch_up_time = 5 * wall_second;
+  static constexpr wall_time provisional_time = 300 * wall_second;
+
+  log_server(replication::shard_replication& copies, log_store& store, std::size_t size,
+             message_sender send)
+      : copies_(copies), store_(store), size_(size), send_(std::move(send)) {}
+
+  /// A request of another term gets no reply.
+  void on(const node_id& from, request m);
+  void on(const node_id& from, const unwatch& m);
+  void on(const node_id& from, const push_credit& m);
+  // See shard_replication::host.
+  void on_confirmed(shard_index shard);
+  void on_term(shard_index shard);
+  void on_loss(const node_id& who);
+  /// Frees some of the watchers that have ended. True if there are more.
+  [[nodiscard]] bool sweep();
+
+ private:
+  using lanes_by_room = std::unordered_map<std::string, std::uint64_t>;
+  struct held_reply {
+    std::uint64_t write = 0;
+    node_id to;
+    std::string room;
+    operation op = operation::append;
+    reply what;
+  };
+  struct shard_state {
+    std::list<held_reply> held;
+    std::map<node_id, lanes_by_room> watchers;
+    wall_time began = 0;
+  };
+  struct push_window {
+    std::uint64_t size_bytes = 0;
+    bool skips = false;
+  };
+
+  [[nodiscard]] reply append(shard_index shard, request& m);
+  [[nodiscard]] reply read(shard_index shard, const request& m);
+  [[nodiscard]] reply fetch(shard_index shard, const request& m);
+  void push_entry(shard_index shard, const std::string& room, const log_slice& news);
+
+  replication::shard_replication& copies_;
+  log_store& store_;
+  const std::size_t size_;
+  const message_sender send_;
+  std::array<shard_state, shard_count> shards_;
+  std::map<node_id, push_window> windows_;
+  std::vector<lanes_by_room> ended_;
+};
+
+}  // namespace gossamer::room_history

@@ -1,0 +1,208 @@
+#include "runtime/history/log_store.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace gossamer::room_history {
+
+// -- rooms ----------------------------------------------------------------------------------------
+
+log_store::record* log_store::look_up(shard_index shard, std::string_view room) {
+  auto& [rooms, times, seed] = shards_[shard];
+  const auto found = rooms.find(room);
+  if (found == rooms.end()) return nullptr;
+  const log_head& head = found->second.log.head();
+  if (head.time > times.evicted) return &found->second;
+  // Another copy has evicted the logs of that time, and may have had more of this one.
+  if (!has_expired(head.time)) counts_.evicted += head.end - head.before_last(limits_.size);
+  erase(rooms, found);
+  return nullptr;
+}
+
+log_store::record& log_store::obtain(shard_index shard, std::string_view room) {
+  if (record* const found = look_up(shard, room)) return *found;
+  auto& [name, made] = *shards_[shard].rooms.try_emplace(std::string(room)).first;
+  made.log = empty_log(shard);
+  made.room = &name;
+  made.shard = shard;
+  ++counts_.rooms;
+  return made;
+}
+
+room_log log_store::empty_log(shard_index shard) const {
+  const auto [origin, evicted, newest] = shards_[shard].times;
+  return room_log({{.origin = origin,
+                    .evicted = evicted,
+                    .time = newest,
+                    .removed = evicted,
+                    .dropped = evicted}});
+}
+
+const room_log& log_store::find(shard_index shard, std::string_view room) {
+  record* const found = look_up(shard, room);
+  if (found == nullptr) return missing_ = empty_log(shard);
+  while (!found->log.empty() && has_expired(found->oldest)) drop_oldest_of(*found);
+  return found->log;
+}
+
+log_slice log_store::append(shard_index shard, std::string_view room, entry added, bool keeps_all) {
+  record& target = obtain(shard, room);
+  room_log& log = target.log;
+  const log_head& head = log.head();
+  wall_time& newest = shards_[shard].times.newest;
+  added.time = newest = std::max(now_, newest + 1);
+  if (!added.content.empty()) ++counts_.published;
+  // A room may be evicted and begin again within a term, and must have another epoch then.
+  const std::uint64_t epoch_id = shards_[shard].epoch_seed ^ (head.end == 0 ? newest : head.born);
+  log.append(std::move(added), epoch_id);
+  // No reader has the entries that are not answered yet, so they do not count.
+  if (!keeps_all) log.remove_before(head.before_last(limits_.size + head.end - head.answered) + 1);
+  while (log.content_bytes() > room_log::content_bytes_max && head.first < head.end) {
+    if (head.first > head.before_last(limits_.size)) ++counts_.evicted;
+    log.remove_before(head.first + 1);
+  }
+  log_slice news = log.slice(head.end - 1, head.end);
+  account(target);
+  make_room();
+  return news;
+}
+
+void log_store::set_answered(shard_index shard, std::string_view room, const position& at) {
+  record* const found = look_up(shard, room);
+  if (found != nullptr && found->log.head().has(at)) found->log.set_answered(at.offset);
+}
+
+// -- bounds ---------------------------------------------------------------------------------------
+
+void log_store::account(record& changed) {
+  constexpr std::size_t node_bytes = sizeof(record_map::value_type) + 64;
+  const room_log& log = changed.log;
+  counts_.size_bytes -= changed.size_bytes;
+  changed.size_bytes = node_bytes + changed.room->size() + log.heap_bytes();
+  counts_.size_bytes += changed.size_bytes;
+  const wall_time oldest = log.empty() ? log.head().time : log.at(log.begin()).time;
+  if (changed.is_linked() && changed.oldest == oldest && changed.is_listed_empty == log.empty())
+    return;
+  changed.unlink();
+  changed.oldest = oldest;
+  changed.is_listed_empty = log.empty();
+  (log.empty() ? without_entries_ : with_entries_).insert(changed);
+}
+
+void log_store::erase(record_map& from, record_map::iterator which) {
+  counts_.size_bytes -= which->second.size_bytes;
+  --counts_.rooms;
+  from.erase(which);
+}
+
+void log_store::drop_oldest_of(record& one) {
+  if (one.log.empty()) {
+    auto& [rooms, times, seed] = shards_[one.shard];
+    times.evicted = std::max(times.evicted, one.oldest);
+    return erase(rooms, rooms.find(*one.room));
+  }
+  if (!has_expired(one.oldest) && one.log.begin() > one.log.head().before_last(limits_.size))
+    ++counts_.evicted;
+  one.log.drop_front();
+  account(one);
+}
+
+bool log_store::free_dropped() {
+  if (dropped_.empty()) return false;
+  erase(dropped_.back(), dropped_.back().begin());
+  if (dropped_.back().empty()) dropped_.pop_back();
+  return true;
+}
+
+void log_store::make_room() {
+  while (counts_.size_bytes > limits_.bytes_max) {
+    if (free_dropped()) continue;
+    const bool is_empty_older =
+        with_entries_.empty() ||
+        (!without_entries_.empty() && *without_entries_.begin() < *with_entries_.begin());
+    drop_oldest_of(*(is_empty_older ? without_entries_ : with_entries_).begin());
+  }
+}
+
+bool log_store::sweep() {
+  constexpr int steps_max = 200;
+  for (int step = 0; step < steps_max; ++step) {
+    if (free_dropped()) continue;
+    if (!with_entries_.empty() && has_expired(with_entries_.begin()->oldest)) {
+      drop_oldest_of(*with_entries_.begin());
+    } else if (!without_entries_.empty() &&
+               has_expired(without_entries_.begin()->oldest + empty_log_time)) {
+      drop_oldest_of(*without_entries_.begin());
+    } else {
+      return false;
+    }
+  }
+  return true;
+}
+
+// -- copies ---------------------------------------------------------------------------------------
+
+replication::shard_page log_store::page(shard_index shard, const std::string& cursor) {
+  const auto& [rooms, times, seed] = shards_[shard];
+  shard_data data{times, true};
+  auto next = rooms.lower_bound(cursor);
+  for (std::size_t size = 0; next != rooms.end() && size < page_bytes; ++next) {
+    const room_log& log = next->second.log;
+    data.rooms.push_back({next->first, log.slice(log.begin() - 1, log.head().end)});
+    size += next->second.size_bytes;
+  }
+  if (next == rooms.end()) return {encode(data)};
+  data.times.origin = 0;
+  return {encode(data), next->first};
+}
+
+void log_store::combine(shard_index shard, const shard_times& other) {
+  shard_times& own = shards_[shard].times;
+  if (other.origin != 0 && (own.origin == 0 || other.origin < own.origin))
+    own.origin = other.origin;
+  own.evicted = std::max(own.evicted, other.evicted);
+  own.newest = std::max(own.newest, other.newest);
+}
+
+void log_store::merge(shard_index shard, const bytes& page) {
+  auto data = decode_shard_data(page.view());
+  if (!data) return;
+  combine(shard, data->times);
+  for (auto& [room, slice] : data->rooms) {
+    if (slice.head.time <= shards_[shard].times.evicted) continue;
+    record& target = obtain(shard, room);
+    if (target.log.head().end == 0) {
+      target.log = room_log(std::move(slice));
+    } else {
+      counts_.lost += target.log.merge(room_log(std::move(slice)), random_.next());
+    }
+    account(target);
+    make_room();
+  }
+}
+
+bytes log_store::open(shard_index shard) {
+  auto& [rooms, times, seed] = shards_[shard];
+  seed = random_.next();
+  if (times.origin == 0) times.origin = times.newest = std::max(now_, times.newest + 1);
+  return encode(shard_data{times});
+}
+
+void log_store::apply(shard_index shard, const bytes& data) {
+  auto read = decode_shard_data(data.view());
+  if (!read) return;
+  combine(shard, read->times);
+  for (auto& [room, slice] : read->rooms) {
+    record& target = obtain(shard, room);
+    target.log.adopt(std::move(slice), read->has_whole_logs);
+    account(target);
+    make_room();
+  }
+}
+
+void log_store::drop(shard_index shard) {
+  if (!shards_[shard].rooms.empty()) dropped_.push_back(std::move(shards_[shard].rooms));
+  shards_[shard] = {};
+}
+
+}  // namespace gossamer::room_history

@@ -1,0 +1,106 @@
+// The logs of all rooms that a node holds, as their owner or as a replica.
+//
+// Each node drops its oldest entries by itself. A log without entries stays for `empty_log_time`,
+// because it proves that a returning reader has missed nothing.
+//
+// Pure. Limits: `log_limits`. A page has whole rooms, up to the first beyond `page_bytes`.
+#pragma once
+
+#include "runtime/history/history_codec.hpp"
+#include "runtime/history/room_log.hpp"
+#include "runtime/replication/shard_replication.hpp"
+
+#include <boost/intrusive/set.hpp>
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace gossamer::room_history {
+
+class log_store final : public replication::shard_store {
+ public:
+  static constexpr std::size_t page_bytes = std::size_t{64} << 10U;
+  static constexpr wall_time empty_log_time = 86'400 * wall_second;
+
+  struct totals {
+    std::size_t rooms = 0;
+    std::size_t size_bytes = 0;
+    std::uint64_t published = 0;
+    std::uint64_t evicted = 0;
+    std::uint64_t lost = 0;
+  };
+
+  log_store(const log_limits& limits, random_source& random) : limits_(limits), random_(random) {}
+
+  /// The other functions work at this time.
+  void set_time(wall_time now) { now_ = now; }
+  [[nodiscard]] wall_time time() const { return now_; }
+  [[nodiscard]] const totals& counts() const { return counts_; }
+  [[nodiscard]] const shard_times& times_of(shard_index shard) const {
+    return shards_[shard].times;
+  }
+
+  /// An empty log for a room that it lacks. The result is valid until the next call.
+  [[nodiscard]] const room_log& find(shard_index shard, std::string_view room);
+  /// Adds an entry as the owner, and returns it with the new head. With `keeps_all`, the log may
+  /// exceed its size until the next entry.
+  [[nodiscard]] log_slice append(shard_index shard, std::string_view room, entry added,
+                                 bool keeps_all);
+  void set_answered(shard_index shard, std::string_view room, const position& at);
+  /// Frees some of what has expired or was dropped. True if more is due.
+  [[nodiscard]] bool sweep();
+
+  replication::shard_page page(shard_index shard, const std::string& cursor) override;
+  void merge(shard_index shard, const bytes& page) override;
+  bytes open(shard_index shard) override;
+  void apply(shard_index shard, const bytes& data) override;
+  void drop(shard_index shard) override;
+
+ private:
+  struct record : boost::intrusive::set_base_hook<
+                      boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
+    room_log log;
+    const std::string* room = nullptr;
+    wall_time oldest = 0;
+    std::size_t size_bytes = 0;
+    shard_index shard = 0;
+    bool is_listed_empty = false;
+    bool operator<(const record& other) const { return oldest < other.oldest; }
+  };
+  using record_map = std::map<std::string, record, std::less<>>;
+  using by_age = boost::intrusive::multiset<record, boost::intrusive::constant_time_size<false>>;
+  struct shard_logs {
+    record_map rooms;
+    shard_times times;
+    std::uint64_t epoch_seed = 0;  // of this term
+  };
+
+  [[nodiscard]] record* look_up(shard_index shard, std::string_view room);
+  [[nodiscard]] record& obtain(shard_index shard, std::string_view room);
+  [[nodiscard]] room_log empty_log(shard_index shard) const;
+  [[nodiscard]] bool has_expired(wall_time time) const { return time + limits_.age <= now_; }
+  /// Call it after each change of a log.
+  void account(record& changed);
+  void erase(record_map& from, record_map::iterator which);
+  void drop_oldest_of(record& one);
+  [[nodiscard]] bool free_dropped();
+  void make_room();
+  void combine(shard_index shard, const shard_times& other);
+
+  const log_limits limits_;
+  random_source& random_;
+  wall_time now_ = 0;
+  by_age with_entries_;
+  by_age without_entries_;
+  std::array<shard_logs, shard_count> shards_;
+  std::vector<record_map> dropped_;  // Their records are still listed by age, so they go first.
+  room_log missing_;
+  totals counts_;
+};
+
+}  // namespace gossamer::room_history

@@ -1,0 +1,67 @@
+// One copy of a room's log.
+//
+//     begin() ... receipts ... head.first ... entries with content ... head.end
+//
+// A *receipt* is an entry without its content. It stays so that a repeated request is recognised.
+//
+// Pure. Limits: the constants below. The owner of the log decides about its size and age.
+#pragma once
+
+#include "runtime/history/log_head.hpp"
+
+#include <boost/circular_buffer.hpp>
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+namespace gossamer::room_history {
+
+class room_log {
+ public:
+  static constexpr std::size_t content_bytes_max = std::size_t{16} << 20U;
+  static constexpr std::size_t receipts_max = 10'000;
+  static constexpr wall_time receipt_time = 30 * wall_second;
+  static constexpr wall_time keyed_receipt_time = 300 * wall_second;
+
+  room_log() = default;
+  explicit room_log(log_slice from);
+
+  [[nodiscard]] const log_head& head() const { return head_; }
+  [[nodiscard]] bool empty() const { return entries_.empty(); }
+  [[nodiscard]] std::uint64_t begin() const { return head_.end + 1 - entries_.size(); }
+  [[nodiscard]] const entry& at(std::uint64_t offset) const { return entries_[offset - begin()]; }
+  /// The offset of the entry or receipt with this id.
+  [[nodiscard]] std::optional<std::uint64_t> find(std::uint64_t id) const;
+  /// The head, with the entries that follow `after`, up to `last`.
+  [[nodiscard]] log_slice slice(std::uint64_t after, std::uint64_t last) const;
+  [[nodiscard]] std::size_t content_bytes() const { return content_bytes_; }
+  /// Includes what the allocator adds.
+  [[nodiscard]] std::size_t heap_bytes() const;
+
+  /// The entry gets the next number, unless it has a higher one. One without content is a `forget`.
+  void append(entry added, std::uint64_t epoch_id);
+  void set_answered(std::uint64_t offset);
+  /// Turns the entries before this offset into receipts, and drops the receipts that are due.
+  void remove_before(std::uint64_t offset);
+  /// Drops the oldest entry or receipt.
+  void drop_front();
+
+  /// Takes what the owner has sent: its whole log, or else its newest entry.
+  void adopt(log_slice from, bool is_whole);
+  /// Keeps the better of two copies, by the rules of docs/history.md. `epoch_id` must be new.
+  /// Returns the number of answered entries that this discards.
+  [[nodiscard]] std::uint64_t merge(room_log other, std::uint64_t epoch_id);
+
+ private:
+  void push(entry added);
+  void remove_first();
+  [[nodiscard]] bool beats(const room_log& other) const;
+  [[nodiscard]] std::uint64_t take_from(const room_log& loser, std::uint64_t epoch_id);
+
+  log_head head_;
+  boost::circular_buffer<entry> entries_;
+  std::size_t content_bytes_ = 0;
+};
+
+}  // namespace gossamer::room_history

@@ -1,0 +1,3 @@
+add_library(gossamer_replication STATIC shard_replication.cpp)
+gossamer_library(gossamer_replication)
+target_link_libraries(gossamer_replication PUBLIC gossamer_handover)

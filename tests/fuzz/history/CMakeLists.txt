@@ -1,0 +1,1 @@
+gossamer_fuzz(history_fuzz history_fuzz.cpp LIBS gossamer_history)

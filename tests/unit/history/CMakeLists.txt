@@ -1,0 +1,1 @@
+gossamer_test(history_test log_store_test.cpp LIBS gossamer_history)

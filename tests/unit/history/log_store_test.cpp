@@ -1,0 +1,146 @@
+#include "runtime/history/log_store.hpp"
+
+#include <gtest/gtest.h>
+
+namespace gossamer::room_history {
+namespace {
+
+/// Copies of shard 0. An entry is one letter, which is also its id; `-` is a `forget`.
+class HistoryStore : public testing::Test {
+ protected:
+  HistoryStore() { take_over(a); }
+  void take_over(log_store& at) {
+    at.set_time(now += 10);
+    (void)at.open(0);
+  }
+  position publish(log_store& at, std::string_view letters, bool is_answered = true,
+                   const std::string& room = "r") {
+    position last;
+    for (const char& letter : letters) {
+      at.set_time(now += 10);
+      const entry added{.id = static_cast<std::uint64_t>(letter),
+                        .content = bytes(&letter, letter == '-' ? 0 : 1)};
+      const log_head head = at.append(0, room, added, false).head;
+      last = head.position_at(head.end);
+      if (is_answered) at.set_answered(0, room, last);
+    }
+    return last;
+  }
+  /// From now on `a` and `b` serve the shard apart.
+  void split(bool has_copy) {
+    if (has_copy) b.apply(0, a.page(0, "").data);
+    take_over(b);
+  }
+  /// The entries and the count of lost ones, which must not depend on who merges.
+  std::string healed() {
+    const bytes of_a = a.page(0, "").data;
+    a.merge(0, b.page(0, "").data);
+    b.merge(0, of_a);
+    EXPECT_EQ(shown(a), shown(b));
+    return shown(a);
+  }
+  static std::string shown(log_store& at) {
+    const room_log& log = at.find(0, "r");
+    std::string text;
+    for (auto i = log.head().first; i <= log.head().end; ++i) text += log.at(i).content.view();
+    return text + std::to_string(at.counts().lost);
+  }
+
+  const log_limits limits{.size = 10, .bytes_max = 200'000};
+  wall_time now = wall_second;
+  seeded_random random{1};
+  log_store a{limits, random};
+  log_store b{limits, random};
+};
+
+TEST_F(HistoryStore, KeepsTheBranchWithMoreAnsweredPublishes) {
+  const position before = publish(a, "ab");
+  split(true);
+  publish(b, "xy");
+  const position discarded = publish(a, "c");
+  publish(a, "def", false);
+  EXPECT_EQ(healed(), "abxy1");
+  EXPECT_TRUE(a.find(0, "r").head().has(before));
+  EXPECT_FALSE(a.find(0, "r").head().has(discarded));
+}
+
+TEST_F(HistoryStore, DecidesForEachRoomOfAShard) {
+  split(true);
+  publish(a, "a");
+  const position other = publish(b, "xyz", true, "other");
+  EXPECT_EQ(healed(), "a0");
+  EXPECT_TRUE(a.find(0, "other").head().has(other));
+}
+
+TEST_F(HistoryStore, PrefersTheBranchWithThePastToOneThatBeganEmpty) {
+  publish(a, "a");
+  split(false);
+  publish(b, "wxyz");
+  publish(a, "b");
+  EXPECT_EQ(healed(), "ab4");
+}
+
+TEST_F(HistoryStore, LosesNothingIfOnlyTheSideWithoutACopyHasPublished) {
+  publish(a, "ab");
+  split(false);
+  publish(b, "bxy");
+  EXPECT_EQ(healed(), "abxy0");
+}
+
+TEST_F(HistoryStore, KeepsAForgetOfTheDiscardedBranch) {
+  publish(a, "ab");
+  split(true);
+  publish(b, "-");
+  publish(a, "cd");
+  EXPECT_EQ(healed(), "cd0");
+}
+
+TEST_F(HistoryStore, RemembersIdsBeyondTheSizeForAWhile) {
+  publish(a, "abcdefghijklmn");
+  EXPECT_GT(a.find(0, "r").head().first, 1U);
+  EXPECT_EQ(a.find(0, "r").find('a'), 1U);
+  now += room_log::receipt_time;
+  publish(a, "o");
+  EXPECT_FALSE(a.find(0, "r").find('a'));
+}
+
+TEST_F(HistoryStore, KnowsTheEndOfAnExpiredRoomForADay) {
+  const position empty = a.find(0, "r").head().position_at(0);
+  const position last = publish(a, "ab");
+  a.set_time(now += limits.age);
+  EXPECT_EQ(shown(a), "0");
+  EXPECT_TRUE(a.find(0, "r").head().has(last));
+  a.set_time(now += log_store::empty_log_time);
+  EXPECT_FALSE(a.sweep());
+  EXPECT_EQ(a.counts().size_bytes, 0U);
+  publish(a, "cd");
+  EXPECT_FALSE(a.find(0, "r").head().has(last));
+  EXPECT_FALSE(a.find(0, "r").head().has(empty));
+  EXPECT_EQ(a.counts().evicted, 0U);
+}
+
+TEST_F(HistoryStore, EvictsTheOldestAndDoesNotTakeThemBackFromAnOldCopy) {
+  publish(a, "a");
+  split(true);
+  publish(a, "b");
+  for (int i = 0; i < 2000; ++i) {
+    publish(a, "x", true, std::to_string(i));
+    ASSERT_LE(a.counts().size_bytes, limits.bytes_max);
+  }
+  EXPECT_GE(a.counts().evicted, 2002 - a.counts().rooms);
+  EXPECT_FALSE(a.find(0, "1999").empty());
+  EXPECT_EQ(healed(), "0");
+}
+
+TEST(HistoryPosition, TellsAnotherRoomFromAMalformedText) {
+  const position at{0xabc, 17};
+  const std::string text = text_of(at, "a");
+  EXPECT_EQ(std::get<position>(read_position(text, "a")), at);
+  EXPECT_EQ(std::get<position_fault>(read_position(text, "b")), position_fault::other_room);
+  for (std::size_t size = 0; size < text.size(); ++size)
+    EXPECT_EQ(std::get<position_fault>(read_position(text.substr(0, size), "a")),
+              position_fault::malformed);
+}
+
+}  // namespace
+}  // namespace gossamer::room_history
