@@ -11,11 +11,13 @@ add_library(gossamer_gateway STATIC
   server/readiness.cpp server/rebalancer.cpp server/server.cpp server/server_life.cpp server/server_listen.cpp
   server/server_parts.cpp server/server_polling.cpp server/server_presence.cpp server/shared_port.cpp
   server/signal_wakes.cpp server/state_registry.cpp server/stop_sequence.cpp server/stop_signals.cpp
-  server/supervisor_notifier.cpp server/revocations.cpp cluster/revocation_file.cpp)
+  server/supervisor_notifier.cpp server/revocations.cpp cluster/revocation_file.cpp
+  history/history_host.cpp history/history_metrics.cpp history/history_room.cpp history/lane_readers.cpp
+  history/public_forms.cpp server/history.cpp)
 gossamer_library(gossamer_gateway)
 target_compile_definitions(gossamer_gateway PRIVATE GOSSAMER_VERSION="${gossamer_VERSION}")
 target_link_libraries(gossamer_gateway PUBLIC gossamer_actors gossamer_transport gossamer_routing gossamer_ops gossamer_redis_bridge
-  gossamer_revocation)
+  gossamer_revocation gossamer_history PRIVATE PkgConfig::prometheus_cpp)
 if(CMAKE_BUILD_TYPE STREQUAL Debug)
   set_target_properties(gossamer_gateway PROPERTIES UNITY_BUILD_BATCH_SIZE 12)  # less to compile after an edit
 endif()

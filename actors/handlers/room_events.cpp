@@ -1,11 +1,13 @@
 #include "actors/handlers/room_events.hpp"
 
 #include "actors/handlers/user_call.hpp"
+#include "actors/table/member_observer.hpp"
 #include "actors/table/server_core.hpp"
 
 namespace gossamer::detail {
+namespace {
 
-void dispatch_room(socket_core& socket, std::string_view room, room_change what) {
+void call_room_handlers(socket_core& socket, std::string_view room, room_change what) {
   const auto handlers = socket.nsp.shard(socket.home().index()).handlers;
   if (handlers->rooms.empty()) return;
   const auto ref = socket.ref();
@@ -15,15 +17,28 @@ void dispatch_room(socket_core& socket, std::string_view room, room_change what)
   }
 }
 
+}  // namespace
+
+void dispatch_room(socket_core& socket, std::string_view room, room_change what) {
+  if (member_observer* const observer = socket.nsp.observer) {
+    if (what == room_change::joined) observer->on_joined(socket, room);
+    if (what == room_change::left) observer->on_left(socket, room);
+  }
+  call_room_handlers(socket, room, what);
+}
+
 void dispatch_own_room(socket_core& socket, room_change what) {
+  if (member_observer* const observer = socket.nsp.observer) {
+    what == room_change::created ? observer->on_connected(socket) : observer->on_closed(socket);
+  }
   if (socket.nsp.shard(socket.home().index()).handlers->rooms.empty()) return;
   const auto id = id_of(socket.ref());
   if (what == room_change::created) {
-    dispatch_room(socket, id, room_change::created);
-    dispatch_room(socket, id, room_change::joined);
+    call_room_handlers(socket, id, room_change::created);
+    call_room_handlers(socket, id, room_change::joined);
   } else {
-    dispatch_room(socket, id, room_change::left);
-    dispatch_room(socket, id, room_change::deleted);
+    call_room_handlers(socket, id, room_change::left);
+    call_room_handlers(socket, id, room_change::deleted);
   }
 }
 
@@ -40,8 +55,8 @@ void leave_all_rooms(socket_core& socket) {
   while (!socket.memberships().empty()) {
     const auto room = socket.memberships().back().where;
     const auto change = room->leave(here, socket);
-    dispatch_room(socket, room->name(), room_change::left);
-    if (change.edge) dispatch_room(socket, room->name(), room_change::deleted);
+    call_room_handlers(socket, room->name(), room_change::left);
+    if (change.edge) call_room_handlers(socket, room->name(), room_change::deleted);
   }
 }
 

@@ -4,6 +4,7 @@
 #include "actors/recovery/recovery_nodes.hpp"
 #include "actors/recovery/recovery_parts.hpp"
 #include "actors/socketio/read_back.hpp"
+#include "actors/table/member_observer.hpp"
 #include "runtime/base/random.hpp"
 
 #include <algorithm>
@@ -381,7 +382,10 @@ void recovery::join(lane_index here, const selection_job& job,
       continue;
     }
     for (const auto& room : joined) {
-      if (!is_in(room)) held.join(room);
+      if (is_in(room)) continue;
+      held.join(room);
+      if (member_observer* const observer = held.nsp.observer)
+        observer->on_joined_away(held.data.typed, room->name());
     }
     mine.index_away(mine.take(session->pid));
   }

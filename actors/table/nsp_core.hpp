@@ -27,6 +27,7 @@
 
 namespace gossamer::detail {
 
+class member_observer;
 class server_core;
 
 struct text_hash {
@@ -137,6 +138,8 @@ class nsp_core final : private rooms::room_watcher {
   /// Runs on: `lane`.
   [[nodiscard]] socket_core* find(lane_index lane, const short_id& id) const;
 
+  /// It is set at most once, and outlives the sockets. Any thread.
+  std::atomic<member_observer*> observer{nullptr};
   /// Only parent namespaces have a matcher. Their children are made on demand and take over their
   /// handlers.
   nsp_matcher matcher;

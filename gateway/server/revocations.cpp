@@ -32,10 +32,12 @@ task<outcome<bool>> is_revoked_at(revocation_host_ptr host, std::string user,
 
 }  // namespace
 
-revocations::revocations(server& io, std::size_t users_max)
-    : in_(io.sockets().ref()),
-      host_(io.parts_->registry.add_revocations(users_max, io.cluster(),
-                                                io.parts_->settings.cluster.state_dir)) {}
+revocations::revocations(server& io, std::size_t users_max, const std::string& folder)
+    : in_(io.sockets().ref()) {
+  const std::string& state_dir = io.parts_->settings.cluster.state_dir;
+  host_ = io.parts_->registry.add_revocations(users_max, io.cluster(),
+                                              state_dir.empty() ? folder : state_dir);
+}
 
 task<unconfirmed_nodes> revocations::set(std::string user, wall_time until) const {
   const auto end = std::max(until, wall_time()).time_since_epoch().count();

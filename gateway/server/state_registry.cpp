@@ -4,6 +4,7 @@
 #include "actors/presence/presence_host.hpp"
 #include "actors/recovery/recovery.hpp"
 #include "gateway/cluster/revocation_file.hpp"
+#include "gateway/history/history_metrics.hpp"
 
 #include <algorithm>
 #include <future>
@@ -87,6 +88,30 @@ std::shared_ptr<revocation_host> state_registry::add_revocations(std::size_t use
   return revocations_;
 }
 
+std::shared_ptr<history_host> state_registry::add_history(const nsp_ref& in, history_options how,
+                                                          ops::metrics& shown_in) {
+  const nsp_use use(in);
+  std::unique_lock lock(mutex_);
+  if (ready_.is_draining() || !use) throw std::logic_error("gossamer: history: the server stops");
+  if (in.core->observer != nullptr)
+    throw std::logic_error("gossamer: history: a namespace has only one");
+  how.nsp = in.core->name();
+  auto made = std::make_shared<history_host>(std::move(how), table_.lanes(), cluster_.services());
+  made->start();
+  in.core->observer = made.get();
+  histories_.emplace_back(in, made);
+  if (histories_.size() > 1) return made;
+  lock.unlock();
+  shown_in.add(history_metrics([this] {
+    const std::lock_guard reading(mutex_);
+    std::vector<history_status> all;
+    all.reserve(histories_.size());
+    for (const auto& [nsp, one] : histories_) all.push_back(one->status());
+    return all;
+  }));
+  return made;
+}
+
 std::vector<std::shared_ptr<entity_host>> state_registry::entity_types() const {
   const std::lock_guard lock(mutex_);
   return entities_;
@@ -99,6 +124,7 @@ void state_registry::begin_handover() {
   for (const auto& one : entity_types()) one->leave();
   const std::lock_guard lock(mutex_);
   if (revocations_ != nullptr) revocations_->leave();
+  for (const auto& [nsp, one] : histories_) one->leave();
 }
 
 std::vector<std::string> state_registry::finish_handover(milliseconds at_most) {
@@ -140,14 +166,32 @@ std::vector<std::string> state_registry::finish_handover(milliseconds at_most) {
   return unsaved_types;
 }
 
+// No history is added any more, so this needs no lock.
+void state_registry::close_histories(time_point until) {
+  for (const auto& [nsp, one] : histories_) {
+    while (!one->status().has_left) {
+      if (clock::now() >= until) {
+        log_.warn(
+            "not all copies of the history were handed over within cluster_handover_time={}ms",
+            handover_time_.count());
+        break;
+      }
+      table_.lanes().wait_until(clock::now() + milliseconds(5));
+    }
+    if (const nsp_use use(nsp); use) nsp.core->observer = nullptr;
+    one->close();
+  }
+}
+
 void state_registry::close_lists() {
+  const auto until = clock::now() + handover_time_;
+  close_histories(until);
   std::unique_lock lock(mutex_);
   for (const auto& one : presences_) one->close();
   const auto revoked = std::move(revocations_);
   const auto file = std::move(revocation_file_);  // Its end saves the last changes.
   lock.unlock();
   if (revoked == nullptr) return;
-  const auto until = clock::now() + handover_time_;
   while (!revoked->may_leave() && clock::now() < until)
     table_.lanes().wait_until(clock::now() + milliseconds(5));
   if (file == nullptr && revoked->size() != 0 && !revoked->is_handed_over()) {

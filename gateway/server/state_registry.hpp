@@ -1,5 +1,5 @@
-// The entity types, presences and revocations of a server, and the handover of its entities,
-// sessions and keys to other nodes when it stops.
+// The entity types, presences, histories and revocations of a server, and the handover of its
+// entities, sessions and keys to other nodes when it stops.
 //
 // Runs on: any thread, except where marked.
 // Owns: the hosts of the entity types and presences, together with the program's handles.
@@ -8,8 +8,10 @@
 
 #include "actors/table/server_core.hpp"
 #include "gateway/cluster/cluster_side.hpp"
+#include "gateway/ops/metrics.hpp"
 #include "gateway/server/blocking_pool.hpp"
 #include "gateway/server/readiness.hpp"
+#include "gossamer/history.hpp"
 #include "gossamer/log.hpp"
 #include "gossamer/presence.hpp"
 
@@ -46,20 +48,25 @@ class state_registry {
   [[nodiscard]] std::shared_ptr<revocation_host> add_revocations(std::size_t users_max,
                                                                  cluster_handle members,
                                                                  const std::string& state_dir);
+  /// Errors: as the constructor of `history`. The options must be valid.
+  [[nodiscard]] std::shared_ptr<history_host> add_history(const nsp_ref& in, history_options how,
+                                                          ops::metrics& shown_in);
   [[nodiscard]] std::vector<std::shared_ptr<entity_host>> entity_types() const;
 
-  /// Takes no more sessions from other nodes, and begins to move the entities away.
+  /// Takes no more sessions from other nodes, and begins to move the entities and histories away.
   void begin_handover();
   /// Waits up to `handover_time` for other nodes to take the sessions and entities. The remaining
   /// entities then have the rest of that time, or `at_most` if that is longer, to be saved.
   /// Returns `entities NAME` for each type whose entities were not all saved.
   /// Runs on: a thread that is not a lane.
   [[nodiscard]] std::vector<std::string> finish_handover(milliseconds at_most);
-  /// Ends the presences and the revocations. Waits up to `handover_time` until another node has the
-  /// latter. Runs on: a thread that is not a lane.
+  /// Ends the presences, histories and revocations. Waits up to `handover_time` until other nodes
+  /// have the last two. Runs on: a thread that is not a lane.
   void close_lists();
 
  private:
+  void close_histories(time_point until);
+
   const server_core& table_;
   cluster_side& cluster_;
   const readiness& ready_;
@@ -69,6 +76,7 @@ class state_registry {
   mutable std::mutex mutex_;  // guards the members below
   std::vector<std::shared_ptr<entity_host>> entities_;
   std::vector<std::shared_ptr<presence_host>> presences_;
+  std::vector<std::pair<nsp_ref, std::shared_ptr<history_host>>> histories_;
   std::shared_ptr<revocation_host> revocations_;
   std::shared_ptr<revocation_file> revocation_file_;
 };

@@ -26,10 +26,10 @@ class revocations {
  public:
   using wall_time = std::chrono::sys_time<std::chrono::microseconds>;
 
-  /// At most `users_max` users are revoked at a time. Errors: throws std::invalid_argument unless
-  /// that is 1 to 1,000,000 and the saved list can be read, and std::logic_error if the server has
-  /// a list already, or stops.
-  explicit revocations(server& io, std::size_t users_max = 100'000);
+  /// At most `users_max` users are revoked at a time. The list is saved in `folder` if the server
+  /// has no `state_dir`. Errors: throws std::invalid_argument unless that is 1 to 1,000,000 and the
+  /// saved list can be read, and std::logic_error if the server has a list already, or stops.
+  explicit revocations(server& io, std::size_t users_max = 100'000, const std::string& folder = {});
 
   /// Revokes, until that time, the tokens that the user has now. The later of two calls wins, so a
   /// time in the past lifts a revocation. Waits up to 5 s for the other nodes, and returns the
@@ -42,7 +42,8 @@ class revocations {
   }
   /// True if the user is revoked, and `iat`, in seconds since 1970, is empty or not after that
   /// call. Waits while a node that has joined or returned fetches the list. Errors: unavailable
-  /// after 5 s of that, or if the server stops; let the client try again.
+  /// after 5 s of that, while the node reaches fewer than `members_min` members, or if the server
+  /// stops; let the client try again.
   [[nodiscard]] task<outcome<bool>> covers(std::string user, std::optional<double> iat) const;
   /// The number of revoked users. Up to a second old.
   [[nodiscard]] std::size_t size() const;

@@ -319,6 +319,7 @@ class server : public detail::nsp_wide<server> {
 
  private:
   friend class detail::nsp_wide<server>;
+  friend class history;
   friend class presence;
   friend class revocations;
   [[nodiscard]] broadcast_operator all() const { return sockets().all(); }

@@ -1,5 +1,6 @@
 // Real clients on loopback: each counter counts its own events and no others.
 #include "gossamer/cluster.hpp"
+#include "gossamer/history.hpp"
 #include "tests/unit/ops/fixture.hpp"
 
 #include <atomic>
@@ -69,6 +70,7 @@ TEST_F(Metrics, MatchTheirPage) {
     to.cluster.join = {other.cluster().self().address};
     to.redis = "redis://127.0.0.1:1";  // nobody is there
   });
+  const history past(member.io, {.rooms = {"chat"}});
   member.listen();
   ASSERT_TRUE(eventually([&] { return member.io.cluster().members().size() == 2; }));
   EXPECT_EQ(member.scrape().names(), documented_names());

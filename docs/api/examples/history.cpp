@@ -1,0 +1,119 @@
+// The examples of docs/api/history.md.
+#include "tests/unit/api/site.hpp"
+
+#include <gossamer/history.hpp>
+
+namespace gossamer::api {
+namespace {
+
+using ApiHistory = site;
+
+TEST_F(ApiHistory, PublishesAndReplays) {
+  // example: history::of, history_options::rooms, history_room::publish
+  // example: history_room::replay_last, history_room::replay_since
+  static constexpr gossamer::event<std::string> said{"said"};
+  const gossamer::history past(io, {.rooms = {"chat:*"}});
+  const gossamer::history_room lobby = past.of("chat:lobby");
+
+  io.on("say", [lobby](std::string text) -> gossamer::task<gossamer::outcome<std::string>> {
+    const auto stored = co_await lobby.publish(said, text);
+    if (!stored) co_return stored.error();
+    co_return stored->position;
+  });
+  io.on(
+      "enter",
+      [lobby](gossamer::socket s,
+              std::optional<std::string> since) -> gossamer::task<gossamer::outcome<std::string>> {
+        s.join("chat:lobby");
+        auto replaying = since ? lobby.replay_since(s, *since) : lobby.replay_last(s, 20);
+        const auto replayed = co_await replaying;
+        if (!replayed) co_return replayed.error();
+        co_return replayed->position;
+      });
+  // end
+  client ada(io);
+  const std::string first = ada.ask(R"(["say","one"])");
+  (void)ada.ask(R"(["say","two"])");
+  ada.emit(R"(["enter",)" + first.substr(1));
+  EXPECT_THAT(ada.hears(), HasSubstr(R"(["said","two",{"room":"chat:lobby","position":")"));
+  client bob(io);
+  bob.emit(R"(["enter"])");
+  EXPECT_THAT(bob.hears(), HasSubstr(R"(["said","one",)"));
+  EXPECT_THAT(ada.ask(R"(["enter","x"])"), HasSubstr("bad_position"));
+  stop();
+  (void)lobby.publish(said, "The handle outlives the server.");
+}
+
+TEST_F(ApiHistory, ReadsAndForgets) {
+  static constexpr gossamer::event<std::string> said{"said"};
+  const history_room lobby = history(io, {.rooms = {"lobby"}}).of("lobby");
+  io.on("run", [lobby](socket s) -> task<std::string> {
+    (void)lobby.publish(said, "one");
+    // example: history_room::key, history_room::except, history_room::number_from
+    // example: history_room::receipt
+    // example: history_receipt::position, history_receipt::number, history_receipt::is_repeat
+    const gossamer::history_room once = lobby.key("order 17").except(s).number_from(500);
+    const auto stored = co_await once.publish(said, "two");
+    const auto again = co_await once.publish(said, "two");
+    const bool is_same = again.value().is_repeat && again->position == stored.value().position;
+    const auto found = co_await once.receipt();  // This only looks for the key.
+    const std::uint64_t number = found.value().number;
+    // end
+    EXPECT_TRUE(is_same && !stored->is_repeat);
+    EXPECT_EQ(number, 500U);
+    std::string texts;
+    // example: history_room::last, history_room::before, history_room::since, history_entry::as
+    // example: history_room::forget, history_page::entries, history_page::position
+    // example: history_page::complete, history_page::reason, history_entry::position
+    const auto newest = co_await lobby.last(1);
+    const auto older = co_await lobby.before(newest.value().position, 50);
+    for (const auto& entry : older.value().entries) texts += entry.as(said).value_or("");
+
+    (void)co_await lobby.forget();
+    const auto later = co_await lobby.since(newest->position);
+    if (!later.value().complete) texts += ' ' + later->reason;
+    // end
+    // example: history_room::check, history_room::position_of
+    const std::optional<gossamer::failure> wrong = lobby.check("a position from a client");
+    const std::optional<std::string> sent_so_far = lobby.position_of(s);
+    // end
+    EXPECT_FALSE(sent_so_far);
+    const auto refused = co_await lobby.replay_last(s, 1);
+    co_return texts + ' ' + wrong.value().code + ' ' + refused.error().code;
+  });
+  EXPECT_EQ(client(io).ask(R"(["run"])"), R"(["one entries_removed bad_position not_a_member"])");
+  stop();
+}
+
+TEST_F(ApiHistory, Options) {
+  // example: history_options::size, history_options::age, history_options::entry_bytes_max
+  // example: history_options::bytes_max, history_options::copies, history_options::nsp
+  // example: history_options::arguments_for_clients, history::members_without
+  // example: history_entry::number, history_entry::time, history_entry::event
+  // example: history_entry::arguments
+  const auto with_number = [](const gossamer::history_entry& entry) {
+    if (entry.event != "price") return entry.arguments;
+    return gossamer::make_args(entry.number, entry.arguments, entry.time.time_since_epoch());
+  };
+  const gossamer::history past(io, {.rooms = {"prices"},
+                                    .size = 1,
+                                    .age = 10min,
+                                    .entry_bytes_max = 100,
+                                    .bytes_max = 1'000'000,
+                                    .copies = 3,
+                                    .nsp = "/",
+                                    .arguments_for_clients = with_number});
+  const bool reaches_all_nodes = past.members_without() == 0;
+  // end
+  EXPECT_TRUE(reaches_all_nodes);
+  io.on_connection([past](const socket& s) {
+    s.join("prices");
+    (void)past.of("prices").publish("price", std::string(100, 'x'));
+    (void)past.of("prices").publish("price", 99);
+  });
+  EXPECT_THAT(client(io).hears(), HasSubstr(R"(["price",1,99,1)"));
+  stop();
+}
+
+}  // namespace
+}  // namespace gossamer::api

@@ -1,0 +1,110 @@
+// Drives the `reader_table` of one lane, whose readers are the sockets in rooms with history.
+//
+// With recovery, an entry is stored for each socket as it is sent. A session that is away gets no
+// entries, but has its positions in its data, and continues from them on any node.
+//
+// Runs on: its lane.
+#pragma once
+
+#include "actors/table/member_observer.hpp"
+#include "gossamer/history.hpp"
+#include "runtime/history/reader_table.hpp"
+#include "runtime/lanes/lane.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+namespace gossamer::detail {
+
+using page_handler = std::function<void(outcome<history_page>)>;
+
+[[nodiscard]] bool has_history(const history_options& how, std::string_view room);
+[[nodiscard]] room_history::log_limits limits_of(const history_options& how);
+
+class lane_readers final : public member_observer,
+                           private room_history::reader_table::host,
+                           private timer,
+                           public std::enable_shared_from_this<lane_readers> {
+ public:
+  /// Reaches the node's service. It lives until `close`.
+  class source {
+   public:
+    virtual void fetch(room_history::request what) = 0;
+    virtual void end_watch(room_history::unwatch what) = 0;
+
+   protected:
+    ~source() = default;
+  };
+  /// `how` lives until `close`.
+  lane_readers(lane& home, source& from, const history_options& how);
+  ~lane_readers() override = default;
+
+  /// Calls `step(table)` on the lane, unless that comes after `close`. Any thread.
+  template <class Step>
+  post_result post(Step step, std::size_t cost_bytes = 64, post_kind kind = post_kind::control) {
+    return home_->post(
+        [self = shared_from_this(), step = std::move(step)] { self->turn(std::cref(step)); },
+        cost_bytes, kind);
+  }
+  [[nodiscard]] lane& home() const { return *home_; }
+  /// Any thread.
+  [[nodiscard]] std::uint64_t reset_count() const { return reset_count_; }
+  void close();
+
+  /// Limits: 64 replays of one socket and room wait.
+  void replay(const socket_core& socket, std::string_view room,
+              const room_history::reader_state& from, page_handler done);
+  [[nodiscard]] std::optional<std::string> position_of(const socket_core& socket,
+                                                       std::string_view room);
+
+  void on_connected(socket_core& socket) override;
+  void on_joined(socket_core& socket, std::string_view room) override;
+  void on_left(socket_core& socket, std::string_view room) override;
+  void on_closed(socket_core& socket) override;
+  void on_joined_away(typed_data& of_session, std::string_view room) override;
+
+ private:
+  using table = room_history::reader_table;
+  struct socket_reader : table::reader {
+    socket_core* socket = nullptr;
+    std::vector<page_handler> replays;
+    room_history::reply_status reset_cause =
+        room_history::reply_status::ok;  // during these replays
+  };
+  using by_room = std::map<std::string, socket_reader, std::less<>>;
+
+  [[nodiscard]] socket_reader* find(const socket_core& socket, std::string_view room);
+  void add(socket_core& socket, std::string_view room, const room_history::reader_state& state);
+  void remove(by_room::node_type gone);
+  void request_turn();
+  void turn(const std::function<void(table&)>& step);
+  void on_timer(time_point) override { turn({}); }
+
+  void fetch(room_history::request what) override;
+  void unwatch(const std::string& room) override;
+  void send(const std::string& room, table::cached_entry& what,
+            std::span<table::reader* const> to) override;
+  [[nodiscard]] bool is_writable(const table::reader& who) override;
+  void reset(const std::string& room, table::reader& who, room_history::reply_status why) override;
+  void settled(const std::string& room, table::reader& who,
+               room_history::reply_status how) override;
+
+  const std::shared_ptr<lane> home_;
+  source& source_;
+  const history_options& how_;
+  table table_;
+  std::unordered_map<const socket_core*, by_room> sockets_;
+  std::vector<by_room::node_type> removed_;  // until the end of the next turn
+  std::atomic<std::uint64_t> reset_count_{0};
+  bool is_turn_requested_ = false;
+  bool is_closed_ = false;
+};
+
+}  // namespace gossamer::detail

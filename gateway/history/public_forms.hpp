@@ -1,0 +1,34 @@
+// Converts the results of runtime/history to those of <gossamer/history.hpp>.
+//
+// Pure.
+#pragma once
+
+#include "gossamer/history.hpp"
+#include "runtime/history/history_codec.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace gossamer::detail {
+
+struct decoded_entry {
+  history_entry entry;
+  std::string except;
+};
+
+/// Empty if the content is no valid event.
+[[nodiscard]] std::optional<decoded_entry> decode_entry(const room_history::entry& stored,
+                                                        std::string position);
+/// Empty if the status is no failure.
+[[nodiscard]] std::optional<failure> failure_of(room_history::reply_status status);
+/// A page without entries.
+[[nodiscard]] outcome<history_page> page_of(room_history::reply_status status,
+                                            std::string position);
+[[nodiscard]] outcome<history_page> page_of(const room_history::reply& answer,
+                                            std::string_view room);
+[[nodiscard]] inline failure not_a_member() {
+  return {"not_a_member", "this socket is not in the room"};
+}
+
+}  // namespace gossamer::detail

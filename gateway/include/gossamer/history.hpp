@@ -1,0 +1,142 @@
+// Rooms that keep their latest events, in one order and on several nodes.
+//
+//     const gossamer::history past(io, {.rooms = {"chat:*"}});
+//     const auto stored = co_await past.of("chat:1").publish("message", text);
+//     s.join("chat:1");
+//     const auto replayed = co_await past.of("chat:1").replay_last(s, 20);
+//
+// Each member of such a room gets the entries from its join on, as `event(...values, {room,
+// position})`, or else the event `gossamer:reset`. docs/history.md has the guarantees.
+#pragma once
+
+#include "gossamer/history_options.hpp"
+#include "gossamer/server.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace gossamer {
+
+namespace detail {
+class history_host;
+}
+
+struct history_entry {
+  std::string position;
+  std::uint64_t number = 0;  // It counts from 1, and again after `forget`.
+  std::chrono::sys_time<std::chrono::milliseconds> time{};
+  std::string event{};
+  args arguments{};
+
+  /// The argument of a typed event, or `values` of several. Empty for another event or other types.
+  template <class... Ts>
+  [[nodiscard]] auto as(const typed_event<void, Ts...>& contract) const {
+    using first = typename typed_event<void, Ts...>::argument_type;
+    using value = std::conditional_t<sizeof...(Ts) == 1, first, values<Ts...>>;
+    return event == contract.name ? detail::answer_in<value>(arguments) : std::nullopt;
+  }
+};
+
+struct history_receipt {
+  std::string position;
+  std::uint64_t number = 0;
+  bool is_repeat = false;  // The room had an entry with this key.
+};
+
+struct history_page {
+  std::vector<history_entry> entries;  // oldest first; none after a replay
+  std::string position;                // of the room's newest entry
+  bool complete = true;
+  std::string reason{};  // if it is not complete: entries_removed or unknown_position
+};
+
+/// The history of one room. A cheap value, which may outlive the server. Any thread, but methods
+/// marked *lane* work only in a callback of that socket.
+///
+/// A call begins at once, also if its task is dropped. The calls of one thread keep their order.
+/// Errors: no_history; bad_position; unavailable after 15 s, at a bound, or if the server stops;
+/// outcome_unknown instead for a change that may be applied.
+class history_room {
+ public:
+  /// A `publish` or `forget` with the key of an earlier one returns that one's receipt.
+  [[nodiscard]] history_room key(std::string_view unique) const;
+  /// This socket does not get the entry.
+  [[nodiscard]] history_room except(const socket& who) const;
+  /// The entry gets at least this number, to continue a numbering from elsewhere.
+  [[nodiscard]] history_room number_from(std::uint64_t least) const;
+
+  /// Adds an entry, and ends when all copies have it. Errors: too_large; key_reused for a key of
+  /// another entry; bad_arguments for an event that clients could not get.
+  template <class... Ts>
+  [[nodiscard]] task<outcome<history_receipt>> publish(std::string_view event,
+                                                       const Ts&... values) const {
+    return append(event, args_builder(values...).view());
+  }
+  template <class... Arguments, class... Ts>
+  [[nodiscard]] task<outcome<history_receipt>> publish(
+      const typed_event<void, Arguments...>& contract, const Ts&... values) const {
+    detail::check_values<Ts...>(contract);
+    return publish(contract.name, values...);
+  }
+  /// Removes all entries. The members get a reset.
+  [[nodiscard]] task<outcome<history_receipt>> forget() const;
+  /// The receipt for the `key`, without a change. Errors: not_found.
+  [[nodiscard]] task<outcome<history_receipt>> receipt() const;
+
+  [[nodiscard]] task<outcome<history_page>> last(std::size_t count) const;
+  /// The first entries after the position. If they are gone, the oldest ones that are left.
+  [[nodiscard]] task<outcome<history_page>> since(std::string_view position,
+                                                  std::size_t limit = 100) const;
+  /// The last entries before the position.
+  [[nodiscard]] task<outcome<history_page>> before(std::string_view position,
+                                                   std::size_t limit = 100) const;
+
+  /// *Lane*. Sends a member the entries that it lacks from there on, and ends when it has all. Call
+  /// it in the callback that joins, or in `on_connection`, so that no live entry comes first. If
+  /// the entries are not complete, the member gets a reset instead. After `unavailable` it gets
+  /// them later. Errors: not_a_member, also in middleware.
+  [[nodiscard]] task<outcome<history_page>> replay_since(const socket& who,
+                                                         std::string_view position) const;
+  [[nodiscard]] task<outcome<history_page>> replay_last(const socket& who, std::size_t count) const;
+  /// *Lane*. The position up to which the member has got the entries, once it has one.
+  [[nodiscard]] std::optional<std::string> position_of(const socket& who) const;
+  /// no_history or bad_position, if a call with this position would fail so.
+  [[nodiscard]] std::optional<failure> check(std::optional<std::string_view> position = {}) const;
+
+ private:
+  friend class history;
+  history_room(std::shared_ptr<detail::history_host> host, std::string room)
+      : host_(std::move(host)), room_(std::move(room)) {}
+  [[nodiscard]] task<outcome<history_receipt>> append(std::string_view event,
+                                                      const args_view& items) const;
+
+  std::shared_ptr<detail::history_host> host_;
+  std::string room_;
+  std::string except_;
+  std::uint64_t key_hash_ = 0;
+  std::uint64_t number_min_ = 0;
+};
+
+/// A cheap value, which may outlive the server. Any thread.
+class history {
+ public:
+  /// Make it before the server listens. Errors: throws std::invalid_argument for a bad option, and
+  /// std::logic_error if the namespace has a history already, or the server stops.
+  history(server& io, history_options how);
+
+  [[nodiscard]] history_room of(std::string room) const { return {host_, std::move(room)}; }
+  /// The number of other nodes that lack this history, such as those of an older release.
+  [[nodiscard]] std::size_t members_without() const;
+
+ private:
+  std::shared_ptr<detail::history_host> host_;
+};
+
+}  // namespace gossamer

@@ -1,0 +1,37 @@
+// The options of <gossamer/history.hpp>.
+#pragma once
+
+#include "gossamer/args.hpp"
+
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace gossamer {
+
+struct history_entry;
+
+/// Give all nodes the same ones.
+struct history_options {
+  /// Names, or prefixes with `*` after them.
+  std::vector<std::string> rooms{};
+  /// The entries of a room, 1 to 10,000. A room also keeps at most 16 MiB.
+  std::size_t size = 100;
+  /// Up to a year.
+  std::chrono::milliseconds age = std::chrono::hours(1);
+  /// The name and the arguments of an entry, up to 1 MiB.
+  std::size_t entry_bytes_max = std::size_t{64} << 10U;
+  /// The memory of this node's rooms. The oldest entries go first.
+  std::size_t bytes_max = std::size_t{256} << 20U;
+  /// The nodes that hold each room, 1 to 5.
+  std::size_t copies = 2;
+  std::string nsp = "/";
+  /// If set, clients get what it returns as the arguments, or without a value no event. Several
+  /// lanes may call it at once.
+  std::function<std::optional<args>(const history_entry&)> arguments_for_clients{};
+};
+
+}  // namespace gossamer
