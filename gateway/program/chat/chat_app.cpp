@@ -4,7 +4,6 @@
 #include <chrono>
 #include <deque>
 #include <gossamer/cluster.hpp>
-#include <iterator>
 #include <map>
 #include <set>
 
@@ -13,11 +12,7 @@ namespace {
 
 using std::chrono::steady_clock;
 
-// Names of Socket.IO rooms; a prefix keeps people's rooms apart from this one and from socket ids.
 const std::string everybody = "everybody";
-std::string members_of(const std::string& room) {
-  return "room:" + room;
-}
 
 std::int64_t wall_clock() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
@@ -54,7 +49,8 @@ chat_app::visitor& chat_app::state_of(const gossamer::socket& who) {
   return who.data<visitor>();
 }
 
-chat_app::chat_app(gossamer::server& io) : io_(io), people_(io, "chat", {.linger = {}}) {
+chat_app::chat_app(gossamer::server& io)
+    : io_(io), people_(io, "chat", {.linger = {}}), messages_(io, wall_clock()) {
   auto nsp = io.sockets();
   nsp.map_errors([](const gossamer::failure& why) {
     return gossamer::to_json(refusal_answer{false, {why.code, why.message}});
@@ -67,7 +63,7 @@ chat_app::chat_app(gossamer::server& io) : io_(io), people_(io, "chat", {.linger
   nsp.on_connection([this](socket who) {
     if (who.recovered()) returned(who);
   });
-  nsp.on_disconnect([this](socket who, gossamer::disconnect_reason) { gone(who); });
+  nsp.on_disconnect([this](socket who, gossamer::disconnect_reason why) { gone(who, why); });
   listen_to_nodes();
 }
 
@@ -97,26 +93,27 @@ chat_app::outcome<hello_answer> chat_app::hello(const socket& who, const args& g
   return answer;
 }
 
-chat_app::outcome<join_answer> chat_app::join(const socket& who, const args& given) {
+gossamer::task<chat_app::outcome<join_answer>> chat_app::join(socket who, args given) {
   auto& state = state_of(who);
-  if (state.me.name.empty()) return no_name();
+  if (state.me.name.empty()) co_return no_name();
   const auto room = room_of(given);
-  if (!room) return room.error();
-  const bool is_new = !state.rooms.contains(*room);
-  if (is_new && state.rooms.size() >= rooms_of_socket_max) return too_many_rooms();
-
-  auto answer = hall_.with([&](hall& all) -> outcome<join_answer> {
-    if (is_new && !all.join(state.me, *room)) return too_many_rooms();
-    if (is_new) who.join(members_of(*room));
-    return all.about(*room);
-  });
-  if (answer && is_new) {
+  if (!room) co_return room.error();
+  if (!state.rooms.contains(*room)) {
+    const bool has_place = state.rooms.size() < rooms_of_socket_max &&
+                           hall_.with([&](hall& all) { return all.join(state.me, *room); });
+    if (!has_place) co_return too_many_rooms();
+    who.join(members_of(*room));
     state.rooms.insert(*room);
     tell_nodes(who, state);
     who.to(members_of(*room)).emit("person-joined", *room, state.me);
     rooms_changed();
   }
-  return answer;
+  auto following = messages_.follow(who, *room);
+  auto said = co_await following;
+  if (!said) co_return said.error();
+  join_answer answer = hall_.with([&](const hall& all) { return all.about(*room); });
+  answer.history = std::move(*said);
+  co_return answer;
 }
 
 chat_app::outcome<plain_answer> chat_app::leave(const socket& who, const args& given) {
@@ -129,8 +126,9 @@ chat_app::outcome<plain_answer> chat_app::leave(const socket& who, const args& g
   end_typing(who, *room);
   state.rooms.erase(*room);
   hall_.with([&](hall& all) {
-    all.leave(state.me, *room);
+    if (all.leave(state.me, *room)) end_room(*room);
     who.leave(members_of(*room));
+    transcript::unfollow(who, *room);
   });
   tell_nodes(who, state);
   who.to(members_of(*room)).emit("person-left", *room, state.me);
@@ -138,26 +136,25 @@ chat_app::outcome<plain_answer> chat_app::leave(const socket& who, const args& g
   return plain_answer();
 }
 
-chat_app::outcome<message_answer> chat_app::say(const socket& who, const args& given) {
+gossamer::task<chat_app::outcome<message_answer>> chat_app::say(socket who, args given) {
   auto& state = state_of(who);
-  if (state.me.name.empty()) return no_name();
+  if (state.me.name.empty()) co_return no_name();
   const auto text = given.get<std::string>(1);
   const auto room = room_of(given);
-  if (!text) return bad_request();
-  if (!room) return room.error();
+  if (!text) co_return bad_request();
+  if (!room) co_return room.error();
   const auto clean = cleaned(*text, text_max, text_kind::with_lines);
-  if (!clean) return bad_text();
-  if (!state.rooms.contains(*room)) return not_in_room();
+  if (!clean) co_return bad_text();
+  if (!state.rooms.contains(*room)) co_return not_in_room();
   const auto now = steady_clock::now();
-  if (said_too_much(state.messages, now)) return too_fast();
+  if (said_too_much(state.messages, now)) co_return too_fast();
 
   state.messages.push_back(now);
-  message_answer answer{true, {0, *room, state.me, *clean, wall_clock()}};
-  hall_.with([&](hall& all) { all.say(answer.message); });
-  io_.server_side_emit("said", answer.message);
   end_typing(who, *room);
-  who.to(members_of(*room)).emit("message", answer.message);
-  return answer;
+  auto saying = messages_.say(who, {0, *room, state.me, *clean, wall_clock()});
+  const auto said = co_await saying;
+  if (!said) co_return said.error();
+  co_return message_answer{true, *said};
 }
 
 chat_app::outcome<plain_answer> chat_app::typing(const socket& who, const args& given) {
@@ -177,12 +174,16 @@ chat_app::outcome<plain_answer> chat_app::typing(const socket& who, const args& 
 }
 
 // The socket is gone, its state is still there: its name is free, and those who stay are told.
-void chat_app::gone(const socket& who) {
+void chat_app::gone(const socket& who, gossamer::disconnect_reason why) {
   auto& state = state_of(who);
   if (state.me.name.empty()) return;
   hall_.with([&](hall& all) {
     all.forget_name(state.me);
-    for (const auto& room : state.rooms) all.leave(state.me, room);
+    for (const auto& room : state.rooms) {
+      if (!all.leave(state.me, room)) continue;
+      why == gossamer::disconnect_reason::client_namespace_disconnect ? end_room(room)
+                                                                      : end_room_later(room);
+    }
   });
   visitor nobody{{state.me.id, ""}, {}, state.version++, {}, {}};
   tell_nodes(who, nobody);
@@ -206,6 +207,7 @@ void chat_app::returned(const socket& who) {
         state.rooms.insert(room);
       } else {
         who.leave(members_of(room));
+        transcript::unfollow(who, room);
       }
     }
   });
@@ -233,6 +235,21 @@ void chat_app::end_typing(const socket& who, const std::string& room) {
   who.to(members_of(room)).emit("typing", room, state.me, false);
 }
 
+// A node that is missing may have people in the room.
+void chat_app::end_room(const std::string& room) {
+  const auto nodes = io_.cluster().status();
+  if (!nodes.is_joining && nodes.missing.empty()) messages_.forget(room);
+}
+
+// People whose connections have ended may come back.
+void chat_app::end_room_later(const std::string& room) {
+  io_.after(empty_room_lasts, [this, room] {
+    hall_.with([&](const hall& all) {
+      if (all.about(room).people.empty()) end_room(room);
+    });
+  });
+}
+
 void chat_app::rooms_changed() {
   if (!hall_.with([](hall& all) { return all.announce(); })) return;
   io_.after(rooms_told_within, [this] { tell_rooms(); });
@@ -253,19 +270,9 @@ void chat_app::listen_to_nodes() {
   nsp.on_server_event("person", [this](const args& given) {
     if (const auto now = given.get<presence>(0)) place(*now);
   });
-  nsp.on_server_event("said", [this](const args& given) {
-    const auto said = given.get<message>(0);
-    if (said) hall_.with([&](hall& all) { all.hear(*said); });
-  });
-  nsp.on_server_event("what was said", [this](const args& given) {
-    const auto room = given.get<std::string>(0);
-    return hall_.with([&](const hall& all) { return all.messages(room ? *room : ""); });
-  });
   people_.on_change([this](const gossamer::presence_change& change) { repair(change); });
-  io_.cluster().on_gap([this](const gossamer::gap&) { ask_nodes(""); });
   io_.cluster().on_member([this](const gossamer::member& other) {
-    if (other.state == gossamer::member_state::up) return ask_nodes("");
-    if (other.state == gossamer::member_state::suspect) return;
+    if (other.state <= gossamer::member_state::suspect) return;
     const auto gone = hall_.with([&](hall& all) { return all.forget_node(other.name, other.id); });
     for (const auto& one : gone) tell_clients(one, {});
   });
@@ -285,15 +292,8 @@ void chat_app::tell_nodes(const socket& who, visitor& now) {
 }
 
 std::optional<presence> chat_app::place(const presence& now) {
-  std::vector<std::string> new_rooms;
-  auto before = hall_.with([&](hall& all) {
-    std::ranges::copy_if(now.rooms, std::back_inserter(new_rooms),
-                         [&](auto& room) { return !all.has(room); });
-    return all.place(now);
-  });
-  if (!before) return before;
-  for (const auto& room : new_rooms) ask_nodes(room);  // its messages may have come first
-  rooms_changed();
+  auto before = hall_.with([&](hall& all) { return all.place(now); });
+  if (before) rooms_changed();
   return before;
 }
 
@@ -327,18 +327,6 @@ void chat_app::tell_clients(const presence& before, const presence& now) {
     }
   }
   rooms_changed();
-}
-
-void chat_app::ask_nodes(const std::string& room) {
-  io_.server_side_emit("what was said", room, [this](const gossamer::broadcast_answers& answers) {
-    for (const auto& answer : answers.responses) {
-      const auto said = answer.get<std::vector<message>>(0);
-      if (!said) continue;
-      hall_.with([&](hall& all) {
-        for (const auto& one : *said) all.hear(one);
-      });
-    }
-  });
 }
 
 }  // namespace chat

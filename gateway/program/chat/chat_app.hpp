@@ -6,17 +6,16 @@
 // Handlers of different sockets run in parallel. What belongs to one socket (its name, its rooms,
 // who sees it type) is kept with the socket and needs no lock; what all share is in a guarded hall.
 // Events are sent outside the lock, since sending may end a slow client, whose `disconnect` handler
-// wants the lock too. A socket joins its room inside: from the history in the answer on, it misses
-// nothing.
+// wants the lock too.
 //
-// A node tells the others of each change at once, so that their clients see it in order with the
-// messages. gossamer::presence brings what they miss that way: at a start, a crash, a pause or a
-// gap.
+// A node tells the others of each change at once. gossamer::presence brings what they miss that
+// way: at a start, a crash, a pause or a gap.
 //
 // Any thread. Must not be destroyed before the server has stopped.
 #pragma once
 
 #include "hall.hpp"
+#include "transcript.hpp"
 #include "words.hpp"
 #include <gossamer/guarded.hpp>
 #include <gossamer/presence.hpp>
@@ -42,15 +41,18 @@ class chat_app {
   using args = gossamer::args;
 
   outcome<hello_answer> hello(const socket& who, const args& given);
-  outcome<join_answer> join(const socket& who, const args& given);
+  gossamer::task<outcome<join_answer>> join(socket who, args given);
   outcome<plain_answer> leave(const socket& who, const args& given);
-  outcome<message_answer> say(const socket& who, const args& given);
+  gossamer::task<outcome<message_answer>> say(socket who, args given);
   outcome<plain_answer> typing(const socket& who, const args& given);
-  void gone(const socket& who);
+  void gone(const socket& who, gossamer::disconnect_reason why);
   void returned(const socket& who);
 
   void type(const socket& who, const std::string& room);
   void end_typing(const socket& who, const std::string& room);
+  /// The last person has left the room.
+  void end_room(const std::string& room);
+  void end_room_later(const std::string& room);
   void rooms_changed();
   void tell_rooms();
 
@@ -62,12 +64,11 @@ class chat_app {
   void repair(const gossamer::presence_change& change);
   /// Tells this node's clients what the person's own node could not.
   void tell_clients(const presence& before, const presence& now);
-  /// For the messages of a room, or of all if it is empty.
-  void ask_nodes(const std::string& room);
 
   gossamer::server& io_;
   gossamer::guarded<hall> hall_;
   const gossamer::presence people_;
+  const transcript messages_;
 };
 
 }  // namespace chat

@@ -38,23 +38,13 @@ bool hall::join(const person& who, const std::string& room) {
   return true;
 }
 
-void hall::leave(const person& who, const std::string& room) {
+bool hall::leave(const person& who, const std::string& room) {
   const auto found = rooms_.find(room);
-  if (found == rooms_.end()) return;
+  if (found == rooms_.end()) return false;
   found->second.people.erase(who.id);
-  if (!found->second.people.empty()) return;
-  if (room == lobby) {
-    found->second = {};
-  } else {
-    rooms_.erase(found);
-  }
-}
-
-void hall::say(message& said) {
-  auto& in = rooms_.at(said.room);
-  said.id = ++in.last_id;
-  in.history.push_back(said);
-  if (in.history.size() > history_max) in.history.pop_front();
+  if (!found->second.people.empty()) return false;
+  if (room != lobby) rooms_.erase(found);
+  return true;
 }
 
 presence hall::record(presence now) {
@@ -96,7 +86,7 @@ std::optional<presence> hall::place(const presence& now) {
   presence before = std::exchange(known, now);
   forget_name(before.who);
   for (const auto& room : before.rooms) {
-    if (std::ranges::count(now.rooms, room) == 0) leave(before.who, room);  // may end its history
+    if (std::ranges::count(now.rooms, room) == 0) leave(before.who, room);
   }
   if (now.who.name.empty()) {
     remember_gone(now);
@@ -128,38 +118,15 @@ std::vector<presence> hall::forget_node(const std::string& name, const std::stri
   return gone;
 }
 
-void hall::hear(const message& said) {
-  const auto found = rooms_.find(said.room);
-  if (found == rooms_.end()) return;
-  auto& [people, history, last_id] = found->second;
-  const auto is_later = [&](const message& one) {
-    return std::tie(one.id, one.from.id) >= std::tie(said.id, said.from.id);
-  };
-  const auto at = std::find_if(history.begin(), history.end(), is_later);
-  if (at != history.end() && at->id == said.id && at->from.id == said.from.id) return;
-  history.insert(at, said);
-  if (history.size() > history_max) history.pop_front();
-  last_id = std::max(last_id, said.id);
-}
-
-std::vector<message> hall::messages(const std::string& only) const {
-  std::vector<message> all;
-  for (const auto& [name, room] : rooms_) {
-    if (!only.empty() && name != only) continue;
-    all.insert(all.end(), room.history.begin(), room.history.end());
-  }
-  return all;
-}
-
 join_answer hall::about(const std::string& room) const {
+  join_answer answer{.room = {room}, .people = {}, .history = {}};
+  if (!rooms_.contains(room)) return answer;
   const auto& found = rooms_.at(room);
-  join_answer answer;
   answer.room = {room, found.people.size()};
   for (const auto& [id, name] : found.people) answer.people.push_back({id, name});
   std::sort(answer.people.begin(), answer.people.end(), [](const person& a, const person& b) {
     return std::tie(a.name, a.id) < std::tie(b.name, b.id);
   });
-  answer.history.assign(found.history.begin(), found.history.end());
   return answer;
 }
 

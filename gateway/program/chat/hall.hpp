@@ -1,9 +1,9 @@
-// What all visitors of the chat share: names, rooms, who is in them, and what was said last.
+// What all visitors of the chat share: names, rooms, and who is in them.
 //
 // In a cluster each node has one, and they tell each other what changes.
 //
 // Pure: no socket, no clock. Not thread-safe; chat_app keeps it in a gossamer::guarded.
-// Limits: rooms_max rooms with history_max messages each.
+// Limits: rooms_max rooms.
 #pragma once
 
 #include "words.hpp"
@@ -31,9 +31,8 @@ class hall {
   /// Puts a person into a room, which begins to exist if need be. False if there are too many.
   [[nodiscard]] bool join(const person& who, const std::string& room);
   /// Takes a person out of a room; with the last one the room ends (but for the lobby).
-  void leave(const person& who, const std::string& room);
-  /// Remembers a message and gives it its id. The room exists.
-  void say(message& said);
+  /// True if the room is empty then.
+  bool leave(const person& who, const std::string& room);
 
   /// A person of this node has changed. Returns what to tell the others, with the next version.
   [[nodiscard]] presence record(presence now);
@@ -48,13 +47,8 @@ class hall {
   std::optional<presence> lose(const std::string& id);
   /// The node has gone. Removes and returns those of its people that are not confirmed.
   std::vector<presence> forget_node(const std::string& name, const std::string& id);
-  /// Remembers a message of another node, unless it is known or nobody is in the room.
-  void hear(const message& said);
-  /// The messages of a room, or of all if `only` is empty, for a node that has missed them.
-  [[nodiscard]] std::vector<message> messages(const std::string& only) const;
-  [[nodiscard]] bool has(const std::string& room) const { return rooms_.contains(room); }
 
-  /// A room that exists.
+  /// Without the history.
   [[nodiscard]] join_answer about(const std::string& room) const;
   /// The rooms with the most people, the lobby always among them.
   [[nodiscard]] std::vector<summary> rooms() const;
@@ -66,8 +60,6 @@ class hall {
  private:
   struct room {
     std::map<std::string, std::string> people;  // id -> name
-    std::deque<message> history;
-    std::int64_t last_id = 0;
   };
   std::unordered_map<std::string, std::string> names_;  // folded name -> id
   std::unordered_map<std::string, room> rooms_;

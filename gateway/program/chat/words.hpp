@@ -18,6 +18,9 @@ inline constexpr std::size_t name_max = 24;
 inline constexpr std::size_t room_max = 32;
 inline constexpr std::size_t text_max = 2000;
 inline constexpr std::size_t history_max = 50;
+inline constexpr std::size_t replayed_max = 1000;  // messages of a room, for a client that recovers
+inline constexpr std::chrono::days history_lasts{30};
+inline constexpr std::chrono::minutes empty_room_lasts{2};
 inline constexpr std::size_t rooms_of_socket_max = 16;
 inline constexpr std::size_t rooms_max = 1000;
 inline constexpr std::size_t summaries_max = 100;
@@ -26,6 +29,11 @@ inline constexpr std::chrono::milliseconds messages_within{10'000};
 inline constexpr std::chrono::milliseconds typing_lasts{3000};
 inline constexpr std::chrono::milliseconds rooms_told_within{100};
 inline constexpr std::string_view lobby = "lobby";
+
+/// The Socket.IO room. A prefix keeps it apart from other rooms and from socket ids.
+inline std::string members_of(const std::string& room) {
+  return "room:" + room;
+}
 
 struct person {
   std::string id;

@@ -45,33 +45,20 @@ TEST(ChatHall, SortsPeopleByNameThenId) {
   EXPECT_EQ(order, "a2 a3 b9 c1 ");
 }
 
-TEST(ChatHall, RemembersTheLastMessagesUntilTheRoomIsEmpty) {
+TEST(ChatHall, TellsWhenTheLastPersonLeaves) {
   hall all;
   ASSERT_TRUE(all.join(ada, "tea"));
-  for (std::size_t i = 1; i <= history_max + 7; ++i) {
-    message said{0, "tea", ada, "x", 0};
-    all.say(said);
-    ASSERT_EQ(said.id, static_cast<std::int64_t>(i));
-  }
-  EXPECT_EQ(all.about("tea").history.size(), history_max);
-  EXPECT_EQ(all.about("tea").history.front().id, 8);
-  all.leave(ada, "tea");
-  ASSERT_TRUE(all.join(grace, "tea"));
-  EXPECT_TRUE(all.about("tea").history.empty());
-  message said{0, "tea", grace, "x", 0};
-  all.say(said);
-  EXPECT_EQ(said.id, 1);
+  all.place({"a", grace, {"tea"}, 1});
+  EXPECT_FALSE(all.leave(ada, "tea"));
+  EXPECT_TRUE(all.leave(grace, "tea"));
 }
 
 TEST(ChatHall, AlwaysHasALobby) {
   hall all;
   EXPECT_EQ(names(all.rooms()), std::vector<std::string>{"lobby:0"});
   ASSERT_TRUE(all.join(ada, "lobby"));
-  message said{0, "lobby", ada, "x", 0};
-  all.say(said);
   all.leave(ada, "lobby");
   EXPECT_EQ(names(all.rooms()), std::vector<std::string>{"lobby:0"});
-  EXPECT_TRUE(all.about("lobby").history.empty());
 }
 
 TEST(ChatHall, ListsTheBusiestRoomsAndTheLobby) {
@@ -103,29 +90,18 @@ TEST(ChatHall, AnnouncesOnceUntilTheNewsIsSent) {
   EXPECT_TRUE(all.announce());
 }
 
-TEST(ChatHall, KnowsThePeopleAndMessagesOfOtherNodes) {
+TEST(ChatHall, KnowsThePeopleOfOtherNodes) {
   hall a;
   hall b;
   ASSERT_TRUE(a.join(ada, "tea"));
-  message said{0, "tea", ada, "x", 0};
-  a.say(said);
   const auto first = a.record({"a", ada, {}});
   const auto second = a.record({"a", ada, {"tea"}});
-  EXPECT_EQ(a.messages("").size(), 1U);
-  EXPECT_THAT(a.messages("lobby"), testing::IsEmpty());
   EXPECT_TRUE(b.place(second));
   EXPECT_FALSE(b.place(first)) << "it is late";
-  for (int twice = 0; twice < 2; ++twice) b.hear(said);
   EXPECT_THAT(names(b.rooms()), testing::ElementsAre("tea:1", "lobby:0"));
-  EXPECT_EQ(b.about("tea").history.size(), 1U);
   EXPECT_FALSE(b.rename({"7", "ada"}, "", {}));
 
   ASSERT_TRUE(b.join(grace, "tea"));
-  message answer{0, "tea", grace, "y", 0};
-  b.say(answer);
-  EXPECT_EQ(answer.id, 2);
-  b.hear({2, "tea", ada, "z", 0});  // of the same moment
-  EXPECT_EQ(b.about("tea").history[1].text, "z");
   b.forget_node("a", "1");
   EXPECT_EQ(b.about("tea").people.size(), 1U);
   EXPECT_TRUE(b.rename({"7", "ada"}, "", {}));
@@ -146,19 +122,17 @@ TEST(ChatHall, LeavesConfirmedPeopleToPresence) {
   b.confirm(ada.id);
   EXPECT_TRUE(b.forget_node("a", "1").empty());
   EXPECT_EQ(b.lose(ada.id).value().rooms, told.rooms);
-  EXPECT_FALSE(b.has("tea"));
+  EXPECT_TRUE(b.about("tea").people.empty());
   EXPECT_TRUE(b.place(told)) << "its node is back";
   b.place(a.record({"a", {ada.id, ""}, {}}));
   EXPECT_FALSE(b.lose(ada.id)) << "its node has told the clients";
   EXPECT_FALSE(a.place(told)) << "presence is late for a person of this node, too";
 }
 
-TEST(ChatHall, KeepsTheHistoryWhenTheOnlyPersonElsewhereChanges) {
+TEST(ChatHall, KeepsTheRoomWhenTheOnlyPersonElsewhereChanges) {
   hall all;
   all.place({"a", ada, {"tea"}, 1});
-  all.hear({1, "tea", ada, "x", 0});
   all.place({"a", {ada.id, "Countess"}, {"lobby", "tea"}, 2});
-  EXPECT_EQ(all.about("tea").history.size(), 1U);
   EXPECT_EQ(all.about("tea").people.at(0).name, "Countess");
 }
 

@@ -1,0 +1,122 @@
+#include "transcript.hpp"
+
+#include <algorithm>
+#include <gossamer/cluster.hpp>
+#include <optional>
+
+namespace chat {
+namespace {
+
+constexpr gossamer::event<message> message_event{"message"};
+/// The room of the sockets that need no plain broadcast.
+const std::string with_history = "with history";
+
+std::string readers_of(const std::string& room) {
+  return "said:" + room;
+}
+
+/// Only a message of an older node is stored with an id.
+std::optional<gossamer::args> for_clients(const gossamer::history_entry& entry) {
+  auto said = entry.as(message_event);
+  if (!said || said->id != 0) return std::nullopt;
+  said->id = static_cast<std::int64_t>(entry.number);
+  return gossamer::make_args(*said);
+}
+
+}  // namespace
+
+transcript::transcript(gossamer::server& io, std::int64_t now)
+    : io_(io),
+      past_(io, {.rooms = {readers_of("*")},
+                 .size = replayed_max,
+                 .age = history_lasts,
+                 .arguments_for_clients = for_clients}) {
+  auto nsp = io.sockets();
+  nsp.on_server_event("said", [this](const gossamer::args& given) {
+    const auto said = given.get<message>(0);
+    if (said && given.size() == 1) copy_from_older_node(*said);
+  });
+  nsp.on_server_event("what was said", [now](const gossamer::args&) {
+    return gossamer::values(std::vector<message>(), now);
+  });
+  io.cluster().on_member([this, now](const gossamer::member& other) {
+    if (other.state != gossamer::member_state::up) return;
+    io_.server_side_emit(
+        "what was said", "",
+        [this, now](const gossamer::broadcast_answers& answers) { copy_past(answers, now); });
+  });
+}
+
+// Nodes with a history answer with their start. It has what was said since the first of them.
+void transcript::copy_past(const gossamer::broadcast_answers& answers, std::int64_t before) const {
+  for (const auto& answer : answers.responses) {
+    if (const auto start = answer.get<std::int64_t>(1)) before = std::min(before, *start);
+  }
+  for (const auto& answer : answers.responses) {
+    const auto all = answer.get<std::vector<message>>(0);
+    if (!all) continue;
+    for (const message& one : *all) {
+      if (one.time < before) copy_from_older_node(one);
+    }
+  }
+}
+
+// Each node copies it, and the key makes one entry of that.
+void transcript::copy_from_older_node(const message& said) const {
+  (void)past_.of(readers_of(said.room))
+      .key(gossamer::to_json(said))
+      .number_from(static_cast<std::uint64_t>(said.id))
+      .publish(message_event, said);
+}
+
+gossamer::task<gossamer::outcome<std::vector<message>>> transcript::follow(gossamer::socket who,
+                                                                           std::string room) const {
+  // A session from an older node begins to read the history of all its rooms here.
+  const auto rooms = who.rooms();
+  if (std::ranges::count(rooms, with_history) == 0) {
+    who.join(with_history);
+    for (const std::string& one : rooms) {
+      if (one.starts_with(members_of("")) && one != members_of(room))
+        who.join(readers_of(one.substr(members_of("").size())));
+    }
+  }
+  const gossamer::history_room log = past_.of(readers_of(room));
+  auto reading = log.last(history_max);
+  const auto page = co_await reading;
+  if (std::ranges::count(who.rooms(), members_of(room)) != 0) {
+    who.join(readers_of(room));
+    if (page) (void)log.replay_since(who, page->position);
+  }
+  if (!page) co_return page.error();
+  std::vector<message> all;
+  for (const auto& entry : page->entries) {
+    auto said = entry.as(message_event);
+    if (!said) continue;
+    if (said->id == 0) said->id = static_cast<std::int64_t>(entry.number);
+    all.push_back(std::move(*said));
+  }
+  std::ranges::stable_sort(all, {}, &message::id);
+  co_return all;
+}
+
+void transcript::unfollow(const gossamer::socket& who, const std::string& room) {
+  who.leave(readers_of(room));
+}
+
+gossamer::task<gossamer::outcome<message>> transcript::say(gossamer::socket who,
+                                                           message said) const {
+  auto publishing = past_.of(readers_of(said.room)).except(who).publish(message_event, said);
+  const auto stored = co_await publishing;
+  if (!stored) co_return stored.error();
+  said.id = static_cast<std::int64_t>(stored->number);
+  // The second argument tells nodes with a history that they have it.
+  if (past_.members_without() != 0) io_.server_side_emit("said", said, true);
+  io_.to(members_of(said.room)).except(with_history).except(said.from.id).emit(message_event, said);
+  co_return said;
+}
+
+void transcript::forget(const std::string& room) const {
+  (void)past_.of(readers_of(room)).forget();
+}
+
+}  // namespace chat

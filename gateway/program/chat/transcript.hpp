@@ -1,0 +1,40 @@
+// The messages of the chat's rooms, in a gossamer::history. A message's id is its entry's number.
+//
+// Releases up to 0.3 have no history. So a message also goes out as a plain broadcast, for their
+// clients and for sessions that have moved here from them. What is said on such a node reaches all
+// clients by its own broadcast, and is copied into the history.
+//
+// Any thread, but a function that takes a socket runs on its lane.
+#pragma once
+
+#include "words.hpp"
+#include <gossamer/history.hpp>
+#include <string>
+#include <vector>
+
+namespace chat {
+
+class transcript {
+ public:
+  /// `now` is in milliseconds since 1970.
+  transcript(gossamer::server& io, std::int64_t now);
+  transcript(const transcript&) = delete;
+  transcript& operator=(const transcript&) = delete;
+
+  /// Returns the last messages. If the socket is still a member then, it gets all later ones.
+  gossamer::task<gossamer::outcome<std::vector<message>>> follow(gossamer::socket who,
+                                                                 std::string room) const;
+  static void unfollow(const gossamer::socket& who, const std::string& room);
+  /// Sends the message to the others in its room, and returns it with its id.
+  gossamer::task<gossamer::outcome<message>> say(gossamer::socket who, message said) const;
+  void forget(const std::string& room) const;
+
+ private:
+  void copy_past(const gossamer::broadcast_answers& answers, std::int64_t before) const;
+  void copy_from_older_node(const message& said) const;
+
+  gossamer::server& io_;
+  const gossamer::history past_;
+};
+
+}  // namespace chat
