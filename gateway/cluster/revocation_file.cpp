@@ -46,10 +46,12 @@ std::string revocation_file::load() {
 void revocation_file::save() {
   if (list_->digests() == saved_ && file_stamp(path_) == stamp_) return;
   std::filesystem::create_directories(folder_);
-  const unique_fd folder(::open(folder_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!folder) throw std::system_error(errno, std::generic_category(), folder_);
+  // NFS shares the lock of a file between hosts, but not that of a folder.
+  const unique_fd lock(
+      ::open((path_ + ".lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR));
+  if (!lock) throw std::system_error(errno, std::generic_category(), folder_);
   // The other process saves the same list now, and it might hang.
-  if (::flock(folder.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return;
+  if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return;
   const std::string written_by_other = file_stamp(path_) == stamp_ ? "" : load();
   const auto digests = list_->digests();
   const std::string content = revocation::encode_file(list_->entries());

@@ -22,6 +22,7 @@
 #include "gateway/program/cli/node_commands.hpp"
 #include "gateway/program/config/config.hpp"
 #include "gateway/program/config/program_log.hpp"
+#include "gateway/server/environment.hpp"
 #include "gateway/server/launched.hpp"
 #include "gossamer/cluster.hpp"
 #include "gossamer/parser.hpp"
@@ -39,6 +40,12 @@
 #include <vector>
 
 namespace {
+
+/// systemd separates several folders by colons.
+std::string state_folder() {
+  const std::string all = gossamer::detail::environment_value("STATE_DIRECTORY").value_or("");
+  return all.substr(0, all.find(':'));
+}
 
 namespace cli = gossamer::cli;
 namespace config = gossamer::config;
@@ -137,9 +144,9 @@ int serve(const config::effective_settings& effective, const gossamer::logger& l
   std::optional<chat::chat_app> chat;
   std::optional<gossamer::backend::application> backend;
   if (from.app == "backend") {
-    backend.emplace(
-        io, from.backend,
-        gossamer::backend::server_facts{how.max_http_buffer_size, from.cors_origins, log});
+    backend.emplace(io, from.backend,
+                    gossamer::backend::server_facts{how.max_http_buffer_size, from.cors_origins,
+                                                    log, state_folder(), how.allow_eio3});
   } else {
     chat.emplace(io);
   }

@@ -4,6 +4,7 @@
 #include "gateway/program/backend/crypto.hpp"
 #include "gateway/program/backend/json_fields.hpp"
 #include "gateway/program/backend/removals.hpp"
+#include "gateway/program/backend/room_history.hpp"
 #include "gateway/program/backend/room_presence.hpp"
 #include "gateway/tokens/claims.hpp"
 #include "runtime/base/random.hpp"
@@ -306,6 +307,8 @@ void close_late(context& app, const socket& who, time_point began) {
 }
 
 task<> admit_client(context& app, const socket& who, const next& proceed) {
+  if (const auto wrong = check_auth_history(app, who))
+    co_return proceed(refusal{wrong->code, json_of(*wrong)});
   const time_point began = clock::now();
   const credentials given = credentials_of(who);
   verdict made = co_await authorize(app, who, given);
@@ -342,6 +345,7 @@ void serve_admission(const context_ptr& app) {
       [app](const socket& who, const next& proceed) { return admit_client(*app, who, proceed); });
   app->io.on_connection([app](const socket& who) {
     send_initial_events(who, std::exchange(state_of(who).first_events, {}));
+    replay_auth_history(*app, who);
     watch_expiry(app->io, who);
   });
   app->io.on_disconnecting([](const socket& who, disconnect_reason) {

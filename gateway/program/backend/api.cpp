@@ -1,5 +1,6 @@
 #include "gateway/program/backend/api.hpp"
 
+#include "gateway/program/backend/api_history.hpp"
 #include "gateway/program/backend/api_queries.hpp"
 #include "gateway/program/backend/client_state.hpp"
 #include "gateway/program/backend/crypto.hpp"
@@ -40,7 +41,7 @@ error_code execute(context& app, const command& one) {
   return failed ? failed : unannounced;
 }
 
-error_code execute(context& app, const std::vector<command>& all) {
+error_code execute(context& app, std::span<const command> all) {
   for (const auto& one : all) {
     const error_code failed = execute(app, one);
     if (failed && !(one.is_volatile && failed != errc::server_stopped)) return failed;
@@ -73,11 +74,32 @@ task<http::reply<names>> revoke(context& app, const command& asked) {
   co_return error_of_revoke(unconfirmed.error());
 }
 
-task<http::reply<names>> run_commands(context& app, route of,
-                                      const std::vector<command>& commands) {
-  if (of == route::revoke) co_return co_await revoke(app, commands.front());
-  const error_code failed = execute(app, commands);
-  if (failed) co_return unavailable("it may be partly delivered: " + failed.message());
+/// Entries take another path than the other commands, so each kind waits for the other.
+task<http::reply<names>> run_commands(context& app, route of, std::span<const command> rest,
+                                      batch_publishes& publishes) {
+  if (of == route::revoke) co_return co_await revoke(app, rest.front());
+  while (!rest.empty()) {
+    const std::span others(rest.begin(), std::ranges::find(rest, route::publish, &command::op));
+    const error_code failed = execute(app, others);
+    if (failed) co_return unavailable("it may be partly delivered: " + failed.message());
+    rest = rest.subspan(others.size());
+    if (rest.empty()) break;
+    (void)co_await answer_when_applied(app, others);
+    for (; !rest.empty() && rest.front().op == route::publish; rest = rest.subspan(1))
+      publishes.begin(rest.front());
+    const auto refused = co_await publishes.finish();
+    if (refused) co_return *refused;
+  }
+  co_return names();
+}
+
+task<http::reply<names>> find_positions(const std::vector<command>& all,
+                                        batch_publishes& publishes) {
+  for (const command& one : all) {
+    if (one.op == route::publish) publishes.begin(one, true);
+  }
+  const auto refused = co_await publishes.finish();
+  if (refused) co_return *refused;
   co_return names();
 }
 
@@ -127,8 +149,9 @@ class api {
   task<> answer(route of, const http::routed_request& request, http::responder& response) const {
     const auto commands = read_commands(of, request.body());
     if (!commands) throw http::error(commands.error());
+    check_history_commands(*app_, of, *commands);
     co_await require_cluster(*app_);
-    if (of > route::revoke) {
+    if (of > route::revoke && of < route::publish) {
       const std::string json = co_await answer_query(*app_, commands->front());
       co_return response.json(json);
     }
@@ -136,24 +159,29 @@ class api {
     if (key && (key->empty() || key->size() > idempotency_key_bytes_max)) {
       throw http::error(400, "bad_request", "Idempotency-Key: must have 1 to 255 bytes");
     }
+    if (of >= route::publish)
+      co_return co_await answer_history_route(*app_, commands->front(), key, response);
+    batch_publishes publishes(*app_, key);
     http::reply<names> unconfirmed = names();
     if (key) {
       const auto id = identify(*key, route_names.at(static_cast<std::size_t>(of)), request.body());
       const auto claimed = co_await repeats_.claim(id);
       if (is_granted(claimed)) {
-        unconfirmed = co_await run_commands(*app_, of, *commands);
+        unconfirmed = co_await run_commands(*app_, of, *commands, publishes);
         (void)co_await repeats_.settle(id, unconfirmed.has_value());
       } else {
         response.header("Idempotent-Replayed", "true");
+        unconfirmed = co_await find_positions(*commands, publishes);
       }
     } else {
-      unconfirmed = co_await run_commands(*app_, of, *commands);
+      unconfirmed = co_await run_commands(*app_, of, *commands, publishes);
     }
     if (!unconfirmed) throw unconfirmed.error();
     if (of == route::emit) co_return response.json(R"({"ok":true})");
     auto answering = of == route::revoke ? answer_when_revoked(*app_, *unconfirmed)
                                          : answer_when_applied(*app_, *commands);
-    const std::string json = co_await answering;
+    std::string json = co_await answering;
+    publishes.add_to(json);
     response.json(json);
   }
 

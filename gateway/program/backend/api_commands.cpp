@@ -13,12 +13,6 @@ constexpr std::size_t batch_commands_max = 1'000;
 constexpr std::size_t ask_timeout_max = 60'000;
 constexpr std::size_t sockets_limit_max = 10'000;
 
-bool read_integer(json_reader& in, std::size_t& out, std::size_t least, std::size_t most) {
-  if (!in.value(out)) return false;
-  return (out >= least && out <= most) ||
-         in.fail("must be " + std::to_string(least) + " to " + std::to_string(most));
-}
-
 bool read_until(json_reader& in, double& out) {
   // A duration or a time in milliseconds would silently mean something else.
   return in.number(out) && (out == 0 || (out >= 1e9 && out < 1e12) ||
@@ -38,7 +32,8 @@ class command_reader {
  private:
   [[nodiscard]] bool has_field(std::string_view name) const {
     const route op = into_.op;
-    if (op == route::presence) return name == "room";
+    if (op == route::publish && (name == "event" || name == "args")) return true;
+    if (op >= route::presence) return name == "room";
     if (op == route::revoke) return name == "user" || name == "until";
     if (name == "event" || name == "args") return op == route::emit || op == route::ask;
     if (name == "rooms") return op == route::join || op == route::leave;
@@ -50,6 +45,8 @@ class command_reader {
   }
 
   bool field(std::string_view name) {
+    if (into_.op == route::history && name != "room")
+      return read_range_field(in_, name, into_.range);
     if (!has_field(name)) return in_.fail("unknown field");
     if (take_null(in_)) return true;
     if (name == "room") {
@@ -75,7 +72,8 @@ class command_reader {
 
   bool is_complete() {
     const route op = into_.op;
-    if (op == route::presence) return !into_.room.empty() || in_.fail("room is missing");
+    if (op == route::publish && into_.event.empty()) return in_.fail("event is missing");
+    if (op >= route::presence) return !into_.room.empty() || in_.fail("room is missing");
     if (op == route::revoke) return !into_.user.empty() || in_.fail("user is missing");
     if (has_to_ == into_.all) return in_.fail(R"(give either "to" or "all":true)");
     if (op == route::join || op == route::leave) return has_rooms_ || in_.fail("rooms is missing");
@@ -97,7 +95,8 @@ bool read_batch_command(json_reader& in, command& into) {
       [&](std::string_view name) { return name == "op" ? in.string(op) : !in.take().empty(); });
   if (!is_object) return false;
   into.op = static_cast<route>(std::ranges::find(route_names, op) - route_names.begin());
-  if (into.op >= route::batch) return in.fail("op must be emit, join, leave or disconnect");
+  if (into.op >= route::batch && into.op != route::publish)
+    return in.fail("op must be emit, join, leave, disconnect or publish");
   in.rewind(begin);
   return command_reader(in, into).read(true);
 }

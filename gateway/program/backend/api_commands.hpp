@@ -4,6 +4,7 @@
 #pragma once
 
 #include "gateway/program/backend/grant.hpp"
+#include "gateway/program/backend/history_range.hpp"
 #include "gossamer/args.hpp"
 #include "gossamer/errc.hpp"
 
@@ -18,7 +19,8 @@
 
 namespace gossamer::backend {
 
-/// Those up to `revoke` change something, and their answers have `"ok":true`.
+/// Those up to `revoke` change something, and their answers have `"ok":true`. Those from `publish`
+/// on concern history.
 enum class route : std::uint8_t {
   emit,
   join,
@@ -29,11 +31,14 @@ enum class route : std::uint8_t {
   ask,
   sockets,
   count,
-  presence
+  presence,
+  publish,
+  history,
+  forget
 };
-inline constexpr std::array<std::string_view, 10> route_names{
-    "emit",   "join", "leave",   "disconnect", "batch",
-    "revoke", "ask",  "sockets", "count",      "presence"};
+inline constexpr std::array<std::string_view, 13> route_names{
+    "emit",    "join",  "leave",    "disconnect", "batch",   "revoke", "ask",
+    "sockets", "count", "presence", "publish",    "history", "forget"};
 
 struct command {
   route op = route::emit;
@@ -50,6 +55,7 @@ struct command {
   std::string room{};
   std::string user{};
   std::optional<double> until{};  // seconds since 1970
+  history_range range{};
 
   [[nodiscard]] bool selects_nobody() const { return !all && to.empty(); }
 };

@@ -72,7 +72,7 @@ std::string answer_for_nobody(route op) {
 }
 
 /// One selection that reaches each node and lane that the commands change.
-command concerned_by(const context& app, const std::vector<command>& sent) {
+command concerned_by(const context& app, std::span<const command> sent) {
   command all;
   for (const command& one : sent) {
     if (one.op == route::emit || one.selects_nobody()) continue;
@@ -86,7 +86,7 @@ command concerned_by(const context& app, const std::vector<command>& sent) {
 
 }  // namespace
 
-task<std::string> answer_when_applied(context& app, const std::vector<command>& sent) {
+task<std::string> answer_when_applied(context& app, std::span<const command> sent) {
   applied_commands found;
   if (const command concerned = concerned_by(app, sent); !concerned.selects_nobody()) {
     const broadcast_operator selected = selection_of(app.io, concerned);

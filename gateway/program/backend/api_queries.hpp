@@ -4,6 +4,7 @@
 #include "gateway/program/backend/api_commands.hpp"
 #include "gateway/program/backend/context.hpp"
 
+#include <span>
 #include <string>
 #include <vector>
 
@@ -16,7 +17,7 @@ namespace gossamer::backend {
 [[nodiscard]] task<std::string> answer_query(context& app, const command& asked);
 /// The JSON text, once the nodes have applied the joins, leaves and disconnects among these
 /// commands, which were sent on this lane. Both arguments must outlive the task.
-[[nodiscard]] task<std::string> answer_when_applied(context& app, const std::vector<command>& sent);
+[[nodiscard]] task<std::string> answer_when_applied(context& app, std::span<const command> sent);
 
 /// The answer to `revoke`, when all nodes have disconnected the user. The `unconfirmed` ones lack
 /// the revocation itself.

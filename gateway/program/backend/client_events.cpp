@@ -5,6 +5,7 @@
 #include "gateway/program/backend/event_sequence.hpp"
 #include "gateway/program/backend/json_fields.hpp"
 #include "gateway/program/backend/removals.hpp"
+#include "gateway/program/backend/room_history.hpp"
 #include "gateway/program/backend/whisper.hpp"
 
 #include <algorithm>
@@ -15,7 +16,7 @@ namespace {
 
 using turn = event_sequence::turn;
 
-enum class event_kind : std::uint8_t { join, leave, refresh, for_backend, unknown };
+enum class event_kind : std::uint8_t { join, leave, refresh, history, for_backend, unknown };
 
 struct client_event {
   event_kind kind = event_kind::unknown;
@@ -30,6 +31,7 @@ event_kind kind_of(const context& app, std::string_view name) {
   if (name == "gossamer:join") return event_kind::join;
   if (name == "gossamer:leave") return event_kind::leave;
   if (name == "gossamer:refresh") return event_kind::refresh;
+  if (name == "gossamer:history") return event_kind::history;
   const bool is_wanted = !name.starts_with("gossamer:") && app.how.has_hook(hook_type::event);
   return is_wanted ? event_kind::for_backend : event_kind::unknown;
 }
@@ -60,8 +62,7 @@ task<hook_reply> ask_join_hook(context& app, const socket& who, const std::strin
   co_return co_await ask_for_access(app, hook_type::join, who, user, body, is_outdated);
 }
 
-task<std::optional<denial>> join_room(context& app, const socket& who, const std::string& room) {
-  if (is_in(who, room)) co_return std::nullopt;
+task<std::optional<denial>> check_join(context& app, const socket& who, const std::string& room) {
   const join_rule rule = rule_for(room, state_of(who).allowed, app.how.join_rooms);
   if (rule == join_rule::forbidden) {
     if (is_user_room(room)) co_return forbidden();
@@ -79,34 +80,98 @@ task<std::optional<denial>> join_room(context& app, const socket& who, const std
     if (reply.result != hook_result::ok) co_return reply.as_denial();
     send_initial_events(who, reply.events);
   }
-  auto joining = who.join_synced(room);
-  co_await joining;
   co_return std::nullopt;
 }
 
-task<std::optional<denial>> handle(context& app, const socket& who, const client_event& event) {
+args ack_of(const std::optional<denial>& denied) {
+  return denied ? error_ack(denied->json) : args(R"({"ok":true})", 1);
+}
+
+// The next two end their turn before they wait for a history, whose nodes may be silent.
+task<args> join_room(context& app, const socket& who, const std::string& room,
+                     std::string_view start_json, turn& current) {
+  const bool has_history = matches(app.how.history.rooms, room);
+  const auto start = read_range(app.past ? start_json : "", true);
+  if (!start && has_history) co_return ack_of(start.error());
+  if (start && (start->last || start->since)) {
+    if (const auto wrong = check_history(app, room, *start)) co_return ack_of(*wrong);
+  }
+  std::optional<task<names>> joining;
+  if (!is_in(who, room)) {
+    const auto denied = co_await check_join(app, who, room);
+    if (denied) co_return ack_of(denied);
+    joining = who.join_synced(room);
+  }
+  std::optional<task<outcome<history_page>>> replaying;
+  if (has_history) replaying = replay(app, who, room, *start);
+  if (joining) {
+    task<names> confirming = std::move(*joining);
+    co_await confirming;
+  }
+  if (!replaying) co_return ack_of({});
+  current.reset();
+  auto waiting = std::move(*replaying);
+  const outcome<history_page> page = co_await waiting;
+  if (!page)
+    co_return ack_of(page.error().code == "not_a_member"
+                         ? forbidden("this socket has left the room")
+                         : page.error());
+  const auto position = app.past->of(room).position_of(who).value_or(page->position);
+  co_return args(finish_page(object_writer().add("ok", true).add("position", position), *page), 1);
+}
+
+task<args> read_room(context& app, const socket& who, const std::string& room,
+                     std::string_view range_json, turn& current) {
+  constexpr std::size_t entries_max = 100;
+  const auto range = read_range(range_json, false);
+  if (!range) co_return ack_of(range.error());
+  if (range->count() > entries_max)
+    co_return ack_of(failure{"bad_arguments", "a client reads at most 100 entries at a time"});
+  if (const auto wrong = check_history(app, room, *range)) co_return ack_of(*wrong);
+  const denial no_member = forbidden("this socket is not in the room");
+  if (!is_in(who, room)) co_return ack_of(no_member);
+  auto reading = read_history(app, room, *range);
+  current.reset();
+  const outcome<history_page> page = co_await reading;
+  if (!page) co_return ack_of(page.error());
+  if (!is_in(who, room)) co_return ack_of(no_member);
+  co_return args(
+      finish_page(object_writer().add("ok", true).add("entries", raw_json{entries_json(*page)}),
+                  *page),
+      1);
+}
+
+std::optional<denial> leave_room(const socket& who, const std::string& room) {
+  (void)sequence_of(who).rooms_to_leave().extract(room);
+  if (room == who.id() || is_user_room(room)) return forbidden();
+  // Since its removal, the API or the hook must have put the socket back.
+  if (is_in(who, room)) state_of(who).removed().allow(room);
+  who.leave(room);
+  return std::nullopt;
+}
+
+task<args> handle(context& app, const socket& who, const client_event& event, turn& current) {
   const auto given = event.arguments.get<std::string>(0);
   if (event.kind == event_kind::refresh) {
-    if (!given) co_return denial(failure{"bad_arguments", "the argument must be a token"});
+    if (!given) co_return ack_of(failure{"bad_arguments", "the argument must be a token"});
     auto refreshing = refresh(app, who, *given);
-    co_return co_await refreshing;
+    const auto denied = co_await refreshing;
+    co_return ack_of(denied);
   }
   if (!given || !is_room_name(*given)) {
-    co_return denial(failure{"bad_arguments", "the argument must be a room of 1 to 255 bytes"});
+    co_return ack_of(failure{"bad_arguments", "the argument must be a room of 1 to 255 bytes"});
   }
-  if (event.kind == event_kind::join) co_return co_await join_room(app, who, *given);
-  (void)sequence_of(who).rooms_to_leave().extract(*given);
-  if (*given == who.id() || is_user_room(*given)) co_return forbidden();
-  // Since its removal, the API or the hook must have put the socket back.
-  if (is_in(who, *given)) state_of(who).removed().allow(*given);
-  who.leave(*given);
-  co_return std::nullopt;
+  if (event.kind == event_kind::leave) co_return ack_of(leave_room(who, *given));
+  auto running = (event.kind == event_kind::join ? join_room : read_room)(
+      app, who, *given, event.arguments.raw(1), current);
+  co_return co_await running;
 }
 
 void run_own_event(const context_ptr& app, const socket& who, client_event event, turn current) {
-  who.post([app, who, event = std::move(event), current = std::move(current)]() -> task<> {
-    const std::optional<denial> denied = co_await handle(*app, who, event);
-    event.answer(denied ? error_ack(denied->json) : args(R"({"ok":true})", 1));
+  who.post([app, who, event = std::move(event),
+            held = std::make_shared<turn>(std::move(current))]() -> task<> {
+    const args answer = co_await handle(*app, who, event, *held);
+    event.answer(answer);
   });
 }
 
@@ -151,7 +216,10 @@ std::optional<failure> pass_whisper(context& app, const socket& who, const args&
       (state.events != nullptr && state.events->rooms_to_leave().contains(read->room))) {
     return failure{"forbidden", "this socket is not in the room"};
   }
-  (void)who.to(read->room).volatile_().emit("gossamer:whisper", read->delivered);
+  (void)who.to(read->room)
+      .volatile_()
+      .emit("gossamer:whisper",
+            app.facts.allows_eio3 ? in_ascii(read->delivered) : read->delivered);
   return std::nullopt;
 }
 
@@ -173,7 +241,8 @@ bool reserve_place(context& app, const socket& who, client_event& event) {
 
 std::optional<failure> check_arrival(context& app, const socket& who, client_event& event) {
   const bool changes_rooms = event.kind == event_kind::join || event.kind == event_kind::leave;
-  if (!is_within(changes_rooms ? app.join_rates : app.rates, who)) {
+  event_rates& others = event.kind == event_kind::history ? app.history_rates : app.rates;
+  if (!is_within(changes_rooms ? app.join_rates : others, who)) {
     return failure{"too_fast", "too many events, wait a moment"};
   }
   if (!event.arguments.attachments().empty()) {

@@ -5,6 +5,7 @@
 #include "gateway/program/backend/event_rates.hpp"
 #include "gateway/program/backend/hook_client.hpp"
 #include "gateway/program/backend/recent_removals.hpp"
+#include "gossamer/history.hpp"
 #include "gossamer/presence.hpp"
 #include "gossamer/revocations.hpp"
 #include "gossamer/tokens.hpp"
@@ -25,10 +26,11 @@ struct context {
       : io(its_server),
         how(std::move(its_settings)),
         facts(std::move(its_facts)),
-        revoked(io, how.revocations_max),
+        revoked(io, how.revocations_max, facts.state_folder),
         rates(how.user_events_max),
         join_rates(how.joins_per_second()),
         whisper_rates(how.user_whispers_max),
+        history_rates(how.user_history_reads_max),
         queue_bytes(how.hook_queue_bytes_max) {
     try {
       if (how.has_keys()) checker.emplace(how.token_rules(all.tokens, facts.log));
@@ -37,6 +39,7 @@ struct context {
     }
     if (!how.hooks.empty())
       hooks.emplace(how, all, facts.body_bytes_max, queue_bytes, metrics, facts.log);
+    if (!how.history.rooms.empty()) past.emplace(io, how.history);
     if (!how.presence_rooms.empty()) {
       online.emplace(io, "backend",
                      presence_options{.linger = how.presence_linger, .sends_updates = true});
@@ -64,12 +67,14 @@ struct context {
   event_rates rates;
   event_rates join_rates;
   event_rates whisper_rates;
+  event_rates history_rates;
   recent_removals removals;
   std::mutex counting_sockets;  // from the count of a user's sockets until the new one has joined
   std::atomic<bool> has_warned_of_audience{false};
   const byte_budget queue_bytes;
   std::optional<hook_client> hooks;
   std::optional<presence> online;
+  std::optional<history> past;
 };
 
 using context_ptr = std::shared_ptr<context>;

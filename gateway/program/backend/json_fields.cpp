@@ -5,6 +5,12 @@
 
 namespace gossamer::backend {
 
+bool read_integer(json_reader& in, std::size_t& out, std::size_t least, std::size_t most) {
+  if (!in.value(out)) return false;
+  return (out >= least && out <= most) ||
+         in.fail("must be " + std::to_string(least) + " to " + std::to_string(most));
+}
+
 bool read_event(json_reader& in, std::string& out) {
   if (!in.string(out)) return false;
   if (out.empty()) return in.fail("must not be empty");

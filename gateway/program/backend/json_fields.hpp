@@ -22,6 +22,8 @@ using tokens::object_text;
 using tokens::take_empty_array;
 using tokens::take_null;
 
+[[nodiscard]] bool read_integer(json_reader& in, std::size_t& out, std::size_t least,
+                                std::size_t most);
 /// Takes the name of an event that the backend may send.
 [[nodiscard]] bool read_event(json_reader& in, std::string& out);
 /// Takes an array as the arguments of an event.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "gateway/tokens/option_rules.hpp"
+#include "gossamer/history_options.hpp"
 #include "gossamer/log.hpp"
 
 #include <chrono>
@@ -33,6 +34,7 @@ struct settings {
   std::size_t whisper_bytes_max = 4096;
   std::vector<std::string> presence_rooms{};
   std::chrono::milliseconds presence_linger{5'000};
+  history_options history{};
   std::vector<std::string> hooks{};
   std::string hook_url{};
   std::string hook_secret{};
@@ -50,6 +52,7 @@ struct settings {
   std::size_t user_events_max = 100;
   std::size_t user_joins_max = 0;
   std::size_t user_whispers_max = 100;
+  std::size_t user_history_reads_max = 10;
   std::size_t revocations_max = 100'000;
 
   [[nodiscard]] bool has_keys() const {
@@ -66,6 +69,8 @@ struct server_facts {
   std::size_t body_bytes_max = 0;  // of API requests and hook replies
   std::vector<std::string> cors_origins{};
   logger log{};
+  std::string state_folder{};  // for revocations, if the server has no `state_dir`
+  bool allows_eio3 = false;
 };
 
 /// True for `Name: value`, unless gossamer or HTTP itself sets that field.

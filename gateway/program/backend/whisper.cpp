@@ -3,6 +3,8 @@
 #include "gateway/program/backend/grant.hpp"
 #include "gateway/program/backend/json_fields.hpp"
 
+#include <bit>
+#include <fmt/format.h>
 #include <utility>
 
 namespace gossamer::backend {
@@ -53,6 +55,23 @@ outcome<whisper> read_whisper(const args& sent, const std::optional<std::string>
                                .add("args", raw_json{rest})
                                .finish();
   return whisper{std::move(*room), args(json, 1, sent.attachments())};
+}
+
+args in_ascii(const args& given) {
+  std::string text;
+  unsigned point = 0;
+  int missing = 0;
+  for (const char c : given.items()) {
+    const auto byte = static_cast<unsigned char>(c);
+    const int ones = std::countl_one(byte);
+    point = (ones == 1 ? point << 6U : 0) | (byte & (0x7fU >> ones));
+    missing = ones == 1 ? missing - 1 : ones - 1;
+    if (ones == 0) text += c;
+    if (missing != 0) continue;
+    if (point > 0xffff) text += fmt::format("\\u{:04x}", 0xd7c0 + (point >> 10U));
+    text += fmt::format("\\u{:04x}", point > 0xffff ? 0xdc00 | (point & 0x3ffU) : point);
+  }
+  return {text, given.size(), given.attachments()};
 }
 
 }  // namespace gossamer::backend

@@ -25,4 +25,8 @@ struct whisper {
                                             const std::optional<std::string>& user,
                                             const settings& rules);
 
+/// The same values, with escapes for all that is not ASCII. Clients 1.x decode UTF-8 twice over
+/// polling, so another client could otherwise make them fail.
+[[nodiscard]] args in_ascii(const args& given);
+
 }  // namespace gossamer::backend

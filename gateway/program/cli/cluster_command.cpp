@@ -187,6 +187,11 @@ int launch(launch_options how, bool has_tls) {
   } else if (!how.has_secret) {
     how.secret_file = value_of(supervisor::own_secret_file(folder));
   }
+  // The nodes inherit it, so that revocations outlast a moment in which none of them runs.
+  if (is_gossamer(how.program.front())) {
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): The supervisor has one thread.
+    (void)::setenv("STATE_DIRECTORY", fmt::format("{}/state-{}", folder, at.port).c_str(), 0);
+  }
   return supervisor::supervisor(how, ports, std::move(listening), url, folder).run();
 }
 

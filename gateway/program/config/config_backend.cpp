@@ -44,9 +44,7 @@ constexpr allowed_values header_lines{.words = "Name: value, of fields that goss
                                       .is_secret = true};
 constexpr allowed_values limit_or_none{0, 100'000'000};
 
-}  // namespace
-
-std::vector<option> backend_options(backend::settings& of) {
+std::vector<option> options_of_access(backend::settings& of) {
   return {
       {"auth_secret", &of.auth_secret, token_secret, "the key of HS256, HS384 and HS512 tokens"},
       {"auth_secret_file", &of.auth_secret_file, secrets_file, "keys of such tokens"},
@@ -57,7 +55,7 @@ std::vector<option> backend_options(backend::settings& of) {
       {"auth_issuer", &of.auth_issuer, any_text, "the iss that tokens must have"},
       {"auth_audience",
        &of.auth_audience,
-       {.words = "texts"},
+       {.words = "a text, or several: repeat the flag", .is_text_or_list = true},
        "tokens must have one of these in aud, or without that in client_id or azp"},
       {"auth_user_claim", &of.auth_user_claim, any_text, "the claim that names the user"},
       {"auth_anonymous", &of.auth_anonymous, {}, "admit clients without a user"},
@@ -70,6 +68,30 @@ std::vector<option> backend_options(backend::settings& of) {
        &of.presence_linger,
        {0, 86'400'000, "milliseconds"},
        "how long a user without a socket stays listed"},
+      {"history_rooms", &of.history.rooms, room_patterns,
+       "rooms that keep what is published to them"},
+      {"history_size", &of.history.size, {1, 10'000}, "entries that such a room keeps"},
+      {"history_age",
+       &of.history.age,
+       {1, 31'622'400'000, "milliseconds"},
+       "how long it keeps an entry"},
+      {"history_entry_bytes_max",
+       &of.history.entry_bytes_max,
+       {1, 1 << 20, "bytes"},
+       "size of an entry"},
+      {"history_bytes_max",
+       &of.history.bytes_max,
+       {1, std::int64_t{1} << 40, "bytes"},
+       "memory of a node's histories; the oldest entries go first",
+       "history_entry_bytes_max"},
+      {"history_copies", &of.history.copies, {1, 5}, "nodes that hold each room's history"},
+  };
+}
+
+}  // namespace
+
+std::vector<option> backend_options(backend::settings& of) {
+  std::vector<option> all{
       {"hooks", &of.hooks, hook_types, "what the backend is asked or told"},
       {"hook_url", &of.hook_url, {.words = "an http or https URL"}, "where hooks are posted"},
       {"hook_secret", &of.hook_secret, webhook_secret, "signs hooks"},
@@ -102,8 +124,13 @@ std::vector<option> backend_options(backend::settings& of) {
        "the same for joins and leaves; 0: 500, or what user_events_max allows if that is more"},
       {"user_whispers_max", &of.user_whispers_max, limit_or_none,
        "the same for whispers; 0: no limit"},
+      {"user_history_reads_max", &of.user_history_reads_max, limit_or_none,
+       "the same for gossamer:history; 0: no limit"},
       {"revocations_max", &of.revocations_max, {1, 1'000'000}, "users that are revoked at a time"},
   };
+  const auto first = options_of_access(of);
+  all.insert(all.begin(), first.begin(), first.end());
+  return all;
 }
 
 std::optional<problem> effective_settings::check_app() const {

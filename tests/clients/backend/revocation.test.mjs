@@ -248,7 +248,7 @@ scene('a lone node keeps the list in its state folder, through a crash and a sto
   await until(() => !node.alive() && node.log.includes(`${file}: is damaged`), () => node.log);
 });
 
-const rolls = [['one node', 1]];
+const rolls = [['one node', 1], ['one node in place', 1, '--roll-in-place']];
 if (process.env.ALL_ROLLS) rolls.push(['three nodes', 3], ['two nodes in place', 2, '--roll-in-place']);
 for (const [what, count, ...flags] of rolls) {
   scene(`the user stays out during and after a roll of ${what}`, async (stage) => {

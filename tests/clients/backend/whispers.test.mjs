@@ -1,5 +1,6 @@
 // Events from client to client. Whispers are volatile, so a case repeats one until it arrives, and never counts on a single one.
 import assert from 'node:assert/strict';
+import io17 from 'sio17';
 import { unique, until } from '../lib/server.mjs';
 import { api, argumentsOf, comeBack, gate, goAway, heard, outcome, scene, sharedScene, sign } from './lib.mjs';
 
@@ -180,4 +181,17 @@ scene('whispers have their own limits, and the sockets of a user share the rate'
 scene('without whisper_rooms, nobody can whisper', async (stage) => {
   const client = await stage.connect(await stage.start(), { sub: '1', rooms: ['doc:1'] });
   assert.equal(await whisper(client, 'doc:1', 'typing'), 'forbidden');
+});
+
+scene('a polling client 1.7 can read any text', async (stage) => {
+  const node = await stage.startAlone({ whisper_rooms: 'doc:*', user_whispers_max: 0, allow_eio3: true });
+  const claims = { sub: 'zoë', rooms: ['doc:1'] };
+  const old = io17(node.url, { transports: ['polling'], query: { token: await sign(claims) }, reconnection: false, forceNew: true });
+  stage.after(() => old.close());
+  let got;
+  old.on(name, (one) => { got = one; });
+  const sender = await stage.connect(node, claims);
+  const text = 'é€😀\uffff';
+  await until(async () => (await whisper(sender, 'doc:1', 'e', text)) && got, 'the whisper');
+  assert.deepEqual([got.user, got.args], ['zoë', [text]]);
 });

@@ -64,6 +64,11 @@ void fuzz(std::string_view input) {
     if (const auto granted = grant_of(*claims)) check_grant(*granted);
   }
   as_whisper(input);
+  if (const auto json = object_text(input)) {
+    (void)read_starts(*json);
+    if (const auto range = read_range(*json, false))
+      GOSSAMER_CHECK(range->count() <= history_range::count_max);
+  }
   (void)is_static_header(input);
   static const tokens::key_set secrets(std::vector{std::string(32, 's'), std::string(32, 't')});
   GOSSAMER_CHECK(secrets.verify(input).is != tokens::verification::status::good);
