@@ -17,7 +17,7 @@ class GeneratedClient(NodeCase):
            '--output-path', self.folder / 'generated', cwd=self.folder)
         sys.path.append(str(self.folder))
         self.models = importlib.import_module('generated.models')
-        self.start('--presence-rooms=team:*', '--revocations-max=1')
+        self.start('--presence-rooms=team:*', '--history-rooms=chat:*', '--revocations-max=1')
         self.succeeded = set()
         self.client = self.enterContext(importlib.import_module('generated').AuthenticatedClient(
             self.url, API_KEY, timeout=PATIENCE_S, raise_on_unexpected_status=True,
@@ -83,6 +83,25 @@ class GeneratedClient(NodeCase):
             self.models.DisconnectCommand(op='disconnect', to=['exit'])]))
         self.assertEqual([guest.next_event(), guest.next_event()], [['bye'], ['disconnect']])
 
+    def check_history(self):
+        room = 'chat:1'
+        self.apply('join', self.models.Rooms(to=['user:2'], rooms=[room]))
+        body = self.models.Publish(room=room, event='said', args=['é'])
+        first = self.call('publish', body, idempotency_key='entry').position
+        self.assertEqual(self.call('publish', body, idempotency_key='entry').position, first)
+        command = self.models.PublishCommand(op='publish', room=room, event='waved')
+        (second,) = self.call('batch', self.models.BatchBody(commands=[command])).positions
+        self.assertEqual(self.bob.next_event(), ['said', 'é', {'room': room, 'position': first}])
+        self.assertEqual(self.bob.next_event(), ['waved', {'room': room, 'position': second}])
+        for start, positions in (({'last': 2}, [first, second]), ({'since': first}, [second]), ({'before': second}, [first])):
+            page = self.call('history', self.models.History(room=room, **start))
+            self.assertEqual((page.complete, [one.position for one in page.entries]), (True, positions))
+        self.assertEqual(self.call('history', self.models.History(room=room, since='x'), 400).error.code, 'bad_position')
+        self.assertTrue(self.call('forget', self.models.Forget(room=room)).ok)
+        self.assertEqual(self.bob.next_event()[0], 'gossamer:reset')
+        page = self.call('history', self.models.History(room=room, since=first))
+        self.assertEqual((page.entries, page.complete, page.reason), ([], False, 'entries_removed'))
+
     def check_disconnect(self):
         guest = self.connect('4')
         self.apply('disconnect', self.models.Disconnect(to=[guest.id]))
@@ -102,6 +121,7 @@ class GeneratedClient(NodeCase):
         self.check_queries()
         self.check_rooms()
         self.check_batch()
+        self.check_history()
         self.check_disconnect()
         self.check_revoke()
         self.assert_heard()

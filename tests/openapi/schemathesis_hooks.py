@@ -1,4 +1,4 @@
-"""The node limits names in bytes, but JSON Schema counts characters. Requests on which the two disagree are left out."""
+"""Leaves out requests that break only a rule which JSON Schema cannot state: a limit in bytes, or the form of a position."""
 import schemathesis
 
 BYTES_MAX = {'user': 128, 'room': 255, 'rooms': 255, 'to': 255, 'except': 255}
@@ -12,6 +12,14 @@ def fits_only_in_characters(value, field=None):
     return isinstance(value, str) and field in BYTES_MAX and len(value) <= BYTES_MAX[field] < len(value.encode(errors='replace'))
 
 
+def invents_position(body):
+    """With a second start the request is invalid by the document too, so it stays."""
+    if not isinstance(body, dict) or body.get('last') is not None:
+        return False
+    positions = [body[name] for name in ('since', 'before') if body.get(name) is not None]
+    return len(positions) == 1 and isinstance(positions[0], str) and positions[0] != ''
+
+
 @schemathesis.hook
 def filter_case(_context, case):
-    return not fits_only_in_characters(case.body)
+    return not fits_only_in_characters(case.body) and not invents_position(case.body)

@@ -16,7 +16,7 @@ RUN_S_MAX = 3600
 
 class Schemathesis(NodeCase):
     def test_the_node_answers_as_the_document_says(self):
-        self.start('--presence-rooms=*')
+        self.start('--presence-rooms=*', '--history-rooms=*')
         ended = subprocess.run(
             ['schemathesis', '--no-color', '--config-file', SETTINGS, 'run', DOCUMENT, '--url', self.url, '--checks=all',
              '--seed', SEED, '--max-examples', EXAMPLES, '--header', f'Authorization: Bearer {API_KEY}'],

@@ -7,7 +7,7 @@ const routes = Object.keys(openapi.paths).map((one) => one.split('/').pop());
 const exampleOf = (route) => openapi.paths[`/api/v1/${route}`].post.requestBody.content['application/json'].example;
 
 scene('the server and the document agree about which requests are valid', async (stage) => {
-  const node = await stage.start({ presence_rooms: '*' });
+  const node = await stage.start({ presence_rooms: '*', history_rooms: '*' });
   const fields = [
     'to',
     'all',
@@ -20,6 +20,9 @@ scene('the server and the document agree about which requests are valid', async 
     'timeout',
     'limit',
     'room',
+    'last',
+    'since',
+    'before',
     'user',
     'until',
     'commands',
@@ -109,7 +112,7 @@ scene('an optional field that is null is absent', async (stage) => {
 });
 
 scene('a byte order mark is ignored before a body, and kept in a string', async (stage) => {
-  const node = await stage.start({ presence_rooms: '*' });
+  const node = await stage.start({ presence_rooms: '*', history_rooms: '*' });
   const client = await stage.connect(node, { sub: '1' });
   const mark = '\uFEFF';
   for (const route of routes) assert.equal((await api(node, route, mark + JSON.stringify(exampleOf(route)))).status, 200, route);
