@@ -16,7 +16,32 @@ export interface Failure {
   message: string;
 }
 
-export type Answer = { ok: true; error?: undefined } | { ok?: undefined; error: Failure };
+export type Answer<Fields = unknown> = ({ ok: true; error?: undefined } & Fields) | { ok?: undefined; error: Failure };
+
+/** Where the replay of a room's history begins: with so many of its latest entries, or after a position. */
+export type Start = { last: number; since?: undefined } | { since: string; last?: undefined };
+
+export interface Entry {
+  position: string;
+  event: string;
+  args: unknown[];
+  /** Milliseconds since 1970. */
+  time: number;
+}
+
+export interface Page {
+  /** The oldest comes first. */
+  entries: Entry[];
+  complete: boolean;
+  reason?: 'entries_removed' | 'unknown_position';
+}
+
+/** Only the join of a room with history has these fields. */
+export interface Joined {
+  position?: string;
+  complete?: boolean;
+  reason?: Page['reason'];
+}
 
 export type State = 'connecting' | 'online' | 'stopped';
 
@@ -39,6 +64,8 @@ export interface Events {
   load: { reason: 'start' | 'session' | 'gap' | 'late_join' };
   /** The client is out of a room without having asked. The reason is `leave`, `refresh`, or the code of a refused join. */
   left: { room: string; reason: string };
+  /** A room's history cannot continue from the client's position. The application should load that room's state again. */
+  reset: { room: string };
   /** Another member has whispered. The server sets `user`, but `event` and `args` are that client's input. */
   whisper: { room: string; user: string | null; event: string; args: unknown[] };
   /** A room has a new presence list. */
@@ -54,12 +81,16 @@ export interface Client {
   readonly state: State;
   /** Adds a listener, and returns a function that removes it. */
   on<Name extends keyof Events>(name: Name, listener: (value: Events[Name]) => void): () => void;
-  /** Joins a room as soon as that is possible, and again in each new session. */
-  join(room: string): Promise<Answer>;
+  /** Joins a room as soon as that is possible, and again in each new session. A history replays before the answer. */
+  join(room: string, start?: Start): Promise<Answer<Joined>>;
   /** Leaves a room as soon as that is possible. */
   leave(room: string): Promise<Answer>;
   /** Sends an event to the room's other members. It is dropped unless the client is online. */
   whisper(room: string, event: string, ...args: unknown[]): Promise<Answer>;
+  /** Reads up to 100 entries of a room that the client is in. It fails unless the client is online. */
+  history(room: string, range?: (Start | { before?: string }) & { limit?: number }): Promise<Answer<Page>>;
+  /** Returns the position from which the room would resume, if the client has one. */
+  position(room: string): string | undefined;
   /** Returns the room's list, if the client has one. A change replaces the object. */
   presence(room: string): Presence | undefined;
   /** Disconnects the socket, and stops the client. */

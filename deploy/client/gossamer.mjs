@@ -2,21 +2,24 @@
 // gossamer.d.mts describes the interface, and docs/client.md in gossamer's repository is the guide.
 
 /** @import { Socket } from 'socket.io-client' */
-/** @import { Answer, Client, Events, Failure, Options, Presence, PresentUser, State } from './gossamer.d.mts' */
+/** @import { Answer, Client, Events, Failure, Joined, Options, Presence, PresentUser, Start, State } from './gossamer.d.mts' */
 
 /**
  * The application's latest join or leave of one room.
  * @typedef {object} Wish
  * @property {string} room
  * @property {'join' | 'leave'} verb
+ * @property {Start} [start] It applies until the room has a position.
  * @property {Promise<Answer>} answer
  * @property {(answer: Answer) => void} settle
  * @property {boolean} [isConfirmed] The server has confirmed it in this session.
  * @property {boolean} [isOvertaken] A removal has crossed the request, so its answer may be out of date.
+ * @property {string} [resetAt] The position of the last reset that came before a confirmation.
  * @property {boolean} [needsLoad] It is older than the session, so a `load` event must follow the join.
  */
 
-const temporaryCodes = new Set(['too_fast', 'overloaded', 'backend_timeout', 'backend_unavailable', 'no_answer']);
+const temporaryCodes = new Set(['too_fast', 'overloaded', 'backend_timeout', 'backend_unavailable', 'unavailable', 'no_answer']);
+const badStartCodes = new Set(['bad_position', 'bad_arguments', 'no_history']);
 
 /** @type {(code: string, cause: unknown) => Failure} */
 const failure = (code, cause) => ({ code, message: cause instanceof Error ? cause.message : String(cause) });
@@ -62,6 +65,10 @@ class SocketClient {
   #wishes = new Map();
   /** @type {Map<string, Presence>} */
   #lists = new Map();
+  /** @type {Map<string, string>} */
+  #positions = new Map();
+  /** A start in `auth.history` has spoilt this admission, so the next attempt has none. */
+  #omitsStarts = false;
   /** @type {Set<{name: keyof Events, listener: (value: any) => void}>} */
   #listeners = new Set();
 
@@ -74,12 +81,14 @@ class SocketClient {
     if (socket.connected || typeof auth === 'function') throw new TypeError('the socket must be new, without an auth function');
     this.#socket = socket;
     this.#options = options;
-    socket.auth = (send) => this.#authenticate((token) => send(token ? { ...auth, token } : { ...auth }));
+    socket.auth = (send) => this.#authenticate((token) => send({ ...this.#withStarts(auth), ...(token && { token }) }));
     socket.io.on('close', () => this.#transport.abort());
     socket.io.on('reconnect_failed', () => this.#stop(failure('unreachable', 'the reconnection attempts are used up')));
     socket.on('connect', () => this.#onConnect());
     socket.on('connect_error', (error) => this.#onConnectError(error));
     socket.on('disconnect', (reason) => this.#onDisconnect(reason));
+    socket.prependAny((_, ...args) => this.#notePosition(args));
+    socket.on('gossamer:reset', (reset) => this.#onReset(reset));
     socket.on('gossamer:expiring', ({ exp }) => this.#refresh(exp));
     socket.on('gossamer:left', (left) => this.#onLeft(left));
     socket.on('gossamer:whisper', (whisper) => this.#tell('whisper', whisper));
@@ -104,8 +113,8 @@ class SocketClient {
   }
 
   /** @type {Client['join']} */
-  join(room) {
-    return this.#wish('join', room);
+  join(room, start) {
+    return this.#wish('join', room, start);
   }
 
   /** @type {Client['leave']} */
@@ -114,9 +123,18 @@ class SocketClient {
   }
 
   /** @type {Client['whisper']} */
-  async whisper(room, event, ...args) {
-    if (this.#state !== 'online') return { error: failure('offline', 'the client is not connected') };
-    return this.#ask('whisper', room, event, ...args);
+  whisper(room, event, ...args) {
+    return this.#askIfOnline('whisper', room, event, ...args);
+  }
+
+  /** @type {Client['history']} */
+  history(room, range = {}) {
+    return this.#askIfOnline('history', room, range);
+  }
+
+  /** @type {Client['position']} */
+  position(room) {
+    return this.#positions.get(room);
   }
 
   /** @type {Client['presence']} */
@@ -132,6 +150,7 @@ class SocketClient {
 
   #onConnect() {
     this.#expiredCount = 0;
+    this.#omitsStarts = false;
     if (!this.#socket.recovered) {
       this.#dueLoad ??= 'session';
       for (const wish of this.#wishes.values()) Object.assign(wish, { isConfirmed: false, needsLoad: true });
@@ -153,7 +172,13 @@ class SocketClient {
       return this.#socket.io.reconnection() ? this.#tell('warning', why) : this.#stop(why);
     }
     const refusal = { ...failure(error.message, error), ...error.data };
-    if (refusal.code !== 'token_expired') return this.#stop(refusal);
+    if (badStartCodes.has(refusal.code) && !this.#omitsStarts) {
+      // The refusal names no room. Each join gets its own answer, but the other rooms cannot resume.
+      this.#omitsStarts = true;
+      for (const room of this.#positions.keys()) if (!this.#wishes.has(room)) this.#dropPosition(room);
+    } else if (refusal.code !== 'token_expired') {
+      return this.#stop(refusal);
+    }
     const signal = this.#nextTransport();
     this.#tell('warning', refusal);
     await this.#backOff(this.#expiredCount++, signal);
@@ -186,9 +211,14 @@ class SocketClient {
     this.#tell('stopped', why);
   }
 
-  /** @type {(verb: string, ...args: unknown[]) => Promise<Answer>} */
+  /** @type {(verb: string, ...args: unknown[]) => Promise<Answer<Joined>>} */
   #ask(verb, ...args) {
     return this.#socket.emitWithAck(`gossamer:${verb}`, ...args).catch((error) => ({ error: failure('no_answer', error) }));
+  }
+
+  /** @type {(verb: string, ...args: unknown[]) => Promise<Answer<any>>} */
+  async #askIfOnline(verb, ...args) {
+    return this.#state === 'online' ? this.#ask(verb, ...args) : { error: failure('offline', 'the client is not connected') };
   }
 
   /** @type {(attempt: number, signal: AbortSignal) => Promise<void>} */
@@ -264,13 +294,14 @@ class SocketClient {
 
   // ---- rooms ----
 
-  /** @type {(verb: Wish['verb'], room: string) => Promise<Answer>} */
-  async #wish(verb, room) {
+  /** @type {(verb: Wish['verb'], room: string, start?: Start) => Promise<Answer>} */
+  async #wish(verb, room, start) {
     if (this.#state === 'stopped') return { error: failure('stopped', 'the client has stopped') };
     const earlier = this.#wishes.get(room);
     if (earlier?.verb === verb) return earlier.answer;
     earlier?.settle({ error: failure('cancelled', `a later ${verb} has replaced this call`) });
-    const wish = /** @type {Wish} */ ({ room, verb });
+    if (start || earlier?.verb === 'leave') this.#positions.delete(room);
+    const wish = /** @type {Wish} */ ({ room, verb, start });
     wish.answer = new Promise((resolve) => { wish.settle = resolve; });
     this.#wishes.set(room, wish);
     if (this.#state === 'online') this.#fulfil([wish]);
@@ -296,17 +327,25 @@ class SocketClient {
   async #request(wish, signal) {
     const { room, verb } = wish;
     wish.isOvertaken = false;
-    const answer = await this.#ask(verb, room);
+    const [position, start] = [this.position(room), this.#startOf(room)];
+    const answer = await (start ? this.#ask(verb, room, start) : this.#ask(verb, room));
     if (signal.aborted || wish.isOvertaken || this.#wishes.get(room) !== wish) return;
     if (answer.error && temporaryCodes.has(answer.error.code)) return this.#tell('warning', answer.error);
+    if (answer.error && badStartCodes.has(answer.error.code) && position) {
+      // The application has not given this position, so it must not lose the room over it.
+      wish.start = undefined;
+      return this.#dropPosition(room);
+    }
     wish.settle(answer);
     if (verb === 'leave') {
       this.#wishes.delete(room);
-      if (answer.ok) this.#dropList(room);
+      if (answer.ok) this.#dropRoom(room);
     } else if (answer.error) {
       this.#forget({ room, reason: answer.error.code });
     } else {
       wish.isConfirmed = true;
+      // Entries that follow the ack can be handled before this line.
+      if (answer.position && this.position(room) === position) this.#positions.set(room, answer.position);
       if (wish.needsLoad) this.#dueLoad ??= 'late_join';
     }
   }
@@ -321,8 +360,60 @@ class SocketClient {
   /** @param {Events['left']} left */
   #forget(left) {
     this.#wishes.delete(left.room);
-    this.#dropList(left.room);
+    this.#dropRoom(left.room);
     this.#tell('left', left);
+  }
+
+  /** @param {string} room */
+  #dropRoom(room) {
+    this.#positions.delete(room);
+    this.#dropList(room);
+  }
+
+  // ---- history ----
+
+  /**
+   * An entry and a reset both end with `{room, position}`, which the offset of recovery may follow.
+   * @param {any[]} args
+   */
+  #notePosition(args) {
+    const last = args.at(typeof args.at(-1) === 'string' ? -2 : -1);
+    if (typeof last?.room !== 'string' || typeof last.position !== 'string') return;
+    if (Object.keys(last).length === 2) this.#positions.set(last.room, last.position);
+  }
+
+  /** @param {{room: string, position: string}} reset */
+  #onReset({ room, position }) {
+    const wish = this.#wishes.get(room);
+    if (wish && !wish.isConfirmed) {
+      // In a room of the grant, the admission and the join each answer the same start.
+      if (wish.resetAt === position) return;
+      wish.resetAt = position;
+    }
+    this.#tell('reset', { room });
+  }
+
+  /** @param {string} room */
+  #dropPosition(room) {
+    this.#positions.delete(room);
+    this.#tell('reset', { room });
+  }
+
+  /** @param {string} room */
+  #startOf(room) {
+    const [wish, since] = [this.#wishes.get(room), this.position(room)];
+    return since && wish?.verb !== 'leave' ? { since } : wish?.start;
+  }
+
+  /**
+   * A room of the grant needs its start at the admission, before any live entry. Only the server knows which rooms these are.
+   * @param {{history?: object} | undefined} auth
+   */
+  #withStarts(auth) {
+    const rooms = [...this.#wishes.keys(), ...this.#positions.keys()];
+    const starts = rooms.map((room) => [room, this.#startOf(room)]).filter(([, start]) => start);
+    if (starts.length === 0 || this.#omitsStarts) return auth;
+    return { ...auth, history: { ...auth?.history, ...Object.fromEntries(starts) } };
   }
 
   // ---- presence ----

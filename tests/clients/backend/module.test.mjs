@@ -1,4 +1,4 @@
-// The client module of deploy/client, and the two programs of docs/client.md.
+// The client module of deploy/client, and the programs of docs/client.md.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { describe } from 'node:test';
@@ -46,11 +46,17 @@ const codes = (failures) => failures.map(({ code }) => code);
 const reasons = (events) => events.map(({ reason }) => reason);
 const isRenewed = async (node) => (await api(node, 'sockets', { all: true })).sockets[0]?.data.renewed;
 
+/** Publishes each value as a `message`, and returns the positions. */
+async function publish(node, room, ...values) {
+  const commands = values.map((value) => ({ op: 'publish', room, event: 'message', args: [value] }));
+  return (await api(node, 'batch', { commands })).positions;
+}
+
 /** Starts a client. `told` records its events, and `sent` what it emits. */
 function open(stage, node, options = {}, socketOptions = {}) {
   const socket = stage.open(node, undefined, { ...quickly, ...socketOptions });
   const client = connect(socket, { fetchToken: () => token(), tokenTimeout: never_ms, ...options });
-  const told = { state: [], load: [], left: [], whisper: [], presence: [], warning: [], stopped: [] };
+  const told = { state: [], load: [], left: [], reset: [], whisper: [], presence: [], warning: [], stopped: [] };
   for (const [name, values] of Object.entries(told)) client.on(name, (value) => values.push(value));
   const sent = [];
   socket.onAnyOutgoing((...args) => sent.push(args.join(' ')));
@@ -349,9 +355,135 @@ describe('events', () => {
   });
 });
 
+describe('history', () => {
+  const history = { history_rooms: 'doc:*,user:*', history_size: 5 };
+  const hears = (socket, room, values) =>
+    becomes(() => socket.events.filter(([name, , at]) => name === 'message' && at.room === room).map(([, one]) => one), values);
+
+  /** Starts a client whose `miss(meanwhile)` keeps it away until that function has finished. */
+  function openReader(stage, node, socketOptions) {
+    let back;
+    const fetchToken = () => Promise.resolve(back).then(() => token({ rooms: ['doc:granted'] }));
+    const opened = open(stage, node, { fetchToken }, socketOptions);
+    return { ...opened, miss: (meanwhile) => opened.interrupt(() => (back = meanwhile())) };
+  }
+
+  for (const [transport, recovers] of [['websocket', false], ['polling', false], ['websocket', true]]) {
+    scene(`all rooms resume ${recovers ? 'after a recovery' : 'in a new session'}, by ${transport}`, async (stage) => {
+      const node = await stage.start({ ...history, connection_state_recovery: recovers });
+      await publish(node, 'doc:1', -1, 0);
+      const { socket, client, told, miss } = openReader(stage, node, { transports: [transport] });
+      await answerOf(Promise.all([client.join('doc:1', { last: 1 }), client.join('doc:empty'), client.join('user:ada')]));
+      await publish(node, 'doc:granted', 0);
+      await hears(socket, 'doc:granted', [0]);
+      const rooms = Object.entries({ 'doc:1': [0], 'doc:granted': [0], 'doc:empty': [], 'user:ada': [] });
+      for (const missed of [[1, 2], [3, 4]]) {
+        await miss(() => Promise.all(rooms.map(([room]) => publish(node, room, ...missed))));
+        for (const [room, expected] of rooms) {
+          const [position] = await publish(node, room, 'live');
+          expected.push(...missed, 'live');
+          await hears(socket, room, expected);
+          assert.equal(client.position(room), position);
+        }
+      }
+      assert.deepEqual([Boolean(socket.recovered), told.reset, told.warning], [recovers, [], []]);
+    });
+  }
+
+  scene('rooms begin at their starts, and resume on another node after a crash', async (stage) => {
+    const [first, second] = await stage.nodesOf(2, { ...history, ...recovery });
+    const rooms = ['doc:1', 'user:ada'];
+    const [[since]] = await Promise.all(rooms.map((room) => publish(first, room, 1, 2)));
+    const { socket, client, told } = openReader(stage, first);
+    await answerOf(Promise.all([client.join('doc:1', { since }), client.join('user:ada', { last: 1 })]));
+    await becomes(async () => await first.metric('history_shards_underreplicated'), 0);
+    await first.stop('SIGKILL');
+    for (const room of rooms) await publish(second, room, 3, 4);
+    socket.io.uri = second.url;
+    for (const room of rooms) await hears(socket, room, [2, 3, 4]);
+    assert.deepEqual([socket.recovered, told.reset], [false, []]);
+  });
+
+  scene('a reset is told once, and the room resumes from it', async (stage) => {
+    const node = await stage.start(history);
+    for (const room of ['doc:1', 'user:ada']) {
+      const { socket, client, told, miss } = openReader(stage, node);
+      await answerOf(client.join(room));
+      await miss(() => publish(node, room, 1, 2, 3, 4, 5, 6));
+      await becomes(() => told.load.length, 2);
+      await miss(() => publish(node, room, 7));
+      await hears(socket, room, [7]);
+      assert.deepEqual(told.reset, [{ room }]);
+    }
+  });
+
+  scene('a leave and a removal end the position, and a page does not move it', async (stage) => {
+    const node = await stage.start(history);
+    const [, before] = await publish(node, 'doc:1', 1, 2);
+    const { client } = openReader(stage, node);
+    assert.equal(await codeOf(client.history('doc:1')), 'offline');
+    for (const end of [() => client.leave('doc:1'), () => api(node, 'leave', { all: true, rooms: ['doc:1'] })]) {
+      assert.deepEqual(await answerOf(client.join('doc:1')), { ...ok, position: before, complete: true });
+      assert.equal((await answerOf(client.history('doc:1', { before }))).entries.length, 1);
+      assert.equal(client.position('doc:1'), before);
+      await answerOf(end());
+      await becomes(() => client.position('doc:1'), undefined);
+      assert.equal(await codeOf(client.history('doc:1')), 'forbidden');
+    }
+  });
+
+  scene('an ack does not undo the position of an entry right behind it', async (stage) => {
+    const { socket, client, online } = openReader(stage, await stage.start(history));
+    await online();
+    const { engine } = socket.io;
+    engine.once('data', () => engine.emit('data', '2["message",1,{"room":"doc:1","position":"later"}]'));
+    await answerOf(client.join('doc:1'));
+    assert.equal(client.position('doc:1'), 'later');
+  });
+
+  scene('a wrong start fails only its own join', async (stage) => {
+    const node = await stage.start({ ...history, join_rooms: 'plain' });
+    await publish(node, 'doc:1', 1);
+    for (const [room, start, code] of [
+      ['user:ada', { since: 'x' }, 'bad_position'],
+      ['doc:2', { last: -1 }, 'bad_arguments'],
+      ['plain', { last: 1 }, 'no_history'],
+    ]) {
+      const { socket, client } = openReader(stage, node);
+      client.join('doc:1', { last: 1 });
+      assert.equal(await codeOf(client.join(room, start)), code);
+      await hears(socket, 'doc:1', [1]);
+    }
+  });
+
+  scene('a plain event that looks like an entry costs a reset, but no room', async (stage) => {
+    const node = await stage.start({ ...history, join_rooms: 'plain' });
+    const { socket, client, told, interrupt } = openReader(stage, node);
+    await answerOf(client.join('plain'));
+    for (const move of [{ room: 'plain' }, { room: 'user:ada' }, { room: 'doc:granted', piece: 'pawn' }])
+      await api(node, 'emit', { all: true, event: 'move', args: [{ ...move, position: 'e4' }] });
+    await heard(node, [socket]);
+    await interrupt();
+    await becomes(() => roomsOf(node, socket), ['doc:granted', 'plain', 'user:ada']);
+    assert.deepEqual([told.reset, told.left], [[{ room: 'user:ada' }, { room: 'plain' }], []]);
+  });
+});
+
 describe('docs/client.md', () => {
   const page = fs.readFileSync(new URL('../../../docs/client.md', import.meta.url), 'utf8');
-  const [withModule, byHand] = [...page.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code.replace(/^import .*/gm, ''));
+  const [withModule, withHistory, byHand] =
+    [...page.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code.replace(/^import .*/gm, ''));
+
+  scene('the program with history shows the last entries, and reads those before them', async (stage) => {
+    const node = await stage.start({ history_rooms: 'chat:*,user:*' });
+    const numbers = [...Array(23).keys()];
+    await publish(node, 'chat:1', ...numbers);
+    const { socket, client, told } = open(stage, node, { fetchToken: () => token({ sub: '42', join: ['chat:*'] }) });
+    const shown = [];
+    const run = new Function('socket', 'client', 'show', `return (async () => { ${withHistory}return entries; })();`);
+    const older = await answerOf(run(socket, client, (text) => shown.push(text)));
+    assert.deepEqual([older.map(({ args }) => args[0]), shown, told.left], [numbers.slice(0, 3), numbers.slice(3), []]);
+  });
 
   for (const [name, code, rooms] of [['with the module', withModule, ['doc:7:1']], ['without the module', byHand, []]]) {
     scene(`the program ${name} survives a 502 at the start and at a reconnect, and refreshes`, async (stage) => {
