@@ -103,10 +103,7 @@ room_history::history_node& history_host::core() {
 time_point history_host::turn(time_point now) {
   core_.set_time(now, wall_microseconds());
   const time_point next = core_.tick();
-  if (next <= now) {
-    service_lane().end_slice();
-    request_turn();
-  }
+  if (next <= now) request_turn();
   const std::uint64_t lost = core_.counts().lost;
   if (lost != logged_lost_ && now >= logged_at_ + seconds(1)) {
     logged_at_ = now;
@@ -119,6 +116,7 @@ time_point history_host::turn(time_point now) {
   status_.stored = core_.counts();
   status_.fetches = fetch_count_;
   status_.has_left = core_.has_left();
+  if (!std::exchange(have_shards_changed_, false)) return next;
   status_.shards = core_.copies().served_count();
   status_.underreplicated = core_.copies().underreplicated_count();
   return next;
@@ -126,6 +124,7 @@ time_point history_host::turn(time_point now) {
 
 void history_host::on_roster(const cluster::roster& now) {
   core().set_roster(now);
+  have_shards_changed_ = true;
   const std::lock_guard lock(mutex_);
   status_.members_without = static_cast<std::size_t>(
       std::ranges::count(now.peers, false, &cluster::roster::peer::serves));
@@ -155,6 +154,7 @@ void history_host::deliver(room_history::push news) {
 }
 
 void history_host::interrupted(room_history::shard_index shard) {
+  have_shards_changed_ = true;
   for (auto& one : parts_) interrupt(one, shard);
 }
 

@@ -92,6 +92,7 @@ class history_host final : public node::service_driver,
   std::uint64_t fetch_count_ = 0;
   std::uint64_t logged_lost_ = 0;
   time_point logged_at_{};
+  bool have_shards_changed_ = false;
 
   mutable std::mutex mutex_;  // guards the members below
   history_status status_;

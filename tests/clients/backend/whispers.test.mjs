@@ -186,7 +186,7 @@ scene('without whisper_rooms, nobody can whisper', async (stage) => {
 scene('a polling client 1.7 can read any text', async (stage) => {
   const node = await stage.startAlone({ whisper_rooms: 'doc:*', user_whispers_max: 0, allow_eio3: true });
   const claims = { sub: 'zoë', rooms: ['doc:1'] };
-  const old = io17(node.url, { transports: ['polling'], query: { token: await sign(claims) }, reconnection: false, forceNew: true });
+  const old = io17(node.url, { transports: ['polling'], query: { token: await sign(claims) }, reconnection: false });
   stage.after(() => old.close());
   let got;
   old.on(name, (one) => { got = one; });
