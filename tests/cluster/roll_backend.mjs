@@ -1,4 +1,5 @@
 // A cluster of release 0.3 in backend mode is rolled to this version under API traffic, hooks, presence and recovering clients.
+// The cases `history_*` turn on room history in a roll.
 //
 //   node roll_backend.mjs [CASE...] [--repeat N]
 //
@@ -11,7 +12,7 @@ import http from 'node:http';
 import path from 'node:path';
 import { json } from 'node:stream/consumers';
 import { isDeepStrictEqual, promisify } from 'node:util';
-import { argumentsOf, openClient, secrets, sign, variables } from '../clients/backend/lib.mjs';
+import { argumentsOf, comeBack, openClient, secrets, sign, variables } from '../clients/backend/lib.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { request } from '../compat/requests.mjs';
 import { environment, patience_ms, program as newProgram, until } from './lib/launcher.mjs';
@@ -305,8 +306,122 @@ async function underSupervisor(stage) {
   await residents.check(fleet, { hasRetries: true });
 }
 
+const chat = 'chat:1';
+const joinChat = (client, start) => client.timeout(patience_ms).emitWithAck('gossamer:join', chat, start);
+const entriesOf = (client) => client.events.filter(([name]) => name === 'entry').map(([, , { position }]) => position);
+
+/** Publishes to so many rooms that each node owns some, and remembers the answered positions. */
+class Logs {
+  #positions = new Map(Array.from({ length: 32 }, (_, i) => [`chat:${i}`, []]));
+
+  get ofChat() { return this.#positions.get(chat); }
+
+  async publishAt(nodes) {
+    for (const [name, positions] of this.#positions) {
+      for (const node of nodes) {
+        positions.push((await post(node, 'publish', { room: name, event: 'entry', args: [positions.length] })).json.position);
+      }
+    }
+  }
+
+  async checkAt(node) {
+    for (const [name, positions] of this.#positions) {
+      const { entries } = (await post(node, 'history', { room: name, last: 100 })).json;
+      assert.deepEqual(entries.map(({ position }) => position), positions, `${name} at ${node.name}`);
+    }
+  }
+
+  /** The client gets the chat's entries from the index `first` on, once and in order, and no reset. */
+  async checkReader(client, first = 0) {
+    await until(() => entriesOf(client).includes(this.ofChat.at(-1)), `the last entry at ${client.user}`);
+    assert.deepEqual(entriesOf(client), this.ofChat.slice(first));
+    assert.deepEqual(argumentsOf(client, 'gossamer:reset'), []);
+  }
+}
+
+/** Waits until these nodes have all copies among themselves, and each counts `others` members without history. */
+async function holdAll(nodes, others) {
+  const valuesOf = (name) => Promise.all(nodes.map((node) => node.metric(`history_${name}`)));
+  let values;
+  await until(async () => {
+    values = await Promise.all(['shards', 'shards_underreplicated', 'members_without'].map(valuesOf));
+    const [served, lacking, without] = values;
+    return served.reduce((sum, one) => sum + one) === 256 && !lacking.some(Boolean) && without.every((one) => one === others);
+  }, () => `all copies beside ${others} members without history: ${JSON.stringify(values)}`);
+}
+
+async function leaveNode(client) {
+  client.io.engine.close();
+  await until(() => !client.connected, `the disconnect of ${client.user}`);
+}
+
+/** Two nodes of `program` without history are replaced by nodes that have it. `refusal` is their answer to its routes. */
+const historyBeside = (program, refusal) => async (stage) => {
+  const common = { join_rooms: 'chat:*', connection_state_recovery: true, drain_time: 500 };
+  const add = async (chosen, options) => {
+    stage.program = chosen;
+    const node = await stage.node(variables({ ...common, ...options }));
+    await stage.linked();
+    return node;
+  };
+  const addHolder = () => add(newProgram, { history_rooms: 'chat:*' });
+  const others = [await add(program), await add(program)];
+  const holders = [await addHolder(), await addHolder()];
+  await holdAll(holders, 2);
+
+  const logs = new Logs();
+  await logs.publishAt(holders);
+  for (const [route, body] of [['publish', { event: 'entry' }], ['history', { last: 1 }], ['forget', {}]]) {
+    const answer = await request(others[0], route, { room: chat, ...body }, { authorization: `Bearer ${secrets.api}` });
+    assert.deepEqual([answer.status, answer.json.error?.code], refusal, route);
+  }
+  const { clients: [outsider, reader, mover, bystander] } = await visit(stage, [others[0], holders[1], holders[0], holders[0]]);
+  assert.deepEqual(await joinChat(outsider, { last: 10 }), { ok: true });
+  for (const client of [reader, mover]) {
+    assert.deepEqual(await joinChat(client, { last: 10 }), { ok: true, position: logs.ofChat.at(-1), complete: true });
+  }
+  await logs.publishAt(holders);
+  for (const client of [reader, mover]) await logs.checkReader(client);
+  for (const node of holders) await command(node, 'emit', { to: [chat], event: 'plain' });
+  await until(() => argumentsOf(outsider, 'plain').length === holders.length, 'the plain events of the room');
+  assert.deepEqual(entriesOf(outsider), []);
+
+  await Promise.all([mover, bystander].map(leaveNode));
+  assert.equal(await comeBack(others[0], bystander), true, 'the recovery of a session that reads no history');
+  assert.equal(await comeBack(others[0], mover), program !== oldProgram, 'the recovery of a reader');
+
+  // Had a copy gone to one of the others, the crash or the stop would lose rooms.
+  await holders.shift().stop('SIGKILL');
+  await logs.publishAt(holders);
+  await logs.checkAt(holders[0]);
+  await logs.checkReader(reader);
+  holders.push(await addHolder());
+  await holders.shift().stop();
+  await logs.publishAt(holders);
+  await until(() => !reader.connected, 'the disconnect of the reader');
+  if (!await comeBack(holders[0], reader)) await joinChat(reader, { since: entriesOf(reader).at(-1) });
+  await logs.checkReader(reader);
+
+  holders.push(await addHolder());
+  while (others.length > 0) {
+    await others.pop().stop();
+    await holdAll(holders, others.length);
+  }
+  await until(() => !outsider.connected && !mover.connected, 'the end of the connections to the others');
+  assert.equal(await comeBack(holders[1], outsider), true, 'the recovery of a member from a node without history');
+  await comeBack(holders[0], mover);
+  await joinChat(mover, { since: entriesOf(mover).at(-1) });
+  const first = logs.ofChat.length;
+  await logs.publishAt(holders);
+  for (const node of holders) await logs.checkAt(node);
+  for (const client of [reader, mover]) await logs.checkReader(client);
+  await logs.checkReader(outsider, first); // It has brought the room along from a node without history.
+};
+
 await runCases(oldProgram, {
   stop_first: nodeByNode([0, 1, 2], false),
   start_first: nodeByNode([2, 1, 0], true),
   supervisor: underSupervisor,
+  history_beside_release: historyBeside(oldProgram, [404, 'not_found']),
+  history_beside_unset: historyBeside(newProgram, [400, 'no_history']),
 }, {});

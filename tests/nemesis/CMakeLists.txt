@@ -1,5 +1,5 @@
 # Clusters of real programs under overlapping faults.
-gossamer_suite(nemesis_checker COMMAND ${node_test} checker.test.mjs)
+gossamer_suite(nemesis_checker COMMAND ${node_test} checker.test.mjs room_logs.test.mjs)
 
 if(NOT TARGET documents)
   gossamer_skipped(nemesis "a library of examples/documents is missing" TIER extended)

@@ -1,6 +1,6 @@
 // Disturbs clusters of real processes, each plan in a network namespace of its own, and checks what their clients have seen.
 //
-//   node nemesis.mjs [PLAN...] [--seeds N] [--rounds N] [--repeat N] [--jobs N] [--keep] [--busy]
+//   node nemesis.mjs [PLAN...] [--seeds N] [--rounds N] [--repeat N] [--jobs N] [--keep] [--busy] [--no-history]
 //
 // GOSSAMER_PROGRAM is the `gossamer` program, and DOCUMENTS_BIN is examples/documents. Exits with 77 if it can make no namespace.
 import { spawn } from 'node:child_process';
@@ -16,6 +16,7 @@ import { unshare, whyUnavailable } from '../cluster/lib/network.mjs';
 import { select } from '../cluster/lib/select.mjs';
 import { patience_ms } from '../cluster/lib/wait.mjs';
 import { violationsOf } from './checker/checker.mjs';
+import { historyPlans } from './lib/history_plans.mjs';
 import { recoveryPlans } from './lib/recovery_plans.mjs';
 import { scripted } from './lib/scripted.mjs';
 import { planOf, runPlan } from './lib/seeded.mjs';
@@ -26,26 +27,31 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     seeds: number(20), rounds: number(5), repeat: number(1), jobs: number(3),
-    keep: { type: 'boolean' }, busy: { type: 'boolean' }, inside: { type: 'string' },
+    keep: { type: 'boolean' }, busy: { type: 'boolean' }, 'no-history': { type: 'boolean' }, inside: { type: 'string' },
   },
 });
-const plans = { ...scripted, ...recoveryPlans };
+const hasLogs = !values['no-history'];
+const plans = { ...scripted, ...recoveryPlans, ...hasLogs && historyPlans };
 for (let seed = 1; seed <= Number(values.seeds); seed++) {
   plans[`seed_${seed}`] = (trial) => runPlan(trial, planOf(seed, Number(values.rounds)));
 }
 const plan_ms = (5 + 2 * Number(values.rounds)) * patience_ms;
 
-function summaryOf({ faults, boots, sessions, commands, queries, calls, gaps }) {
+function summaryOf({ faults, boots, sessions, commands, queries, calls, gaps, publishes, streams }) {
   const deliveries = sessions.flatMap((session) => session.received);
   const recoveries = sessions.flatMap((session) => session.connections.slice(1));
-  const lists = { 'cuts and pauses': faults, boots, deliveries, recoveries, commands, queries, 'entity calls': calls, gaps };
+  const got = streams.flatMap((stream) => stream.got);
+  const lists = {
+    'cuts and pauses': faults, boots, deliveries, recoveries, commands, queries, 'entity calls': calls, gaps, publishes,
+    'entries read': got.filter(({ isReset }) => !isReset), resets: got.filter(({ isReset }) => isReset),
+  };
   return Object.entries(lists).map(([name, list]) => `${list.length} ${name}`).join(', ');
 }
 
 async function runHere(name) {
   const folder = mkdtempSync(path.join(tmpdir(), `gossamer-nemesis-${name}-`));
   const trial = new Trial(name, folder);
-  trial.history.isBusy = values.busy ?? false;
+  Object.assign(trial.history, { isBusy: values.busy ?? false, hasLogs });
   const problems = [];
   await within(plan_ms, plans[name](trial).then(() => trial.finish()), name).catch((error) => problems.push(error.message));
   for (const [rule, found] of Object.entries(violationsOf(trial.history))) {

@@ -6,8 +6,9 @@ import { Timeline } from './history.mjs';
 import * as presence from './presence.mjs';
 import * as processes from './processes.mjs';
 import * as recovery from './recovery.mjs';
+import * as roomLogs from './room_logs.mjs';
 
-const rules = { ...processes, ...delivery, ...recovery, ...answers, ...entities, ...presence };
+const rules = { ...processes, ...delivery, ...recovery, ...answers, ...entities, ...presence, ...roomLogs };
 
 /** The sentences of each rule that is broken, by the rule's name. */
 export function violationsOf(history) {

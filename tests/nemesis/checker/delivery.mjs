@@ -94,6 +94,7 @@ const mayHaveHandedOver = (timeline, round) => round.ended.some((boot) => !boot.
 function mayHaveFiltered(timeline, receiver, round) {
   return timeline.sessions.some((session) => session.connections.some((connection) => {
     if (connection.boot !== receiver.id) return false;
+    if (round.has(connection.joinedAt) && timeline.isShaken(connection.joinedAt)) return true;
     const isSlowJoin = ({ op, sentAt, answer }) =>
       op === 'join' && round.has(sentAt) && !(answer?.complete && !answer.gone.length);
     return (round.has(connection.from) && !timeline.isConfirmed(connection)) || timeline.commandsFor(session).some(isSlowJoin);

@@ -12,17 +12,25 @@ export function emptyHistory(slowness = 1) {
     growth_bytes: (slowness > 1 ? 64 : 8) << 20,
     /** Other programs may take the CPU for so long that the move of a session runs into a timeout. */
     isBusy: false,
+    hasRecovery: true,
+    hasLogs: true,
+    // For rooms with history, a round also has `entriesLostBefore`, `logs: { copies, lost, at }` and perhaps `branches`.
     rounds: [], // { from, loadedAt, healedAt, flushedAt, entities, lostBefore, lostAfter, documents, presence }
-    boots: [], // { id, host, isSeed, startedAt, readyAt, endingAt, endedAt, killed }
+    boots: [], // { id, host, isSeed, startedAt, readyAt, endingAt, endedAt, killed, unplugged }
     faults: [], // { kind, side, others, from, to }
     floods: [], // { boot, bytes, at }
     // `notices` has the times of `gossamer:gap`. A connection is { boot, askedAt, from, to, reason, closedByClient, presence }.
     // Its `triedBefore` lists the boots at which the client has failed to connect since its last connection.
-    sessions: [], // { user, transport, isQuiet, rooms, received, notices, connections }
+    // Its `joinedAt` is the time of the last ack of a join.
+    sessions: [], // { user, transport, isQuiet, startsAnew, rooms, received, notices, connections }
     events: [], // { id, room, boot, sender, sentAt, answeredAt, answer }
     commands: [], // { op, user, room, boot, sender, sentAt, answeredAt, answer }
     queries: [], // { op, room, boot, sentAt, answeredAt, answer }
     calls: [], // { app, key, line, boot, sender, sentAt, answeredAt, position, lines, error }
+    publishes: [], // { id, room, hasKey, boot, sentAt, answeredAt, position, error }. A repeat has the same id.
+    streams: [], // { user, room, got: [{ id, position, at } or { isReset, position, at }] }, across the user's sessions
+    discards: [], // { boot, at }
+    restorations: [], // The times at which the metrics showed all copies of the logs in place.
     gaps: [], // { boot, peer, cause, at }
     exits: [], // { boot, app, status, report, at }
     baseline: [], // { boot, app, descriptors, memory_bytes, queued_bytes, sockets }

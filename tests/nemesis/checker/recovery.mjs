@@ -20,12 +20,12 @@ function mayBeLost(timeline, session, last, next) {
 
 /** A client that returns recovers, however quiet it has been, and whatever happens to third nodes. */
 export function* failedRecoveries(timeline) {
-  if (timeline.isBusy) return;
+  if (timeline.isBusy || !timeline.hasRecovery) return;
   const latest = new Map();
   for (const session of timeline.sessions) {
     const earlier = latest.get(session.user);
     latest.set(session.user, session);
-    if (!earlier || timeline.commandsFor(earlier).some(({ op }) => op !== 'join')) continue;
+    if (!earlier || session.startsAnew || timeline.commandsFor(earlier).some(({ op }) => op !== 'join')) continue;
     const [last, next] = [earlier.connections.at(-1), session.connections[0]];
     const wasExpelled = !last.closedByClient && !(timeline.boot(last.boot).endingAt < last.to); // See `closedBystanders`.
     if (wasExpelled || mayBeLost(timeline, earlier, last, next)) continue;

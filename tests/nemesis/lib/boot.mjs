@@ -11,6 +11,8 @@ import { request } from './http.mjs';
 
 export const secret = 'the-secret-of-the-tokens-the-api-and-the-cluster';
 export const seeds = ['n0', 'n1'];
+/** No room gets this many entries, so the checker sees whole logs. */
+export const entriesMax = 10_000;
 
 const apps = ['backend', 'memory', 'store'];
 const numberOf = (host) => Number(host.slice(1));
@@ -28,11 +30,12 @@ function twoCpus() {
   return [0, 1].map((i) => allowed[(process.pid + i) % allowed.length]).join(',');
 }
 
-function commandOf(app, port) {
+function commandOf(app, port, { hasRecovery, hasLogs }) {
   if (app !== 'backend') return ['taskset', '--cpu-list', twoCpus(), process.env.DOCUMENTS_BIN];
   return [
     process.env.GOSSAMER_PROGRAM, '--app=backend', '--host=127.0.0.1', `--port=${port}`, '--lanes=2',
-    '--connection-state-recovery', '--connection-state-recovery-bytes-max=524288',
+    ...hasRecovery ? ['--connection-state-recovery', '--connection-state-recovery-bytes-max=524288'] : [],
+    ...hasLogs ? ['--history-rooms=log:*', '--join-rooms=log:*', `--history-size=${entriesMax}`] : [],
     '--presence-rooms=team:*', '--presence-linger=500', `--ping-timeout=${10 * patience_ms}`,
   ];
 }
@@ -61,13 +64,14 @@ class Node {
       ...app === 'backend' && { GOSSAMER_AUTH_SECRET: secret, GOSSAMER_API_KEY: secret },
       ...app === 'store' && { DATABASE: path.join(folder, 'documents.sqlite') },
     };
-    const [program, ...args] = commandOf(app, this.port);
+    const [program, ...args] = commandOf(app, this.port, history);
     this.child = spawn(program, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
     running.add(this.child);
     let report;
     createInterface(this.child.stderr).on('line', (line) => {
       log(`${this.name}: ${line}`);
       if (/ERROR: \w+Sanitizer|runtime error:/.test(line)) report ??= line;
+      if (line.includes('history: discarded')) history.discards.push({ boot: boot.id, at: performance.now() });
       const [, cause, peer] = /gap \((\w+)\): messages from (\S+) for clients/.exec(line) ?? [];
       if (cause && app === 'backend') history.gaps.push({ boot: boot.id, peer, cause, at: performance.now() });
     });

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { releases } from '../../clients/lib/deps.mjs';
 import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
 import { secret } from './boot.mjs';
+import { Reader } from './reader.mjs';
 
 const retry_ms = 100;
 const urlOf = (boot) => `http://127.0.0.1:${boot.backend.port}`;
@@ -25,16 +26,23 @@ export class Client {
   #tried = [];
   #staysAway = false;
 
-  /** `nextBoot` chooses where the client reconnects. Without it, the client has only one connection. */
-  constructor(history, boot, { user, rooms, transport = 'websocket', isQuiet = false, nextBoot }) {
-    Object.assign(this, { history, user, rooms, transport, isQuiet, nextBoot });
+  /**
+   * `nextBoot` chooses where the client reconnects. Without it, the client has only one connection. It `reads` rooms with history
+   * through its grant. One that `startsAnew` joins them instead, and keeps only its positions, as a page that is loaded again.
+   */
+  constructor(history, boot, { user, rooms, transport = 'websocket', isQuiet = false, startsAnew = false, reads, nextBoot }) {
+    Object.assign(this, { history, user, rooms, transport, isQuiet, startsAnew, nextBoot });
+    const isGranted = reads && !startsAnew;
+    const token = tokenOf({ sub: user, rooms: isGranted ? [...rooms, ...reads] : rooms });
     this.socket = releases[0].io(urlOf(boot), {
-      auth: { token: tokenOf({ sub: user, rooms }) },
+      auth: (send) => send({ token, ...isGranted && { history: this.reader.starts } }),
       transports: [transport], forceNew: true, autoConnect: false, reconnection: false, timeout: patience_ms,
     });
     // The client hands out the events that it has recovered before it reports the connection.
     this.socket.onAny(() => this.#opened());
     this.socket.on('connect', () => this.#opened());
+    if (reads) this.reader = new Reader(this, reads);
+    if (startsAnew) this.socket.on('connect', () => this.reader.join(this.connection));
     this.socket.on('numbered', (id) => this.session.received.push({ id, at: performance.now() }));
     this.socket.on('gossamer:gap', () => this.session.notices.push(performance.now()));
     this.socket.on('barrier', (name) => this.barriers.add(name));
@@ -57,15 +65,16 @@ export class Client {
     this.#askedAt = performance.now();
     this.socket.io.uri = urlOf(boot);
     this.socket.receiveBuffer.length = 0; // docs/recovery.md explains why the client would repeat these events.
+    if (this.startsAnew) this.socket._pid = undefined; // The client has no public way to give up its session.
     this.socket.connect();
   }
 
   #opened() {
     if (this.connection) return;
     if (!this.socket.recovered) {
-      const { user, transport, isQuiet } = this;
+      const { user, transport, isQuiet, startsAnew } = this;
       const rooms = [...this.rooms, `user:${user}`];
-      this.session = { user, transport, isQuiet, rooms, connections: [], received: [], notices: [] };
+      this.session = { user, transport, isQuiet, startsAnew, rooms, connections: [], received: [], notices: [] };
       this.history.sessions.push(this.session);
     }
     this.connection = { boot: this.boot.id, askedAt: this.#askedAt, from: performance.now(), presence: [] };

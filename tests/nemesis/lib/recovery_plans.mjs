@@ -14,7 +14,7 @@ const assertNoGap = ({ history }) => assert.deepEqual(history.gaps, []);
 const told = (clients) => waitFor(() => clients.every(({ session }) => session.notices.length > 0), 'the notices of the gap');
 
 function assertNoNewSession({ history }) {
-  const users = history.sessions.map(({ user }) => user);
+  const users = history.sessions.filter(({ startsAnew }) => !startsAnew).map(({ user }) => user);
   assert.deepEqual(users.filter((user, i) => users.indexOf(user) < i), []);
 }
 

@@ -9,15 +9,18 @@ import { staleCopies, uncountedCalls } from '../checker/entities.mjs';
 import { Timeline, emptyHistory } from '../checker/history.mjs';
 import { wrongLists } from '../checker/presence.mjs';
 import { leaks } from '../checker/processes.mjs';
+import { divergedLogs, laggingReaders, miscountedEntries } from '../checker/room_logs.mjs';
 import { Boot, addressOf } from './boot.mjs';
 import { Firewall } from './firewall.mjs';
 import { Random } from './random.mjs';
+import { RoomLogs } from './room_logs.mjs';
 import { Workload, allKeys, rooms } from './workload.mjs';
 
 export const allHosts = ['n0', 'n1', 'n2', 'n3', 'n4'];
 export const firstHosts = allHosts.slice(0, 4);
 export const allBut = (...hosts) => allHosts.filter((host) => !hosts.includes(host));
 
+const shardCount = 256;
 const pairsOf = (side, others) => side.flatMap((one) => others.map((other) => [one, other]));
 const bothWays = (pairs) => pairs.flatMap(([one, other]) => [[one, other], [other, one]]);
 
@@ -60,6 +63,7 @@ export class Trial {
 
   async #end(host, signal) {
     this.#tell(`${signal} ${host}`);
+    this.workload.faultBegins();
     await this.boot(host).end(signal);
     this.workload.detach(this.boot(host));
   }
@@ -73,6 +77,7 @@ export class Trial {
   /** Kills the host's nodes, and drops or rejects its packets until it starts again. */
   unplug(host, { rejects = false } = {}) {
     this.#tell(`unplug ${host}`);
+    this.boot(host).record.unplugged = true;
     this.#unplugged.set(host, this.#block(bothWays(pairsOf([host], allBut(host))), rejects));
     return this.kill(host);
   }
@@ -85,10 +90,12 @@ export class Trial {
     this.#tell(`${kind} ${side} | ${others}`);
     if (kind === 'pause') {
       await Promise.all(side.map((host) => this.boot(host).pause()));
+      this.workload.faultBegins();
       await during();
       for (const host of side) this.boot(host).resume();
     } else {
       const heal = this.#block(kind === 'one_way' ? pairs : bothWays(pairs), kind === 'reject');
+      this.workload.faultBegins();
       await during();
       heal();
     }
@@ -125,6 +132,19 @@ export class Trial {
     await poll(allAgree, () => `${hosts} together: ${laggard.node.name} has ${laggard.state}`, { patience_ms, pause_ms: 300 });
   }
 
+  /** Waits until the metrics say that the rooms with history have all their copies. */
+  async restored() {
+    let [served, lacking] = [];
+    await waitFor(async () => {
+      const metrics = await Promise.all(this.living.map((boot) => boot.backend.metrics()));
+      const sumOf = (name) => metrics.reduce((sum, metric) => sum + metric(name), 0);
+      [served, lacking] = ['history_shards', 'history_shards_underreplicated'].map(sumOf);
+      return served === shardCount && lacking === 0;
+    }, () => `the copies of the logs: ${served} shards are served, and ${lacking} lack copies`);
+    this.history.restorations.push(performance.now());
+    this.#tell('restored');
+  }
+
   /** Repeats `observe` until `rule` finds nothing. If the time runs out, the last observation stays for the checker. */
   async #converge(rule, observe, limit_ms = patience_ms) {
     const end = performance.now() + limit_ms;
@@ -143,6 +163,23 @@ export class Trial {
   }
 
   #entityMetric(name) { return this.#ofEach(async (boot) => (await boot.memory.metrics())(name)); }
+
+  #entriesLost() { return this.#ofEach(async (boot) => (await boot.backend.metrics())('history_lost_total')); }
+
+  async #auditLogs(round) {
+    const { logs, living: [first] } = this;
+    await this.restored();
+    // The readers of a room that has lost all copies get their reset only with the next entry.
+    const found = await logs.read(first);
+    await logs.touch(first, logs.rooms.filter((room) => found[room]?.length === 0));
+    function* unsettledLogs(timeline) {
+      for (const rule of [divergedLogs, laggingReaders, miscountedEntries]) yield* rule(timeline);
+    }
+    await this.#converge(unsettledLogs, async () => {
+      const copies = await this.#ofEach((boot) => logs.read(boot));
+      round.logs = { copies, lost: await this.#entriesLost(), at: performance.now() };
+    });
+  }
 
   async #audit(round) {
     const read = async (editor) =>
@@ -174,10 +211,12 @@ export class Trial {
     const { workload, history } = this;
     const round = { from: performance.now() };
     this.#tell(`round ${history.rounds.push(round)}`);
+    await this.logs?.touch(this.living[0]);
     await workload.populate(this.living.filter((boot) => !empty.includes(boot.host)));
     await workload.touch(this.living[0], 'append', allKeys);
     round.entities = await this.#entityMetric('entities');
     round.lostBefore = await this.#entityMetric('entity_calls_lost_total');
+    round.entriesLostBefore = await this.#entriesLost();
     round.loadedAt = performance.now();
     if (!idle) workload.start();
     await faults();
@@ -192,6 +231,7 @@ export class Trial {
     await workload.barrier('flushed');
     round.flushedAt = performance.now();
     await this.#audit(round);
+    if (this.logs) await this.#auditLogs(round);
   }
 
   async #usage() {
@@ -200,14 +240,16 @@ export class Trial {
   }
 
   /** Starts a new cluster, and measures what its nodes use without clients. */
-  async begin(hosts = firstHosts, { hold_ms = this.history.hold_ms } = {}) {
-    this.history.hold_ms = hold_ms;
+  async begin(hosts = firstHosts, { hold_ms = this.history.hold_ms, hasRecovery = true, quietRooms = 8 } = {}) {
+    Object.assign(this.history, { hold_ms, hasRecovery });
+    if (this.history.hasLogs) this.logs = new RoomLogs(this, allHosts, quietRooms);
     // SQLite does not wait for a lock while another process creates the database.
     const { store } = this.#launch(hosts[0]);
     await waitFor(() => store.readiness(), 'the database');
     for (const host of hosts.slice(1)) this.#launch(host);
     await Promise.all(this.living.map((boot) => boot.ready()));
     await this.together();
+    if (this.logs) await this.restored();
     this.history.baseline = await this.#usage();
     for (const boot of this.living) this.workload.attach(boot);
   }

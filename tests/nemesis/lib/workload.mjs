@@ -61,6 +61,7 @@ export class Workload {
     const anyRoom = () => random.pick([rooms.team, ...Object.values(rooms), `user:${anyUser()}`]);
     this.#track(this.#repeat(boot, 100, () => publisher.emit(anyRoom())));
     this.#track(this.#repeat(boot, 700, () => inquirer.query(random.pick(['count', 'sockets']), rooms.team)));
+    if (trial.logs) this.#track(this.#repeat(boot, 200, () => this.#track(trial.logs.step(boot))));
     for (const editor of [memory, store]) {
       // The calls overlap, so that one shard without an owner does not hold up the others.
       this.#track(this.#repeat(boot, 300, () => {
@@ -68,6 +69,12 @@ export class Workload {
         this.#track(editor.append(random.pick(trial.isSplit ? [...keys.busy, ...keys.split] : keys.busy)));
       }));
     }
+  }
+
+  /** Gives the quiet rooms with history an entry, if the load runs. */
+  faultBegins() {
+    const { logs } = this.trial;
+    if (this.#runs && logs) this.#track(Promise.all(logs.volley(logs.quiet)));
   }
 
   #client(boot, kind, options) {
@@ -91,22 +98,29 @@ export class Workload {
     return client;
   }
 
-  /** Gives each of `boots` two residents, which stay for later rounds, a new quiet client and new guests. */
+  /**
+   * Gives each of `boots` two residents, which stay for later rounds, a new quiet client and new guests. One of the residents
+   * reads the rooms with history, and so does a new client that never recovers.
+   */
   async populate(boots) {
+    const reads = this.trial.logs?.rooms;
     for (const client of this.clients.filter((one) => !one.nextBoot || one.isQuiet)) client.close();
     for (const boot of boots) {
       const residents = this.clients.filter((client) => client.boot === boot);
-      for (const surplus of residents.slice(3)) surplus.close();
-      for (let count = residents.length; count < 2; count++) {
+      for (const surplus of residents.splice(3)) surplus.close();
+      const lacksReader = () => reads && !residents.some((client) => client.reader);
+      while (residents.length < 2 || lacksReader()) {
         const transport = this.clients.some((client) => client.transport === 'polling') ? 'websocket' : 'polling';
-        this.resident(boot, { transport });
+        residents.push(this.resident(boot, { transport, ...lacksReader() && { reads } }));
       }
       this.quiet(boot);
+      if (reads) this.#client(boot, 'reader', { rooms: [], isQuiet: true, startsAnew: true, reads, nextBoot: this.#anyBoot });
     }
     this.#guests = boots.flatMap((boot) => fates.map((fate) => ({
       fate, client: this.#client(boot, 'guest', { rooms: fate[0] === 'join' ? [rooms.team] : [rooms.team, rooms.secret] }),
     })));
     await this.connected();
+    await waitFor(() => this.clients.every(({ reader }) => !reader || reader.hasPositions), 'the first replays');
   }
 
   connected() {
@@ -117,12 +131,14 @@ export class Workload {
   /** Connects the first member of a room on this node. */
   newcomer(boot) { this.#client(boot, 'newcomer', { rooms: [rooms.team, rooms.news] }); }
 
-  /** The clients of `host` that reconnect. */
-  travellers(host) { return this.clients.filter((one) => one.nextBoot && one.boot.host === host); }
+  #reconnecting(host) { return this.clients.filter((one) => one.nextBoot && one.boot.host === host); }
 
-  /** Makes them reconnect to any node. */
+  /** The clients of `host` that reconnect with their sessions. */
+  travellers(host) { return this.#reconnecting(host).filter((one) => !one.startsAnew); }
+
+  /** Makes the clients of `host` reconnect to any node. */
   scatter(host) {
-    for (const client of this.travellers(host)) client.drop();
+    for (const client of this.#reconnecting(host)) client.drop();
   }
 
   /** Sends the commands for the guests of `host`. A guest's first command comes from another host, and its second from any. */

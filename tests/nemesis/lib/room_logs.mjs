@@ -1,0 +1,77 @@
+// A backend that publishes to rooms with history and reads their logs. It writes its publishes into the trial's history.
+import { waitFor } from '../../cluster/lib/wait.mjs';
+import { entriesMax, secret } from './boot.mjs';
+import { request } from './http.mjs';
+
+const attemptsMax = 3;
+const roomsOf = (kind, length) => Array.from({ length }, (_, i) => `log:${kind}${i}`);
+const ownRoomOf = (host) => `log:${host}`;
+
+/** Each call has a connection of its own, so that a shard without an owner does not hold up the others. */
+async function post(boot, route, body, headers) {
+  const response = await request(boot.backend.port, `/api/v1/${route}`, {
+    method: 'POST', headers: { authorization: `Bearer ${secret}`, ...headers }, body: JSON.stringify(body),
+  });
+  return response.status === 0 ? { error: { code: 'no_answer' } } : JSON.parse(response.body);
+}
+
+/**
+ * All hosts publish to the busy rooms. Each also has a room of its own, to which only one side of a partition publishes. The
+ * quiet rooms get one entry as a fault begins, so no later one shows a reader what it has missed.
+ */
+export class RoomLogs {
+  busy = roomsOf('busy', 3);
+  #count = 0;
+
+  constructor(trial, hosts, quietCount) {
+    Object.assign(this, { trial, history: trial.history, random: trial.random });
+    this.quiet = roomsOf('quiet', quietCount);
+    this.rooms = [...this.busy, ...hosts.map(ownRoomOf), ...this.quiet];
+  }
+
+  #anyBoot() { return this.random.pick(this.trial.living.filter((boot) => boot.serves)); }
+
+  async #attempt(boot, { id, room, hasKey }) {
+    const record = { id, room, hasKey, boot: boot.id, sentAt: performance.now() };
+    this.history.publishes.push(record);
+    const headers = hasKey ? { 'idempotency-key': `entry ${id}` } : {};
+    const { position, error } = await post(boot, 'publish', { room, event: 'entry', args: [id] }, headers);
+    Object.assign(record, { position, error: error?.code, answeredAt: performance.now() });
+    return position;
+  }
+
+  /** Half of the entries have a key. These are repeated at `nextBoot()` after a failure, and some also after a success. */
+  async publish(first, room, nextBoot = () => first) {
+    const entry = { id: this.#count++, room, hasKey: this.random.pick([true, false]) };
+    let position = await this.#attempt(first, entry);
+    for (let count = 1; entry.hasKey && count < attemptsMax && (!position || this.random.between(0, 3) === 0); count++) {
+      const boot = nextBoot();
+      if (boot?.serves) position = await this.#attempt(boot, entry);
+    }
+    return position;
+  }
+
+  /** One publish of the steady load. */
+  step(boot) {
+    if (this.random.between(0, 2) === 0) return this.publish(boot, ownRoomOf(boot.host));
+    return this.publish(boot, this.random.pick(this.busy), () => this.#anyBoot());
+  }
+
+  /** Publishes to all these rooms at once, each at any node. Returns a promise for each. */
+  volley(rooms) {
+    return this.#anyBoot() ? rooms.map((room) => this.publish(this.#anyBoot(), room, () => this.#anyBoot())) : [];
+  }
+
+  /** Gives each of these rooms an answered entry. */
+  touch(boot, rooms = this.rooms) {
+    return Promise.all(rooms.map((room) => waitFor(() => this.publish(boot, room), `a publish to ${room} at ${boot.id}`)));
+  }
+
+  /** The log of each room, or undefined for one that this node cannot read. */
+  async read(boot) {
+    return Object.fromEntries(await Promise.all(this.rooms.map(async (room) => {
+      const { entries } = await post(boot, 'history', { room, last: entriesMax });
+      return [room, entries?.map(({ args: [id], position }) => ({ id, position }))];
+    })));
+  }
+}

@@ -1,0 +1,148 @@
+// Each case changes a made-up history of one room, and names the rules of checker/room_logs.mjs that must then object.
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { violationsOf } from './checker/checker.mjs';
+import { emptyHistory } from './checker/history.mjs';
+
+const room = 'log';
+const entryOf = (item) => (typeof item === 'number' ? { id: item, position: `p${item}` } : item);
+const moved = (id) => ({ id, position: `q${id}` });
+const reset = (position) => ({ isReset: true, position });
+const publishOf = (id, boot, sentAt) => ({ ...entryOf(id), room, boot, sentAt, answeredAt: sentAt + 10 });
+const logsOf = (items) => ({ [room]: items.map(entryOf) });
+
+const all = (...changes) => (history) => changes.forEach((change) => change(history));
+const reads = (index) => (...items) => (history) => {
+  history.streams[index].got = items.map((item) => ({ at: 21_000, ...entryOf(item) }));
+};
+const [bobGets, adaGets] = [reads(0), reads(1)];
+const keeps = (...items) => (history) => { history.rounds[0].logs.copies = { 'n1.1': logsOf(items), 'n2.1': logsOf(items) }; };
+const allHave = (...items) => all(keeps(...items), bobGets(...items), adaGets(...items));
+
+/** n0 publishes entry 0 before the faults of the round, and 1 and 2 during them. Bob reads on n1, and Ada on n2. */
+function flawless() {
+  const sessionOf = (user, boot) =>
+    ({ user, isQuiet: true, rooms: [], received: [], notices: [], connections: [{ boot, askedAt: 1100, from: 1200 }] });
+  const history = {
+    ...emptyHistory(),
+    boots: ['n0', 'n1', 'n2', 'n3'].map((host) => ({ id: `${host}.1`, host, isSeed: host < 'n2', startedAt: 0, readyAt: 100 })),
+    rounds: [{ from: 1000, loadedAt: 2000, entriesLostBefore: {}, logs: { lost: {}, at: 32_000 } }, { from: 40_000 }],
+    publishes: [1500, 10_000, 11_000].map((time, id) => publishOf(id, 'n0.1', time)),
+    sessions: [sessionOf('bob', 'n1.1'), sessionOf('ada', 'n2.1')],
+    streams: ['bob', 'ada'].map((user) => ({ user, room })),
+  };
+  allHave(0, 1, 2)(history);
+  return history;
+}
+
+const fault = (kind) => (history) =>
+  history.faults.push({ kind, side: ['n2'], others: ['n0', 'n1', 'n3'], from: 5000, to: 20_000 });
+const [cut, pause, tangle] = [fault('cut'), fault('pause'), all(fault('cut'), fault('one_way'))];
+const ends = (index, endingAt, killed) => (history) =>
+  Object.assign(history.boots[index], { endingAt, endedAt: endingAt + 100, killed });
+const [stop, crash, nextCrash] = [ends(0, 13_000, false), ends(0, 13_000, true), ends(3, 15_000, true)];
+const grows = (history) => Object.assign(history.boots[3], { startedAt: 6000, readyAt: 7000 });
+const restored = (history) => history.restorations.push(14_000);
+const changes = (id, fields) => (history) => Object.assign(history.publishes[id], fields);
+const fails = (error) => changes(2, { position: undefined, error });
+const repeats = (position) => (history) => history.publishes.push({ ...publishOf(2, 'n1.1', 12_000), position });
+const rival = (history) => history.publishes.push(publishOf(3, 'n2.1', 12_000));
+const counts = (count) => (history) => { history.rounds[0].logs.lost['n2.1'] = count; };
+const logged = (history) => history.discards.push({ boot: 'n2.1', at: 21_000 });
+const branches = (...sides) => (history) => { history.rounds[0].branches = sides.map(logsOf); };
+const adaLoses = all(cut, rival, adaGets(0, 3, reset('p2')), counts(1), logged);
+const bobLoses = all(cut, rival, allHave(0, 3), bobGets(0, 1, 2, reset('p3')), counts(2), logged);
+const adaIsReset = adaGets(0, reset('p2'));
+const adaLeaves = (history) => Object.assign(history.sessions[1].connections[0], { to: 9000, closedByClient: true });
+const adaReturns = (history) => history.sessions[1].connections.push({ boot: 'n2.1', askedAt: 9100, from: 9200 });
+const nextRoundKeeps = (...items) => (history) =>
+  Object.assign(history.rounds[1], { entriesLostBefore: {}, logs: { copies: { 'n1.1': logsOf(items) }, lost: {}, at: 50_000 } });
+const harmless = {
+  'a roll': stop, 'a scale-out': grows, 'a pause': pause, 'a crash': crash,
+  'a second crash after the copies were restored': all(crash, restored, nextCrash),
+  'a partition in which one side has published': all(cut, counts(1), logged),
+};
+const inEach = (what, change) =>
+  Object.fromEntries(Object.entries(harmless).map(([name, cause]) => [`${what} in ${name}`, [cause, change]]));
+
+const accepted = {
+  'a flawless log': [],
+  'a reader that begins in the middle': [adaGets(1, 2)],
+  'a reader that has left': [adaLeaves, adaGets(0)],
+  'a repeat with the same position': [repeats('p2')],
+  'an applied publish with an unknown outcome': [cut, fails('outcome_unknown')],
+  'the loss of a publish with an unknown outcome': [cut, fails('outcome_unknown'), allHave(0, 1)],
+  'either order of publishes that overlap': [changes(1, { answeredAt: 12_000 }), allHave(0, 2, 1)],
+  'a loss and a reset after two crashes at once': [crash, nextCrash, allHave(2), adaGets(0, 1, reset('start'), 2)],
+  'the loss of the shorter branch': [adaLoses, branches([0, 1, 2], [0, 3])],
+  'the loss of a longer branch that began empty': [bobLoses, branches([1, 2], [0, 3])],
+  'new positions for the entries of a side without a copy':
+    [cut, branches([1, 2], [0]), allHave(0, moved(1), moved(2)), bobGets(0, reset('start'), 1, 2, reset('q2'))],
+  'a reset for a reader that reconnects in a partition': [cut, adaLeaves, adaReturns, adaIsReset],
+  'a reset after a publish that the cut has interrupted': [cut, changes(1, { sentAt: 4999 }), adaIsReset],
+};
+
+const refused = {
+  divergedLogs: {
+    'two orders after a merge': [cut, (history) => history.rounds[0].logs.copies['n2.1'][room].reverse()],
+    'a log that a node cannot read': [(history) => { history.rounds[0].logs.copies['n2.1'] = {}; }],
+  },
+  misappliedPublishes: {
+    'a repeat that is applied again': [tangle, keeps(0, 1, 2, moved(2)), adaGets(moved(2)), bobGets(moved(2))],
+    'a repeat with another position': [crash, repeats('q2')],
+    'a refused publish that is applied': [cut, fails('unavailable')],
+    'an entry that nobody has published': [allHave(0, 1, 2, 9)],
+    'an entry that overtakes an answered one': [allHave(0, 2, 1)],
+  },
+  failedPublishes: {
+    'a publish that fails because another node has crashed': [nextCrash, fails('outcome_unknown')],
+    'an error that no partition explains': [cut, fails('key_reused')],
+  },
+  lostPublishes: {
+    ...inEach('a lost entry', allHave(0, 1)),
+    'the loss of an entry from before the faults': [tangle, crash, allHave(1, 2)],
+    'the loss of an entry of an earlier round': [nextRoundKeeps(1, 2)],
+  },
+  wrongBranches: {
+    'a shorter branch that stays': [bobLoses, branches([0, 1, 2], [0, 3])],
+    'a branch that began empty and stays': [adaLoses, branches([1, 2], [0, 3])],
+    'two branches that are mixed': [cut, rival, allHave(0, 1, 2, 3), branches([0, 1, 2], [0, 3])],
+    'new entries in front of the older ones': [cut, allHave(1, 2, 0), branches([1, 2], [0])],
+  },
+  miscountedEntries: {
+    'a loss that is not counted': [adaLoses, counts(0)],
+    'a loss that each copy counts': [adaLoses, branches([0, 1, 2], [0, 3]), counts(2)],
+    'a loss that is not logged': [adaLoses, (history) => history.discards.pop()],
+    'a count without a partition': [pause, counts(1)],
+  },
+  brokenStreams: {
+    'a silent hole': [tangle, adaGets(0, 2)],
+    'a duplicate': [tangle, adaGets(0, 1, 1, 2)],
+    'a reader with an order of its own': [adaGets(1, 0, 2)],
+    'an entry with another position than in the log': [adaGets(0, moved(1), 2)],
+    'a change of branch without a reset': [adaLoses, adaGets(0, 3, 2)],
+    'a hole after a reset': [adaLoses, adaGets(0, 3, reset('p0'), 2)],
+    'a hole after a reset to the start': [tangle, adaGets({ ...reset('start'), at: 9000 }, 2)],
+    'a hole in a discarded branch': [bobLoses, tangle, adaGets(0, 2, reset('p3'))],
+  },
+  laggingReaders: {
+    'a missed last entry': [tangle, adaGets(0, 1)],
+    'a reader that gets nothing': [adaGets()],
+    'a reader that stays on a discarded branch': [adaLoses, adaGets(0, 3)],
+  },
+  falseResets: {
+    ...inEach('a reset', adaIsReset),
+    'a reset on the branch that stays': [adaLoses, bobGets(0, 1, 2, reset('p2'))],
+  },
+};
+
+function brokenRules(steps) {
+  const history = flawless();
+  all(...steps)(history);
+  return Object.keys(violationsOf(history));
+}
+
+for (const [name, steps] of Object.entries(accepted)) it(`accepts ${name}`, () => assert.deepEqual(brokenRules(steps), []));
+for (const [rule, cases] of Object.entries(refused)) {
+  for (const [name, steps] of Object.entries(cases)) it(`finds ${name}`, () => assert.deepEqual(brokenRules(steps), [rule]));
+}
