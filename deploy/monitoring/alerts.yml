@@ -47,6 +47,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has lost calls to entities of the type {{ $labels.type }}"
           description: "Two nodes ran one entity, as in a partition. The log names the key; see docs/entities.md."
+      - alert: GossamerHistoryUnderreplicated
+        expr: gossamer_history_shards_underreplicated > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has shards of room history that lack copies"
+          description: "A crash may lose their rooms. Run at least history_copies nodes, and check their links."
+      - alert: GossamerHistoryLost
+        expr: increase(gossamer_history_lost_total[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has discarded entries of room history"
+          description: "Both sides of a partition published to one room; see docs/history.md."
       - alert: GossamerLinkMissing
         expr: gossamer_link_open == 0
         for: 1m

@@ -199,3 +199,29 @@ tests:
             exp_annotations:
               summary: "More than 5% of the connect hooks of bad fail"
               description: "The backend at hook_url is down, slow or answers wrongly. The node's log has the reason."
+  # The good node moves shards twice, as in a roll.
+  - interval: 1m
+    input_series:
+      - {series: 'gossamer_history_shards_underreplicated{job="gossamer", instance="bad"}', values: 0x5 85x15}
+      - {series: 'gossamer_history_shards_underreplicated{job="gossamer", instance="good"}', values: 0x5 40x2 0x3 40x3 0x3}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerHistoryUnderreplicated
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossamer, instance: bad}
+            exp_annotations:
+              summary: "bad has shards of room history that lack copies"
+              description: "A crash may lose their rooms. Run at least history_copies nodes, and check their links."
+  # The good node's loss is long past.
+  - interval: 1m
+    input_series:
+      - {series: 'gossamer_history_lost_total{job="gossamer", instance="bad"}', values: 0x12 3x8}
+      - {series: 'gossamer_history_lost_total{job="gossamer", instance="good"}', values: 0 3x19}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerHistoryLost
+        exp_alerts:
+          - exp_labels: {severity: critical, job: gossamer, instance: bad}
+            exp_annotations:
+              summary: "bad has discarded entries of room history"
+              description: "Both sides of a partition published to one room; see docs/history.md."

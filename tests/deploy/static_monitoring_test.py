@@ -41,7 +41,8 @@ class Queries(Case):
 
     def test_use_only_what_a_node_exports(self):
         common = ('--port=0', '--lanes=1', '--cluster-secret=the secret of this test', f'--cluster-control-dir={self.folder}',
-                  '--app=backend', '--auth-anonymous', f'--api-key={"k" * 32}')  # which add the metrics of hooks and entities
+                  '--app=backend', '--auth-anonymous', f'--api-key={"k" * 32}',  # which add the metrics of hooks and entities
+                  '--history-rooms=chat:*')
         with Running(*common, '--cluster-listen=127.0.0.1:7946', '--redis=redis://127.0.0.1:1'), \
                 Running(*common, '--cluster-listen=127.0.0.1:7947', '--cluster-join=127.0.0.1:7946', '--ops-listen='):
             wait_until(lambda: 'gossamer_link_open' in scrape())
