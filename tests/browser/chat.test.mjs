@@ -238,9 +238,74 @@ describe('chat page', () => {
     assert.equal(await ada.locator('#log .bubble', { hasText: 'no ack' }).count(), 1);
   });
 
+  const showsOnly = (page, texts) => page.waitForFunction((expected) => !document.querySelector('#log .pending, #log .failed')
+    && [...document.querySelectorAll('#log .bubble')].map((node) => node.textContent).join() === expected, texts.join());
+
+  /** Keeps the server's next ack of `event` from the page, until the returned function passes it on, or an error in its place. */
+  async function holdAck(page, event) {
+    await page.evaluate((held) => {
+      window.release = null;
+      socket.emit = (name, ...args) => {
+        if (name === held) {
+          delete socket.emit;
+          const ack = args.pop();
+          args.push((late, answer) => {
+            window.release = (code) => ack(late, code ? { ok: false, error: { code, message: code } } : answer);
+          });
+        }
+        return Object.getPrototypeOf(socket).emit.call(socket, name, ...args);
+      };
+    }, event);
+    return async ({ code, meanwhile }) => {
+      await page.waitForFunction(() => Boolean(window.release));
+      await meanwhile?.();
+      await page.evaluate((given) => window.release(given), code);
+    };
+  }
+
+  for (const code of [undefined, 'outcome_unknown']) {
+    it(`shows its own message once and in its place if the ack is ${code ?? 'late'}`, async () => {
+      const [ada, grace] = [await enter('Ada'), await enter('Grace')];
+      for (const page of [ada, grace]) await joinRoom(page, code ?? 'late');
+      const release = await holdAck(ada, 'message');
+      await ada.fill('#text', 'first');
+      await ada.click('#say button');
+      await release({ code, meanwhile: () => Promise.all([say(grace, 'second'), shows(ada, 'second')]) });
+      await showsOnly(ada, ['first', 'second']);
+    });
+  }
+
+  it('keeps a message that overtakes the ack of a join', async () => {
+    const [ada, grace] = [await enter('Ada'), await enter('Grace')];
+    await joinRoom(grace, 'race');
+    await say(grace, 'first');
+    await ada.evaluate(() => { socket.once('message', () => { window.heard = true; }); });
+    const release = await holdAck(ada, 'join');
+    const meanwhile = () => Promise.all([say(grace, 'second'), ada.waitForFunction(() => window.heard)]);
+    await Promise.all([joinRoom(ada, 'race'), release({ meanwhile })]);
+    await showsOnly(ada, ['first', 'second']);
+  });
+
+  for (const code of [undefined, 'unavailable']) {
+    it(`replaces its messages after a reset if the first join is ${code ?? 'answered'}`, async () => {
+      const ada = await enter('Ada');
+      const name = code ?? 'answered';
+      await joinRoom(ada, name);
+      await say(ada, 'kept');
+      const release = await holdAck(ada, 'join');
+      await ada.evaluate((room) => {
+        socket.emitEvent(['message', { id: 2, room, from: { id: 'far', name: 'Grace' }, text: 'discarded', time: Date.now() }]);
+        socket.emitEvent(['gossamer:reset', { room: `said:${room}`, position: '' }]);
+      }, name);
+      await release({ code, meanwhile: () => showsOnly(ada, ['kept', 'discarded']) });
+      await showsOnly(ada, ['kept']);
+    });
+  }
+
   it('reconnects after a restart of the server', async () => {
     const ada = await enter('Ada');
     await joinRoom(ada, 'phoenix');
+    await say(ada, 'ashes');
     const { port } = server;
     await server.stop();
     await ada.waitForSelector('#offline:not([hidden])');
@@ -248,6 +313,7 @@ describe('chat page', () => {
     server = await startServer(port);
     await ada.waitForSelector('#state[data-state=online]');
     await say(ada, 'still here');
+    await showsOnly(ada, ['still here']);
     assert.equal(await ada.locator('#room-title').textContent(), 'phoenix');
   });
 

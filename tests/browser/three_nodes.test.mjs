@@ -1,4 +1,4 @@
-// Three tabs on three nodes are in one chat. Chromium shows them side by side, each from the port of its node.
+// Three tabs on three nodes are in one chat. Chromium loads each from the port of its node. The nodes are replaced, and then killed.
 //
 // GOSSAMER_BIN is the server program. With SCREENSHOT_DIR set, three-nodes.png is written there.
 /* global socket -- the page's */
@@ -19,14 +19,19 @@ let output = '';
 let fleet;
 let ended;
 let ports;
+let opsPorts;
 let browser;
 
 before(async () => {
+  // Only the page's bundle, because each of the nine nodes compresses this folder when it starts.
+  const [clientDir, bundle] = [path.join(folder, 'client'), 'socket.io.js'];
+  fs.cpSync(path.join(root, 'tests/clients/node_modules/socket.io/client-dist', bundle), path.join(clientDir, bundle));
   ports = await freePorts(3);
+  opsPorts = await freePorts(3);
   fleet = spawn(process.env.GOSSAMER_BIN, [
-    'cluster', '--nodes=3', '--host=127.0.0.1', `--port=${await freePorts(1)}`, `--node-ports=${ports}`, `--ops-port=${await freePorts(3)}`,
+    'cluster', '--nodes=3', '--host=127.0.0.1', `--port=${await freePorts(1)}`, `--node-ports=${ports}`, `--ops-port=${opsPorts}`,
     `--cluster-port=${await freePorts(3)}`, '--drain-time=0', '--', '--connection-state-recovery',
-    `--client-dir=${path.join(root, 'tests/clients/node_modules/socket.io/client-dist')}`, `--web-dir=${path.join(root, 'examples/chat/web')}`,
+    `--client-dir=${clientDir}`, `--web-dir=${path.join(root, 'examples/chat/web')}`,
   ], { env: { ...process.env, XDG_RUNTIME_DIR: folder }, stdio: ['ignore', 'pipe', 'inherit'] });
   ended = new Promise((resolve) => { fleet.once('exit', (code, signal) => resolve(code ?? signal)); });
   await new Promise((resolve, reject) => {
@@ -45,8 +50,9 @@ after(async () => {
   fs.rmSync(folder, { recursive: true, force: true });
 });
 
-it('people on three nodes talk in one room, and keep their sessions through a roll', async () => {
+it('people on three nodes talk in one room, and keep their sessions through a roll', async (t) => {
   const page = await browser.newPage({ viewport: { width: 1290, height: 640 }, colorScheme: 'light', locale: 'en-GB' });
+  t.after(() => page.close());
   page.setDefaultTimeout(30_000);
   await page.setContent(`<style>
       body { margin: 0; display: flex; gap: 3px; background: #334; font: 14px sans-serif; color: white }
@@ -81,4 +87,88 @@ it('people on three nodes talk in one room, and keep their sessions through a ro
     await tab.locator('#room-sub', { hasText: '3 people online' }).waitFor();
     assert.equal(await tab.locator('#log .bubble').count(), 5);
   }
+});
+
+function pidOf(node) {
+  const children = fs.readFileSync(`/proc/${fleet.pid}/task/${fleet.pid}/children`, 'utf8').trim().split(' ');
+  const found = children.filter((pid) => fs.readFileSync(`/proc/${pid}/environ`, 'utf8').includes(`_CLUSTER_NAME=node${node + 1}\0`));
+  assert.equal(found.length, 1);
+  return Number(found[0]);
+}
+
+async function copiesInPlace() {
+  let shards;
+  await until(async () => {
+    const texts = await Promise.all([0, 1, 2].map((i) =>
+      fetch(`http://127.0.0.1:${opsPorts + i}/metrics`).then((answer) => answer.text()).catch(() => '')));
+    shards = texts.map((text) => Number(/^gossamer_history_shards (\d+)/m.exec(text)?.[1]));
+    return shards.every(Boolean) && shards[0] + shards[1] + shards[2] === 256
+      && texts.every((text) => text.includes('\ngossamer_history_shards_underreplicated 0\n'));
+  }, () => `all copies, with ${shards} shards\n${output}`);
+}
+
+async function openTab(t, node, name) {
+  const tab = await browser.newPage({ reducedMotion: 'reduce' });
+  t.after(() => tab.close());
+  tab.setDefaultTimeout(60_000);
+  await tab.goto(`http://127.0.0.1:${ports + node}`);
+  await tab.fill('#name', name);
+  await tab.press('#name', 'Enter');
+  await tab.fill('#room-name', 'crash');
+  await tab.press('#room-name', 'Enter');
+  await tab.locator('#room-title', { hasText: 'crash' }).waitFor();
+  return tab;
+}
+
+/** The texts that a tab shows, once the server has confirmed `count` of them. */
+async function messagesOf(tab, count) {
+  let confirmed;
+  await until(async () => {
+    confirmed = await tab.locator('#log .line:not(.pending, .failed) .bubble').allTextContents();
+    return confirmed.length >= count;
+  }, () => `${count} messages at ${tab.url()}, not only ${confirmed}\n${output}`);
+  return tab.locator('#log .bubble').allTextContents();
+}
+
+// The 48 messages fit the history of a room, and the 16 of each tab its rate limit.
+it('a tab whose node is killed shows every message once and in order, and new nodes show the past', async (t) => {
+  const names = ['Ada', 'Grace', 'Katherine'];
+  const tabs = await Promise.all(names.map((name, node) => openTab(t, node, name)));
+  const said = names.map(() => []);
+  const sayTwo = async (node) => {
+    for (let i = 0; i < 2; i++) {
+      said[node].push(`${names[node]} ${said[node].length + 1}`);
+      await tabs[node].fill('#text', said[node].at(-1));
+      await tabs[node].press('#text', 'Enter');
+    }
+  };
+  let past = [];
+  for (const [node, tab] of tabs.entries()) { // each in turn, so also the room's owner
+    const others = [0, 1, 2].filter((other) => other !== node);
+    const othersTalk = () => Promise.all(others.map(sayTwo));
+    await copiesInPlace();
+    const session = await tab.evaluate(() => socket.id);
+    const pid = pidOf(node);
+    let isAway = true; // until the tab has certainly missed something
+    await tab.route(/EIO=4(?!.*sid=)/, (handshake) => (isAway ? handshake.abort() : handshake.continue()));
+
+    await Promise.all([othersTalk(), messagesOf(tab, past.length + 1).then(() => process.kill(pid, 'SIGKILL'))]);
+    await othersTalk();
+    await tab.waitForSelector('#offline:not([hidden])');
+    await messagesOf(tabs[others[0]], said.flat().length);
+    const returned = tab.waitForResponse(/EIO=4/);
+    isAway = false;
+    await returned;
+    await othersTalk();
+    await tab.waitForSelector('#state[data-state=online]');
+    await othersTalk();
+
+    assert.notEqual(await tab.evaluate(() => socket.id), session);
+    const shown = await messagesOf(tab, said.flat().length);
+    assert.deepEqual(names.map((name) => shown.filter((text) => text.startsWith(name))), said);
+    assert.deepEqual(shown.slice(0, past.length), past);
+    for (const other of others) assert.deepEqual(await messagesOf(tabs[other], shown.length), shown);
+    past = shown;
+  }
+  assert.deepEqual(await messagesOf(await openTab(t, 2, 'Newcomer'), past.length), past);
 });

@@ -5,6 +5,7 @@ const $ = (id) => document.getElementById(id);
 const typingLasts = 3000; // as the server's
 const typingAgain = 1500; // while typing goes on, say so this often
 const historyMax = 500; // messages kept on the page for one room
+const answerWithin = 20_000; // the server itself waits 15 s for a room's history
 
 const socket = io({ autoConnect: false, reconnectionDelay: 500, reconnectionDelayMax: 4000 });
 
@@ -12,7 +13,8 @@ let me = null; // {id, name} once hello was said
 let answerLost = false; // since the last hello; recovery repeats events, but no acks
 let here = null; // the room on screen
 let open = []; // [{room, online}] as the server tells
-const rooms = new Map(); // room -> {people, items, last, unread, typing: Map(id -> {name, timer}), draft}
+const rooms = new Map(); // room -> {people, items, unread, typing: Map(id -> {name, timer}), draft, wasReset, leaving}
+const joins = new Set(); // [{name, heard, wasReset}] that wait for their ack, which events can overtake
 
 // ---- elements ----
 
@@ -65,7 +67,7 @@ function toast(text) {
 /** Emits and resolves with the server's answer; a refusal or silence is an Error with a code. */
 function ask(event, ...args) {
   return new Promise((resolve, reject) => {
-    socket.timeout(8000).emit(event, ...args, (late, answer) => {
+    socket.timeout(answerWithin).emit(event, ...args, (late, answer) => {
       if (!late && answer?.ok) return resolve(answer);
       if (late && event !== 'typing') answerLost = true;
       const { code = 'no_answer', message = 'the server does not answer' } = answer?.error ?? {};
@@ -74,23 +76,31 @@ function ask(event, ...args) {
   });
 }
 
+const isTemporary = (error) => ['no_answer', 'unavailable', 'outcome_unknown'].includes(error.code);
 const sentence = (error) => `${error.message[0].toUpperCase()}${error.message.slice(1)}.`;
 
 // ---- rooms and messages ----
 
 function roomOf(name) {
-  if (!rooms.has(name)) rooms.set(name, { people: [], items: [], last: 0, unread: 0, typing: new Map(), draft: '' });
+  if (!rooms.has(name)) rooms.set(name, { people: [], items: [], unread: 0, typing: new Map(), draft: '' });
   return rooms.get(name);
+}
+
+/** Puts messages in the order of their ids, ahead of those that are still being sent. */
+function insert({ items }, item) {
+  let at = items.findIndex((other) => other.id > item.id);
+  if (at < 0) at = item.id ? items.findLastIndex((other) => other.state !== 'pending') + 1 : items.length;
+  items.splice(at, 0, item);
+  if (items.length > historyMax) items.shift();
 }
 
 function append(name, item) {
   const room = roomOf(name);
-  room.items.push(item);
-  if (room.items.length > historyMax) room.items.shift();
-  if (item.id) room.last = Math.max(room.last, item.id);
+  insert(room, item);
   if (name === here) {
     const stick = atEnd() || item.from?.id === me.id;
-    draw(item, room.items[room.items.length - 2], true);
+    if (item === room.items.at(-1) && item.from?.name !== me.name) draw(item, room.items.at(-2), true);
+    else drawItems(item.state ? item : null);
     if (stick) toEnd();
     else $('newer').hidden = false;
   }
@@ -100,32 +110,59 @@ function append(name, item) {
   }
 }
 
-/** Whether the page has this message. Two nodes may give out the same id, and a room that was empty begins again at 1. */
-const knows = (room, message) => room.items.some((item) =>
+/** The id alone does not tell, because a history that was lost begins again at 1. */
+const includes = (items, message) => items.some((item) =>
   item.id === message.id && item.from.id === message.from.id && item.time === message.time);
 
-/** What the server remembers of a room, into what the page has: after a gap only the missing part is added. */
-function merge(name, answer) {
-  const room = roomOf(name);
-  room.people = answer.people;
-  // a room that died in between begins again at 1
-  const newest = answer.history.at(-1)?.id ?? 0;
-  if (newest < room.last) { room.items = []; room.last = 0; }
-  const mine = new Set(room.items.filter((item) => item.state).map((item) => item.text));
-  for (const message of answer.history) {
-    if (knows(room, message)) continue;
-    if (message.from.name === me.name && mine.has(message.text)) // was sent, but its answer was lost
-      room.items = room.items.filter((item) => !(item.state && item.text === message.text));
-    room.items.push(message);
-    room.last = Math.max(room.last, message.id);
+/** If this message is the page's own and its ack has not come, removes the item that stands for it. */
+function dropUnconfirmed({ items }, message) {
+  const at = items.findIndex((item) => item.state && item.from.id === message.from.id && item.text === message.text);
+  if (at >= 0) items.splice(at, 1);
+}
+
+/** Takes the server's messages. Older ones stay only if these continue them, so the log has no hole. */
+function merge(room, messages) {
+  const continues = !room.wasReset && messages.length > 0 && includes(room.items, messages[0]);
+  room.wasReset = false;
+  room.items = room.items.filter((item) =>
+    item.state || includes(messages, item) || (continues && (item.note || item.id < messages[0].id)));
+  for (const message of messages) {
+    if (includes(room.items, message)) continue;
+    dropUnconfirmed(room, message);
+    insert(room, message);
   }
 }
 
+const joinsOf = (name) => [...joins].filter((one) => one.name === name);
+
 async function join(name) {
-  const answer = await ask('join', name);
-  merge(answer.room.room, answer);
-  remember();
-  return answer.room.room;
+  const before = rooms.get(name);
+  const waiting = { name, heard: [], wasReset: false };
+  joins.add(waiting);
+  try {
+    const answer = await ask('join', name);
+    if (before?.leaving) return name;
+    if (waiting.wasReset) return join(name);
+    const room = roomOf(answer.room.room);
+    room.people = answer.people;
+    merge(room, [...answer.history, ...waiting.heard]);
+    remember();
+    return answer.room.room;
+  } finally {
+    joins.delete(waiting);
+  }
+}
+
+/** Reads a room's messages again. */
+async function refresh(name) {
+  if (!rooms.has(name) || roomOf(name).leaving) return;
+  try {
+    await join(name);
+    if (name === here) drawAll();
+  } catch (error) {
+    answerLost = true;
+    comeBackLater(error);
+  }
 }
 
 async function visit(name) {
@@ -152,10 +189,13 @@ function show(name) {
 }
 
 async function leave(name) {
+  const room = roomOf(name);
+  room.leaving = true;
   try {
     await ask('leave', name);
   } catch (error) {
-    if (error.code !== 'not_in_room') return toast(sentence(error));
+    room.leaving = error.code === 'not_in_room';
+    if (!room.leaving) return toast(sentence(error));
   }
   rooms.delete(name);
   if (here === name) here = null;
@@ -166,13 +206,17 @@ async function leave(name) {
 }
 
 async function send(name, item) {
+  const room = roomOf(name);
+  item.from = { ...me }; // a second try may be in another session
   try {
     const { message } = await ask('message', name, item.text);
-    Object.assign(item, message, { state: undefined });
-    roomOf(name).last = Math.max(roomOf(name).last, message.id);
+    for (const one of joinsOf(name)) one.heard.push(message);
+    room.items = room.items.filter((other) => other !== item);
+    if (!includes(room.items, message)) insert(room, message);
   } catch (error) {
     item.state = 'failed';
     toast(sentence(error));
+    if (error.code === 'outcome_unknown') refresh(name);
   }
   if (name === here) drawLog();
 }
@@ -264,7 +308,7 @@ function draw(item, previous, fresh = false) {
   return log.append(line);
 }
 
-function drawLog() {
+function drawItems(fresh = null) {
   const { items } = roomOf(here);
   $('log').replaceChildren();
   if (!items.length) {
@@ -274,7 +318,11 @@ function drawLog() {
     empty.append(mark, element('p', '', `Nothing said in #${here} yet. Say hello!`));
     $('log').append(empty);
   }
-  items.forEach((item, i) => draw(item, items[i - 1]));
+  items.forEach((item, i) => draw(item, items[i - 1], item === fresh));
+}
+
+function drawLog() {
+  drawItems();
   toEnd();
 }
 
@@ -346,7 +394,13 @@ async function enter(name) {
     room.typing.clear();
   }
   const wanted = rooms.size ? [...rooms.keys()] : before.rooms;
-  for (const room of wanted.length ? wanted : ['lobby']) await join(room).catch((error) => toast(sentence(error)));
+  for (const room of wanted.length ? wanted : ['lobby']) {
+    await join(room).catch((error) => {
+      if (!here || !isTemporary(error)) return toast(sentence(error));
+      answerLost = true;
+      throw error;
+    });
+  }
   if (!rooms.size) await join('lobby');
   state('online');
   const first = [here, before.here, rooms.keys().next().value].find((room) => rooms.has(room));
@@ -367,10 +421,15 @@ async function comeBack() {
   try {
     await enter(me.name);
   } catch (error) {
-    if (!socket.connected) return; // the next connect tries again
-    if (error.code !== 'name_taken') toast(sentence(error));
-    returning = setTimeout(comeBack, 1000);
+    comeBackLater(error);
   }
+}
+
+function comeBackLater(error) {
+  if (!socket.connected) return; // the next connect tries again
+  if (error.code !== 'name_taken') toast(sentence(error));
+  clearTimeout(returning);
+  returning = setTimeout(comeBack, 1000);
 }
 
 /** A recovered socket has its name and rooms, unless somebody took the name meanwhile. `typing` tells, and changes nothing. */
@@ -402,9 +461,18 @@ socket.on('connect_error', (error) => {
 
 socket.on('rooms', (list) => { open = list; if (me && here) drawRooms(); });
 socket.on('message', (message) => {
-  if (!rooms.has(message.room) || knows(roomOf(message.room), message)) return;
+  for (const one of joinsOf(message.room)) one.heard.push(message);
+  const room = rooms.get(message.room);
+  if (!room || includes(room.items, message)) return;
+  dropUnconfirmed(room, message);
   theyType(message.room, message.from, false);
   append(message.room, message);
+});
+socket.on('gossamer:reset', ({ room }) => {
+  const name = room.slice('said:'.length);
+  for (const one of joinsOf(name)) one.wasReset = true;
+  if (rooms.has(name)) roomOf(name).wasReset = true;
+  refresh(name);
 });
 socket.on('person-joined', (name, person) => {
   if (!rooms.has(name) || person.id === me.id) return;
