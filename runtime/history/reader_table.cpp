@@ -90,6 +90,7 @@ void reader_table::clear_cache(feed& of) {
   of.hook<cached_entry>::unlink();
   of.cache = std::vector<cached_entry>();
   cache_bytes_ -= std::exchange(of.cache_bytes, 0);
+  if (of.reader_count == 0) move_to(due_, of);
 }
 
 void reader_table::pushed(const push& what, time_point now) {
@@ -170,7 +171,8 @@ void reader_table::fetch_or_end(feed& which, wall_time wall) {
   which.hook<feed>::unlink();
   if (which.is_fetching) return;
   if (which.reader_count == 0) {
-    clear_cache(which);
+    // Otherwise a client that joins and leaves in a loop would cause a fetch each time.
+    if (!which.cache.empty()) return;
     host_.unwatch(*which.room);
     auto& feeds = feeds_[handover::shard_of(*which.room)];
     feeds.erase(feeds.find(*which.room));
@@ -196,10 +198,12 @@ void reader_table::reset(reader& who, std::uint64_t offset, reply_status why) {
   host_.reset(*who.feed_->room, who, why);
 }
 
-// A position that the lane does not know may come from a node that is ahead of it.
+// A position that the lane does not know may come from a node that is ahead of it. It may
+// also be made up, so the lane asks only for the head.
 bool reader_table::is_decided(reader& who, const position& at) {
   if (who.feed_->head.has(at) || who.feed_->answered >= who.fetch_) return true;
-  block(who);
+  move_to(who.feed_->blocked, who);
+  want(*who.feed_);
   return false;
 }
 
