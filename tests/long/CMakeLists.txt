@@ -6,6 +6,7 @@ gossamer_long(simulation_nodes COMMAND $<TARGET_FILE:simulation> --count 10000 -
 gossamer_long(simulation_membership COMMAND $<TARGET_FILE:simulation> --of membership --count 50000 --threads 0)
 gossamer_long(simulation_large COMMAND $<TARGET_FILE:simulation> --of membership --nodes 1000 --count 1 --minutes 0.25)
 gossamer_long(simulation_handover COMMAND $<TARGET_FILE:simulation> --of handover --count 1200 --minutes 0.25 --threads 0)
+gossamer_long(simulation_history COMMAND $<TARGET_FILE:simulation> --of history --count 2000 --minutes 0.25 --threads 0)
 gossamer_long(debian_13 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/debian.sh trixie TIMEOUT 28800)
 gossamer_long(packages COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/packages.sh)
 gossamer_long(systemd COMMAND ${python} units.py)

@@ -4,6 +4,8 @@ set(simulation_sources
   world.cpp entity_ledger.cpp entity_load.cpp handover_node.cpp handover_scenario.cpp session_ledger.cpp session_load.cpp
   gap_audit.cpp presence_node.cpp presence_scenario.cpp)
 list(TRANSFORM simulation_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+set(history_sources history_ledger.cpp history_node.cpp history_scenario.cpp)
+list(TRANSFORM history_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 
 # gossamer_unity(TARGET): compiles several sources together, because their headers take most of the time.
 function(gossamer_unity target)
@@ -18,5 +20,10 @@ gossamer_test(simulation_test simulation_test.cpp ${simulation_sources}
     FaultyLinks.ANodeThatStartsInAPartition* FaultyLinks.OneBadNodeMakesNoOtherUnready
   LONG Of/Simulation.PassesEveryCheck/1)
 gossamer_unity(simulation_test)
+
+gossamer_test(simulation_history_test history_test.cpp ${history_sources}
+  links.cpp membership_node.cpp network.cpp plan.cpp scenario.cpp wired_node.cpp world.cpp
+  LIBS gossamer_history gossamer_node_core gossamer_links_crypto LABEL slow COST 5)
+gossamer_unity(simulation_history_test)
 
 add_subdirectory(fast)

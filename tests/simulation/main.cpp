@@ -3,6 +3,7 @@
 #include "tests/simulation/cluster_scenario.hpp"
 #include "tests/simulation/figures.hpp"
 #include "tests/simulation/handover_scenario.hpp"
+#include "tests/simulation/history_scenario.hpp"
 #include "tests/simulation/membership_scenario.hpp"
 #include "tests/simulation/presence_scenario.hpp"
 #include "tests/simulation/scale.hpp"
@@ -36,6 +37,7 @@ struct options {
 
 scenario_factory factory_of(const options& o) {
   if (o.of == "handover") return [] { return std::make_unique<handover_scenario>(); };
+  if (o.of == "history") return [] { return std::make_unique<history_scenario>(); };
   if (o.of == "presence") return [] { return std::make_unique<presence_scenario>(); };
   if (o.of == "membership") return [] { return std::make_unique<membership_scenario>(); };
   return [] { return std::make_unique<cluster_scenario>(); };
@@ -43,6 +45,7 @@ scenario_factory factory_of(const options& o) {
 
 plan plan_of(const options& o, std::uint64_t seed) {
   if (o.of == "membership") return draw_plan(seed, o.nodes, o.minutes);
+  if (o.of == "history") return draw_history_plan(seed, o.nodes, o.minutes);
   return (o.of == "node" ? draw_cluster_plan : draw_handover_plan)(seed, o.nodes, o.minutes);
 }
 
@@ -97,13 +100,13 @@ int main(int argc, char** argv) {
   app.add_option("--seed", o.seed, "the first seed");
   app.add_option("--count", o.count, "how many seeds");
   app.add_option("--nodes", o.nodes,
-                 "machines in each run; 0: 3 to 15 (handover, presence: 3 to 6), drawn");
+                 "machines in each run; 0: 3 to 15 (handover, presence, history: 3 to 6), drawn");
   app.add_option("--minutes", o.minutes, "virtual minutes with faults");
   app.add_option("--threads", o.threads, "runs at the same time; 0: as many as there are cores");
   app.add_option("--of", o.of,
                  "what runs on each machine: a whole node under a load, its membership only, a "
-                 "node that hands over sessions and entities, or one with presence")
-      ->check(CLI::IsMember({"node", "membership", "handover", "presence"}));
+                 "node that hands over sessions and entities, or one with presence or room history")
+      ->check(CLI::IsMember({"node", "membership", "handover", "presence", "history"}));
   app.add_flag("--no-reduce", o.keeps_plans, "print failures without making them smaller");
   app.add_flag("--trace", o.trace, "print the transcript of every run");
   app.add_option("--figures", o.figures,

@@ -59,6 +59,9 @@ struct fault {
   [[nodiscard]] std::string text() const;
 };
 
+/// Faults that the scenario causes itself, because they wait for a state of its nodes.
+enum class fault_script : std::uint8_t { none, single_crashes, single_partition };
+
 struct plan {
   std::uint64_t seed = 0;
   std::size_t machines = 5;
@@ -73,6 +76,7 @@ struct plan {
   bool links_only = false;
   /// Only orderly leaves, joins, short delays and resets of links, which must lose nothing.
   bool rolling = false;
+  fault_script script = fault_script::none;
   std::vector<fault> faults;
 };
 

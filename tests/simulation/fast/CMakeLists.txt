@@ -6,13 +6,13 @@ if(GOSSAMER_MOLD)
 endif()
 set(CMAKE_CXX_FLAGS_DEBUG "-O2")
 
-set(sources ${simulation_sources})
-foreach(folder base membership directory cluster handover tracking)
+set(sources ${simulation_sources} ${history_sources})
+foreach(folder base membership directory cluster handover tracking replication history)
   get_target_property(from gossamer_${folder} SOURCE_DIR)
   get_target_property(files gossamer_${folder} SOURCES)
   list(TRANSFORM files PREPEND ${from}/)
   list(APPEND sources ${files})
-  if(folder MATCHES "membership|directory|cluster|handover")
+  if(folder MATCHES "membership|directory|cluster|handover|replication|history")
     # The test with planted defects replaces these files one by one.
     set_source_files_properties(${files} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   endif()
@@ -51,6 +51,8 @@ gossamer_suite(simulation_handover COMMAND $<TARGET_FILE:simulation> --of handov
   TIER full LABEL slow COST 10)
 gossamer_suite(simulation_presence COMMAND $<TARGET_FILE:simulation> --of presence --count 100 --minutes 0.5
   TIER full LABEL slow COST 10)
+gossamer_suite(simulation_history COMMAND $<TARGET_FILE:simulation> --of history --count 100 --minutes 0.25
+  TIER full LABEL slow COST 15)
 
 gossamer_test(simulation_figures_test ../figures_test.cpp LIBS simulation_scale LABEL slow TIER full COST 60)
 add_subdirectory(../planted planted)

@@ -1,6 +1,7 @@
 // The simulator must find each planted defect within 500 seeds.
 #include "tests/simulation/cluster_scenario.hpp"
 #include "tests/simulation/handover_scenario.hpp"
+#include "tests/simulation/history_scenario.hpp"
 #include "tests/simulation/membership_scenario.hpp"
 #include "tests/simulation/planted/finding.hpp"
 
@@ -19,10 +20,17 @@ std::unique_ptr<scenario> handing_over() {
   return std::make_unique<handover_scenario>();
 }
 
+std::unique_ptr<scenario> with_history() {
+  return std::make_unique<history_scenario>();
+}
+
 class PlantedDefect : public ::testing::TestWithParam<planting> {};
 
 // Runs with membership alone, because they are short.
 TEST_P(PlantedDefect, IsFoundWithin500Seeds) {
+  if (GetParam().defect > 400) {
+    return expect_found(GetParam(), with_history, 0, 0.25, draw_history_plan);
+  }
   if (GetParam().defect > 300) {
     return expect_found(GetParam(), handing_over, 0, 0.25, draw_handover_plan);
   }
@@ -68,6 +76,11 @@ INSTANTIATE_TEST_SUITE_P(Handover, PlantedDefect,
 INSTANTIATE_TEST_SUITE_P(Node, PlantedDefect,
                          ::testing::Values(planting{251, 15}, planting{252, 14}, planting{253, 12},
                                            planting{351, 21}),
+                         name_of);
+
+INSTANTIATE_TEST_SUITE_P(History, PlantedDefect,
+                         ::testing::Values(planting{401, 16}, planting{402, 1}, planting{403, 1},
+                                           planting{451, 32}),
                          name_of);
 
 TEST(PlantedDefects, AreInactiveUntilEnabled) {
