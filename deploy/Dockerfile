@@ -31,10 +31,15 @@ RUN --mount=type=bind,from=package,source=/package,target=/package \
  && rm -rf /var/lib/apt/lists/* /var/cache/apt/*.bin /var/cache/apt/archives/*.deb \
  && groupadd --gid 65532 gossamer \
  && useradd --uid 65532 --gid 65532 --no-log-init --home-dir /nonexistent --shell /usr/sbin/nologin gossamer \
+ && install -d -o 65532 -g 65532 /var/lib/gossamer \
  && mkdir -p /etc/gossamer \
  && printf '%s\n' 'web_dir = "/usr/share/gossamer/web"' 'client_dir = "/usr/share/gossamer/client"' \
       > /etc/gossamer/gossamer.toml
 ENV GOSSAMER_CONFIG=/etc/gossamer/gossamer.toml
+
+# For revoked users, unless cluster_state_dir is set. A new volume takes the owner of this folder.
+ENV STATE_DIRECTORY=/var/lib/gossamer
+VOLUME /var/lib/gossamer
 
 # By number, so that Kubernetes can verify runAsNonRoot.
 USER 65532:65532

@@ -17,7 +17,7 @@ x-node: &node
   restart: unless-stopped
   depends_on:
     secret: {condition: service_completed_successfully}
-  volumes: ["secret:/run/secret:ro"]
+  volumes: ["secret:/run/secret:ro", "state:/var/lib/gossamer"]
   tmpfs: [/tmp]  # for the control socket of `gossamer members`
   ulimits: {nofile: 65536}
   stop_grace_period: 20s  # the drain, and 15 s to leave the cluster
@@ -106,3 +106,4 @@ networks:
 
 volumes:
   secret:
+  state:  # the revoked users of backend mode; the nodes share it

@@ -6,7 +6,7 @@
 #   agent.sh roll                  replaces the nodes one by one
 #   agent.sh down                  ends them
 #
-# All is in ~/.local/state/gossamer: the log, the pid, the secret and the nodes' control sockets.
+# All is in ~/.local/state/gossamer: the log, the pid, the secret, the revoked users and the nodes' control sockets.
 set -euo pipefail
 
 secret=${secret:-}  # lib.sh sets it in the line before this script
@@ -51,7 +51,8 @@ case ${1:?} in
     mkdir -p "$state/run"
     printf '%s\n' "$secret" > "$state/secret"
     [[ ! -e $log ]] || mv "$log" "$log.1"
-    RUNTIME_DIRECTORY=$state/run setsid "$program" cluster --secret-file "$state/secret" "$@" > "$log" 2>&1 < /dev/null &
+    RUNTIME_DIRECTORY=$state/run STATE_DIRECTORY=$state \
+      setsid "$program" cluster --secret-file "$state/secret" "$@" > "$log" 2>&1 < /dev/null &
     echo $! > "$state/pid"
     wait_for "$start_time" 0 ' nodes are up' '^error: ' || { "$BASH" -c "kill $!" 2> /dev/null || true; exit 1; }
     echo "up, pid $(pid_of)"

@@ -14,6 +14,7 @@ from containers import DEPLOY, Case, Container, Image, Process, add_address, cha
 from fake_dns import Dns
 
 from commands import attempt, output_of, sh, until  # isort: skip; containers.py makes it known
+from revoked import API_KEY, revoke, revoked_users  # isort: skip
 
 CHART = DEPLOY / "helm/gossamer"
 PROMETHEUS = [{"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "monitoring"}}}]
@@ -31,6 +32,7 @@ EVERYTHING = {
     "podLabels": {"team": "chat", "app.kubernetes.io/name": "other"}, "podAnnotations": {"a": "1"}, "nodeSelector": {"a": "b"},
     "tolerations": [{"operator": "Exists"}], "service": {"type": "LoadBalancer", "annotations": {"a": "b"}},
     "config": {"app": "backend"}, "backendSecret": {"existingSecret": "backend", "keys": {"authSecret": "1", "apiKey": "api"}},
+    "persistence": {"enabled": True, "storageClass": "nfs", "size": "2Gi"},
     "extraVolumes": [{"name": "page", "configMap": {"name": "page"}}],
     "extraVolumeMounts": [{"name": "page", "mountPath": "/srv"}],
 }
@@ -118,6 +120,8 @@ class Values(Case):
                 ("autoscaling.enabled=true,resources.requests=null", "resources.requests.cpu"),
                 ("peerWaitSeconds=-1", "peerWaitSeconds"), ("config.cluster_members_min=4", "config.cluster_members_min"),
                 ("autoscaling.enabled=true,autoscaling.minReplicas=2,config.cluster_members_min=3", "config.cluster_members_min"),
+                ("persistence.size=big", "persistence/size"), ("persistence.existingClaim=mine", "persistence.enabled"),
+                ("persistence.enabled=true,extraVolumeMounts[0].mountPath=/var/lib/gossamer/", "extraVolumeMounts"),
                 ("networkPolicy.enabled=true,serviceMonitor.enabled=true", "networkPolicy.operatorsFrom")):
             with self.subTest(setting):
                 done = try_tool("helm", "template", CHART, "--set", setting)
@@ -161,6 +165,7 @@ class Releases(Case):
         self.namespace = f"test-{secrets.token_hex(4)}"
         self.peers = f"chat-gossamer-peers.{self.namespace}.svc.cluster.local"
         self.volumes = {}  # by the pod's name and address
+        self.claims = {}  # by their uid
         labels = {f"pod-security.kubernetes.io/{mode}": "restricted" for mode in ("enforce", "warn")}
         tool("kubectl", "create", "-f", "-",
              given={"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": self.namespace, "labels": labels}})
@@ -298,6 +303,8 @@ class Releases(Case):
         folder = self.folder()
         os.chown(folder, 0, group)
         folder.chmod(0o2777)
+        if claim := volume.get("persistentVolumeClaim"):
+            return self.claims.setdefault(self.read("pvc", claim["claimName"])["metadata"]["uid"], folder)
         if "configMap" in volume:
             mode, files = volume["configMap"]["defaultMode"], self.read("configmap", volume["configMap"]["name"])["data"]
         elif "secret" in volume:
@@ -358,6 +365,51 @@ class Releases(Case):
                     self.assertIn(f"\n{option} = {json.dumps(value, ensure_ascii=False)}", printed)
                 node.terminate()
                 self.assertEqual(node.exit_code(), 0, node.log())
+
+    def install_backend(self, persistence):
+        self.kubectl("create", "secret", "generic", "backend", f"--from-literal=api={API_KEY}")
+        values = {"replicaCount": 1, "config": {"app": "backend", "auth_anonymous": True}, "drain": {"delaySeconds": 0},
+                  "backendSecret": {"existingSecret": "backend", "keys": {"apiKey": "api"}}, "persistence": persistence}
+        self.assertEqual("Set persistence.enabled" in self.deploy("install", values), not persistence)
+        return values
+
+    def count_and_revoke(self, name):
+        """Runs a pod of this name, and returns how many revoked users it knew at its start."""
+        pod = self.read("deployment")["spec"]["template"] | {"metadata": {"name": name}}
+        node = self.start_pod(pod, "10.244.6.1", f"10.244.6.1 {self.peers}\n")
+        node.wait_for("it is ready", lambda: self.probe(pod, "10.244.6.1", "readiness") == 200)
+        count = revoked_users()
+        revoke()
+        node.terminate()
+        self.assertEqual(node.exit_code(), 0, node.log())
+        return count
+
+    def test_revoked_users_last_as_long_as_their_pod(self):
+        self.install_backend(None)  # as after --reuse-values
+        self.assertEqual(self.all("pvc"), [])
+        self.assertEqual([self.count_and_revoke(name) for name in "aab"], [0, 1, 0])
+
+    def test_with_persistence_revoked_users_outlast_the_release(self):
+        values = self.install_backend({"enabled": True, "accessMode": None, "size": None})
+        self.assertEqual(self.read("pvc")["spec"]["accessModes"], ["ReadWriteMany"])
+        self.assertEqual(self.count_and_revoke("a"), 0)
+        self.helm("uninstall", "chat")
+        self.deploy("install", values)
+        self.assertNotIn("deletionTimestamp", self.read("pvc")["metadata"])
+        self.assertEqual(self.count_and_revoke("b"), 1)
+
+    def test_an_upgrade_may_bring_a_volume_of_the_user_for_the_state(self):
+        self.deploy("install", {})
+        claim = {"claimName": "mine"}
+        for values in ({"persistence": {"enabled": True, "existingClaim": "mine"}},
+                       {"extraVolumes": [{"name": "state", "persistentVolumeClaim": claim}],
+                        "extraVolumeMounts": [{"name": "state", "mountPath": "/var/lib/gossamer"}],
+                        "env": [{"name": "STATE_DIRECTORY", "value": "/var/lib/gossamer/chat"}]}):
+            self.deploy("upgrade", values)
+            pod = self.read("deployment")["spec"]["template"]["spec"]
+            (name,) = [one["name"] for one in pod["containers"][0]["volumeMounts"] if one["mountPath"] == "/var/lib/gossamer"]
+            self.assertIn({"name": name, "persistentVolumeClaim": claim}, pod["volumes"])
+            self.assertEqual(self.all("pvc"), [])
 
     def test_a_program_of_the_user_joins_and_answers_the_probes(self):
         self.deploy("install", {"replicaCount": 2, "env": [{"name": "PORT", "value": "3001"}]})  # the pods share a network here

@@ -16,6 +16,8 @@ from pathlib import Path
 from containers import (DEPLOY, REPOSITORY, Buildah, Case, Container, Image, Process, add_address, attempt, chat, get, install,
                         kubernetes_tools, leave_the_network, sh)
 
+from revoked import BACKEND, revoke, revoked_users  # isort: skip; containers.py makes it known
+
 ADDED_BYTES_MAX = 40_000_000
 image: Image
 tools: Path
@@ -148,16 +150,27 @@ class OneContainer(Case):
 
 
 class Compose(Case):
+    def setUp(self):
+        self.volumes = self.folder()
+
+    def volume(self, mount):
+        """As in Docker, a new volume is a copy of the image's folder, with its owner."""
+        folder, original = self.volumes / mount["source"], image.root / mount["target"][1:]
+        if original.exists() and not folder.exists():
+            sh("cp", "-a", original, folder)
+        folder.mkdir(exist_ok=True)
+        return folder
+
     def config(self, **variables):
         done = attempt(tools / "docker-compose", "-f", DEPLOY / "compose.yaml", "config", "--format", "json",
                        env={"HOME": str(self.folder()), **variables})
         self.assertEqual((done.returncode, done.stderr), (0, ""))
         return json.loads(done.stdout)
 
-    def container(self, service, volume, hosts=""):
+    def container(self, service, hosts=""):
         self.assertTrue(service["read_only"])
         mounts = {path: (self.folder(0o1777), True) for path in service.get("tmpfs", [])}
-        mounts.update({one["target"]: (volume, not one.get("read_only")) for one in service["volumes"]})
+        mounts.update({one["target"]: (self.volume(one), not one.get("read_only")) for one in service["volumes"]})
         return self.start(Container, image, service.get("command") or [], service.get("environment"), {"/etc/hosts": hosts},
                           mounts, service.get("user"), service.get("entrypoint"))
 
@@ -174,14 +187,28 @@ class Compose(Case):
         self.assertEqual(config["services"]["secret"]["build"],
                          {"context": str(REPOSITORY), "dockerfile": "deploy/Dockerfile", "args": {"PACKAGE": "prebuilt"}})
 
+    def test_a_new_container_knows_the_revoked_users(self):
+        services = self.config()["services"]
+        self.assertEqual(self.container(services["secret"]).exit_code(), 0)
+        for count, service in enumerate((services["node1"], services["node2"])):
+            address = service["environment"]["GOSSAMER_HOST"]
+            add_address(address)
+            service["environment"] |= {**BACKEND, "GOSSAMER_CLUSTER_JOIN": ""}
+            node = self.container(service)
+            node.wait_for("it is ready", lambda address=address: get(address, 9464, "/readyz")[0] == 200)
+            self.assertEqual(revoked_users(f"{address}:9464"), count)
+            revoke(f"{address}:3000")
+            node.terminate()
+            self.assertEqual(node.exit_code(), 0, node.log())
+
     def test_three_nodes_serve_behind_nginx(self):
         config = self.config()
-        services, volume = config["services"], self.folder()
+        services = config["services"]
         secrets = set()
         for _ in range(2):
-            maker = self.container(services["secret"], volume)
+            maker = self.container(services["secret"])
             self.assertEqual(maker.exit_code(), 0, maker.log())
-            secrets.add((volume / "cluster").read_text())
+            secrets.add((self.volumes / "secret/cluster").read_text())
         self.assertEqual(len(secrets), 1)
 
         names = ["node1", "node2", "node3"]
@@ -191,7 +218,7 @@ class Compose(Case):
                           ipaddress.ip_network(config["networks"]["default"]["ipam"]["config"][0]["subnet"]))
             add_address(address)
         hosts = "".join(f"{address} {name}\n" for name, address in at.items())
-        nodes = [self.container(services[name], volume, hosts) for name in names]
+        nodes = [self.container(services[name], hosts) for name in names]
         for name, node in zip(names, nodes):
             self.assertEqual(services[name]["environment"]["GOSSAMER_TRUSTED_PROXIES"], at["nginx"])
             node.wait_for("it is ready", lambda name=name: get(at[name], 9464, "/readyz")[0] == 200)

@@ -50,6 +50,13 @@ class Containers(unittest.TestCase):
         self.assertEqual(find(r'user: "0:(\d+)"', COMPOSE), [group])
         self.assertEqual(find(r'(\w+_dir) = "(.*?)"', DOCKERFILE), find(r"^  (\w+_dir): (.*)", read(f"{CHART}/values.yaml")))
 
+    def test_a_volume_holds_the_state_directory(self):
+        folder = find(r"^ENV STATE_DIRECTORY=(.*)", DOCKERFILE)
+        self.assertEqual(find(r"^VOLUME (.*)", DOCKERFILE), folder)
+        self.assertEqual(find(r'"state:(.*?)"', COMPOSE), folder)
+        self.assertEqual(find(r"(?:STATE_DIRECTORY, value|revoked-users, mountPath): (.*)}", DEPLOYMENT), folder * 2)
+        self.assertNotIn("GOSSAMER_CLUSTER_STATE_DIR", DOCKERFILE + COMPOSE + DEPLOYMENT, "it would win over a user's file")
+
     def test_the_context_has_every_folder_of_the_build(self):
         (folders,) = find(r"^foreach\(folder([^)]*)\)", read("CMakeLists.txt"))
         needed = {folder.split("/")[0] for folder in folders.split()} | {"cmake", "deploy", "examples"}

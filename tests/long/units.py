@@ -21,10 +21,12 @@ import unittest
 TREE = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(TREE / 'tests/runner'))
 from commands import PATIENCE_S, sh, until  # noqa: E402
+from revoked import BACKEND, revoke, revoked_users  # noqa: E402
 
 SERVICE, SOCKET = 'gossamer@3000.service', 'gossamer@3000.socket'
 SETTINGS = '/etc/gossamer/3000.env'
 DROP_IN = f'/etc/systemd/system/{SERVICE}.d/override.conf'  # what `systemctl edit` writes
+REVOCATIONS = '/var/lib/gossamer-3000/revocations'
 CLEAN = {'PATH': '/usr/sbin:/usr/bin:/sbin:/bin', 'LANG': 'C.UTF-8'}
 hosts = []
 
@@ -91,7 +93,7 @@ class Host:
 
     def reset(self):
         self.run('systemctl', 'disable', '--now', SOCKET, SERVICE)
-        self.run('rm', '-f', SETTINGS, DROP_IN)
+        self.run('rm', '-f', SETTINGS, DROP_IN, REVOCATIONS)
         self.run('systemctl', 'daemon-reload')
         self.run('systemctl', 'reset-failed')
         self.run('journalctl', '--sync')
@@ -192,6 +194,16 @@ class Units(unittest.TestCase):
         self.assertNotEqual(self.host.show('MainPID'), supervisor)
         self.assertEqual(self.host.show('InvocationID', SOCKET), opened)
         self.host.handshake()
+
+    def test_keep_revoked_users_through_a_stop(self):
+        self.host.write(SETTINGS, ''.join(f'{name}={value}\n' for name, value in BACKEND.items()))
+        self.host.start()
+        self.assertEqual(revoked_users(run=self.host.in_network), 0)
+        revoke(run=self.host.in_network)
+        self.host.run('systemctl', 'stop', SOCKET, SERVICE)
+        self.host.run('test', '-s', REVOCATIONS)
+        self.host.start()
+        self.assertEqual(revoked_users(run=self.host.in_network), 1)
 
     def test_stop_for_good_only_with_the_socket(self):
         self.host.start()

@@ -7,10 +7,14 @@ import pathlib
 import re
 import shutil
 import subprocess
+import sys
 import unittest
 
 from ports import free_ports
 from program import PATIENCE_S, Case, Running, environment, path, run, use_own_network
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / 'runner'))
+from revoked import API_KEY, revoke, revoked_users  # noqa: E402
 
 DEPLOY = pathlib.Path(__file__).resolve().parents[2] / 'deploy'
 
@@ -41,6 +45,22 @@ class Scripts(Case):
         self.assertEqual(secret.stat().st_mode & 0o777, 0o600)
         secret.chmod(0o644)
         self.assertIn('others may read it: chmod 600', self.call('up', code=1))
+
+    def test_keep_revoked_users_while_all_nodes_are_down(self):
+        self.addCleanup(self.call, 'down')
+        own = self.folder / 'own'
+        own.mkdir()
+        for folder, option in ((self.folder / '.local/state/gossamer', ''), (own, f'cluster_state_dir = "{own}"')):
+            config = self.file('gossamer.toml', f'app = "backend"\nauth_anonymous = true\napi_key = "{API_KEY}"\n{option}\n')
+            port = free_ports(8)
+            hosts = self.file('hosts', f'host=local nodes=2 port={port} cluster-port={port + 1} ops-port={port + 3} '
+                                       f'flags="--config {config}"\n')
+            for count in (0, 1):
+                self.call('up', '--inventory', hosts)
+                self.assertEqual(revoked_users(f'127.0.0.1:{port + 3}'), count)
+                revoke(f'127.0.0.1:{port}')
+                self.call('down')
+                self.assertTrue((folder / 'revocations').exists())
 
     def test_end_what_they_started_if_a_host_cannot_start(self):
         port = free_ports(8)
@@ -206,6 +226,9 @@ class Units(Case):
         self.assertEqual(dict(self.settings('gossamer@.service.in'))['ExecReload'].split()[0], '/bin/kill')
         packages = (DEPLOY.parent / 'cmake/gossamer_packages.cmake').read_text(encoding='utf-8')
         self.assertRegex(packages, r'(?m)^set\(CPACK_DEBIAN_PROGRAM_PACKAGE_DEPENDS [^)]*\bprocps\b')
+
+    def test_give_each_port_a_lasting_folder(self):
+        self.assertEqual(dict(self.settings('gossamer@.service.in'))['StateDirectory'], 'gossamer-%i')
 
     def test_let_lanes_be_pinned(self):
         filters = [value for key, value in self.settings('gossamer@.service.in') if key == 'SystemCallFilter']

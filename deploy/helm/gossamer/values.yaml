@@ -41,6 +41,15 @@ backendSecret:
     hookStaticHeaders: ""  # lines of `Name: value` that each hook carries
     apiKey: ""  # turns the HTTP API on
 
+# Where `app: backend` saves revoked users, unless config.cluster_state_dir is set. Off: in an emptyDir, which ends with its pod.
+# On: in one volume that all pods share. A claim that the chart has made stays after `helm uninstall`.
+persistence:
+  enabled: false
+  existingClaim: ""  # empty: the chart makes a claim, with the values below
+  storageClass: ""  # empty: the cluster's default
+  accessMode: ReadWriteMany  # ReadWriteOnce works only if all pods are on one machine
+  size: 1Gi
+
 # The grace period of a pod is the sum of these, plus 15 s, plus config.hook_timeout with `app: backend`.
 drain:
   delaySeconds: 10  # a stopping node is unready but accepts clients, until the balancers have noticed

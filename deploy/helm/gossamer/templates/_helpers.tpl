@@ -58,6 +58,24 @@ manifest. Once the autoscaler owns the field, a server-side apply must leave it 
 {{- end -}}
 {{- end }}
 
+{{/* The source of the volume for revoked users. Empty if extraVolumeMounts has that folder. */}}
+{{- define "gossamer.stateVolume" -}}
+{{- $persistence := .Values.persistence | default dict -}}
+{{- $mounted := false -}}
+{{- range .Values.extraVolumeMounts -}}
+{{- $mounted = or $mounted (eq (clean .mountPath) "/var/lib/gossamer") -}}
+{{- end -}}
+{{- if and $persistence.existingClaim (not $persistence.enabled) -}}
+{{- fail "persistence.existingClaim needs persistence.enabled" -}}
+{{- else if and $persistence.enabled $mounted -}}
+{{- fail "persistence.enabled mounts /var/lib/gossamer: remove that from extraVolumeMounts" -}}
+{{- else if $persistence.enabled -}}
+persistentVolumeClaim: {claimName: {{ $persistence.existingClaim | default (include "gossamer.name" .) | quote }}}
+{{- else if not $mounted -}}
+emptyDir: {}
+{{- end -}}
+{{- end }}
+
 {{/* A release may still be scaled to zero. */}}
 {{- define "gossamer.checkMembersMin" -}}
 {{- $wanted := get (.Values.config | default dict) "cluster_members_min" | int -}}

@@ -6,6 +6,9 @@
 {{- $kept := include "gossamer.keptReplicas" . }}
 {{- $peers := printf "%s-peers.%s.svc.%s" $name .Release.Namespace .Values.clusterDomain }}
 {{- $peerWait := int .Values.peerWaitSeconds }}
+{{- $stateVolume := include "gossamer.stateVolume" . }}
+{{- $variables := list }}
+{{- range .Values.env }}{{ $variables = append $variables .name }}{{ end }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -31,7 +34,10 @@ spec:
         {{- merge (include "gossamer.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
       annotations:
         {{- $checksum := dict "checksum/config" (include "gossamer.config" . | sha256sum) }}
-        {{- merge $checksum .Values.podAnnotations (dict "kubectl.kubernetes.io/default-container" "gossamer") | toYaml | nindent 8 }}
+        {{- $defaults := dict "kubectl.kubernetes.io/default-container" "gossamer" }}
+        {{- /* Otherwise an emptyDir on disk keeps the cluster autoscaler from removing the machine. */}}
+        {{- $_ := set $defaults "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" "revoked-users" }}
+        {{- merge $checksum .Values.podAnnotations $defaults | toYaml | nindent 8 }}
     spec:
       terminationGracePeriodSeconds: {{ $grace }}
       automountServiceAccountToken: false
@@ -73,6 +79,9 @@ spec:
             - {name: GOSSAMER_CLUSTER_SECRET_FILE, value: /run/secret/cluster}
             - {name: GOSSAMER_DRAIN_DELAY, value: "{{ mul .Values.drain.delaySeconds 1000 }}"}
             - {name: GOSSAMER_DRAIN_TIME, value: "{{ mul .Values.drain.timeSeconds 1000 }}"}
+            {{- if not (has "STATE_DIRECTORY" $variables) }}
+            - {name: STATE_DIRECTORY, value: /var/lib/gossamer}
+            {{- end }}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -112,6 +121,9 @@ spec:
             - {name: backend-secret, mountPath: /run/backend, readOnly: true}
             {{- end }}
             - {name: tmp, mountPath: /tmp}  # for the control socket of `gossamer members`, and for peers.sh
+            {{- if $stateVolume }}
+            - {name: revoked-users, mountPath: /var/lib/gossamer}
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -136,6 +148,10 @@ spec:
         {{- end }}
         - name: tmp
           emptyDir: {medium: Memory, sizeLimit: 1Mi}
+        {{- with $stateVolume }}
+        - name: revoked-users
+          {{ . }}
+        {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
