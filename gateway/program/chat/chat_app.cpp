@@ -50,7 +50,7 @@ chat_app::visitor& chat_app::state_of(const gossamer::socket& who) {
 }
 
 chat_app::chat_app(gossamer::server& io)
-    : io_(io), people_(io, "chat", {.linger = {}}), messages_(io, wall_clock()) {
+    : io_(io), people_(io, "chat", {.linger = {}}), messages_(io) {
   auto nsp = io.sockets();
   nsp.map_errors([](const gossamer::failure& why) {
     return gossamer::to_json(refusal_answer{false, {why.code, why.message}});

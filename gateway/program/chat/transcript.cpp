@@ -15,6 +15,11 @@ std::string readers_of(const std::string& room) {
   return "said:" + room;
 }
 
+/// Older nodes also report the messages of newer ones, so all have a key.
+std::string key_of(const message& said) {
+  return said.from.id + std::to_string(said.time) + said.text;
+}
+
 /// Only a message of an older node is stored with an id.
 std::optional<gossamer::args> for_clients(const gossamer::history_entry& entry) {
   auto said = entry.as(message_event);
@@ -25,7 +30,7 @@ std::optional<gossamer::args> for_clients(const gossamer::history_entry& entry) 
 
 }  // namespace
 
-transcript::transcript(gossamer::server& io, std::int64_t now)
+transcript::transcript(gossamer::server& io)
     : io_(io),
       past_(io, {.rooms = {readers_of("*")},
                  .size = replayed_max,
@@ -36,35 +41,28 @@ transcript::transcript(gossamer::server& io, std::int64_t now)
     const auto said = given.get<message>(0);
     if (said && given.size() == 1) copy_from_older_node(*said);
   });
-  nsp.on_server_event("what was said", [now](const gossamer::args&) {
-    return gossamer::values(std::vector<message>(), now);
-  });
-  io.cluster().on_member([this, now](const gossamer::member& other) {
+  nsp.on_server_event("what was said",
+                      [](const gossamer::args&) { return std::vector<message>(); });
+  io.cluster().on_member([this](const gossamer::member& other) {
     if (other.state != gossamer::member_state::up) return;
-    io_.server_side_emit(
-        "what was said", "",
-        [this, now](const gossamer::broadcast_answers& answers) { copy_past(answers, now); });
+    io_.server_side_emit("what was said", "", [this](const gossamer::broadcast_answers& answers) {
+      copy_past(answers);
+    });
   });
 }
 
-// Nodes with a history answer with their start. It has what was said since the first of them.
-void transcript::copy_past(const gossamer::broadcast_answers& answers, std::int64_t before) const {
-  for (const auto& answer : answers.responses) {
-    if (const auto start = answer.get<std::int64_t>(1)) before = std::min(before, *start);
-  }
+void transcript::copy_past(const gossamer::broadcast_answers& answers) const {
   for (const auto& answer : answers.responses) {
     const auto all = answer.get<std::vector<message>>(0);
     if (!all) continue;
-    for (const message& one : *all) {
-      if (one.time < before) copy_from_older_node(one);
-    }
+    for (const message& one : *all) copy_from_older_node(one);
   }
 }
 
 // Each node copies it, and the key makes one entry of that.
 void transcript::copy_from_older_node(const message& said) const {
   (void)past_.of(readers_of(said.room))
-      .key(gossamer::to_json(said))
+      .key(key_of(said))
       .number_from(static_cast<std::uint64_t>(said.id))
       .publish(message_event, said);
 }
@@ -105,9 +103,15 @@ void transcript::unfollow(const gossamer::socket& who, const std::string& room) 
 
 gossamer::task<gossamer::outcome<message>> transcript::say(gossamer::socket who,
                                                            message said) const {
-  auto publishing = past_.of(readers_of(said.room)).except(who).publish(message_event, said);
+  auto publishing =
+      past_.of(readers_of(said.room)).key(key_of(said)).except(who).publish(message_event, said);
   const auto stored = co_await publishing;
   if (!stored) co_return stored.error();
+  if (stored->is_repeat) {
+    ++said.time;  // The person has said the same twice in one millisecond.
+    auto again = say(who, said);
+    co_return co_await again;
+  }
   said.id = static_cast<std::int64_t>(stored->number);
   // The second argument tells nodes with a history that they have it.
   if (past_.members_without() != 0) io_.server_side_emit("said", said, true);

@@ -16,8 +16,7 @@ namespace chat {
 
 class transcript {
  public:
-  /// `now` is in milliseconds since 1970.
-  transcript(gossamer::server& io, std::int64_t now);
+  explicit transcript(gossamer::server& io);
   transcript(const transcript&) = delete;
   transcript& operator=(const transcript&) = delete;
 
@@ -30,7 +29,7 @@ class transcript {
   void forget(const std::string& room) const;
 
  private:
-  void copy_past(const gossamer::broadcast_answers& answers, std::int64_t before) const;
+  void copy_past(const gossamer::broadcast_answers& answers) const;
   void copy_from_older_node(const message& said) const;
 
   gossamer::server& io_;
