@@ -55,11 +55,11 @@ groups:
           summary: "{{ $labels.instance }} has shards of room history that lack copies"
           description: "A crash may lose their rooms. Run at least history_copies nodes, and check their links."
       - alert: GossamerHistoryLost
-        expr: increase(gossamer_history_lost_total[5m]) > 0
+        expr: increase(gossamer_history_lost_total[5m]) > 0 or increase(gossamer_history_shards_emptied_total[5m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has discarded entries of room history"
-          description: "Both sides of a partition published to one room; see docs/history.md."
+          summary: "{{ $labels.instance }} has lost entries of room history"
+          description: "Both sides of a partition published to one room, or no copy was reachable; see docs/history.md."
       - alert: GossamerLinkMissing
         expr: gossamer_link_open == 0
         for: 1m

@@ -223,5 +223,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: gossamer, instance: bad}
             exp_annotations:
-              summary: "bad has discarded entries of room history"
-              description: "Both sides of a partition published to one room; see docs/history.md."
+              summary: "bad has lost entries of room history"
+              description: "Both sides of a partition published to one room, or no copy was reachable; see docs/history.md."

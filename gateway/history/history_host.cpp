@@ -102,24 +102,55 @@ room_history::history_node& history_host::core() {
 
 time_point history_host::turn(time_point now) {
   core_.set_time(now, wall_microseconds());
-  const time_point next = core_.tick();
+  time_point next = core_.tick();
   if (next <= now) request_turn();
-  const std::uint64_t lost = core_.counts().lost;
-  if (lost != logged_lost_ && now >= logged_at_ + seconds(1)) {
-    logged_at_ = now;
-    service_lane().log().warn(
-        "history: discarded {} answered entries, because both sides of a partition have published "
-        "to their rooms",
-        lost - std::exchange(logged_lost_, lost));
-  }
+  if (!log_losses(now)) next = std::min(next, logged_at_ + seconds(1));
   const std::lock_guard lock(mutex_);
   status_.stored = core_.counts();
   status_.fetches = fetch_count_;
+  status_.emptied = core_.copies().emptied_count();
   status_.has_left = core_.has_left();
   if (!std::exchange(have_shards_changed_, false)) return next;
   status_.shards = core_.copies().served_count();
   status_.underreplicated = core_.copies().underreplicated_count();
   return next;
+}
+
+bool history_host::log_losses(time_point now) {
+  const logger& log = service_lane().log();
+  if (core_.counts().evicted != 0 && !std::exchange(has_logged_eviction_, true))
+    log.warn(
+        "history: this node drops entries early, because it or a room has reached its bound of "
+        "bytes");
+  const std::uint64_t lost = core_.counts().lost - logged_lost_;
+  const std::uint64_t emptied = core_.copies().emptied_count() - logged_emptied_;
+  if (lost == 0 && emptied == 0) return true;
+  if (now < logged_at_ + seconds(1)) return false;
+  logged_at_ = now;
+  logged_lost_ += lost;
+  logged_emptied_ += emptied;
+  if (lost != 0)
+    log.warn(
+        "history: discarded {} answered entries, because both sides of a partition have published "
+        "to their rooms",
+        lost);
+  if (emptied != 0)
+    log.warn("history: {} shards begin empty, because all their holders have failed or are cut off",
+             emptied);
+  return true;
+}
+
+void history_host::differs(const room_history::shared_limits& other) {
+  service_lane().log().warn(
+      "history: another node has other options: size={} age={}ms bytes_max={} copies={}",
+      other.size, other.age / 1000, other.bytes_max, other.copies);
+}
+
+void history_host::progressed(const room_history::progress& what) {
+  for (const auto& one : parts_) {
+    (void)one.readers->post([what](reader_table& table) { table.progressed(what); },
+                            what.shards.size() * sizeof(what.shards[0]), post_kind::data);
+  }
 }
 
 void history_host::on_roster(const cluster::roster& now) {

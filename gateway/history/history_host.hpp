@@ -22,6 +22,7 @@ struct history_status {
   std::size_t underreplicated = 0;
   std::size_t members_without = 0;
   std::uint64_t fetches = 0;
+  std::uint64_t emptied = 0;
   std::uint64_t resets = 0;
   bool has_left = false;
 };
@@ -83,6 +84,10 @@ class history_host final : public node::service_driver,
   void send(const node_id& to, bytes encoded) override;
   void deliver(room_history::push news) override;
   void interrupted(room_history::shard_index shard) override;
+  void progressed(const room_history::progress& what) override;
+  void differs(const room_history::shared_limits& other) override;
+  /// False if the log must wait for a later turn.
+  [[nodiscard]] bool log_losses(time_point now);
   static void interrupt(lane_part& part, room_history::shard_index shard);
 
   const history_options how_;
@@ -91,6 +96,8 @@ class history_host final : public node::service_driver,
   room_history::history_node core_;
   std::uint64_t fetch_count_ = 0;
   std::uint64_t logged_lost_ = 0;
+  std::uint64_t logged_emptied_ = 0;
+  bool has_logged_eviction_ = false;
   time_point logged_at_{};
   bool have_shards_changed_ = false;
 

@@ -35,6 +35,8 @@ class history_collector final : public prometheus::Collectable {
           one.stored.evicted);
       add("gossamer_history_lost_total", "Answered entries discarded after a partition.",
           one.stored.lost);
+      add("gossamer_history_shards_emptied_total", "Shards of which no copy was reachable.",
+          one.emptied);
       add("gossamer_history_resets_total", "Resets sent to readers.", one.resets);
       add("gossamer_history_fetches_total", "Requests to owners for this node's readers.",
           one.fetches);

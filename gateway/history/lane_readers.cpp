@@ -18,7 +18,7 @@ struct session_readers {
   std::map<std::string, reader_state> rooms;
 };
 BOOST_DESCRIBE_STRUCT(position, (), (epoch, offset))
-BOOST_DESCRIBE_STRUCT(reader_state, (), (since, last, from_time, cursor, began))
+BOOST_DESCRIBE_STRUCT(reader_state, (), (since, last, from_time, cursor, began, quiet_until))
 BOOST_DESCRIBE_STRUCT(session_readers, (), (rooms))
 static_assert(detail::survives_json<session_readers>());
 
@@ -167,10 +167,10 @@ void lane_readers::on_left(socket_core& socket, std::string_view room) {
 void lane_readers::on_closed(socket_core& socket) {
   auto rooms = sockets_.extract(&socket);
   while (rooms && !rooms.mapped().empty()) {
-    auto gone = rooms.mapped().extract(rooms.mapped().begin());
+    remove(rooms.mapped().extract(rooms.mapped().begin()));
+    const auto& gone = removed_.back();
     if (socket.nsp.server().recovering != nullptr)
       readers_in(socket.extra().typed_data).rooms[gone.key()] = gone.mapped().state;
-    remove(std::move(gone));
   }
 }
 
@@ -236,7 +236,7 @@ bool lane_readers::is_writable(const table::reader& who) {
 
 void lane_readers::reset(const std::string& room, table::reader& who, reply_status why) {
   auto& own = static_cast<socket_reader&>(who);
-  own.reset_cause = why;
+  if (why != reply_status::ok) own.reset_cause = why;
   ++reset_count_;
   (void)emit(own.socket->ref(), "gossamer:reset",
              make_args(room_position{room, text_of(*who.state.cursor, room)}), {});

@@ -178,6 +178,8 @@ void state_registry::close_histories(time_point until) {
       }
       table_.lanes().wait_until(clock::now() + milliseconds(5));
     }
+    if (const auto last = one->status(); last.shards != 0 && last.stored.rooms != 0)
+      log_.info("history: no other node stays to take its {} rooms", last.stored.rooms);
     if (const nsp_use use(nsp); use) nsp.core->observer = nullptr;
     one->close();
   }

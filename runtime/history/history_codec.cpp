@@ -71,6 +71,21 @@ void fields(Io& io, stored_event& m) {
 template <class Io>
 void fields(Io&, pushes_skipped&) {}
 
+template <class Io>
+void fields(Io& io, shard_progress& m) {
+  io(m.shard, m.term, m.time);
+}
+
+template <class Io>
+void fields(Io& io, progress& m) {
+  io(m.shards);
+}
+
+template <class Io>
+void fields(Io& io, shared_limits& m) {
+  io(m.size, m.age, m.bytes_max, m.copies);
+}
+
 std::size_t push::cost_bytes() const {
   constexpr std::size_t overhead = 256;
   return overhead + room.size() + (news.entries.empty() ? 0 : news.entries.back().content.size());
@@ -85,7 +100,9 @@ std::optional<message> decode(std::string_view input) {
   if (!read) return read;
   const auto* const answer = std::get_if<reply>(&*read);
   const auto* const pushed = std::get_if<push>(&*read);
-  if ((answer != nullptr && !answer->found.is_consistent()) ||
+  if ((answer != nullptr &&
+       (!answer->found.is_consistent() || answer->last > answer->found.head.end ||
+        answer->last < answer->found.entries.size())) ||
       (pushed != nullptr && (!pushed->news.is_consistent() || pushed->news.entries.size() != 1)))
     read.reset();
   return read;

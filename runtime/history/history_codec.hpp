@@ -88,8 +88,27 @@ struct push_credit {
 /// The sender has left pushes out.
 struct pushes_skipped {};
 
-using message =
-    replication::messages_with<request, reply, push, unwatch, push_credit, pushes_skipped>;
+/// The receiver has got the pushes of all entries of the shard up to this time.
+struct shard_progress {
+  shard_index shard = 0;
+  std::uint64_t term = 0;
+  wall_time time = 0;
+};
+struct progress {
+  std::vector<shard_progress> shards;
+};
+
+/// Those of `log_limits` that all nodes should share.
+struct shared_limits {
+  std::uint64_t size = 0;
+  wall_time age = 0;
+  std::uint64_t bytes_max = 0;
+  std::uint64_t copies = 0;
+  bool operator==(const shared_limits&) const = default;
+};
+
+using message = replication::messages_with<request, reply, push, unwatch, push_credit,
+                                           pushes_skipped, progress, shared_limits>;
 
 [[nodiscard]] bytes encode(const message& what);
 [[nodiscard]] std::optional<message> decode(std::string_view input);

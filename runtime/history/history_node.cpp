@@ -10,14 +10,17 @@ namespace gossamer::room_history {
 history_node::history_node(history_node::host& owner, const log_limits& limits, std::uint64_t seed)
     : host_(owner),
       random_(seed),
+      limits_{limits.size, limits.age, limits.bytes_max, limits.copies},
       store_(limits, random_),
       copies_(*this, store_, random_, limits.copies),
-      server_(copies_, store_, limits.size, std::bind_front(&history_node::transmit, this)),
+      server_(copies_, store_, limits, std::bind_front(&history_node::transmit, this)),
       calls_(copies_, std::bind_front(&history_node::transmit, this)) {}
 
 void history_node::set_time(time_point now, wall_time wall) {
-  now_ = now;
+  // A node with rooms ticks each second. After a pause, others may have taken its shards.
+  const bool was_paused = now - std::exchange(now_, now) > seconds(2) && counts().rooms != 0;
   store_.set_time(wall);
+  if (was_paused) copies_.doubt_terms();
 }
 
 void history_node::transmit(const node_id& to, message what) {
@@ -37,6 +40,7 @@ void history_node::on_route(shard_index shard) {
 void history_node::on_loss(const node_id& who) {
   owed_credit_.erase(who);
   server_.on_loss(who);
+  if (copies_.is_host(who)) transmit(who, limits_);
 }
 
 void history_node::receive(const node_id& from, std::string_view encoded) {
@@ -55,6 +59,13 @@ void history_node::dispatch(const node_id& from, message& what) {
           calls_.on(from, std::move(m), now_);
         } else if constexpr (std::is_same_v<kind, push>) {
           take_push(from, std::move(m));
+        } else if constexpr (std::is_same_v<kind, progress>) {
+          std::erase_if(m.shards, [this](const shard_progress& one) {
+            return copies_.route_of(one.shard).term != one.term;
+          });
+          host_.progressed(m);
+        } else if constexpr (std::is_same_v<kind, shared_limits>) {
+          if (m != limits_) host_.differs(m);
         } else if constexpr (std::is_same_v<kind, pushes_skipped>) {
           for (std::size_t i = 0; i < shard_count; ++i) {
             const auto shard = static_cast<shard_index>(i);
@@ -87,8 +98,13 @@ void history_node::end_watch(unwatch what) {
 
 time_point history_node::tick() {
   constexpr int own_messages_max = 256;
+  constexpr seconds progress_interval{5};
   copies_.tick(now_);
   calls_.tick(now_);
+  if (now_ >= progress_at_) {
+    progress_at_ = now_ + progress_interval;
+    server_.tell_progress();
+  }
   for (int i = 0; i < own_messages_max && !to_self_.empty(); ++i) {
     dispatch(copies_.roster().self, to_self_.front());
     to_self_.pop_front();

@@ -27,6 +27,10 @@ class history_node final : private replication::shard_replication::host {
     virtual void deliver(push news) = 0;
     /// For `reader_table::interrupted` of all lanes.
     virtual void interrupted(shard_index shard) = 0;
+    /// For `reader_table::progressed` of all lanes.
+    virtual void progressed(const progress& what) = 0;
+    /// Another node has these limits, which are not those of this one.
+    virtual void differs(const shared_limits& other) = 0;
 
    protected:
     ~host() = default;
@@ -72,6 +76,8 @@ class history_node final : private replication::shard_replication::host {
   history_node::host& host_;
   seeded_random random_;
   time_point now_{};
+  time_point progress_at_{};
+  const shared_limits limits_;
   log_store store_;
   replication::shard_replication copies_;
   log_server server_;

@@ -27,6 +27,8 @@ struct log_limits {
   wall_time age = 3600 * wall_second;
   std::size_t bytes_max = std::size_t{256} << 20U;
   std::size_t copies = 2;
+  /// A fetch ends after so much content, so that a large replay does not hold up a link.
+  std::size_t fetch_bytes = std::size_t{256} << 10U;
 };
 
 /// With the offset 0, `epoch` is a time up to which the room had no entry. So an empty room needs

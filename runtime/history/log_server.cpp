@@ -57,7 +57,7 @@ reply log_server::read(shard_index shard, const request& m) {
   head.origin = store_.times_of(shard).origin;
   const bool is_known = m.op == operation::read_last || head.has(m.at);
   auto status = is_known ? reply_status::ok : reply_status::unknown_position;
-  std::uint64_t after = head.before_last(size_);
+  std::uint64_t after = head.before_last(limits_.size);
   std::uint64_t last = head.end;
   if (m.op == operation::read_since) {
     if (is_known && m.at.offset < after) status = reply_status::entries_removed;
@@ -81,10 +81,13 @@ reply log_server::fetch(shard_index shard, const request& m) {
   // One entry from before that time shows the lane that it has all later ones.
   const auto time_after = [&] { return after == head.end ? head.time : log.at(after + 1).time; };
   while (after >= head.first && time_after() + lag >= m.from_time) --after;
+  std::uint64_t last = std::min(after + 1, head.end);
+  for (std::size_t size = 0; last < head.end && size < limits_.fetch_bytes;)
+    size += log.at(++last).content.size();
   const bool is_provisional =
       head.end == 0 && head.evicted == 0 && store_.time() < head.origin + provisional_time;
-  return {is_provisional ? reply_status::provisional : reply_status::ok, log.slice(after, head.end),
-          head.end, lag};
+  return {is_provisional ? reply_status::provisional : reply_status::ok, log.slice(after, last),
+          last, lag};
 }
 
 void log_server::on_confirmed(shard_index shard) {
@@ -104,6 +107,7 @@ void log_server::on_confirmed(shard_index shard) {
 // -- watchers -------------------------------------------------------------------------------------
 
 void log_server::push_entry(shard_index shard, const std::string& room, const log_slice& news) {
+  shards_[shard].untold = news.head.time;
   for (const auto& [node, rooms] : shards_[shard].watchers) {
     const auto found = rooms.find(room);
     if (found == rooms.end()) continue;
@@ -114,6 +118,19 @@ void log_server::push_entry(shard_index shard, const std::string& room, const lo
     window.size_bytes += made.cost_bytes();
     send_(node, std::move(made));
   }
+}
+
+void log_server::tell_progress() {
+  std::map<node_id, progress> all;
+  for (std::size_t i = 0; i < shard_count; ++i) {
+    const auto shard = static_cast<shard_index>(i);
+    const wall_time time = std::exchange(shards_[i].untold, 0);
+    for (const auto& [node, rooms] : shards_[i].watchers) {
+      if (time != 0 && !rooms.empty() && !windows_[node].skips)
+        all[node].shards.push_back({shard, copies_.term_of(shard), time});
+    }
+  }
+  for (auto& [node, made] : all) send_(node, std::move(made));
 }
 
 void log_server::on(const node_id& from, const push_credit& m) {

@@ -35,9 +35,9 @@ class log_server {
   static constexpr wall_time catch_up_time = 5 * wall_second;
   static constexpr wall_time provisional_time = 300 * wall_second;
 
-  log_server(replication::shard_replication& copies, log_store& store, std::size_t size,
+  log_server(replication::shard_replication& copies, log_store& store, const log_limits& limits,
              message_sender send)
-      : copies_(copies), store_(store), size_(size), send_(std::move(send)) {}
+      : copies_(copies), store_(store), limits_(limits), send_(std::move(send)) {}
 
   /// A request of another term gets no reply.
   void on(const node_id& from, request m);
@@ -47,6 +47,9 @@ class log_server {
   void on_confirmed(shard_index shard);
   void on_term(shard_index shard);
   void on_loss(const node_id& who);
+  /// Lets the readers of quiet rooms know how long they have missed nothing. They then need no
+  /// reset if the shard evicts older logs.
+  void tell_progress();
   /// Frees some of the watchers that have ended. True if there are more.
   [[nodiscard]] bool sweep();
 
@@ -63,6 +66,7 @@ class log_server {
     std::list<held_reply> held;
     std::map<node_id, lanes_by_room> watchers;
     wall_time began = 0;
+    wall_time untold = 0;  // of the newest pushed entry, until `tell_progress`
   };
   struct push_window {
     std::uint64_t size_bytes = 0;
@@ -76,7 +80,7 @@ class log_server {
 
   replication::shard_replication& copies_;
   log_store& store_;
-  const std::size_t size_;
+  const log_limits limits_;
   const message_sender send_;
   std::array<shard_state, shard_count> shards_;
   std::map<node_id, push_window> windows_;

@@ -56,7 +56,11 @@ log_slice log_store::append(shard_index shard, std::string_view room, entry adde
   const std::uint64_t epoch_id = shards_[shard].epoch_seed ^ (head.end == 0 ? newest : head.born);
   log.append(std::move(added), epoch_id);
   // No reader has the entries that are not answered yet, so they do not count.
-  if (!keeps_all) log.remove_before(head.before_last(limits_.size + head.end - head.answered) + 1);
+  const std::uint64_t surplus_end =
+      keeps_all ? 0 : head.before_last(limits_.size + head.end - head.answered);
+  std::uint64_t first = head.first;
+  while (first <= surplus_end && log.at(first).time + surplus_time <= newest) ++first;
+  log.remove_before(first);
   while (log.content_bytes() > room_log::content_bytes_max && head.first < head.end) {
     if (head.first > head.before_last(limits_.size)) ++counts_.evicted;
     log.remove_before(head.first + 1);
@@ -80,6 +84,8 @@ void log_store::account(record& changed) {
   counts_.size_bytes -= changed.size_bytes;
   changed.size_bytes = node_bytes + changed.room->size() + log.heap_bytes();
   counts_.size_bytes += changed.size_bytes;
+  changed.surplus.unlink();
+  if (log.head().first <= log.head().before_last(limits_.size)) with_surplus_.push_back(changed);
   const wall_time oldest = log.empty() ? log.head().time : log.at(log.begin()).time;
   if (changed.is_linked() && changed.oldest == oldest && changed.is_listed_empty == log.empty())
     return;
@@ -133,6 +139,11 @@ bool log_store::sweep() {
     } else if (!without_entries_.empty() &&
                has_expired(without_entries_.begin()->oldest + empty_log_time)) {
       drop_oldest_of(*without_entries_.begin());
+    } else if (!with_surplus_.empty() &&
+               with_surplus_.front().log.head().time + room_log::receipt_time <= now_) {
+      record& quiet = with_surplus_.front();
+      quiet.log.remove_before(quiet.log.head().before_last(limits_.size) + 1);
+      account(quiet);
     } else {
       return false;
     }

@@ -10,6 +10,7 @@
 #include "runtime/history/room_log.hpp"
 #include "runtime/replication/shard_replication.hpp"
 
+#include <boost/intrusive/list.hpp>
 #include <boost/intrusive/set.hpp>
 
 #include <array>
@@ -26,6 +27,9 @@ class log_store final : public replication::shard_store {
  public:
   static constexpr std::size_t page_bytes = std::size_t{64} << 10U;
   static constexpr wall_time empty_log_time = 86'400 * wall_second;
+  /// Entries beyond the size stay at least so long, for readers whose route has just changed. A log
+  /// that gets no further entry drops them after `room_log::receipt_time`.
+  static constexpr wall_time surplus_time = wall_second;
 
   struct totals {
     std::size_t rooms = 0;
@@ -62,8 +66,9 @@ class log_store final : public replication::shard_store {
   void drop(shard_index shard) override;
 
  private:
-  struct record : boost::intrusive::set_base_hook<
-                      boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
+  using unlinks_itself = boost::intrusive::link_mode<boost::intrusive::auto_unlink>;
+  struct record : boost::intrusive::set_base_hook<unlinks_itself> {
+    boost::intrusive::list_member_hook<unlinks_itself> surplus;
     room_log log;
     const std::string* room = nullptr;
     wall_time oldest = 0;
@@ -97,6 +102,10 @@ class log_store final : public replication::shard_store {
   wall_time now_ = 0;
   by_age with_entries_;
   by_age without_entries_;
+  boost::intrusive::list<
+      record, boost::intrusive::member_hook<record, decltype(record::surplus), &record::surplus>,
+      boost::intrusive::constant_time_size<false>>
+      with_surplus_;
   std::array<shard_logs, shard_count> shards_;
   std::vector<record_map> dropped_;  // Their records are still listed by age, so they go first.
   room_log missing_;

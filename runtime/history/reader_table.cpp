@@ -46,7 +46,15 @@ void reader_table::restart(reader& who, const reader_state& from) {
   move_to(ready_, who);
 }
 
+void reader_table::note_quiet_time(reader& who) const {
+  const feed& in = *who.feed_;
+  if (who.state.cursor != in.head.position_at(in.head.end)) return;
+  who.state.quiet_until =
+      in.is_current() ? progress_[handover::shard_of(*in.room)] : in.quiet_until;
+}
+
 void reader_table::remove(reader& who) {
+  note_quiet_time(who);
   who.unlink();
   feed& in = *std::exchange(who.feed_, nullptr);
   if (--in.reader_count == 0) move_to(due_, in);
@@ -59,16 +67,17 @@ void reader_table::follow_new_log(feed& in, const log_head& next) {
   if (next.born == in.head.born && next.has(in.head.position_at(in.head.end))) return;
   clear_cache(in);
   in.has_seen_first = false;
+  for (reader& one : in.live) note_quiet_time(one);
   if (!in.is_current() || next.end > 1) return ready_.splice(ready_.end(), in.live);
   for (reader& one : in.live) one.state = placed_at(next, 0);
   in.head.end = 0;
 }
 
-void reader_table::store(feed& in, const log_slice& news) {
+void reader_table::store(feed& in, const log_slice& news, std::uint64_t last) {
   constexpr std::size_t overhead = 256;
-  std::uint64_t offset = news.head.end - news.entries.size();
-  if (offset > in.head.end || offset < in.before_cache() || news.head.base != in.head.base)
-    clear_cache(in);
+  std::uint64_t offset = last - news.entries.size();
+  const bool is_adjacent = news.entries.empty() || offset - in.before_cache() <= in.cache.size();
+  if (!is_adjacent || news.head.base != in.head.base) clear_cache(in);
   for (const entry& one : news.entries) {
     ++offset;
     if (!in.cache.empty() && offset <= in.cache.back().at.offset) continue;
@@ -102,10 +111,15 @@ void reader_table::pushed(const push& what, time_point now) {
   if (next.end != in->head.end + 1 || next.base == next.end) ready_.splice(ready_.end(), in->live);
   if (std::exchange(in->is_provisional, false)) ready_.splice(ready_.end(), in->blocked);
   in->has_seen_first = in->has_seen_first || next.end == 1;
-  store(*in, what.news);
+  // The cache may have an earlier part of the log, which a replay needs.
+  const bool is_behind =
+      in->before_cache() + in->cache.size() != in->head.end && next.base == in->head.base;
+  is_behind ? void(in->head = next) : store(*in, what.news, next.end);
+  cached_entry uncached{what.news.entries.back(), next.position_at(next.end)};
   receivers_.clear();
   for (reader& one : in->live) receivers_.push_back(&one);
-  if (!receivers_.empty()) host_.send(what.room, in->cache.back(), receivers_);
+  if (!receivers_.empty())
+    host_.send(what.room, is_behind ? uncached : in->cache.back(), receivers_);
   if (in->hook<cached_entry>::is_linked()) return;
   receivers_.size() < in->reader_count ? keep_cache(*in, now + pause_time) : clear_cache(*in);
 }
@@ -126,7 +140,7 @@ void reader_table::fetched(const std::string& room, const reply& what, time_poin
   follow_new_log(in, next);
   if (next.end != in.head.end) ready_.splice(ready_.end(), in.live);
   ready_.splice(ready_.begin(), in.blocked);
-  store(in, what.found);
+  store(in, what.found, what.last);
   // The owner decides about the age of entries, so the cache ends when its oldest one may expire.
   const wall_time expiry = in.cache.empty() ? wall : in.cache.front().value.time + limits_.age;
   const milliseconds left(
@@ -142,11 +156,16 @@ void reader_table::fetched(const std::string& room, const reply& what, time_poin
 
 void reader_table::interrupted(shard_index shard) {
   for (auto& [room, in] : feeds_[shard]) {
+    if (in.is_current()) in.quiet_until = progress_[shard];
     // The answer to a fetch that is under way follows the missed pushes too.
     in.current_from = in.fetch_count + (in.is_fetching ? 0 : 1);
     wanted_entries& wanted = want(in);
     if (!in.live.empty()) wanted.after = std::min(wanted.after, in.head.end);
   }
+}
+
+void reader_table::progressed(const progress& what) {
+  for (const shard_progress& one : what.shards) progress_[one.shard] = one.time;
 }
 
 // -- fetching -------------------------------------------------------------------------------------
@@ -162,8 +181,8 @@ void reader_table::block(reader& who) {
   auto& [after, count, from_time] = want(in);
   const reader_state& state = who.state;
   if (state.since) after = std::min(after, state.since->offset);
-  if (state.cursor) after = std::min(after, state.cursor->offset);
-  count = std::max(count, state.last.value_or(0));
+  if (state.cursor && !state.has_start()) after = std::min(after, state.cursor->offset);
+  count = std::max(count, std::min<std::uint64_t>(state.last.value_or(0), limits_.size));
   from_time = std::min(from_time, state.from_time.value_or(request::none));
 }
 
@@ -212,10 +231,12 @@ bool reader_table::resolve_time(reader& who) {
   const wall_time from = *who.state.from_time - in.lag;
   const auto older = std::ranges::count_if(
       in.cache, [from](const cached_entry& one) { return one.value.time < from; });
+  const std::uint64_t start = in.before_cache() + static_cast<std::uint64_t>(older);
   if (in.head.time < from) {
     who.state = placed_at(in.head, in.head.end);
-  } else if (older != 0 || (in.before_cache() < in.head.first && in.head.removed < from)) {
-    who.state = placed_at(in.head, in.before_cache() + static_cast<std::uint64_t>(older));
+  } else if (in.continues(start) &&
+             (older != 0 || (start < in.head.first && in.head.removed < from))) {
+    who.state = placed_at(in.head, start);
   } else {
     in.head.removed < from ? block(who) : reset(who, in.head.end, reply_status::entries_removed);
     return false;
@@ -242,8 +263,11 @@ bool reader_table::resolve(reader& who) {
   } else if (start < oldest) {
     reset(who, head.end, reply_status::entries_removed);
     return false;
-  } else if (start < who.feed_->before_cache()) {
+  } else if (!who.feed_->continues(start)) {
     block(who);  // Entries may have expired, which changes the start.
+    return false;
+  } else if (state.cursor && start < state.began && state.cursor->offset > state.began) {
+    reset(who, start, reply_status::ok);
     return false;
   } else {
     state = placed_at(head, start);
@@ -256,13 +280,15 @@ bool reader_table::check_cursor(reader& who) {
   const log_head& head = in.head;
   const position cursor = *who.state.cursor;
   if (!is_decided(who, cursor)) return false;
-  if (!head.has(cursor) && in.is_provisional) {
+  if (!head.has(cursor) && head.evicted != 0 && head.has({who.state.quiet_until, 0})) {
+    who.state = placed_at(head, 0);
+  } else if (!head.has(cursor) && in.is_provisional) {
     move_to(in.blocked, who);
     move_to(due_, in);
     host_.settled(*in.room, who, reply_status::ok);
   } else if (!head.has(cursor)) {
     reset(who, in.has_seen_first && head.first == 1 ? 0 : head.end, reply_status::unknown_position);
-  } else if (cursor.offset >= std::max(head.base, in.before_cache())) {
+  } else if (cursor.offset >= head.base && in.continues(cursor.offset)) {
     return true;
   } else if (cursor.offset + 1 < head.first) {
     reset(who, head.base + 1 == head.first ? head.base : head.end, reply_status::entries_removed);
@@ -279,9 +305,10 @@ void reader_table::advance(reader& who, time_point now) {
   if (!in.is_current()) return block(who);
   if (!host_.is_writable(who)) return move_to(paused_, who);
   if ((who.state.has_start() && !resolve(who)) || !check_cursor(who)) return;
-  who.fetch_ = 0;
+  who.fetch_ = who.state.quiet_until = 0;
   const std::array<reader*, 1> one{&who};
   for (std::uint64_t offset = who.state.cursor->offset; offset < in.head.end; ++offset) {
+    if (!in.continues(offset)) return;
     host_.send(*in.room, in.cache[offset - in.before_cache()], one);
     if (++steps_ >= steps_max || who.is_removed() || who.state.has_start() ||
         !host_.is_writable(who))

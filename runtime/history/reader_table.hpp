@@ -37,6 +37,8 @@ struct reader_state {
   /// The reader has got the entries after the offset `began`, up to `cursor`.
   std::optional<position> cursor{};
   std::uint64_t began = 0;
+  /// If not 0, the room had no entry after the cursor up to this time.
+  wall_time quiet_until = 0;
 
   [[nodiscard]] bool has_start() const { return since || last || from_time; }
 };
@@ -84,7 +86,7 @@ class reader_table {
     virtual void send(const std::string& room, cached_entry& what, std::span<reader* const> to) = 0;
     /// False while a replay should wait for the reader's client.
     [[nodiscard]] virtual bool is_writable(const reader& who) = 0;
-    /// The reader continues from its new cursor.
+    /// The reader continues from its new cursor. With `ok`, it has asked for entries again.
     virtual void reset(const std::string& room, reader& who, reply_status why) = 0;
     /// The reader has all entries, or must wait because a fetch has failed.
     virtual void settled(const std::string& room, reader& who, reply_status how) = 0;
@@ -99,12 +101,14 @@ class reader_table {
   void add(reader& who, std::string_view room, wall_time now);
   /// Gives the reader the start in `from`, if that has one. `settled` follows.
   void restart(reader& who, const reader_state& from);
+  /// Completes the state of the reader.
   void remove(reader& who);
 
   void pushed(const push& what, time_point now);
   void fetched(const std::string& room, const reply& what, time_point now, wall_time wall);
   /// The lane may have missed pushes of this shard.
   void interrupted(shard_index shard);
+  void progressed(const progress& what);
   /// Does a bounded part of what is due, and returns the time for the next call. Also call it soon
   /// after the other functions.
   [[nodiscard]] time_point run(time_point now, wall_time wall);
@@ -119,7 +123,7 @@ class reader_table {
   struct feed : hook<feed>, hook<cached_entry> {
     const std::string* room = nullptr;
     log_head head;
-    std::vector<cached_entry> cache;  // up to `head.end`
+    std::vector<cached_entry> cache;  // consecutive
     std::size_t cache_bytes = 0;
     time_point cached_until{};
     list_of<reader> live;
@@ -130,12 +134,19 @@ class reader_table {
     std::uint64_t answered = 0;
     std::uint64_t current_from = 1;  // From the answer to this fetch on, no push is missing.
     wall_time lag = 0;
+    wall_time quiet_until = 0;  // when it was last current
     bool is_fetching = false;
     bool is_provisional = false;
     bool has_seen_first = false;  // The entry 1 came as a push.
 
     [[nodiscard]] bool is_current() const { return answered >= current_from; }
-    [[nodiscard]] std::uint64_t before_cache() const { return head.end - cache.size(); }
+    [[nodiscard]] std::uint64_t before_cache() const {
+      return cache.empty() ? head.end : cache.front().at.offset - 1;
+    }
+    /// True if a reader at this offset needs no fetch to go on.
+    [[nodiscard]] bool continues(std::uint64_t offset) const {
+      return offset == head.end || offset - before_cache() < cache.size();
+    }
   };
 
   [[nodiscard]] feed* find(const std::string& room);
@@ -144,7 +155,8 @@ class reader_table {
   wanted_entries& want(feed& of);
   void block(reader& who);
   void follow_new_log(feed& in, const log_head& next);
-  void store(feed& in, const log_slice& news);
+  void note_quiet_time(reader& who) const;
+  void store(feed& in, const log_slice& news, std::uint64_t last);
   void keep_cache(feed& of, time_point until);
   void clear_cache(feed& of);
   void fetch_or_end(feed& which, wall_time wall);
@@ -165,6 +177,7 @@ class reader_table {
   list_of<feed> retrying_;
   list_of<feed, cached_entry> cached_;  // oldest first
   std::array<std::map<std::string, feed, std::less<>>, shard_count> feeds_;
+  std::array<wall_time, shard_count> progress_{};
   std::vector<reader*> receivers_;
   std::size_t cache_bytes_ = 0;
   std::size_t steps_ = 0;

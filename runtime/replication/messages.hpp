@@ -43,6 +43,7 @@ struct survey {
 struct report {
   std::uint64_t number = 0;
   std::vector<shard_version> copies{};
+  bool has_joined = false;
 };
 
 /// A part of a shard. `next` is the cursor of the next part, and empty in the last one.
@@ -109,7 +110,7 @@ void fields(Io& io, survey& m) {
 
 template <class Io>
 void fields(Io& io, report& m) {
-  io(m.number, m.copies);
+  io(m.number, m.copies, m.has_joined);
 }
 
 template <class Io>

@@ -73,6 +73,12 @@ void shard_replication::lost(const node_id& who) {
   start_survey(survey_cause::repeat, {who});
 }
 
+void shard_replication::doubt_terms() {
+  for (const shard_index i : all_shards) {
+    if (shards_[i].replicas.empty() && !hosts_.empty()) end_term(i);
+  }
+}
+
 void shard_replication::forget(const node_id& who) {
   for (const shard_index i : all_shards) {
     if (std::ranges::count(shards_[i].replicas, who) != 0) end_term(i);
@@ -92,6 +98,7 @@ void shard_replication::end_term(shard_index shard) {
 }
 
 void shard_replication::set_route(shard_index shard, const route& to) {
+  shards_[shard].was_served |= to.term != 0;
   if (std::exchange(shards_[shard].served_at, to) != to) host_.on_route(shard);
 }
 
@@ -102,7 +109,7 @@ void shard_replication::receive(const node_id& from, const message& what) {
 // -- surveys --------------------------------------------------------------------------------------
 
 void shard_replication::start_survey(survey_cause cause, const std::set<node_id>& after_loss) {
-  needs_survey_ = false;
+  needs_survey_ = is_roster_confirmed_ = false;
   takeover_count_ = 0;
   waiting_.clear();
   for (const shard_index i : all_shards) {
@@ -129,7 +136,7 @@ void shard_replication::on(const node_id& from, const survey& m) {
   uninformed_.insert(from);
   // The sender asks again when one of the two rosters changes.
   if (m.digest != placement_.digest()) return;
-  report held{m.number};
+  report held{m.number, {}, roster_.has_joined};
   for (const shard_index i : all_shards) {
     if (placement_.holders_of(i).front() != from) continue;
     shards_[i].writer = from;
@@ -142,6 +149,7 @@ void shard_replication::on(const node_id& from, const report& m) {
   const auto asked = unanswered_.find(from);
   if (asked == unanswered_.end() || asked->second != m.number) return;
   unanswered_.erase(asked);
+  is_roster_confirmed_ |= m.has_joined;
   std::array<copy_version, shard_count> held{};
   for (const auto& one : m.copies) held[one.shard] = one.version;
   for (const shard_index i : all_shards) {
@@ -177,7 +185,8 @@ void shard_replication::tick(time_point now) {
 }
 
 bool shard_replication::knows_all_copies() const {
-  return unanswered_.empty() && roster_.has_joined && !roster_.any(service_state::unknown) &&
+  return unanswered_.empty() && (roster_.has_joined || is_roster_confirmed_) &&
+         !roster_.any(service_state::unknown) &&
          (reunion_ends_at_ == time_point::max() || roster_.absent.empty());
 }
 
@@ -200,6 +209,7 @@ void shard_replication::take_over(shard_index shard) {
     auto& best = longest.try_emplace(version.term, version.writes, id).first->second;
     if (version.writes > best.first) best = {version.writes, id};
   }
+  if (longest.empty() && one.was_served) ++emptied_count_;
   one.sources.clear();
   one.merged = {};
   for (const auto& [term, best] : longest) {

@@ -86,6 +86,8 @@ class shard_replication {
 
   void set_roster(const cluster::roster& now);
   void lost(const node_id& who);
+  /// Another node may have taken over. Ends the terms that have no replica to refuse their writes.
+  void doubt_terms();
   /// `from` must be a host.
   void receive(const node_id& from, const message& what);
   /// Call it soon after the other functions, and at `wake`.
@@ -114,6 +116,8 @@ class shard_replication {
   [[nodiscard]] std::size_t served_count() const;
   /// This node's shards that it is taking over, or whose holders are too few since a node failed.
   [[nodiscard]] std::size_t underreplicated_count() const;
+  /// How often this node has found no copy of a shard that had been served.
+  [[nodiscard]] std::uint64_t emptied_count() const { return emptied_count_; }
 
  private:
   enum class phase : std::uint8_t { foreign, waiting, pulling, copying, serving };
@@ -121,6 +125,7 @@ class shard_replication {
     copy_version own;
     node_id writer;  // Only this node may change the copy.
     route served_at;
+    bool was_served = false;
     phase stage = phase::foreign;
     // Only the owner uses the rest.
     std::uint64_t term = 0;
@@ -169,8 +174,11 @@ class shard_replication {
   std::uint64_t last_survey_ = 0;
   time_point survey_at_ = time_point::max();
   bool needs_survey_ = false;
+  /// A node that has joined has the same roster, so this one need not wait until it has joined too.
+  bool is_roster_confirmed_ = false;
   std::vector<shard_index> waiting_;
   std::size_t takeover_count_ = 0;
+  std::uint64_t emptied_count_ = 0;
   std::vector<shard_index> unannounced_;
   std::set<node_id> uninformed_;  // They have sent a survey, and get an announcement of all shards.
   bool has_node_returned_ = false;

@@ -168,6 +168,10 @@ void history_node::deliver(room_history::push news) {
   }
 }
 
+void history_node::progressed(const room_history::progress& what) {
+  for (const auto& one : lanes_) one->post([&table = one->table, what] { table.progressed(what); });
+}
+
 void history_node::interrupted(room_history::shard_index shard) {
   for (const auto& one : lanes_) one->interrupt(shard);
 }

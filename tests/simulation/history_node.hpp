@@ -40,6 +40,8 @@ class history_node final : public service_node, private room_history::history_no
 
   void send(const node_id& to, bytes encoded) override;
   void deliver(room_history::push news) override;
+  void progressed(const room_history::progress& what) override;
+  void differs(const room_history::shared_limits&) override { seen_.wrong("equal limits differ"); }
   void interrupted(room_history::shard_index shard) override;
 
   /// Sets the time, and asks for a tick.

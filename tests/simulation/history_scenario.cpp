@@ -59,6 +59,7 @@ history_promises history_scenario::draw_promises() {
   made.limits.size = made.trims ? 1 + random_.below(12) : 10'000;
   if (bound == 7) made.limits.age = (2 + random_.below(20)) * room_history::wall_second;
   if (bound > 7) made.limits.bytes_max = 10'000 + random_.below(150'000);
+  if (bound % 2 == 0) made.limits.fetch_bytes = 200;
   const bool crashes = plan_.script == fault_script::single_crashes;
   made.is_lossless = plan_.rolling || (crashes && made.limits.copies > 1);
   made.keeps_processes = !crashes && !has_fault(plan_, {crash, restart, leave, roll, mass_restart,

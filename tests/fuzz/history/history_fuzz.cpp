@@ -14,6 +14,8 @@ struct checking_host final : history_node::host {
   }
   void deliver(push news) override { GOSSAMER_CHECK(news.news.is_consistent()); }
   void interrupted(shard_index) override {}
+  void progressed(const progress&) override {}
+  void differs(const shared_limits&) override {}
 };
 
 void as_shard_data(log_store& store, const bytes& part, bool merges) {

@@ -95,9 +95,12 @@ TEST_F(HistoryStore, KeepsAForgetOfTheDiscardedBranch) {
   EXPECT_EQ(healed(), "cd0");
 }
 
-TEST_F(HistoryStore, RemembersIdsBeyondTheSizeForAWhile) {
+TEST_F(HistoryStore, KeepsEntriesAndIdsBeyondTheSizeForAWhile) {
   publish(a, "abcdefghijklmn");
-  EXPECT_GT(a.find(0, "r").head().first, 1U);
+  EXPECT_EQ(shown(a), "abcdefghijklmn0");
+  a.set_time(now + room_log::receipt_time);
+  EXPECT_FALSE(a.sweep());
+  EXPECT_EQ(shown(a), "efghijklmn0");
   EXPECT_EQ(a.find(0, "r").find('a'), 1U);
   now += room_log::receipt_time;
   publish(a, "o");

@@ -16,7 +16,8 @@ struct history_app {
     how.connection_state_recovery.emplace();
     return how;
   }
-  explicit history_app(const world& in) : io(in, with_recovery()) {
+  explicit history_app(const world& in, std::size_t bytes_max = 100'000'000)
+      : io(in, with_recovery()), past(io, {.rooms = {"r*"}, .bytes_max = bytes_max}) {
     io.on_connection([](const socket& s) { s.join("r"); });
     io.on("last", [this](const socket& s, std::size_t count) { (void)room.replay_last(s, count); });
   }
@@ -25,7 +26,8 @@ struct history_app {
     io.advance(100ms);
   }
   server io;
-  const history_room room = history(io, {.rooms = {"r"}}).of("r");
+  const history past;
+  const history_room room = past.of("r");
 };
 
 void expect_entries(client& reader, int first, int last) {
@@ -84,7 +86,8 @@ TEST(RoomHistory, StopsWhenAHandlerOfOutgoingEventsRemovesTheMembers) {
   history_app node{world()};
   node.publish(1, 5);
   node.io.on_connection([&](const socket& s) {
-    s.on_any_outgoing([&](std::string_view, const args&) { node.io.to("r").sockets_leave("r"); });
+    s.on_any_outgoing(
+        [&](socket, std::string_view, const args_view&) { node.io.to("r").sockets_leave("r"); });
   });
   client ada = node.io.connect({.lane = 0});
   client bob = node.io.connect({.lane = 0});
@@ -93,6 +96,35 @@ TEST(RoomHistory, StopsWhenAHandlerOfOutgoingEventsRemovesTheMembers) {
   client eve = node.io.connect();
   eve.emit("last", 7);
   expect_entries(eve, 1, 1);
+}
+
+TEST(RoomHistory, ResetsNoQuietReaderWhenFullNodesAreReplaced) {
+  constexpr std::size_t bytes_max = 100'000;
+  world all;
+  auto first = std::make_unique<history_app>(all, bytes_max);
+  history_app second(all, bytes_max);
+  client moving = first->io.connect();
+  client staying = second.io.connect();
+  second.publish(1, 1);
+  for (int i = 0; i < 1500; ++i) (void)second.past.of("r" + std::to_string(i)).publish("other");
+  all.advance(7s);
+  first.reset();
+  moving.reconnect(second.io);
+  second.publish(2, 2);
+  expect_entries(moving, 1, 2);
+  expect_entries(staying, 1, 2);
+}
+
+TEST(RoomHistory, SendsAResetBeforeItRepeatsEntries) {
+  history_app node{world()};
+  node.publish(1, 1);
+  client ada = node.io.connect();
+  node.publish(2, 2);
+  ada.emit("last", 1);
+  expect_entries(ada, 2, 2);
+  ada.emit("last", 2);
+  (void)ada.expect("gossamer:reset");
+  expect_entries(ada, 1, 2);
 }
 
 TEST(RoomHistory, KeepsBinaryArguments) {
