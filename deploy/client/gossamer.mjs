@@ -15,6 +15,8 @@
  * @property {boolean} [isConfirmed] The server has confirmed it in this session.
  * @property {boolean} [isOvertaken] A removal has crossed the request, so its answer may be out of date.
  * @property {string} [resetAt] The position of the last reset that came before a confirmation.
+ * @property {boolean} [wasReset] The application may now join again with a start.
+ * @property {boolean} [isReload] It is such a join, and is not sent yet.
  * @property {boolean} [needsLoad] It is older than the session, so a `load` event must follow the join.
  */
 
@@ -298,11 +300,13 @@ class SocketClient {
   async #wish(verb, room, start) {
     if (this.#state === 'stopped') return { error: failure('stopped', 'the client has stopped') };
     const earlier = this.#wishes.get(room);
-    if (earlier?.verb === verb) return earlier.answer;
-    earlier?.settle({ error: failure('cancelled', `a later ${verb} has replaced this call`) });
+    const isReload = Boolean(start && earlier?.verb === verb && earlier.wasReset);
+    if (earlier?.verb === verb && !isReload) return earlier.answer;
+    if (!isReload) earlier?.settle({ error: failure('cancelled', `a later ${verb} has replaced this call`) });
     if (start || earlier?.verb === 'leave') this.#positions.delete(room);
-    const wish = /** @type {Wish} */ ({ room, verb, start });
+    const wish = /** @type {Wish} */ ({ room, verb, start, isReload, resetAt: isReload ? earlier?.resetAt : undefined });
     wish.answer = new Promise((resolve) => { wish.settle = resolve; });
+    if (isReload) wish.answer.then(earlier?.settle);
     this.#wishes.set(room, wish);
     if (this.#state === 'online') this.#fulfil([wish]);
     return wish.answer;
@@ -328,6 +332,7 @@ class SocketClient {
     const { room, verb } = wish;
     wish.isOvertaken = false;
     const [position, start] = [this.position(room), this.#startOf(room)];
+    wish.isReload = false;
     const answer = await (start ? this.#ask(verb, room, start) : this.#ask(verb, room));
     if (signal.aborted || wish.isOvertaken || this.#wishes.get(room) !== wish) return;
     if (answer.error && temporaryCodes.has(answer.error.code)) return this.#tell('warning', answer.error);
@@ -390,19 +395,26 @@ class SocketClient {
       if (wish.resetAt === position) return;
       wish.resetAt = position;
     }
-    this.#tell('reset', { room });
+    this.#tellReset(room);
   }
 
   /** @param {string} room */
   #dropPosition(room) {
     this.#positions.delete(room);
+    this.#tellReset(room);
+  }
+
+  /** @param {string} room */
+  #tellReset(room) {
+    const wish = this.#wishes.get(room);
+    if (wish) wish.wasReset = true;
     this.#tell('reset', { room });
   }
 
   /** @param {string} room */
   #startOf(room) {
     const [wish, since] = [this.#wishes.get(room), this.position(room)];
-    return since && wish?.verb !== 'leave' ? { since } : wish?.start;
+    return since && wish?.verb !== 'leave' && !wish?.isReload ? { since } : wish?.start;
   }
 
   /**

@@ -66,7 +66,7 @@ TEST_F(ApiHistory, ReadsAndForgets) {
     // example: history_room::forget, history_page::entries, history_page::position
     // example: history_page::complete, history_page::reason, history_entry::position
     const auto newest = co_await lobby.last(1);
-    const auto older = co_await lobby.before(newest.value().position, 50);
+    const auto older = co_await lobby.before(newest.value().entries.at(0).position, 50);
     for (const auto& entry : older.value().entries) texts += entry.as(said).value_or("");
 
     (void)co_await lobby.forget();

@@ -417,6 +417,18 @@ describe('history', () => {
     }
   });
 
+  scene('a join after a reset replays from its start', async (stage) => {
+    const node = await stage.start(history);
+    for (const room of ['doc:1', 'user:ada']) {
+      const { socket, client, told, miss } = openReader(stage, node);
+      client.on('reset', () => client.join(room, { last: 2 }));
+      await answerOf(client.join(room));
+      await miss(() => publish(node, room, 1, 2, 3, 4, 5, 6));
+      await hears(socket, room, [5, 6]);
+      assert.deepEqual(told.reset, [{ room }]);
+    }
+  });
+
   scene('a leave and a removal end the position, and a page does not move it', async (stage) => {
     const node = await stage.start(history);
     const [, before] = await publish(node, 'doc:1', 1, 2);
@@ -479,9 +491,9 @@ describe('docs/client.md', () => {
     const numbers = [...Array(23).keys()];
     await publish(node, 'chat:1', ...numbers);
     const { socket, client, told } = open(stage, node, { fetchToken: () => token({ sub: '42', join: ['chat:*'] }) });
-    const shown = [];
-    const run = new Function('socket', 'client', 'show', `return (async () => { ${withHistory}return entries; })();`);
-    const older = await answerOf(run(socket, client, (text) => shown.push(text)));
+    const result = "return [entries, shown['chat:1'].map(({ text }) => text)];";
+    const run = new Function('socket', 'client', `return (async () => { ${withHistory}${result} })();`);
+    const [older, shown] = await answerOf(run(socket, client));
     assert.deepEqual([older.map(({ args }) => args[0]), shown, told.left], [numbers.slice(0, 3), numbers.slice(3), []]);
   });
 
