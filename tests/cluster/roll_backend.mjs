@@ -418,10 +418,42 @@ const historyBeside = (program, refusal) => async (stage) => {
   await logs.checkReader(outsider, first); // It has brought the room along from a node without history.
 };
 
+/** The chat of 0.3 has no room history. Its messages must enter that of the new nodes, each once. */
+async function chatBeside(stage) {
+  const said = [];
+  const ask = (client, ...event) => client.timeout(patience_ms).emitWithAck(...event);
+  const pastOf = async (client) => (await ask(client, 'join', 'tea')).history.map(({ text }) => text);
+  async function enter(program, name) {
+    stage.program = program;
+    const node = await stage.node({});
+    await stage.linked();
+    const client = openClient(stage, node);
+    await ask(client, 'hello', name);
+    await until(async () => isDeepStrictEqual(await pastOf(client), said), `the past for ${name}`);
+    return [node, client];
+  }
+  const say = async (client, text) => said.push((await ask(client, 'message', 'tea', text)).message.text);
+  const hears = (client, texts) =>
+    until(() => isDeepStrictEqual(argumentsOf(client, 'message').map(({ text }) => text), texts), `the messages ${texts}`);
+
+  const [old, ada] = await enter(oldProgram, 'Ada');
+  await say(ada, 'one');
+  const [, bob] = await enter(newProgram, 'Bob');
+  await say(bob, 'two');
+  await hears(ada, ['two']);
+  await say(ada, 'three');
+  const [, eve] = await enter(newProgram, 'Eve');
+  await old.stop();
+  await say(eve, 'four');
+  await hears(bob, ['three', 'four']);
+  assert.deepEqual(await pastOf(bob), said);
+}
+
 await runCases(oldProgram, {
   stop_first: nodeByNode([0, 1, 2], false),
   start_first: nodeByNode([2, 1, 0], true),
   supervisor: underSupervisor,
   history_beside_release: historyBeside(oldProgram, [404, 'not_found']),
   history_beside_unset: historyBeside(newProgram, [400, 'no_history']),
+  history_of_chat: chatBeside,
 }, {});

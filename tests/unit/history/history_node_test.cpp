@@ -1,0 +1,106 @@
+#include "runtime/history/history_node.hpp"
+
+#include <gtest/gtest.h>
+
+namespace gossamer::room_history {
+namespace {
+
+struct paired_node final : history_node::host {
+  paired_node(std::uint64_t number, const log_limits& limits)
+      : id{1, number}, core(*this, limits, number) {
+    core.set_time({}, wall_second);
+  }
+  void send(const node_id&, bytes encoded) override { sent.push_back(std::move(encoded)); }
+  void deliver(push) override {}
+  void interrupted(shard_index) override {}
+  void progressed(const progress&) override {}
+  void differs(const shared_limits& other) override { other_size = other.size; }
+  void meet(const paired_node& other, bool has_joined = true) {
+    core.set_roster({id, has_joined, {{other.id, cluster::service_state::present}}});
+  }
+
+  const node_id id;
+  history_node core;
+  std::vector<bytes> sent;
+  std::uint64_t other_size = 0;
+};
+
+class HistoryNodes : public testing::Test {
+ protected:
+  HistoryNodes() {
+    a.meet(b);
+    b.meet(a, false);
+    run();
+  }
+  void run() {
+    for (int round = 0; round < 100; ++round) {
+      for (const auto& [from, to] : {std::pair(&a, &b), std::pair(&b, &a)}) {
+        (void)from->core.tick();
+        for (const bytes& one : std::exchange(from->sent, {}))
+          to->core.receive(from->id, one.view());
+      }
+    }
+  }
+  void publish_to_twenty_rooms() {
+    for (int i = 0; i < 20; ++i) {
+      b.core.call(
+          {operation::append, std::to_string(i), {.content = bytes(std::string(600, 'x'))}},
+          [this](const reply& answer) { answered += answer.status == reply_status::ok ? 1 : 0; });
+    }
+  }
+
+  paired_node a{1, {.size = 50, .copies = 1, .fetch_bytes = 1000}};
+  paired_node b{2, {.size = 60, .copies = 1, .fetch_bytes = 1000}};
+  int answered = 0;
+};
+
+TEST_F(HistoryNodes, ServeAllShardsOnceOneOfThemHasJoined) {
+  EXPECT_EQ(a.core.copies().served_count() + b.core.copies().served_count(), shard_count);
+}
+
+TEST_F(HistoryNodes, ReportThatTheirLimitsDiffer) {
+  EXPECT_EQ(a.other_size, 60U);
+  EXPECT_EQ(b.other_size, 50U);
+}
+
+TEST_F(HistoryNodes, CountTheShardsThatHaveLostAllCopies) {
+  EXPECT_EQ(a.core.copies().emptied_count(), 0U);
+  a.core.set_roster({a.id, true});
+  (void)a.core.tick();
+  EXPECT_EQ(a.core.copies().emptied_count(), b.core.copies().served_count());
+}
+
+TEST_F(HistoryNodes, ApplyNoRequestFromBeforeAPauseWithoutASurvey) {
+  publish_to_twenty_rooms();
+  run();
+  const std::uint64_t before = a.core.counts().published;
+  publish_to_twenty_rooms();
+  a.core.set_time(time_point() + seconds(10), 11 * wall_second);
+  for (const bytes& one : std::exchange(b.sent, {})) a.core.receive(b.id, one.view());
+  EXPECT_EQ(a.core.counts().published, before);
+  run();
+  EXPECT_EQ(answered, 40);
+}
+
+TEST_F(HistoryNodes, TellAtTheTimeoutWhetherAWriteWasSent) {
+  std::vector<reply_status> results;
+  for (std::size_t i = 0; i <= call_router::window; ++i)
+    b.core.call({operation::append, "r"},
+                [&](const reply& answer) { results.push_back(answer.status); });
+  b.core.set_time(time_point() + call_router::timeout, wall_second);
+  (void)b.core.tick();
+  EXPECT_EQ(results.at(0), reply_status::outcome_unknown);
+  EXPECT_EQ(results.at(call_router::window), reply_status::unavailable);
+}
+
+TEST_F(HistoryNodes, AnswerAFetchWithOnePage) {
+  for (int i = 0; i < 10; ++i) publish_to_twenty_rooms();
+  reply fetched;
+  b.core.call({operation::fetch, "0"}, [&](reply answer) { fetched = std::move(answer); });
+  run();
+  EXPECT_EQ(fetched.found.head.end, 10U);
+  EXPECT_EQ(fetched.last, 3U);
+}
+
+}  // namespace
+}  // namespace gossamer::room_history
