@@ -172,7 +172,7 @@ void reader_table::progressed(const progress& what) {
 
 reader_table::wanted_entries& reader_table::want(feed& of) {
   move_to(due_, of);
-  return of.wanted ? *of.wanted : of.wanted.emplace();
+  return of.wanted ? *of.wanted : of.wanted.emplace(wanted_entries{});
 }
 
 void reader_table::block(reader& who) {

@@ -18,7 +18,6 @@ plant_into(directory expected_interest.cpp local_interest.cpp own_counts.cpp roo
 plant_into(cluster ack_gatherer.cpp exchange.cpp incoming_link.cpp outgoing_link.cpp)
 plant_into(handover cursor_table.cpp entity_calls.cpp moved_entities.cpp session_handover.cpp shard_ownership.cpp)
 plant_into(history log_server.cpp reader_table.cpp)
-plant_into(replication shard_replication.cpp)
 plant_into(node gap_detector.cpp join_rule.cpp node_core.cpp)
 
 gossamer_test(simulation_planted_test planted_test.cpp ${planted_sources}

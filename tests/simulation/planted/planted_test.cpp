@@ -79,8 +79,7 @@ INSTANTIATE_TEST_SUITE_P(Node, PlantedDefect,
                          name_of);
 
 INSTANTIATE_TEST_SUITE_P(History, PlantedDefect,
-                         ::testing::Values(planting{401, 16}, planting{402, 1}, planting{403, 1},
-                                           planting{451, 32}),
+                         ::testing::Values(planting{401, 21}, planting{402, 1}, planting{403, 1}),
                          name_of);
 
 TEST(PlantedDefects, AreInactiveUntilEnabled) {

@@ -25,9 +25,9 @@ struct paired_node final : history_node::host {
   std::uint64_t other_size = 0;
 };
 
-class HistoryNodes : public testing::Test {
+class two_nodes : public testing::Test {
  protected:
-  HistoryNodes() {
+  two_nodes() {
     a.meet(b);
     b.meet(a, false);
     run();
@@ -53,6 +53,7 @@ class HistoryNodes : public testing::Test {
   paired_node b{2, {.size = 60, .copies = 1, .fetch_bytes = 1000}};
   int answered = 0;
 };
+using HistoryNodes = two_nodes;
 
 TEST_F(HistoryNodes, ServeAllShardsOnceOneOfThemHasJoined) {
   EXPECT_EQ(a.core.copies().served_count() + b.core.copies().served_count(), shard_count);
@@ -80,6 +81,24 @@ TEST_F(HistoryNodes, ApplyNoRequestFromBeforeAPauseWithoutASurvey) {
   EXPECT_EQ(a.core.counts().published, before);
   run();
   EXPECT_EQ(answered, 40);
+}
+
+TEST_F(HistoryNodes, WaitForTheOthersWhenOneNodeReturnsFromAPartition) {
+  const node_id third{1, 3};
+  for (const auto& [own, other] : {std::pair(&a, &b), std::pair(&b, &a)}) {
+    own->core.set_roster({own->id, true, {}, 0, {other->id, third}});
+    (void)own->core.tick();
+    own->core.set_roster(
+        {own->id, true, {{other->id, cluster::service_state::present}}, 1, {third}});
+  }
+  run();
+  publish_to_twenty_rooms();
+  run();
+  EXPECT_EQ(answered, 0);
+  for (paired_node* const one : {&a, &b})
+    one->core.set_time(time_point() + replication::shard_replication::reunion_time, wall_second);
+  run();
+  EXPECT_EQ(answered, 20);
 }
 
 TEST_F(HistoryNodes, TellAtTheTimeoutWhetherAWriteWasSent) {

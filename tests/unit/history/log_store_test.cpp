@@ -6,9 +6,9 @@ namespace gossamer::room_history {
 namespace {
 
 /// Copies of shard 0. An entry is one letter, which is also its id; `-` is a `forget`.
-class HistoryStore : public testing::Test {
+class two_stores : public testing::Test {
  protected:
-  HistoryStore() { take_over(a); }
+  two_stores() { take_over(a); }
   void take_over(log_store& at) {
     at.set_time(now += 10);
     (void)at.open(0);
@@ -52,6 +52,7 @@ class HistoryStore : public testing::Test {
   log_store a{limits, random};
   log_store b{limits, random};
 };
+using HistoryStore = two_stores;
 
 TEST_F(HistoryStore, KeepsTheBranchWithMoreAnsweredPublishes) {
   const position before = publish(a, "ab");
