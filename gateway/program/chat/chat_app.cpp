@@ -42,6 +42,7 @@ struct chat_app::visitor {
   std::int64_t version = 0;                              // of what the other nodes were told
   std::map<std::string, gossamer::pending_call> typing;  // room -> the call that ends it
   std::deque<steady_clock::time_point> messages;         // the last ones' times
+  std::int64_t said_at = 0;
   BOOST_DESCRIBE_CLASS(visitor, (), (me, rooms, version), (), ())
 };
 
@@ -151,7 +152,9 @@ gossamer::task<chat_app::outcome<message_answer>> chat_app::say(socket who, args
 
   state.messages.push_back(now);
   end_typing(who, *room);
-  auto saying = messages_.say(who, {0, *room, state.me, *clean, wall_clock()});
+  // The time is part of a message's key, so it must differ even if the text does not.
+  state.said_at = std::max(state.said_at + 1, wall_clock());
+  auto saying = messages_.say(who, {0, *room, state.me, *clean, state.said_at});
   const auto said = co_await saying;
   if (!said) co_return said.error();
   co_return message_answer{true, *said};

@@ -107,11 +107,6 @@ gossamer::task<gossamer::outcome<message>> transcript::say(gossamer::socket who,
       past_.of(readers_of(said.room)).key(key_of(said)).except(who).publish(message_event, said);
   const auto stored = co_await publishing;
   if (!stored) co_return stored.error();
-  if (stored->is_repeat) {
-    ++said.time;  // The person has said the same twice in one millisecond.
-    auto again = say(who, said);
-    co_return co_await again;
-  }
   said.id = static_cast<std::int64_t>(stored->number);
   // The second argument tells nodes with a history that they have it.
   if (past_.members_without() != 0) io_.server_side_emit("said", said, true);
