@@ -47,6 +47,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has lost calls to entities of the type {{ $labels.type }}"
           description: "Two nodes ran one entity, as in a partition. The log names the key; see docs/entities.md."
+      - alert: GossamerEntitiesUnderreplicated
+        expr: gossamer_entity_shards_underreplicated > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has entities of the type {{ $labels.type }} that lack copies"
+          description: "A crash may lose them. Run at least as many nodes as the type has copies, and check their links."
       - alert: GossamerHistoryUnderreplicated
         expr: gossamer_history_shards_underreplicated > 0
         for: 5m

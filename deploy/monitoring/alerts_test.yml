@@ -204,7 +204,16 @@ tests:
     input_series:
       - {series: 'gossamer_history_shards_underreplicated{job="gossamer", instance="bad"}', values: 0x5 85x15}
       - {series: 'gossamer_history_shards_underreplicated{job="gossamer", instance="good"}', values: 0x5 40x2 0x3 40x3 0x3}
+      - {series: 'gossamer_entity_shards_underreplicated{job="gossamer", instance="bad", type="doc"}', values: 0x5 85x15}
+      - {series: 'gossamer_entity_shards_underreplicated{job="gossamer", instance="good", type="doc"}', values: 0x5 40x2 0x3 40x3 0x3}
     alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerEntitiesUnderreplicated
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossamer, instance: bad, type: doc}
+            exp_annotations:
+              summary: "bad has entities of the type doc that lack copies"
+              description: "A crash may lose them. Run at least as many nodes as the type has copies, and check their links."
       - eval_time: 15m
         alertname: GossamerHistoryUnderreplicated
         exp_alerts:
