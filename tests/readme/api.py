@@ -31,7 +31,7 @@ MORE = {
     "gateway/http/include/gossamer/http_options.hpp": {
         "compression_options", "cookie_options", "cors_options", "origin_policy", "tls_options", "tls_certificate"},
     "gateway/routing/include/gossamer/http/error.hpp": {"error", "html_escaped"},
-    "gateway/routing/include/gossamer/http/ready_middleware.hpp": {"cors", "access_log", "serve_static"},
+    "gateway/routing/include/gossamer/http/ready_middleware.hpp": {"cors", "access_log", "serve_static", "serve_files", "compression"},
     "gateway/routing/include/gossamer/http/responder.hpp": {"routed_request", "responder"},
     "gateway/routing/include/gossamer/http/router.hpp": {"router", "application"},
     "gateway/routing/include/gossamer/http/application_settings.hpp": {"application_settings"},

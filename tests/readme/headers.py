@@ -36,6 +36,9 @@ class reader:
         self.at += 1
 
     def declaration(self, spaces, owner, public):
+        if self.tokens[self.at] == "BOOST_DESCRIBE_ENUM":  # No semicolon follows it.
+            self.at += 2
+            return self.skip("()")
         head = self.head()
         end = self.tokens[self.at] if self.at < len(self.tokens) else ";"
         self.at += 1

@@ -202,5 +202,34 @@ TEST_F(ApiRouters, ReadyMiddleware) {
   EXPECT_EQ(ask("OPTIONS /any").status, 204U);
 }
 
+TEST_F(ApiRouters, FilesFromDisk) {
+  auto folder = ::testing::TempDir() + "gossamer-files-XXXXXX";
+  ASSERT_NE(::mkdtemp(folder.data()), nullptr);
+  // example: serve_files, responder::send_file
+  io.http().use("/media", http::serve_files(folder));
+  io.http().get("/download/:name", [folder](http::param<"name"> name, http::responder& response) {
+    response.header("Content-Disposition", "attachment").send_file(folder, *name);
+  });
+  io.http().get("/intro", [folder](http::responder& response) {
+    response.send_file(folder + "/intro.mp4");  // never with text from the client
+  });
+  // end
+  std::ofstream(folder + "/intro.mp4") << "0123456789";
+  EXPECT_EQ(ask("GET /media/intro.mp4", "Range: bytes=2-4\r\n").body, "234");
+  EXPECT_EQ(ask("GET /download/intro.mp4").header("Content-Disposition"), "attachment");
+  EXPECT_EQ(ask("GET /download/missing").status, 404U);
+  EXPECT_EQ(ask("GET /intro").header("Content-Type"), "video/mp4");
+  std::filesystem::remove_all(folder);
+}
+
+TEST_F(ApiRouters, Compression) {
+  // example: compression
+  io.http().use(http::compression({.threshold = 512}));
+  io.http().get("/numbers", [] { return std::vector<int>(400, 7); });
+  // end
+  EXPECT_EQ(ask("GET /numbers", "Accept-Encoding: gzip\r\n").header("Content-Encoding"), "gzip");
+  EXPECT_EQ(ask("GET /numbers").body.size(), 801U);
+}
+
 }  // namespace routers
 }  // namespace gossamer::api

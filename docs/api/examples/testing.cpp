@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <gossamer/http.hpp>
 #include <gossamer/testing.hpp>
 #include <string>
 #include <thread>
@@ -177,6 +178,33 @@ TEST(ApiTesting, SeveralServers) {
   std::thread worker([&] { done = true; });
   EXPECT_TRUE(time.run_until([&] { return done.load(); }));
   worker.join();
+  // end
+}
+
+TEST(ApiTesting, Routes) {
+  // example: testing::server::request, testing::request_options::headers
+  // example: testing::request_options::body, testing::request_options::json
+  gossamer::testing::server io;
+  io.http().post("/sum", [](std::vector<int> both) { return both.at(0) + both.at(1); });
+  EXPECT_EQ(io.request("POST", "/sum", {.json = boost::json::array{1, 2}}).body, "3");
+  const gossamer::http::response refused =
+      io.request("POST", "/sum", {.headers = {{"Content-Type", "text/csv"}}, .body = "1,2"});
+  EXPECT_EQ(refused.status, 415U);
+  // end
+}
+
+TEST(ApiTesting, RoutesThatWait) {
+  // example: testing::server::start_request, testing::pending_response::arrived
+  // example: testing::pending_response::get
+  gossamer::testing::server io;
+  io.http().get("/tea", [&io]() -> gossamer::task<std::string> {
+    co_await io.sleep(3s);
+    co_return "ready";
+  });
+  const auto tea = io.start_request("GET", "/tea");
+  EXPECT_FALSE(tea.arrived());
+  io.advance(4s);
+  EXPECT_EQ(tea.get().body, "ready");
   // end
 }
 
