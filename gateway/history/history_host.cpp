@@ -49,7 +49,8 @@ void history_host::call(room_history::request what, room_history::reply_handler 
     return done({room_history::reply_status::unavailable});
   }
   lane& home = (lane::current_group() == lanes_ ? here() : *parts_.front().readers).home();
-  post([this, &home, what = std::move(what), done = std::move(done)]() mutable {
+  const std::size_t cost = sizeof(what) + what.room.size() + what.added.content.size();
+  auto step = [this, self = shared_from_this(), &home, what = std::move(what), done]() mutable {
     core().call(
         std::move(what), [&home, done = std::move(done)](room_history::reply answer) mutable {
           (void)home.post([&home, done = std::move(done), answer = std::move(answer)]() mutable {
@@ -57,7 +58,10 @@ void history_host::call(room_history::request what, room_history::reply_handler 
             done(std::move(answer));
           });
         });
-  });
+  };
+  if (service_lane().post(std::move(step), cost, post_kind::data) != post_result::full) return;
+  lock.unlock();
+  done({room_history::reply_status::overloaded});
 }
 
 void history_host::fetch(room_history::request what) {

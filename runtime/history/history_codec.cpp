@@ -8,7 +8,7 @@ namespace gossamer::room_history {
 
 template <class Io>
 void fields(Io& io, entry& m) {
-  io(m.time, m.id, m.digest, m.number, m.content);
+  io(m.time, m.id, m.digest, m.number, m.content, m.call);
 }
 
 template <class Io>

@@ -87,7 +87,8 @@ void history_node::take_push(const node_id& from, push news) {
 }
 
 void history_node::call(request what, reply_handler done) {
-  if (what.op == operation::append && what.added.id == 0) what.added.id = random_.next();
+  if (what.op == operation::append)
+    (what.added.id == 0 ? what.added.id : what.added.call) = random_.next();
   calls_.call(std::move(what), std::move(done), now_);
 }
 

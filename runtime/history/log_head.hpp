@@ -50,6 +50,7 @@ struct entry {
   std::uint64_t digest = 0;  // of the content, if the id comes from the publisher's key
   std::uint64_t number = 0;  // for the application
   bytes content{};
+  std::uint64_t call = 0;  // With a key, it tells a node's own retry from the publisher's repeat.
 };
 
 struct epoch {

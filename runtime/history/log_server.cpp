@@ -20,10 +20,12 @@ void log_server::on(const node_id& from, request m) {
                                           : read(shard, m);
   // A merge may have shown that the shard is older than it was when this log began.
   made.found.head.origin = store_.times_of(shard).origin;
+  const bool is_retry = made.status == reply_status::repeated && m.added.call != 0 &&
+                        made.found.entries.front().call == m.added.call;
   made.number = m.number;
   made.shard = shard;
   shards_[shard].held.push_back(
-      {copies_.written(shard), from, std::move(m.room), m.op, std::move(made)});
+      {copies_.written(shard), from, std::move(m.room), m.op, std::move(made), is_retry});
   on_confirmed(shard);
 }
 
@@ -94,11 +96,12 @@ void log_server::on_confirmed(shard_index shard) {
   const std::uint64_t confirmed = copies_.confirmed(shard);
   for (auto& held = shards_[shard].held; !held.empty() && held.front().write <= confirmed;
        held.pop_front()) {
-    auto& [write, to, room, op, what] = held.front();
+    auto& [write, to, room, op, what, is_retry] = held.front();
     if (op <= operation::find && !what.found.entries.empty()) {
       store_.set_answered(shard, room, what.found.head.position_at(what.last));
       if (what.status == reply_status::ok) push_entry(shard, room, what.found);
       what.found.entries.front().content = {};
+      if (is_retry) what.status = reply_status::ok;
     }
     send_(to, std::move(what));
   }

@@ -61,6 +61,7 @@ class log_server {
     std::string room;
     operation op = operation::append;
     reply what;
+    bool is_retry = false;  // An earlier attempt of the same call has stored the entry.
   };
   struct shard_state {
     std::list<held_reply> held;
