@@ -1,8 +1,9 @@
 add_library(gossamer_actors STATIC
-  contract.cpp errc.cpp handshake.cpp runtime_side_caf.cpp socketio_server.cpp
+  blocking_pool.cpp contract.cpp errc.cpp handshake.cpp runtime_side_caf.cpp socketio_server.cpp
   adapter/arrived_event.cpp adapter/node_messages.cpp adapter/other_nodes.cpp
   client/acceptor.cpp client/client_core.cpp client/end_socket.cpp client/socket_actor_caf.cpp
-  entities/entity_actor_caf.cpp entities/entity_host.cpp entities/entity_table_caf.cpp
+  entities/entity_actor_caf.cpp entities/entity_actor_cycles_caf.cpp entities/entity_actor_state_caf.cpp
+  entities/entity_copies.cpp entities/entity_host.cpp entities/entity_run.cpp entities/entity_table_caf.cpp
   handlers/dispatch.cpp handlers/event_names.cpp handlers/failures.cpp handlers/in_order.cpp handlers/listeners.cpp
   handlers/nsp_handlers.cpp handlers/room_events.cpp
   presence/presence_host.cpp presence/subscribers.cpp
@@ -17,4 +18,4 @@ add_library(gossamer_actors STATIC
   table/removal_log.cpp table/socket_state.cpp)
 gossamer_library(gossamer_actors)
 target_link_libraries(gossamer_actors PUBLIC gossamer_rooms gossamer_socketio gossamer_lanes gossamer_node gossamer_handover
-  gossamer_tracking)
+  gossamer_replication gossamer_tracking)

@@ -2,6 +2,8 @@
 
 #include "runtime/base/error_category.hpp"
 
+#include <array>
+#include <mutex>
 #include <stdexcept>
 
 namespace gossamer {
@@ -36,6 +38,7 @@ error_words words_of(errc code) {
       return {"entity_unavailable", "the entity is unavailable, and the call was not applied"};
     case errc::outcome_unknown:
       return {"outcome_unknown", "the outcome is unknown: the call may have been applied"};
+    case errc::call_cycle: return {"call_cycle", "entities wait for each other"};
   }
   return {"unknown", "unknown error"};
 }
@@ -49,6 +52,31 @@ std::string code_of(const error_code& why) {
     return std::string(words_of(static_cast<errc>(why.value())).name);
   }
   return std::string(why.category().name()) + ":" + std::to_string(why.value());
+}
+
+/// An error code has no room for a text, so its source location stands for one of these.
+struct recent_cycles {
+  struct slot {
+    boost::source_location place{"a call that the log names", 0, "call"};
+    std::string entities;
+  };
+  std::mutex mutex;
+  std::array<slot, 1024> slots;
+  std::size_t count = 0;
+};
+
+recent_cycles& cycles() {
+  static recent_cycles all;
+  return all;
+}
+
+std::string message_of(const error_code& why) {
+  if (why != errc::call_cycle) return why.message();
+  const std::lock_guard lock(cycles().mutex);
+  for (const auto& one : cycles().slots) {
+    if (&one.place == &why.location()) return why.message() + ": " + one.entities;
+  }
+  return why.message();
 }
 
 }  // namespace
@@ -74,7 +102,14 @@ bool was_partly_sent(const error_code& failed) noexcept {
   return failed.has_location() && &failed.location() == &partly_sent_at;
 }
 
-failure::failure(const error_code& why) : code(code_of(why)), message(why.message()) {}
+error_code detail::call_cycle(std::string entities) {
+  const std::lock_guard lock(cycles().mutex);
+  auto& one = cycles().slots[cycles().count++ % cycles().slots.size()];
+  one.entities = std::move(entities);
+  return {make_error_code(errc::call_cycle), &one.place};
+}
+
+failure::failure(const error_code& why) : code(code_of(why)), message(message_of(why)) {}
 
 void throw_exception_from_error(const failure& why, const boost::source_location&) {
   throw std::runtime_error(why.code + ": " + why.message);

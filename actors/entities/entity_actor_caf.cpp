@@ -16,13 +16,35 @@ using handover::call_ticket;
 namespace {
 
 constexpr duration default_idle_time = std::chrono::minutes(2);
-constexpr duration save_retry_pause = milliseconds(200);
+/// A far timer compares the wall clock again after this time, in case that has been set.
+constexpr std::uint64_t wall_check_microseconds = 60'000'000;
+
+/// Lets the tasks that the awaiting one starts know their handler, without suspending it.
+struct enter_run {
+  entity_run* run;
+  bool await_ready() const noexcept { return false; }
+  bool await_suspend(std::coroutine_handle<task_promise<std::optional<args>>> own) const noexcept {
+    own.promise().within = run;
+    return false;
+  }
+  void await_resume() const noexcept {}
+};
+
+task<std::optional<args>> within(entity_run* run, task<std::optional<args>> handler) {
+  co_await enter_run{run};
+  co_return co_await handler;
+}
 
 }  // namespace
 
 void entity_actor::call(const call_ticket& ticket, handover::entity_call what) {
+  const bool is_nested = !what.callers.empty();
+  // One slow entity must not use up the calls of its whole type.
+  if (coroutine_ != nullptr && waiting_.size() > type().limits.calls_max / 4)
+    return type_->executed(ticket, call_status::overloaded, {});
   wants_stop_ = false;
-  waiting_.push_back({ticket, std::move(what)});
+  waiting_.push_back({ticket, std::move(what), home().now() + type().limits.timeout});
+  if (is_nested) look_for_cycle();
   proceed();
 }
 
@@ -36,161 +58,237 @@ void entity_actor::on_exit_message(caf::error) {
 }
 
 void entity_actor::on_timer(time_point) {
-  if (!is_busy_) return stop_when_idle();
-  save();  // no thread was free
+  switch (busy_with_) {
+    case activity::none: return awaits_idleness_ ? stop_when_idle() : proceed();
+    case activity::store: return save();  // no thread was free
+    case activity::copy: return resume([this] { end_write(call_status::unknown); });
+    case activity::coroutine: return resume([this] { abandon(); });
+  }
 }
 
-// May destroy this.
 void entity_actor::proceed() {
-  if (must_reload_ && !is_busy_) forget_state();
-  if (is_busy_) return;
-  if (!waiting_.empty() && make_state()) {
-    for (const waiting_call& one : std::exchange(waiting_, {})) held_.push_back(run(one));
-    wants_stop_ = wants_stop_ || table_.is_closing();
+  return_calls();
+  if (!is_busy()) take_restored();
+  if (!is_busy() && must_reload_) forget_state();
+  const std::uint64_t wall = timers_.empty() ? 0 : home().read_wall_clock();
+  while (!is_busy() && run_next(wall)) {
   }
-  if (is_busy_) return;
-  const bool must_save = is_unsaved() && type().save;
-  const bool waits_for_save = must_save && type().limits.saves_before_answer;
-  if (!waits_for_save) answer_held();
-  if (must_save && (waits_for_save || wants_stop_) && read_moved()) return save();
-  if (wants_stop_ && must_save && table_.is_closing()) ++type_->unsaved;
-  if (wants_stop_) return end();
-  // Without a state it only remembers the fence that has failed.
-  const duration usual = type().save ? default_idle_time : duration::zero();
-  const auto chosen = type().limits.idle_after;
-  const duration idle = !has_state() ? type().limits.timeout : chosen ? *chosen : usual;
-  if (idle == duration::zero()) return cancel();
-  home().arm(*this, idle);
+  wants_stop_ = wants_stop_ || table_.is_closing();
+  if (!is_busy()) persist();
+  if (is_busy() || !wants_stop_ || !waiting_.empty()) return arm_timer();
+  if (is_unsaved() && type().save && table_.is_closing()) ++type_->unsaved;
+  run_stop_hook(table_.is_closing() ? entity_stop::server_stopped : entity_stop::idle);
+  end();
 }
 
-// False if the calls cannot run now.
-bool entity_actor::make_state() {
-  if (!read_moved()) {
-    if (!type().load || is_unsaved()) return refuse_waiting(), false;
-    moved_.reset();
-    copy_.fence = 0;
-  }
-  if (state_ != nullptr) return true;
-  const std::uint64_t term = waiting_.back().what.term;
-  if (type().load) return load(term), false;
-  state_ = type().make();
-  copy_ = {term, term};
-  return true;
-}
-
-// A state that this program cannot read stays as it is, and moves on to one that can.
-bool entity_actor::read_moved() {
-  if (moved_ == nullptr) return true;
-  const socketio::lossless_scope lossless;
-  auto read = type().read(moved_->json, moved_->attachments);
-  if (!read) {
-    warn("cannot read the state of another node; new members must be std::optional",
-         read.error().message());
-    return false;
-  }
-  state_ = std::move(*read);
-  moved_.reset();
-  return true;
-}
-
-entity_actor::held_answer entity_actor::run(const waiting_call& one) {
-  const auto request = read_request(one.what.request);
-  if (!request) return {one.ticket, call_status::bad_arguments, {}};
-  const auto handler = type_->handler(request->event);
-  if (handler == nullptr) return {one.ticket, call_status::no_handler, {}};
-  const callback_scope scope(home());
-  const handler_scope named(home(), request->event);
-  try {
-    const auto answer = handler->run(state_.get(), *this, request->values);
-    if (!answer) return {one.ticket, call_status::bad_arguments, {}};
-    if (handler->changes_state) ++copy_.unsaved_calls;
-    return {one.ticket, call_status::done, write_request({}, *answer)};
-  } catch (...) {
-    warn("has a handler that threw", request->event + ": " + text_of(std::current_exception()));
-    if (handler->changes_state) ++copy_.unsaved_calls;
-    return {one.ticket, call_status::failed, {}};
-  }
-}
-
-// `work` runs on a thread of the pool, and returns what the lane must do then.
-template <class Work>
-bool entity_actor::in_pool(Work work) {
-  const auto refused = type_->run_blocking([this, work, lane = home().shared_from_this(),
-                                            self = caf::strong_actor_ptr(ctrl())]() mutable {
-    (void)lane->post([this, then = work(), self = std::move(self)] {
-      if (type_ == nullptr) return;
-      const auto keeps_table = type_;
-      set_busy(false);
-      then();
-      for (moved_entity& one : std::exchange(arrived_, {})) merge(std::move(one));
-      proceed();
-      table_.settle(shard_);
-    });
+// After `wrong_term` their callers send them to the next owner, in the same order.
+void entity_actor::return_calls() {
+  for (; !waiting_.empty() && waiting_.front().until <= home().now(); waiting_.pop_front())
+    type_->executed(waiting_.front().ticket, call_status::unavailable, {});
+  if (waiting_.empty() || (!shard().is_stopping && !table_.is_closing())) return;
+  const bool is_over = type_->has_coroutines &&
+                       home().now() - shard().ending_since >= type().limits.move_timeout / 2;
+  std::erase_if(waiting_, [&](const waiting_call& one) {
+    if (is_ready() && !is_over && (!shard().is_reassigned || !one.what.callers.empty()))
+      return false;
+    type_->executed(one.ticket, call_status::wrong_term, {});
+    return true;
   });
-  return !refused;
 }
 
-void entity_actor::load(std::uint64_t fence) {
-  if (fence <= copy_.fence) return refuse_waiting();  // a write with the old one may still arrive
-  const auto work = [this, type = type_, fence]() -> std::function<void()> {
-    try {
-      const socketio::lossless_scope lossless;  // `to_json` in `save` has written NaN as null
-      return [this, fence, loaded = type->definition().load(key_, fence)] {
-        state_ = loaded;
-        copy_.fence = fence;
-      };
-    } catch (...) {
-      return [this, error = text_of(std::current_exception())] {
-        warn("was not loaded", error);
-        refuse_waiting();
-      };
-    }
-  };
-  if (!in_pool(work)) return refuse_waiting();
-  cancel();
-  set_busy(true);
+// False if nothing more can run now. Timers and calls take turns, so that neither kind starves.
+bool entity_actor::run_next(std::uint64_t wall) {
+  if (is_erased_ || !is_ready()) return false;
+  const auto next = std::ranges::find_if(waiting_, [this](const waiting_call& one) {
+    return !shard().is_reassigned || !one.what.callers.empty();
+  });
+  const bool has_call = next != waiting_.end();
+  if (!timers_.empty() && timers_.next().due <= wall &&
+      !type_->may_fire_timers(home().read_clock()))
+    retry_at_ = home().now() + retry_pause;
+  const bool acts = may_act() && home().now() >= retry_at_;
+  const bool is_due = acts && !timers_.empty() && timers_.next().due <= wall;
+  const bool must_start = type_->has_start_hook && !is_started_;
+  if (!has_call && !is_due && !(acts && (has_state() ? must_start : wants_load_))) return false;
+  if (!make_state()) return false;
+  if (must_start)
+    return run(run_cause::start, write_request(entity_start_event, make_args(start_cause_)), {},
+               wall);
+  if (is_due && !(has_call && has_timer_run_last_))
+    return run(run_cause::timer, timers_.next().request, {}, wall);
+  if (!has_call) return false;
+  const waiting_call taken = std::move(*next);
+  const auto place = waiting_.erase(next);
+  wants_stop_ = false;
+  if (run(run_cause::call, taken.what.request, taken.ticket, wall)) return true;
+  waiting_.insert(place, taken);
+  return false;
 }
 
-void entity_actor::save() {
-  const auto work = [this, type = type_, state = state_,
-                     fence = copy_.fence]() -> std::function<void()> {
-    try {
-      const bool is_saved = type->definition().save(key_, state.get(), fence);
-      return [this, is_saved] {
-        saved(is_saved ? save_result::saved : save_result::refused, "the store has a higher fence");
-      };
-    } catch (...) {
-      return
-          [this, error = text_of(std::current_exception())] { saved(save_result::threw, error); };
-    }
-  };
-  set_busy(true);
-  cancel();
-  if (!in_pool(work)) home().arm(*this, save_retry_pause);
-}
-
-void entity_actor::saved(save_result how, const std::string& error) {
-  if (how == save_result::saved) {
-    copy_.unsaved_calls = 0;
-    return answer_held();
+// False if earlier calls must be saved and answered first, so that they wait for no coroutine.
+bool entity_actor::run(run_cause cause, const bytes& request, const call_ticket& ticket,
+                       std::uint64_t wall) {
+  auto read = read_request(request).value_or(entity_request());
+  auto handler = type_->handler(read.event);
+  const bool is_coroutine = handler != nullptr && handler->start;
+  if (is_coroutine && holds_answers()) return false;
+  const auto made = std::make_shared<handler_run>(*this, key_, *type_, home());
+  made->cause = cause;
+  made->ticket = ticket;
+  made->request = std::move(read);
+  made->handler = std::move(handler);
+  made->timers = is_coroutine ? timers_ : std::exchange(timers_, {});
+  has_timer_run_last_ = made->has_changed_timers = cause == run_cause::timer;
+  if (cause == run_cause::timer) made->timers.fire(wall);
+  const callback_scope scope(home());
+  const handler_scope named(home(), made->request.event);
+  std::optional<args> answer;
+  std::exception_ptr thrown;
+  try {
+    if (is_coroutine) return start_coroutine(made), true;
+    if (made->handler != nullptr)
+      answer = made->handler->run(state_.get(), *made, made->request.values);
+  } catch (...) {
+    thrown = std::current_exception();
   }
-  warn("was not saved", error);
-  // Its calls are answered, so it keeps the state and tries again when it is idle.
-  if (how == save_result::threw && !type().limits.saves_before_answer && !table_.is_closing()) {
-    wants_stop_ = must_reload_ = false;
+  finish(*made, answer, thrown);
+  return true;
+}
+
+void entity_actor::start_coroutine(const std::shared_ptr<handler_run>& made) {
+  answer_held();
+  if (made->handler->changes_state) made->snapshot = written();
+  made->state = state_;
+  made->kept_type = type_;
+  made->kept_actor = ctrl();
+  coroutine_ = made;
+  set_busy(activity::coroutine);
+  // The coroutine may end at once, or on another lane.
+  const auto ended = [this, made](std::optional<args> answer, const std::exception_ptr& thrown) {
+    (void)home().post([this, made, answer = std::move(answer), thrown] {
+      if (coroutine_ != made) return;
+      resume([&] { finish(*std::exchange(coroutine_, nullptr), answer, thrown); });
+    });
+  };
+  detail::start(
+      made, within(made.get(), made->handler->start(state_.get(), *made, made->request.values)),
+      [ended](std::optional<args> answer) { ended(std::move(answer), nullptr); },
+      [ended](const std::exception_ptr& thrown) { ended(std::nullopt, thrown); });
+}
+
+void entity_actor::finish(handler_run& ended, const std::optional<args>& answer,
+                          const std::exception_ptr& thrown) {
+  const std::string& event = ended.request.event;
+  const auto refusal =
+      ended.handler == nullptr ? call_status::no_handler : call_status::bad_arguments;
+  const auto status = answer ? call_status::done : thrown ? call_status::failed : refusal;
+  if (thrown) warn("has a handler that threw", event + ": " + text_of(thrown));
+  if (status == refusal) warn("has no handler for an event with these arguments", event);
+  timers_ = std::move(ended.timers);
+  const bool has_changed = ended.has_changed_timers || ended.wants_erase() ||
+                           (status != refusal && ended.handler->changes_state);
+  if (ended.cause == run_cause::call) {
+    held_.push_back({ended.ticket, status, answer ? write_request({}, *answer) : bytes()});
+    if (has_changed) ++copy_.unsaved_calls;
+  } else {
+    has_changed_ |= has_changed;
+  }
+  if (ended.cause == run_cause::start && !answer) {
+    if (start_cause_ == entity_start::created) drop_state();
+    return refuse_waiting();
+  }
+  is_started_ = true;
+  wants_stop_ |= ended.wants_stop();
+  if (!ended.wants_erase()) return;
+  if (ended.cause == run_cause::start) refuse_waiting();  // They would start it again and again.
+  erase_state(entity_stop::erased);
+}
+
+void entity_actor::abandon() {
+  const auto ended = std::exchange(coroutine_, nullptr);
+  const bool is_ending = shard().is_stopping || table_.is_closing();
+  warn("has abandoned a handler",
+       ended->request.event + (is_ending ? " exceeds move_timeout" : " exceeds timeout"));
+  if (ended->cause == run_cause::call) type_->executed(ended->ticket, call_status::unknown, {});
+  if (ended->cause == run_cause::start && !is_ending) refuse_waiting();
+  if (ended->cause == run_cause::start && start_cause_ == entity_start::created)
+    return drop_state();
+  if (ended->cause == run_cause::timer) {
+    // It fires again, but after the other timers that are due.
+    handover::entity_timer again = timers_.next();
+    again.due = home().read_wall_clock();
+    (void)timers_.set(std::move(again));
+  }
+  moved_ =
+      std::make_unique<moved_entity>(ended->snapshot ? std::move(*ended->snapshot) : written());
+  state_.reset();
+  start_cause_ = entity_start::restored;
+  run_stop_hook(entity_stop::replaced);
+}
+
+void entity_actor::run_stop_hook(entity_stop why) {
+  const bool has_run = std::exchange(is_started_, false) || (has_state() && !type_->has_start_hook);
+  const auto hook = has_run && !is_erased_ ? type_->handler(entity_stop_event) : nullptr;
+  if (hook == nullptr || !read_moved()) return;
+  entity_run self(*this, key_, *type_, home());
+  self.timers = timers_;
+  const callback_scope scope(home());
+  const handler_scope named(home(), entity_stop_event);
+  try {
+    (void)hook->run(state_.get(), self, make_args(why));
+  } catch (...) {
+    warn("has a stop hook that threw", text_of(std::current_exception()));
+  }
+}
+
+void entity_actor::arm_timer() {
+  if (busy_with_ == activity::store) return;
+  cancel();
+  awaits_idleness_ = false;
+  const auto& limits = type().limits;
+  if (is_busy()) {
+    const bool is_coroutine = busy_with_ == activity::coroutine;
+    if (is_coroutine && table_.is_closing() && type_->is_time_frozen)
+      return home().arm(*this, -retry_pause);
+    const bool is_urgent = table_.is_closing() || (is_coroutine && shard().is_stopping);
+    if (is_urgent || is_coroutine || shard().is_stopping)
+      home().arm(*this, busy_since_ + (is_urgent ? std::min(limits.move_timeout, limits.timeout)
+                                                 : limits.timeout));
     return;
   }
-  if (!type().limits.saves_before_answer && table_.is_closing()) ++type_->unsaved;
-  if (how == save_result::refused && !type().limits.saves_before_answer)
-    count_lost(copy_.unsaved_calls);
-  state_.reset();
-  copy_.unsaved_calls = 0;
-  type_->renew(shard_, copy_.fence);
-  answer_held(how == save_result::refused ? call_status::unavailable : call_status::unknown);
+  if (!may_act()) return;
+  if (!has_state() && wants_load_) return home().arm(*this, retry_at_);
+  // Without a state it only remembers the fence that has failed.
+  const duration usual = type().save ? default_idle_time : duration::zero();
+  const duration idle = !has_state()        ? limits.timeout
+                        : limits.idle_after ? *limits.idle_after
+                                            : usual;
+  if (!timers_.empty()) {
+    const std::uint64_t left =
+        timers_.next().due - std::min(timers_.next().due, home().read_wall_clock());
+    const bool may_sleep =
+        limits.due_keys && idle != duration::zero() &&
+        left > wall_check_microseconds +
+                   static_cast<std::uint64_t>(idle / std::chrono::microseconds(1));
+    const std::chrono::microseconds wait(std::min(left, wall_check_microseconds));
+    if (!may_sleep) return home().arm(*this, std::max(retry_at_, home().read_clock() + wait));
+  }
+  awaits_idleness_ = idle != duration::zero();
+  if (awaits_idleness_) home().arm(*this, idle);
 }
 
-void entity_actor::set_busy(bool is_busy) {
-  if (std::exchange(is_busy_, is_busy) != is_busy) table_.count_busy(shard_, is_busy);
+void entity_actor::set_busy(activity with) {
+  auto& counts = shard();
+  if (is_busy()) --counts.busy_count;
+  if (busy_with_ == activity::coroutine) --counts.coroutine_count;
+  busy_with_ = with;
+  if (is_busy()) ++counts.busy_count;
+  if (busy_with_ == activity::coroutine) ++counts.coroutine_count;
+  if (runs_uncalled_hook_) --table_.uncalled_hook_count;
+  runs_uncalled_hook_ = with == activity::store && waiting_.empty() && held_.empty();
+  if (runs_uncalled_hook_) ++table_.uncalled_hook_count;
+  busy_since_ = home().now();
+  cancel();
 }
 
 void entity_actor::answer_held(std::optional<call_status> instead) {
@@ -201,6 +299,7 @@ void entity_actor::answer_held(std::optional<call_status> instead) {
 }
 
 void entity_actor::refuse_waiting() {
+  retry_at_ = home().now() + retry_pause;
   for (const waiting_call& one : std::exchange(waiting_, {})) {
     type_->executed(one.ticket, call_status::unavailable, {});
   }
@@ -211,66 +310,12 @@ void entity_actor::warn(std::string_view what, std::string_view why) const {
   home().log().warn("entity {} {}: key={} reason={}", type().name, what, key_, why);
 }
 
-void entity_actor::count_lost(std::uint64_t calls) {
-  if (calls == 0) return;
-  type_->lost_calls += calls;
-  warn("has lost calls",
-       "it ran on two nodes, and the copy that gives way had " + std::to_string(calls));
-}
-
-void entity_actor::merge(moved_entity moved) {
-  const bool has_store = static_cast<bool>(type().load);
-  if (has_state() && !handover::replaces(moved.copy, copy_, has_store)) {
-    copy_.fence = std::max(copy_.fence, moved.copy.fence);
-    return count_lost(moved.copy.unsaved_calls);
-  }
-  if (is_busy_) return arrived_.push_back(std::move(moved));
-  if (has_state()) moved.copy.fence = std::max(copy_.fence, moved.copy.fence);
-  count_lost(std::exchange(copy_, moved.copy).unsaved_calls);
-  state_.reset();
-  moved_ = std::make_unique<moved_entity>(std::move(moved));
-  wants_stop_ = wants_stop_ || table_.is_closing();
-}
-
-void entity_actor::adopt(moved_entity moved) {
-  merge(std::move(moved));
-  proceed();
-}
-
-void entity_actor::reload() {
-  must_reload_ = true;
-  proceed();
-}
-
-// No write of this entity is under way, so it may load with the same fence again.
-void entity_actor::forget_state() {
-  if (is_unsaved() && read_moved()) return save();
-  must_reload_ = false;
-  if (is_unsaved() || !has_state()) return;
-  state_.reset();
-  moved_.reset();
-  copy_ = {};
-}
-
-std::optional<moved_entity> entity_actor::leave() {
-  std::optional<moved_entity> made;
-  if (moved_ != nullptr) made = std::move(*moved_);
-  if (state_ != nullptr) {
-    made = moved_entity{key_, {}, {}, {}};
-    const socketio::lossless_scope lossless;
-    made->json = type().write(state_.get(), made->attachments);
-  }
-  if (made) made->copy = copy_;
-  end();
-  return made;
-}
-
 void entity_actor::end() {
   const auto type = std::move(type_);
-  cancel();
-  set_busy(false);
+  set_busy(activity::none);
   state_.reset();
   moved_.reset();
+  coroutine_.reset();
   --type->entities;
   table_.remove(shard_, key_);
   terminate(caf::exit_reason::normal);
@@ -279,7 +324,7 @@ void entity_actor::end() {
 }  // namespace detail
 
 caf::actor actor_of(entity& self) {
-  return caf::actor_cast<caf::actor>(static_cast<detail::entity_actor*>(&self));
+  return caf::actor_cast<caf::actor>(&static_cast<detail::entity_run&>(self).actor);
 }
 
 }  // namespace gossamer

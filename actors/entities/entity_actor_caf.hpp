@@ -1,13 +1,19 @@
-// The actor of one entity: its state, its calls, and its hooks.
+// The actor of one entity. Its three source files run the handlers and timers, keep the state, and
+// find cycles of calls.
 //
-// Runs on: its lane; the hooks on the blocking pool.
+// A coroutine that takes too long is *abandoned*: it keeps the state that it works on, and the
+// entity continues with a snapshot from before it.
+//
+// Runs on: its lane; the store's hooks on the blocking pool. Each public function that is not
+// constant may destroy it.
 #pragma once
 
-#include "actors/entities/entity_table.hpp"
+#include "actors/entities/entity_run.hpp"
 #include "runtime/handover/moved_entities.hpp"
 #include "runtime/lanes/actors_caf.hpp"
 #include "runtime/lanes/log_limiter.hpp"
 
+#include <list>
 #include <utility>
 
 namespace gossamer::detail {
@@ -17,87 +23,187 @@ using handover::moved_entity;
 /// The table of a lane, as its entities see it.
 class entity_home {
  public:
-  virtual void count_busy(handover::shard_index shard, bool is_busy) = 0;
+  struct shard_status {
+    std::uint64_t term = 0;      // 0: it is not served here
+    bool is_restored = false;    // from its copies
+    bool is_reassigned = false;  // It will move, so only nested calls start.
+    bool is_stopping = false;
+    time_point ending_since = time_point::max();  // It stops, or the table closes.
+    std::size_t busy_count = 0;
+    std::size_t coroutine_count = 0;
+  };
+  [[nodiscard]] virtual shard_status& status_of(handover::shard_index shard) = 0;
   /// Hands the shard over if it waits only for that.
   virtual void settle(handover::shard_index shard) = 0;
   virtual void remove(handover::shard_index shard, std::string_view key) = 0;
   [[nodiscard]] virtual bool is_closing() const = 0;
+  std::size_t uncalled_hook_count = 0;  // loads and saves for which no call waited
   log_limiter limiter;
 
  protected:
   ~entity_home() = default;
 };
 
-class entity_actor final : public lean_actor, public entity, private timer {
+class entity_actor final : public lean_actor, private timer {
  public:
   entity_actor(caf::actor_config& config, entity_home* table,
                std::shared_ptr<entity_table::owner> type, handover::shard_index shard,
                std::string key)
       : lean_actor(config),
-        entity(std::move(key)),
+        key_(std::move(key)),
         table_(*table),
         type_(std::move(type)),
         shard_(shard) {}
 
   [[nodiscard]] const char* name() const override { return "entity"; }
+  [[nodiscard]] const std::string& key() const { return key_; }
   void call(const handover::call_ticket& ticket, handover::entity_call what);
+  /// Answers whether this entity waits, perhaps through others, for the first one of `path`.
+  void probe(const handover::call_ticket& ticket, std::vector<std::string> path);
+  /// Does what it can do now.
+  void proceed();
   /// Takes the state of another node, unless its own one must stay.
   void adopt(moved_entity moved);
-  /// Saves what is unsaved, and forgets the state. May destroy this.
+  /// Takes the state that the copies have, unless it has that or is writing a newer one.
+  void restore(replication::record_value value);
+  void copied(replication::write_result result);
+  /// Saves what is unsaved, and forgets the state.
   void reload();
+  /// Loads the state for its timers, if it has none.
+  void wake();
   /// Empty if it has no state. Only while it is not busy.
   [[nodiscard]] std::optional<moved_entity> leave();
   void stop_when_idle();
-  /// May destroy this.
   void end();
-  [[nodiscard]] bool has_state() const { return state_ != nullptr || moved_ != nullptr; }
 
  private:
+  static constexpr duration retry_pause = seconds(1);
+
   struct waiting_call {
     handover::call_ticket ticket;
     handover::entity_call what;
+    time_point until;  // Its caller has given up by then.
   };
   struct held_answer {
     handover::call_ticket ticket;
     handover::call_status status;
     bytes answer;
   };
+  enum class run_cause : std::uint8_t { start, timer, call };
+  struct handler_run : entity_run {
+    using entity_run::entity_run;
+    run_cause cause = run_cause::call;
+    handover::call_ticket ticket;
+    entity_request request;
+    std::shared_ptr<const entity_handler> handler;
+    // A coroutine may outlive the entity, so it keeps these.
+    std::shared_ptr<void> state;
+    std::shared_ptr<entity_table::owner> kept_type;
+    caf::strong_actor_ptr kept_actor;
+    std::optional<moved_entity> snapshot;
+  };
+  enum class activity : std::uint8_t { none, store, copy, coroutine };
   enum class save_result : std::uint8_t { saved, refused, threw };
 
   [[nodiscard]] const entity_definition& type() const { return type_->definition(); }
-  void proceed();
-  void merge(moved_entity moved);
-  void forget_state();
-  void count_lost(std::uint64_t calls);
-  [[nodiscard]] bool is_unsaved() const { return copy_.unsaved_calls != 0; }
-  [[nodiscard]] bool make_state();
-  [[nodiscard]] bool read_moved();
-  void load(std::uint64_t fence);
-  [[nodiscard]] held_answer run(const waiting_call& one);
-  void save();
-  void saved(save_result how, const std::string& error);
-  template <class Work>
-  [[nodiscard]] bool in_pool(Work work);
-  void set_busy(bool is_busy);
+  [[nodiscard]] entity_home::shard_status& shard() const { return table_.status_of(shard_); }
+  [[nodiscard]] bool has_state() const { return state_ != nullptr || moved_ != nullptr; }
+  [[nodiscard]] bool is_busy() const { return busy_with_ != activity::none; }
+  [[nodiscard]] bool is_unsaved() const { return has_changed_ || copy_.unsaved_calls != 0; }
+  /// True if the shard is served here, and its copies have been read.
+  [[nodiscard]] bool is_ready() const {
+    return shard().term != 0 && (shard().is_restored || !type_->has_copies());
+  }
+  /// True if timers and the start hook may run without a call.
+  [[nodiscard]] bool may_act() const {
+    return is_ready() && !shard().is_reassigned && !wants_stop_ && !table_.is_closing();
+  }
+  void set_busy(activity with);
+  /// Ends the activity with `step`, and continues. May destroy this.
+  template <class Step>
+  void resume(const Step& step) {
+    const auto keeps_table = type_;
+    const caf::strong_actor_ptr keeps_this(ctrl());
+    set_busy(activity::none);
+    step();
+    for (moved_entity& one : std::exchange(arrived_, {})) merge(std::move(one));
+    proceed();
+    table_.settle(shard_);
+  }
+  void warn(std::string_view what, std::string_view why) const;
+
+  // Handlers and timers.
+  [[nodiscard]] bool run_next(std::uint64_t wall);
+  [[nodiscard]] bool run(run_cause cause, const bytes& request, const handover::call_ticket& ticket,
+                         std::uint64_t wall);
+  void start_coroutine(const std::shared_ptr<handler_run>& made);
+  void finish(handler_run& ended, const std::optional<args>& answer,
+              const std::exception_ptr& thrown);
+  void abandon();
+  void run_stop_hook(entity_stop why);
+  void return_calls();
+  void arm_timer();
   void answer_held(std::optional<handover::call_status> instead = std::nullopt);
   void refuse_waiting();
-  void warn(std::string_view what, std::string_view why) const;
+
+  // The state.
+  [[nodiscard]] bool make_state();
+  [[nodiscard]] bool read_moved();
+  [[nodiscard]] moved_entity written() const;
+  void set_state(moved_entity moved, entity_start cause);
+  void drop_state();
+  void erase_state(entity_stop why);
+  void merge(moved_entity moved);
+  void take_restored();
+  void forget_state();
+  void count_lost(std::uint64_t calls);
+  [[nodiscard]] bool holds_answers() const;
+  void persist();
+  void load(std::uint64_t fence);
+  void save();
+  void saved(save_result how, const std::string& error);
+  void copy();
+  void end_write(std::optional<handover::call_status> instead = std::nullopt);
+  template <class Work>
+  [[nodiscard]] bool in_pool(Work work);
+
+  // Cycles.
+  void look_for_cycle();
+  using cycle_handler = std::function<void(const bytes& cycle)>;
+  void follow_wait(std::vector<std::string> path, const cycle_handler& done);
 
   void on_timer(time_point now) override;
   void on_message(caf::mailbox_element& message) override { drop_unknown(message); }
   void on_exit_message(caf::error reason) override;
 
+  const std::string key_;
   entity_home& table_;
   std::shared_ptr<entity_table::owner> type_;  // owns the table; null after the end
   const handover::shard_index shard_;
+  activity busy_with_ = activity::none;
+  entity_start start_cause_ = entity_start::created;
+  bool is_started_ = false;
+  bool has_changed_ = false;  // without a call
+  bool is_erased_ = false;    // until the store or the copies know it
+  bool wants_stop_ = false;
+  bool wants_load_ = false;  // The store may have timers.
+  bool must_reload_ = false;
+  bool has_timer_run_last_ = false;
+  bool runs_uncalled_hook_ = false;
+  bool awaits_idleness_ = false;
+  time_point busy_since_;
+  time_point retry_at_;  // of what runs without a call
   std::shared_ptr<void> state_;
   std::unique_ptr<moved_entity> moved_;
+  handover::entity_timers timers_;
   handover::entity_copy copy_;  // without a state, its fence is the one that has failed
-  bool must_reload_ = false;
-  bool is_busy_ = false;               // a hook runs, or waits for a thread
-  std::vector<moved_entity> arrived_;  // while it was busy
-  std::vector<waiting_call> waiting_;
-  std::vector<held_answer> held_;  // until the state is saved
+  std::uint64_t stamp_ = 0;     // of the record on which the state builds
+  std::uint64_t next_stamp_ = 0;
+  std::shared_ptr<handler_run> coroutine_;
+  std::vector<moved_entity> arrived_;                    // while it was busy
+  std::unique_ptr<replication::record_value> restored_;  // the same
+  std::list<waiting_call> waiting_;
+  std::vector<held_answer> held_;  // until the state is saved or copied
 };
 
 }  // namespace gossamer::detail

@@ -1,10 +1,11 @@
 #include "actors/entities/entity_host.hpp"
 
+#include "actors/handlers/user_call.hpp"
 #include "actors/socketio/image.hpp"
 #include "actors/table/callback_scope.hpp"
-#include "gossamer/waiting.hpp"
 #include "runtime/base/field_codec.hpp"
 
+#include <future>
 #include <mutex>
 #include <stdexcept>
 #include <utility>
@@ -17,7 +18,10 @@ using handover::shard_index;
 namespace {
 
 constexpr std::size_t name_bytes_max = 256;
-constexpr std::size_t post_cost = 128;
+constexpr milliseconds due_keys_interval{2'000};
+constexpr seconds standstill_min{3};
+/// A node needs this long to rejoin, and to read what the others have changed.
+constexpr seconds hold_after_standstill{6};
 
 struct encoded_request {
   std::string event;
@@ -35,8 +39,18 @@ entity_definition checked_type(entity_definition type) {
   const char* wrong = nullptr;
   if (type.name.empty() || type.name.size() > name_bytes_max) {
     wrong = "the name must have 1 to 256 bytes";
+  } else if (type.mixes_hooks) {
+    wrong = "give load_with_timers and save_with_timers instead of load and save";
   } else if (!type.load != !type.save) {
     wrong = "give both load and save, or neither";
+  } else if (limits.due_keys && !type.stores_timers) {
+    wrong = "due_keys needs load_with_timers and save_with_timers";
+  } else if (limits.erase && !type.save) {
+    wrong = "erase needs load and save";
+  } else if (limits.copies < 1 || limits.copies > (type.save ? 1U : 3U)) {
+    wrong = "copies must be 1 to 3, and 1 with a store";
+  } else if (limits.move_timeout.count() <= 0 || limits.move_timeout > std::chrono::hours(24)) {
+    wrong = "move_timeout must be from 1 ms to 24 hours";
   } else if (limits.timeout.count() <= 0 || limits.timeout > std::chrono::hours(24)) {
     wrong = "timeout must be from 1 ms to 24 hours";
   } else if (const auto idle = limits.idle_after.value_or(milliseconds(0));
@@ -49,18 +63,6 @@ entity_definition checked_type(entity_definition type) {
   }
   if (wrong == nullptr) return type;
   throw std::invalid_argument("gossamer: entities '" + type.name + "': " + wrong);
-}
-
-errc error_of(call_status status) {
-  switch (status) {
-    case call_status::unavailable: return errc::entity_unavailable;
-    case call_status::overloaded: return errc::lane_full;
-    case call_status::no_handler: return errc::not_supported;
-    case call_status::bad_arguments: return errc::bad_arguments;
-    case call_status::done:
-    case call_status::failed: return errc::request_failed;
-    default: return errc::outcome_unknown;
-  }
 }
 
 }  // namespace
@@ -84,14 +86,6 @@ void add_handler(entity_host& to, std::string_view event, entity_handler handler
   to.add_handler(event, std::move(handler));
 }
 
-// NOLINTBEGIN(performance-unnecessary-value-param): a coroutine keeps its arguments
-task<result<args>> call_entity(std::shared_ptr<entity_host> in, std::string key, std::string event,
-                               args values) {
-  co_return co_await completion<result<args>>(
-      [&](auto done) { in->call(std::move(key), write_request(event, values), done); });
-}
-// NOLINTEND(performance-unnecessary-value-param)
-
 std::size_t entity_count(const entity_host& of) {
   return of.entities;
 }
@@ -99,42 +93,43 @@ std::size_t entity_count(const entity_host& of) {
 // -- life -----------------------------------------------------------------------------------------
 
 entity_host::entity_host(entity_definition type, lane_group& lanes,
-                         std::shared_ptr<cluster::service_channel> nodes,
+                         const std::shared_ptr<cluster::service_channel>& nodes,
                          blocking_runner run_blocking)
-    : type_(checked_type(std::move(type))),
-      service_name_("entities " + type_.name),
-      service_(lanes.service().shared_from_this()),
+    : service_driver("entities " + type.name, lanes, nodes),
+      type_(checked_type(std::move(type))),
       run_blocking_(std::move(run_blocking)),
-      nodes_(std::move(nodes)),
+      is_stepped_(lanes.options().drive == lane_drive::stepped),
       core_(*this, {type_.limits.calls_max, type_.limits.call_bytes_max, type_.limits.timeout}) {
   for (std::size_t i = 0; i < lanes.size(); ++i) lanes_.push_back(lanes.at(i).shared_from_this());
+  if (nodes != nullptr && type_.limits.copies > 1)
+    copies_ = std::make_shared<entity_copies>(*this, lanes, nodes);
+  if (type_.limits.due_keys) find_due_at_ = lanes.now() + due_keys_interval;
+  add_handler(entity_erase_event, {true, [](void*, entity& self, const args&) {
+                                     self.erase();
+                                     return args();
+                                   }});
 }
 
 template <class Step>
 void entity_host::on_service(Step step) {
-  (void)service_->post([self = shared_from_this(), step = std::move(step)]() mutable {
-    step(self->service_->now());
-    self->finish_turn();
+  (void)service_lane().post([this, self = shared_from_this(), step = std::move(step)]() mutable {
+    step(service_lane().now());
+    request_turn();
   });
 }
 
-template <class Step>
-void entity_host::on_table(shard_index shard, std::size_t cost_bytes, Step step) {
-  const std::size_t index = shard % lanes_.size();
-  (void)lanes_[index]->post([self = shared_from_this(), index,
-                             step = std::move(step)]() mutable { step(*self->tables_[index]); },
-                            post_cost + cost_bytes);
-}
-
 void entity_host::start() {
-  for (const auto& home : lanes_) tables_.push_back(make_entity_table(shared_from_this(), home));
-  if (nodes_ != nullptr) return nodes_->serve(service_name_, shared_from_this());
-  on_service([this](time_point now) { core_.set_roster({{0, 1}, true}, now); });
+  const auto self = std::static_pointer_cast<entity_host>(shared_from_this());
+  for (const auto& home : lanes_) tables_.push_back(make_entity_table(self, home));
+  if (has_copies()) copies_->start();
+  service_driver::start();
 }
 
 void entity_host::leave() {
+  is_leaving_ = true;
   on_service([this](time_point now) {
-    if (nodes_ != nullptr) nodes_->set_leaving(service_name_);
+    if (has_copies()) copies_->leave();
+    set_leaving();
     core_.leave(now);
   });
 }
@@ -171,9 +166,10 @@ void entity_host::clear() {
     on_table(static_cast<shard_index>(i), 0, [](entity_table& table) { table.clear(); });
   }
   on_service([this](time_point) {
-    nodes_.reset();
+    if (has_copies()) copies_->close();
     when_left_ = when_settled_ = nullptr;
   });
+  end_turns();
   decltype(handlers_) ended;  // after the lock
   const std::lock_guard lock(mutex_);
   ended.swap(handlers_);
@@ -182,6 +178,8 @@ void entity_host::clear() {
 // -- calls ----------------------------------------------------------------------------------------
 
 void entity_host::add_handler(std::string_view event, entity_handler handler) {
+  if (handler.start) has_coroutines = true;
+  if (event == entity_start_event) has_start_hook = true;
   auto added = std::make_shared<const entity_handler>(std::move(handler));
   const std::lock_guard lock(mutex_);
   if (!is_cleared_) handlers_[std::string(event)].swap(added);
@@ -193,21 +191,23 @@ std::shared_ptr<const entity_handler> entity_host::handler(std::string_view even
   return found == handlers_.end() ? nullptr : found->second;
 }
 
-void entity_host::call(std::string key, bytes request, const answer_handler& done) {
-  if (is_closed_) return done(errc::server_stopped);
+error_code entity_host::call(handover::entity_call what, reply_handler done) {
+  // The handlers of a type that is still leaving may call one that has left.
+  if (what.callers.empty() ? is_closed_ : is_cleared_) return errc::server_stopped;
   lane* const own = acting_lane();
-  const std::size_t cost = post_cost + key.size() + request.size();
-  const auto posted = service_->post(
-      [self = shared_from_this(), key = std::move(key), request = std::move(request),
-       from = caller{own == nullptr ? lanes_.front() : own->shared_from_this(), done}]() mutable {
-        self->callers_.emplace(++self->last_call_, std::move(from));
-        self->core_.call(self->last_call_, std::move(key), std::move(request),
-                         self->service_->now());
-        self->finish_turn();
+  const std::size_t cost = post_cost + what.key.size() + what.request.size();
+  const auto posted = service_lane().post(
+      [this, self = shared_from_this(), what = std::move(what),
+       from = caller{own == nullptr ? lanes_.front() : own->shared_from_this(),
+                     std::move(done)}]() mutable {
+        callers_.emplace(++last_call_, std::move(from));
+        core_.call(last_call_, std::move(what.key), std::move(what.request), service_lane().now(),
+                   std::move(what.callers));
+        request_turn();
       },
       cost, post_kind::data);
-  if (posted == post_result::accepted) return;
-  done(posted == post_result::full ? errc::lane_full : errc::server_stopped);
+  if (posted == post_result::accepted) return {};
+  return posted == post_result::full ? errc::lane_full : errc::server_stopped;
 }
 
 void entity_host::finished(std::uint64_t number, call_status status, bytes values) {
@@ -219,47 +219,77 @@ void entity_host::answer(caller to, call_status status, bytes values) {
   (void)to.home->post(
       [done = std::move(to.done), status, values = std::move(values)](lane& here) {
         const callback_scope scope(here);
-        const auto read = status == call_status::done ? read_request(values) : std::nullopt;
-        read ? done(read->values) : done(error_of(status));
+        done(status, values);
       },
       cost);
 }
 
 // -- the service lane -----------------------------------------------------------------------------
 
-void entity_host::finish_turn() {
+time_point entity_host::turn(time_point now) {
+  if (now >= stands_still_at_.load()) timers_held_until_ = now + hold_after_standstill;
+  stands_still_at_ = has_peers_ ? now + standstill_min : time_point::max();
+  if (now >= core_.wake()) core_.tick(now);
+  if (now >= find_due_at_) find_due_keys();
   if (when_left_ && core_.owners().has_left()) is_closed_ = true;
-  if (when_left_ && core_.has_left()) std::exchange(when_left_, nullptr)();
+  if (when_left_ && (core_.has_left() || (is_time_frozen && has_coroutines)) &&
+      (!has_copies() || copies_->has_left()))
+    std::exchange(when_left_, nullptr)();
   if (when_settled_ && !core_.owners().is_moving()) std::exchange(when_settled_, nullptr)();
-  const auto due = is_cleared_ ? time_point::max() : core_.wake();
-  if (due == time_point::max()) return cancel();
-  service_->arm(*this, due);
+  return std::min({core_.wake(), find_due_at_, has_peers_ ? now + seconds(1) : time_point::max()});
 }
 
-void entity_host::on_timer(time_point now) {
-  core_.tick(now);
-  finish_turn();
+bool entity_host::may_fire_timers(time_point now) const {
+  return now < stands_still_at_.load() && now >= timers_held_until_.load() &&
+         !(is_leaving_ && type_.stores_timers);
+}
+
+// It looks ahead, so that the entities have loaded when their timers are due.
+void entity_host::find_due_keys() {
+  find_due_at_ = time_point::max();
+  if (is_closed_) return;
+  const auto until_ms = static_cast<std::int64_t>(service_lane().read_wall_clock() / 1000) +
+                        2 * due_keys_interval.count();
+  const error_code refused = run_blocking([this, self = shared_from_this(), until_ms] {
+    std::map<shard_index, std::vector<std::string>> due;
+    try {
+      for (const std::string& key : type_.limits.due_keys(until_ms))
+        due[handover::shard_of(key)].push_back(key);
+    } catch (...) {
+      service_lane().log().warn("entities {}: due_keys threw: {}", type_.name,
+                                text_of(std::current_exception()));
+    }
+    for (auto& one : due) {
+      on_table(one.first, 0,
+               [shard = one.first, keys = std::move(one.second)](entity_table& table) {
+                 table.wake(shard, keys);
+               });
+    }
+    on_service([this](time_point now) { find_due_at_ = now + due_keys_interval; });
+  });
+  if (refused) find_due_at_ = service_lane().now() + due_keys_interval;
 }
 
 void entity_host::on_roster(const cluster::roster& now) {
-  core_.set_roster(now, service_->now());
-  finish_turn();
+  has_peers_ = !now.peers.empty();
+  is_time_frozen = is_stepped_ && !has_peers_;
+  core_.set_roster(now, service_lane().now());
+  request_turn();
 }
 
 void entity_host::on_message(const node_id& from, bytes message) {
   auto read = handover::decode_entity_message(message.view());
-  if (read) core_.receive(from, std::move(*read), service_->now());
-  finish_turn();
+  if (read) core_.receive(from, std::move(*read), service_lane().now());
+  request_turn();
 }
 
 void entity_host::on_lost(const node_id& who) {
-  core_.lost(who, service_->now());
-  finish_turn();
+  core_.lost(who, service_lane().now());
+  request_turn();
 }
 
 void entity_host::send(const node_id& to, const handover::entity_message& message) {
-  if (nodes_ == nullptr) return;
-  nodes_->send(service_name_, to, encode(message));
+  service_driver::send(to, encode(message));
 }
 
 std::uint64_t entity_host::wall_microseconds() {
@@ -274,7 +304,18 @@ void entity_host::execute(const handover::call_ticket& ticket, shard_index shard
            });
 }
 
+void entity_host::on_served(shard_index shard, std::uint64_t term) {
+  if (has_copies()) copies_->core().set_watched(shard, true);
+  on_table(shard, 0, [shard, term](entity_table& table) { table.on_served(shard, term); });
+}
+
+void entity_host::on_reassigned(shard_index shard) {
+  if (has_coroutines)
+    on_table(shard, 0, [shard](entity_table& table) { table.on_reassigned(shard); });
+}
+
 void entity_host::stop_shard(shard_index shard) {
+  if (has_copies()) copies_->core().set_watched(shard, false);
   on_table(shard, 0, [shard](entity_table& table) { table.stop_shard(shard); });
 }
 
@@ -291,7 +332,13 @@ void entity_host::reload(shard_index shard) {
 // -- for the tables -------------------------------------------------------------------------------
 
 error_code entity_host::run_blocking(std::function<void()> what) {
-  return run_blocking_(std::move(what));
+  if (!is_stepped_) return run_blocking_(std::move(what));
+  // A test's virtual time must not pass while its store works, unless the test holds the store.
+  const auto work = std::make_shared<std::packaged_task<void()>>(std::move(what));
+  const auto ended = work->get_future();
+  const error_code refused = run_blocking_([work] { (*work)(); });
+  if (!refused) (void)ended.wait_for(seconds(2));
+  return refused;
 }
 
 void entity_host::executed(const handover::call_ticket& ticket, call_status status, bytes values) {
@@ -303,6 +350,12 @@ void entity_host::executed(const handover::call_ticket& ticket, call_status stat
 void entity_host::stopped(shard_index shard, std::vector<bytes> parts) {
   on_service([this, shard, parts = std::move(parts)](time_point now) {
     core_.stopped(shard, parts, now);
+  });
+}
+
+void entity_host::copy(shard_index shard, replication::record_write what) {
+  (void)service_lane().post([copies = copies_, shard, what = std::move(what)]() mutable {
+    copies->core().write(shard, std::move(what));
   });
 }
 

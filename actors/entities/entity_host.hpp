@@ -7,6 +7,7 @@
 // Owns: the tables. It lives until `clear`, and then as long as the application has a handle.
 #pragma once
 
+#include "actors/entities/entity_copies.hpp"
 #include "actors/entities/entity_table.hpp"
 #include "runtime/cluster/service.hpp"
 #include "runtime/lanes/lane_group.hpp"
@@ -22,25 +23,21 @@
 
 namespace gossamer::detail {
 
-class entity_host final : public cluster::service,
+class entity_host final : public node::service_driver,
                           public entity_table::owner,
-                          private handover::sharding::host,
-                          private timer,
-                          public std::enable_shared_from_this<entity_host> {
+                          private handover::sharding::host {
  public:
   using blocking_runner = std::function<error_code(std::function<void()>)>;
-  using answer_handler = std::function<void(result<args>)>;
 
   /// `nodes` may be null. Errors: throws std::invalid_argument for a bad name or option.
   entity_host(entity_definition type, lane_group& lanes,
-              std::shared_ptr<cluster::service_channel> nodes, blocking_runner run_blocking);
+              const std::shared_ptr<cluster::service_channel>& nodes, blocking_runner run_blocking);
   ~entity_host() override = default;
   /// Call it once, before the rest.
   void start();
 
   void add_handler(std::string_view event, entity_handler handler);
-  /// `done` runs on the lane of the calling handler, or else on the first one.
-  void call(std::string key, bytes request, const answer_handler& done);
+  [[nodiscard]] error_code call(handover::entity_call what, reply_handler done) override;
 
   /// Gives the shards to nodes that stay.
   void leave();
@@ -54,29 +51,42 @@ class entity_host final : public cluster::service,
   void clear();
 
   [[nodiscard]] const entity_definition& definition() const override { return type_; }
+  [[nodiscard]] std::size_t underreplicated_count() const {
+    return has_copies() ? copies_->underreplicated_count() : 0;
+  }
 
  private:
+  friend class entity_copies;
+  static constexpr std::size_t post_cost = 128;
+
   struct caller {
     std::shared_ptr<lane> home;
-    answer_handler done;
+    reply_handler done;
   };
   /// Calls `step(now)` on the service lane.
   template <class Step>
   void on_service(Step step);
   template <class Step>
-  void on_table(handover::shard_index shard, std::size_t cost_bytes, Step step);
+  void on_table(handover::shard_index shard, std::size_t cost_bytes, Step step) {
+    const std::size_t index = shard % lanes_.size();
+    (void)lanes_[index]->post([this, self = shared_from_this(), index,
+                               step = std::move(step)]() mutable { step(*tables_[index]); },
+                              post_cost + cost_bytes);
+  }
   static void answer(caller to, handover::call_status status, bytes values);
 
   // Run on: the service lane.
-  void finish_turn();
+  [[nodiscard]] time_point turn(time_point now) override;
+  void find_due_keys();
   void close_tables(std::function<void()> done);
-  void on_timer(time_point now) override;
   void on_roster(const cluster::roster& now) override;
   void on_message(const node_id& from, bytes message) override;
   void on_lost(const node_id& who) override;
   void send(const node_id& to, const handover::entity_message& message) override;
   void execute(const handover::call_ticket& ticket, handover::shard_index shard,
                handover::entity_call call) override;
+  void on_served(handover::shard_index shard, std::uint64_t term) override;
+  void on_reassigned(handover::shard_index shard) override;
   void stop_shard(handover::shard_index shard) override;
   void import(handover::shard_index shard, bytes moved) override;
   void reload(handover::shard_index shard) override;
@@ -91,13 +101,19 @@ class entity_host final : public cluster::service,
                 bytes values) override;
   void stopped(handover::shard_index shard, std::vector<bytes> parts) override;
   void renew(handover::shard_index shard, std::uint64_t term) override;
+  void copy(handover::shard_index shard, replication::record_write what) override;
+  [[nodiscard]] bool has_copies() const override { return copies_ != nullptr; }
+  [[nodiscard]] bool may_fire_timers(time_point now) const override;
 
   const entity_definition type_;
-  const std::string service_name_;
-  const std::shared_ptr<lane> service_;
+  std::shared_ptr<entity_copies> copies_;  // null with one copy, and without a cluster
   std::vector<std::shared_ptr<lane>> lanes_;
   std::vector<std::unique_ptr<entity_table>> tables_;  // by lane
   const blocking_runner run_blocking_;
+  const bool is_stepped_;
+  std::atomic<time_point> stands_still_at_{time_point::max()};  // unless a turn comes before
+  std::atomic<time_point> timers_held_until_{};
+  std::atomic<bool> is_leaving_{false};
   std::atomic<bool> is_closed_{false};
   std::atomic<bool> is_cleared_{false};
 
@@ -105,7 +121,8 @@ class entity_host final : public cluster::service,
   std::map<std::string, std::shared_ptr<const entity_handler>, std::less<>> handlers_;
 
   // Only on the service lane, once started.
-  std::shared_ptr<cluster::service_channel> nodes_;
+  bool has_peers_ = false;
+  time_point find_due_at_ = time_point::max();
   handover::sharding core_;
   std::unordered_map<std::uint64_t, caller> callers_;
   std::uint64_t last_call_ = 0;

@@ -1,6 +1,6 @@
 // The entities of one type on one lane.
 //
-//     call ──> [load] ──> handlers of all waiting calls ──> [save] ──> answers ──> idle ──> [save]
+//     call ──> [load] ──> handlers of all waiting calls ──> [save or copy] ──> answers ──> idle
 //
 // An entity keeps the fence that it was loaded with, also when it moves: the old node has stopped
 // it before, so the store sees one writer.
@@ -12,6 +12,7 @@
 #include "gossamer/entities.hpp"
 #include "runtime/handover/sharding.hpp"
 #include "runtime/lanes/lane.hpp"
+#include "runtime/replication/record_node.hpp"
 
 #include <atomic>
 #include <functional>
@@ -45,7 +46,20 @@ class entity_table {
                           bytes answer) = 0;
     virtual void stopped(handover::shard_index shard, std::vector<bytes> parts) = 0;
     virtual void renew(handover::shard_index shard, std::uint64_t term) = 0;
+    /// Only if `has_copies`. The result goes to `copied`.
+    virtual void copy(handover::shard_index shard, replication::record_write what) = 0;
+    /// Unless this fails, `done` runs on the lane of the calling handler, or else on the first one.
+    using reply_handler = std::function<void(handover::call_status, const bytes& answer)>;
+    [[nodiscard]] virtual error_code call(handover::entity_call what, reply_handler done) = 0;
+    [[nodiscard]] virtual bool has_copies() const = 0;
+    /// False after this process has stood still, because other nodes may have taken its entities.
+    /// Also false for stored timers of a stopping node, whose calls could find no other entity.
+    [[nodiscard]] virtual bool may_fire_timers(time_point now) const = 0;
 
+    /// A test server without other nodes: no time passes while it stops.
+    std::atomic<bool> is_time_frozen{false};
+    std::atomic<bool> has_coroutines{false};
+    std::atomic<bool> has_start_hook{false};
     std::atomic<std::size_t> entities{0};
     /// The entities that a closing table has ended with answered calls that the store lacks.
     std::atomic<std::size_t> unsaved{0};
@@ -56,6 +70,13 @@ class entity_table {
   virtual ~entity_table() = default;
   virtual void execute(const handover::call_ticket& ticket, handover::shard_index shard,
                        handover::entity_call call) = 0;
+  // See `sharding::host` and `record_node::host`.
+  virtual void on_served(handover::shard_index shard, std::uint64_t term) = 0;
+  virtual void on_reassigned(handover::shard_index shard) = 0;
+  virtual void restore(handover::shard_index shard, std::vector<replication::record_value> all) = 0;
+  virtual void copied(handover::shard_index shard, replication::write_result result) = 0;
+  /// Loads these entities for their timers, a few at a time. It replaces the shard's earlier list.
+  virtual void wake(handover::shard_index shard, std::vector<std::string> keys) = 0;
   virtual void stop_shard(handover::shard_index shard) = 0;
   /// Of two entities with one key, one stays; see runtime/handover/entity_merge.hpp.
   virtual void import(handover::shard_index shard, const bytes& entities) = 0;

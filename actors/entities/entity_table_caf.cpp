@@ -2,6 +2,7 @@
 #include "actors/entities/entity_table.hpp"
 
 #include <array>
+#include <map>
 #include <unordered_map>
 #include <utility>
 
@@ -22,6 +23,15 @@ class lane_table final : public entity_table, public entity_home {
   void execute(const call_ticket& ticket, shard_index shard, handover::entity_call call) override {
     const auto type = owner_.lock();
     if (type == nullptr) return;
+    const shard_entities& of = shards_[shard];
+    if (call.request.empty() && !call.callers.empty()) {
+      entity_actor* const probed = find(shard, call.key);
+      if (probed == nullptr) return type->executed(ticket, call_status::done, {});
+      return probed->probe(ticket, std::move(call.callers));
+    }
+    // A shard takes late calls only while its own coroutines, which may wait for them, delay it.
+    if (ticket.is_late && (!of.is_stopping || of.coroutine_count == 0))
+      return type->executed(ticket, call_status::wrong_term, {});
     const bool is_full = type->entities >= type->definition().limits.entities_max &&
                          !shards_[shard].entities.contains(call.key);
     if (is_closing_ || is_full) {
@@ -31,8 +41,42 @@ class lane_table final : public entity_table, public entity_home {
     entity_of(shard, call.key).call(ticket, std::move(call));
   }
 
+  void on_served(shard_index shard, std::uint64_t term) override {
+    shard_entities& of = shards_[shard];
+    const bool was_active = of.term != 0 && !of.is_reassigned;
+    of.term = term;
+    of.is_reassigned = false;
+    if (!was_active) each_in(of, [](entity_actor& one) { one.proceed(); });
+  }
+
+  void on_reassigned(shard_index shard) override { shards_[shard].is_reassigned = true; }
+
+  void restore(shard_index shard, std::vector<replication::record_value> all) override {
+    if (is_closing_ || is_cleared_) return;
+    for (auto& value : all) {
+      entity_actor* const one =
+          value.content.empty() ? find(shard, value.key) : &entity_of(shard, value.key);
+      if (one != nullptr) one->restore(std::move(value));
+    }
+    if (!all.empty()) home_->end_slice();
+    if (!std::exchange(shards_[shard].is_restored, true))
+      each_in(shards_[shard], [](entity_actor& one) { one.proceed(); });
+  }
+
+  void copied(shard_index shard, replication::write_result result) override {
+    if (entity_actor* const one = find(shard, result.current.key)) one->copied(std::move(result));
+  }
+
+  void wake(shard_index shard, std::vector<std::string> keys) override {
+    due_[shard] = std::move(keys);
+    wake_some();
+  }
+
   void stop_shard(shard_index shard) override {
-    shards_[shard].is_stopping = true;
+    shard_entities& of = shards_[shard];
+    of.is_stopping = of.is_reassigned = true;
+    of.ending_since = std::min(of.ending_since, home_->now());
+    each_in(of, [](entity_actor& one) { one.proceed(); });
     settle(shard);
   }
 
@@ -51,6 +95,7 @@ class lane_table final : public entity_table, public entity_home {
 
   void close(std::function<void()> done) override {
     is_closing_ = true;
+    for (shard_entities& of : shards_) of.ending_since = std::min(of.ending_since, home_->now());
     each([](entity_actor& one) { one.stop_when_idle(); });
     when_empty_ = std::move(done);
     report_if_empty();
@@ -64,9 +109,7 @@ class lane_table final : public entity_table, public entity_home {
   }
 
   // For the entities.
-  void count_busy(shard_index shard, bool is_busy) override {
-    is_busy ? ++shards_[shard].busy : --shards_[shard].busy;
-  }
+  [[nodiscard]] shard_status& status_of(shard_index shard) override { return shards_[shard]; }
   void settle(shard_index shard) override;
   void remove(shard_index shard, std::string_view key) override {
     shards_[shard].entities.erase(key);
@@ -76,19 +119,20 @@ class lane_table final : public entity_table, public entity_home {
   [[nodiscard]] bool is_closing() const override { return is_closing_; }
 
  private:
-  struct shard_entities {
+  struct shard_entities : shard_status {
     std::unordered_map<std::string_view, entity_actor*> entities;  // by their own keys
-    std::size_t busy = 0;
-    bool is_stopping = false;
   };
 
+  [[nodiscard]] entity_actor* find(shard_index shard, const std::string& key) const {
+    const auto found = shards_[shard].entities.find(key);
+    return found == shards_[shard].entities.end() ? nullptr : found->second;
+  }
   [[nodiscard]] entity_actor& entity_of(shard_index shard, const std::string& key) {
-    auto& all = shards_[shard].entities;
-    if (const auto found = all.find(key); found != all.end()) return *found->second;
+    if (entity_actor* const found = find(shard, key)) return *found;
     const auto type = owner_.lock();
     const auto handle = spawn_on<entity_actor>(*home_, this, type, shard, key);
     auto& made = *static_cast<entity_actor*>(caf::actor_cast<caf::abstract_actor*>(handle));
-    all.emplace(made.key(), &made);
+    shards_[shard].entities.emplace(made.key(), &made);
     ++count_;
     ++type->entities;
     return made;
@@ -104,6 +148,7 @@ class lane_table final : public entity_table, public entity_home {
   void each(const Visit& visit) {
     for (shard_entities& shard : shards_) each_in(shard, visit);
   }
+  void wake_some();
   void report_if_empty() {
     if (count_ == 0 && when_empty_) std::exchange(when_empty_, nullptr)();
   }
@@ -111,16 +156,34 @@ class lane_table final : public entity_table, public entity_home {
   const std::weak_ptr<owner> owner_;
   const std::shared_ptr<lane> home_;
   std::array<shard_entities, handover::shard_count> shards_;
+  std::map<shard_index, std::vector<std::string>> due_;
   std::size_t count_ = 0;
   bool is_closing_ = false;
   bool is_cleared_ = false;
   std::function<void()> when_empty_;
 };
 
+// Calls share the store's threads, and must not wait behind all timers of an outage.
+void lane_table::wake_some() {
+  constexpr std::size_t hooks_max = 16;
+  while (!due_.empty() && uncalled_hook_count < hooks_max) {
+    auto& [shard, keys] = *due_.begin();
+    const auto type = owner_.lock();
+    if (keys.empty() || is_closing_ || is_cleared_ || shards_[shard].term == 0 ||
+        shards_[shard].is_stopping || type->entities >= type->definition().limits.entities_max) {
+      due_.erase(due_.begin());
+      continue;
+    }
+    entity_of(shard, keys.back()).wake();
+    keys.pop_back();
+  }
+}
+
 void lane_table::settle(shard_index shard) {
+  wake_some();
   shard_entities& of = shards_[shard];
-  if (!of.is_stopping || of.busy != 0) return;
-  of.is_stopping = false;
+  if (!of.is_stopping || of.busy_count != 0) return;
+  static_cast<shard_status&>(of) = {};
   const auto type = owner_.lock();
   std::vector<bytes> parts;
   std::vector<moved_entity> part;
@@ -132,7 +195,7 @@ void lane_table::settle(shard_index shard) {
   each_in(of, [&](entity_actor& one) {
     auto moved = one.leave();
     if (!moved) return;
-    std::size_t size = moved->key.size() + moved->json.size();
+    std::size_t size = moved->key.size() + moved->json.size() + moved->timers.size_bytes();
     for (const bytes& attachment : moved->attachments) size += attachment.size();
     if (size + part_bytes_wanted > cluster::service_bytes_max) {
       return home_->log().error("entity {} is lost, because {} bytes cannot move: key={}",

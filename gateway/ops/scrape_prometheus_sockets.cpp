@@ -112,8 +112,11 @@ void collect_entities(scrape& to, const sources& from) {
   auto& lost = to.counter(
       "gossamer_entity_calls_lost_total",
       "Answered calls whose changes were lost because two nodes ran their entity, by type.");
+  auto& lacking = to.gauge("gossamer_entity_shards_underreplicated",
+                           "Shards of this node whose entities lack a copy, by type.");
   if (!from.entities) return;
   for (const auto& [type, counts] : from.entities()) {
+    lacking.add(number(counts.underreplicated_shards), {{"type", type}});
     entities.add(number(counts.running), {{"type", type}});
     lost.add(number(counts.lost_calls), {{"type", type}});
   }

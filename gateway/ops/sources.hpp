@@ -28,6 +28,7 @@ namespace gossamer::ops {
 struct entity_counts {
   std::size_t running = 0;
   std::uint64_t lost_calls = 0;
+  std::size_t underreplicated_shards = 0;
 };
 
 struct sources {

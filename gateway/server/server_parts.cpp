@@ -261,7 +261,8 @@ ops::sources server::parts::ops_sources() {
           [this] {
             std::map<std::string, ops::entity_counts> counts;
             for (const auto& one : registry.entity_types())
-              counts[one->definition().name] = {one->entities, one->lost_calls};
+              counts[one->definition().name] = {one->entities, one->lost_calls,
+                                                one->underreplicated_count()};
             return counts;
           }};
 }

@@ -9,6 +9,7 @@
 // server (`clear_lane`), and the rest is destroyed after that.
 #pragma once
 
+#include "actors/blocking_pool.hpp"
 #include "actors/runtime_side.hpp"
 #include "actors/socketio_server.hpp"
 #include "gateway/cluster/cluster_side.hpp"
@@ -17,7 +18,6 @@
 #include "gateway/http/server.hpp"
 #include "gateway/ops/metrics.hpp"
 #include "gateway/redis/bridged_adapter.hpp"
-#include "gateway/server/blocking_pool.hpp"
 #include "gateway/server/client_assignment.hpp"
 #include "gateway/server/delayed_calls.hpp"
 #include "gateway/server/lifetime_gate.hpp"

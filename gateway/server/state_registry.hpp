@@ -6,10 +6,10 @@
 // Limits: 1024 entity types and 1024 presences. Neither can be added once the server drains.
 #pragma once
 
+#include "actors/blocking_pool.hpp"
 #include "actors/table/server_core.hpp"
 #include "gateway/cluster/cluster_side.hpp"
 #include "gateway/ops/metrics.hpp"
-#include "gateway/server/blocking_pool.hpp"
 #include "gateway/server/readiness.hpp"
 #include "gossamer/history.hpp"
 #include "gossamer/log.hpp"

@@ -5,6 +5,9 @@
 // are sent again in their order. No other answer, and no silence, repeats a call. So it is applied
 // at most once.
 //
+// A move waits for running handlers, so the calls that these await must not wait for a move. Such a
+// nested call goes to the node that has served the shard last, and may overtake other calls.
+//
 // Pure. The host must not call it from its own functions.
 // Limits: `call_limits`.
 #pragma once
@@ -19,6 +22,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 namespace gossamer::handover {
 
@@ -46,7 +50,8 @@ class entity_calls {
 
   /// Starts a call, which may finish at once. `number` must be higher than that of each earlier
   /// call.
-  void call(std::uint64_t number, std::string key, bytes request, time_point now);
+  void call(std::uint64_t number, std::string key, bytes request, time_point now,
+            std::vector<std::string> callers = {});
   void on(const node_id& from, const shards_served& m);
   void on(const node_id& from, entity_reply& m);
   /// Call it when the owners of shards may have changed.
@@ -63,24 +68,34 @@ class entity_calls {
   [[nodiscard]] std::size_t size() const { return calls_.size(); }
 
  private:
-  struct open_call {
-    std::string key;
-    bytes request;
-    shard_index shard = 0;
-    time_point until;
-  };
   struct destination {
     node_id node;
     std::uint64_t term = 0;  // 0: none
     bool operator==(const destination&) const = default;
   };
+  struct open_call {
+    entity_call what;
+    shard_index shard = 0;
+    time_point until;
+    destination used{};  // while it is sent
+    [[nodiscard]] bool is_nested() const { return !what.callers.empty(); }
+  };
   struct route {
     destination served;
-    destination used;  // by the calls in `sent`
+    destination last;  // for nested calls, until it refuses one
     std::set<std::uint64_t> sent;
     std::set<std::uint64_t> waiting;
+    /// The number of calls for each key that were sent in another term. They may still come back,
+    /// and must go first.
+    std::map<std::string, std::size_t> earlier;
   };
+  void set_served(route& to, const destination& served);
+  [[nodiscard]] bool try_send(open_call& one);
   void send_waiting(shard_index shard);
+  /// Takes a call out of `sent`. True if other calls have waited for that.
+  [[nodiscard]] bool take_back(open_call& one);
+  /// Ends the sent calls whose node is no host any more, or is `lost`.
+  void end_unreachable(const node_id* lost);
   void finish(std::uint64_t number, call_status status, bytes answer = {});
 
   host& host_;

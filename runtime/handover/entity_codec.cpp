@@ -48,6 +48,12 @@ void fields(Io& io, leave_notice& m) {
 template <class Io>
 void fields(Io& io, entity_call& m) {
   io(m.number, m.term, m.key, m.request);
+  // Release 0.3 ends the message here.
+  if constexpr (std::is_same_v<Io, wire::field_reader>) {
+    if (!io.is_at_end()) io(m.callers);
+  } else if (!m.callers.empty()) {
+    io(m.callers);
+  }
 }
 
 template <class Io>

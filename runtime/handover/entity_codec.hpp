@@ -73,6 +73,9 @@ struct entity_call {
   std::uint64_t term = 0;
   std::string key;
   bytes request;
+  /// A *nested* call names the entity whose handler awaits it. A *probe* for a cycle has no
+  /// request, and names the entities that wait for each other, in that order.
+  std::vector<std::string> callers{};
   bool operator==(const entity_call&) const = default;
 };
 
@@ -84,7 +87,8 @@ enum class call_status : std::uint8_t {
   no_handler,     // not applied
   bad_arguments,  // not applied
   failed,         // the handler threw
-  unknown,        // it may have been applied; so is each later value
+  unknown,        // it may have been applied; so is each value that a release does not know
+  cycle,          // not applied; only for a nested call, and the answer lists the cycle
 };
 struct entity_reply {
   std::uint64_t number = 0;

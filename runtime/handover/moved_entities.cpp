@@ -11,6 +11,7 @@ bytes write_entities(const std::vector<moved_entity>& all) {
   for (const auto& one : all)
     out(one.key, one.copy.fence, one.copy.unsaved_calls != 0, one.json, one.attachments);
   for (const auto& one : all) out(one.copy.created_in, one.copy.unsaved_calls);
+  for (const auto& one : all) out(one.timers, one.stamp);
   return bytes(out.text);
 }
 
@@ -25,6 +26,7 @@ std::optional<std::vector<moved_entity>> read_entities(std::string_view part) {
   }
   if (!in.is_at_end()) {
     for (auto& one : all) in(one.copy.created_in, one.copy.unsaved_calls);
+    for (auto& one : all) in(one.timers, one.stamp);
   }
   if (in.failed()) return std::nullopt;
   return all;

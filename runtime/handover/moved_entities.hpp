@@ -3,6 +3,7 @@
 
 #include "gossamer/bytes.hpp"
 #include "runtime/handover/entity_merge.hpp"
+#include "runtime/handover/entity_timers.hpp"
 
 #include <optional>
 #include <string>
@@ -17,6 +18,8 @@ struct moved_entity {
   entity_copy copy;
   std::string json;
   std::vector<bytes> attachments;
+  entity_timers timers{};
+  std::uint64_t stamp = 0;  // of its record in runtime/replication; 0: it has none
 };
 
 [[nodiscard]] bytes write_entities(const std::vector<moved_entity>& all);

@@ -87,6 +87,8 @@ class shard_ownership {
 
   /// The term in which this node serves the shard, or 0 while it accepts no calls for the shard.
   [[nodiscard]] std::uint64_t term_of(shard_index shard) const { return shards_[shard].term; }
+  /// True from `stop_shard` until `stopped`.
+  [[nodiscard]] bool is_stopping(shard_index shard) const { return shards_[shard].is_stopping; }
   [[nodiscard]] const node_id& owner_of(shard_index shard) const { return shards_[shard].owner; }
   /// True for this node, and for others that have the type.
   [[nodiscard]] bool is_host(const node_id& id) const;

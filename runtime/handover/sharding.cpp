@@ -42,6 +42,7 @@ void sharding::dispatch(const node_id& from, entity_message& message, time_point
             owners_.heard_term(one.term);
             // Another node serves it too, so a new round must fetch that copy.
             const std::uint64_t own = owners_.term_of(one.shard);
+            if (from == self_ && own == one.term) host_.on_served(one.shard, own);
             if (from != self_ && owners_.owner_of(one.shard) == self_)
               owners_.renew(one.shard, own, now);
           }
@@ -55,10 +56,11 @@ void sharding::dispatch(const node_id& from, entity_message& message, time_point
 
 void sharding::run(const node_id& from, entity_call call) {
   const shard_index shard = shard_of(call.key);
-  if (is_closed_ || call.term == 0 || call.term != owners_.term_of(shard)) {
+  const bool is_late = !call.callers.empty() && owners_.is_stopping(shard);
+  if (is_closed_ || call.term == 0 || (call.term != owners_.term_of(shard) && !is_late)) {
     return send(from, entity_reply{call.number, call_status::wrong_term});
   }
-  const call_ticket ticket{from, call.number, call.key.size() + call.request.size()};
+  const call_ticket ticket{from, call.number, call.key.size() + call.request.size(), is_late};
   if (running_ / 2 >= limits_.calls_max ||
       (running_bytes_ + ticket.size_bytes) / 2 > limits_.bytes_max) {
     return send(from, entity_reply{call.number, call_status::overloaded});
@@ -68,10 +70,18 @@ void sharding::run(const node_id& from, entity_call call) {
   host_.execute(ticket, shard, std::move(call));
 }
 
+void sharding::follow_owners() {
+  for (std::size_t i = 0; i < shard_count; ++i) {
+    const auto shard = static_cast<shard_index>(i);
+    if (owners_.term_of(shard) != 0 && owners_.owner_of(shard) != self_) host_.on_reassigned(shard);
+  }
+  calls_.reroute();
+}
+
 void sharding::set_roster(const cluster::roster& now, time_point time) {
   self_ = now.self;
   owners_.set_roster(now, time);
-  calls_.reroute();
+  follow_owners();
   deliver_own(time);
 }
 
@@ -86,9 +96,10 @@ void sharding::receive(const node_id& from, entity_message message, time_point n
   deliver_own(now);
 }
 
-void sharding::call(std::uint64_t number, std::string key, bytes request, time_point now) {
+void sharding::call(std::uint64_t number, std::string key, bytes request, time_point now,
+                    std::vector<std::string> callers) {
   if (is_closed_) return host_.finished(number, call_status::unavailable, {});
-  calls_.call(number, std::move(key), std::move(request), now);
+  calls_.call(number, std::move(key), std::move(request), now, std::move(callers));
   deliver_own(now);
 }
 
@@ -112,7 +123,7 @@ void sharding::renew(shard_index shard, std::uint64_t term, time_point now) {
 
 void sharding::leave(time_point now) {
   owners_.leave(now);
-  calls_.reroute();
+  follow_owners();
   deliver_own(now);
 }
 

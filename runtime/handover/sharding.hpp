@@ -23,6 +23,8 @@ struct call_ticket {
   node_id caller;
   std::uint64_t number = 0;
   std::size_t size_bytes = 0;
+  /// A nested call for a shard that stops. Once that has stopped, the host answers `wrong_term`.
+  bool is_late = false;
 };
 
 class sharding final : private shard_ownership::host, private entity_calls::host {
@@ -32,6 +34,10 @@ class sharding final : private shard_ownership::host, private entity_calls::host
     virtual void send(const node_id& to, const entity_message& message) = 0;
     /// Runs the call after the earlier ones for its key, and then calls `executed`.
     virtual void execute(const call_ticket& ticket, shard_index shard, entity_call call) = 0;
+    /// This node serves the shard in a new term.
+    virtual void on_served(shard_index /*shard*/, std::uint64_t /*term*/) {}
+    /// The shard has another owner, so `stop_shard` follows, or else `on_served`.
+    virtual void on_reassigned(shard_index /*shard*/) {}
     // See shard_ownership::host and entity_calls::host.
     virtual void stop_shard(shard_index shard) = 0;
     virtual void import(shard_index shard, bytes entities) = 0;
@@ -52,7 +58,8 @@ class sharding final : private shard_ownership::host, private entity_calls::host
   void receive(const node_id& from, entity_message message, time_point now);
 
   /// See `entity_calls::call`.
-  void call(std::uint64_t number, std::string key, bytes request, time_point now);
+  void call(std::uint64_t number, std::string key, bytes request, time_point now,
+            std::vector<std::string> callers = {});
   void executed(const call_ticket& ticket, call_status status, bytes answer, time_point now);
   // See shard_ownership.
   void stopped(shard_index shard, const std::vector<bytes>& parts, time_point now);
@@ -80,6 +87,7 @@ class sharding final : private shard_ownership::host, private entity_calls::host
 
   void dispatch(const node_id& from, entity_message& message, time_point now);
   void run(const node_id& from, entity_call call);
+  void follow_owners();
   void deliver_own(time_point now);
 
   sharding::host& host_;

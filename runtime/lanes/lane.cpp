@@ -71,6 +71,11 @@ const logger& lane::log() const noexcept {
   return core_->log;
 }
 
+std::uint64_t lane::read_wall_clock() const noexcept {
+  if (core_->virtual_time == nullptr) return wall_microseconds();
+  return static_cast<std::uint64_t>(read_clock().time_since_epoch() / std::chrono::microseconds(1));
+}
+
 time_point lane::read_clock() const noexcept {
   return core_->read_clock();
 }

@@ -101,6 +101,8 @@ class lane : public std::enable_shared_from_this<lane> {
   }
   /// The time now, which costs more.
   [[nodiscard]] time_point read_clock() const noexcept;
+  /// Microseconds since 1970, or the virtual time of a test. Any thread.
+  [[nodiscard]] std::uint64_t read_wall_clock() const noexcept;
   /// Arms or moves a timer of this lane. It never fires early, and at most one tick (10 ms) late.
   void arm(timer& t, time_point when);
   void arm(timer& t, duration from_now) { arm(t, now() + from_now); }

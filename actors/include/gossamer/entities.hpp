@@ -11,12 +11,15 @@
 // docs/entities.md says what a crash and a partition can do.
 #pragma once
 
+#include "gossamer/detail/entity_erasure.hpp"
+#include "gossamer/entity_options.hpp"
 #include "gossamer/errc.hpp"
 #include "gossamer/event.hpp"
 #include "gossamer/json_codec.hpp"
 #include "gossamer/task.hpp"
 
 #include <boost/describe/class.hpp>
+#include <boost/describe/enum.hpp>
 
 #include <chrono>
 #include <cstddef>
@@ -34,217 +37,72 @@ namespace gossamer {
 
 class server;
 
-template <class State>
-struct entity_options {
-  /// Returns the stored state, or nothing for a new entity. In the same transaction it must raise
-  /// the key's fence in the store to `fence`, also for a new key. If it throws, the calls fail.
-  /// Runs on: the threads of `server::blocking`, never at once with another hook of this entity.
-  std::function<std::optional<State>(const std::string& key, std::uint64_t fence)> load{};
-  /// Stores the state and returns true, or returns false if the store has a higher fence. It may
-  /// throw. Give both hooks or none. Runs on: as `load`.
-  std::function<bool(const std::string& key, const State& state, std::uint64_t fence)> save{};
-  /// True: a call that changes the state is answered after `save`. False: `save` runs only when the
-  /// entity stops, so a crash loses answered calls.
-  bool saves_before_answer = true;
-  /// An entity without calls for so long stops. 0: never. By default 2 minutes with the hooks, and
-  /// never without them, because its state would be lost.
-  std::optional<std::chrono::milliseconds> idle_after{};
-  /// Of a call, including its wait for a shard that moves.
-  std::chrono::milliseconds timeout{10'000};
-  /// The open calls of one node, and the bytes of their keys and arguments.
-  std::size_t calls_max = 10'000;
-  std::size_t call_bytes_max = std::size_t{64} << 20U;
-  /// A node with so many entities starts no more. It still takes those of a leaving node.
-  std::size_t entities_max = 1'000'000;
-};
+/// Where the state of a starting entity comes from. `restored` is from a copy, or from before an
+/// abandoned handler. With a store it is never `created`.
+enum class entity_start : std::uint8_t { created, loaded, moved, restored };
+BOOST_DESCRIBE_ENUM(entity_start, created, loaded, moved, restored)
 
-/// The entity whose handler runs. Valid until the handler returns.
+/// Why an entity stops on this node. `idle` includes `entity::stop`, and after `replaced` it
+/// continues with another state.
+enum class entity_stop : std::uint8_t { idle, erased, moved, replaced, server_stopped };
+BOOST_DESCRIBE_ENUM(entity_stop, idle, erased, moved, replaced, server_stopped)
+
+/// The entity whose handler runs. Valid until the handler ends, which is when its changes count.
 class entity {
+  using any_duration = std::chrono::duration<double, std::milli>;
+
  public:
   entity(const entity&) = delete;
   entity& operator=(const entity&) = delete;
   [[nodiscard]] const std::string& key() const { return key_; }
   /// Stops the entity as if it were idle, once no call waits for it.
   void stop() { wants_stop_ = true; }
+  /// Deletes the state and the timers, also from the store or the copies, before the call is
+  /// answered. The next call starts a new entity.
+  void erase() { wants_erase_ = true; }
+
+  /// Sets or replaces the timer with this name, which calls the event's handler once.
+  /// Errors: throws std::invalid_argument for more than 100 years, for more than 1,024 timers, for
+  /// an event without a handler, and if the type has a store without `save_with_timers`.
+  template <class Answer, class... Arguments, class... Ts>
+  void after(std::string_view name, any_duration delay,
+             const typed_event<Answer, Arguments...>& contract, const Ts&... values) {
+    detail::check_values<Ts...>(contract);
+    const socketio::lossless_scope lossless;
+    set_timer(name, delay, false, contract.name, make_args(values...));
+  }
+  template <std::invocable Function>
+  void after(std::string_view, any_duration, Function) {
+    static_assert(std::is_void_v<Function>,
+                  "gossamer: a timer moves between nodes, so it takes a typed event and its "
+                  "values, not a function");
+  }
+  /// The same for a timer that repeats, with a period of at least 1 ms. It fires once for all
+  /// periods that it has missed.
+  template <class Answer, class... Arguments, class... Ts>
+  void every(std::string_view name, any_duration period,
+             const typed_event<Answer, Arguments...>& contract, const Ts&... values) {
+    detail::check_values<Ts...>(contract);
+    const socketio::lossless_scope lossless;
+    set_timer(name, period, true, contract.name, make_args(values...));
+  }
+  /// False if there is no such timer.
+  bool cancel(std::string_view name);
+  /// Empty if there is no such timer.
+  [[nodiscard]] std::optional<std::chrono::milliseconds> time_left(std::string_view name) const;
 
  protected:
-  explicit entity(std::string key) : key_(std::move(key)) {}
+  explicit entity(const std::string& key) : key_(key) {}
   ~entity() = default;
 
-  const std::string key_;
+  const std::string& key_;
   bool wants_stop_ = false;
+  bool wants_erase_ = false;
+
+ private:
+  void set_timer(std::string_view name, any_duration delay, bool repeats, std::string_view event,
+                 const args& values);
 };
-
-namespace detail {
-
-class entity_host;
-
-/// An entity type without its State.
-struct entity_definition {
-  struct erased {};
-  std::string name;
-  entity_options<erased> limits;
-  std::shared_ptr<void> (*make)();
-  std::string (*write)(const void* state, std::vector<bytes>& attachments);
-  converted<std::shared_ptr<void>> (*read)(std::string_view json, std::span<const bytes>);
-  std::function<std::shared_ptr<void>(const std::string& key, std::uint64_t fence)> load{};
-  std::function<bool(const std::string& key, const void* state, std::uint64_t fence)> save{};
-};
-
-struct entity_handler {
-  bool changes_state = false;
-  /// Empty if the arguments have other types.
-  std::function<std::optional<args>(void* state, entity& self, const args& given)> run;
-};
-
-void add_handler(entity_host& to, std::string_view event, entity_handler handler);
-[[nodiscard]] task<result<args>> call_entity(std::shared_ptr<entity_host> in, std::string key,
-                                             std::string event, args values);
-[[nodiscard]] std::size_t entity_count(const entity_host& of);
-
-template <class State>
-[[nodiscard]] entity_definition define_entity(std::string name, entity_options<State> how) {
-  static_assert(socketio::described_struct<State>,
-                "gossamer: the state of an entity is a struct: describe it with "
-                "BOOST_DESCRIBE_STRUCT");
-  entity_definition made{
-      std::move(name),
-      {{},
-       {},
-       how.saves_before_answer,
-       how.idle_after,
-       how.timeout,
-       how.calls_max,
-       how.call_bytes_max,
-       how.entities_max},
-      []() -> std::shared_ptr<void> { return std::make_shared<State>(); },
-      [](const void* state, std::vector<bytes>& attachments) {
-        return to_json(*static_cast<const State*>(state), &attachments);
-      },
-      [](std::string_view json, std::span<const bytes> more) -> converted<std::shared_ptr<void>> {
-        auto state = from_json<State>(json, more);
-        if (!state) return state.error();
-        return std::shared_ptr<void>(std::make_shared<State>(std::move(*state)));
-      }};
-  if (how.load) {
-    made.load = [load = std::move(how.load)](const std::string& key, std::uint64_t fence) {
-      auto stored = load(key, fence);
-      return stored ? std::make_shared<State>(std::move(*stored)) : std::make_shared<State>();
-    };
-  }
-  if (how.save) {
-    made.save = [save = std::move(how.save)](const std::string& key, const void* state,
-                                             std::uint64_t fence) {
-      return save(key, *static_cast<const State*>(state), fence);
-    };
-  }
-  return made;
-}
-
-/// An answer between nodes: one value, or for an outcome whether it has one and then its parts.
-template <class Answer>
-struct entity_answer {
-  static args write(const Answer& given) { return make_args(given); }
-  static std::optional<Answer> read(const args& got, std::size_t at = 0) {
-    auto value = got.get<Answer>(at);
-    return value ? std::optional<Answer>(std::in_place, std::move(*value)) : std::nullopt;
-  }
-};
-template <class... Ts>
-struct entity_answer<values<Ts...>> {
-  static args write(const std::tuple<Ts...>& given) { return make_args(given); }
-  static std::optional<values<Ts...>> read(const args& got, std::size_t at = 0) {
-    auto all = entity_answer<std::tuple<Ts...>>::read(got, at);
-    if (!all) return std::nullopt;
-    return std::make_from_tuple<values<Ts...>>(std::move(*all));
-  }
-};
-template <class T>
-struct entity_answer<outcome<T>> {
-  static args write(const outcome<T>& given) {
-    if (!given) return make_args(false, given.error().code, given.error().message);
-    if constexpr (std::is_void_v<T>) {
-      return make_args(true);
-    } else {
-      return make_args(true, entity_answer<T>::write(*given));
-    }
-  }
-  static std::optional<outcome<T>> read(const args& got) {
-    const auto has_value = got.get<bool>(0);
-    if (has_value && *has_value) {
-      if constexpr (std::is_void_v<T>) {
-        return outcome<T>();
-      } else {
-        auto value = entity_answer<T>::read(got, 1);
-        if (!value) return std::nullopt;
-        return outcome<T>(boost::system::in_place_value, std::move(*value));
-      }
-    }
-    const auto code = got.get<std::string>(1);
-    const auto message = got.get<std::string>(2);
-    if (!code || !message) return std::nullopt;
-    return outcome<T>(boost::system::in_place_error, *code, *message);
-  }
-};
-
-/// Calls a function that converts the values of a call.
-template <class Convert>
-auto losslessly(const Convert& convert) {
-  const socketio::lossless_scope lossless;
-  return convert();
-}
-
-/// Calls a handler with the arguments in `given`. Empty if they have other types.
-template <class Answer, class... Arguments, class Call, std::size_t... I>
-std::optional<args> apply_call(const Call& call, const args& given, std::index_sequence<I...>) {
-  [[maybe_unused]] auto read =
-      losslessly([&] { return std::tuple<converted<Arguments>...>{given.get<Arguments>(I)...}; });
-  if (!(std::get<I>(read).has_value() && ...)) return std::nullopt;
-  if constexpr (std::is_void_v<Answer>) {
-    call(std::move(*std::get<I>(read))...);
-    return args();
-  } else {
-    const Answer answer = call(std::move(*std::get<I>(read))...);
-    return losslessly([&] { return entity_answer<Answer>::write(answer); });
-  }
-}
-
-template <class R, class C, class First, class... Rest>
-First first_parameter(R (C::*)(First, Rest...) const);
-template <class R, class First, class... Rest>
-First first_parameter(R (*)(First, Rest...));
-template <class F>
-auto first_parameter(const F&) -> decltype(first_parameter(&F::operator()));
-
-template <class Handler, class State, class... Arguments>
-concept entity_function = requires(const Handler& handler) {
-  requires std::is_lvalue_reference_v<decltype(first_parameter(handler))>;
-  requires std::is_invocable_v<const Handler&, State&, Arguments...> ||
-      std::is_invocable_v<const Handler&, State&, entity&, Arguments...>;
-};
-
-template <class Handler, class Answer>
-concept returns = std::is_convertible_v<typename signature<Handler>::result, Answer>;
-
-template <class State, class Answer, class... Arguments, class Handler>
-[[nodiscard]] entity_handler make_entity_handler(Handler handler) {
-  constexpr bool only_reads =
-      std::is_const_v<std::remove_reference_t<decltype(first_parameter(handler))>>;
-  return {!only_reads,
-          [handler = std::move(handler)](void* state, entity& self, const args& given) {
-            const auto call = [&](Arguments&&... each) -> decltype(auto) {
-              if constexpr (std::is_invocable_v<const Handler&, State&, entity&, Arguments...>) {
-                return handler(*static_cast<State*>(state), self, std::move(each)...);
-              } else {
-                return handler(*static_cast<State*>(state), std::move(each)...);
-              }
-            };
-            return apply_call<Answer, Arguments...>(call, given,
-                                                    std::index_sequence_for<Arguments...>());
-          }};
-}
-
-}  // namespace detail
 
 /// All entities of one name. A cheap value, which may outlive the server. Any thread.
 template <class State>
@@ -254,7 +112,7 @@ class entity_type {
 
   /// Sets the handler of an event: `(State&, arguments...)` or `(State&, entity&, arguments...)`,
   /// which returns the event's answer. With `const State&` it only reads, and nothing is saved. It
-  /// must not block and is no coroutine. Call this before `listen`.
+  /// must not block, but may be a coroutine that returns `task<Answer>`. Call this before `listen`.
   /// Runs on: the entity's lane, one call after the other. Different entities run in parallel.
   template <class Answer, class... Arguments, class Handler>
   const entity_type& on(const typed_event<Answer, Arguments...>& contract, Handler handler) const {
@@ -266,7 +124,7 @@ class entity_type {
     } else if constexpr (!detail::returns<Handler, Answer>) {
       static_assert(detail::returns<Handler, Answer>,
                     "gossamer: an entity's handler returns the answer of its event, or nothing if "
-                    "that has none; it is no coroutine");
+                    "that has none; a coroutine returns a gossamer::task of that");
     } else {
       detail::add_handler(
           *host_, contract.name,
@@ -282,12 +140,36 @@ class entity_type {
                   "gossamer::event<int(int)> add{\"add\"}");
   }
 
+  /// Sets what runs first whenever an entity starts on a node: a handler whose argument is an
+  /// `entity_start`. If it throws, the waiting calls fail with `entity_unavailable`.
+  template <class Handler>
+  const entity_type& on_start(Handler handler) const {
+    static_assert(detail::entity_function<Handler, State, entity_start>,
+                  "gossamer: on_start takes (State&, gossamer::entity&, gossamer::entity_start)");
+    return on(event<entity_start>{detail::entity_start_event}, std::move(handler));
+  }
+  /// Sets what runs last whenever a started entity stops on a node, except in a crash.
+  /// Runs on: the entity's lane.
+  template <class Handler>
+  const entity_type& on_stop(Handler handler) const {
+    static_assert(
+        requires(const State& state, const entity& self) {
+          { handler(state, self, entity_stop::idle) } -> std::same_as<void>;
+        },
+        "gossamer: on_stop takes (const State&, const gossamer::entity&, gossamer::entity_stop), "
+        "and is no coroutine");
+    return on(event<entity_stop>{detail::entity_stop_event},
+              [handler = std::move(handler)](const State& state, const entity& self,
+                                             entity_stop why) { handler(state, self, why); });
+  }
+
   /// Calls the entity with this key, wherever it is, and starts it if necessary. The call is sent
   /// when it is awaited, and the coroutine continues on its lane, or else on the first one. The
   /// calls of one lane or thread to one key run in that order.
   /// Errors, if the call was not applied: `entity_unavailable`, `lane_full` (a limit),
-  /// `not_supported` (no handler), `bad_arguments`, `server_stopped`. If it ran: `request_failed`
-  /// (the handler threw, or answered another type). If nobody knows: `outcome_unknown`.
+  /// `not_supported` (no handler), `bad_arguments`, `server_stopped`, `call_cycle`. If it ran:
+  /// `request_failed` (the handler threw, or answered another type). If nobody knows:
+  /// `outcome_unknown`.
   template <class Answer, class... Arguments, class... Ts>
   [[nodiscard]] detail::task_for<result<Answer>, Ts...> call(
       std::string_view key, const typed_event<Answer, Arguments...>& contract,
@@ -296,6 +178,11 @@ class entity_type {
     const socketio::lossless_scope lossless;
     return answer_of<Answer>(detail::call_entity(host_, std::string(key),
                                                  std::string(contract.name), make_args(values...)));
+  }
+
+  /// A call whose handler runs `entity::erase`.
+  [[nodiscard]] task<result<void>> erase(std::string_view key) const {
+    return call(key, event<>{detail::entity_erase_event});
   }
 
   /// The entities on this node.

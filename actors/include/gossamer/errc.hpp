@@ -29,6 +29,7 @@ enum class errc {
   // Calls to entities:
   entity_unavailable,  // the call was not applied
   outcome_unknown,     // it may have been applied, or may still be
+  call_cycle,  // not applied, because entities wait for each other; its `failure` names them
 };
 
 [[nodiscard]] const boost::system::error_category& gossamer_category() noexcept;
@@ -42,6 +43,8 @@ enum class errc {
 namespace detail {
 /// The `errc::lane_full` for which `was_partly_sent` is true.
 [[nodiscard]] error_code partly_sent() noexcept;
+/// An `errc::call_cycle` whose `failure` has this text, until 1,024 more have been made.
+[[nodiscard]] error_code call_cycle(std::string entities);
 }  // namespace detail
 
 /// Why a handler has no value. The client's ack gets `{"error":{"code":…,"message":…}}`.

@@ -88,9 +88,12 @@ std::coroutine_handle<> root_of(std::coroutine_handle<Promise> coroutine) noexce
   }
 }
 
+class entity_run;
+
 struct task_promise_base {
   std::coroutine_handle<> continuation;
   std::coroutine_handle<> root;  // see root_of
+  entity_run* within = nullptr;  // the handler of an entity that waits for this task
   std::exception_ptr failure;
   std::suspend_always initial_suspend() const noexcept { return {}; }
   task_final final_suspend() const noexcept { return {}; }
@@ -147,6 +150,8 @@ class [[nodiscard]] task {
   std::coroutine_handle<> await_suspend(std::coroutine_handle<Promise> awaiting) noexcept {
     coroutine_.promise().continuation = awaiting;
     coroutine_.promise().root = detail::root_of(awaiting);
+    if constexpr (std::is_base_of_v<detail::task_promise_base, Promise>)
+      coroutine_.promise().within = awaiting.promise().within;
     return coroutine_;
   }
   T await_resume() { return coroutine_.promise().take(); }

@@ -1,4 +1,4 @@
-foreach(name actor_bench_caf cluster_bench_caf forward_bench handover_bench)
+foreach(name actor_bench_caf cluster_bench_caf entity_bench forward_bench handover_bench)
   add_executable(${name} ${name}.cpp)
   target_link_libraries(${name} PRIVATE gossamer_gateway)
   gossamer_use_jemalloc(${name})

@@ -157,7 +157,7 @@ class driver {
   }
   void call(std::string_view key) {
     entity_host_.calls.insert(++last_);
-    entities_.call(last_, std::string(key), {}, now_);
+    entities_.call(last_, std::string(key), {}, now_, std::vector<std::string>(key.size() % 2));
   }
   void work() {
     for (const auto& ticket : std::exchange(entity_host_.running, {})) {
@@ -208,6 +208,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto moved = read_entities(rest)) {
     GOSSAMER_CHECK(read_entities(write_entities(*moved).view()).value().size() == moved->size());
   }
+  if (const auto timers = entity_timers::from_text("timers1:" + std::string(rest)))
+    GOSSAMER_CHECK(entity_timers::from_text(timers->text()).value().text() == timers->text());
   while (rest.size() >= 3) {
     const auto wait = static_cast<std::uint8_t>(rest[0]);
     const auto what = static_cast<std::uint8_t>(rest[1]);

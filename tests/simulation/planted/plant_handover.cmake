@@ -21,9 +21,9 @@ plant(shard_ownership.cpp "      one.term = clock_;" "      one.term = planted(3
 # 306: a call without an answer is sent again
 plant(entity_calls.cpp "    freed.insert(one.shard);\n"
   "    freed.insert(one.shard);
-    if (planted(306) && is_sent) host_.send(routes_[one.shard].used.node, entity_call{number, routes_[one.shard].used.term, one.key, one.request});\n")
+    if (planted(306) && is_sent) host_.send(one.used.node, one.what);\n")
 # 307: calls of a new term overtake those that will come back
-plant(entity_calls.cpp "if (!to.sent.empty() && to.used != to.served)" "if (!planted(307) && !to.sent.empty() && to.used != to.served)")
+plant(entity_calls.cpp "if (to.earlier.contains(one.what.key))" "if (!planted(307) && to.earlier.contains(one.what.key))")
 # 308: a call that was sent ends as not applied
 plant(entity_calls.cpp "is_sent ? call_status::unknown" "is_sent && !planted(308) ? call_status::unknown")
 # 309: stored entities do not load again after a merge

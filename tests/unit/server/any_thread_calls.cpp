@@ -356,6 +356,7 @@ std::vector<call> calls_of_others() {
       {"responder::clear_cookie", with_responder([](auto& r) { r.clear_cookie("a").end(); })},
       {"responder::current", with_responder([](auto& r) { r.current().status = 201; })},
       {"responder::send", with_responder([](auto& r) { r.send("yes"); })},
+      {"responder::send_file", with_responder([](auto& r) { r.send_file("/nowhere"); })},
       {"responder::json", with_responder([](auto& r) { r.json("{}"); })},
       {"responder::end", with_responder([](auto& r) { r.end(); })},
       {"responder::redirect", with_responder([](auto& r) { r.redirect("/"); })},

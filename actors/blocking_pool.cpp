@@ -1,4 +1,4 @@
-#include "gateway/server/blocking_pool.hpp"
+#include "actors/blocking_pool.hpp"
 
 #include "gossamer/errc.hpp"
 

@@ -1,0 +1,74 @@
+#include "actors/entities/entity_copies.hpp"
+
+#include "actors/entities/entity_host.hpp"
+
+#include <utility>
+
+namespace gossamer::detail {
+
+entity_copies::entity_copies(entity_host& of, lane_group& lanes,
+                             std::shared_ptr<cluster::service_channel> nodes)
+    : service_driver("copies " + of.definition().name, lanes, std::move(nodes)),
+      type_(&of),
+      core_(*this, of.definition().limits.copies, kernel_random().next()) {}
+
+replication::record_node& entity_copies::core() {
+  request_turn();
+  return core_;
+}
+
+void entity_copies::leave() {
+  is_leaving_ = true;
+  set_leaving();
+  core().leave();
+}
+
+void entity_copies::close() {
+  type_ = nullptr;
+  end_turns();
+}
+
+time_point entity_copies::turn(time_point now) {
+  if (type_ == nullptr) return time_point::max();
+  const time_point next = core_.tick(now);
+  if (next <= now) request_turn();
+  const std::string& name = type_->definition().name;
+  for (const auto& [key, calls] : core_.take_losses()) {
+    type_->lost_calls += calls;
+    if (!limiter_.lets("lost", now)) continue;
+    service_lane().log().warn(
+        "entity {} has lost calls: key={} reason=it ran on two nodes, and the copy that gives way "
+        "had {}",
+        name, key, calls);
+  }
+  const std::uint64_t emptied = core_.copies().emptied_count();
+  if (std::exchange(emptied_count_, emptied) != emptied && !is_leaving_ &&
+      limiter_.lets("emptied", now)) {
+    service_lane().log().warn(
+        "entities {}: shards begin empty, because all their holders have failed or are cut off",
+        name);
+  }
+  underreplicated_count_ = core_.copies().underreplicated_count();
+  if (is_leaving_) type_->request_turn();
+  return next;
+}
+
+void entity_copies::send(const node_id& to, bytes encoded) {
+  service_driver::send(to, std::move(encoded));
+}
+
+void entity_copies::written(handover::shard_index shard, replication::write_result result) {
+  if (type_ == nullptr) return;
+  type_->on_table(shard, 0, [shard, result = std::move(result)](entity_table& table) mutable {
+    table.copied(shard, std::move(result));
+  });
+}
+
+void entity_copies::restore(handover::shard_index shard,
+                            std::vector<replication::record_value> all) {
+  type_->on_table(shard, 0, [shard, all = std::move(all)](entity_table& table) mutable {
+    table.restore(shard, std::move(all));
+  });
+}
+
+}  // namespace gossamer::detail

@@ -1,0 +1,52 @@
+// The copies of one entity type on this node: runs `record_node` on the service lane.
+//
+// Runs on: the service lane, except where marked.
+#pragma once
+
+#include "runtime/lanes/log_limiter.hpp"
+#include "runtime/node/service_driver.hpp"
+#include "runtime/replication/record_node.hpp"
+
+#include <atomic>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace gossamer::detail {
+
+class entity_host;
+
+class entity_copies final : public node::service_driver, private replication::record_node::host {
+ public:
+  /// Any thread. `of` must live until `close`.
+  entity_copies(entity_host& of, lane_group& lanes,
+                std::shared_ptr<cluster::service_channel> nodes);
+
+  /// The core, whose `tick` follows.
+  [[nodiscard]] replication::record_node& core();
+  void leave();
+  [[nodiscard]] bool has_left() const { return core_.copies().has_left(); }
+  void close();
+  /// See `shard_replication`. Any thread.
+  [[nodiscard]] std::size_t underreplicated_count() const { return underreplicated_count_; }
+
+ private:
+  [[nodiscard]] time_point turn(time_point now) override;
+  void on_roster(const cluster::roster& now) override { core().set_roster(now); }
+  void on_message(const node_id& from, bytes message) override {
+    core().receive(from, message.view());
+  }
+  void on_lost(const node_id& who) override { core().lost(who); }
+  void send(const node_id& to, bytes encoded) override;
+  void written(handover::shard_index shard, replication::write_result result) override;
+  void restore(handover::shard_index shard, std::vector<replication::record_value> all) override;
+
+  entity_host* type_;  // null after `close`
+  replication::record_node core_;
+  log_limiter limiter_;
+  bool is_leaving_ = false;
+  std::uint64_t emptied_count_ = 0;
+  std::atomic<std::size_t> underreplicated_count_{0};
+};
+
+}  // namespace gossamer::detail

@@ -1,0 +1,57 @@
+// One run of an entity's handler: the `entity` that it gets, and the call that it awaits.
+//
+// Runs on: the handler's thread, which a coroutine may change. Any thread for the awaited call.
+#pragma once
+
+#include "actors/entities/entity_table.hpp"
+#include "runtime/handover/entity_timers.hpp"
+
+#include <memory>
+#include <mutex>
+#include <string>
+
+namespace gossamer::detail {
+
+class entity_actor;
+
+/// `account("ada")`, for `entity_call::callers`.
+[[nodiscard]] std::string name_of(const entity_table::owner& type, const std::string& key);
+/// Reads the answer of a `call_status::cycle`, and shows it as `a -> b -> a`.
+[[nodiscard]] std::string cycle_text(const bytes& answer);
+
+class entity_run : public entity {
+ public:
+  struct awaited_call {
+    std::shared_ptr<entity_table::owner> type;
+    std::string key;
+  };
+
+  /// All references must outlive this.
+  entity_run(entity_actor& its_actor, const std::string& key, const entity_table::owner& its_type,
+             const lane& its_home)
+      : entity(key), actor(its_actor), type(its_type), home(its_home) {}
+
+  [[nodiscard]] bool wants_stop() const { return wants_stop_; }
+  [[nodiscard]] bool wants_erase() const { return wants_erase_; }
+  /// Null unless the handler waits for an entity. Each call has its own object.
+  [[nodiscard]] std::shared_ptr<const awaited_call> awaited() const {
+    const std::lock_guard lock(mutex_);
+    return awaited_;
+  }
+  void set_awaited(std::shared_ptr<const awaited_call> call) {
+    const std::lock_guard lock(mutex_);
+    awaited_.swap(call);
+  }
+
+  entity_actor& actor;
+  const entity_table::owner& type;
+  const lane& home;
+  handover::entity_timers timers;
+  bool has_changed_timers = false;
+
+ private:
+  mutable std::mutex mutex_;
+  std::shared_ptr<const awaited_call> awaited_;
+};
+
+}  // namespace gossamer::detail

@@ -1,0 +1,248 @@
+// Turns the states, hooks and handlers of entities.hpp into forms without their types.
+#pragma once
+
+#include "gossamer/entity_options.hpp"
+#include "gossamer/errc.hpp"
+#include "gossamer/event.hpp"
+#include "gossamer/json_codec.hpp"
+#include "gossamer/task.hpp"
+
+#include <memory>
+#include <string_view>
+#include <tuple>
+#include <type_traits>
+#include <utility>
+
+namespace gossamer {
+
+class entity;
+
+namespace detail {
+
+class entity_host;
+
+// The events that every type has.
+inline constexpr std::string_view entity_start_event = "gossamer:start";
+inline constexpr std::string_view entity_stop_event = "gossamer:stop";
+inline constexpr std::string_view entity_erase_event = "gossamer:erase";
+
+/// An entity type without its State.
+struct entity_definition {
+  struct erased {};
+  std::string name;
+  entity_options<erased> limits;
+  std::shared_ptr<void> (*make)();
+  std::string (*write)(const void* state, std::vector<bytes>& attachments);
+  converted<std::shared_ptr<void>> (*read)(std::string_view json, std::span<const bytes>);
+  std::function<std::shared_ptr<void>(const std::string& key, std::uint64_t fence,
+                                      std::string& timers)>
+      load{};
+  std::function<bool(const std::string& key, const void* state, std::uint64_t fence,
+                     const stored_timers&)>
+      save{};
+  bool stores_timers = false;
+  bool mixes_hooks = false;
+};
+
+struct entity_handler {
+  bool changes_state = false;
+  /// Empty if the arguments have other types.
+  std::function<std::optional<args>(void* state, entity& self, const args& given)> run;
+  /// A coroutine has this instead.
+  std::function<task<std::optional<args>>(void* state, entity& self, const args& given)> start{};
+};
+
+void add_handler(entity_host& to, std::string_view event, entity_handler handler);
+[[nodiscard]] task<result<args>> call_entity(std::shared_ptr<entity_host> in, std::string key,
+                                             std::string event, args values);
+[[nodiscard]] std::size_t entity_count(const entity_host& of);
+
+template <class State>
+void erase_store(entity_options<State>& how, entity_definition& into) {
+  into.stores_timers = how.load_with_timers || how.save_with_timers;
+  into.mixes_hooks = into.stores_timers && (how.load || how.save);
+  if (how.load || how.load_with_timers) {
+    into.load = [plain = std::move(how.load), timed = std::move(how.load_with_timers)](
+                    const std::string& key, std::uint64_t fence, std::string& timers) {
+      auto stored = plain ? plain(key, fence) : timed(key, fence, timers);
+      return stored ? std::make_shared<State>(std::move(*stored)) : std::make_shared<State>();
+    };
+  }
+  if (how.save || how.save_with_timers) {
+    into.save = [plain = std::move(how.save), timed = std::move(how.save_with_timers)](
+                    const std::string& key, const void* state, std::uint64_t fence,
+                    const stored_timers& timers) {
+      const auto& typed = *static_cast<const State*>(state);
+      return plain ? plain(key, typed, fence) : timed(key, typed, fence, timers);
+    };
+  }
+}
+
+template <class State>
+[[nodiscard]] entity_definition define_entity(std::string name, entity_options<State> how) {
+  static_assert(socketio::described_struct<State>,
+                "gossamer: the state of an entity is a struct: describe it with "
+                "BOOST_DESCRIBE_STRUCT");
+  entity_definition made{
+      std::move(name),
+      {{},
+       {},
+       how.saves_before_answer,
+       how.idle_after,
+       how.timeout,
+       how.calls_max,
+       how.call_bytes_max,
+       how.entities_max,
+       how.copies,
+       how.move_timeout,
+       {},
+       {},
+       std::move(how.due_keys),
+       std::move(how.erase)},
+      []() -> std::shared_ptr<void> { return std::make_shared<State>(); },
+      [](const void* state, std::vector<bytes>& attachments) {
+        return to_json(*static_cast<const State*>(state), &attachments);
+      },
+      [](std::string_view json, std::span<const bytes> more) -> converted<std::shared_ptr<void>> {
+        auto state = from_json<State>(json, more);
+        if (!state) return state.error();
+        return std::shared_ptr<void>(std::make_shared<State>(std::move(*state)));
+      }};
+  erase_store(how, made);
+  return made;
+}
+
+/// An answer between nodes: one value, or for an outcome whether it has one and then its parts.
+template <class Answer>
+struct entity_answer {
+  static args write(const Answer& given) { return make_args(given); }
+  static std::optional<Answer> read(const args& got, std::size_t at = 0) {
+    auto value = got.get<Answer>(at);
+    return value ? std::optional<Answer>(std::in_place, std::move(*value)) : std::nullopt;
+  }
+};
+template <class... Ts>
+struct entity_answer<values<Ts...>> {
+  static args write(const std::tuple<Ts...>& given) { return make_args(given); }
+  static std::optional<values<Ts...>> read(const args& got, std::size_t at = 0) {
+    auto all = entity_answer<std::tuple<Ts...>>::read(got, at);
+    if (!all) return std::nullopt;
+    return std::make_from_tuple<values<Ts...>>(std::move(*all));
+  }
+};
+template <class T>
+struct entity_answer<outcome<T>> {
+  static args write(const outcome<T>& given) {
+    if (!given) return make_args(false, given.error().code, given.error().message);
+    if constexpr (std::is_void_v<T>) {
+      return make_args(true);
+    } else {
+      return make_args(true, entity_answer<T>::write(*given));
+    }
+  }
+  static std::optional<outcome<T>> read(const args& got) {
+    const auto has_value = got.get<bool>(0);
+    if (has_value && *has_value) {
+      if constexpr (std::is_void_v<T>) {
+        return outcome<T>();
+      } else {
+        auto value = entity_answer<T>::read(got, 1);
+        if (!value) return std::nullopt;
+        return outcome<T>(boost::system::in_place_value, std::move(*value));
+      }
+    }
+    const auto code = got.get<std::string>(1);
+    const auto message = got.get<std::string>(2);
+    if (!code || !message) return std::nullopt;
+    return outcome<T>(boost::system::in_place_error, *code, *message);
+  }
+};
+
+/// Calls a function that converts the values of a call.
+template <class Convert>
+auto losslessly(const Convert& convert) {
+  const socketio::lossless_scope lossless;
+  return convert();
+}
+
+/// Calls a handler with the arguments in `given`. Empty if they have other types.
+template <class Answer, class... Arguments, class Call, std::size_t... I>
+std::optional<args> apply_call(const Call& call, const args& given, std::index_sequence<I...>) {
+  [[maybe_unused]] auto read =
+      losslessly([&] { return std::tuple<converted<Arguments>...>{given.get<Arguments>(I)...}; });
+  if (!(std::get<I>(read).has_value() && ...)) return std::nullopt;
+  if constexpr (std::is_void_v<Answer>) {
+    call(std::move(*std::get<I>(read))...);
+    return args();
+  } else {
+    const Answer answer = call(std::move(*std::get<I>(read))...);
+    return losslessly([&] { return entity_answer<Answer>::write(answer); });
+  }
+}
+
+/// The same for a coroutine. The converted arguments live until it ends, and `given` must too.
+template <class Answer, class... Arguments, class Call, std::size_t... I>
+task<std::optional<args>> await_call(Call call, const args& given, std::index_sequence<I...>) {
+  [[maybe_unused]] auto read =
+      losslessly([&] { return std::tuple<converted<Arguments>...>{given.get<Arguments>(I)...}; });
+  if (!(std::get<I>(read).has_value() && ...)) co_return std::nullopt;
+  auto running = call(std::move(*std::get<I>(read))...);
+  if constexpr (std::is_void_v<Answer>) {
+    co_await running;
+    co_return args();
+  } else {
+    const Answer answer = co_await running;
+    co_return losslessly([&] { return entity_answer<Answer>::write(answer); });
+  }
+}
+
+template <class R, class C, class First, class... Rest>
+First first_parameter(R (C::*)(First, Rest...) const);
+template <class R, class First, class... Rest>
+First first_parameter(R (*)(First, Rest...));
+template <class F>
+auto first_parameter(const F&) -> decltype(first_parameter(&F::operator()));
+
+template <class Handler, class State, class... Arguments>
+concept entity_function = requires(const Handler& handler) {
+  requires std::is_lvalue_reference_v<decltype(first_parameter(handler))>;
+  requires std::is_invocable_v<const Handler&, State&, Arguments...> ||
+      std::is_invocable_v<const Handler&, State&, entity&, Arguments...>;
+};
+
+template <class Handler>
+concept awaiting_handler = is_task<typename signature<Handler>::result>::value;
+
+template <class Handler, class Answer>
+concept returns = std::is_convertible_v<typename signature<Handler>::result, Answer> ||
+    (awaiting_handler<Handler>&&
+         std::is_convertible_v<typename signature<Handler>::result::value_type, Answer>);
+
+template <class State, class Answer, class... Arguments, class Handler>
+[[nodiscard]] entity_handler make_entity_handler(Handler handler) {
+  constexpr bool only_reads =
+      std::is_const_v<std::remove_reference_t<decltype(first_parameter(handler))>>;
+  auto erased = [handler = std::move(handler)](void* state, entity& self, const args& given) {
+    const auto call = [&handler, state, own = &self](Arguments&&... each) -> decltype(auto) {
+      if constexpr (std::is_invocable_v<const Handler&, State&, entity&, Arguments...>) {
+        return handler(*static_cast<State*>(state), *own, std::move(each)...);
+      } else {
+        (void)own;
+        return handler(*static_cast<State*>(state), std::move(each)...);
+      }
+    };
+    if constexpr (awaiting_handler<Handler>) {
+      return await_call<Answer, Arguments...>(call, given, std::index_sequence_for<Arguments...>());
+    } else {
+      return apply_call<Answer, Arguments...>(call, given, std::index_sequence_for<Arguments...>());
+    }
+  };
+  if constexpr (awaiting_handler<Handler>) {
+    return {!only_reads, nullptr, std::move(erased)};
+  } else {
+    return {!only_reads, std::move(erased)};
+  }
+}
+
+}  // namespace detail
+}  // namespace gossamer
