@@ -121,15 +121,15 @@ task<> require_cluster(context& app) {
 }
 
 /// False for a repeat.
-bool is_granted(const result<claim_result>& claimed) {
+bool is_granted(const result<idempotency_keys::claimed_key>& claimed) {
   if (!claimed) throw unavailable("the node that remembers this Idempotency-Key does not answer");
-  if (*claimed == claim_result::key_reused) {
+  if (claimed->result == claim_result::key_reused) {
     throw http::error(422, "key_reused", "this Idempotency-Key belongs to another request");
   }
-  if (*claimed == claim_result::in_progress) {
+  if (claimed->result == claim_result::in_progress) {
     throw http::error(409, "in_progress", "a request with this Idempotency-Key is running");
   }
-  return *claimed == claim_result::granted;
+  return claimed->result == claim_result::granted;
 }
 
 class api {
@@ -168,7 +168,7 @@ class api {
       const auto claimed = co_await repeats_.claim(id);
       if (is_granted(claimed)) {
         unconfirmed = co_await run_commands(*app_, of, *commands, publishes);
-        (void)co_await repeats_.settle(id, unconfirmed.has_value());
+        co_await repeats_.settle(id, *claimed, unconfirmed.has_value());
       } else {
         response.header("Idempotent-Replayed", "true");
         unconfirmed = co_await find_positions(*commands, publishes);

@@ -1,6 +1,9 @@
 // The `Idempotency-Key`s of the cluster, as entities; see idempotency_table.hpp.
 //
-// A cheap value; any thread.
+// Release 0.3 has fewer tables, with other names. While such a node is a member, a key is claimed
+// in both kinds. Afterwards the old tables are read until they are empty.
+//
+// Any thread. It must outlive its tasks.
 #pragma once
 
 #include "gateway/program/backend/idempotency_table.hpp"
@@ -13,13 +16,21 @@ class idempotency_keys {
  public:
   explicit idempotency_keys(server& io);
 
+  struct claimed_key {
+    claim_result result = claim_result::granted;
+    bool is_in_old_table = false;
+  };
   /// Errors: those of a call to an entity, if the key's node does not answer.
-  [[nodiscard]] task<result<claim_result>> claim(const request_identity& id) const;
+  [[nodiscard]] task<result<claimed_key>> claim(request_identity id) const;
   /// If this fails, the claim ends by itself.
-  [[nodiscard]] task<result<bool>> settle(const request_identity& id, bool has_succeeded) const;
+  [[nodiscard]] task<> settle(request_identity id, claimed_key claimed, bool has_succeeded) const;
 
  private:
+  struct cluster_view;
+  [[nodiscard]] task<result<claimed_key>> claim_in_old_table(request_identity id) const;
+
   entity_type<idempotency_table> tables_;
+  std::shared_ptr<cluster_view> view_;
 };
 
 }  // namespace gossamer::backend

@@ -28,14 +28,17 @@ request_identity identify(std::string_view key, std::string_view route, std::str
           word_of(sha256(std::string(route) + ' ' + std::string(body)), 0)};
 }
 
+claim_result idempotency_table::look_up(const request_identity& id, std::int64_t now) const {
+  const auto known = std::ranges::find_if(requests, with_key_of(id));
+  if (known == requests.end() || known->until <= now) return claim_result::granted;
+  if (known->id.content != id.content) return claim_result::key_reused;
+  return known->is_done ? claim_result::replayed : claim_result::in_progress;
+}
+
 claim_result idempotency_table::claim(const request_identity& id, std::size_t keys_max,
                                       std::int64_t now) {
   std::erase_if(requests, [now](const remembered_request& one) { return one.until <= now; });
-  const auto known = std::ranges::find_if(requests, with_key_of(id));
-  if (known != requests.end()) {
-    if (known->id.content != id.content) return claim_result::key_reused;
-    return known->is_done ? claim_result::replayed : claim_result::in_progress;
-  }
+  if (const claim_result known = look_up(id, now); known != claim_result::granted) return known;
   requests.push_back({id, now + claimed_ms, false});
   if (requests.size() > keys_max) {
     requests.erase(requests.begin(), requests.end() - static_cast<std::ptrdiff_t>(keys_max));

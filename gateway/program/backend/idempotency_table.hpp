@@ -1,7 +1,8 @@
 // Remembers the API requests that had an `Idempotency-Key`.
 //
 // A key belongs to one of `tables_count` entities, each with such a table as its state. So every
-// node finds it, and it survives a roll. A request claims its key, runs, and then settles it.
+// node finds it, and it survives a roll and a crash. A request claims its key, runs, and then
+// settles it.
 //
 // Pure. Times are milliseconds since 1970, because the state moves between machines.
 #pragma once
@@ -39,16 +40,21 @@ struct remembered_request {
 BOOST_DESCRIBE_STRUCT(remembered_request, (), (id, until, is_done))
 
 struct idempotency_table {
-  static constexpr std::size_t tables_count = 256;
-  /// Together 131,072, so that each table holds its part of the newest 100,000.
-  static constexpr std::size_t keys_per_node = 512;
+  /// Each change copies its whole table, so the tables are many and small.
+  static constexpr std::size_t tables_count = 16'384;
+  /// Each table holds its part of the newest 100,000 keys, and more in a large cluster.
+  static constexpr std::size_t keys_min = 24;
+  static constexpr std::size_t keys_per_node = 8;
+  static constexpr std::size_t tables_count_0_3 = 256;
   static constexpr std::int64_t remembered_ms = 300'000;
   /// A claim of a node that has crashed ends after this time.
   static constexpr std::int64_t claimed_ms = 10'000;
 
   [[nodiscard]] static std::string name_for(const request_identity& id) {
-    return std::to_string(id.key_low % tables_count);
+    return "t" + std::to_string(id.key_low % tables_count);
   }
+  /// What `claim` would return.
+  [[nodiscard]] claim_result look_up(const request_identity& id, std::int64_t now) const;
   /// Forgets the oldest keys beyond `keys_max`.
   [[nodiscard]] claim_result claim(const request_identity& id, std::size_t keys_max,
                                    std::int64_t now);

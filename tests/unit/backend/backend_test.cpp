@@ -247,7 +247,7 @@ TEST(BackendIdempotency, ForgetsTheOldestKeysButHasRoomFor100000) {
   std::map<std::string, std::size_t> keys;
   for (int i = 0; i < 100'000; ++i) {
     ASSERT_LE(++keys[idempotency_table::name_for(identify(std::to_string(i), "", ""))],
-              idempotency_table::keys_per_node);
+              idempotency_table::keys_min);
   }
 }
 
