@@ -1,5 +1,5 @@
 add_library(gossamer_http STATIC
-    chunk_decoder.cpp compression.cpp connection.cpp connection_registry.cpp cookie.cpp cors.cpp
+    chunk_decoder.cpp compression.cpp conditions.cpp connection.cpp connection_registry.cpp cookie.cpp cors.cpp
     errc.cpp exchange.cpp fresh_tls.cpp head_scanner.cpp header_fields.cpp http_protocol.cpp lane_server.cpp
     listener.cpp peer_address.cpp percent.cpp proxy_header.cpp proxy_protocol.cpp request.cpp request_head_beast.cpp request_reader.cpp
     address_limits.cpp response.cpp send_queue.cpp server.cpp socket_address.cpp socket_writes.cpp

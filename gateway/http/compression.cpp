@@ -111,6 +111,12 @@ std::optional<std::string> compressed(coding how, std::string_view content, int 
   return std::nullopt;
 }
 
+bool is_compressible(std::string_view content_type) {
+  const std::string type = lower_case(trimmed(content_type.substr(0, content_type.find(';'))));
+  return type.starts_with("text/") || type.ends_with("json") || type.ends_with("xml") ||
+         type == "application/javascript" || type == "application/wasm" || type == "font/ttf";
+}
+
 coding choose_quick_coding(std::optional<std::string_view> accept) {
   return choose_coding(accept, set_of(coding::gzip) | set_of(coding::deflate));
 }

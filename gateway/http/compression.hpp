@@ -32,6 +32,9 @@ using codings = std::uint8_t;
 [[nodiscard]] std::optional<std::string> compressed(coding how, std::string_view content,
                                                     int level = 6);
 
+/// True for text and other formats that are not compressed already.
+[[nodiscard]] bool is_compressible(std::string_view content_type);
+
 /// The coding for a body that gzip and deflate are to be had for.
 [[nodiscard]] coding choose_quick_coding(std::optional<std::string_view> accept);
 

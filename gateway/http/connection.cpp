@@ -96,6 +96,10 @@ void connection::close_after_flush(milliseconds at_most, errc why) {
   blocked_ ? update_interest() : home().mark_dirty(*this);
 }
 
+bool connection::has_delivered(milliseconds within) const {
+  return is_delivering(fd_, within);
+}
+
 void connection::abort(error_code why) {
   if (state_ != state::closed) finish(why);
 }

@@ -78,6 +78,8 @@ class connection final : public pollable, private timer, public flushable {
   [[nodiscard]] bool unsent_from_earlier_turn() const { return blocked_; }
   /// When the kernel last took a byte, or when something was last queued on an empty queue.
   [[nodiscard]] time_point last_progress() const { return last_progress_; }
+  /// True if the client has taken bytes from the kernel's buffer within this time.
+  [[nodiscard]] bool has_delivered(milliseconds within) const;
 
   /// Sends what is queued, then ends the stream. To avoid a reset, it first reads and discards what
   /// the client still sends: for 2 s, or up to 60 s while the client takes bytes. on_bytes is not

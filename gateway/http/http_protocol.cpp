@@ -5,6 +5,7 @@
 #include "runtime/base/check.hpp"
 #include "runtime/base/limits.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace gossamer::http {
@@ -12,6 +13,7 @@ namespace {
 
 // How long the last answer may take before the connection is closed anyway.
 constexpr milliseconds flush_time_max{30'000};
+constexpr std::size_t body_piece_bytes = std::size_t{128} << 10U;
 
 }  // namespace
 
@@ -47,12 +49,26 @@ bool http_protocol::read_request(std::string_view& data) {
   auto progress = incoming_->reader.read(data);
   if (progress == request_reader::progress::head) progress = on_head(data);
   if (incoming_ == nullptr) return false;  // an answer to an earlier request closes the connection
+  if (progress == request_reader::progress::refused && skips_rest())
+    progress = request_reader::progress::complete;
   switch (progress) {
     case request_reader::progress::more:
     case request_reader::progress::head: return true;
     case request_reader::progress::complete: on_complete(); return true;
     case request_reader::progress::refused: refuse(incoming_->reader.why()); return false;
   }
+  return true;
+}
+
+// A body whose chunks exceed the limit is treated as if it had announced that length.
+bool http_protocol::skips_rest() {
+  if (incoming_->reader.why() != refusal::body_too_large || incoming_->oversize_bytes == 0)
+    return false;
+  part_.count(refusal::body_too_large);
+  request& head = incoming_->reader.parsed();
+  head.content_length = incoming_->oversize_bytes;
+  head.body.clear();
+  head.keep_alive = false;
   return true;
 }
 
@@ -64,6 +80,7 @@ request_reader::progress http_protocol::on_head(std::string_view& data) {
   const auto [handler, body_bytes_max, takes_oversize] = part_.routes().choose(head);
   const bool skips_body =
       takes_oversize && head.content_length > body_bytes_max && !head.is_upgrade();
+  if (takes_oversize && !head.is_upgrade()) incoming_->oversize_bytes = body_bytes_max + 1;
   if (skips_body) {
     part_.count(refusal::body_too_large);
     head.keep_alive = false;
@@ -181,9 +198,11 @@ void http_protocol::send_answered() {
   std::size_t sent = 0;
   bool close = false;
   while (sent < slots_.size() && slots_[sent].open == nullptr && !close) {
-    connection_.send(slots_[sent].ready.head);
-    connection_.send(slots_[sent].ready.body);
-    close = slots_[sent].close;
+    encoded_response& ready = slots_[sent].ready;
+    connection_.send(std::exchange(ready.head, {}));
+    connection_.send(ready.body);
+    if (ready.source != nullptr && !send_body(*ready.source)) break;
+    close = slots_[sent].close || (ready.source != nullptr && part_.closes_after_answers());
     ++sent;
   }
   slots_.erase(slots_.begin(), slots_.begin() + static_cast<std::ptrdiff_t>(sent));
@@ -198,6 +217,38 @@ void http_protocol::send_answered() {
   update_timer();
   if (slots_.empty() && incoming_ != nullptr && incoming_->deferred) return dispatch();
   update_reading();
+}
+
+// True once the kernel has all of it. The next piece is read when the kernel has taken the last
+// one.
+bool http_protocol::send_body(const body_source& from) {
+  if (transfer_ == nullptr) transfer_ = std::make_shared<body_transfer>();
+  const std::size_t left = from.size_bytes() - transfer_->sent_bytes;
+  if (connection_.queued_bytes() != 0) return false;
+  if (left == 0) return transfer_.reset(), true;
+  if (std::exchange(transfer_->is_reading, true)) return false;
+  from.read(transfer_->sent_bytes, std::min(left, body_piece_bytes),
+            [this, home = part_.home().shared_from_this(),
+             wanted = std::weak_ptr(transfer_)](std::optional<std::string> piece) {
+              (void)home->post([this, wanted, piece = std::move(piece)] {
+                if (!wanted.expired()) on_piece(piece);
+              });
+            });
+  return false;
+}
+
+void http_protocol::on_piece(const std::optional<std::string>& piece) {
+  if (!connection_.open()) return;
+  if (!piece) {
+    if (part_.limiter().lets("download", part_.home().now()))
+      part_.options().log.warn(
+          "a download is aborted, because its file has shrunk or cannot be read");
+    return connection_.abort(errc::unreadable_file);
+  }
+  transfer_->is_reading = false;
+  transfer_->sent_bytes += piece->size();
+  connection_.send(shared_frame::make(frame_kind::raw, {*piece}));
+  send_answered();
 }
 
 void http_protocol::refuse(refusal why) {
@@ -254,6 +305,7 @@ void http_protocol::abort_incoming(bool notify) {
 // Closes all exchanges before it calls a handler, because the handler may answer another one.
 void http_protocol::abort_open(bool notify) {
   abort_incoming(notify);
+  transfer_.reset();
   auto dropped = std::exchange(slots_, {});
   first_place_ += static_cast<std::uint32_t>(dropped.size());
   std::erase_if(dropped, [](const slot& due) { return due.open == nullptr; });
@@ -264,6 +316,7 @@ void http_protocol::abort_open(bool notify) {
 
 void http_protocol::on_drained() {
   if (hijacked_) return;
+  if (transfer_ != nullptr) return send_answered();
   update_timer();
   update_reading();
 }
@@ -308,6 +361,9 @@ void http_protocol::on_timer(time_point now) {
   if (hijacked_) return;
   if (connection_.queued_bytes() != 0) {
     if (now - connection_.last_progress() < part_.options().write_stall_max) return update_timer();
+    // The kernel takes more only when a third of its buffer is free, which may take minutes.
+    if (connection_.has_delivered(part_.options().write_stall_max))
+      return connection_.wake_at(now + part_.options().write_stall_max / 4);
     return connection_.abort(errc::write_stalled);
   }
   if (incoming_ != nullptr && !incoming_->deferred) {

@@ -63,6 +63,11 @@ class http_protocol final : public protocol {
     bool head_only = false;
     bool close = false;
   };
+  // The progress of the first slot, if its body comes from a source.
+  struct body_transfer {
+    std::size_t sent_bytes = 0;
+    bool is_reading = false;
+  };
   // The request that is being read.
   struct incoming_request {
     incoming_request(std::size_t head_bytes_max, std::size_t fields_max)
@@ -72,8 +77,9 @@ class http_protocol final : public protocol {
     std::shared_ptr<http::exchange> exchange;  // once the head is complete
     std::optional<response> early;             // an answer given before the body was complete
     time_point deadline{};                     // of the head, then of the body
-    bool continue_due = false;                 // `100 Continue` is due after the earlier answers
-    bool deferred = false;                     // a complete upgrade that waits for earlier answers
+    std::size_t oversize_bytes = 0;  // a length over the limit, if the handler takes such requests
+    bool continue_due = false;       // `100 Continue` is due after the earlier answers
+    bool deferred = false;           // a complete upgrade that waits for earlier answers
   };
 
   // For exchange.
@@ -87,6 +93,9 @@ class http_protocol final : public protocol {
   void on_complete();
   void dispatch();
   void send_answered();
+  [[nodiscard]] bool send_body(const body_source& from);
+  void on_piece(const std::optional<std::string>& piece);
+  [[nodiscard]] bool skips_rest();
   void send_continue();
   void warn_of_old_proxy() const;
   void abort_incoming(bool notify = true);
@@ -100,6 +109,7 @@ class http_protocol final : public protocol {
   lane_server& part_;
   std::unique_ptr<incoming_request> incoming_;
   std::vector<slot> slots_;
+  std::shared_ptr<body_transfer> transfer_;
   std::string_view* unconsumed_ = nullptr;  // what is left in on_bytes
   std::uint32_t first_place_ = 0;           // of the request in the first slot
   bool no_more_requests_ = false;           // further bytes are discarded

@@ -66,6 +66,22 @@ std::string url_encoded(std::string_view url) {
   });
 }
 
+std::string_view with_upper_escapes(std::string_view text, std::string& buffer) {
+  const auto is_wide = [](char c) { return static_cast<unsigned char>(c) >= 0x80; };
+  if (std::ranges::none_of(text, [&](char c) { return c == '%' || is_wide(c); })) return text;
+  buffer.clear();
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const auto spelling = text.substr(i, text[i] == '%' ? 3 : 1);
+    if (const auto byte = percent_decoded(spelling); byte && is_wide(byte->front())) {
+      buffer += percent_encoded(*byte);
+      i += spelling.size() - 1;
+    } else {
+      buffer += text[i];
+    }
+  }
+  return buffer;
+}
+
 bool has_ambiguous_host(std::string_view url) {
   const auto first = url.find_first_of(":/?#");
   const bool has_scheme = first != std::string_view::npos && url[first] == ':';

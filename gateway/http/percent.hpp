@@ -21,6 +21,9 @@ namespace gossamer::http {
                                                         std::string_view name);
 /// Encodes the bytes that a URL cannot have, and leaves its escapes as they are.
 [[nodiscard]] std::string url_encoded(std::string_view url);
+/// Writes each byte beyond ASCII as an upper-case escape, whether it is raw or escaped. The result
+/// is a view of `text` or of `buffer`.
+[[nodiscard]] std::string_view with_upper_escapes(std::string_view text, std::string& buffer);
 /// True if the URL has a backslash before the end of its authority. Browsers take that for a slash,
 /// and other parsers for a part of the user or the host.
 [[nodiscard]] bool has_ambiguous_host(std::string_view url);

@@ -36,6 +36,7 @@ constexpr std::pair<unsigned, std::string_view> reasons[] = {
     {413, "Payload Too Large"},
     {414, "URI Too Long"},
     {415, "Unsupported Media Type"},
+    {416, "Range Not Satisfiable"},
     {417, "Expectation Failed"},
     {422, "Unprocessable Content"},
     {426, "Upgrade Required"},
@@ -96,6 +97,11 @@ encoded_response encode(const response& answer, const head_context& context) {
   const std::string head = head_of(answer, context);
   if (context.to_head || has_no_body(answer.status)) {
     return {shared_frame::make(frame_kind::raw, {head}), {}};
+  }
+  if (answer.source != nullptr) {
+    return {shared_frame::make(frame_kind::raw, {head}),
+            {},
+            answer.body_bytes() == 0 ? nullptr : answer.source};
   }
   if (answer.shared) {
     const bool raw = answer.shared.kind() == frame_kind::raw;

@@ -41,27 +41,46 @@ constexpr type_row types[] = {
     {".woff2", "font/woff2"},
     {".wasm", "application/wasm"},
     {".webmanifest", "application/manifest+json"},
+    {".mp4", "video/mp4"},
+    {".webm", "video/webm"},
+    {".mp3", "audio/mpeg"},
+    {".wav", "audio/wav"},
+    {".ogg", "audio/ogg"},
+    {".pdf", "application/pdf"},
+    {".csv", "text/csv; charset=utf-8"},
+    {".vtt", "text/vtt; charset=utf-8"},
+    {".ttf", "font/ttf"},
+    {".otf", "font/otf"},
+    {".avif", "image/avif"},
+    {".zip", "application/zip"},
+    {".mov", "video/quicktime"},
+    {".m4a", "audio/mp4"},
+    {".m3u8", "application/vnd.apple.mpegurl"},
 };
 
 constexpr std::size_t compress_from = 1024;  // bytes
 constexpr int compress_level = 9;
 
-bool worth_compressing(std::string_view type, std::size_t size) {
-  if (size < compress_from) return false;
-  return type.starts_with("text/") || type.starts_with("application/j") ||
-         type.starts_with("application/xml") || type.starts_with("application/m") ||
-         type.starts_with("application/wasm") || type.starts_with("image/svg");
-}
+/// A range of a file, which is copied only as the client takes it.
+class stored_range final : public body_source {
+ public:
+  stored_range(shared_frame whole, byte_range range) : whole_(std::move(whole)), range_(range) {}
+  [[nodiscard]] std::size_t size_bytes() const override { return range_.count; }
+  void read(std::size_t offset, std::size_t count,
+            std::function<void(std::optional<std::string>)> done) const override {
+    done(std::string(whole_.payload().substr(range_.offset + offset, count)));
+  }
+
+ private:
+  shared_frame whole_;
+  byte_range range_;
+};
 
 // FNV-1a, 64 bits. It tells versions of a file apart, and need not resist attacks.
 std::string tag_of(std::string_view content) {
   std::uint64_t hash = 0xcbf29ce484222325ULL;
   for (const char c : content) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3ULL;
   return fmt::format("{:x}-{:016x}", content.size(), hash);
-}
-
-std::string_view strong_part(std::string_view tag) {
-  return tag.starts_with("W/") ? tag.substr(2) : tag;
 }
 
 result<std::string> read_file(const fs::path& path, std::uintmax_t size) {
@@ -73,7 +92,7 @@ result<std::string> read_file(const fs::path& path, std::uintmax_t size) {
 
 bool is_hidden(const fs::path& relative) {
   for (const auto& part : relative) {
-    if (part.string().starts_with('.')) return true;
+    if (is_hidden_name(part.string())) return true;
   }
   return false;
 }
@@ -89,13 +108,17 @@ std::string_view content_type_of(std::string_view file_name) {
   return "application/octet-stream";
 }
 
-bool etag_matches(std::string_view if_none_match, std::string_view etag) {
-  if (trimmed(if_none_match) == "*") return true;
-  bool found = false;
-  each_list_item(if_none_match, [&](std::string_view item) {
-    found = found || strong_part(item) == strong_part(etag);
-  });
-  return found;
+bool is_hidden_name(std::string_view name) {
+  return name.starts_with('.') && name != ".well-known";
+}
+
+response folder_redirect(const request& wanted) {
+  if (wanted.path().starts_with("//")) return plain_response(404);  // it would name another host
+  response moved = plain_response(301);
+  moved.headers.add("Location",
+                    url_encoded(fmt::format("{}/{}{}", wanted.path(),
+                                            wanted.query().empty() ? "" : "?", wanted.query())));
+  return moved;
 }
 
 std::size_t static_files::stored_file::bytes() const {
@@ -111,7 +134,7 @@ result<void> static_files::add(static_file file) {
       file.content_type.empty() ? std::string(content_type_of(file.path)) : file.content_type;
   made.etag = '"' + (file.etag.empty() ? tag_of(file.content) : file.etag) + '"';
   made.forms[0] = shared_frame::make(frame_kind::raw, {file.content});
-  if (worth_compressing(made.content_type, file.content.size())) {
+  if (file.content.size() >= compress_from && is_compressible(made.content_type)) {
     for (const coding each : {coding::gzip, coding::deflate, coding::br}) {
       const auto small = compressed(each, file.content, compress_level);
       if (!small || small->size() >= file.content.size()) continue;
@@ -167,26 +190,28 @@ const static_files::stored_file* static_files::find(std::string_view sent) const
 
 response static_files::answer(const request& wanted, std::string_view path) const {
   const stored_file* file = find(path);
-  if (file == nullptr) return plain_response(404);
+  if (file == nullptr) return has(path) ? folder_redirect(wanted) : plain_response(404);
   if (wanted.method != method::get && wanted.method != method::head) {
     response refused = plain_response(405);
     refused.headers.add("Allow", "GET, HEAD");
     return refused;
   }
   response out;
-  // As Socket.IO's own server: browsers may store the file, but ask each time if it has changed.
-  out.headers.add("Cache-Control", "public, max-age=0");
-  out.headers.add("ETag", file->etag);
+  out.headers.add("Cache-Control", default_cache_control);
   if (file->available != set_of(coding::identity)) out.headers.vary("Accept-Encoding");
-  const auto known = wanted.headers.joined("If-None-Match");
-  if (known && etag_matches(*known, file->etag)) {
-    out.status = 304;
+  const auto range = apply_conditions(wanted, {file->forms[0].payload().size(), file->etag}, out);
+  if (!range) return out;
+  out.headers.add("Content-Type", file->content_type);
+  if (out.status == 206) {
+    out.source = std::make_shared<stored_range>(file->forms[0], *range);
     return out;
   }
   const auto accepted = wanted.headers.joined("Accept-Encoding");
   const coding chosen = choose_coding(accepted, file->available);
-  out.headers.add("Content-Type", file->content_type);
-  if (chosen != coding::identity) out.headers.add("Content-Encoding", text(chosen));
+  if (chosen != coding::identity) {
+    out.headers.add("Content-Encoding", text(chosen));
+    out.headers.remove("Accept-Ranges");  // Ranges count the bytes of the file itself.
+  }
   out.shared = file->forms[static_cast<std::size_t>(chosen)];
   return out;
 }

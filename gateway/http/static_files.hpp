@@ -8,6 +8,7 @@
 #pragma once
 
 #include "gateway/http/compression.hpp"
+#include "gateway/http/conditions.hpp"
 #include "gateway/http/cors.hpp"
 #include "gossamer/http/handler.hpp"
 #include "gossamer/http/request.hpp"
@@ -29,6 +30,14 @@ namespace gossamer::http {
 /// `text/html; charset=utf-8` for `index.html`; `application/octet-stream` if the extension is
 /// unknown.
 [[nodiscard]] std::string_view content_type_of(std::string_view file_name);
+
+/// True for a name that begins with a dot, except `.well-known` (RFC 8615).
+[[nodiscard]] bool is_hidden_name(std::string_view name);
+/// 301 to the request's path with a slash, because an index page's links are relative to its
+/// folder.
+[[nodiscard]] response folder_redirect(const request& wanted);
+/// As Socket.IO's own server: browsers may store a file, but ask each time if it has changed.
+inline constexpr std::string_view default_cache_control = "public, max-age=0";
 
 struct static_file {
   std::string path;  // of the request, percent-decoded: `/socket.io/socket.io.js`
@@ -54,10 +63,13 @@ class static_files final : public request_handler {
   /// Lets pages of other origins read the files, as they must to import a module.
   void allow(const cors_options& how) { cors_.emplace(how); }
 
-  /// A `path` is as sent, not decoded.
-  [[nodiscard]] bool has(std::string_view path) const { return find(path) != nullptr; }
+  /// A `path` is as sent, not decoded. It also has a folder without its slash.
+  [[nodiscard]] bool has(std::string_view path) const {
+    return find(path) != nullptr || find(std::string(path) + '/') != nullptr;
+  }
   [[nodiscard]] bool has(const request& wanted) const { return has(wanted.path()); }
-  /// 200, 304 for a matching If-None-Match, 404, or 405 for methods other than GET and HEAD.
+  /// A status of `apply_conditions`, 301 for a folder, 404, or 405 for methods other than GET and
+  /// HEAD.
   [[nodiscard]] response answer(const request& wanted, std::string_view path) const;
   [[nodiscard]] response answer(const request& wanted) const {
     return answer(wanted, wanted.path());
@@ -80,9 +92,5 @@ class static_files final : public request_handler {
   std::size_t total_bytes_ = 0;
   std::optional<cors_rules> cors_;
 };
-
-/// True if an `If-None-Match` field is `*` or names this entity tag (RFC 9110, 13.1.2, weak
-/// comparison). Pure.
-[[nodiscard]] bool etag_matches(std::string_view if_none_match, std::string_view etag);
 
 }  // namespace gossamer::http

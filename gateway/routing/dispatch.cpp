@@ -62,9 +62,13 @@ void routed_state::deliver(response&& final) {
   of->send(std::move(final));
 }
 
+void routed_state::deliver_file(response&& file) {
+  if (earlier_field("Cache-Control")) file.headers.remove("Cache-Control");
+  deliver(std::move(file));
+}
+
 void routed_state::keep_fields() {
   if (answer.headers.empty()) return;
-  keeps_type = keeps_type || answer.headers.has("Content-Type");
   inherit(answer.headers, std::move(kept));
   kept = std::exchange(answer.headers, {});
 }
@@ -126,6 +130,13 @@ void dispatch::adopt(std::shared_ptr<exchange> incoming) {
 void dispatch::on_body(std::shared_ptr<exchange> incoming) {
   adopt(std::move(incoming));
   proceed(std::make_shared<routed_state>(shared_from_this()), 0);
+}
+
+void dispatch::run_in_memory(request wanted, std::function<void(response)> done) {
+  home_ = lane::current()->shared_from_this();
+  own_head_ = std::make_unique<request>(std::move(wanted));
+  head_ = own_head_.get();
+  proceed(std::make_shared<routed_state>(shared_from_this(), std::move(done)), 0);
 }
 
 void dispatch::on_abort(std::uint64_t number) {
@@ -230,9 +241,10 @@ bool dispatch::runs_mounted(const std::shared_ptr<routed_state>& state, const st
   if (const auto* const files = dynamic_cast<const static_files*>(&handler)) {
     if (!files->has(*head_)) return false;
     auto guarded = guarded_spelling(plan_, one.scope, path_reading::index_page);
-    state->deliver(guarded ? redirect_to(std::move(*guarded), *head_) : files->answer(*head_));
+    state->deliver_file(guarded ? redirect_to(std::move(*guarded), *head_) : files->answer(*head_));
     return true;
   }
+  if (exchange_ == nullptr) return state->deliver(plain_response(501)), true;
   // It has the exchange alone, so that dropping it gives 500.
   auto incoming = std::move(exchange_);
   own_head_ = std::make_unique<request>(*head_);

@@ -47,6 +47,8 @@ class dispatch final : public request_handler, public std::enable_shared_from_th
   void on_abort(std::uint64_t number) override;
 
   void adopt(std::shared_ptr<exchange> incoming);
+  /// Runs a request that has no connection, for gossamer::testing.
+  void run_in_memory(request wanted, std::function<void(response)> done);
   /// Runs the first step from `at` on that applies. Any thread; it goes to the lane.
   static void proceed(std::shared_ptr<routed_state> state, std::size_t at);
   /// Passes the error of step `at` to the nearest error handler. Any thread.
@@ -64,6 +66,7 @@ class dispatch final : public request_handler, public std::enable_shared_from_th
   [[nodiscard]] const request& head() const { return *head_; }
   /// True if the body was over the limit, so that only middleware and error handlers run.
   [[nodiscard]] bool is_oversize() const { return head_->content_length > head_->body.size(); }
+  [[nodiscard]] lane& home() const { return *home_; }
   [[nodiscard]] const routing::plan& plan() const { return plan_; }
   /// Calls `visit(scope)` from that of a step outwards, until it returns true.
   template <class Visit>
@@ -125,15 +128,23 @@ struct routed_state {
   }
   /// Makes the fields that were set so far part of any answer.
   void keep_fields();
+  /// The field as earlier middleware has set it.
+  [[nodiscard]] std::optional<std::string_view> earlier_field(std::string_view name) const {
+    const auto own = kept.find(name);
+    return own ? own : awaiting_fields.find(name);
+  }
+  /// Delivers a file from memory, whose Cache-Control yields to that of middleware.
+  void deliver_file(response&& file);
 
   const std::shared_ptr<routing::dispatch> of;
   std::function<void(response)> receiver;  // empty: the client
   response answer;
   header_fields kept;
-  bool keeps_type = false;           // earlier middleware has set the Content-Type
+  header_fields awaiting_fields;     // what the middleware that awaits this answer has kept
   bool has_awaited_type = false;     // the Content-Type of `answer` is that of the later steps
   std::uint32_t awaiting = no_step;  // the step whose end sends `answer`
   std::atomic<std::uint32_t> running{no_step};
+  std::atomic<bool> opens_file{false};  // `send_file` will answer, so the responder does not
   std::atomic<bool> answered{false};
 };
 

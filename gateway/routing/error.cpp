@@ -21,6 +21,13 @@ std::string code_of(unsigned status) {
   return name;
 }
 
+unsigned status_for(const failure& why) {
+  if (why.code == "entity_unavailable" || why.code == "lane_full" || why.code == "server_stopped")
+    return 503;
+  if (why.code == "call_cycle") return 500;
+  return why.code == "outcome_unknown" ? 504 : 400;
+}
+
 }  // namespace
 
 error::error(unsigned status, std::string message)
@@ -31,11 +38,16 @@ error::error(unsigned status, std::string message)
 error::error(unsigned status, std::string code, std::string message)
     : status_(error_status(status)), code_(std::move(code)), message_(std::move(message)) {}
 
+error::error(const failure& why) : error(status_for(why), why.code, why.message) {}
+
 error::error(const std::exception_ptr& thrown) : error(500) {
   try {
     if (thrown) std::rethrow_exception(thrown);
   } catch (const error& same) {
     *this = same;
+  } catch (const boost::system::system_error& failed) {
+    const failure why(failed.code());
+    status_for(why) <= 500 ? void(cause_ = thrown) : void(*this = error(why));
   } catch (...) {
     cause_ = thrown;
   }

@@ -85,7 +85,9 @@ class planner {
     visit_state in{of, at, of.settings ? *of.settings : enclosing};
     const auto first = plan_.steps.size();
     const auto rest = plan_.path.substr(plan_.scopes[at].base_bytes);
-    for (const auto number : of.index.candidates(rest)) try_layer(of.layers[number], rest, in);
+    std::string buffer;
+    for (const auto number : of.index.candidates(with_upper_escapes(rest, buffer)))
+      try_layer(of.layers[number], rest, in);
     add_fallbacks(in);
     if (of.on_error) add(kind::error_handler, at, &*of.on_error, first);
     seen.served = seen.served || in.all.served;
@@ -198,8 +200,14 @@ class planner {
 
   void add_mounted(const visit_state& in) {
     const auto& mounts = in.of.mounts;
+    if (mounts.empty()) return;
+    std::string path_buffer;
+    const auto path = with_upper_escapes(plan_.path, path_buffer);
     const auto found = std::find_if(mounts.begin(), mounts.end(), [&](const auto& each) {
-      return plan_.path.starts_with(each.prefix);
+      std::string buffer;
+      const auto prefix = with_upper_escapes(each.prefix, buffer);
+      return path.starts_with(prefix) ||
+             (each.has_index && path == prefix.substr(0, prefix.size() - 1));
     });
     if (found == mounts.end()) return;
     if (may_skip_a_guard(in)) return add(kind::canonical, in.scope);

@@ -1,14 +1,28 @@
 #include "gossamer/http/ready_middleware.hpp"
 
 #include "gateway/http/cors.hpp"
+#include "gateway/http/errc.hpp"
 #include "gateway/http/percent.hpp"
 #include "gateway/http/static_files.hpp"
-#include "gateway/routing/dispatch.hpp"
+#include "gateway/routing/disk_files.hpp"
 #include "runtime/base/time.hpp"
 
 #include <boost/system/system_error.hpp>
 
+#include <filesystem>
+
 namespace gossamer::http {
+namespace {
+
+/// A redirect, if the request would reach its file past a guard.
+std::optional<response> guard_redirect(const routed_request& asked) {
+  if (!is_canonical_path(asked.raw().path())) return routing::canonical_redirect(asked.raw());
+  auto guarded = routed_access::guarded_spelling(asked, routing::path_reading::index_page);
+  if (!guarded) return std::nullopt;
+  return routing::redirect_to(std::move(*guarded), asked.raw());
+}
+
+}  // namespace
 
 route_function cors(cors_options how) {
   return [rules = cors_rules(std::move(how))](const routed_request& asked, responder& answer,
@@ -40,19 +54,32 @@ route_function serve_static(const std::string& directory) {
   }
   return [files](const routed_request& asked, responder& answer, const route_next& next) {
     if (asked.method() != method::get && asked.method() != method::head) return next();
-    const auto whole = asked.raw().path();
-    const auto path = whole.substr(asked.base_url().size());
-    // The links of an index page are relative to its folder.
-    const bool is_folder = !path.ends_with('/') && files->has(std::string(path) + '/');
-    if (!is_folder && !files->has(path)) return next();
-    if (!is_canonical_path(whole)) return answer.respond(routing::canonical_redirect(asked.raw()));
-    if (auto guarded = routed_access::guarded_spelling(asked, routing::path_reading::index_page)) {
-      return answer.respond(routing::redirect_to(std::move(*guarded), asked.raw()));
-    }
-    if (!is_folder) return answer.respond(files->answer(asked.raw(), path));
-    const auto query = asked.raw().query();
-    answer.status(301).redirect(std::string(whole) + (query.empty() ? "/" : "/?") +
-                                std::string(query));
+    const auto path = asked.raw().path().substr(asked.base_url().size());
+    if (!files->has(path)) return next();
+    if (auto moved = guard_redirect(asked)) return answer.respond(std::move(*moved));
+    routed_access::state(asked)->deliver_file(files->answer(asked.raw(), path));
+  };
+}
+
+route_function serve_files(const std::string& directory) {
+  if (std::error_code ignored; !std::filesystem::is_directory(directory, ignored))
+    throw boost::system::system_error(errc::not_a_directory, "gossamer: serve_files: " + directory);
+  return [root = std::filesystem::absolute(directory).string()](const routed_request& asked,
+                                                                const route_next& next) {
+    auto name = percent_decoded(asked.path().substr(1));
+    if (!name || (asked.method() != method::get && asked.method() != method::head)) return next();
+    const auto& state = routed_access::state(asked);
+    routing::open_file(state->of->home(), {root, std::move(*name), true},
+                       [state, asked, next](const routing::opened_file& found) {
+                         if (found.file == nullptr)
+                           return found.failed ? next(*found.failed) : next();
+                         if (auto moved = guard_redirect(asked))
+                           return state->deliver(std::move(*moved));
+                         const bool lacks_slash =
+                             found.is_index && !asked.raw().path().ends_with('/');
+                         state->deliver(lacks_slash ? folder_redirect(asked.raw())
+                                                    : routing::file_answer(*state, found, {}));
+                       });
   };
 }
 

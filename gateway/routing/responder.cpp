@@ -4,6 +4,7 @@
 #include "gateway/http/percent.hpp"
 #include "gateway/http/static_files.hpp"
 #include "gateway/routing/arguments_text.hpp"
+#include "gateway/routing/disk_files.hpp"
 #include "gateway/routing/dispatch.hpp"
 #include "gossamer/ascii.hpp"
 #include "gossamer/waiting.hpp"
@@ -151,16 +152,38 @@ responder& responder::clear_cookie(std::string_view name, cookie_options how) {
 namespace {
 
 // After `co_await next` there may be an earlier body, with fields that describe it.
+void drop_awaited_body(routed_state& of) {
+  if (of.awaiting == routed_state::no_step) return;
+  auto& answer = of.answer;
+  answer.shared = {};
+  answer.source = nullptr;
+  if (answer.status == 206) answer.status = 200;
+  if (of.has_awaited_type) answer.headers.remove("Content-Type");
+  for (const auto* name : {"Content-Encoding", "Content-Length", "Content-Range", "ETag"})
+    answer.headers.remove(name);
+}
+
+void answer_with_file(const std::shared_ptr<routed_state>& state, routing::file_place place) {
+  if (state->answered || state->opens_file.exchange(true)) return;
+  drop_awaited_body(*state);
+  state->answer.body.clear();
+  state->awaiting = routed_state::no_step;
+  const auto step = state->running.exchange(routed_state::no_step);
+  routing::open_file(
+      state->of->home(), std::move(place),
+      [state, step, answer = std::exchange(state->answer, {})](const routing::opened_file& found) {
+        if (found.file != nullptr)
+          return state->deliver(routing::file_answer(*state, found, answer));
+        state->opens_file = false;
+        routing::dispatch::fail(state, step, found.failed.value_or(error(404)));
+      });
+}
+
 void set_body(routed_state& of, std::string_view body, std::string_view default_type) {
   auto& answer = of.answer;
   answer.body = body;
-  if (of.awaiting != routed_state::no_step) {
-    answer.shared = {};
-    if (of.has_awaited_type) answer.headers.remove("Content-Type");
-    for (const auto* name : {"Content-Encoding", "Content-Length", "ETag"})
-      answer.headers.remove(name);
-  }
-  if (!answer.headers.has("Content-Type") && !of.keeps_type) {
+  drop_awaited_body(of);
+  if (!answer.headers.has("Content-Type") && !of.earlier_field("Content-Type")) {
     answer.headers.add("Content-Type", default_type);
   }
 }
@@ -168,15 +191,24 @@ void set_body(routed_state& of, std::string_view body, std::string_view default_
 }  // namespace
 
 void responder::send(std::string_view body) {
-  if (state_->answered) return;
+  if (state_->answered || state_->opens_file) return;
   set_body(*state_, body, "text/plain; charset=utf-8");
   finish();
 }
 
 void responder::json(std::string_view text) {
-  if (state_->answered) return;
+  if (state_->answered || state_->opens_file) return;
   set_body(*state_, text, "application/json; charset=utf-8");
   finish();
+}
+
+void responder::send_file(std::string directory, std::string_view name) {
+  if (name.starts_with('/')) name.remove_prefix(1);
+  answer_with_file(state_, {std::move(directory), std::string(name)});
+}
+
+void responder::send_file(std::string path) {
+  answer_with_file(state_, {std::nullopt, std::move(path)});
 }
 
 void responder::end() {
@@ -191,7 +223,7 @@ void responder::redirect(std::string_view location) {
 }
 
 void responder::respond(response&& answer) {
-  state_->deliver(std::move(answer));
+  if (!state_->opens_file) state_->deliver(std::move(answer));
 }
 
 response& responder::current() {
@@ -199,7 +231,7 @@ response& responder::current() {
 }
 
 void responder::finish() {
-  state_->deliver(std::exchange(state_->answer, {}));
+  if (!state_->opens_file) state_->deliver(std::exchange(state_->answer, {}));
 }
 
 // ---- passing on ----
@@ -240,7 +272,8 @@ task<> await_answer(routed_request from) {
   auto answer = co_await completion<response>([&](auto done) {
     auto later = std::make_shared<routed_state>(state->of, std::move(done));
     later->answer.status = state->answer.status;
-    later->keeps_type = state->keeps_type;
+    later->awaiting_fields = state->kept;
+    later->awaiting_fields.append(state->awaiting_fields);
     later->running = step;
     route_next(routed_request(std::move(later), step))();
   });

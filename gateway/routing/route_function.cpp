@@ -22,7 +22,8 @@ void returned_nothing(const routed_request& asked) {
   const auto& steps = state->of->plan().steps;
   const auto at = routed_access::step(asked);
   if (at < steps.size() && steps[at].what != step::kind::handler) return route_next{asked}();
-  responder(state).status(204).end();
+  const unsigned chosen = state->answer.status;
+  responder(state).status(chosen > 200 && chosen < 300 ? chosen : 204).end();
 }
 
 responder responder_of(const routed_request& asked, const std::shared_ptr<void>& owner) {

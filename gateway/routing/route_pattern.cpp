@@ -14,7 +14,9 @@ route_pattern::route_pattern(std::string_view pattern) {
       return;
     }
     const bool parameter = text.size() > 1 && text.front() == ':';
-    segments_.push_back({std::string(parameter ? text.substr(1) : text), parameter});
+    std::string buffer;
+    segments_.push_back(
+        {std::string(parameter ? text.substr(1) : with_upper_escapes(text, buffer)), parameter});
   }
 }
 
@@ -50,8 +52,11 @@ bool route_pattern::take(std::string_view& path, const rules& how, captures& fou
     if (parameter) {
       if (given.empty()) return false;
       found.emplace_back(text, given);
-    } else if (how.case_sensitive ? given != text : !equal_ignoring_case(given, text)) {
-      return false;
+    } else if (given != text) {
+      std::string buffer;
+      const auto spelling = with_upper_escapes(given, buffer);
+      if (how.case_sensitive ? spelling != text : !equal_ignoring_case(spelling, text))
+        return false;
     }
   }
   if (how.prefix) return true;

@@ -1,6 +1,7 @@
 #include "gossamer/http/router.hpp"
 
 #include "gateway/http/percent.hpp"
+#include "gateway/http/static_files.hpp"
 #include "gateway/routing/dispatch.hpp"
 #include "gateway/routing/guards.hpp"
 #include "gateway/routing/table.hpp"
@@ -98,6 +99,8 @@ bool is_pattern(std::string_view path) {
   const auto is_in_name = [](char c) { return is_alphanumeric(c) || c == '_' || c == '-'; };
   if (!path.starts_with('/')) return false;
   if (path.ends_with("/*")) path.remove_suffix(1);
+  std::string buffer;
+  path = with_upper_escapes(path, buffer);
   if (!is_canonical_path(path) || path.find('*') != std::string_view::npos) return false;
   while (!path.empty()) {
     const auto segment = take_segment(path);
@@ -210,7 +213,9 @@ void router::mount(std::string_view prefix, std::size_t body_bytes_max,
   definition_->change([&](table& next) {
     auto before = next.mounts;
     std::erase_if(next.mounts, [&](const auto& each) { return each.prefix == prefix; });
-    next.mounts.push_back({std::string(prefix), body_bytes_max, std::move(handler)});
+    const auto* const files = dynamic_cast<const static_files*>(handler.get());
+    const bool has_index = files != nullptr && prefix.ends_with('/') && files->has(prefix);
+    next.mounts.push_back({std::string(prefix), body_bytes_max, std::move(handler), has_index});
     std::stable_sort(next.mounts.begin(), next.mounts.end(), [](const auto& a, const auto& b) {
       return a.prefix.size() > b.prefix.size();
     });

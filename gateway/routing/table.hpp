@@ -78,6 +78,7 @@ struct table {
     std::string prefix;
     std::size_t body_bytes_max;
     std::shared_ptr<request_handler> handler;
+    bool has_index = false;  // It also gets the prefix without its slash.
   };
   std::vector<layer> layers;  // in the order of registration
   path_index index;

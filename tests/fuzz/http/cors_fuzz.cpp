@@ -2,6 +2,7 @@
 // only the fields of CORS, and must never name an origin that is not allowed.
 #include "gateway/http/compression.hpp"
 #include "gateway/http/cors.hpp"
+#include "gateway/http/percent.hpp"
 #include "gateway/http/static_files.hpp"
 #include "runtime/base/check.hpp"
 
@@ -20,6 +21,20 @@ cors_rules make_rules(origin_policy policy) {
   options.origin = std::move(policy);
   options.credentials = true;
   return cors_rules(options);
+}
+
+void check_conditions(std::string_view input) {
+  for (const char* name : {"Range", "If-Range", "If-Match", "If-Modified-Since"}) {
+    request wanted;
+    wanted.headers.add(
+        name, name[0] == 'R' ? "bytes=" + std::string(input) : std::string(input) + " GMT");
+    response answer;
+    const auto range = apply_conditions(wanted, {100, "\"x\"", 1}, answer);
+    GOSSAMER_CHECK(!range || (range->offset < 100 && range->count - 1 < 100 - range->offset));
+  }
+  std::string buffer;
+  GOSSAMER_CHECK(gossamer::percent_decoded(with_upper_escapes(input, buffer)) ==
+                 gossamer::percent_decoded(input));
 }
 
 }  // namespace
@@ -44,5 +59,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   static_cast<void>(choose_coding(input, 15));
   static_cast<void>(etag_matches(input, "\"x\""));
+  check_conditions(input);
   return 0;
 }

@@ -15,8 +15,8 @@
 // then, in order, each at its time. The same calls have the same outcome each time, ids included.
 //
 // A client speaks Engine.IO 4 over a WebSocket whose other end is memory: from the session upwards
-// it is the real server. What is below (HTTP, routes, engine middleware, polling, TLS, compression)
-// is not there, and `listen` returns errc::not_supported. `allow_request` is asked.
+// it is the real server. What is below (HTTP's framing, engine middleware, polling, TLS,
+// compression) is not there, and `listen` returns errc::not_supported. `allow_request` is asked.
 //
 // Runs on: one thread, the test's, which must be no lane: not inside handlers. Functions that a
 // test gives to `on` may use clients.
@@ -96,6 +96,26 @@ struct connect_options {
   std::optional<std::size_t> lane{};  // which of the server's lanes; nothing: in turn
 };
 
+/// The rest of an HTTP request.
+struct request_options {
+  std::vector<std::pair<std::string, std::string>> headers{};
+  std::string body{};
+  std::optional<boost::json::value> json{};  // the body instead, with its Content-Type
+};
+
+/// The answer of a route, which may come when time has passed or a client has answered.
+class pending_response {
+ public:
+  [[nodiscard]] bool arrived() const { return answer_->has_value(); }
+  /// Its whole content is in `body`. Errors: std::logic_error if it has not arrived.
+  [[nodiscard]] http::response get() const;
+
+ private:
+  friend class server;
+  std::shared_ptr<std::optional<http::response>> answer_ =
+      std::make_shared<std::optional<http::response>>();
+};
+
 /// A gossamer::server without port and threads. Of the options `lanes` is 1 unless told otherwise,
 /// so that handlers never run at the same time anyway; more lanes are run one after the other.
 class server : public gossamer::server {
@@ -112,6 +132,15 @@ class server : public gossamer::server {
 
   /// A client that has connected, or was refused: see `connected` and `refused`.
   [[nodiscard]] client connect(const connect_options& how = {});
+
+  /// Calls the routes of `http()`, as a request such as `GET`, `/users/7?full=1` would. It waits up
+  /// to 10 s of real time for files and `blocking`. A handler that was given to `mount` answers
+  /// 501. Errors: std::logic_error if there is no answer by then.
+  http::response request(std::string_view method, std::string_view target,
+                         const request_options& how = {});
+  /// The same without waiting.
+  [[nodiscard]] pending_response start_request(std::string_view method, std::string_view target,
+                                               const request_options& how = {});
 
   [[nodiscard]] world& time() { return world_; }
   void run() { world_.run(); }

@@ -5,10 +5,23 @@
 #include "gossamer/shared_frame.hpp"
 
 #include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
 namespace gossamer::http {
+
+/// A body that is read in pieces while the client takes them, as `send_file` makes it. Any thread.
+class body_source {
+ public:
+  virtual ~body_source() = default;
+  [[nodiscard]] virtual std::size_t size_bytes() const = 0;
+  /// Does not block. Calls `done` once, on any thread, with exactly these bytes or with nothing.
+  virtual void read(std::size_t offset, std::size_t count,
+                    std::function<void(std::optional<std::string>)> done) const = 0;
+};
 
 /// Plain data. `Content-Length`, `Date` and `Connection` are added when it is sent.
 struct response {
@@ -18,8 +31,10 @@ struct response {
   header_fields headers;
   std::string body;
   shared_frame shared;  // a `raw` frame that many answers share, instead of `body`
+  std::shared_ptr<const body_source> source{};  // instead of both
 
   [[nodiscard]] std::size_t body_bytes() const {
+    if (source != nullptr) return source->size_bytes();
     return shared ? shared.payload().size() : body.size();
   }
 };
@@ -41,7 +56,8 @@ struct head_context {
 /// The bytes of an answer. `head` includes the body unless that is shared.
 struct encoded_response {
   shared_frame head;
-  shared_frame body;  // may be empty
+  shared_frame body;                            // may be empty
+  std::shared_ptr<const body_source> source{};  // null, or a body that is not empty
 };
 
 /// Pure. The status line always says HTTP/1.1 (RFC 9110, 6.2). Answers with status 1xx, 204 or 304

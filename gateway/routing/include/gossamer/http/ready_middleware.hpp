@@ -21,4 +21,14 @@ namespace gossamer::http {
 /// boost::system::system_error, which names the directory.
 [[nodiscard]] route_function serve_static(const std::string& directory);
 
+/// Answers GET and HEAD with the files that are in the directory at that time, of any size. Other
+/// requests pass on, and so do those for hidden files and symbolic links. Errors: throws
+/// boost::system::system_error if there is no such directory.
+[[nodiscard]] route_function serve_files(const std::string& directory);
+
+/// Compresses the answers of later functions with gzip or deflate, if they are text. Ranges, and
+/// files over 4 MiB, stay as they are. Errors: throws std::invalid_argument for a level outside 1
+/// to 9.
+[[nodiscard]] route_function compression(compression_options how = {});
+
 }  // namespace gossamer::http

@@ -13,6 +13,7 @@
 #include "gossamer/task.hpp"
 
 #include <cstdint>
+#include <initializer_list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -84,8 +85,8 @@ class routed_request {
   std::uint32_t step_;
 };
 
-/// The first call of `send`, `json`, `end`, `redirect` or `respond` answers. Later ones do nothing.
-/// Any thread, but one at a time.
+/// The first call of `send`, `send_file`, `json`, `end`, `redirect` or `respond` answers. Later
+/// ones do nothing. Any thread, but one at a time.
 class responder {
  public:
   explicit responder(std::shared_ptr<routed_state> state) : state_(std::move(state)) {}
@@ -113,6 +114,19 @@ class responder {
            !std::is_convertible_v<T&, std::string_view>) void json(const T& value) {
     json(to_json(value));
   }
+  template <std::size_t Count>
+  void json(const std::initializer_list<boost::json::value_ref> (&)[Count]) {
+    static_assert(Count == 0,
+                  "gossamer: json needs the type of its value: write "
+                  "json(boost::json::object{{key, value}}), or pass a described struct");
+  }
+  /// Sends the file `name` below `directory`, as `serve_files` does. `name` may come from the
+  /// client:
+  /// `..`, hidden files and symbolic links give 404, as a missing file does. That goes to the error
+  /// handler. The fields that were set stay, and another status than 200 sends the whole file.
+  void send_file(std::string directory, std::string_view name);
+  /// The same for a path that the program has chosen. Only `..` is refused.
+  void send_file(std::string path);
   /// Sends no body.
   void end();
   /// Redirects to `location` with 302, or with the status that was set if it is 3xx. Bytes that a

@@ -25,6 +25,7 @@
 
 #include "gossamer/event.hpp"
 #include "gossamer/http/arguments.hpp"
+#include "gossamer/http/handler.hpp"
 #include "gossamer/http/responder.hpp"
 #include "gossamer/plain_function.hpp"
 
@@ -36,6 +37,10 @@
 #include <type_traits>
 #include <utility>
 #include <vector>
+
+namespace gossamer {
+class next;
+}
 
 namespace gossamer::http {
 
@@ -103,6 +108,19 @@ using passed = std::conditional_t<
     std::is_same_v<P, responder> || std::is_same_v<P, route_next>, P&,
     std::conditional_t<std::is_same_v<P, routed_request> || std::is_same_v<P, error>, const P&,
                        P&&>>;
+
+template <class... Ps>
+void refuse_socket_next() {
+  static_assert(!(std::is_same_v<Ps, next> || ...),
+                "gossamer: gossamer::next is for sockets: a route takes http::route_next");
+}
+
+template <class F, class... Ps>
+requires(std::is_same_v<Ps, next> || ...) void call_typed(const std::shared_ptr<F>&,
+                                                          const routed_request&, responder&,
+                                                          detail::types<Ps...>) {
+  refuse_socket_next<Ps...>();
+}
 
 template <class F, class... Ps>
 void call_typed(const std::shared_ptr<F>& handle, const routed_request& asked, responder& answer,
@@ -210,6 +228,30 @@ using middleware_parameters = detail::types<routed_request, responder, route_nex
 using error_handler_parameters = detail::types<error, routed_request, responder>;
 using long_error_handler_parameters = detail::types<error, routed_request, responder, route_next>;
 
+template <class F>
+concept routable = answers_itself<F> || has_typed_parameters<F> ||
+    std::is_invocable_v<F&, const routed_request&, responder&, route_next&>;
+
+/// Says what to write instead of an F that is not `routable`.
+template <class F>
+void explain_mistake() {
+  if constexpr (std::is_base_of_v<route_table, F>) {
+    static_assert(std::is_void_v<F>,
+                  "gossamer: a router is no route's function: mount it with use(path, router)");
+  } else if constexpr (std::is_invocable_v<F&, const routed_request&, responder&, next&>) {
+    refuse_socket_next<next, F>();
+  } else if constexpr (std::is_invocable_v<F&, const error&, const routed_request&, responder&,
+                                           route_next&>) {
+    static_assert(
+        std::is_void_v<F>,
+        "gossamer: a function of (error, request, response, next) goes to on_error(function)");
+  } else {
+    static_assert(std::is_void_v<F>,
+                  "gossamer: only (request, response) and (request, response, next) may be auto: "
+                  "beside a typed parameter, write http::routed_request or http::responder&");
+  }
+}
+
 }  // namespace routing
 
 class route_function {
@@ -217,8 +259,7 @@ class route_function {
   template <class F, class Untyped = routing::middleware_parameters>
   requires(!std::is_same_v<F, route_function> &&
            (routing::answers_itself<F> || routing::has_typed_parameters<F> ||
-            !std::is_same_v<Untyped, routing::middleware_parameters> ||
-            std::is_invocable_v<F&, const routed_request&, responder&, route_next&>))
+            !std::is_same_v<Untyped, routing::middleware_parameters> || routing::routable<F>))
       route_function(F handle, Untyped = {})  // NOLINT(google-explicit-constructor): from a lambda
       : call_([kept = std::make_shared<F>(std::move(handle))](const routed_request& asked,
                                                               responder& answer) {
@@ -230,6 +271,15 @@ class route_function {
             routing::call_typed(kept, asked, answer, Untyped());
           }
         }) {}
+
+  /// Takes routers, and lambdas: these cannot be assigned, or are empty.
+  template <class F>
+  requires(!std::is_same_v<F, route_function> &&
+           (std::is_base_of_v<route_table, F> || std::is_empty_v<F> ||
+            !std::is_move_assignable_v<F>)&&!routing::routable<F>)
+      route_function(F) {  // NOLINT: from a lambda
+    routing::explain_mistake<F>();
+  }
 
   void operator()(const routed_request& asked, responder& answer) const { call_(asked, answer); }
 

@@ -1,6 +1,7 @@
 // A path pattern such as `/files/:id/*`: `:name` matches one segment, and `*` at the end the rest.
 //
-// Pure. Segments are compared as they are sent, without decoding.
+// Pure. Segments are compared as they are sent, without decoding. Only bytes beyond ASCII match in
+// each spelling.
 #pragma once
 
 #include <cstddef>

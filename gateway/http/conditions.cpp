@@ -1,0 +1,98 @@
+#include "gateway/http/conditions.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <ctime>
+#include <fmt/format.h>
+#include <iomanip>
+#include <limits>
+#include <sstream>
+
+namespace gossamer::http {
+namespace {
+
+std::string_view strong_part(std::string_view tag) {
+  return tag.starts_with("W/") ? tag.substr(2) : tag;
+}
+
+std::optional<std::int64_t> date_in(std::optional<std::string_view> field) {
+  if (!field || !field->ends_with(" GMT")) return std::nullopt;
+  std::istringstream in{std::string(*field)};
+  in.imbue(std::locale::classic());
+  std::tm parts{};
+  in >> std::get_time(&parts, "%a, %d %b %Y %H:%M:%S GMT");
+  return in.fail() ? std::nullopt : std::optional<std::int64_t>(::timegm(&parts));
+}
+
+std::optional<std::size_t> position_in(std::string_view digits) {
+  std::size_t value = std::numeric_limits<std::size_t>::max();  // It stays for a larger number.
+  const char* const end = digits.data() + digits.size();
+  if (digits.empty() || std::from_chars(digits.data(), end, value).ptr != end) return std::nullopt;
+  return value;
+}
+
+/// Nothing if the field must be ignored, and an empty range if it is outside the file.
+std::optional<byte_range> range_in(std::string_view field, std::size_t size) {
+  constexpr std::string_view unit = "bytes=";
+  const std::size_t dash = field.find('-');
+  if (!equal_ignoring_case(field.substr(0, unit.size()), unit) || dash == std::string_view::npos)
+    return std::nullopt;
+  const auto first = position_in(field.substr(unit.size(), dash - unit.size()));
+  const auto last = position_in(field.substr(dash + 1));
+  if (dash == unit.size() && last)
+    return byte_range{size - std::min(size, *last), std::min(size, *last)};
+  if (!first || (last ? *last < *first : dash + 1 != field.size())) return std::nullopt;
+  if (*first >= size) return byte_range();
+  return byte_range{*first, std::min(last.value_or(size), size - 1) - *first + 1};
+}
+
+unsigned status_for(const request& wanted, const file_version& file) {
+  if (const auto tags = wanted.headers.joined("If-Match")) {
+    bool is_named = false;
+    each_list_item(*tags,
+                   [&](std::string_view one) { is_named |= one == "*" || one == file.etag; });
+    if (!is_named) return 412;
+  } else if (const auto date = date_in(wanted.header("If-Unmodified-Since"))) {
+    if (file.modified > date) return 412;
+  }
+  if (const auto tags = wanted.headers.joined("If-None-Match"))
+    return etag_matches(*tags, file.etag) ? 304 : 200;
+  return file.modified && file.modified <= date_in(wanted.header("If-Modified-Since")) ? 304 : 200;
+}
+
+}  // namespace
+
+bool etag_matches(std::string_view if_none_match, std::string_view etag) {
+  if (trimmed(if_none_match) == "*") return true;
+  bool found = false;
+  each_list_item(if_none_match, [&](std::string_view item) {
+    found = found || strong_part(item) == strong_part(etag);
+  });
+  return found;
+}
+
+std::optional<byte_range> apply_conditions(const request& wanted, const file_version& file,
+                                           response& answer) {
+  answer.headers.set("ETag", file.etag);
+  if (file.modified) answer.headers.set("Last-Modified", http_date(*file.modified));
+  answer.status = status_for(wanted, file);
+  if (answer.status != 200) return std::nullopt;
+  answer.headers.set("Accept-Ranges", "bytes");
+  const auto version = wanted.header("If-Range");
+  const bool is_current =
+      !version || version == file.etag || (file.modified && file.modified == date_in(version));
+  const auto range = range_in(wanted.header("Range").value_or(""), file.size_bytes);
+  if (!range || !is_current || wanted.method != method::get) return byte_range{0, file.size_bytes};
+  if (range->count == 0) {
+    answer.status = 416;
+    answer.headers.set("Content-Range", fmt::format("bytes */{}", file.size_bytes));
+    return std::nullopt;
+  }
+  answer.status = 206;
+  answer.headers.set("Content-Range",
+                     fmt::format("bytes {}-{}/{}", range->offset, range->offset + range->count - 1,
+                                 file.size_bytes));
+  return range;
+}
+
+}  // namespace gossamer::http

@@ -1,0 +1,34 @@
+// Conditional requests and ranges (RFC 9110, 13 and 14). Pure.
+#pragma once
+
+#include "gossamer/http/request.hpp"
+#include "gossamer/http/response.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace gossamer::http {
+
+struct file_version {
+  std::size_t size_bytes = 0;
+  std::string_view etag;                   // as sent
+  std::optional<std::int64_t> modified{};  // seconds since 1970
+};
+
+struct byte_range {
+  std::size_t offset = 0;
+  std::size_t count = 0;
+};
+
+/// Sets the status of `answer`, and the fields that name the version and the range. Returns the
+/// bytes to send, or nothing for 304, 412 and 416. A request for several ranges gets the whole.
+[[nodiscard]] std::optional<byte_range> apply_conditions(const request& wanted,
+                                                         const file_version& file,
+                                                         response& answer);
+
+/// True if an `If-None-Match` field is `*` or names this entity tag, by weak comparison.
+[[nodiscard]] bool etag_matches(std::string_view if_none_match, std::string_view etag);
+
+}  // namespace gossamer::http

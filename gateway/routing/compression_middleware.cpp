@@ -1,0 +1,125 @@
+#include "actors/blocking_pool.hpp"
+#include "gateway/http/compression.hpp"
+#include "gateway/routing/dispatch.hpp"
+#include "gossamer/http/ready_middleware.hpp"
+#include "gossamer/waiting.hpp"
+
+#include <atomic>
+#include <stdexcept>
+
+namespace gossamer::http {
+namespace {
+
+constexpr std::size_t on_lane_bytes_max = std::size_t{16} << 10U;
+constexpr std::size_t compressed_file_bytes_max = std::size_t{4} << 20U;
+
+/// A compressed body, which counts against a bound of the process until its client has taken it.
+class compressed_body final : public body_source {
+ public:
+  static constexpr std::size_t total_bytes_max = std::size_t{64} << 20U;
+
+  /// Null if the bound is reached.
+  static std::shared_ptr<compressed_body> reserve(std::size_t size_bytes) {
+    auto made = std::make_shared<compressed_body>();
+    made->counted_bytes_ = size_bytes;
+    return (total_bytes() += size_bytes) > total_bytes_max ? nullptr : made;
+  }
+  ~compressed_body() override { total_bytes() -= counted_bytes_; }
+
+  /// False if the content does not become smaller.
+  bool compress(std::string_view content, coding how, int level) {
+    const auto small = compressed(how, content, level);
+    if (!small || small->size() >= content.size()) return false;
+    content_ = *small;
+    total_bytes() -= std::exchange(counted_bytes_, content_.size()) - content_.size();
+    return true;
+  }
+  [[nodiscard]] std::size_t size_bytes() const override { return content_.size(); }
+  void read(std::size_t offset, std::size_t count,
+            std::function<void(std::optional<std::string>)> done) const override {
+    done(content_.substr(offset, count));
+  }
+
+ private:
+  static std::atomic<std::size_t>& total_bytes() {
+    static std::atomic<std::size_t> total{0};
+    return total;
+  }
+  std::string content_;
+  std::size_t counted_bytes_ = 0;
+};
+
+bool may_compress(const routed_state& of) {
+  const auto field = [&of](std::string_view name) {
+    return of.answer.headers.find(name).value_or(of.earlier_field(name).value_or(""));
+  };
+  if (of.answer.source != nullptr && of.answer.body_bytes() > compressed_file_bytes_max)
+    return false;
+  return of.answer.status != 206 && !of.answer.shared && is_compressible(field("Content-Type")) &&
+         field("Content-Encoding").empty() && field("Content-Length").empty() &&
+         lower_case(field("Cache-Control")).find("no-transform") == std::string::npos;
+}
+
+/// Under load an answer is sent as it is, rather than late. False if too much waits.
+bool on_compression_thread(std::size_t size_bytes, std::function<void()> work) {
+  // They are never destroyed, because a server may end after the program's other static objects.
+  static auto* const threads = new detail::blocking_pool(2);
+  static std::atomic<std::size_t> waiting_bytes{0};
+  const bool is_queued = waiting_bytes.fetch_add(size_bytes) < compressed_file_bytes_max &&
+                         !threads->run([size_bytes, work = std::move(work)] {
+                           work();
+                           waiting_bytes -= size_bytes;
+                         });
+  if (!is_queued) waiting_bytes -= size_bytes;
+  return is_queued;
+}
+
+task<> compress_elsewhere(response& answer, coding how, int level) {
+  const auto made = compressed_body::reserve(answer.body_bytes());
+  if (made == nullptr) co_return;
+  const bool is_smaller = co_await completion<bool>([&](auto done) {
+    const auto begin = [made, how, level, done](std::optional<std::string> content) {
+      if (!content) return done(false);
+      const std::size_t size = content->size();
+      auto work = [made, how, level, done, all = std::move(*content)] {
+        done(made->compress(all, how, level));
+      };
+      if (!on_compression_thread(size, std::move(work))) done(false);
+    };
+    answer.source != nullptr ? answer.source->read(0, answer.body_bytes(), begin)
+                             : begin(answer.body);
+  });
+  if (!is_smaller) co_return;
+  answer.body.clear();
+  answer.source = made;
+  answer.headers.add("Content-Encoding", text(how));
+}
+
+}  // namespace
+
+route_function compression(compression_options how) {
+  if (how.level < 1 || how.level > 9)
+    throw std::invalid_argument("gossamer: compression: the level must be 1 to 9");
+  return [how](const routed_request& asked, responder& out, const route_next& next) -> task<> {
+    co_await next;
+    response& answer = out.current();
+    if (answer.status == 304) answer.headers.vary("Accept-Encoding");
+    if (!may_compress(*routed_access::state(asked))) co_return;
+    answer.headers.vary("Accept-Encoding");
+    const coding chosen = choose_quick_coding(asked.raw().headers.joined("Accept-Encoding"));
+    if (chosen == coding::identity || answer.body_bytes() < how.threshold) co_return;
+    if (answer.source == nullptr && answer.body.size() <= on_lane_bytes_max) {
+      answer.compressible = true;
+      compress(answer, chosen, how);
+    } else if (asked.method() != method::head) {
+      co_await compress_elsewhere(answer, chosen, how.level);
+    }
+    if (!answer.headers.has("Content-Encoding")) co_return;
+    // Ranges and strong tags stand for the bytes before the compression.
+    answer.headers.remove("Accept-Ranges");
+    const std::string tag(answer.headers.find("ETag").value_or(""));
+    if (tag.starts_with('"')) answer.headers.set("ETag", "W/" + tag);
+  };
+}
+
+}  // namespace gossamer::http

@@ -1,0 +1,125 @@
+#include "gateway/routing/disk_files.hpp"
+
+#include "actors/blocking_pool.hpp"
+#include "gateway/http/static_files.hpp"
+#include "runtime/lanes/lane.hpp"
+
+#include <cerrno>
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <utility>
+
+namespace gossamer::http::routing {
+namespace {
+
+// Without O_NONBLOCK, a named pipe would hold the thread.
+constexpr int read_flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY;
+
+bool on_file_thread(std::function<void()> work) {
+  // It is never destroyed, because a server may end after the program's other static objects.
+  static auto* const threads = new detail::blocking_pool(4);
+  return !threads->run(std::move(work));
+}
+
+result<unique_fd> open_at(int folder, const std::string& name, int flags) {
+  const int fd = ::openat(folder, name.c_str(), flags);
+  if (fd < 0) return last_error();
+  return unique_fd(fd);
+}
+
+result<unique_fd> open_place(const file_place& place) {
+  const error_code missing(ENOENT, boost::system::system_category());
+  const std::string path = "/" + place.name;
+  if (path.find('\0') != std::string::npos || (path + "/").find("/../") != std::string::npos)
+    return missing;
+  if (!place.directory) return open_at(AT_FDCWD, place.name, read_flags);
+  constexpr int folder_flags = O_PATH | O_DIRECTORY | O_CLOEXEC;
+  auto at = open_at(AT_FDCWD, *place.directory, folder_flags);
+  for (std::string_view rest = path; at && rest.size() > 1;) {
+    const std::string name(take_segment(rest));
+    if (is_hidden_name(name)) return missing;
+    at = open_at(at->get(), name, O_NOFOLLOW | (rest.empty() ? read_flags : folder_flags));
+  }
+  return at;
+}
+
+opened_file opened_now(const file_place& place) {
+  opened_file found;
+  struct stat about {};
+  auto fd = open_place(place);
+  found.is_index =
+      place.takes_index && fd && ::fstat(fd->get(), &about) == 0 && S_ISDIR(about.st_mode);
+  if (found.is_index) fd = open_at(fd->get(), "index.html", read_flags | O_NOFOLLOW);
+  if (fd && ::fstat(fd->get(), &about) != 0) fd = last_error();
+  if (!fd) {
+    const int why = fd.error().value();
+    if (why != ENOENT && why != ENOTDIR && why != ELOOP && why != ENAMETOOLONG && why != ENXIO)
+      found.failed = why == EACCES ? error(403) : error(fd.error());
+    return found;
+  }
+  if (!S_ISREG(about.st_mode)) return found;
+  found.file = std::make_shared<unique_fd>(std::move(*fd));
+  found.content_type = content_type_of(found.is_index ? ".html" : place.name);
+  found.size_bytes = static_cast<std::size_t>(about.st_size);
+  found.modified = about.st_mtim.tv_sec;
+  found.etag =
+      fmt::format("\"{:x}-{:x}.{:x}\"", about.st_size, about.st_mtim.tv_sec, about.st_mtim.tv_nsec);
+  return found;
+}
+
+class disk_range final : public body_source {
+ public:
+  disk_range(std::shared_ptr<const unique_fd> file, byte_range range)
+      : file_(std::move(file)), range_(range) {}
+  [[nodiscard]] std::size_t size_bytes() const override { return range_.count; }
+  void read(std::size_t offset, std::size_t count,
+            std::function<void(std::optional<std::string>)> done) const override {
+    const bool is_queued =
+        on_file_thread([file = file_, first = range_.offset + offset, count, done] {
+          std::string piece(count, '\0');
+          for (std::size_t size = 0; size < count;) {
+            const auto more =
+                ::pread(file->get(), &piece[size], count - size, static_cast<off_t>(first + size));
+            if (more < 0 && errno == EINTR) continue;
+            if (more <= 0) return done(std::nullopt);
+            size += static_cast<std::size_t>(more);
+          }
+          done(std::move(piece));
+        });
+    if (!is_queued) done(std::nullopt);
+  }
+
+ private:
+  std::shared_ptr<const unique_fd> file_;
+  byte_range range_;
+};
+
+}  // namespace
+
+void open_file(lane& home, file_place place, std::function<void(const opened_file&)> done) {
+  auto finish = [lane = home.shared_from_this(),
+                 done = std::move(done)](opened_file found) mutable {
+    (void)lane->post([done = std::move(done), found = std::move(found)] { done(found); });
+  };
+  if (!on_file_thread([place = std::move(place), finish]() mutable { finish(opened_now(place)); }))
+    finish({nullptr, error(503, "too many requests wait for the disk")});
+}
+
+response file_answer(const routed_state& of, const opened_file& found, response answer) {
+  const auto set_default = [&](std::string_view name, std::string_view value) {
+    if (!answer.headers.has(name) && !of.earlier_field(name)) answer.headers.add(name, value);
+  };
+  const request& wanted = of.of->head();
+  std::optional range = byte_range{0, found.size_bytes};
+  if (answer.status == 200 && (wanted.method == method::get || wanted.method == method::head))
+    range = apply_conditions(wanted, {found.size_bytes, found.etag, found.modified}, answer);
+  set_default("Cache-Control", default_cache_control);
+  if (!range) return answer;
+  set_default("Content-Type", found.content_type);
+  answer.source = std::make_shared<disk_range>(found.file, *range);
+  return answer;
+}
+
+}  // namespace gossamer::http::routing
