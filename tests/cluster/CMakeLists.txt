@@ -48,14 +48,16 @@ gossamer_long(handover COMMAND node handover.mjs round_robin roll kill --clients
 gossamer_suite(cluster_recovery COMMAND node recovery.mjs quiet_roll shared_events second_attempt stale_attempt --scale 20
   ENVIRONMENT ${program} TIER extended LABEL cluster PROCESSORS 4)
 gossamer_long(cluster_recovery COMMAND node recovery.mjs {filter} ENVIRONMENT ${program})
+add_subdirectory(documents)
 if(TARGET documents)
   set(documents ${program} DOCUMENTS_BIN=$<TARGET_FILE:documents>)
-  gossamer_split_suite(cluster_documents EXTENDED roll kill COMMAND node documents.mjs --documents 300
+  gossamer_split_suite(cluster_documents EXTENDED roll roll_timers roll_copies kill kill_copies kill_upgraded
+    COMMAND node documents.mjs --documents 300
     ENVIRONMENT ${documents} ${several_nodes})
   gossamer_threads(cluster_documents cluster_documents_extended)
   gossamer_long(documents COMMAND node documents.mjs {filter} ENVIRONMENT ${documents})
 else()
-  gossamer_skipped(cluster_documents "a library of examples/documents is missing")
+  gossamer_skipped(cluster_documents "a library of tests/cluster/documents is missing")
 endif()
 gossamer_suite(cluster_backend COMMAND ${node_test} backend.test.mjs ENVIRONMENT ${program} TIER extended ${several_nodes})
 gossamer_threads(cluster_backend)

@@ -8,7 +8,7 @@ if(TARGET documents)
   gossamer_suite(compat_documents COMMAND ${python} documents_test.py -k{filter}
     ENVIRONMENT GOSSAMER_PROGRAM=$<TARGET_FILE:documents> ${python_path})
 else()
-  gossamer_skipped(compat_documents "a library of examples/documents is missing")
+  gossamer_skipped(compat_documents "a library of tests/cluster/documents is missing")
 endif()
 
 # Without unity files and precompiled headers, which would supply what our headers no longer include.

@@ -1,5 +1,5 @@
 // Documents that many people edit: each is an entity, on one node of the cluster at a time.
-#include "../common/serve.hpp"
+#include "../../../examples/common/serve.hpp"
 #include <SQLiteCpp/SQLiteCpp.h>
 #include <SQLiteCpp/VariadicBind.h>
 #include <gossamer/entities.hpp>
@@ -12,6 +12,9 @@ BOOST_DESCRIBE_STRUCT(document, (), (lines))
 
 constexpr gossamer::event<std::size_t(std::string line)> append{"append"};
 constexpr gossamer::event<document()> show{"show"};
+constexpr gossamer::event<bool(std::string line, int delay_ms)> schedule{"schedule"};
+constexpr gossamer::event<gossamer::outcome<std::size_t>(std::string target, std::string line)>
+    relay{"relay"};
 
 // A statement on the connection of this thread.
 template <class... Values>
@@ -44,6 +47,36 @@ gossamer::entity_options<document> in_sqlite() {
   return {.load = load, .save = save};
 }
 
+void add_later_appends(gossamer::server& io, const gossamer::entity_type<document>& documents) {
+  using gossamer::outcome, gossamer::task;
+  documents.on(schedule,
+               [](document&, gossamer::entity& self, const std::string& line, int delay_ms) {
+                 self.after(line, std::chrono::milliseconds(delay_ms), append, line);
+                 return true;
+               });
+  documents.on(relay,
+               [documents](document& state, std::string target,
+                           std::string line) -> task<outcome<std::size_t>> {
+                 const auto number = co_await documents.call(target, append, line);
+                 if (!number) co_return gossamer::failure(number.error());
+                 state.lines.push_back(line);
+                 co_return *number;
+               });
+  io.on("schedule",
+        [documents](std::string key, std::string line, int delay_ms) -> task<outcome<bool>> {
+          const auto is_set = co_await documents.call(key, schedule, line, delay_ms);
+          if (!is_set) co_return gossamer::failure(is_set.error());
+          co_return true;
+        });
+  io.on("relay",
+        [documents](std::string key, std::string target,
+                    std::string line) -> task<outcome<std::size_t>> {
+          const auto number = co_await documents.call(key, relay, target, line);
+          if (!number) co_return gossamer::failure(number.error());
+          co_return *number;
+        });
+}
+
 int main() {
   gossamer::options how;
   how.connection_state_recovery.emplace();
@@ -51,7 +84,8 @@ int main() {
   gossamer::launched(how, where);
   gossamer::server io(how);
 
-  const auto store = std::getenv("DATABASE") ? in_sqlite() : gossamer::entity_options<document>();
+  auto store = std::getenv("DATABASE") ? in_sqlite() : gossamer::entity_options<document>();
+  if (const char* copies = std::getenv("COPIES")) store.copies = std::stoul(copies);
   const auto documents = io.entities<document>("doc", store);
   documents.on(show, [](const document& state) { return state; });
   documents.on(append, [](document& state, std::string line) {
@@ -75,5 +109,6 @@ int main() {
           s.to("doc:" + key).emit("appended", key, *number, line);
           co_return *number;
         });
+  add_later_appends(io, documents);
   return examples::serve(io, where);
 }

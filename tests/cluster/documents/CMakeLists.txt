@@ -1,6 +1,6 @@
 find_package(SQLiteCpp QUIET)
 if(NOT SQLiteCpp_FOUND)
-  message(STATUS "gossamer: examples/documents is left out, because SQLiteCpp is missing (libsqlitecpp-dev)")
+  message(STATUS "gossamer: tests/cluster/documents is left out, because SQLiteCpp is missing (libsqlitecpp-dev)")
   return()
 endif()
 add_executable(documents main.cpp)
