@@ -113,6 +113,15 @@ void entity_calls::end_unreachable(const node_id* lost) {
   }
 }
 
+void entity_calls::on_left(const node_id& who) {
+  for (std::size_t i = 0; i < shard_count; ++i) {
+    route& to = routes_[i];
+    if (owners_.owner_of(static_cast<shard_index>(i)) == who) continue;
+    if (to.served.node == who) set_served(to, {});
+    if (to.last.node == who) to.last = {};
+  }
+}
+
 void entity_calls::reroute() {
   end_unreachable(nullptr);
 }

@@ -54,6 +54,8 @@ class entity_calls {
             std::vector<std::string> callers = {});
   void on(const node_id& from, const shards_served& m);
   void on(const node_id& from, entity_reply& m);
+  /// A leaving node has given away its shards, so it gets no nested call either.
+  void on_left(const node_id& who);
   /// Call it when the owners of shards may have changed.
   void reroute();
   /// Call it when messages to or from `who` are lost. The calls that it has not answered may have

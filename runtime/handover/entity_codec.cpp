@@ -50,10 +50,9 @@ void fields(Io& io, entity_call& m) {
   io(m.number, m.term, m.key, m.request);
   // Release 0.3 ends the message here.
   if constexpr (std::is_same_v<Io, wire::field_reader>) {
-    if (!io.is_at_end()) io(m.callers);
-  } else if (!m.callers.empty()) {
-    io(m.callers);
+    if (io.is_at_end()) return;
   }
+  io(m.callers);
 }
 
 template <class Io>

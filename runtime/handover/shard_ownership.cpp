@@ -217,6 +217,7 @@ void shard_ownership::stopped(shard_index shard, const std::vector<bytes>& parts
     }
   }
   if (target) host_.send(*target, pull_end{shard, true});
+  send_leave_notices();
   advance(now);
 }
 
@@ -241,8 +242,9 @@ void shard_ownership::on(const node_id& from, const pull_end& m, time_point now)
 
 // -- leaving --------------------------------------------------------------------------------------
 
+// Nested calls come for as long as this node has a shard.
 void shard_ownership::send_leave_notices() {
-  if (!is_leaving_) return;
+  if (!is_leaving_ || std::ranges::any_of(shards_, &shard_state::is_held)) return;
   for (const node_id& id : other_hosts()) {
     if (leave_notices_.try_emplace(id, false).second) host_.send(id, leave_notice{false});
   }

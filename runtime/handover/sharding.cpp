@@ -48,6 +48,9 @@ void sharding::dispatch(const node_id& from, entity_message& message, time_point
           }
           calls_.on(from, m);
         } else {
+          if constexpr (std::is_same_v<kind, leave_notice>) {
+            if (!m.is_answer) calls_.on_left(from);
+          }
           owners_.on(from, m, now);
         }
       },

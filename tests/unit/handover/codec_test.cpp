@@ -49,7 +49,7 @@ golden<entity_message> golden_entity_messages() {
       {pull_end{7, true}, "\004\007\001"s},
       {shards_served{{{7, 300}}}, "\005\001\007\254\002"s},
       {leave_notice{true}, "\006\001"s},
-      {entity_call{5, 6, "key", bytes("r")}, "\007\005\006\003key\001r"s},
+      {entity_call{5, 6, "key", bytes("r"), {"c"}}, "\007\005\006\003key\001r\001\001c"s},
       {entity_reply{5, call_status::unknown, bytes("a")}, "\010\005\007\001a"s},
   };
 }
@@ -101,7 +101,7 @@ TEST(SessionCodec, FindsTheReceiversNumberInAllButASearchAndEvents) {
 }
 
 TEST(EntityCodec, WritesAndReadsTheGoldenBytesOfEachMessage) {
-  expect_golden(golden_entity_messages(), decode_entity_message);
+  expect_golden(golden_entity_messages(), decode_entity_message, {"\007\005\006\003key\001r"s});
 }
 
 TEST(EntityCodec, RefusesValuesBeyondTheirTypes) {

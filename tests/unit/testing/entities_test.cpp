@@ -153,7 +153,8 @@ TEST_P(Entity, StaysGoneAfterEraseOrStop) {
   nodes.pop_front();
   nodes.pop_front();
   EXPECT_EQ(nodes.back().all.count(), 0U);
-  EXPECT_EQ(ask("erased", note, "y") + ask("stopped", note, "z"), "yz");
+  EXPECT_EQ(ask("erased", note, "y"), "y");
+  EXPECT_EQ(ask("stopped", note, "z"), "z");
   EXPECT_THAT(journal, ElementsAre("x", "x", "y", "z"));
 }
 
