@@ -13,11 +13,13 @@ add_library(gossamer_gateway STATIC
   server/signal_wakes.cpp server/state_registry.cpp server/stop_sequence.cpp server/stop_signals.cpp
   server/supervisor_notifier.cpp server/revocations.cpp cluster/revocation_file.cpp
   history/history_host.cpp history/history_metrics.cpp history/history_room.cpp history/lane_readers.cpp
-  history/public_forms.cpp server/history.cpp)
+  history/public_forms.cpp server/history.cpp
+  admin_ui/endpoint.cpp admin_ui/login.cpp admin_ui/overview.cpp admin_ui/redaction.cpp admin_ui/reporter.cpp
+  admin_ui/trace_log.cpp server/server_admin_ui.cpp)
 gossamer_library(gossamer_gateway)
 target_compile_definitions(gossamer_gateway PRIVATE GOSSAMER_VERSION="${gossamer_VERSION}")
 target_link_libraries(gossamer_gateway PUBLIC gossamer_actors gossamer_transport gossamer_routing gossamer_ops gossamer_redis_bridge
-  gossamer_revocation gossamer_history PRIVATE PkgConfig::prometheus_cpp)
+  gossamer_revocation gossamer_history PRIVATE PkgConfig::prometheus_cpp OpenSSL::Crypto)
 if(CMAKE_BUILD_TYPE STREQUAL Debug)
   set_target_properties(gossamer_gateway PROPERTIES UNITY_BUILD_BATCH_SIZE 12)  # less to compile after an edit
 endif()

@@ -88,6 +88,7 @@ struct held_event {
 
 void dispatch_event(socket_core& socket, const socketio::packet& packet) {
   counts_of(socket).events_received.add();
+  if (socket_tracer* const tracer = socket.nsp.server().tracer) tracer->on_received(socket, packet);
   const auto ref = socket.ref();
   if (socket.extras != nullptr && !socket.extras->middleware.empty()) {
     return held_event::run(
@@ -136,6 +137,8 @@ void dispatch_disconnecting(socket_core& socket, disconnect_reason reason) {
 
 void dispatch_disconnect(socket_core& socket, disconnect_reason reason) {
   counts_of(socket).disconnects[static_cast<std::size_t>(reason)].add();
+  if (socket_tracer* const tracer = socket.nsp.server().tracer)
+    tracer->on_disconnect(socket, reason);
   call_end_handlers(socket, reason, "disconnect", &nsp_handlers::disconnect,
                     &socket_extras::disconnect);
 }

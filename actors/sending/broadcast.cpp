@@ -79,12 +79,14 @@ void fan_out_as(const selection_job& job, lane_index here, lane_event& event) {
   std::span<const shared_frame> as_sent;  // a stored event has them once there is a receiver
   if constexpr (!is_stored) as_sent = event.original().frames();
   // Copies of what never changes save a look-up for each receiver.
-  auto send = [&, is_volatile, frames = as_sent](socket_core& socket) mutable {
+  auto send = [&, is_volatile, frames = as_sent,
+               tracer = job.nsp.server().tracer.load()](socket_core& socket) mutable {
     if constexpr (is_stored) {
       if (!event.record(socket)) return;
       if (frames.empty()) frames = event.frames().frames();
       if (socket.state != socket_state::connected) return;  // sent when its client comes back
     }
+    if (tracer != nullptr && !tracer->on_sent(socket, event.original())) tracer = nullptr;
     if (socket.watches_outgoing) {
       left.watching.push_back(socket.ref());
       if (!is_stored) return;

@@ -76,6 +76,8 @@ error_code send_now(socket_core& socket, lane_event& event, bool is_volatile) {
   const auto frames = event.frames().frames();
   if (socket.send(frames) == send_status::closed && !event.is_stored()) return errc::disconnected;
   counts.events_sent.add();
+  if (socket_tracer* const tracer = socket.nsp.server().tracer)
+    tracer->on_sent(socket, event.original());
   return {};
 }
 

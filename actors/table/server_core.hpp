@@ -12,6 +12,7 @@
 #include "actors/table/nsp_cell.hpp"
 #include "actors/table/nsp_core.hpp"
 #include "actors/table/removal_log.hpp"
+#include "actors/table/socket_tracer.hpp"
 #include "gossamer/detail/operations.hpp"
 #include "gossamer/log.hpp"
 #include "gossamer/parser.hpp"
@@ -168,6 +169,9 @@ class server_core {
   [[nodiscard]] turn_taking& turns() { return lanes_.turns(); }
   /// Null without other nodes, because no command can then be late.
   [[nodiscard]] removal_log* removals() { return nodes == nullptr ? nullptr : &removals_; }
+
+  /// Null unless an operator watches. It outlives the sockets.
+  std::atomic<socket_tracer*> tracer{nullptr};
 
   // -- set by higher layers before lanes run ----------------------------------------------------
 

@@ -29,7 +29,11 @@ connection* exchange::connection_or_null() const {
 }
 
 connection* exchange::hijack() {
-  if (!open() || !upgrade_) return nullptr;
+  return upgrade_ ? release() : nullptr;
+}
+
+connection* exchange::release() {
+  if (!open()) return nullptr;
   connection* freed = owner_->hijack(place_);
   if (freed == nullptr) return nullptr;
   owner_ = nullptr;

@@ -55,6 +55,8 @@ class exchange {
   /// of the turn. Only for an open exchange with is_upgrade(). Returns nullptr if the client has
   /// gone or earlier answers are still due.
   [[nodiscard]] connection* hijack();
+  /// The same for any complete request, whose answer the caller leaves to another server.
+  [[nodiscard]] connection* release();
 
  private:
   friend class http_protocol;

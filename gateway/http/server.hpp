@@ -66,6 +66,11 @@ class server {
   /// Runs on: that lane.
   [[nodiscard]] connection_registry& registry(lane_index of);
 
+  /// A handler for another server of this process, which moves each connection here together with
+  /// its request. Those with TLS or with unsent answers get 503. It may outlive this server, if
+  /// the lanes end with that.
+  [[nodiscard]] std::shared_ptr<request_handler> make_adopter();
+
   [[nodiscard]] const server_options& options() const { return options_; }
   [[nodiscard]] lane_group& lanes() { return lanes_; }
   [[nodiscard]] server_stats stats() const;

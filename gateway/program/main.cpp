@@ -27,6 +27,8 @@
 #include "gossamer/cluster.hpp"
 #include "gossamer/parser.hpp"
 #include "gossamer/server.hpp"
+#include "runtime/base/plain_text.hpp"
+#include "runtime/base/small_file.hpp"
 
 #include <algorithm>
 #include <csignal>
@@ -114,6 +116,32 @@ std::optional<std::string> listen_ops(const config::effective_settings& effectiv
   return std::nullopt;
 }
 
+std::string admin_password_in(const std::string& file) {
+  try {
+    std::string password(gossamer::stripped(gossamer::read_text_file(file)));
+    if (password.size() < 8 || password.find('\n') != std::string::npos)
+      throw std::runtime_error("must have one line of at least 8 bytes");
+    return password;
+  } catch (const std::runtime_error& failed) {
+    throw std::invalid_argument(fmt::format("admin_ui_password_file {}: {}", file, failed.what()));
+  }
+}
+
+void serve_admin_ui(const config::settings& from, gossamer::server& io,
+                    const std::optional<gossamer::backend::application>& backend) {
+  gossamer::admin_ui_options how = from.admin_ui;
+  if (!from.admin_ui_password_file.empty())
+    how.password = admin_password_in(from.admin_ui_password_file);
+  if (how.password.empty()) return;
+  if (const auto at = config::read_address(from.admin_ui_listen))
+    how.listen = listen_options(from, *at);
+  if (!how.listen && from.ops_listen.empty())
+    throw std::invalid_argument(
+        "admin_ui_password: the Admin UI needs ops_listen or admin_ui_listen");
+  if (backend) how.execute = backend->admin_commands();
+  io.serve_admin_ui(how);
+}
+
 void warn_of_ignored_address(const config::effective_settings& effective, int passed,
                              const gossamer::logger& log) {
   const auto& from = effective.values();
@@ -157,6 +185,7 @@ int serve(const config::effective_settings& effective, const gossamer::logger& l
     }
     log.info("web files={} dir={}", *files, from.web_dir);
   }
+  serve_admin_ui(from, io, backend);
   if (const auto failed = listen_ops(effective, io, log)) return fail(cannot_start, *failed);
   if (const auto joined = io.cluster().join(); !joined) {  // the log has the details
     return fail(cannot_start, "cannot take part in the cluster: " + joined.error().message());

@@ -14,7 +14,7 @@ result<bound_address> server::listen_ops(const ops_options& where) {
   http::listen_options how;
   how.address = where.host;
   how.port = where.port;
-  how.waits_if_in_use = !parts_->settings.cluster.spare_listen.empty();
+  how.waits_if_in_use = parts_->waits_for_ports;
   const auto bound = parts_->ops_http->listen(how);
   if (!bound) {
     parts_->settings.log.error("cannot listen for operators address={} port={} reason={}",
@@ -44,7 +44,7 @@ result<bound_address> server::listen(listen_options where) {
   how.port = where.port;
   how.unix_mode = where.unix_mode;
   how.fd = where.fd;
-  how.waits_if_in_use = !parts_->settings.cluster.spare_listen.empty();
+  how.waits_if_in_use = parts_->waits_for_ports;
   how.ticks_for_others = [port = &parts_->port_share] { return port->ticks_for_others(); };
   if (where.tls) {
     std::string why;

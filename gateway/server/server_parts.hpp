@@ -37,6 +37,10 @@
 
 namespace gossamer {
 
+namespace admin_ui {
+class reporter;
+}
+
 /// The options of the parts, derived from those of the server.
 struct part_options {
   explicit part_options(const options& from);
@@ -80,6 +84,10 @@ struct server::parts {
   const std::shared_ptr<ops::metrics> metrics;
   std::mutex listening;  // held while ports are opened or closed
   std::optional<bound_address> ops_bound;
+  /// In a roll in place, the earlier process still has the ports.
+  bool waits_for_ports = !settings.cluster.spare_listen.empty();
+  std::unique_ptr<server> admins;  // from `serve_admin_ui` until the operators' port closes
+  std::shared_ptr<admin_ui::reporter> admin_reports;
 
   const int wake_fd;  // readable after the first `stop` or signal
   std::mutex stopping;

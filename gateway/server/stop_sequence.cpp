@@ -1,5 +1,6 @@
 #include "gateway/server/stop_sequence.hpp"
 
+#include "gateway/admin_ui/reporter.hpp"
 #include "runtime/lanes/lane.hpp"
 #include "runtime/lanes/lane_report.hpp"
 #include "runtime/lanes/left_behind.hpp"
@@ -111,6 +112,12 @@ void server::parts::stop_sequence::close_ops() {
   }
   close_and_wait(all_.runtime->lanes(), *all_.ops_http, milliseconds(100),
                  clock::now() + milliseconds(500));
+  if (all_.admins == nullptr) return;
+  all_.admin_reports->close();
+  // After an unclean stop, a handler may still use the server.
+  if (!all_.admins->stop({seconds(1)}).clean)
+    leave_for_ever(std::shared_ptr<server>(std::move(all_.admins)));
+  all_.admins.reset();
 }
 
 void server::parts::stop_sequence::leave_cluster(time_point until) {

@@ -42,6 +42,7 @@ class Collectable;
 
 namespace gossamer {
 
+struct admin_ui_options;
 class cluster_handle;
 class server;
 template <class State>
@@ -278,6 +279,11 @@ class server : public detail::nsp_wide<server> {
   void add_metrics(std::shared_ptr<prometheus::Collectable> more);
   /// The first address that the option `ops` or `listen_ops` has bound.
   [[nodiscard]] std::optional<bound_address> ops_address() const;
+  /// Serves Socket.IO's Admin UI at `/admin/` of the operators' address, or returns its own
+  /// address. Call it once on each node, as `listen`. Include <gossamer/admin_ui.hpp>. Errors:
+  /// throws std::invalid_argument for a bad option, boost::system::system_error if it cannot
+  /// listen, and std::logic_error for a second call or once the server stops.
+  std::optional<bound_address> serve_admin_ui(const admin_ui_options& how);
 
   // -- a loop of the program's own, see options::polled -------------------------------------------
 

@@ -219,6 +219,22 @@ void add_routes(http::router& to, const std::shared_ptr<const api>& served) {
 
 }  // namespace
 
+void run_as_api_command(context& app, const admin_command& what) {
+  const route op = what.action == admin_action::join    ? route::join
+                   : what.action == admin_action::leave ? route::leave
+                                                        : route::disconnect;
+  boost::json::object body;
+  what.target.empty() ? body["all"] = true : body["to"] = what.target;
+  if (op != route::disconnect) body["rooms"].emplace_array().emplace_back(what.room);
+  const auto commands = read_commands(op, to_json(body));
+  const error_code failed = commands ? execute(app, *commands) : error_code();
+  app.metrics.count_api(route_names.at(static_cast<std::size_t>(op)), !commands ? 400
+                                                                      : failed  ? 503
+                                                                                : 200);
+  if (!commands || failed)
+    throw std::runtime_error(failed ? failed.message() : commands.error().message);
+}
+
 void serve_api(const context_ptr& app, const std::vector<std::string>& keys) {
   http::application routes({.strict_slashes = true, .body_bytes_max = app->facts.body_bytes_max});
   routes.use([app](const http::routed_request& request, http::responder& response,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "gateway/program/backend/context.hpp"
+#include "gossamer/admin_ui.hpp"
 
 #include <string>
 #include <vector>
@@ -10,5 +11,8 @@ namespace gossamer::backend {
 
 /// Mounts the routes. Without a key all of them answer 404.
 void serve_api(const context_ptr& app, const std::vector<std::string>& keys);
+/// Checks, runs and counts it as a request of the API, also if that is off. Errors: throws
+/// std::runtime_error. Runs on: a lane.
+void run_as_api_command(context& app, const admin_command& what);
 
 }  // namespace gossamer::backend

@@ -55,6 +55,10 @@ application::~application() {
   if (context_->hooks) context_->hooks->stop({});
 }
 
+std::function<void(const admin_command&)> application::admin_commands() const {
+  return [app = context_](const admin_command& what) { run_as_api_command(*app, what); };
+}
+
 void application::finish() {
   if (context_->hooks) context_->hooks->stop(context_->how.hook_timeout);
 }

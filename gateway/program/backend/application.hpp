@@ -3,6 +3,7 @@
 #pragma once
 
 #include "gateway/program/backend/settings.hpp"
+#include "gossamer/admin_ui.hpp"
 #include "gossamer/server.hpp"
 
 #include <memory>
@@ -23,6 +24,8 @@ class application {
   /// Drops the hooks that wait.
   ~application();
 
+  /// For `admin_ui_options::execute`.
+  [[nodiscard]] std::function<void(const admin_command&)> admin_commands() const;
   /// Call it after the server has stopped. Waits one `hook_timeout` for the last hooks.
   void finish();
 

@@ -24,9 +24,7 @@ const std::vector<compat_row> node_packages{
       "@socket.io/postgres-emitter"},
      "missing",
      "use `@socket.io/redis-emitter`"},
-    {{"@socket.io/admin-ui"},
-     "missing",
-     "`gossamer members`, `rooms` and `counts`, and [metrics](reference/metrics.md)"},
+    {{"@socket.io/admin-ui"}, "same", "the option `admin_ui_password`"},
     {{"express", "koa", "fastify", "@nestjs/core", "@nestjs/platform-socket.io"},
      "differs",
      "let it serve the pages as before, behind the same balancer, or port its routes to "

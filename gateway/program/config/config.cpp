@@ -175,6 +175,8 @@ std::optional<problem> effective_settings::check() const {
   if (values_.tls_cert.empty() != values_.tls_key.empty()) {
     return problem{"tls_cert and tls_key: must be given both or not at all"};
   }
+  if (!values_.admin_ui.password.empty() && !values_.admin_ui_password_file.empty())
+    return problem{"admin_ui_password and admin_ui_password_file: give only one"};
   // --print-config prints all three, and what it prints must be a valid file.
   const settings defaults;
   const bool has_host = values_.host != defaults.host;

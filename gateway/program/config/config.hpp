@@ -12,6 +12,7 @@
 #include "gateway/program/backend/settings.hpp"
 #include "gateway/server/listen_address.hpp"
 #include "gateway/server/option_table.hpp"
+#include "gossamer/admin_ui.hpp"
 
 #include <cstdint>
 #include <map>
@@ -49,6 +50,10 @@ struct settings {
   std::string ops_listen = "127.0.0.1:9464";
   std::string log_level = "info";
   std::string log_format = "text";
+
+  admin_ui_options admin_ui;
+  std::string admin_ui_password_file;
+  std::string admin_ui_listen;
 
   std::string app = "chat";
   backend::settings backend;

@@ -85,10 +85,42 @@ std::vector<option> program_options(settings& of) {
   };
 }
 
+std::vector<option> admin_options(settings& of) {
+  constexpr allowed_values password{
+      .words = "at least 8 bytes, or empty",
+      .accepts = [](std::string_view text) { return text.empty() || text.size() >= 8; },
+      .is_secret = true};
+  return {
+      {"admin_ui_password", &of.admin_ui.password, password,
+       "turns the Admin UI on, for the user admin"},
+      {"admin_ui_password_file",
+       &of.admin_ui_password_file,
+       {.words = "a file"},
+       "the same from a file"},
+      {"admin_ui_write", &of.admin_ui.write, yes_or_no, "let admins join, leave and disconnect"},
+      {"admin_ui_listen", &of.admin_ui_listen, address_or_none,
+       "its own address; empty: ops_listen"},
+      {"admin_ui_dir", &of.admin_ui.dir, folder, "its page; empty: .admin-ui in client_dir"},
+      {"admin_ui_sockets_max",
+       &of.admin_ui.sockets_max,
+       {0, 10'000},
+       "sockets of the cluster that it lists"},
+      {"admin_ui_events_max",
+       &of.admin_ui.events_max,
+       {0, 1'000},
+       "events that a node traces in a second; 0: none"},
+      {"admin_ui_shown_fields",
+       &of.admin_ui.shown_fields,
+       {.words = "names of header fields, parameters, members or events"},
+       "more fields whose texts it shows"},
+  };
+}
+
 }  // namespace
 
 std::vector<option> all_options(settings& of) {
   auto all = program_options(of);
+  for (auto& one : admin_options(of)) all.push_back(std::move(one));
   for (auto& one : backend_options(of.backend)) all.push_back(std::move(one));
   for (auto& one : gossamer::all_options(of.server)) {
     std::replace(one.name.begin(), one.name.end(), '.', '_');

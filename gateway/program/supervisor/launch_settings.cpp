@@ -69,6 +69,9 @@ std::optional<problem> check_for_several(const launch_options& how,
                    "all nodes would have the same: set it in the environment or the file, so that "
                    "each gets its own");
   }
+  if (is_fixed(nodes.values().admin_ui_listen))
+    return refusal(nodes, "admin_ui_listen",
+                   "several nodes cannot open one address: leave it out, and give --ops-host");
   const bool is_replaced = how.node_ports != 0 && !is_flag_of_nodes(nodes, "listen");
   if (!is_replaced && std::ranges::any_of(nodes.values().listen, is_fixed)) {
     return refusal(nodes, "listen",

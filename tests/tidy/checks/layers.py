@@ -57,6 +57,7 @@ TABLE = {
     "gateway/cluster": ("...", ("asio", "openssl", "json", "thread")),
     "gateway/ops": ("...", ("asio", "beast", "openssl", "json", "prometheus", "thread")),
     "gateway/history": ("...", ("json", "prometheus", "thread")),
+    "gateway/admin_ui": ("...", ("json", "openssl", "thread")),
     "gateway/server": ("...", ("asio", "beast", "openssl", "json", "thread")),
     "gateway/outbound": (("runtime/base",), ("web",)),
     "gateway/tokens": ("...", ("json", "openssl", "thread")),

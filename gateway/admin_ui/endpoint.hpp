@@ -1,0 +1,45 @@
+// The namespace `/admin` on the admins' own server.
+//
+// Runs on: the one lane of that server, whose handlers own it.
+#pragma once
+
+#include "gateway/admin_ui/login.hpp"
+#include "gateway/admin_ui/overview.hpp"
+#include "gateway/admin_ui/reporter.hpp"
+#include "gossamer/server.hpp"
+
+#include <memory>
+#include <optional>
+
+namespace gossamer::admin_ui {
+
+class endpoint final : public std::enable_shared_from_this<endpoint> {
+ public:
+  /// Any thread, as is `serve`.
+  endpoint(server& io, std::shared_ptr<reporter> nodes, const admin_ui_options& how, logger log);
+  void serve();
+  void on_report(const node_id& from, const bytes& encoded);
+
+ private:
+  [[nodiscard]] admission admit_admin(const handshake& asked);
+  void on_connection(const socket& admin);
+  void on_disconnect();
+  void on_command(const socket& admin, admin_action action, const args& given);
+  void ask_nodes();
+  void emit(const std::vector<ui_event>& events) const;
+
+  server& io_;
+  nsp admins_;
+  const std::shared_ptr<reporter> nodes_;
+  const bool may_write_;
+  const std::size_t sockets_max_;
+  const logger log_;
+  log_limiter limiter_;
+  login login_;
+  std::size_t admin_count_ = 0;
+  std::optional<overview> overview_;  // while an admin is connected
+  pending_call rounds_;
+  bool will_send_changes_ = false;
+};
+
+}  // namespace gossamer::admin_ui

@@ -1,0 +1,99 @@
+// The messages of the service `admin ui`, with their fields for runtime/base/field_codec.hpp.
+#pragma once
+
+#include "gossamer/admin_ui.hpp"
+
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+namespace gossamer::admin_ui {
+
+/// Namespaces and rooms with longer names are left out.
+inline constexpr std::size_t name_bytes_max = 256;
+
+struct report_request {
+  std::uint64_t sockets_max = 0;
+  std::uint64_t traced_after = 0;  // the `last_trace` of the previous report
+};
+
+struct listed_socket {
+  std::string nsp;
+  std::string id;
+  std::vector<std::string> rooms{};
+  std::string details{};  // a JSON object with the other members that the UI knows
+  bool operator==(const listed_socket&) const = default;
+};
+
+enum class trace_kind : std::uint8_t { received, sent, disconnect };
+
+struct trace {
+  std::uint64_t number = 0;
+  trace_kind kind = trace_kind::received;
+  std::uint64_t time_ms = 0;  // since 1970
+  std::string nsp;
+  std::string id;
+  std::string text;  // the event as a JSON array, or the reason
+};
+
+struct named_count {
+  std::string name;
+  std::uint64_t count = 0;
+};
+
+/// Ids and rooms are the real ones, and all else is redacted.
+struct node_report {
+  std::string name;
+  std::string hostname;
+  std::uint64_t pid = 0;
+  std::uint64_t uptime_s = 0;
+  std::uint64_t clients = 0;
+  std::uint64_t polling_clients = 0;
+  std::vector<named_count> namespaces;
+  std::vector<named_count> totals;  // since the start, by `type` or `type:subType`
+  bool has_secret_ids = false;      // A socket of Engine.IO 3 has the id of its session.
+  std::vector<listed_socket> sockets;
+  std::uint64_t last_trace = 0;
+  std::vector<trace> traces;
+};
+
+/// Goes to one node that has the namespace, which runs it for the whole cluster.
+struct command_request {
+  admin_command what;
+};
+
+using message = std::variant<report_request, node_report, command_request>;
+
+template <class Io>
+void fields(Io& io, report_request& m) {
+  io(m.sockets_max, m.traced_after);
+}
+
+template <class Io>
+void fields(Io& io, listed_socket& m) {
+  io(m.nsp, m.id, m.rooms, m.details);
+}
+
+template <class Io>
+void fields(Io& io, trace& m) {
+  io(m.number, m.kind, m.time_ms, m.nsp, m.id, m.text);
+}
+
+template <class Io>
+void fields(Io& io, named_count& m) {
+  io(m.name, m.count);
+}
+
+template <class Io>
+void fields(Io& io, node_report& m) {
+  io(m.name, m.hostname, m.pid, m.uptime_s, m.clients, m.polling_clients, m.namespaces, m.totals,
+     m.has_secret_ids, m.sockets, m.last_trace, m.traces);
+}
+
+template <class Io>
+void fields(Io& io, command_request& m) {
+  io(m.what.action, m.what.nsp, m.what.target, m.what.room);
+}
+
+}  // namespace gossamer::admin_ui

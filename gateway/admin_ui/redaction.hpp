@@ -1,0 +1,49 @@
+// What an admin may see. A token can be any text under any name, so a text is hidden unless its
+// field is on a list.
+//
+// Pure. Limits: a result has at most `values_max` values, and texts of `text_bytes_max`.
+#pragma once
+
+#include <boost/json/value.hpp>
+
+#include <cstddef>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace gossamer::admin_ui {
+
+/// Stands for a secret, always in the same way, and does not reveal it.
+[[nodiscard]] std::string alias_of(std::string_view secret);
+/// An id or a name, or its alias if it may contain a JWT or, with `has_secret_ids`, an id.
+[[nodiscard]] std::string shown_name(std::string_view name, bool has_secret_ids);
+
+class redaction {
+ public:
+  static constexpr std::size_t values_max = 40;
+  static constexpr std::size_t text_bytes_max = 160;
+  /// Of larger arguments only the size is shown.
+  static constexpr std::size_t parsed_bytes_max = 4096;
+
+  /// Errors: throws std::invalid_argument for a field whose name says that it is secret.
+  redaction(const std::vector<std::string>& shown_fields, bool has_secret_ids);
+
+  [[nodiscard]] bool has_secret_ids() const { return has_secret_ids_; }
+  [[nodiscard]] boost::json::value of(const boost::json::object& members) const;
+  /// `[name, arguments...]`, from the arguments' JSON without its brackets.
+  [[nodiscard]] boost::json::value of_event(std::string_view name,
+                                            std::string_view arguments) const;
+
+ private:
+  [[nodiscard]] boost::json::value redacted(const boost::json::value& given, std::string_view field,
+                                            std::size_t& left) const;
+  [[nodiscard]] boost::json::object redacted(const boost::json::object& given,
+                                             std::size_t& left) const;
+  [[nodiscard]] std::string shortened(std::string_view text) const;
+
+  std::set<std::string, std::less<>> shown_;
+  bool has_secret_ids_;
+};
+
+}  // namespace gossamer::admin_ui

@@ -1,0 +1,74 @@
+// The service `admin ui` of one node: answers requests for reports, and runs commands.
+//
+//     request ──> service lane: counters ──> each lane in turn: its sockets ──> report
+//
+// It does nothing unless it is asked, and traces only for some seconds after a request.
+//
+// Runs on: any thread. Limits: one report at a time for each node that asks, and the constants.
+#pragma once
+
+#include "actors/table/server_core.hpp"
+#include "gateway/admin_ui/trace_log.hpp"
+#include "gateway/ops/sources.hpp"
+#include "runtime/node/service_driver.hpp"
+
+#include <functional>
+#include <memory>
+#include <set>
+
+namespace gossamer::admin_ui {
+
+class reporter final : public node::service_driver {
+ public:
+  static constexpr std::size_t namespaces_max = 100;  // those with the most sockets
+  static constexpr std::size_t rooms_max = 32;        // of a socket
+  static constexpr std::size_t listed_bytes_max = std::size_t{8} << 20U;
+
+  /// Runs on: the service lane.
+  struct host {
+    std::function<std::string()> node_name;
+    std::function<void(const admin_command&)> execute;
+    /// Gets an encoded `node_report`.
+    std::function<void(const node_id& from, const bytes& report)> on_report;
+  };
+
+  /// `table` and `counters` must live until `close`. Errors: as `redaction`.
+  reporter(detail::server_core& table, const ops::sources& counters, const admin_ui_options& how,
+           bool has_secret_ids);
+
+  void open(host owner);
+  /// The nodes with the service, including this one.
+  [[nodiscard]] std::vector<node_id> nodes() const;
+  /// `to` may be this node.
+  void post(const node_id& to, const message& what);
+  /// Call it while the lanes run.
+  void close();
+
+ private:
+  struct collection;
+
+  [[nodiscard]] time_point turn(time_point now) override;
+  void on_roster(const cluster::roster& now) override;
+  void on_message(const node_id& from, bytes encoded) override;
+  void on_lost(const node_id&) override {}
+  [[nodiscard]] node_report counted() const;
+  void begin_report(const node_id& to, const report_request& wanted);
+  void continue_report(const std::shared_ptr<collection>& made);
+  void list_some(collection& into) const;
+
+  detail::server_core& table_;
+  const ops::sources& counters_;
+  const redaction rules_;
+  trace_log traces_;
+  const time_point started_ = clock::now();
+  host host_;
+  std::atomic<bool> is_closed_{false};
+  mutable std::mutex mutex_;
+  std::vector<node_id> nodes_;
+  // Only on the service lane.
+  node_id self_;
+  std::set<node_id> collecting_for_;
+  time_point traces_until_;
+};
+
+}  // namespace gossamer::admin_ui
