@@ -1,8 +1,8 @@
 # Clusters of real programs under overlapping faults.
-gossamer_suite(nemesis_checker COMMAND ${node_test} checker.test.mjs room_logs.test.mjs)
+gossamer_suite(nemesis_checker COMMAND ${node_test} checker.test.mjs room_logs.test.mjs copied_entities.test.mjs)
 
 if(NOT TARGET documents)
-  gossamer_skipped(nemesis "a library of examples/documents is missing" TIER extended)
+  gossamer_skipped(nemesis "a library of tests/cluster/documents is missing" TIER extended)
   return()
 endif()
 set(programs GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer> DOCUMENTS_BIN=$<TARGET_FILE:documents>)

@@ -1,8 +1,9 @@
 // Disturbs clusters of real processes, each plan in a network namespace of its own, and checks what their clients have seen.
 //
-//   node nemesis.mjs [PLAN...] [--seeds N] [--rounds N] [--repeat N] [--jobs N] [--keep] [--busy] [--no-history]
+//   node nemesis.mjs [PLAN...] [--seeds N] [--rounds N] [--repeat N] [--jobs N] [--keep] [--busy] [--no-history] [--no-copies]
 //
-// GOSSAMER_PROGRAM is the `gossamer` program, and DOCUMENTS_BIN is examples/documents. Exits with 77 if it can make no namespace.
+// GOSSAMER_PROGRAM is the `gossamer` program, and DOCUMENTS_BIN is tests/cluster/documents.
+// Exits with 77 if it can make no namespace.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -16,6 +17,7 @@ import { unshare, whyUnavailable } from '../cluster/lib/network.mjs';
 import { select } from '../cluster/lib/select.mjs';
 import { patience_ms } from '../cluster/lib/wait.mjs';
 import { violationsOf } from './checker/checker.mjs';
+import { copiesPlans } from './lib/copies_plans.mjs';
 import { historyPlans } from './lib/history_plans.mjs';
 import { recoveryPlans } from './lib/recovery_plans.mjs';
 import { scripted } from './lib/scripted.mjs';
@@ -27,11 +29,13 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     seeds: number(20), rounds: number(5), repeat: number(1), jobs: number(3),
-    keep: { type: 'boolean' }, busy: { type: 'boolean' }, 'no-history': { type: 'boolean' }, inside: { type: 'string' },
+    keep: { type: 'boolean' }, busy: { type: 'boolean' }, inside: { type: 'string' },
+    'no-history': { type: 'boolean' }, 'no-copies': { type: 'boolean' },
   },
 });
 const hasLogs = !values['no-history'];
-const plans = { ...scripted, ...recoveryPlans, ...hasLogs && historyPlans };
+const hasCopies = !values['no-copies'];
+const plans = { ...scripted, ...recoveryPlans, ...hasLogs && historyPlans, ...hasCopies && copiesPlans };
 for (let seed = 1; seed <= Number(values.seeds); seed++) {
   plans[`seed_${seed}`] = (trial) => runPlan(trial, planOf(seed, Number(values.rounds)));
 }
@@ -43,6 +47,7 @@ function summaryOf({ faults, boots, sessions, commands, queries, calls, gaps, pu
   const got = streams.flatMap((stream) => stream.got);
   const lists = {
     'cuts and pauses': faults, boots, deliveries, recoveries, commands, queries, 'entity calls': calls, gaps, publishes,
+    timers: calls.filter(({ isSet }) => isSet),
     'entries read': got.filter(({ isReset }) => !isReset), resets: got.filter(({ isReset }) => isReset),
   };
   return Object.entries(lists).map(([name, list]) => `${list.length} ${name}`).join(', ');
@@ -51,7 +56,7 @@ function summaryOf({ faults, boots, sessions, commands, queries, calls, gaps, pu
 async function runHere(name) {
   const folder = mkdtempSync(path.join(tmpdir(), `gossamer-nemesis-${name}-`));
   const trial = new Trial(name, folder);
-  Object.assign(trial.history, { isBusy: values.busy ?? false, hasLogs });
+  Object.assign(trial.history, { isBusy: values.busy ?? false, hasLogs, hasCopies });
   const problems = [];
   await within(plan_ms, plans[name](trial).then(() => trial.finish()), name).catch((error) => problems.push(error.message));
   for (const [rule, found] of Object.entries(violationsOf(trial.history))) {

@@ -1,8 +1,6 @@
 // Each case changes a made-up history of one room, and names the rules of checker/room_logs.mjs that must then object.
-import assert from 'node:assert/strict';
-import { it } from 'node:test';
-import { violationsOf } from './checker/checker.mjs';
 import { emptyHistory } from './checker/history.mjs';
+import { all, crash, cut, declareCases, fourBoots, grows, nextCrash, pause, stop, tangle } from './lib/made_up.mjs';
 
 const room = 'log';
 const entryOf = (item) => (typeof item === 'number' ? { id: item, position: `p${item}` } : item);
@@ -11,7 +9,6 @@ const reset = (position) => ({ isReset: true, position });
 const publishOf = (id, boot, sentAt) => ({ ...entryOf(id), room, boot, sentAt, answeredAt: sentAt + 10 });
 const logsOf = (items) => ({ [room]: items.map(entryOf) });
 
-const all = (...changes) => (history) => changes.forEach((change) => change(history));
 const reads = (index) => (...items) => (history) => {
   history.streams[index].got = items.map((item) => ({ at: 21_000, ...entryOf(item) }));
 };
@@ -25,7 +22,7 @@ function flawless() {
     ({ user, isQuiet: true, rooms: [], received: [], notices: [], connections: [{ boot, askedAt: 1100, from: 1200 }] });
   const history = {
     ...emptyHistory(),
-    boots: ['n0', 'n1', 'n2', 'n3'].map((host) => ({ id: `${host}.1`, host, isSeed: host < 'n2', startedAt: 0, readyAt: 100 })),
+    boots: fourBoots(),
     rounds: [{ from: 1000, loadedAt: 2000, entriesLostBefore: {}, logs: { lost: {}, at: 32_000 } }, { from: 40_000 }],
     publishes: [1500, 10_000, 11_000].map((time, id) => publishOf(id, 'n0.1', time)),
     sessions: [sessionOf('bob', 'n1.1'), sessionOf('ada', 'n2.1')],
@@ -35,13 +32,6 @@ function flawless() {
   return history;
 }
 
-const fault = (kind) => (history) =>
-  history.faults.push({ kind, side: ['n2'], others: ['n0', 'n1', 'n3'], from: 5000, to: 20_000 });
-const [cut, pause, tangle] = [fault('cut'), fault('pause'), all(fault('cut'), fault('one_way'))];
-const ends = (index, endingAt, killed) => (history) =>
-  Object.assign(history.boots[index], { endingAt, endedAt: endingAt + 100, killed });
-const [stop, crash, nextCrash] = [ends(0, 13_000, false), ends(0, 13_000, true), ends(3, 15_000, true)];
-const grows = (history) => Object.assign(history.boots[3], { startedAt: 6000, readyAt: 7000 });
 const restored = (history) => history.restorations.push(14_000);
 const changes = (id, fields) => (history) => Object.assign(history.publishes[id], fields);
 const fails = (error) => changes(2, { position: undefined, error });
@@ -136,13 +126,4 @@ const refused = {
   },
 };
 
-function brokenRules(steps) {
-  const history = flawless();
-  all(...steps)(history);
-  return Object.keys(violationsOf(history));
-}
-
-for (const [name, steps] of Object.entries(accepted)) it(`accepts ${name}`, () => assert.deepEqual(brokenRules(steps), []));
-for (const [rule, cases] of Object.entries(refused)) {
-  for (const [name, steps] of Object.entries(cases)) it(`finds ${name}`, () => assert.deepEqual(brokenRules(steps), [rule]));
-}
+declareCases(flawless, accepted, refused);

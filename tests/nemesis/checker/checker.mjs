@@ -1,5 +1,6 @@
 // Judges a history. The checker is pure: it has no clock, and asks no node.
 import * as answers from './answers.mjs';
+import * as copiedEntities from './copied_entities.mjs';
 import * as delivery from './delivery.mjs';
 import * as entities from './entities.mjs';
 import { Timeline } from './history.mjs';
@@ -8,7 +9,7 @@ import * as processes from './processes.mjs';
 import * as recovery from './recovery.mjs';
 import * as roomLogs from './room_logs.mjs';
 
-const rules = { ...processes, ...delivery, ...recovery, ...answers, ...entities, ...presence, ...roomLogs };
+const rules = { ...processes, ...delivery, ...recovery, ...answers, ...entities, ...copiedEntities, ...presence, ...roomLogs };
 
 /** The sentences of each rule that is broken, by the rule's name. */
 export function violationsOf(history) {

@@ -1,4 +1,5 @@
 // The promises of docs/entities.md. A document is a list of unique lines, and an append answers with its line's position.
+import { hasDoubleCrash, soleFault } from './forks.mjs';
 import { seconds } from './history.mjs';
 
 const notApplied = ['entity_unavailable', 'lane_full', 'server_stopped'];
@@ -13,7 +14,6 @@ const audited = (timeline) => timeline.rounds.filter((round) => round.documents)
 const finalOf = (round) => Object.values(round.documents.memory)[0];
 const lostAppends = (timeline, round) =>
   answeredAppends(timeline, 'memory', round).filter((append) => !holds(finalOf(round)[append.key] ?? [], append));
-const isOrderly = (timeline, round) => !timeline.maySplit(round) && !round.ended.some((boot) => boot.killed);
 
 /** A call is applied at most once, in its sender's order, and not at all if its error says so. */
 export function* misappliedCalls(timeline) {
@@ -60,7 +60,10 @@ export function* staleCopies(timeline) {
 /** While the cluster is in one piece, a read shows every call that was answered before it. */
 export function* staleReads(timeline) {
   for (const round of timeline.rounds.filter((one) => !timeline.maySplit(one))) {
-    for (const app of isOrderly(timeline, round) ? ['store', 'memory'] : ['store']) {
+    const apps = ['store'];
+    if (timeline.isOrderly(round)) apps.push('memory');
+    if (!hasDoubleCrash(timeline, round, timeline.entityRestorations)) apps.push('copied');
+    for (const app of apps) {
       const appends = answeredAppends(timeline, app, round);
       const reads = timeline.calls.filter((call) => call.app === app && call.lines && round.has(call.sentAt));
       for (const { key, lines, boot, sentAt } of reads) {
@@ -77,7 +80,7 @@ export function* staleReads(timeline) {
  */
 export function* destroyedEntities(timeline) {
   for (const round of audited(timeline)) {
-    const orderly = isOrderly(timeline, round);
+    const orderly = timeline.isOrderly(round);
     const grows = round.started.some(({ host }) => !round.ended.some((boot) => boot.host === host));
     if (grows && !orderly) continue;
     const lost = lostAppends(timeline, round).filter((append) => orderly || append.answeredAt < round.loadedAt);
@@ -90,7 +93,7 @@ export function* destroyedEntities(timeline) {
 /** The calls that a merge drops are counted. A second fault could lose a copy in transit, which no node can count. */
 export function* uncountedCalls(timeline) {
   for (const round of audited(timeline)) {
-    if (!round.lostAfter || round.faults.length !== 1 || round.started.length + round.ended.length > 0) continue;
+    if (!round.lostAfter || !soleFault(round)) continue;
     const counted = sum(Object.values(round.lostAfter)) - sum(Object.values(round.lostBefore));
     const lost = lostAppends(timeline, round).length;
     if (counted < lost) yield `${round.name} lost ${lost} answered calls, and the nodes counted ${counted}`;

@@ -14,6 +14,8 @@ export function emptyHistory(slowness = 1) {
     isBusy: false,
     hasRecovery: true,
     hasLogs: true,
+    hasCopies: true,
+    // For entities with copies, a round also has `changesLostBefore` and `changesLost`.
     // For rooms with history, a round also has `entriesLostBefore`, `logs: { copies, lost, at }` and perhaps `branches`.
     rounds: [], // { from, loadedAt, healedAt, flushedAt, entities, lostBefore, lostAfter, documents, presence }
     boots: [], // { id, host, isSeed, startedAt, readyAt, endingAt, endedAt, killed, unplugged }
@@ -26,11 +28,12 @@ export function emptyHistory(slowness = 1) {
     events: [], // { id, room, boot, sender, sentAt, answeredAt, answer }
     commands: [], // { op, user, room, boot, sender, sentAt, answeredAt, answer }
     queries: [], // { op, room, boot, sentAt, answeredAt, answer }
-    calls: [], // { app, key, line, boot, sender, sentAt, answeredAt, position, lines, error }
+    calls: [], // { app, op, key, line, boot, sender, sentAt, answeredAt, position, isSet, lines, error }
     publishes: [], // { id, room, hasKey, boot, sentAt, answeredAt, position, error }. A repeat has the same id.
     streams: [], // { user, room, got: [{ id, position, at } or { isReset, position, at }] }, across the user's sessions
     discards: [], // { boot, at }
     restorations: [], // The times at which the metrics showed all copies of the logs in place.
+    entityRestorations: [], // The same for the copies of entities.
     gaps: [], // { boot, peer, cause, at }
     exits: [], // { boot, app, status, report, at }
     baseline: [], // { boot, app, descriptors, memory_bytes, queued_bytes, sockets }
@@ -85,6 +88,8 @@ export class Timeline {
 
   /** Whether two parts of the cluster may have served without each other. */
   maySplit(round) { return round.faults.length > 0 || round.started.some((boot) => this.startedApart(boot, round)); }
+
+  isOrderly(round) { return !this.maySplit(round) && !round.ended.some((boot) => boot.killed); }
 
   holdMayHaveEnded(one, other, round, time) {
     return round.faults.some((fault) => separates(fault, one, other) && time - fault.from > this.hold_ms);

@@ -1,4 +1,5 @@
 // The promises of docs/history.md. A room's history is called its log here: a list of { id, position }, which no limit trims.
+import { cleanPartition, forkedAt, hasDoubleCrash, mayFork } from './forks.mjs';
 import { seconds } from './history.mjs';
 
 const describe = ({ id, room, boot, sentAt }) => `entry ${id} (${room}, from ${boot} at ${seconds(sentAt)})`;
@@ -19,33 +20,14 @@ function attemptsOf({ publishes }) {
   return attempts;
 }
 
-/** The only fault of a round in which no node starts or ends. */
-const soleFault = ({ faults, started, ended }) => (faults.length === 1 && started.length + ended.length === 0 ? faults[0] : null);
-
-/** Whether a room may have had two owners. A node that was only paused cannot have answered without the others. */
-const mayFork = (timeline, round) => timeline.maySplit(round) && soleFault(round)?.kind !== 'pause';
-
-/** Whether two nodes have ended without handing their copies over, and these were not restored in between. */
-function mayLoseAllCopies(timeline, round) {
-  const ends = round.ended.filter((boot) => boot.killed || timeline.isShaken(boot.endedAt))
-    .map(({ endingAt }) => endingAt).sort((one, other) => one - other);
-  return ends.slice(1).some((end, i) => !timeline.restorations.some((at) => ends[i] < at && at < end));
-}
-
+const mayLoseAllCopies = (timeline, round) => hasDoubleCrash(timeline, round, timeline.restorations);
 const isSafe = (timeline, round) => !mayFork(timeline, round) && !mayLoseAllCopies(timeline, round);
 
-/** The round's only fault, if it divides all nodes into two sides. Otherwise a node may reach several owners in turn. */
 function partitionOf(timeline, round) {
-  const fault = soleFault(round);
-  if (!['cut', 'reject'].includes(fault?.kind)) return null;
-  const hasSide = (id) => [...fault.side, ...fault.others].includes(timeline.boot(id).host);
-  if (!Object.keys(round.logs.copies).every(hasSide)) return null;
-  const sideOf = ({ boot }) => fault.side.includes(timeline.boot(boot).host);
-  const during = publishesOf(timeline, round).filter(({ answeredAt }) => !(answeredAt < fault.from));
-  // A publish that is on its way when the cut begins may be applied on either side.
+  const partition = cleanPartition(timeline, round, Object.keys(round.logs.copies));
   const publishesOn = (side, room) =>
-    during.filter((one) => one.room === room && (sideOf(one) === side || one.sentAt < fault.from));
-  return { from: fault.from, sideOf, publishesOn };
+    publishesOf(timeline, round).filter((one) => one.room === room && partition.mayReach(side, one));
+  return partition && { ...partition, publishesOn };
 }
 
 /** One publish for each entry that the round has lost: of those that it has answered, and those that it began with. */
@@ -109,11 +91,9 @@ export function* failedPublishes(timeline) {
 export function* lostPublishes(timeline) {
   for (const round of audited(timeline).filter((one) => !mayLoseAllCopies(timeline, one))) {
     const partition = partitionOf(timeline, round);
-    const strangers = round.started.filter((boot) => timeline.startedApart(boot, round));
-    const forkedAt = Math.min(...round.faults.map(({ from }) => from), ...strangers.map(({ startedAt }) => startedAt));
     for (const publish of lostIn(timeline, round)) {
       const hasRival = !partition || partition.publishesOn(!partition.sideOf(publish), publish.room).length > 0;
-      if (mayFork(timeline, round) && publish.answeredAt > forkedAt && hasRival) continue;
+      if (publish.answeredAt > forkedAt(timeline, round) && hasRival) continue;
       yield `${round.name} lost the answered ${describe(publish)}`;
     }
   }

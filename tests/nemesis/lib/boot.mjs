@@ -1,4 +1,4 @@
-// One life of a host, from its start to its end. A host runs one node of each of three clusters, and a fault hits all three.
+// One life of a host, from its start to its end. A host runs one node of each of four clusters, and a fault hits all four.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, readdirSync } from 'node:fs';
@@ -14,14 +14,14 @@ export const seeds = ['n0', 'n1'];
 /** No room gets this many entries, so the checker sees whole logs. */
 export const entriesMax = 10_000;
 
-const apps = ['backend', 'memory', 'store'];
+const apps = ['backend', 'memory', 'store', 'copied'];
 const numberOf = (host) => Number(host.slice(1));
 export const addressOf = (host) => `127.0.0.${10 + numberOf(host)}`;
 
 const running = new Set();
 process.once('exit', () => running.forEach((child) => child.kill('SIGKILL')));
 
-/** Two of the CPUs that this process may use. examples/documents has no option for its lanes, and starts one for each CPU. */
+/** Two of the CPUs that this process may use. The documents' server has no option for its lanes, and starts one for each CPU. */
 function twoCpus() {
   const allowed = /Cpus_allowed_list:\s*(.*)/.exec(readFileSync('/proc/self/status', 'utf8'))[1].split(',').flatMap((range) => {
     const [first, last = first] = range.split('-').map(Number);
@@ -46,6 +46,7 @@ class Node {
     const clusterPort = 7000 + apps.indexOf(app);
     this.port = 3000 + 100 * apps.indexOf(app) + numberOf(boot.host);
     this.opsPort = this.port + 1000;
+    this.app = app;
     this.name = `${boot.id} ${app}`;
     const env = {
       PATH: process.env.PATH,
@@ -63,6 +64,7 @@ class Node {
       GOSSAMER_CLUSTER_JOIN_TIME: 5000 * slowness,
       ...app === 'backend' && { GOSSAMER_AUTH_SECRET: secret, GOSSAMER_API_KEY: secret },
       ...app === 'store' && { DATABASE: path.join(folder, 'documents.sqlite') },
+      ...app === 'copied' && { COPIES: 2 },
     };
     const [program, ...args] = commandOf(app, this.port, history);
     this.child = spawn(program, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
@@ -129,13 +131,13 @@ export class Boot {
   paused = false;
 
   constructor(host, trial) {
-    const { boots } = trial.history;
+    const { boots, hasCopies } = trial.history;
     this.host = host;
     this.id = `${host}.${boots.filter((boot) => boot.host === host).length + 1}`;
     this.record = { id: this.id, host, isSeed: seeds.includes(host), startedAt: performance.now() };
     boots.push(this.record);
-    this.nodes = apps.map((app) => new Node(app, this, trial));
-    [this.backend, this.memory, this.store] = this.nodes;
+    this.nodes = apps.filter((app) => hasCopies || app !== 'copied').map((app) => new Node(app, this, trial));
+    [this.backend, this.memory, this.store, this.copied] = this.nodes;
   }
 
   get lives() { return this.record.endingAt === undefined; }

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { poll } from '../../clients/lib/poll.mjs';
 import { patience_ms, slowness, waitFor } from '../../cluster/lib/wait.mjs';
+import { lostChanges, miscountedChanges } from '../checker/copied_entities.mjs';
 import { losses } from '../checker/delivery.mjs';
 import { staleCopies, uncountedCalls } from '../checker/entities.mjs';
 import { Timeline, emptyHistory } from '../checker/history.mjs';
@@ -145,6 +146,15 @@ export class Trial {
     this.#tell('restored');
   }
 
+  /** The same for entities. Their gauge is also 0 until a crash is noticed, so it counts only once all documents answer. */
+  async entitiesRestored() {
+    await this.workload.touch(this.living[0], 'read', allKeys, ['copied']);
+    const lacking = async () => Object.values(await this.#entityMetric('entity_shards_underreplicated', 'copied'));
+    await waitFor(async () => !(await lacking()).some(Boolean), 'the copies of the entities');
+    this.history.entityRestorations.push(performance.now());
+    this.#tell('entities restored');
+  }
+
   /** Repeats `observe` until `rule` finds nothing. If the time runs out, the last observation stays for the checker. */
   async #converge(rule, observe, limit_ms = patience_ms) {
     const end = performance.now() + limit_ms;
@@ -162,7 +172,7 @@ export class Trial {
     return Object.fromEntries(await Promise.all(this.living.map(entryOf)));
   }
 
-  #entityMetric(name) { return this.#ofEach(async (boot) => (await boot.memory.metrics())(name)); }
+  #entityMetric(name, app = 'memory') { return this.#ofEach(async (boot) => (await boot[app].metrics())(name)); }
 
   #entriesLost() { return this.#ofEach(async (boot) => (await boot.backend.metrics())('history_lost_total')); }
 
@@ -181,14 +191,25 @@ export class Trial {
     });
   }
 
+  #documents(app) {
+    return this.#ofEach(async (_, { [app]: editor }) =>
+      Object.fromEntries(await Promise.all(allKeys.map(async (key) => [key, await editor.read(key)]))));
+  }
+
+  async #auditCopies(round) {
+    await this.entitiesRestored();
+    function* unsettledCopies(timeline) {
+      for (const rule of [staleCopies, lostChanges, miscountedChanges]) yield* rule(timeline);
+    }
+    await this.#converge(unsettledCopies, async () => {
+      round.documents.copied = await this.#documents('copied');
+      round.changesLost = await this.#entityMetric('entity_calls_lost_total', 'copied');
+    });
+  }
+
   async #audit(round) {
-    const read = async (editor) =>
-      Object.fromEntries(await Promise.all(allKeys.map(async (key) => [key, await editor.read(key)])));
     await this.#converge(staleCopies, async () => {
-      round.documents = {
-        memory: await this.#ofEach((_, { memory }) => read(memory)),
-        store: await this.#ofEach((_, { store }) => read(store)),
-      };
+      round.documents = { memory: await this.#documents('memory'), store: await this.#documents('store') };
     });
     await this.#converge(wrongLists, async () => {
       const list = async (_, { inquirer }) =>
@@ -205,18 +226,19 @@ export class Trial {
 
   /**
    * Runs `faults` under load, and waits until the cluster has healed. The hosts in `empty` get no clients of the backend. In a
-   * round that begins `idle`, `faults` starts the load.
+   * round that begins `idle`, `faults` starts the load. `keepsCopied` omits the first appends, which would renew the copies.
    */
-  async round(faults, { empty = [], idle = false } = {}) {
+  async round(faults, { empty = [], idle = false, keepsCopied = false } = {}) {
     const { workload, history } = this;
     const round = { from: performance.now() };
     this.#tell(`round ${history.rounds.push(round)}`);
     await this.logs?.touch(this.living[0]);
     await workload.populate(this.living.filter((boot) => !empty.includes(boot.host)));
-    await workload.touch(this.living[0], 'append', allKeys);
+    await workload.touch(this.living[0], 'append', allKeys, keepsCopied ? ['memory', 'store'] : workload.apps);
     round.entities = await this.#entityMetric('entities');
     round.lostBefore = await this.#entityMetric('entity_calls_lost_total');
     round.entriesLostBefore = await this.#entriesLost();
+    if (history.hasCopies) round.changesLostBefore = await this.#entityMetric('entity_calls_lost_total', 'copied');
     round.loadedAt = performance.now();
     if (!idle) workload.start();
     await faults();
@@ -232,10 +254,11 @@ export class Trial {
     round.flushedAt = performance.now();
     await this.#audit(round);
     if (this.logs) await this.#auditLogs(round);
+    if (history.hasCopies) await this.#auditCopies(round);
   }
 
   async #usage() {
-    const nodes = this.living.flatMap((boot) => ['backend', 'memory', 'store'].map((app) => ({ boot, app })));
+    const nodes = this.living.flatMap((boot) => boot.nodes.map(({ app }) => ({ boot, app })));
     return Promise.all(nodes.map(async ({ boot, app }) => ({ boot: boot.id, app, ...await boot[app].usage() })));
   }
 

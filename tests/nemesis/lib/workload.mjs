@@ -13,12 +13,16 @@ export const rooms = { team: 'team:1', secret: 'secret:1', news: 'news:1' };
 const keysOf = (kind) => Array.from({ length: 16 }, (_, i) => `${kind}${i}`);
 export const keys = { still: keysOf('still'), split: keysOf('split'), busy: keysOf('busy') };
 export const allKeys = Object.values(keys).flat();
+/** With copies, each split document is edited by one host, and so on one side of a partition. That goes on during the merge. */
+const ownKeysOf = (host) => keys.split.filter((_, i) => host === `n${i % 5}`);
+/** The audit of a round waits for its last timer. */
+export const timerMax_ms = 1500;
 
 /** Each host has one guest for each of these sequences of commands. */
 const fates = [['leave'], ['disconnect'], ['join'], ['join', 'leave']];
 
 export class Workload {
-  /** What calls each boot: { publisher, inquirer, memory, store }. */
+  /** What calls each boot: { publisher, inquirer, memory, store, copied }. */
   callers = new Map();
   #clients = [];
   #guests = [];
@@ -27,13 +31,16 @@ export class Workload {
 
   constructor(trial) { Object.assign(this, { trial, history: trial.history, random: trial.random }); }
 
+  /** The clusters with documents. */
+  get apps() { return ['memory', 'store', ...this.history.hasCopies ? ['copied'] : []]; }
+
   get clients() { return this.#clients.filter((client) => !client.ended); }
 
   /** The calls begin as soon as the ports are open, because a backend need not ask /readyz. */
   attach(boot) {
     const [publisher, inquirer] = [new Caller(this.history, boot), new Caller(this.history, boot)];
-    const [memory, store] = ['memory', 'store'].map((app) => new Editor(this.history, boot, app));
-    this.callers.set(boot, { publisher, inquirer, memory, store });
+    const editors = this.apps.map((app) => [app, new Editor(this.history, boot, app)]);
+    this.callers.set(boot, { publisher, inquirer, ...Object.fromEntries(editors) });
     if (this.#runs) this.#load(boot);
   }
 
@@ -55,7 +62,7 @@ export class Workload {
   }
 
   #load(boot) {
-    const { publisher, inquirer, memory, store } = this.callers.get(boot);
+    const { publisher, inquirer, memory, store, copied } = this.callers.get(boot);
     const { random, trial } = this;
     const anyUser = () => random.pick(this.clients.filter((client) => !client.isQuiet)).user;
     const anyRoom = () => random.pick([rooms.team, ...Object.values(rooms), `user:${anyUser()}`]);
@@ -69,6 +76,12 @@ export class Workload {
         this.#track(editor.append(random.pick(trial.isSplit ? [...keys.busy, ...keys.split] : keys.busy)));
       }));
     }
+    if (!copied) return;
+    this.#track(this.#repeat(boot, 300, () => {
+      const key = random.pick(random.pick([keys.busy, ownKeysOf(boot.host)]));
+      this.#track(copied.read(random.pick([key, random.pick(allKeys)])));
+      this.#track(random.pick([true, false]) ? copied.append(key) : copied.schedule(key, random.between(0, timerMax_ms)));
+    }));
   }
 
   /** Gives the quiet rooms with history an entry, if the load runs. */
@@ -154,10 +167,9 @@ export class Workload {
     }));
   }
 
-  /** Repeats `op`, which is read or append, for each of the documents in both clusters until it succeeds. */
-  async touch(boot, op, documents) {
-    const { memory, store } = this.callers.get(boot);
-    await Promise.all([memory, store].flatMap((editor) =>
+  /** Repeats `op`, which is read or append, for each of the documents in these clusters until it succeeds. */
+  async touch(boot, op, documents, apps = this.apps) {
+    await Promise.all(apps.map((app) => this.callers.get(boot)[app]).flatMap((editor) =>
       documents.map((key) => waitFor(() => editor[op](key), `${op} of ${key} at ${boot.id} ${editor.app}`))));
   }
 

@@ -1,0 +1,72 @@
+// Each case changes a made-up history of one document with copies, and names the rule that must then object.
+import { emptyHistory } from './checker/history.mjs';
+import { all, crash, cut, declareCases, fourBoots, grows, nextCrash, pause, stop, tangle } from './lib/made_up.mjs';
+
+const callOf = (boot, sentAt, fields) => ({ app: 'copied', key: 'doc', boot, sentAt, answeredAt: sentAt + 10, ...fields });
+const documentsOf = (lines) => ({ copied: Object.fromEntries(fourBoots().map(({ id }) => [id, { doc: [...lines] }])) });
+const keeps = (...lines) => (history) => { history.rounds[0].documents = documentsOf(lines); };
+
+/** n1 appends a line before the faults of the round. During them it appends another, and sets a timer. */
+const flawless = () => ({
+  ...emptyHistory(),
+  boots: fourBoots(),
+  rounds: [
+    { from: 1000, entities: {}, changesLostBefore: {}, changesLost: {}, documents: documentsOf(['old', 'new', 'timed']) },
+    { from: 40_000 },
+  ],
+  calls: [
+    callOf('n1.1', 1500, { line: 'old', position: 1 }),
+    callOf('n1.1', 10_000, { line: 'new', position: 2 }),
+    callOf('n1.1', 11_000, { line: 'timed', isSet: true }),
+  ],
+});
+
+const changes = (index, fields) => (history) => Object.assign(history.calls[index], fields);
+const fails = (error) => changes(2, { isSet: false, error });
+const restored = (history) => history.entityRestorations.push(14_000);
+const counts = (count) => (history) => { history.rounds[0].changesLost['n2.1'] = count; };
+const reads = (time, ...lines) => (history) => history.calls.push(callOf('n2.1', time, { lines }));
+const rival = (history) => history.calls.push(callOf('n2.1', 12_000, { line: 'rival', position: 2 }));
+const rivalWins = all(cut, rival, keeps('old', 'rival'));
+const loneSideLoses = all(cut, changes(1, { boot: 'n2.1' }), changes(2, { boot: 'n2.1' }), keeps('old'), counts(2));
+const noTimer = keeps('old', 'new');
+
+const harmless = {
+  'a stop': stop, 'a join': grows, 'a crash': crash, 'a pause': pause, 'two crashes': all(crash, restored, nextCrash),
+};
+const inEach = (what, change) =>
+  Object.fromEntries(Object.entries(harmless).map(([name, fault]) => [`${what} in ${name}`, [fault, change]]));
+
+declareCases(flawless, {
+  ...inEach('no loss', all()),
+  'a loss in a double crash': [crash, nextCrash, keeps(), reads(16_000)],
+  'counted changes that give way to a rival': [rivalWins, counts(2)],
+  'counted changes of a side without a copy': [loneSideLoses, reads(9000), reads(30_000, 'old')],
+  'a loss among several cuts': [tangle, keeps('old')],
+  'an unknown outcome that was applied': [crash, fails('outcome_unknown')],
+  'a refusal in a pause': [pause, fails('entity_unavailable'), noTimer],
+  'no answer from a node that stops': [stop, fails('no_answer'), changes(2, { boot: 'n0.1', answeredAt: 13_050 })],
+}, {
+  lostChanges: {
+    ...inEach('a lost append', keeps('old', 'timed')),
+    ...inEach('a lost timer', noTimer),
+    'an append at another position': [keeps('old', 'timed', 'new')],
+    'a lost line of an earlier round': [(history) => { history.rounds[1].documents = documentsOf(['old', 'new']); }],
+    'a lost line from before the cuts': [tangle, keeps()],
+    'a lost timer from before the cuts': [tangle, changes(2, { sentAt: 3000, answeredAt: 3010 }), noTimer],
+    'a loss of the large side without a rival': [cut, keeps('old'), counts(2)],
+    'a loss of a lone holder without a rival': [loneSideLoses, reads(9000, 'old')],
+  },
+  miscountedChanges: { ...inEach('a false count', counts(1)), 'too low a count': [rivalWins, counts(1)] },
+  failedCalls: {
+    'an error in a stop': [stop, fails('outcome_unknown')],
+    'an error in a join': [grows, fails('entity_unavailable'), noTimer],
+    'an error that no crash explains': [crash, fails('request_failed')],
+  },
+  misappliedCalls: {
+    'a timer that fires twice': [crash, keeps('old', 'new', 'timed', 'timed')],
+    'a refused timer that fires': [crash, fails('entity_unavailable')],
+  },
+  staleCopies: { 'two states after a merge': [cut, (history) => history.rounds[0].documents.copied['n2.1'].doc.pop()] },
+  staleReads: { 'an old state after a crash': [crash, reads(16_000, 'old')] },
+});
