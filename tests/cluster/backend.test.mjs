@@ -1,10 +1,11 @@
 // `gossamer cluster` in backend mode (GOSSAMER_PROGRAM) is rolled while all of its parts work: the API, hooks, presence, the
 // recovery of official clients, and the entities that hold idempotency keys. ThreadSanitizer sees these threads together here.
+// A second case kills nodes that hold such keys.
 //
 // Each kind of traffic waits for its answer before it goes on, so a slow build gets less load and no backlog.
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
-import { api, argumentsOf, scene, sign, variables } from '../clients/backend/lib.mjs';
+import { api, argumentsOf, heard, scene, sign, variables } from '../clients/backend/lib.mjs';
 import { all_transports } from './lib/audience.mjs';
 import { patience_ms, until } from './lib/launcher.mjs';
 import { Loops } from './lib/loops.mjs';
@@ -124,5 +125,28 @@ scene('a roll under API traffic, hooks and presence loses no client, event or id
   await allAreListed();
   for (const type of ['connect', 'join', 'event', 'disconnect']) {
     await until(() => backend.of(type).length > 0, `the hook ${type}`);
+  }
+});
+
+scene('the idempotency keys of emit survive the kill of one node after the other', async (stage) => {
+  const nodes = await stage.nodesOf(3, { cluster_profile: 'fast' });
+  const client = await stage.connect(nodes[0], { sub: users[0], rooms: [room] });
+  const numbers = [];
+  while (nodes.length > 1) {
+    for (const node of nodes) {
+      await until(async () => await node.metric('entity_shards_underreplicated') === 0, `the copies of ${node.name}`);
+    }
+    for (let i = 0; i < 60; i++) {
+      await emitNumbered(nodes[i % nodes.length], numbers.length);
+      numbers.push(numbers.length);
+    }
+    await until(() => argumentsOf(client, 'numbered').length === 60, 'the events');
+    client.events.length = 0;
+    await nodes.pop().stop('SIGKILL');
+    for (const number of numbers) {
+      const { headers } = await emitNumbered(nodes[0], number);
+      assert.equal(headers.get('idempotent-replayed'), 'true', `the key of event ${number}`);
+    }
+    assert.deepEqual(await heard(nodes[0], [client]), [[]]);
   }
 });

@@ -1,4 +1,4 @@
-// examples/documents (DOCUMENTS_BIN) under edits, while nodes come, go and die.
+// tests/cluster/documents (DOCUMENTS_BIN) under edits, while nodes come, go and die.
 //
 //   node documents.mjs [CASE...] [--documents N] [--repeat N]
 import assert from 'node:assert/strict';
@@ -7,6 +7,8 @@ import { patience_ms, until } from './lib/launcher.mjs';
 import { runCases } from './lib/stage.mjs';
 
 const editors = 30;
+const copied = { COPIES: '2', GOSSAMER_CLUSTER_PROFILE: 'fast' };
+const timerMax_ms = 2000;
 
 async function connect(stage, url) {
   const socket = releases[0].io(url, { forceNew: true, transports: ['websocket'] });
@@ -15,28 +17,33 @@ async function connect(stage, url) {
   return socket;
 }
 
-/** Editors go through all documents again and again, each with one open edit. */
+/** Editors go through all documents again and again, each with one open edit. They share the events `ops`. */
 class Edits {
-  acknowledged = []; // { key, line, number }
+  acknowledged = []; // { key, line, number, via }. A timer has no number, and a relayed line is also in the document `via`.
   refused = new Set(); // lines that must not be there
   errors = [];
   #next = 0;
   #runs = true;
 
-  static async start(stage, url, documents) {
+  static async start(stage, url, documents, ops = ['append']) {
     const made = Object.assign(new Edits(), { documents, socket: await connect(stage, url) });
     stage.after(() => { made.#runs = false; });
-    made.loops = Array.from({ length: editors }, () => made.#edit());
+    made.loops = Array.from({ length: editors }, (_, i) => made.#edit(ops[i % ops.length]));
     await made.round();
     return made;
   }
 
-  async #edit() {
+  async #edit(op) {
+    const keyOf = (i) => `document ${i % this.documents}`;
     while (this.#runs) {
-      const [key, line] = [`document ${this.#next % this.documents}`, `line ${this.#next++}`];
-      const answer = await this.socket.emitWithAck('append', key, line).catch(() => ({ error: { code: 'outcome_unknown' } }));
-      if (answer.error === undefined) this.acknowledged.push({ key, line, number: answer });
-      else this.errors.push(answer.error.code);
+      const i = this.#next++;
+      // Neighbours relay to each other, so some relays form a cycle.
+      const [key, target, line] = [keyOf(i), keyOf(i ^ 1), `${op} ${i}`];
+      const args = { append: [line], schedule: [line, (37 * i) % timerMax_ms], relay: [target, line] }[op];
+      const answer = await this.socket.emitWithAck(op, key, ...args).catch(() => ({ error: { code: 'outcome_unknown' } }));
+      if (answer.error !== undefined) this.errors.push(answer.error.code);
+      else if (op === 'relay') this.acknowledged.push({ key: target, line, number: answer, via: key });
+      else this.acknowledged.push({ key, line, number: op === 'append' ? answer : undefined });
       if (answer.error !== undefined && answer.error.code !== 'outcome_unknown') this.refused.add(line);
     }
   }
@@ -47,36 +54,63 @@ class Edits {
     await until(() => this.acknowledged.length >= goal, () => `edits: ${this.errors.slice(-5)}`);
   }
 
-  /** Ends the edits. Each acknowledged one is at its place, and no line is there twice. */
+  /** The lines of each document, or undefined if `mayFail` and one cannot be read. */
+  async read({ mayFail = false } = {}) {
+    const keys = Array.from({ length: this.documents }, (_, i) => `document ${i}`);
+    const opened = await Promise.all(keys.map((key) => this.socket.timeout(patience_ms).emitWithAck('open', key)));
+    const failed = opened.filter((one) => one.error);
+    if (mayFail && failed.length > 0) return undefined;
+    assert.deepEqual(failed.slice(0, 3), []);
+    return new Map(keys.map((key, i) => [key, opened[i].lines]));
+  }
+
+  /** Waits until the living nodes have all copies. Their gauge is also 0 before they have noticed a crash. */
+  async restored(stage) {
+    await until(() => this.read({ mayFail: true }), 'an owner for each document');
+    for (const one of stage.nodes.filter((node) => node.alive())) {
+      await until(async () => await one.metric('entity_shards_underreplicated') === 0, `the copies of ${one.name}`);
+    }
+  }
+
+  /** Ends the edits. Each acknowledged one is at its place, and no document has a line twice. */
   async check() {
     await this.round();
     this.#runs = false;
     await Promise.all(this.loops);
-    const keys = Array.from({ length: this.documents }, (_, i) => `document ${i}`);
-    const opened = await Promise.all(keys.map((key) => this.socket.timeout(patience_ms).emitWithAck('open', key)));
-    assert.deepEqual(opened.filter((one) => one.error).slice(0, 3), []);
-    const lines = new Map(keys.map((key, i) => [key, opened[i].lines]));
-    const lost = this.acknowledged.filter(({ key, line, number }) => lines.get(key)[number - 1] !== line);
+    let lines;
+    const lacks = (key, line) => !lines.get(key).includes(line);
+    const unfired = () => this.acknowledged.filter(({ key, line, number }) => !number && lacks(key, line));
+    await until(async () => {
+      lines = await this.read();
+      return unfired().length === 0;
+    }, () => `${unfired().length} timers, such as ${JSON.stringify(unfired()[0])}`);
+    const lost = this.acknowledged.filter(({ key, line, number, via }) =>
+      (number && lines.get(key)[number - 1] !== line) || (via && lacks(via, line)));
     assert.deepEqual(lost.slice(0, 5), [], `${lost.length} of ${this.acknowledged.length} acknowledged edits are lost`);
+    const doubled = [...lines.values()].flatMap((own) => own.filter((line, i) => own.indexOf(line) !== i));
+    assert.deepEqual(doubled.slice(0, 5), [], `${doubled.length} edits were applied twice`);
     const all = [...lines.values()].flat();
-    assert.equal(new Set(all).size, all.length, 'edits that were applied twice');
     assert.deepEqual(all.filter((line) => this.refused.has(line)), []);
     console.log(`     ${this.acknowledged.length} acknowledged edits, ${this.errors.length} errors`);
   }
 }
 
+/** Without a store: three of four nodes are replaced. */
+const roll = (ops, env) => async (stage, { documents }) => {
+  const door = await stage.node(env);
+  const fleet = await stage.fleet(['--drain-time=100'], env);
+  const edits = await Edits.start(stage, door.url, documents, ops);
+  await fleet.roll();
+  await edits.check();
+  assert.deepEqual(edits.errors.filter((code) => code !== 'call_cycle'), []);
+  const counts = [await door.metric('entities'), ...await fleet.metrics('entities')];
+  assert.equal(counts.reduce((sum, one) => sum + one), documents);
+};
+
 const cases = {
-  /** Without a store: three of four nodes are replaced. */
-  async roll(stage, { documents }) {
-    const door = await stage.node();
-    const fleet = await stage.fleet(['--drain-time=100']);
-    const edits = await Edits.start(stage, door.url, documents);
-    await fleet.roll();
-    await edits.check();
-    assert.deepEqual(edits.errors, []);
-    const counts = [await door.metric('entities'), ...await fleet.metrics('entities')];
-    assert.equal(counts.reduce((sum, one) => sum + one), documents);
-  },
+  roll: roll(['append']),
+  roll_timers: roll(['append', 'schedule', 'relay']),
+  roll_copies: roll(['append', 'schedule', 'relay'], { COPIES: '2' }),
 
   /** Without a store: nodes are added and stopped, two at once, and a document of 2 MB moves with the others. */
   async scale(stage, { documents }) {
@@ -106,6 +140,39 @@ const cases = {
     }
     await edits.check();
     assert.deepEqual(edits.errors.filter((code) => code !== 'outcome_unknown'), []);
+  },
+
+  /** With copies and timers: the same, but the second kill waits for the copies. */
+  async kill_copies(stage, { documents }) {
+    const [door, ...others] = await stage.cluster(3, copied);
+    const edits = await Edits.start(stage, door.url, documents, ['append', 'schedule']);
+    for (const one of others) {
+      await edits.restored(stage);
+      await one.stop('SIGKILL');
+    }
+    await edits.check();
+    assert.deepEqual(edits.errors.filter((code) => code !== 'outcome_unknown'), []);
+  },
+
+  /** A roll turns the copies on, and then a node is killed. Some documents have had no call since before the roll. */
+  async kill_upgraded(stage, { documents }) {
+    const old = await stage.cluster(3, { GOSSAMER_CLUSTER_PROFILE: 'fast' });
+    const still = Array.from({ length: 100 }, (_, i) => `still ${i}`);
+    const writer = await connect(stage, old[0].url);
+    for (const key of still) assert.equal(await writer.emitWithAck('append', key, key), 1);
+    writer.disconnect();
+    const door = await stage.node(copied);
+    const edits = await Edits.start(stage, door.url, documents, ['append', 'schedule']);
+    for (const one of old) {
+      await one.stop();
+      if (one !== old.at(-1)) await stage.node(copied);
+    }
+    await edits.restored(stage);
+    assert.deepEqual(edits.errors, []);
+    await stage.nodes.at(-1).stop('SIGKILL');
+    await edits.check();
+    assert.deepEqual(edits.errors.filter((code) => code !== 'outcome_unknown'), []);
+    for (const key of still) assert.deepEqual(await edits.socket.emitWithAck('open', key), { lines: [key] });
   },
 };
 

@@ -306,6 +306,38 @@ async function underSupervisor(stage) {
   await residents.check(fleet, { hasRetries: true });
 }
 
+/** After each step of a roll, each node takes new idempotency keys, and all nodes know all keys. They then survive a kill. */
+async function keysBeside(stage) {
+  const env = variables({ drain_time: 100 });
+  const nodes = await stage.cluster(2, env);
+  const keys = [];
+  const requestOf = (key) => ['emit', { to: [room], event: 'keyed' }, { 'idempotency-key': key }];
+  const isReplayed = async (node, key) => (await post(node, ...requestOf(key))).headers['idempotent-replayed'] === 'true';
+  async function addAndRepeat() {
+    for (const node of Array(10).fill(nodes).flat()) {
+      keys.push(`key ${keys.length} of ${node.name}`);
+      assert.ok(!await isReplayed(node, keys.at(-1)), `the first use of ${keys.at(-1)}`);
+    }
+    for (const node of nodes) {
+      for (const key of keys) assert.ok(await isReplayed(node, key), `${key} at ${node.name}, of ${keys.length} keys`);
+    }
+  }
+  await addAndRepeat();
+  stage.program = newProgram;
+  for (let left = nodes.length; left > 0; left--) {
+    nodes.push(await stage.node(env));
+    await addAndRepeat();
+    await nodes.shift().stop();
+    await addAndRepeat();
+  }
+  for (const node of nodes) {
+    await until(async () => await node.metric('entity_shards_underreplicated') === 0, `the copies of ${node.name}`);
+  }
+  await nodes.pop().stop('SIGKILL');
+  await until(async () => await nodes[0].metric('entity_shards_underreplicated') > 0, 'the notice of the kill');
+  await addAndRepeat();
+}
+
 const chat = 'chat:1';
 const joinChat = (client, start) => client.timeout(patience_ms).emitWithAck('gossamer:join', chat, start);
 const entriesOf = (client) => client.events.filter(([name]) => name === 'entry').map(([, , { position }]) => position);
@@ -453,6 +485,7 @@ await runCases(oldProgram, {
   stop_first: nodeByNode([0, 1, 2], false),
   start_first: nodeByNode([2, 1, 0], true),
   supervisor: underSupervisor,
+  idempotency_keys: keysBeside,
   history_beside_release: historyBeside(oldProgram, [404, 'not_found']),
   history_beside_unset: historyBeside(newProgram, [400, 'no_history']),
   history_of_chat: chatBeside,
