@@ -92,7 +92,7 @@ if(TARGET gossamer)
   install(FILES ${units}/90-gossamer.conf DESTINATION ${CMAKE_INSTALL_DATADIR}/gossamer COMPONENT program)
   install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/gossamer COMPONENT program)
   install(DIRECTORY ${PROJECT_SOURCE_DIR}/examples/chat/web DESTINATION ${CMAKE_INSTALL_DATADIR}/gossamer COMPONENT program)
-  option(GOSSAMER_BROWSER_CLIENT "Fetch the browser client from npm, and install it" OFF)
+  option(GOSSAMER_BROWSER_CLIENT "Fetch the browser client and the Admin UI from npm, and install them" OFF)
   if(GOSSAMER_BROWSER_CLIENT)
     add_custom_target(browser_client ALL COMMAND ${PROJECT_SOURCE_DIR}/deploy/client/fetch.sh ${PROJECT_BINARY_DIR}/client)
     install(DIRECTORY ${PROJECT_BINARY_DIR}/client DESTINATION ${CMAKE_INSTALL_DATADIR}/gossamer COMPONENT program

@@ -19,6 +19,16 @@ die() {
   exit 1
 }
 
+# The first of a free port for each node. The supervisor would find them too, but the address is printed before it starts.
+free_ops_port() {
+  local first=9464 next taken
+  taken=$(awk '$4 == "0A" { print $2 }' /proc/net/tcp*)
+  for ((next = first; next < first + nodes; next++)); do
+    if [[ $taken == *$(printf ':%04X' "$next")* ]] || ((next >= port && next <= port + nodes)); then first=$((next + 1)); fi
+  done
+  echo "$first"
+}
+
 port=3000
 nodes=3
 start=yes
@@ -66,5 +76,16 @@ last=$((port + nodes))
 say "the chat is at http://localhost:$port (open it in two tabs; Ctrl-C ends the server)"
 say "it has $nodes nodes behind that port; each also has its own, from $((port + 1)) to $last"
 say "see them with: $program members"
+
+export GOSSAMER_OPS_LISTEN=${GOSSAMER_OPS_LISTEN-127.0.0.1:$(free_ops_port)}
+if [[ -n $GOSSAMER_OPS_LISTEN ]]; then
+  password="as you have set it"
+  if [[ -z ${GOSSAMER_ADMIN_UI_PASSWORD:-}${GOSSAMER_ADMIN_UI_PASSWORD_FILE:-} ]]; then
+    password=$(od -An -N12 -tx1 /dev/urandom | tr -d ' ')
+    export GOSSAMER_ADMIN_UI_PASSWORD=$password # Other users could read a flag.
+  fi
+  say "the Admin UI is at http://$GOSSAMER_OPS_LISTEN/admin/"
+  say "log in with server URL http://$GOSSAMER_OPS_LISTEN, username admin, password $password"
+fi
 exec "$program" cluster --nodes "$nodes" --port "$port" --node-ports $((port + 1)) -- \
   --client-dir "$client" --web-dir "$web" --log-level warn --connection-state-recovery="$recovery"

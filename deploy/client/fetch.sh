@@ -3,7 +3,8 @@
 #
 #   deploy/client/fetch.sh [FOLDER]     default: build/client
 #
-# The bundles come from npm by the lock file beside this script, unless they are there.
+# The page of the Admin UI goes into FOLDER/.admin-ui; the dot keeps it off the clients' port.
+# That page and the bundles come from npm by the lock file beside this script, unless they are there.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -22,7 +23,7 @@ trap 'rm -rf "$work"' EXIT
 cp "$here/package.json" "$here/package-lock.json" "$here/.npmrc" "$work"
 if ! (cd "$work" && npm ci --ignore-scripts --no-audit --no-fund > log 2>&1); then
   tail -20 "$work/log" >&2
-  echo "fetch.sh: npm could not install the browser client" >&2
+  echo "fetch.sh: npm could not install the browser client and the Admin UI" >&2
   exit 1
 fi
 
@@ -31,5 +32,12 @@ for bundle in "${bundles[@]}"; do
   cp "$dist/$bundle" "$dist/$bundle.map" "$folder"
 done
 cp "$work/node_modules/socket.io-client/LICENSE" "$folder/LICENSE"
+
+admin=$work/node_modules/@socket.io/admin-ui
+find "$admin/ui/dist" -name '*.map' -delete
+rm -rf "$folder/.admin-ui"
+cp -R "$admin/ui/dist" "$folder/.admin-ui"
+cp "$admin/LICENSE" "$folder/.admin-ui"
+
 cp "$here/package-lock.json" "$folder/.lock"
-echo "fetch.sh: $(sed -n 's/.*v\([0-9.]*\)$/\1/p' "$folder/socket.io.js" | head -1) of the browser client is in $folder"
+echo "fetch.sh: $(sed -n 's/.*v\([0-9.]*\)$/\1/p' "$folder/socket.io.js" | head -1) of the browser client is in $folder, with the Admin UI"

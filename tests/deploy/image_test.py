@@ -114,6 +114,11 @@ class OneContainer(Case):
         node.terminate()
         self.assertEqual(node.exit_code(), 0, node.log())
 
+    def test_serves_the_admin_ui_only_to_operators(self):
+        self.serving(environment={"GOSSAMER_ADMIN_UI_PASSWORD": "correct horse"})
+        self.assertIn("Socket.IO Admin UI", get("127.0.0.1", 9464, "/admin/")[1])
+        self.assertNotEqual(get("127.0.0.1", 3000, "/socket.io/.admin-ui/index.html")[0], 200)
+
     def test_runs_the_backend_without_the_chats_page(self):
         node = self.serving("--app", "backend", "--auth-anonymous", "--web-dir", "")
         self.assertEqual([get("127.0.0.1", 3000, path)[0] for path in ("/", "/socket.io/socket.io.min.js")], [404, 200])

@@ -3,10 +3,13 @@
 The script runs in a temporary folder, with its tools replaced by ones that record their calls. The program that they
 "build" only listens on its port. All other tests depend on the real build, so it is not tested here.
 """
+import contextlib
+import itertools
 import os
 import pathlib
 import re
 import shutil
+import socket
 import stat
 import subprocess
 import unittest
@@ -30,6 +33,7 @@ PROGRAM = '''#!/usr/bin/env python3
 import os, signal, socket, sys
 signal.signal(signal.SIGTERM, lambda *_: os._exit(0))  # an exception could get lost in a destructor
 with open('steps', 'a') as steps: steps.write('gossamer ' + ' '.join(sys.argv[1:]) + '\\n')
+with open('admin', 'w') as admin: print(os.getenv('GOSSAMER_OPS_LISTEN'), os.getenv('GOSSAMER_ADMIN_UI_PASSWORD'), file=admin)
 with socket.socket() as held:
     held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     held.bind(('127.0.0.1', int(sys.argv[sys.argv.index('--port') + 1])))
@@ -83,13 +87,38 @@ class Quickstart(Case):
     def until_it_serves(self, *arguments):
         started = self.start(*arguments)
         try:
-            said = next(line for line in started.stdout if 'the chat is at' in line)
-            next(line for line in started.stdout if 'all nodes are up' in line)
-            return said
+            return ''.join(itertools.takewhile(lambda line: 'all nodes are up' not in line, started.stdout))
         finally:
             started.terminate()
             started.communicate(timeout=PATIENCE_S)
             self.assertEqual(started.returncode, 0)
+
+    def admin_ui(self, **variables):
+        """Returns the output, and the address and password that the program gets."""
+        with mock.patch.dict(os.environ, variables):
+            said = self.until_it_serves('--port', str(free_ports(4)))
+        return said, *(self.folder / 'admin').read_text(encoding='utf-8').rstrip().split(' ')
+
+    def test_prints_a_free_address_and_a_new_password_for_the_admin_ui(self):
+        said, address, password = self.admin_ui()
+        self.assertIn(f'http://{address}/admin/\n', said)
+        self.assertIn(f'password {password}\n', said)
+        self.assertRegex(password, '^[0-9a-f]{24}$')
+        self.assertNotIn(password, self.steps()[-1])
+        with socket.socket() as held:
+            with contextlib.suppress(OSError):  # Another suite has taken the port since.
+                held.bind(('127.0.0.1', int(address.split(':')[1])))
+                held.listen()
+            _, other_address, other_password = self.admin_ui()
+            self.assertNotEqual(other_address, f'127.0.0.1:{held.getsockname()[1]}')
+        self.assertNotEqual(other_password, password)
+
+    def test_keeps_the_users_own_settings_for_the_admin_ui(self):
+        said, *got = self.admin_ui(GOSSAMER_OPS_LISTEN='127.0.0.1:9000', GOSSAMER_ADMIN_UI_PASSWORD='my-own-password')
+        self.assertEqual(got, ['127.0.0.1:9000', 'my-own-password'])
+        self.assertNotIn('my-own-password', said)
+        self.assertEqual(self.admin_ui(GOSSAMER_ADMIN_UI_PASSWORD_FILE='file')[2], 'None')
+        self.assertEqual(self.admin_ui(GOSSAMER_OPS_LISTEN='')[1:], ('', 'None'))
 
     def test_starts_as_many_nodes_as_asked(self):
         self.until_it_serves('--port', str(free_ports(2)), '--nodes', '1')
