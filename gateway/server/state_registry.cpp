@@ -130,7 +130,7 @@ void state_registry::begin_handover() {
 std::vector<std::string> state_registry::finish_handover(milliseconds at_most) {
   auto& lanes = table_.lanes();
   const auto began = clock::now();
-  const auto until = began + handover_time_;
+  const auto until = handover_ends_at_ = began + handover_time_;
   const auto keys = started([&](auto done) { cluster_.hand_over_keys(lanes, done); });
   auto* const sessions = table_.recovering;
   const auto given = started([&](auto done) { sessions ? sessions->hand_over_all(done) : done(); });
@@ -186,7 +186,8 @@ void state_registry::close_histories(time_point until) {
 }
 
 void state_registry::close_lists() {
-  const auto until = clock::now() + handover_time_;
+  const auto until =
+      std::max(handover_ends_at_, clock::now() + std::min(handover_time_, milliseconds(1000)));
   close_histories(until);
   std::unique_lock lock(mutex_);
   for (const auto& one : presences_) one->close();

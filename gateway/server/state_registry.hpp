@@ -60,8 +60,8 @@ class state_registry {
   /// Returns `entities NAME` for each type whose entities were not all saved.
   /// Runs on: a thread that is not a lane.
   [[nodiscard]] std::vector<std::string> finish_handover(milliseconds at_most);
-  /// Ends the presences, histories and revocations. Waits up to `handover_time` until other nodes
-  /// have the last two. Runs on: a thread that is not a lane.
+  /// Ends the presences, histories and revocations. Waits for the rest of `handover_time`, or 1 s,
+  /// until other nodes have the last two. Runs on: a thread that is not a lane.
   void close_lists();
 
  private:
@@ -72,6 +72,7 @@ class state_registry {
   const readiness& ready_;
   blocking_pool& blocking_;
   const milliseconds handover_time_;
+  time_point handover_ends_at_;  // only for the thread that stops the server
   const logger& log_;
   mutable std::mutex mutex_;  // guards the members below
   std::vector<std::shared_ptr<entity_host>> entities_;
