@@ -1,5 +1,6 @@
 #include "actors/entities/entity_host.hpp"
 
+#include "actors/entities/entity_run.hpp"
 #include "actors/handlers/user_call.hpp"
 #include "actors/socketio/image.hpp"
 #include "actors/table/callback_scope.hpp"
@@ -84,6 +85,11 @@ std::optional<entity_request> read_request(const bytes& request) {
 
 void add_handler(entity_host& to, std::string_view event, entity_handler handler) {
   to.add_handler(event, std::move(handler));
+}
+
+task<result<args>> call_entity(std::shared_ptr<entity_host> in, std::string key, std::string event,
+                               args values) {
+  return await_entity(std::move(in), std::move(key), std::move(event), std::move(values));
 }
 
 std::size_t entity_count(const entity_host& of) {

@@ -1,6 +1,5 @@
 #include "actors/entities/entity_run.hpp"
 
-#include "actors/entities/entity_host.hpp"
 #include "gossamer/waiting.hpp"
 #include "runtime/base/field_codec.hpp"
 
@@ -59,8 +58,8 @@ std::string cycle_text(const bytes& answer) {
 }
 
 // NOLINTBEGIN(performance-unnecessary-value-param): a coroutine keeps its arguments
-task<result<args>> call_entity(std::shared_ptr<entity_host> in, std::string key, std::string event,
-                               args values) {
+task<result<args>> await_entity(std::shared_ptr<entity_table::owner> in, std::string key,
+                                std::string event, args values) {
   entity_run* const caller = co_await enclosing_run();
   handover::entity_call what{0, 0, std::move(key), write_request(event, values)};
   if (caller != nullptr) {

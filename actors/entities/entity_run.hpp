@@ -18,6 +18,9 @@ class entity_actor;
 [[nodiscard]] std::string name_of(const entity_table::owner& type, const std::string& key);
 /// Reads the answer of a `call_status::cycle`, and shows it as `a -> b -> a`.
 [[nodiscard]] std::string cycle_text(const bytes& answer);
+/// Calls an entity, and tells the handler that awaits the task, if there is one.
+[[nodiscard]] task<result<args>> await_entity(std::shared_ptr<entity_table::owner> in,
+                                              std::string key, std::string event, args values);
 
 class entity_run : public entity {
  public:

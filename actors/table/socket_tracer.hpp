@@ -5,9 +5,11 @@
 
 #include "actors/socketio/frame_set.hpp"
 #include "actors/socketio/packet.hpp"
-#include "actors/table/socket_core.hpp"
+#include "gossamer/session.hpp"
 
 namespace gossamer::detail {
+
+class socket_core;
 
 class socket_tracer {
  public:

@@ -270,6 +270,17 @@ TEST_F(Sharding, HasLeftOnlyWhenItsFarewellIsAnswered) {
   EXPECT_TRUE(core.has_left());
 }
 
+TEST_F(Sharding, SendsNestedCallsToAnEarlierOwnerUntilItsFarewell) {
+  const std::string key = key_of(here);
+  core.receive(there, shards_served{{{shard_of(key), 7}}}, t0);
+  core.call(1, key, bytes("r"), t0, {"caller"});
+
+  core.receive(there, leave_notice{false}, t0);
+  core.call(2, key, bytes("r"), t0, {"caller"});
+
+  EXPECT_EQ(all_of_kind<entity_call>(sent).size(), 1U);
+}
+
 TEST_F(Sharding, ServesAboveATermThatAStoreHasRefused) {
   serve_here();
   const shard_index shard = shard_of(key_of(here));

@@ -133,13 +133,13 @@ TEST_F(DiskFiles, AreServedInTheTestKit) {
   gossamer::testing::server kit;
   kit.http().on_error([this](responder& out) { out.send_file(root / "secret"); });
   kit.http().get("/", [this](responder& out) { out.send_file(root / "missing"); });
-  kit.http().post("/late", [&kit](int number) -> task<int> {
+  kit.http().post("/late", [&kit](const std::vector<int>& numbers) -> task<int> {
     co_await kit.sleep(std::chrono::seconds(5));
-    co_return number + 1;
+    co_return numbers.at(0) + numbers.at(1);
   });
   const response page = kit.request("GET", "/", {.headers = {{"Range", "bytes=0-0"}}});
   EXPECT_EQ(std::to_string(page.status) + " " + page.body, "404 0123456789");
-  const auto late = kit.start_request("POST", "/late", {.json = 1});
+  const auto late = kit.start_request("POST", "/late", {.json = boost::json::array{1, 1}});
   EXPECT_THROW((void)late.get(), std::logic_error);
   kit.advance(std::chrono::seconds(6));
   EXPECT_EQ(late.get().body, "2");
