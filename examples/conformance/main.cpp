@@ -20,6 +20,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <gossamer/actors.hpp>
+#include <gossamer/admin_ui.hpp>
 #include <gossamer/cluster.hpp>
 #include <gossamer/engine_session.hpp>
 #include <gossamer/parser.hpp>
@@ -285,6 +286,8 @@ int serve() {
     if (conformance::is_node()) senders.emplace(io);
   }
   const auto others = other_apps_of(profile, echo);
+  if (const std::string password = env("ADMIN_UI_PASSWORD", ""); !password.empty())
+    io.serve_admin_ui({.password = password, .events_max = 100});
   bool all = listen(io, 0);
   for (const auto& other : others) all = all && listen(other->io, other->offset);
   if (!all || !listen_ops(io)) return 1;

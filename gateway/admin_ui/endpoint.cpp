@@ -88,8 +88,14 @@ void endpoint::on_connection(const socket& admin) {
     rounds_ = io_.every(seconds(1), [this] { ask_nodes(); });
     ask_nodes();
   }
-  if (!asked.auth<std::string>("password").value_or("").empty())
-    admin.emit("session", login_.make_session(wall_now()));
+  std::string session = asked.auth<std::string>("sessionId").value_or("");
+  if (!asked.auth<std::string>("password").value_or("").empty()) {
+    session = login_.make_session(wall_now());
+    admin.emit("session", session);
+  }
+  const seconds left = std::min(login::expiry_of(session) - wall_now(), login::session_time);
+  const pending_call expiry = io_.after(left, [admin] { admin.disconnect(true); });
+  admin.on_disconnect([expiry](const socket&, disconnect_reason) { expiry.cancel(); });
   json::array features;
   features.emplace_back("AGGREGATED_EVENTS");
   if (sockets_max_ != 0) features.emplace_back("ALL_EVENTS");
@@ -118,7 +124,7 @@ void endpoint::on_command(const socket& admin, admin_action action, const args& 
   log_.info("admin ui: {} nsp={} target={} room={} address={}",
             names.at(static_cast<std::size_t>(shown->action)), shown->nsp, shown->target,
             shown->room, admin.handshake().address());
-  nodes_->post(*node, command_request{std::move(real)});
+  nodes_->post(*node, command_request{std::move(real), wall_microseconds() / 1000 + 5'000});
 }
 
 void endpoint::ask_nodes() {

@@ -49,13 +49,18 @@ login::verdict login::check_password(std::string_view user, std::string_view pas
   return decide(passwords_, credentials_of(user, password), credentials_, address, now);
 }
 
+seconds login::expiry_of(std::string_view session) {
+  seconds::rep expiry = 0;
+  (void)std::from_chars(session.data(), session.data() + session.size(), expiry);
+  return seconds(expiry);
+}
+
 // A forged session tests a guess of the password, so sessions are throttled too.
 login::verdict login::check_session(std::string_view session, std::string_view address,
                                     time_point now, seconds wall) {
-  seconds::rep expiry = 0;
-  (void)std::from_chars(session.data(), session.data() + session.size(), expiry);
-  if (seconds(expiry) <= wall) return verdict::refused;
-  return decide(sessions_, session, make_session(seconds(expiry) - session_time), address, now);
+  const seconds expiry = expiry_of(session);
+  if (expiry <= wall) return verdict::refused;
+  return decide(sessions_, session, make_session(expiry - session_time), address, now);
 }
 
 std::string login::make_session(seconds wall) const {

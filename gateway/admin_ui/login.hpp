@@ -30,6 +30,8 @@ class login {
                                        std::string_view address, time_point now);
   [[nodiscard]] verdict check_session(std::string_view session, std::string_view address,
                                       time_point now, seconds wall);
+  /// 0 if it is malformed.
+  [[nodiscard]] static seconds expiry_of(std::string_view session);
   [[nodiscard]] std::string make_session(seconds wall) const;
 
  private:

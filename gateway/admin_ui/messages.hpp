@@ -61,6 +61,7 @@ struct node_report {
 /// Goes to one node that has the namespace, which runs it for the whole cluster.
 struct command_request {
   admin_command what;
+  std::uint64_t until_ms = 0;  // since 1970; a node that was paused must not run it later
 };
 
 using message = std::variant<report_request, node_report, command_request>;
@@ -93,7 +94,7 @@ void fields(Io& io, node_report& m) {
 
 template <class Io>
 void fields(Io& io, command_request& m) {
-  io(m.what.action, m.what.nsp, m.what.target, m.what.room);
+  io(m.what.action, m.what.nsp, m.what.target, m.what.room, m.until_ms);
 }
 
 }  // namespace gossamer::admin_ui

@@ -63,6 +63,7 @@ std::string iso_time(std::uint64_t time_ms) {
 }
 
 std::map<node_id, report_request> overview::requests(const std::vector<node_id>& nodes) {
+  if (!nodes.empty()) self_ = nodes.front();
   std::erase_if(nodes_, [&](const auto& one) { return std::ranges::count(nodes, one.first) == 0; });
   std::vector<std::size_t> sizes;
   for (const node_id& id : nodes) {
@@ -88,6 +89,9 @@ std::vector<ui_event> overview::take(const node_id& from, node_report report, st
   json::array namespaces;
   for (const auto& [name, count] : report.namespaces)
     namespaces.push_back(json::object{{"name", shown(name)}, {"socketsCount", count}});
+  // The UI merges this list into the earlier one, so a shorter one would leave old items.
+  while (namespaces.size() < node->second.most_namespaces)
+    namespaces.push_back(json::object{{"name", "/"}, {"socketsCount", 0}});
   std::vector<ui_event> events;
   events.push_back(ui_event_of("server_stats",
                                json::object{{"serverId", report.name},
@@ -101,14 +105,16 @@ std::vector<ui_event> overview::take(const node_id& from, node_report report, st
   for (const trace& one : std::exchange(report.traces, {})) {
     if (one.number <= before.last_trace) continue;
     if (one.kind < trace_kind::disconnect) {
+      json::value event = parsed(one.text);
+      if (!event.is_array()) continue;
       events.push_back(ui_event_of(one.kind == trace_kind::sent ? "event_sent" : "event_received",
-                                   shown(one.nsp), shown(one.id), parsed(one.text),
+                                   shown(one.nsp), shown(one.id), std::move(event),
                                    iso_time(one.time_ms)));
     } else if (listed_.contains({one.nsp, one.id})) {
       reasons_[{one.nsp, one.id}] = one.text;
     }
   }
-  node->second = {std::move(report), 0};
+  node->second = {std::move(report), 0, namespaces.size()};
   return events;
 }
 
@@ -190,9 +196,12 @@ std::optional<node_id> overview::resolve(admin_command& command) const {
       if (command.room == name) command.room = room;
     }
   }
+  const auto rank = [this](const node_id& id) {
+    return id == self_ ? -1 : nodes_.at(id).silent_rounds;
+  };
   std::optional<node_id> best;
   for (const auto& [id, node] : nodes_) {
-    if (!node.last || (best && nodes_.at(*best).silent_rounds <= node.silent_rounds)) continue;
+    if (!node.last || (best && rank(*best) <= rank(id))) continue;
     for (const named_count& nsp : node.last->namespaces) {
       if (command.nsp == shown(nsp.name)) command.nsp = nsp.name;
       if (command.nsp == nsp.name) best = id;

@@ -35,7 +35,7 @@ class overview {
 
   explicit overview(std::size_t sockets_max) : sockets_max_(sockets_max) {}
 
-  /// Begins a round with the nodes that there are now.
+  /// Begins a round with the nodes that there are now, of which this one is the first.
   [[nodiscard]] std::map<node_id, report_request> requests(const std::vector<node_id>& nodes);
   /// Returns the node's statistics and traces.
   [[nodiscard]] std::vector<ui_event> take(const node_id& from, node_report report,
@@ -43,7 +43,7 @@ class overview {
   /// What has changed in the lists since the last call.
   [[nodiscard]] std::vector<ui_event> changes(std::uint64_t now);
   [[nodiscard]] ui_event all_sockets() const;
-  /// Replaces aliases by the real names, and returns a node with the namespace, if there is one.
+  /// Replaces aliases by the real names, and returns a node with the namespace, at best this one.
   [[nodiscard]] std::optional<node_id> resolve(admin_command& command) const;
 
  private:
@@ -51,6 +51,7 @@ class overview {
   struct node_state {
     std::optional<node_report> last;
     int silent_rounds = 0;
+    std::size_t most_namespaces = 0;
   };
   [[nodiscard]] std::string shown(std::string_view name) const;
   [[nodiscard]] boost::json::object json_of(const listed_socket& one) const;
@@ -58,6 +59,7 @@ class overview {
                    std::vector<ui_event>& to) const;
 
   std::size_t sockets_max_;
+  node_id self_;
   bool has_secret_ids_ = false;
   std::map<node_id, node_state> nodes_;
   std::map<socket_key, listed_socket> listed_;

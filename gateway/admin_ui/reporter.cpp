@@ -39,18 +39,29 @@ json::object handshake_json(const handshake_info& of, const redaction& rules) {
 listed_socket listing_of(const detail::socket_core& socket, const redaction& rules) {
   listed_socket made{socket.nsp.name(), id_of(socket.ref())};
   made.rooms.push_back(made.id);
+  std::size_t rooms_bytes = 0;
   for (const auto& one : socket.memberships()) {
-    if (made.rooms.size() == reporter::rooms_max) break;
+    if (made.rooms.size() == reporter::rooms_max || rooms_bytes > reporter::socket_bytes_max) break;
     const std::string_view room = one.where->name();
+    rooms_bytes += std::min(room.size(), name_bytes_max);
     if (room.size() <= name_bytes_max && room != made.id) made.rooms.emplace_back(room);
   }
   const engine_session& session = *socket.session;
-  made.details = to_json(json::object{
+  json::object details{
       {"clientId", alias_of("client " + std::string(session.id().text()))},
       {"transport", session.transport() == transport_kind::polling ? "polling" : "websocket"},
       {"data",
        socket.extras == nullptr ? json::value(json::object()) : rules.of(socket.extras->data)},
-      {"handshake", handshake_json(*session.handshake(), rules)}});
+      {"handshake", handshake_json(*session.handshake(), rules)}};
+  made.details = to_json(details);
+  // A client chooses how large these are.
+  json::value& handshake = details["handshake"];
+  for (json::value* part :
+       {&handshake.at("query"), &handshake.at("headers"), &details.at("data")}) {
+    if (made.details.size() <= reporter::socket_bytes_max) break;
+    part->emplace_object()["..."] = "[too large]";
+    made.details = to_json(details);
+  }
   return made;
 }
 
@@ -120,7 +131,10 @@ void reporter::on_message(const node_id& from, bytes encoded) {
   const auto read = wire::read_message<message>(encoded.view());
   if (!read) return;
   if (const auto* wanted = std::get_if<report_request>(&*read)) begin_report(from, *wanted);
-  if (const auto* command = std::get_if<command_request>(&*read)) host_.execute(command->what);
+  const auto* const command = std::get_if<command_request>(&*read);
+  if (command == nullptr) return;
+  if (wall_microseconds() / 1000 < command->until_ms) return host_.execute(command->what);
+  table_.log().warn("admin ui: a command is ignored, because it has come too late");
 }
 
 time_point reporter::turn(time_point now) {

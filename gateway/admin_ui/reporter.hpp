@@ -20,8 +20,9 @@ namespace gossamer::admin_ui {
 
 class reporter final : public node::service_driver {
  public:
-  static constexpr std::size_t namespaces_max = 100;  // those with the most sockets
-  static constexpr std::size_t rooms_max = 32;        // of a socket
+  static constexpr std::size_t namespaces_max = 100;     // those with the most sockets
+  static constexpr std::size_t rooms_max = 32;           // of a socket
+  static constexpr std::size_t socket_bytes_max = 2048;  // for its rooms, and again for the rest
   static constexpr std::size_t listed_bytes_max = std::size_t{8} << 20U;
 
   /// Runs on: the service lane.
@@ -37,7 +38,7 @@ class reporter final : public node::service_driver {
            bool has_secret_ids);
 
   void open(host owner);
-  /// The nodes with the service, including this one.
+  /// The nodes with the service, beginning with this one.
   [[nodiscard]] std::vector<node_id> nodes() const;
   /// `to` may be this node.
   void post(const node_id& to, const message& what);

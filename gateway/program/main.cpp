@@ -128,10 +128,13 @@ std::string admin_password_in(const std::string& file) {
 }
 
 void serve_admin_ui(const config::settings& from, gossamer::server& io,
-                    const std::optional<gossamer::backend::application>& backend) {
+                    const std::optional<gossamer::backend::application>& backend,
+                    const gossamer::logger& log) {
   gossamer::admin_ui_options how = from.admin_ui;
   if (!from.admin_ui_password_file.empty())
     how.password = admin_password_in(from.admin_ui_password_file);
+  if (how.password.empty() && (how.write || how.events_max != 0 || !from.admin_ui_listen.empty()))
+    log.warn("the Admin UI is off, because admin_ui_password is not set");
   if (how.password.empty()) return;
   if (const auto at = config::read_address(from.admin_ui_listen))
     how.listen = listen_options(from, *at);
@@ -139,7 +142,11 @@ void serve_admin_ui(const config::settings& from, gossamer::server& io,
     throw std::invalid_argument(
         "admin_ui_password: the Admin UI needs ops_listen or admin_ui_listen");
   if (backend) how.execute = backend->admin_commands();
+  if (how.listen && how.listen->port != 0 && from.admin_ui_listen == from.ops_listen)
+    how.listen.reset();
   io.serve_admin_ui(how);
+  log.info("admin ui at {}/admin/ write={}", how.listen ? from.admin_ui_listen : from.ops_listen,
+           how.write);
 }
 
 void warn_of_ignored_address(const config::effective_settings& effective, int passed,
@@ -185,7 +192,7 @@ int serve(const config::effective_settings& effective, const gossamer::logger& l
     }
     log.info("web files={} dir={}", *files, from.web_dir);
   }
-  serve_admin_ui(from, io, backend);
+  serve_admin_ui(from, io, backend, log);
   if (const auto failed = listen_ops(effective, io, log)) return fail(cannot_start, *failed);
   if (const auto joined = io.cluster().join(); !joined) {  // the log has the details
     return fail(cannot_start, "cannot take part in the cluster: " + joined.error().message());

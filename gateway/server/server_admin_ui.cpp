@@ -24,6 +24,8 @@ options admin_server_options(const options& of, const admin_ui_options& how) {
   own.serve_client = false;
   own.trusted_proxies = of.trusted_proxies;
   own.connections_max = 256;
+  own.connections_per_address_max = 32;
+  own.keep_alive_timeout = seconds(10);
   own.handshakes_per_second_max = 20;
   own.events_per_second_max = 50;
   own.max_http_buffer_size = admin_request_bytes_max;

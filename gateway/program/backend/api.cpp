@@ -224,7 +224,7 @@ void run_as_api_command(context& app, const admin_command& what) {
                    : what.action == admin_action::leave ? route::leave
                                                         : route::disconnect;
   boost::json::object body;
-  what.target.empty() ? body["all"] = true : body["to"] = what.target;
+  what.target.empty() ? body["all"] = true : body["to"].emplace_array().emplace_back(what.target);
   if (op != route::disconnect) body["rooms"].emplace_array().emplace_back(what.room);
   const auto commands = read_commands(op, to_json(body));
   const error_code failed = commands ? execute(app, *commands) : error_code();
