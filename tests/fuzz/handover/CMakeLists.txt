@@ -1,1 +1,1 @@
-gossamer_fuzz(handover_fuzz handover_fuzz.cpp LIBS gossamer_handover)
+gossamer_fuzz(handover_fuzz handover_fuzz.cpp LIBS gossamer_replication)

@@ -7,6 +7,7 @@
 #include "runtime/handover/session_handover.hpp"
 #include "runtime/handover/sharding.hpp"
 #include "runtime/handover/view_agreement.hpp"
+#include "runtime/replication/record_store.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -210,6 +211,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   if (const auto timers = entity_timers::from_text("timers1:" + std::string(rest)))
     GOSSAMER_CHECK(entity_timers::from_text(timers->text()).value().text() == timers->text());
+  replication::record_store records;
+  records.merge(0, bytes(rest));
+  const bytes page = records.page(0, {}).data;
+  records.apply(1, page);
+  GOSSAMER_CHECK(records.page(1, {}).data == page);
   while (rest.size() >= 3) {
     const auto wait = static_cast<std::uint8_t>(rest[0]);
     const auto what = static_cast<std::uint8_t>(rest[1]);
