@@ -62,7 +62,9 @@ void entity_actor::on_timer(time_point) {
     case activity::none: return awaits_idleness_ ? stop_when_idle() : proceed();
     case activity::store: return save();  // no thread was free
     case activity::copy: return resume([this] { end_write(call_status::unknown); });
-    case activity::coroutine: return resume([this] { abandon(); });
+    case activity::coroutine:
+      if (!table_.is_closing() && home().now() < busy_since_ + time_to_move()) return arm_timer();
+      return resume([this] { abandon(); });
   }
 }
 
@@ -86,8 +88,8 @@ void entity_actor::return_calls() {
   for (; !waiting_.empty() && waiting_.front().until <= home().now(); waiting_.pop_front())
     type_->executed(waiting_.front().ticket, call_status::unavailable, {});
   if (waiting_.empty() || (!shard().is_stopping && !table_.is_closing())) return;
-  const bool is_over = type_->has_coroutines &&
-                       home().now() - shard().ending_since >= type().limits.move_timeout / 2;
+  const bool is_over =
+      type_->has_coroutines && home().now() - shard().ending_since >= type().limits.move_timeout;
   std::erase_if(waiting_, [&](const waiting_call& one) {
     if (is_ready() && !is_over && (!shard().is_reassigned || !one.what.callers.empty()))
       return false;
@@ -241,6 +243,13 @@ void entity_actor::run_stop_hook(entity_stop why) {
   }
 }
 
+// The move itself delays a handler that awaits another entity, so that handler gets more time.
+duration entity_actor::time_to_move() const {
+  const bool is_delayed =
+      coroutine_ != nullptr && coroutine_->has_awaited() && !table_.is_closing();
+  return std::min(type().limits.move_timeout * (is_delayed ? 2 : 1), type().limits.timeout);
+}
+
 void entity_actor::arm_timer() {
   if (busy_with_ == activity::store) return;
   cancel();
@@ -252,8 +261,7 @@ void entity_actor::arm_timer() {
       return home().arm(*this, -retry_pause);
     const bool is_urgent = table_.is_closing() || (is_coroutine && shard().is_stopping);
     if (is_urgent || is_coroutine || shard().is_stopping)
-      home().arm(*this, busy_since_ + (is_urgent ? std::min(limits.move_timeout, limits.timeout)
-                                                 : limits.timeout));
+      home().arm(*this, busy_since_ + (is_urgent ? time_to_move() : limits.timeout));
     return;
   }
   if (!may_act()) return;

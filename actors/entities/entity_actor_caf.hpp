@@ -142,6 +142,7 @@ class entity_actor final : public lean_actor, private timer {
   void abandon();
   void run_stop_hook(entity_stop why);
   void return_calls();
+  [[nodiscard]] duration time_to_move() const;
   void arm_timer();
   void answer_held(std::optional<handover::call_status> instead = std::nullopt);
   void refuse_waiting();

@@ -44,7 +44,9 @@ class entity_run : public entity {
   void set_awaited(std::shared_ptr<const awaited_call> call) {
     const std::lock_guard lock(mutex_);
     awaited_.swap(call);
+    has_awaited_ = true;
   }
+  [[nodiscard]] bool has_awaited() const { return has_awaited_; }
 
   entity_actor& actor;
   const entity_table::owner& type;
@@ -53,6 +55,7 @@ class entity_run : public entity {
   bool has_changed_timers = false;
 
  private:
+  std::atomic<bool> has_awaited_{false};
   mutable std::mutex mutex_;
   std::shared_ptr<const awaited_call> awaited_;
 };

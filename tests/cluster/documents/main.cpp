@@ -86,6 +86,9 @@ int main() {
 
   auto store = std::getenv("DATABASE") ? in_sqlite() : gossamer::entity_options<document>();
   if (const char* copies = std::getenv("COPIES")) store.copies = std::stoul(copies);
+  if (const char* slowness = std::getenv("TEST_SLOWNESS")) {
+    store.move_timeout *= std::stoi(slowness);
+  }
   const auto documents = io.entities<document>("doc", store);
   documents.on(show, [](const document& state) { return state; });
   documents.on(append, [](document& state, std::string line) {

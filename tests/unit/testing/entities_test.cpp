@@ -217,6 +217,19 @@ TEST_P(Entity, GetsAnswersOfOthersWhileBothMove) {
   for (const auto& one : all) EXPECT_EQ(*one, "end");
 }
 
+TEST_P(Entity, HasMoreTimeInAMoveWhileItAwaitsAnother) {
+  limits.move_timeout = 500ms;
+  add_node();
+  std::vector<std::shared_ptr<std::string>> all;
+  for (int i = 0; i < 6; ++i) {
+    begin("slow" + std::to_string(i), pause, 700);
+    all.push_back(begin(std::to_string(i), pass_on, keys{"slow" + std::to_string(i)}));
+  }
+  add_node();
+  time.advance(1s);
+  for (const auto& one : all) EXPECT_EQ(*one, "end");
+}
+
 TEST_P(Entity, NamesACycleOfCalls) {
   add_node();
   add_node();
