@@ -22,8 +22,7 @@ std::string code_of(unsigned status) {
 }
 
 unsigned status_for(const failure& why) {
-  if (why.code == "entity_unavailable" || why.code == "lane_full" || why.code == "server_stopped")
-    return 503;
+  if (why.code == "entity_unavailable" || why.code == "server_stopped") return 503;
   if (why.code == "call_cycle") return 500;
   return why.code == "outcome_unknown" ? 504 : 400;
 }

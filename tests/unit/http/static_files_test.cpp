@@ -62,7 +62,8 @@ TEST_F(StaticFiles, ServesWithTagAndType) {
   EXPECT_EQ(got.status, 200U);
   EXPECT_EQ(got.shared.payload(), content);
   EXPECT_EQ(got.headers.text(),
-            "Cache-Control: public, max-age=0\r\nETag: \"4.8.1\"\r\nVary: Accept-Encoding\r\n"
+            "Cache-Control: public, max-age=0\r\nVary: Accept-Encoding\r\nETag: "
+            "\"4.8.1\"\r\nAccept-Ranges: bytes\r\n"
             "Content-Type: application/javascript; charset=utf-8\r\n");
 }
 

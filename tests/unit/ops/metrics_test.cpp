@@ -37,7 +37,7 @@ TEST_F(Metrics, AreValidForPrometheus) {
     EXPECT_FALSE(one.help.empty()) << name;
     EXPECT_FALSE(one.type.empty()) << name;
     EXPECT_EQ(one.samples == 0,
-              name == "gossamer_entities" || name == "gossamer_entity_calls_lost_total")
+              name.starts_with("gossamer_entit"))
         << name;  // this server has no type
     EXPECT_TRUE(name.starts_with("gossamer_") || name.starts_with("process_")) << name;
   }

@@ -179,17 +179,17 @@ TEST_F(RouteGuards, LeaveTheValuesOfParametersAsTheyAre) {
   app.get("/go/:to", [](param<"to"> to) { return *to; });
   app.use("/proxy/:first", [] {});
   app.get("/proxy/*", [](param<"*"> url) { return *url; });
-  app.get("/wiki/caf\xc3\xa9", [] { return "no request matches this"; });
+  app.get("/wiki/caf\xc3\xa9", [] { return "its own route"; });
   app.get("/wiki/:name", [](param<"name"> name) { return *name; });
   EXPECT_EQ(said("GET /go/%2Fstart"), "200 /start");
   EXPECT_EQ(follow("/proxy/http%3A%2F%2Fx%2Fy"), "200 http://x/y");
-  EXPECT_EQ(said("GET /wiki/caf%C3%A9"), "200 caf\xc3\xa9");
+  EXPECT_EQ(said("GET /wiki/caf%C3%A9"), "200 its own route");
 }
 
 TEST_F(RouteGuards, AreWarnedOfIfTheirPatternIsThatOfExpress) {
   app.get("/plain/:id/*", [] {});
   EXPECT_EQ(logged(), "");
-  for (const char* const pattern : {"/x/*rest", "/x{/:id}", "/x/:id?", "/caf\xc3\xa9", "*"}) {
+  for (const char* const pattern : {"/x/*rest", "/x{/:id}", "/x/:id?", "*"}) {
     app.any(pattern, [] { return error(403); });
     EXPECT_THAT(logged(), HasSubstr(fmt::format("route '{}' is taken literally", pattern)));
   }

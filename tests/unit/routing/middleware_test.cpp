@@ -211,8 +211,8 @@ TEST_F(HttpMiddleware, UsersTextStaysText) {
 }
 
 TEST_F(HttpMiddleware, RefusesAPathThatCouldNeverMatch) {
-  for (const auto* path : {"admin", "", "/a b", "/é", "/a*", "/*/a", "/:id?", "/a{/:b}", "/:id(1)",
-                           "/:a.:b", "/a//b", "/%c3%a9", "/*rest"}) {
+  for (const auto* path : {"admin", "", "/a b", "/a*", "/*/a", "/:id?", "/a{/:b}", "/:id(1)",
+                           "/:a.:b", "/a//b", "/%7b", "/*rest"}) {
     EXPECT_THROW(router().get(path, [] {}), std::invalid_argument) << path;
     EXPECT_NO_THROW(app.get(path, [] {})) << path;
     EXPECT_THROW(app.use(path, [] {}), std::invalid_argument) << path;

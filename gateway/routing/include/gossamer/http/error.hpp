@@ -18,13 +18,13 @@ class error : public std::exception {
   /// A status outside 400 to 599 becomes 500. The code is the status's name: `not_found`.
   explicit error(unsigned status, std::string message = {});
   error(unsigned status, std::string code, std::string message);
-  /// 400, but 500 for `call_cycle`, 503 for `entity_unavailable`, `lane_full` and `server_stopped`,
+  /// 400, but 500 for `call_cycle`, 503 for `entity_unavailable` and `server_stopped`,
   /// and 504 for `outcome_unknown`.
   explicit error(const failure& why);
   /// An `error` as it was thrown. Any other exception becomes the cause of a 500 that does not
   /// mention it.
   explicit error(const std::exception_ptr& thrown);
-  /// Like an exception, except for the last four codes, which a `system_error` may have too.
+  /// Like an exception, except for the last three codes, which a `system_error` may have too.
   explicit error(const error_code& why);
 
   [[nodiscard]] unsigned status() const { return status_; }
