@@ -4,7 +4,6 @@
 #include <boost/describe.hpp>
 
 #include <gossamer/actors.hpp>
-#include <gossamer/http.hpp>
 #include <gossamer/server.hpp>
 #include <gossamer/waiting.hpp>
 #include <string>
@@ -94,22 +93,4 @@ gossamer::task<> waits(gossamer::server& io, gossamer::socket s, std::string tex
   co_await gossamer::completion<>([text](auto) {});      // refused by g++ 12: would destroy this lambda twice
   (void)co_await io.emit_with_ack(place, 1.5);           // refused: these values have other types than the event's arguments
   co_await io.blocking([text] { (void)text.size(); });   // refused by g++ 12: would destroy this lambda twice
-}
-
-namespace http = gossamer::http;
-
-void routes(http::router app, http::router inner, http::responder out, std::string text) {
-  app.use("/inner", inner);
-  app.use([text](auto&, auto&, auto& next) { next(); });
-  app.on_error([](auto&, auto&, auto& response, auto&) { response.end(); });
-  out.json(boost::json::object{{"ok", true}});
-  out.json({text.data(), text.size()});
-  app.get("/:id", [](auto&, http::param<"id", int>) {});  // refused: beside a typed parameter, write http::routed_request
-  app.get("/:id", [text](http::param<"id", int>, auto&) {});  // refused: beside a typed parameter, write http::routed_request
-  app.use([](auto&, auto&, auto&, auto&) {});  // refused: goes to on_error(function)
-  app.use([](auto&, auto&, gossamer::next) {});  // refused: a route takes http::route_next
-  app.get("/", [](http::routed_request, gossamer::next) {});  // refused: a route takes http::route_next
-  out.json({{"ok", true}});  // refused: write json(boost::json::object
-  out.json({{"name", text}, {"tags", {1, 2}}});  // refused: write json(boost::json::object
-  app.get("/inner", inner);  // refused: mount it with use(path, router)
 }

@@ -1,4 +1,4 @@
-"""Compiles refused.cpp, and compares the compiler's complaints with the comments in it.
+"""Compiles refused*.cpp, and compares the compiler's complaints with the comments in them.
 
 refused.py COMPILER VERSION [flag...]
 """
@@ -8,21 +8,21 @@ import re
 import subprocess
 import sys
 
-SOURCE = pathlib.Path(__file__).with_name("refused.cpp")
+SOURCES = sorted(pathlib.Path(__file__).parent.glob("refused*.cpp"))
 MARK = re.compile(r"// refused( by g\+\+ 12)?: (.*)$")
 
 
-def main(compiler, version, *flags):
+def check(source, compiler, version, *flags):
     is_old = "clang" not in compiler and int(version.split(".")[0]) < 13
-    lines = SOURCE.read_text().splitlines()
+    lines = source.read_text().splitlines()
     wanted = {number: mark[2] for number, line in enumerate(lines, 1)
               if (mark := MARK.search(line)) and (is_old or not mark[1])}
-    command = [compiler, "-std=c++20", "-fsyntax-only", "-ftemplate-backtrace-limit=0", "-fno-diagnostics-color", *flags, str(SOURCE)]
+    command = [compiler, "-std=c++20", "-fsyntax-only", "-ftemplate-backtrace-limit=0", "-fno-diagnostics-color", *flags, str(source)]
     said = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False).stderr
     found = {}
     number = 0  # of the last line of the file that was mentioned; for clang it comes after the complaint
     for line in said.splitlines():
-        place = re.search(r"refused\.cpp:(\d+):", line)
+        place = re.search(r"refused\w*\.cpp:(\d+):", line)
         if place:
             number = int(place[1])
         if "error:" in line:
@@ -30,9 +30,9 @@ def main(compiler, version, *flags):
     problems = [f"line {number}: nobody said {sentence!r}, but {found.get(number)}" for number, sentence in wanted.items()
                 if not any(sentence in one for one in found.get(number, []))]
     problems += [f"line {number}: {all_of_it[0]}" for number, all_of_it in found.items() if number not in wanted]
-    print("\n".join(problems) or f"{len(wanted)} lines are refused")
+    print(f"{source.name}:", "\n".join(problems) or f"{len(wanted)} lines are refused")
     return 1 if problems else 0
 
 
 if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]))
+    sys.exit(max(check(source, *sys.argv[1:]) for source in SOURCES))
