@@ -35,6 +35,10 @@ task<std::optional<args>> within(entity_run* run, task<std::optional<args>> hand
   co_return co_await handler;
 }
 
+bool may_start(const handover::entity_call& call, const entity_home::shard_status& in) {
+  return !in.is_reassigned || !call.callers.empty();
+}
+
 }  // namespace
 
 void entity_actor::call(const call_ticket& ticket, handover::entity_call what) {
@@ -91,8 +95,7 @@ void entity_actor::return_calls() {
   const bool is_over =
       type_->has_coroutines && home().now() - shard().ending_since >= type().limits.move_timeout;
   std::erase_if(waiting_, [&](const waiting_call& one) {
-    if (is_ready() && !is_over && (!shard().is_reassigned || !one.what.callers.empty()))
-      return false;
+    if (is_ready() && !is_over && may_start(one.what, shard())) return false;
     type_->executed(one.ticket, call_status::wrong_term, {});
     return true;
   });
@@ -101,15 +104,14 @@ void entity_actor::return_calls() {
 // False if nothing more can run now. Timers and calls take turns, so that neither kind starves.
 bool entity_actor::run_next(std::uint64_t wall) {
   if (is_erased_ || !is_ready()) return false;
-  const auto next = std::ranges::find_if(waiting_, [this](const waiting_call& one) {
-    return !shard().is_reassigned || !one.what.callers.empty();
-  });
+  const auto next = std::ranges::find_if(
+      waiting_, [this](const waiting_call& one) { return may_start(one.what, shard()); });
   const bool has_call = next != waiting_.end();
-  if (!timers_.empty() && timers_.next().due <= wall &&
-      !type_->may_fire_timers(home().read_clock()))
+  const bool has_due_timer = !timers_.empty() && timers_.next().due <= wall;
+  if (has_due_timer && !type_->may_fire_timers(home().read_clock()))
     retry_at_ = home().now() + retry_pause;
   const bool acts = may_act() && home().now() >= retry_at_;
-  const bool is_due = acts && !timers_.empty() && timers_.next().due <= wall;
+  const bool is_due = acts && has_due_timer;
   const bool must_start = type_->has_start_hook && !is_started_;
   if (!has_call && !is_due && !(acts && (has_state() ? must_start : wants_load_))) return false;
   if (!make_state()) return false;

@@ -60,13 +60,13 @@ bool http_protocol::read_request(std::string_view& data) {
   return true;
 }
 
-// A body whose chunks exceed the limit is treated as if it had announced that length.
+// Some handlers get a request without its body if that exceeds the limit, in chunks or not.
 bool http_protocol::skips_rest() {
   if (incoming_->reader.why() != refusal::body_too_large || incoming_->oversize_bytes == 0)
     return false;
   part_.count(refusal::body_too_large);
   request& head = incoming_->reader.parsed();
-  head.content_length = incoming_->oversize_bytes;
+  if (head.chunked) head.content_length = incoming_->oversize_bytes;
   head.body.clear();
   head.keep_alive = false;
   return true;
@@ -78,15 +78,8 @@ request_reader::progress http_protocol::on_head(std::string_view& data) {
   head.secure = connection_.secure();
   part_.options().proxies.identify_client(head);
   const auto [handler, body_bytes_max, takes_oversize] = part_.routes().choose(head);
-  const bool skips_body =
-      takes_oversize && head.content_length > body_bytes_max && !head.is_upgrade();
   if (takes_oversize && !head.is_upgrade()) incoming_->oversize_bytes = body_bytes_max + 1;
-  if (skips_body) {
-    part_.count(refusal::body_too_large);
-    head.keep_alive = false;
-  }
-  const auto progress =
-      skips_body ? request_reader::progress::complete : begin_body(body_bytes_max, data);
+  const auto progress = begin_body(body_bytes_max, data);
   const auto place = first_place_ + static_cast<std::uint32_t>(slots_.size());
   const auto opened =
       std::make_shared<exchange>(*this, place, part_.next_number(), incoming_->reader.take());
