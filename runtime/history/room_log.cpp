@@ -151,13 +151,29 @@ std::uint64_t room_log::take_from(const room_log& loser, std::uint64_t epoch_id)
   return count;
 }
 
+// Readers learn of a `forget` only from its offset, so the entries after it get new positions.
+void room_log::insert_forget(wall_time time, std::uint64_t epoch_id) {
+  std::vector<entry> later;
+  for (; head_.end >= head_.first && entries_.back().time >= time; --head_.end) {
+    content_bytes_ -= entries_.back().content.size();
+    later.push_back(std::move(entries_.back()));
+    entries_.pop_back();
+  }
+  std::erase_if(head_.epochs, [this](const epoch& one) { return one.first > head_.end; });
+  append({.time = later.empty() ? std::max(time, head_.time) : time}, epoch_id);
+  head_.forgotten = time;
+  for (; !later.empty(); later.pop_back()) append(std::move(later.back()), epoch_id);
+  set_answered(std::max(head_.answered + 1, head_.base));
+}
+
 std::uint64_t room_log::merge(room_log other, std::uint64_t epoch_id) {
   if (other.beats(*this)) std::swap(*this, other);
   const std::uint64_t lost_count = take_from(other, epoch_id);
   // A `forget` that was repeated on this branch, or never answered, must not remove later entries.
   if (other.head_.base > other.head_.answered) return lost_count;
-  head_.forgotten = std::max(head_.forgotten, other.head_.forgotten);
-  while (head_.first <= head_.end && at(head_.first).time < head_.forgotten) remove_first();
+  const wall_time forgotten = other.head_.forgotten;
+  if (forgotten > std::max(head_.forgotten, head_.born)) insert_forget(forgotten, epoch_id);
+  head_.forgotten = std::max(head_.forgotten, forgotten);
   return lost_count;
 }
 

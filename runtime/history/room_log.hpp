@@ -58,6 +58,7 @@ class room_log {
   void remove_first();
   [[nodiscard]] bool beats(const room_log& other) const;
   [[nodiscard]] std::uint64_t take_from(const room_log& loser, std::uint64_t epoch_id);
+  void insert_forget(wall_time time, std::uint64_t epoch_id);
 
   log_head head_;
   boost::circular_buffer<entry> entries_;

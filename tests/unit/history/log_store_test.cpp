@@ -96,6 +96,25 @@ TEST_F(HistoryStore, KeepsAForgetOfTheDiscardedBranch) {
   EXPECT_EQ(healed(), "cd0");
 }
 
+TEST_F(HistoryStore, LetsNoReaderContinuePastAForgetOfTheDiscardedBranch) {
+  publish(a, "ab");
+  split(true);
+  const position before_forget = publish(a, "c");
+  publish(b, "-");
+  const position after_forget = publish(a, "de");
+  const bytes unmerged = a.page(0, "").data;
+  EXPECT_EQ(healed(), "de0");
+  a.merge(0, unmerged);  // as the replica of that side has it
+  EXPECT_EQ(shown(a), "de0");
+  for (log_store* const side : {&a, &b}) {
+    const room_log& log = side->find(0, "r");
+    EXPECT_LT(before_forget.offset, log.head().base);
+    EXPECT_FALSE(log.head().has(after_forget));
+    EXPECT_EQ(log.find('e'), log.head().end);
+    EXPECT_TRUE(log.slice(log.begin() - 1, log.head().end).is_consistent());
+  }
+}
+
 TEST_F(HistoryStore, KeepsEntriesAndIdsBeyondTheSizeForAWhile) {
   publish(a, "abcdefghijklmn");
   EXPECT_EQ(shown(a), "abcdefghijklmn0");
