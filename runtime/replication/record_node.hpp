@@ -109,6 +109,7 @@ class record_node final : private shard_replication::host {
   void on_term(shard_index shard) override;
   void on_route(shard_index shard) override;
   void on_loss(const node_id&) override {}
+  [[nodiscard]] bool is_awaited(shard_index shard) const override { return watched_[shard]; }
 
   void enqueue(const node_id& to, const bytes& encoded);
   void dispatch(const node_id& from, std::string_view encoded);

@@ -177,6 +177,9 @@ void shard_replication::tick(time_point now) {
   if (now >= reunion_ends_at_) reunion_ends_at_ = time_point::max();
   if (!knows_all_copies()) return;
   while (!waiting_.empty() && takeover_count_ < takeovers_max) {
+    const auto awaited =
+        std::ranges::find_if(waiting_, [this](shard_index i) { return host_.is_awaited(i); });
+    if (awaited != waiting_.end()) std::rotate(awaited, std::next(awaited), waiting_.end());
     take_over(waiting_.back());
     waiting_.pop_back();
   }

@@ -70,6 +70,8 @@ class shard_replication {
     virtual void on_route(shard_index shard) = 0;
     /// Messages to or from this node may be lost, or it is no host any more.
     virtual void on_loss(const node_id& who) = 0;
+    /// True if the shard should be taken over before those for which nobody waits.
+    [[nodiscard]] virtual bool is_awaited(shard_index /*shard*/) const { return false; }
 
    protected:
     ~host() = default;

@@ -151,6 +151,44 @@ class record_cluster {
   std::uint64_t last_stamp_ = 0;
 };
 
+struct watching_node final : record_node::host {
+  void send(const node_id&, bytes encoded) override { sent.push_back(std::move(encoded)); }
+  void written(shard_index, write_result) override { ADD_FAILURE(); }
+  void restore(shard_index, std::vector<record_value>) override {
+    served_at_restore = core.copies().served_count();
+  }
+  /// Receives one message of the other node, whose id is `from`.
+  void step(watching_node& other, const node_id& from) {
+    (void)core.tick({});
+    if (other.sent.empty()) return;
+    core.receive(from, other.sent.front().view());
+    other.sent.pop_front();
+  }
+
+  record_node core{*this, 2, 1};
+  std::deque<bytes> sent;
+  std::size_t served_at_restore = 0;
+};
+
+TEST(Records, AreTakenOverFirstWhereEntitiesWaitForThem) {
+  const node_id a_id{0, 1};
+  const node_id b_id{0, 2};
+  watching_node a;
+  watching_node b;
+  a.core.set_roster({a_id, true, {{b_id, cluster::service_state::present}}});
+  b.core.set_roster({b_id, true, {{a_id, cluster::service_state::present}}});
+  shard_index watched = 100;
+  while (a.core.copies().route_of(watched).owner != a_id) ++watched;
+  a.core.set_watched(watched, true);
+  for (int i = 0; i < 1000; ++i) {
+    a.step(b, b_id);
+    b.step(a, a_id);
+  }
+  EXPECT_GT(a.core.copies().served_count(), 100U);
+  EXPECT_GT(a.served_at_restore, 0U);
+  EXPECT_LE(a.served_at_restore, shard_replication::takeovers_max);
+}
+
 TEST(Records, KeepEachConfirmedWriteThroughCrashes) {
   for (unsigned seed = 1; seed <= 10; ++seed) {
     SCOPED_TRACE(seed);
