@@ -15,7 +15,6 @@ using handover::call_ticket;
 
 namespace {
 
-constexpr duration default_idle_time = std::chrono::minutes(2);
 /// A far timer compares the wall clock again after this time, in case that has been set.
 constexpr std::uint64_t wall_check_microseconds = 60'000'000;
 
@@ -281,7 +280,8 @@ void entity_actor::arm_timer() {
         left > wall_check_microseconds +
                    static_cast<std::uint64_t>(idle / std::chrono::microseconds(1));
     const std::chrono::microseconds wait(std::min(left, wall_check_microseconds));
-    if (!may_sleep) return home().arm(*this, std::max(retry_at_, home().read_clock() + wait));
+    const time_point next = std::min(save_at_, home().read_clock() + wait);
+    if (!may_sleep) return home().arm(*this, std::max(retry_at_, next));
   }
   awaits_idleness_ = idle != duration::zero();
   if (awaits_idleness_) home().arm(*this, idle);

@@ -78,6 +78,7 @@ class entity_actor final : public lean_actor, private timer {
 
  private:
   static constexpr duration retry_pause = seconds(1);
+  static constexpr duration default_idle_time = std::chrono::minutes(2);
 
   struct waiting_call {
     handover::call_ticket ticket;
@@ -193,7 +194,8 @@ class entity_actor final : public lean_actor, private timer {
   bool runs_uncalled_hook_ = false;
   bool awaits_idleness_ = false;
   time_point busy_since_;
-  time_point retry_at_;  // of what runs without a call
+  time_point retry_at_;                     // of what runs without a call
+  time_point save_at_ = time_point::max();  // of answered changes, while timers prevent a stop
   std::shared_ptr<void> state_;
   std::unique_ptr<moved_entity> moved_;
   handover::entity_timers timers_;

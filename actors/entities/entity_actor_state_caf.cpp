@@ -98,7 +98,16 @@ void entity_actor::persist() {
   const bool holds = holds_answers();
   if (!holds) answer_held();
   if (holds && type_->has_copies()) return copy();
-  if (is_unsaved() && type().save && (holds || stops) && read_moved()) save();
+  if (!is_unsaved() || !type().save) return void(save_at_ = time_point::max());
+  const bool is_save_due = home().now() >= save_at_;
+  if (is_save_due) save_at_ = time_point::max();
+  if (holds || stops || is_save_due) {
+    if (read_moved()) save();
+  } else if (!timers_.empty()) {
+    // Timers can keep the entity from ever stopping, so it saves as soon as an idle one would.
+    const duration idle = type().limits.idle_after.value_or(milliseconds(0));
+    save_at_ = std::min(save_at_, home().now() + (idle.count() != 0 ? idle : default_idle_time));
+  }
 }
 
 // The state is saved or copied, or the entity cannot wait for its copy any longer.

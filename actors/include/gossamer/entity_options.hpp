@@ -29,7 +29,7 @@ struct entity_options {
   /// throw. Give both hooks or none. Runs on: as `load`.
   std::function<bool(const std::string& key, const State& state, std::uint64_t fence)> save{};
   /// True: a call that changes the state is answered after `save`. False: `save` runs only when the
-  /// entity stops, so a crash loses answered calls.
+  /// entity stops, and every `idle_after` while it has timers, so a crash loses answered calls.
   bool saves_before_answer = true;
   /// An entity without calls for so long stops. 0: never. By default 2 minutes with the hooks, and
   /// never without them, because its state would be lost.

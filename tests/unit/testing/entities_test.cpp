@@ -101,6 +101,17 @@ class notes_test : public ::testing::TestWithParam<std::size_t> {
                                });
     EXPECT_EQ(nodes.back().io.request("DELETE", "/" + key).status, 204U);
   }
+  void use_store() {
+    limits.load_with_timers = [this](const std::string& key, std::uint64_t, std::string& timers) {
+      const auto row = rows.with([&](auto& all) { return all[key]; });
+      timers = row.second.text;
+      return row.first;
+    };
+    limits.save_with_timers = [this](const std::string& key, const notes& state, std::uint64_t,
+                                     const stored_timers& timers) {
+      return rows.with([&](auto& all) { return all[key] = {state, timers}, true; });
+    };
+  }
 
   guarded<std::map<std::string, std::pair<notes, stored_timers>>> rows;
   entity_options<notes> limits{.copies = GetParam()};
@@ -319,15 +330,7 @@ using StoredEntity = notes_test;
 INSTANTIATE_TEST_SUITE_P(WithCopies, StoredEntity, ::testing::Values(1));
 
 TEST_P(StoredEntity, FiresItsTimerAfterAllNodesRestart) {
-  limits.load_with_timers = [this](const std::string& key, std::uint64_t, std::string& timers) {
-    const auto row = rows.with([&](auto& all) { return all[key]; });
-    timers = row.second.text;
-    return row.first;
-  };
-  limits.save_with_timers = [this](const std::string& key, const notes& state, std::uint64_t,
-                                   const stored_timers& timers) {
-    return rows.with([&](auto& all) { return all[key] = {state, timers}, true; });
-  };
+  use_store();
   limits.due_keys = [this](std::int64_t until_ms) {
     const auto due = rows.with([](auto& all) { return all["k"].second.due_ms; });
     return due && *due <= until_ms ? keys{"k"} : keys();
@@ -342,6 +345,23 @@ TEST_P(StoredEntity, FiresItsTimerAfterAllNodesRestart) {
   ask("k", plan, "u", 1000);
   erase("k");
   EXPECT_EQ(rows.with([](auto& all) { return all["k"].first.text + all["k"].second.text; }), "");
+}
+
+TEST_P(StoredEntity, SavesAnsweredCallsAlthoughATimerKeepsItRunning) {
+  use_store();
+  limits.saves_before_answer = false;
+  limits.idle_after = 1s;
+  add_node();
+  const auto stored = [&] { return rows.with([](auto& all) { return all["k"].first.text; }); };
+  ask("k", note, "a");
+  ask("k", plan, "t", -300);
+  time.advance(500ms);
+  EXPECT_EQ(stored(), "");
+  for (std::string before; before.size() < 10; before = stored()) {
+    ASSERT_TRUE(time.run_until([&] { return time.advance(100ms), stored() != before; }));
+    EXPECT_THAT(stored(), ::testing::StartsWith("attt"));
+  }
+  EXPECT_EQ(nodes.back().all.count(), 1U);
 }
 
 TEST_P(StoredEntity, RefusesATimerThatItsStoreWouldLose) {
