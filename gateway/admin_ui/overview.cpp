@@ -94,7 +94,7 @@ std::vector<ui_event> overview::take(const node_id& from, node_report report, st
     namespaces.push_back(json::object{{"name", "/"}, {"socketsCount", 0}});
   std::vector<ui_event> events;
   events.push_back(ui_event_of("server_stats",
-                               json::object{{"serverId", report.name},
+                               json::object{{"serverId", server_id(from, report)},
                                             {"hostname", report.hostname},
                                             {"pid", report.pid},
                                             {"uptime", report.uptime_s},
@@ -116,6 +116,17 @@ std::vector<ui_event> overview::take(const node_id& from, node_report report, st
   }
   node->second = {std::move(report), 0, namespaces.size()};
   return events;
+}
+
+// In a roll, two processes have one name. The UI keeps a row for each id, so the row of the name
+// goes on with the newer process.
+std::string overview::server_id(const node_id& of, const node_report& report) const {
+  const bool is_replaced = std::ranges::any_of(nodes_, [&](const auto& other) {
+    const auto& last = other.second.last;
+    return other.first != of && last && last->name == report.name &&
+           last->uptime_s < report.uptime_s;
+  });
+  return is_replaced ? fmt::format("{}#{}", report.name, report.pid) : report.name;
 }
 
 std::string overview::shown(std::string_view name) const {

@@ -53,6 +53,7 @@ class overview {
     int silent_rounds = 0;
     std::size_t most_namespaces = 0;
   };
+  [[nodiscard]] std::string server_id(const node_id& of, const node_report& report) const;
   [[nodiscard]] std::string shown(std::string_view name) const;
   [[nodiscard]] boost::json::object json_of(const listed_socket& one) const;
   void add_changes(const listed_socket& before, const listed_socket& after, const std::string& time,

@@ -51,6 +51,24 @@ TEST(AdminOverview, SharesTheCapAmongUnequalLists) {
   EXPECT_EQ(equal_share({5, 5}, 0), 0U);
 }
 
+TEST(AdminOverview, TellsANodeFromItsReplacement) {
+  const node_id earlier{0, 1};
+  const node_id later{0, 2};
+  overview seen(10);
+  (void)seen.requests({earlier, later});
+  const auto id_of = [&](const node_id& from, std::uint64_t uptime_s) {
+    node_report one;
+    one.name = "node1";
+    one.pid = from.low;
+    one.uptime_s = uptime_s;
+    return serialize(seen.take(from, one, 0).at(0).arguments.at(0).at("serverId"));
+  };
+  EXPECT_EQ(id_of(earlier, 60), R"("node1")");
+  EXPECT_EQ(id_of(later, 1), R"("node1")");
+  EXPECT_EQ(id_of(earlier, 61), R"("node1#1")");
+  EXPECT_EQ(id_of(later, 2), R"("node1")");
+}
+
 TEST(AdminOverview, FollowsASessionThatMovesAndDropsASilentNode) {
   const node_id a{0, 1};
   const node_id b{0, 2};
