@@ -5,6 +5,7 @@
 #include "actors/table/server_core.hpp"
 #include "gateway/history/public_forms.hpp"
 #include "gossamer/detail/data_types.hpp"
+#include "runtime/base/room_pattern.hpp"
 
 #include <boost/describe/class.hpp>
 
@@ -72,9 +73,7 @@ session_readers& readers_in(member_observer::typed_data& data) {
 }  // namespace
 
 bool has_history(const history_options& how, std::string_view room) {
-  return !room.empty() && std::ranges::any_of(how.rooms, [room](std::string_view one) {
-    return one.ends_with('*') ? room.starts_with(one.substr(0, one.size() - 1)) : room == one;
-  });
+  return !room.empty() && matches_room(how.rooms, room);
 }
 
 room_history::log_limits limits_of(const history_options& how) {

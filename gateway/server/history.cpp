@@ -2,6 +2,7 @@
 
 #include "gateway/history/history_host.hpp"
 #include "gateway/server/server_parts.hpp"
+#include "runtime/base/room_pattern.hpp"
 
 #include <algorithm>
 #include <stdexcept>
@@ -11,10 +12,7 @@ namespace gossamer {
 namespace {
 
 const char* fault_of_history(const history_options& how) {
-  const auto is_pattern = [](const std::string& one) {
-    return !one.empty() && one.find('*') >= one.size() - 1;
-  };
-  if (how.rooms.empty() || !std::ranges::all_of(how.rooms, is_pattern))
+  if (how.rooms.empty() || !std::ranges::all_of(how.rooms, is_room_pattern))
     return "rooms must be names, or prefixes as chat:*";
   if (how.size == 0 || how.size > 10'000) return "size must be 1 to 10000";
   if (how.age.count() <= 0 || how.age > std::chrono::days(366))

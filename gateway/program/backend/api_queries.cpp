@@ -3,6 +3,7 @@
 #include "gateway/program/backend/json_fields.hpp"
 #include "gateway/program/backend/removals.hpp"
 #include "gossamer/cluster.hpp"
+#include "runtime/base/room_pattern.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -56,7 +57,7 @@ std::string answer_of(const found_sockets& found) {
 }
 
 std::string presence_of(const context& app, const std::string& room) {
-  if (!matches(app.how.presence_rooms, room)) {
+  if (!matches_room(app.how.presence_rooms, room)) {
     throw http::error(400, "bad_request", "room: is not among presence_rooms");
   }
   std::string list = json_of(app.online->list(room));

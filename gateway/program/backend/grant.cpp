@@ -2,6 +2,7 @@
 
 #include "gateway/program/backend/json_fields.hpp"
 #include "gateway/tokens/claims.hpp"
+#include "runtime/base/room_pattern.hpp"
 
 #include <algorithm>
 
@@ -22,12 +23,8 @@ bool read_object(json_reader& in, boost::json::object& out, std::size_t bytes_ma
          in.fail("must have at most " + std::to_string(bytes_max) + " bytes");
 }
 
-bool is_wildcard(std::string_view pattern) {
-  return pattern.ends_with('*');
-}
-
 bool names_exactly(std::span<const std::string> patterns, std::string_view room) {
-  return !is_wildcard(room) && std::ranges::find(patterns, room) != patterns.end();
+  return !room.ends_with('*') && std::ranges::find(patterns, room) != patterns.end();
 }
 
 }  // namespace
@@ -78,13 +75,6 @@ double notice_seconds(double exp, std::optional<double> iat, double now) {
   return std::min(seconds_max, (exp - std::min(now, iat.value_or(now))) / 3);
 }
 
-bool matches(std::span<const std::string> patterns, std::string_view room) {
-  return std::ranges::any_of(patterns, [room](std::string_view pattern) {
-    return is_wildcard(pattern) ? room.starts_with(pattern.substr(0, pattern.size() - 1))
-                                : room == pattern;
-  });
-}
-
 join_rule rule_for(std::string_view room, const permissions& of,
                    std::span<const std::string> open) {
   if (is_user_room(room)) return join_rule::forbidden;
@@ -94,8 +84,8 @@ join_rule rule_for(std::string_view room, const permissions& of,
   }
   // A socket's id is a room, and has no colon.
   if (room.find(':') == std::string_view::npos) return join_rule::forbidden;
-  return matches(open, room) || matches(of.join, room) ? join_rule::allowed
-                                                       : join_rule::up_to_the_hook;
+  return matches_room(open, room) || matches_room(of.join, room) ? join_rule::allowed
+                                                                 : join_rule::up_to_the_hook;
 }
 
 bool removed_rooms::has(std::string_view room) const {

@@ -60,8 +60,6 @@ struct grant : permissions {
 [[nodiscard]] inline std::string room_of_user(std::string_view user) {
   return "user:" + std::string(user);
 }
-/// A pattern is a name, or a prefix with `*` after it.
-[[nodiscard]] bool matches(std::span<const std::string> patterns, std::string_view room);
 
 [[nodiscard]] inline failure too_many_rooms() {
   return {"too_many_rooms", "this socket would have too many rooms"};

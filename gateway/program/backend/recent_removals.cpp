@@ -1,5 +1,7 @@
 #include "gateway/program/backend/recent_removals.hpp"
 
+#include "runtime/base/room_pattern.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -49,7 +51,9 @@ std::uint64_t recent_removals::position() const {
 bool recent_removals::affect(const removal_range& later, const names& rooms,
                              const names& patterns) const {
   const std::uint64_t since = later.since;
-  const auto may_join = [&patterns](const std::string& room) { return matches(patterns, room); };
+  const auto may_join = [&patterns](const std::string& room) {
+    return matches_room(patterns, room);
+  };
   const std::lock_guard lock(mutex_);
   if (since < forgotten_) return true;
   const auto first = latest_.begin() + static_cast<std::ptrdiff_t>(since - forgotten_);

@@ -1,6 +1,7 @@
 #include "gateway/program/backend/room_history.hpp"
 
 #include "gateway/program/backend/grant.hpp"
+#include "runtime/base/room_pattern.hpp"
 
 namespace gossamer::backend {
 namespace {
@@ -14,7 +15,7 @@ outcome<std::map<std::string, history_range>> starts_of(const context& app, cons
 
 std::optional<failure> check_history(const context& app, const std::string& room,
                                      const history_range& range) {
-  if (!matches(app.how.history.rooms, room))
+  if (!matches_room(app.how.history.rooms, room))
     return failure{"no_history", "this room is not among history_rooms"};
   return app.past->of(room).check(range.since ? range.since : range.before);
 }
@@ -57,7 +58,7 @@ std::optional<failure> check_auth_history(const context& app, const socket& who)
   const auto starts = starts_of(app, who);
   if (!starts) return starts.error();
   for (const auto& [room, start] : *starts) {
-    if (!matches(app.how.history.rooms, room)) continue;
+    if (!matches_room(app.how.history.rooms, room)) continue;
     if (const auto wrong = check_history(app, room, start))
       return failure{wrong->code, "auth.history: " + wrong->message};
   }

@@ -2,12 +2,13 @@
 
 #include "gateway/program/backend/client_state.hpp"
 #include "gateway/program/backend/json_fields.hpp"
+#include "runtime/base/room_pattern.hpp"
 
 namespace gossamer::backend {
 namespace {
 
 void enter_presence(const context& app, const socket& who, std::string_view room) {
-  if (!matches(app.how.presence_rooms, room) || room == who.id()) return;
+  if (!matches_room(app.how.presence_rooms, room) || room == who.id()) return;
   if (const auto& user = state_of(who).allowed.user) {
     const auto* const info = who.data().if_contains("info");
     const std::string shown = info == nullptr ? "{}" : to_json(*info);

@@ -2,6 +2,7 @@
 
 #include "gateway/program/backend/grant.hpp"
 #include "gateway/program/backend/json_fields.hpp"
+#include "runtime/base/room_pattern.hpp"
 
 #include <bit>
 #include <fmt/format.h>
@@ -39,7 +40,7 @@ outcome<whisper> read_whisper(const args& sent, const std::optional<std::string>
   if (!room || !is_room_name(*room) || !event || event->empty()) {
     return failure{"bad_arguments", "the first arguments must be a room and the name of an event"};
   }
-  if (!matches(rules.whisper_rooms, *room))
+  if (!matches_room(rules.whisper_rooms, *room))
     return failure{"forbidden", "this room is not among whisper_rooms"};
   const std::string rest = array_of(sent.from(2));
   json_reader in(rest);

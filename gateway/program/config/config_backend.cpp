@@ -1,6 +1,7 @@
 // The options of the application `backend`.
 #include "gateway/program/backend/grant.hpp"
 #include "gateway/program/config/config.hpp"
+#include "runtime/base/room_pattern.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -26,10 +27,8 @@ constexpr allowed_values bearer_key{
 constexpr allowed_values secrets_file{.words = "a file with one on each line"};
 constexpr allowed_values any_text{.words = "a text"};
 constexpr allowed_values room_patterns{
-    .words = "names of 1 to 255 bytes, or prefixes as team:*", .accepts = [](std::string_view t) {
-      return backend::is_room_name(t) &&
-             t.substr(0, t.size() - 1).find('*') == std::string_view::npos;
-    }};
+    .words = "names of 1 to 255 bytes, or prefixes as team:*",
+    .accepts = [](std::string_view t) { return backend::is_room_name(t) && is_room_pattern(t); }};
 constexpr allowed_values hook_types{
     .words = "of connect, join, event and disconnect",
     .accepts = [](std::string_view t) { return backend::hook_type_of(t).has_value(); }};

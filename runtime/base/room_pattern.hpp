@@ -1,0 +1,24 @@
+// Patterns of rooms, as in options and tokens: a name, or a prefix with `*` after it.
+//
+// Pure.
+#pragma once
+
+#include <algorithm>
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace gossamer {
+
+[[nodiscard]] constexpr bool is_room_pattern(std::string_view text) {
+  return !text.empty() && text.find('*') >= text.size() - 1;
+}
+
+[[nodiscard]] inline bool matches_room(std::span<const std::string> patterns,
+                                       std::string_view room) {
+  return std::ranges::any_of(patterns, [room](std::string_view one) {
+    return one.ends_with('*') ? room.starts_with(one.substr(0, one.size() - 1)) : room == one;
+  });
+}
+
+}  // namespace gossamer
