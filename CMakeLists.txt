@@ -16,9 +16,17 @@ set(GOSSAMER_SANITIZE "" CACHE STRING "Sanitizers to build with, e.g. address,un
 
 find_program(GOSSAMER_CCACHE ccache)
 if(GOSSAMER_CCACHE AND PROJECT_IS_TOP_LEVEL)
-  # Build folders share what they compiled: BASEDIR makes the paths of their unity files relative.
-  # The sloppiness is what precompiled headers need.
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${PROJECT_BINARY_DIR}
+  # Build folders and clones share what they compiled: BASEDIR makes the paths in commands relative, and the prefix map those
+  # that unity files include. The sloppiness is what precompiled headers need.
+  set(base_folder ${PROJECT_BINARY_DIR})
+  cmake_path(IS_PREFIX PROJECT_SOURCE_DIR ${PROJECT_BINARY_DIR} is_inside)
+  if(is_inside)
+    set(base_folder ${PROJECT_SOURCE_DIR})
+    file(RELATIVE_PATH way_up ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
+    set(gossamer_prefix_map -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=${way_up})
+    add_compile_options(${gossamer_prefix_map})
+  endif()
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${base_folder}
       CCACHE_SLOPPINESS=pch_defines,time_macros ${GOSSAMER_CCACHE})
 endif()
 # Position-independent code would otherwise keep g++ from inlining any function with external linkage.

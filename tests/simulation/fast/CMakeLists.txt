@@ -1,6 +1,6 @@
 # The simulator, and tests that need thousands of runs. They are optimised and have no sanitizers,
 # whatever the build uses. So the pure folders are compiled again here.
-set_directory_properties(PROPERTIES COMPILE_OPTIONS "" LINK_OPTIONS "")
+set_directory_properties(PROPERTIES COMPILE_OPTIONS "${gossamer_prefix_map}" LINK_OPTIONS "")
 if(GOSSAMER_MOLD)
   add_link_options(-fuse-ld=mold)
 endif()
