@@ -5,7 +5,7 @@ locals {
   scope     = "${local.region}:${data.aws_caller_identity.current.account_id}"
 
   given_parameter_arns = [
-    for name in distinct(compact(concat([var.redis_url_parameter], values(local.backend_parameters)))) :
+    for name in distinct(compact(concat([var.redis_url_parameter], values(local.credential_parameters)))) :
     "arn:${local.partition}:ssm:${local.scope}:parameter/${trimprefix(name, "/")}"
   ]
 }

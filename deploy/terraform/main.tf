@@ -36,6 +36,9 @@ locals {
     "hook_static_headers", "hook_static_headers_file",
   ]
 
+  # An instance makes a credential of each. The setting keeps its name, because any change of the user data replaces the nodes.
+  credential_parameters = merge(local.backend_parameters, local.admin_ui_parameters)
+
   settings = {
     REGION              = local.region
     CLUSTER             = var.name
@@ -55,12 +58,14 @@ locals {
     STOP_TIMEOUT_S      = tostring(local.stop_timeout)
     PUBLISH_CONNECTIONS = tostring(var.connections_per_node != null)
     SERVE_CHAT          = tostring(var.serve_chat)
-    BACKEND_PARAMETERS  = jsonencode(local.backend_parameters)
+    BACKEND_PARAMETERS  = jsonencode(local.credential_parameters)
   }
 
   environment = merge(
+    local.admin_ui_defaults,
     var.environment,
     local.backend_environment,
+    local.admin_ui_environment,
     {
       GOSSAMER_DRAIN_DELAY        = tostring(local.drain_delay * 1000)
       GOSSAMER_DRAIN_TIME         = tostring(var.drain_seconds * 1000)

@@ -130,6 +130,29 @@ variable "redis_url_parameter" {
   }
 }
 
+variable "admin_ui_password_parameter" {
+  description = "Name of an SSM parameter with the password that turns on the Admin UI, on the operators' port. Nodes read it at boot."
+  type        = string
+  default     = null
+
+  # The first / is required, or a password that is given by mistake could pass for a name, and reach the user data.
+  validation {
+    condition     = var.admin_ui_password_parameter == null || can(regex("^(/[\\w.-]+)+$", var.admin_ui_password_parameter))
+    error_message = "admin_ui_password_parameter must name an SSM parameter, as /chat/admin-password with its first /, not an ARN or the password."
+  }
+
+  validation {
+    condition = var.admin_ui_password_parameter == null || !anytrue([
+      for option in ["admin_ui_password", "admin_ui_password_file"] : anytrue([
+        can(regex(format(local.sets_key, option), var.config)),
+        contains(keys(var.environment), "GOSSAMER_${upper(option)}"),
+        can(regex(format(local.sets_flag, replace(option, "_", "-")), join("\n", var.command))),
+      ])
+    ])
+    error_message = "admin_ui_password_parameter must be the only password: remove admin_ui_password and admin_ui_password_file from config, environment and command."
+  }
+}
+
 # Network
 
 variable "vpc_id" {

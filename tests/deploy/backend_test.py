@@ -16,6 +16,8 @@ import sys
 import unittest
 from unittest import mock
 
+from admin_ui import assert_serves_admin_ui
+
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 CHART, MODULE = ROOT / 'deploy/helm/gossamer', ROOT / 'deploy/terraform'
@@ -25,7 +27,7 @@ from program import Case, Running, environment, path, use_own_network  # noqa: E
 
 API_KEYS = [secrets.token_hex(16), secrets.token_hex(16)]
 SECRETS = {'auth': secrets.token_hex(16), 'hook': 'whsec_' + base64.b64encode(secrets.token_bytes(32)).decode(),
-           'api': '\n'.join(API_KEYS), 'headers': f'X-Gateway-Key: {secrets.token_hex(16)}'}
+           'api': '\n'.join(API_KEYS), 'headers': f'X-Gateway-Key: {secrets.token_hex(16)}', 'admin': secrets.token_hex(16)}
 SECRET_OPTIONS = ('auth_secret', 'hook_secret', 'api_key', 'hook_static_headers')
 ANONYMOUS = 'config.app=backend,config.auth_anonymous=true'
 MOCKED_PLAN = '''mock_provider "aws" {
@@ -49,8 +51,8 @@ def tools(group):
     return pathlib.Path(sh(HERE / 'tools.sh', group, timeout=1800))
 
 
-def example(manual, language):
-    section = (ROOT / 'docs' / manual).read_text().split('## A backend in any language')[1]
+def example(manual, language, heading='A backend in any language'):
+    section = (ROOT / 'docs' / manual).read_text().split(f'## {heading}')[1]
     return re.search(rf'(?s)```{language}\n(.*?)```', section)[1]
 
 
@@ -64,14 +66,16 @@ class Deployed(Case):
         for secret in '\n'.join(SECRETS.values()).split():
             self.assertNotIn(secret, text)
 
-    def assert_serves_the_backend(self, variables):
-        with Running('--listen=127.0.0.1:0', '--ops-listen=', '--cluster-listen=127.0.0.1:0', '--cluster-join=', '--lanes=1',
-                     '--drain-delay=0', '--drain-time=0', f'--cluster-control-dir={self.folder}',
+    def assert_serves_the_backend(self, variables, admin_password=None):
+        with Running('--listen=127.0.0.1:0', '--ops-listen=127.0.0.1:9464', '--cluster-listen=127.0.0.1:0', '--cluster-join=',
+                     '--lanes=1', '--drain-delay=0', '--drain-time=0', f'--cluster-control-dir={self.folder}',
                      f'--cluster-state-dir={self.folder}', '--client-dir=', **variables) as node:
             statuses = [node.ask('/api/v1/count', 'POST', '{"all":true}', Authorization=f'Bearer {key}')[0].status
                         for key in (*API_KEYS, SECRETS['auth'])]
             self.assertEqual(statuses, [200, 200, 401])
             self.assertEqual(node.ask('/')[0].status, 404)
+            if admin_password:
+                assert_serves_admin_ui(self, '127.0.0.1:9464', admin_password)
             self.assertEqual(node.stop(), 0)
         self.assert_no_secret_in(''.join(node.lines))
 
@@ -169,6 +173,7 @@ class Module(Deployed):
         home, tree = tools('terraform'), self.folder / 'module'
         shutil.copytree(MODULE, tree, ignore=shutil.ignore_patterns('.terraform*', '*.tfstate*', '*.tfvars*', '*.tftest.hcl'))
         given = example('aws.md', 'hcl').replace('backend = {', 'backend = {\nhook_static_headers_parameter = "/shop/headers"')
+        given += example('aws.md', 'hcl', 'The Admin UI')
         (tree / 'tests/manual.tftest.hcl').write_text(MOCKED_PLAN % given)
         where = {'cwd': tree, 'env': {'HOME': str(self.folder), 'CHECKPOINT_DISABLE': '1', 'GOGC': '400'}, 'timeout': 900}
         sh(home / 'bin/terraform', 'init', f'-plugin-dir={home}/plugins', **where)
@@ -177,7 +182,7 @@ class Module(Deployed):
         (template,) = [one['change']['after'] for one in plan['resource_changes'] if one['type'] == 'aws_launch_template']
         return gzip.decompress(base64.b64decode(template['user_data'])).decode()
 
-    def test_the_manuals_settings_run_the_backend(self):
+    def test_the_manuals_settings_run_the_backend_and_the_admin_ui(self):
         # Only the steps of boot.py that write files, in a temporary folder. boot_test.py runs all of them under systemd.
         fake, aws, boot = map(importlib.import_module, ('fake_aws', 'aws', 'boot'))
         (told,) = [json.loads(line) for line in self.user_data().splitlines() if line.startswith('{"command":')]
@@ -187,6 +192,7 @@ class Module(Deployed):
         cloud.instances['127.0.0.1'] = fake.Instance('i-1', '127.0.0.1')
         cloud.parameters = {'/shop/auth-secret': SECRETS['auth'], '/shop/hook-secret': SECRETS['hook'],
                             '/shop/api-key': SECRETS['api'], '/shop/headers': SECRETS['headers'],
+                            '/chat/admin-password': SECRETS['admin'] + '\n',
                             told['settings']['SECRET_PARAMETER']: secrets.token_hex()}
         settings, units, credentials = (self.folder / name for name in ('settings.json', 'units', 'credentials'))
         settings.write_text(json.dumps(told['settings']))
@@ -209,10 +215,15 @@ class Module(Deployed):
         printed = sh(sys.executable, MODULE / 'instance/node.py', env={'CREDENTIALS_DIRECTORY': str(credentials)})
         self.assert_no_secret_in(printed + unit)
         variables = dict(one.split('=', 1) for one in printed.split('\0') if one.startswith('GOSSAMER_'))
+        self.assertEqual(variables['GOSSAMER_ADMIN_UI_DIR'], '/usr/share/gossamer/client/.admin-ui')
+        # This stands in for the package's page.
+        self.file('index.html', '<title>Socket.IO Admin UI</title><script src="index.html"></script>')
+        variables['GOSSAMER_ADMIN_UI_DIR'] = str(self.folder)
+        variables = {name: value.replace(f'/run/credentials/{boot.NODE}', str(credentials)) for name, value in variables.items()}
         shown = sh(path(), '--print-config', env=environment(**variables))
         for name in SECRET_OPTIONS:
             self.assertIn(f'\n{name}_file = "{credentials / name}"', shown)
-        self.assert_serves_the_backend(variables)
+        self.assert_serves_the_backend(variables, SECRETS['admin'])
 
 
 if __name__ == '__main__':

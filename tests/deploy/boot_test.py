@@ -12,12 +12,15 @@ import importlib
 import json
 import os
 import pathlib
+import re
 import secrets
 import shutil
 import subprocess
 import sys
 import time
 import unittest
+
+from admin_ui import ask, assert_serves_admin_ui
 
 HERE = pathlib.Path(__file__).resolve().parent
 MODULE = HERE.parents[1] / 'deploy/terraform'
@@ -59,7 +62,7 @@ def own_package():
     return (folder / 'game.deb').read_bytes()
 
 
-def render(command=('/usr/bin/gossamer',), config=CONFIG, **changes):
+def render(command=('/usr/bin/gossamer',), config=CONFIG, variables=None, **changes):
     settings = {
         'REGION': fake.REGION, 'CLUSTER': fake.CLUSTER, 'GROUP_NAME': fake.GROUP, 'LAUNCH_HOOK': 'launch',
         'TERMINATE_HOOK': 'terminate', 'TARGET_GROUP_ARNS': ' '.join(fake.TARGET_GROUPS), 'PACKAGE_BUCKET': 'bucket',
@@ -69,6 +72,7 @@ def render(command=('/usr/bin/gossamer',), config=CONFIG, **changes):
         'SERVE_CHAT': 'true', 'BACKEND_PARAMETERS': '{}', **changes}
     files = {one.name: one.read_text() for one in (MODULE / 'instance').iterdir() if one.is_file() and one.name != 'README.md'}
     environment = {'GOSSAMER_DRAIN_TIME': str(DRAIN_S * 1000), 'GOSSAMER_LANES': '1', 'GOSSAMER_REDIS_KEY': ODD}
+    environment |= variables or {}
     work = folder / f'render-{secrets.token_hex(4)}'
     work.mkdir()
     (work / 'input.json').write_text(json.dumps(
@@ -210,6 +214,9 @@ class Cluster(Case):
             self.assertTrue(cluster[0].curl(path, '--fail', port=CLIENT_PORT))
         self.assertNotIn('GOSSAMER_WEB_DIR', cluster[2].process('environ'))
 
+    def test_serve_no_admin_ui_without_a_password(self):
+        self.assertEqual(ask(f'{cluster[0].address}:{fake.OPS_PORT}', '/admin/')[0], 404)
+
     def test_leave_room_for_a_configuration_in_the_user_data(self):
         self.assertLess(len(gzip.compress(render().encode())), 10_000)  # of 16,384
 
@@ -346,6 +353,21 @@ class Ends(Case):
             self.assertNotIn(secret, public)
             holders = sh('grep', '-rlF', '-D', 'skip', '-e', secret, machine.changes).split()
             self.assertEqual({os.path.basename(one): os.stat(one).st_mode & 0o777 for one in holders}, {name: 0o600})
+        machine.instance.lifecycle = 'Terminated'
+        self.assert_completes(machine)
+
+    def test_serve_the_admin_ui_with_its_password_as_a_credential(self):
+        password = secrets.token_hex(16)
+        cloud.parameters['/chat/admin'] = f'{password}\n'  # The command in docs/aws.md stores the line break too.
+        variables = dict(re.findall(r'(GOSSAMER_\w+) += "(.*)"', (MODULE / 'admin_ui.tf').read_text()))
+        machine = self.launch(variables=variables, SERVE_CHAT='false', LATE_ARRIVALS_S='0',
+                              BACKEND_PARAMETERS=json.dumps({'admin_ui_password': '/chat/admin'}))
+        assert_serves_admin_ui(self, f'{machine.address}:{fake.OPS_PORT}', password)
+        self.assertEqual(ask(f'{machine.address}:{CLIENT_PORT}', '/admin/')[0], 404)
+        public = machine.log() + machine.process('environ') + machine.process('cmdline') + machine.run('systemctl', 'show', NODE)
+        self.assertNotIn(password, public)
+        holders = sh('grep', '-rlF', '-D', 'skip', '-e', password, machine.changes).split()
+        self.assertEqual({os.path.basename(one): os.stat(one).st_mode & 0o777 for one in holders}, {'admin_ui_password': 0o600})
         machine.instance.lifecycle = 'Terminated'
         self.assert_completes(machine)
 

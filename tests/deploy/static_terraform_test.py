@@ -72,6 +72,19 @@ class StaticTerraform(unittest.TestCase):
         self.assertEqual(computed - managed, set())
         self.assertEqual(managed - options, set())
 
+    def test_the_admin_ui_is_off_by_default_and_gets_its_password_as_a_credential(self):
+        self.assertRegex(blocks(MODULE, "variable")["admin_ui_password_parameter"], r"(?m)^  default += null$")
+        admin_ui = text(MODULE, "admin_ui.tf")
+        options = set(re.findall(r"(?m)^\| `(\w+)`", (ROOT / "docs/reference/options.md").read_text()))
+        self.assertLessEqual({name.lower() for name in re.findall(r"GOSSAMER_(\w+) += ", admin_ui)}, options)
+        unit, credential = re.search(r'_PASSWORD_FILE = "/run/credentials/(.+)/(\w+)"', admin_ui).groups()
+        self.assertIn("node.py", text(MODULE / "instance", unit))
+        self.assertIn(f"{{ {credential} = var.admin_ui_password_parameter }}", admin_ui)
+
+    def test_terraform_reads_no_parameter_into_its_state(self):
+        for folder in FOLDERS:
+            self.assertNotIn('data "aws_ssm_parameter', text(folder))
+
     def test_the_launch_hook_outwaits_a_node_that_lacks_members(self):
         files = text(MODULE / "instance", "*") + text(MODULE, "timing.tf")
         names = ("READY_S", "MEMBERS_S", "boot_timeout")

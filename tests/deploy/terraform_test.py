@@ -13,6 +13,7 @@ import json
 import math
 import os
 import re
+import secrets
 import shutil
 import socket
 import subprocess
@@ -73,7 +74,7 @@ BAD = [
      "redis_url_parameter": "chat/redis"},
     {"name": "a", "config": "\ufeff'port' = 1", "command": ["/usr/bin/env", "gossamer", "--lanes", "2", "--port", "1"]},
     {"name": "sg", "config": "lanes = 2\r\ncluster_legacy_links = true"},
-    {"config": 'web_dir = "/srv"'},
+    {"config": 'web_dir = "/srv"', "admin_ui_password_parameter": "correct-horse"},
     {"backend": {"api_key_parameter": "arn:aws:ssm:us-east-1:123456789012:parameter/key"}, "config": 'app = "backend"'},
 ]
 
@@ -239,11 +240,14 @@ class Module(unittest.TestCase):
 class Example:
     """Applies an example, records what moto then holds, and destroys it. Each example has a region of its own."""
 
+    module_override = ""
+    more_parameters = ()
+
     @classmethod
     def work(cls):
         cls.folder = tree / "examples" / cls.__name__.lower()
         cls.name = f"gossamer-{cls.folder.name}"
-        (cls.folder / "moto_override.tf").write_text(PROVIDER_OVERRIDE)
+        (cls.folder / "moto_override.tf").write_text(PROVIDER_OVERRIDE + cls.module_override)
         package = shutil.copy(os.environ["GOSSAMER_PACKAGE"], cls.folder)
         variables = {"package": package, "region": cls.region, **cls.prepare()}
         (cls.folder / "terraform.tfvars.json").write_text(json.dumps(variables))
@@ -373,7 +377,7 @@ class Example:
         allowed = {action: statement for statement in self.policy["Statement"] for action in statement["Action"]}
         self.assertEqual(set(allowed), {"s3:GetObject", "ssm:GetParameter", "autoscaling:CompleteLifecycleAction",
                                         "ec2:DescribeInstances", "elasticloadbalancing:DescribeTargetHealth", *self.more_actions})
-        self.assertEqual(allowed["ssm:GetParameter"]["Resource"], [self.secret["ARN"]])
+        self.assertEqual(allowed["ssm:GetParameter"]["Resource"], [self.secret["ARN"], *self.more_parameters])
         self.assertEqual(allowed["s3:GetObject"]["Resource"], [f"arn:aws:s3:::{self.bucket}/packages/*"])
         for action, statement in allowed.items():
             self.assertTrue("*" not in statement["Resource"] or "Condition" in statement, action)
@@ -432,9 +436,14 @@ class Nlb(Example, unittest.TestCase):
     region = "us-east-1"
     late_arrivals = 120
     more_actions = ()
+    admin_parameter, admin_password = "/chat/admin-password", secrets.token_hex(16)
+    module_override = f'module "gossamer" {{\n  admin_ui_password_parameter = "{admin_parameter}"\n}}\n'
 
     @classmethod
     def prepare(cls):
+        ssm = aws("ssm", cls.region)
+        ssm.put_parameter(Name=cls.admin_parameter, Value=cls.admin_password, Type="SecureString")
+        cls.more_parameters = [ssm.get_parameter(Name=cls.admin_parameter)["Parameter"]["ARN"]]
         return {}
 
     @classmethod
@@ -447,6 +456,11 @@ class Nlb(Example, unittest.TestCase):
     def test_url(self):
         self.assertEqual(self.outputs["url"], "http://" + self.balancer["DNSName"])
         self.assertEqual({port: listener["Protocol"] for port, listener in self.listeners.items()}, {80: "TCP"})
+
+    def test_the_admin_uis_password_is_only_in_ssm(self):
+        self.assert_told("BACKEND_PARAMETERS", f'{{"admin_ui_password":"{self.admin_parameter}"}}')
+        self.assertFalse(self.admin_password in self.state, "the password is in the state")
+        self.assertFalse(self.admin_password in self.user_data, "the password is in the user data")
 
     def test_preserved_addresses_do_not_cross_zones(self):
         self.assertEqual(self.target_attributes["preserve_client_ip.enabled"], "true")
@@ -486,6 +500,9 @@ class Alb(Example, unittest.TestCase):
         self.assertEqual(record["AliasTarget"]["DNSName"].rstrip("."), self.balancer["DNSName"])
         self.assertEqual(self.listeners[443]["Certificates"][0]["CertificateArn"], self.certificate)
         self.assertEqual(self.listeners[80]["DefaultActions"][0]["RedirectConfig"]["Protocol"], "HTTPS")
+
+    def test_the_admin_ui_is_off(self):
+        self.assertNotRegex(self.user_data, "(?i)admin_ui")
 
     def test_only_the_balancers_subnets_are_trusted(self):
         self.assert_told("GOSSAMER_TRUSTED_PROXIES", "10.0.0.0/24,10.0.1.0/24,10.0.2.0/24")
