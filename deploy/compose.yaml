@@ -18,6 +18,7 @@ x-node: &node
   depends_on:
     secret: {condition: service_completed_successfully}
   volumes: ["secret:/run/secret:ro", "state:/var/lib/gossamer"]
+  secrets: [admin_ui_password]
   tmpfs: [/tmp]  # for the control socket of `gossamer members`
   ulimits: {nofile: 65536}
   stop_grace_period: 20s  # the drain, and 15 s to leave the cluster
@@ -31,6 +32,7 @@ x-options: &options
   GOSSAMER_DRAIN_TIME: "5000"
   GOSSAMER_CONNECTION_STATE_RECOVERY: "true"
   GOSSAMER_CONNECTION_STATE_RECOVERY_SESSIONS_MAX: "65536"  # as nofile: when nginx restarts, all clients are away at once
+  GOSSAMER_ADMIN_UI_PASSWORD_FILE: ${ADMIN_UI_PASSWORD_FILE:+/run/secrets/admin_ui_password}  # If it is empty, the UI is off.
 
 services:
   # Generates the cluster's secret once. It lasts as long as the volume.
@@ -103,6 +105,10 @@ networks:
       config:
         - subnet: ${NETWORK:-172.29.87}.0/24
           ip_range: ${NETWORK:-172.29.87}.128/25  # other containers must not take the address of a stopped node
+
+secrets:
+  # Compose needs a file even while the Admin UI is off. It cannot make a secret of a variable for a read-only container.
+  admin_ui_password: {file: "${ADMIN_UI_PASSWORD_FILE:-/dev/null}"}
 
 volumes:
   secret:

@@ -10,6 +10,7 @@ import time
 import unittest
 from pathlib import Path
 
+from admin_ui import assert_serves_admin_ui
 from containers import DEPLOY, Case, Container, Image, Process, add_address, chat, get, kubernetes_tools, leave_the_network
 from fake_dns import Dns
 
@@ -132,7 +133,7 @@ class Values(Case):
         self.assertIn("must begin with a letter", try_tool("helm", "template", "1chat", CHART).stderr)
 
     def test_the_manuals_values_make_an_ingress(self):
-        values, _ = re.findall(r"(?s)```yaml\n(.*?)```", (DEPLOY.parent / "docs/containers.md").read_text())
+        values, *_ = re.findall(r"(?s)```yaml\n(.*?)```", (DEPLOY.parent / "docs/containers.md").read_text())
         text = tool("helm", "template", CHART, "-f", "-", given=values)
         self.assertIn('ingressClassName: "traefik"', text)
         self.assertGreater(int(re.search(r"keep_alive_timeout = (\d+)", text)[1]), 90_000, "Traefik must close idle connections")
@@ -320,13 +321,18 @@ class Releases(Case):
             (folder / name).symlink_to(f"..data/{name}")
         return folder
 
+    def value_from(self, source, fields):
+        """The value that a kubelet would give a variable."""
+        if secret := source.get("secretKeyRef"):
+            return base64.b64decode(self.read("secret", secret["name"])["data"][secret["key"]]).decode()
+        return fields[source["fieldRef"]["fieldPath"]]
+
     def start_pod(self, pod, address, hosts="", alone=True, program=None, kind="containers"):
         """Pods that are not alone share the test's network, so they listen on their own address instead of on all."""
         add_address(address)
         spec, (container,) = pod["spec"], pod["spec"][kind]
         fields = {"status.podIP": address, "metadata.name": pod["metadata"]["name"]}
-        variables = {one["name"]: one.get("value") or fields[one["valueFrom"]["fieldRef"]["fieldPath"]]
-                     for one in container["env"]}
+        variables = {one["name"]: one.get("value") or self.value_from(one["valueFrom"], fields) for one in container["env"]}
         if not alone:
             variables = {name: value.replace("[::]", address) for name, value in variables.items()}
         security = spec["securityContext"]
@@ -365,6 +371,17 @@ class Releases(Case):
                     self.assertIn(f"\n{option} = {json.dumps(value, ensure_ascii=False)}", printed)
                 node.terminate()
                 self.assertEqual(node.exit_code(), 0, node.log())
+
+    def test_the_manuals_values_turn_the_admin_ui_on(self):
+        section = (DEPLOY.parent / "docs/containers.md").read_text().split("### The Admin UI")[1]
+        password = secrets.token_hex(16)
+        self.kubectl("create", "secret", "generic", "chat-admin", f"--from-literal=password={password}")
+        self.deploy("install", re.search(r"(?s)```yaml\n(.*?)```", section)[1] + "replicaCount: 1\n")
+        (pod,) = self.pods(1)
+        self.assertNotIn(password, self.helm("get", "all", "chat") + json.dumps(pod))
+        node = self.start_pod(pod, "10.244.7.1", f"10.244.7.1 {self.peers}\n")
+        node.wait_for("it is ready", lambda: self.probe(pod, "10.244.7.1", "readiness") == 200)
+        assert_serves_admin_ui(self, "127.0.0.1:9464", password)  # kubectl port-forward connects to loopback.
 
     def install_backend(self, persistence):
         self.kubectl("create", "secret", "generic", "backend", f"--from-literal=api={API_KEY}")

@@ -13,6 +13,7 @@ import sys
 import unittest
 from pathlib import Path
 
+from admin_ui import assert_serves_admin_ui
 from containers import (DEPLOY, REPOSITORY, Buildah, Case, Container, Image, Process, add_address, attempt, chat, get, install,
                         kubernetes_tools, leave_the_network, sh)
 
@@ -115,9 +116,10 @@ class OneContainer(Case):
         self.assertEqual(node.exit_code(), 0, node.log())
 
     def test_serves_the_admin_ui_only_to_operators(self):
-        self.serving(environment={"GOSSAMER_ADMIN_UI_PASSWORD": "correct horse"})
-        self.assertIn("Socket.IO Admin UI", get("127.0.0.1", 9464, "/admin/")[1])
-        self.assertNotEqual(get("127.0.0.1", 3000, "/socket.io/.admin-ui/index.html")[0], 200)
+        self.serving(environment={"GOSSAMER_ADMIN_UI_PASSWORD_FILE": "/run/admin"}, files={"/run/admin": "correct horse\n"})
+        assert_serves_admin_ui(self, "127.0.0.1:9464", "correct horse")
+        for path in ("/admin/", "/socket.io/.admin-ui/index.html"):
+            self.assertNotEqual(get("127.0.0.1", 3000, path)[0], 200)
 
     def test_runs_the_backend_without_the_chats_page(self):
         node = self.serving("--app", "backend", "--auth-anonymous", "--web-dir", "")
@@ -172,12 +174,12 @@ class Compose(Case):
         self.assertEqual((done.returncode, done.stderr), (0, ""))
         return json.loads(done.stdout)
 
-    def container(self, service, hosts=""):
+    def container(self, service, hosts="", files=None):
         self.assertTrue(service["read_only"])
         mounts = {path: (self.folder(0o1777), True) for path in service.get("tmpfs", [])}
         mounts.update({one["target"]: (self.volume(one), not one.get("read_only")) for one in service["volumes"]})
-        return self.start(Container, image, service.get("command") or [], service.get("environment"), {"/etc/hosts": hosts},
-                          mounts, service.get("user"), service.get("entrypoint"))
+        return self.start(Container, image, service.get("command") or [], service.get("environment"),
+                          {"/etc/hosts": hosts, **(files or {})}, mounts, service.get("user"), service.get("entrypoint"))
 
     def nginx(self, service):
         """The host's nginx stands in for the image's."""
@@ -191,6 +193,20 @@ class Compose(Case):
         self.assertEqual(config["services"]["nginx"]["ports"][0]["published"], "8080")
         self.assertEqual(config["services"]["secret"]["build"],
                          {"context": str(REPOSITORY), "dockerfile": "deploy/Dockerfile", "args": {"PACKAGE": "prebuilt"}})
+
+    def test_a_secret_turns_the_admin_ui_on(self):
+        file = self.folder() / "admin.password"
+        file.write_text("correct horse\n")
+        config = self.config(ADMIN_UI_PASSWORD_FILE=str(file))
+        self.assertNotIn("correct horse", json.dumps(config))
+        self.assertEqual(self.container(config["services"]["secret"]).exit_code(), 0)
+        service = config["services"]["node1"]
+        address = service["environment"]["GOSSAMER_HOST"]
+        add_address(address)
+        service["environment"]["GOSSAMER_CLUSTER_JOIN"] = ""
+        files = {one["target"]: Path(config["secrets"][one["source"]]["file"]).read_text() for one in service["secrets"]}
+        self.container(service, files=files).wait_for("it is ready", lambda: get(address, 9464, "/readyz")[0] == 200)
+        assert_serves_admin_ui(self, f"{address}:9464", "correct horse")
 
     def test_a_new_container_knows_the_revoked_users(self):
         services = self.config()["services"]
@@ -229,6 +245,7 @@ class Compose(Case):
             node.wait_for("it is ready", lambda name=name: get(at[name], 9464, "/readyz")[0] == 200)
             node.wait_for("it has links to all", lambda node=node: node.linked_members() == names)
             self.assertEqual(node.health_check(), 0)
+            self.assertEqual(get(at[name], 9464, "/admin/")[0], 404)
 
         port = services["nginx"]["ports"][0]["target"]
         self.nginx(services["nginx"]).wait_for("it serves the page", lambda: get(at["nginx"], port, "/")[0] == 200)

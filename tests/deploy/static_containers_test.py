@@ -75,6 +75,12 @@ class Containers(unittest.TestCase):
         (sessions,) = find(r'RECOVERY_SESSIONS_MAX: "(\d+)"', COMPOSE)
         self.assertGreaterEqual(int(sessions), max(map(int, find(r"nofile: (\d+)", COMPOSE))))
 
+    def test_compose_passes_the_admin_uis_password_as_a_secret(self):
+        ((variable, secret),) = find(r"GOSSAMER_ADMIN_UI_PASSWORD_FILE: \$\{(\w+):\+/run/secrets/(\w+)\}", COMPOSE)
+        self.assertEqual(find(r"^  secrets: \[(.*)\]", COMPOSE), [secret])
+        self.assertEqual(find(rf'^  {secret}: \{{file: "\$\{{(\w+):-', COMPOSE), [variable])
+        self.assertIn(f"| `{variable}` |", read("docs/containers.md"))
+
     def test_compose_outwaits_the_drain(self):
         (drain,), (grace,) = find(r'GOSSAMER_DRAIN_TIME: "(\d+)"', COMPOSE), find(r"stop_grace_period: (\d+)s", COMPOSE)
         self.assertGreaterEqual(int(grace), int(drain) / 1000 + 15)

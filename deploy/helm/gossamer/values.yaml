@@ -21,7 +21,8 @@ config:
   cluster_exit_when_unwell: true
   # cluster_members_min: 2  # a pod that reaches no other one is unready; keep it below the number of pods
 
-# For options that are secret, such as GOSSAMER_REDIS. Variables win over `config`; those that the chart sets are refused.
+# For options that are secret, such as GOSSAMER_REDIS and GOSSAMER_ADMIN_UI_PASSWORD: take them from a Secret of yours.
+# Variables win over `config`; those that the chart sets are refused.
 env: []
 envFrom: []
 
