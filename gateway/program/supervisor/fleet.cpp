@@ -126,8 +126,9 @@ command_list supervision::ended(std::size_t number, const exit_status& how, time
   } else if (is_replaced) {
     start(which, now);
   } else if (!was_whole_) {
+    const bool is_cause_known = how.signal != 0 || how.code == bad_configuration;
     fail(fmt::format("{} ended before all nodes were ready ({}). {}", which.name, text(how),
-                     how.signal == 0 ? hint : ""),
+                     is_cause_known ? "" : hint),
          now);
   } else {
     died(which, how, now);

@@ -93,6 +93,7 @@ TEST_F(Fleet, EndsAllIfOneCannotStart) {
   (void)orders_so_far();
   end(1, {2, 0});
   EXPECT_THAT(said, HasSubstr("b ended before all nodes were ready (exit code 2)"));
+  EXPECT_THAT(said, ::testing::Not(HasSubstr("launched")));
   EXPECT_THAT(orders_so_far(), ElementsAre("terminate a", "terminate c"));
   EXPECT_FALSE(exit_code);
   end(0);
@@ -115,7 +116,7 @@ TEST_F(Fleet, EndsAllIfOneIsNeverReady) {
   ready(0);
   ready(1);
   pass(seconds(4));
-  EXPECT_THAT(said, testing::Not(HasSubstr("launched")));
+  EXPECT_THAT(said, ::testing::Not(HasSubstr("launched")));
   pass(seconds(2));
   EXPECT_THAT(
       said,
