@@ -1,9 +1,10 @@
 // The protocol of the Admin UI, against the gossamer program (GOSSAMER_PROGRAM). tests/browser runs the UI itself.
 import assert from 'node:assert/strict';
+import { createHmac, pbkdf2Sync } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
 import { describe } from 'node:test';
-import { api, argumentsOf, heard, roomsOf, scene, sign } from './backend/lib.mjs';
+import { api, argumentsOf, heard, now, roomsOf, scene, sign } from './backend/lib.mjs';
 import { oldReleases } from './lib/deps.mjs';
 import { freePorts } from './lib/ports.mjs';
 import { event, until } from './lib/server.mjs';
@@ -39,6 +40,12 @@ async function flushWith(admin, client) {
   const { id } = client;
   client.disconnect();
   await until(() => !admin.listed.has(id), 'the disconnect');
+}
+
+/** Returns a function that signs a session with this expiry, as gateway/admin_ui/login.cpp does. */
+function sessionSigner() {
+  const key = pbkdf2Sync(password, 'gossamer admin ui\0', 100_000, 32, 'sha256');
+  return (expiry) => ({ sessionId: `${expiry}.${createHmac('sha256', key).update(`session ${expiry}`).digest('hex')}` });
 }
 
 function clientFolder(stage) {
@@ -146,6 +153,25 @@ describe('the Admin UI', { concurrency: 3 }, () => {
     assert.deepEqual(Object.fromEntries(counts), { n0: 6, n1: 6 });
   });
 
+  scene('lists a client with a huge query, headers or data in 2 KiB', async (stage) => {
+    const node = await stage.start(on);
+    // Texts are hidden, so only names make a listing large.
+    const huge = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`x-${i}-`.padEnd(150, 'x'), 'text']));
+    const clients = await Promise.all([
+      stage.connect(node, { sub: 'ada' }, { query: huge }),
+      stage.connect(node, { sub: 'bob' }, { extraHeaders: huge }),
+      stage.connect(node, { sub: 'cy', data: huge }),
+      stage.connect(node, { sub: 'dee' }, { query: { name: 'x'.repeat(5000) } }),
+    ]);
+    const admin = await logIn(stage, node, clients.length);
+    const [ada, bob, cy, dee] = clients.map((one) => admin.listed.get(one.id));
+    for (const part of [ada.handshake.query, bob.handshake.headers, cy.data]) assert.deepEqual(part, { '...': '[too large]' });
+    assert.equal(ada.handshake.headers.upgrade, 'websocket');
+    assert.equal(dee.handshake.query.name, '[5000 bytes]');
+    for (const { clientId, transport, data, handshake: shown } of [ada, bob, cy, dee])
+      assert.ok(JSON.stringify({ clientId, transport, data, handshake: shown }).length <= 2048);
+  });
+
   scene('traces events only up to its rate', async (stage) => {
     const rate = 5;
     const node = await stage.start({ ...on, admin_ui_events_max: rate });
@@ -170,6 +196,28 @@ describe('the Admin UI', { concurrency: 3 }, () => {
     assert.equal(await attempt({ sessionId }), true);
     const changed = await stage.startAlone({ admin_ui_password: 'another password' });
     assert.equal(await stage.attempt(adminOf(changed), { sessionId }), 'invalid credentials');
+  });
+
+  scene('disconnects an admin whose session expires', async (stage) => {
+    const node = await stage.start(on);
+    const sessionUntil = sessionSigner();
+    const lasting = stage.open(adminOf(node), sessionUntil(now() + 3600));
+    await until(() => lasting.connected, () => `a login: ${lasting.refusal}`);
+    let brief;
+    let expiry;
+    let lifetime_s = 1;
+    // On a slow machine, a session may expire before its login.
+    do {
+      lifetime_s *= 2;
+      expiry = now() + lifetime_s;
+      brief = stage.open(adminOf(node), sessionUntil(expiry));
+      await until(() => brief.refusal || brief.ends.length > 0, 'the end of the session');
+    } while (brief.refusal && lifetime_s < 16);
+    assert.deepEqual(brief.ends, ['io server disconnect'], brief.refusal);
+    await until(() => now() >= expiry, 'the expiry');
+    assert.equal(await stage.attempt(adminOf(node), sessionUntil(expiry)), 'invalid credentials');
+    const reports = eventsOf(lasting, 'server_stats').length;
+    await until(() => eventsOf(lasting, 'server_stats').length > reports, 'a report for the other admin');
   });
 
   scene('moves to admin_ui_listen', async (stage) => {
