@@ -126,7 +126,7 @@ command_list supervision::ended(std::size_t number, const exit_status& how, time
   } else if (is_replaced) {
     start(which, now);
   } else if (!was_whole_) {
-    const bool is_cause_known = how.signal != 0 || how.code == bad_configuration;
+    const bool is_cause_known = how.signal != 0 || how.code == exit_status::bad_configuration;
     fail(fmt::format("{} ended before all nodes were ready ({}). {}", which.name, text(how),
                      is_cause_known ? "" : hint),
          now);
