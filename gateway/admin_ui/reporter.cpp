@@ -56,10 +56,12 @@ listed_socket listing_of(const detail::socket_core& socket, const redaction& rul
   made.details = to_json(details);
   // A client chooses how large these are.
   json::value& handshake = details["handshake"];
-  for (json::value* part :
-       {&handshake.at("query"), &handshake.at("headers"), &details.at("data")}) {
-    if (made.details.size() <= reporter::socket_bytes_max) break;
-    part->emplace_object()["..."] = "[too large]";
+  const std::array parts{&handshake.at("query"), &handshake.at("headers"), &details.at("data")};
+  for (std::size_t i = 0; i < parts.size() && made.details.size() > reporter::socket_bytes_max;
+       ++i) {
+    json::value* const largest =
+        std::ranges::max(parts, {}, [](const json::value* one) { return to_json(*one).size(); });
+    largest->emplace_object()["..."] = "[too large]";
     made.details = to_json(details);
   }
   return made;

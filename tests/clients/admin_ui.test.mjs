@@ -166,7 +166,7 @@ describe('the Admin UI', { concurrency: 3 }, () => {
     const admin = await logIn(stage, node, clients.length);
     const [ada, bob, cy, dee] = clients.map((one) => admin.listed.get(one.id));
     for (const part of [ada.handshake.query, bob.handshake.headers, cy.data]) assert.deepEqual(part, { '...': '[too large]' });
-    assert.equal(ada.handshake.headers.upgrade, 'websocket');
+    for (const one of [ada, cy]) assert.equal(one.handshake.headers.upgrade, 'websocket');
     assert.equal(dee.handshake.query.name, '[5000 bytes]');
     for (const { clientId, transport, data, handshake: shown } of [ada, bob, cy, dee])
       assert.ok(JSON.stringify({ clientId, transport, data, handshake: shown }).length <= 2048);
