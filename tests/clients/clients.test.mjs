@@ -273,17 +273,20 @@ function suite(release, transport) {
     for (const socket of [main, custom, child]) await ask(socket, 'join', [room]);
     const got = [main, custom, child].map((socket) => recorded(socket, 'note'));
     await ask(custom, 'op-emit', { to: [room] }, 'note', ['custom only']);
-    await settled(main, custom, child);
-    assert.deepEqual(got, [[], [['custom only']], []]);
+    // Only the nodes that have made the child namespace answer in it, so the sockets on its connection wait for it.
+    await settled(main, custom);
     assert.equal((await ask(child, 'whoami')).nsp, '/dyn-1');
+    assert.deepEqual(got, [[], [['custom only']], []]);
     // As in Node, a parent knows the namespaces that exist on its own node.
     const other = await connect(nodes === 1 ? '/dyn-2' : '/dyn-1');
-    await settled(other);
+    await ask(other, 'whoami');
+    await settled(main);
     const note = heard(other, 'parents');
     assert.equal(await ask(child, 'parent-emit', 'parents', [1, 2]), true);
     assert.deepEqual(await note, [1, 2]);
     custom.disconnect();
-    await settled(main, child);
+    await settled(main);
+    await ask(child, 'whoami');
     assert.equal(main.connected && child.connected, true);
   });
 
