@@ -74,7 +74,8 @@ BAD = [
      "redis_url_parameter": "chat/redis"},
     {"name": "a", "config": "\ufeff'port' = 1", "command": ["/usr/bin/env", "gossamer", "--lanes", "2", "--port", "1"]},
     {"name": "sg", "config": "lanes = 2\r\ncluster_legacy_links = true"},
-    {"config": 'web_dir = "/srv"', "admin_ui_password_parameter": "correct-horse"},
+    {"config": 'web_dir = "/srv"'},
+    {"admin_ui_password_parameter": "correct-horse"},
     {"backend": {"api_key_parameter": "arn:aws:ssm:us-east-1:123456789012:parameter/key"}, "config": 'app = "backend"'},
 ]
 
