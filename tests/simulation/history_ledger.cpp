@@ -74,9 +74,10 @@ const history_ledger::known_entry* history_ledger::find(const std::string& room,
   return found == entries.end() ? nullptr : &found->second;
 }
 
-// A key lasts only as long as its entry.
+// A key lasts as long as its entry, and after a trim for five minutes of the owner's wall clock.
 bool history_ledger::may_repeat(std::uint64_t id) const {
-  return promised_.evicts && writes_.at(id).is_keyed;
+  const bool may_expire = promised_.trims && !promised_.has_true_clocks;
+  return (promised_.evicts || may_expire) && writes_.at(id).is_keyed;
 }
 
 // -- readers --------------------------------------------------------------------------------------
