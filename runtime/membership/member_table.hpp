@@ -32,6 +32,7 @@ struct member {
   std::optional<suspicion> suspected;       // only while `state` is suspect
   std::optional<time_point> link_heard_at;  // when the last bytes came over its link
   duration round_trip{};                    // of the last ping that it answered; 0 before
+  bool refuses = false;  // its address refused a connection since its last answer
   std::size_t live_slot = 0;
 
   [[nodiscard]] bool is_live() const { return state == status::alive || state == status::suspect; }

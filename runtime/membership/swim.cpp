@@ -151,6 +151,7 @@ actions swim::link_heard(time_point now, const node_id& id) {
   member* m = table_.find(id);
   if (!running_ || m == nullptr) return finish(now);
   m->link_heard_at = now;
+  m->refuses = false;
   std::erase(broken_, id);
   if (m->state == status::suspect) {
     ++counters_.vetoes;

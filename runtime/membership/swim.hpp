@@ -98,7 +98,8 @@ class swim {
   [[nodiscard]] actions unwell(time_point now, bool is_unwell);
   /// Sets the addresses of the seeds, at any time. They replace the earlier ones.
   [[nodiscard]] actions seeds_resolved(time_point now, std::vector<address> seeds);
-  /// Nothing listens at this address. If it is a seed, a node that has not joined tries the next
+  /// Nothing listens at this address. If it is a member's, the silence of that member no longer
+  /// counts against this node's health. If it is a seed, a node that has not joined tries the next
   /// one at once, so that dead seeds do not make it serve alone.
   [[nodiscard]] actions connection_refused(time_point now, const address& at);
 

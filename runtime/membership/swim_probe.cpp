@@ -24,9 +24,10 @@ void swim::end_probe(time_point now) {
   probe_.reset();
   if (ended.acked) return;
   ++counters_.probes_failed;
-  // If all relays sent a nack, this node can hear them, and the target is to blame.
-  health_.worsen(ended.relays == 0 ? 1 : ended.nacks_missing);
   member* m = table_.find(ended.target);
+  // If the target's machine refused a connection, or all relays sent a nack, this node can hear
+  // others, and the target is to blame.
+  if (m == nullptr || !m->refuses) health_.worsen(ended.relays == 0 ? 1 : ended.nacks_missing);
   if (m == nullptr || !m->is_live()) return;
   accuse(*m, m->record.incarnation, self_.id, now);
 }
@@ -79,7 +80,8 @@ void swim::ask_relays() {
   const member* target = table_.find(probe_->target);
   if (target == nullptr || !target->is_live()) return;
   const auto usable = [&](const member& m) {
-    return m.state == status::alive && m.record.id != probe_->target && !m.record.leaving;
+    return m.state == status::alive && m.record.id != probe_->target && !m.record.leaving &&
+           !m.refuses;
   };
   const profile& p = settings_.timing;
   const auto timeout =
@@ -179,9 +181,11 @@ void swim::on(const ack& m, const arrival& in, time_point now) {
     probe_->acked = true;
     health_.improve();
     const bool direct = in.via == channel::datagram;
-    // Once relays have been asked, the ack may have come by one of them.
-    member* const target = probe_->indirect_sent ? nullptr : table_.find(probe_->target);
-    if (direct && target != nullptr) target->round_trip = now - probe_->sent_at;
+    if (member* const target = table_.find(probe_->target)) {
+      target->refuses = false;
+      // Once relays have been asked, the ack may have come by one of them.
+      if (direct && !probe_->indirect_sent) target->round_trip = now - probe_->sent_at;
+    }
     link_only_in_a_row_ = direct ? 0 : link_only_in_a_row_ + 1;
     if (!direct) ++counters_.acks_by_link;
     if (direct && probe_->indirect_sent) ++counters_.acks_by_relay;

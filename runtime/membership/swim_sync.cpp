@@ -132,7 +132,9 @@ actions swim::connection_refused(time_point now, const address& at) {
   const auto is_left = [this](const address& seed) {
     return seed != self_.at && std::ranges::count(refusing_seeds_, seed) == 0;
   };
-  if (running_ && !joined_ && is_left(at) && std::ranges::count(settings_.seeds, at) != 0) {
+  if (member* const m = table_.holder(at)) m->refuses = true;
+  const bool joins = running_ && !joined_ && table_.live().empty();
+  if (joins && is_left(at) && std::ranges::count(settings_.seeds, at) != 0) {
     refusing_seeds_.push_back(at);
     follows_refusal_ = std::ranges::any_of(settings_.seeds, is_left);
     if (follows_refusal_) join_at_ = now;

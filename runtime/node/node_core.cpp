@@ -285,7 +285,7 @@ void node_core::link_broken(time_point now, const address& at) {
 }
 
 void node_core::link_refused(time_point now, const address& at) {
-  if (swim_.live().empty()) execute(now, swim_.connection_refused(now, at));
+  execute(now, swim_.connection_refused(now, at));
   const auto* const m = swim_.holder(at);
   if (m == nullptr) return;
   if (!m->is_live() && !exchange_.is_held(m->record.id)) return;

@@ -132,6 +132,33 @@ TEST_F(SwimProbe, TrustsItselfWhenAllRelaysSendNacks) {
   EXPECT_EQ(node->health(), 0U);
 }
 
+TEST_F(SwimProbe, TrustsItselfWhileItsMembersCrash) {
+  meet_peers(4);
+  for (std::uint32_t n = 1; n <= 4; ++n) (void)collect(node->connection_refused(now, host(n)));
+  (void)run_for(5s);
+  EXPECT_EQ(node->health(), 0U);
+  for (std::uint32_t n = 1; n <= 4; ++n) EXPECT_NE(state_of(peer(n).id), status::alive) << n;
+}
+
+TEST_F(SwimProbe, AsksNoRelayThatRefusesConnections) {
+  meet_peers(4);
+  const auto [to, first] = next_ping(run_to_ping());
+  const address crashed = host(to == host(1) ? 2 : 1);
+  (void)collect(node->connection_refused(now, crashed));
+  const auto requests = sent<ping_request>(run_for(400ms));
+  EXPECT_EQ(requests.size(), 2U);
+  for (const auto& [relay, request] : requests) EXPECT_NE(relay, crashed);
+}
+
+TEST_F(SwimProbe, ForgetsARefusalWhenTheMemberAnswers) {
+  meet_peers(1);
+  (void)collect(node->connection_refused(now, host(1)));
+  const auto [to, first] = next_ping(run_to_ping());
+  (void)hear(1, ack{first.sequence, first.target});
+  (void)run_for(2100ms);
+  EXPECT_EQ(node->health(), 1U);
+}
+
 TEST_F(SwimProbe, TellsASuspectThatItIsSuspected) {
   meet_peers(1);
   (void)hear(1, suspect{peer(1).id, 0, peer(2).id});
