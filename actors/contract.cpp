@@ -90,7 +90,7 @@ List each_of(const std::vector<json_shape>& types, const Of& of) {
 
 // -- TypeScript -----------------------------------------------------------------------------------
 
-std::string quoted(std::string_view text) {
+std::string string_literal(std::string_view text) {
   std::string out;
   append_json_string(out, text);
   return out;
@@ -121,7 +121,7 @@ class typescript_types {
   [[nodiscard]] std::string definition(const std::string& name, const named_shape& type) const {
     if (!type.enumerators.empty()) {
       std::vector<std::string> words;
-      for (const auto& one : type.enumerators) words.push_back(quoted(one));
+      for (const auto& one : type.enumerators) words.push_back(string_literal(one));
       return fmt::format("export type {} = {};\n", name, fmt::join(words, " | "));
     }
     std::string text = fmt::format("export interface {} {{\n", name);
@@ -156,7 +156,8 @@ class typescript_types {
       }
       parameters.push_back(fmt::format("done: ({}) => void", fmt::join(answers, ", ")));
     }
-    return fmt::format("  {}: ({}) => void;\n", quoted(one.name), fmt::join(parameters, ", "));
+    return fmt::format("  {}: ({}) => void;\n", string_literal(one.name),
+                       fmt::join(parameters, ", "));
   }
 
  private:
