@@ -181,8 +181,9 @@ void connection::on_timer(time_point now) {
 void connection::check_flush(time_point now) {
   const bool stalled =
       queued_bytes() > limits::send_hard_bytes && now - last_progress_ >= stall_time;
-  if (rounds_ == 0 || stalled) return finish(errc::close_timeout);
-  --rounds_;
+  if ((rounds_ == 0 || stalled) && (protocol_ == nullptr || !protocol_->keeps_flushing(now)))
+    return finish(errc::close_timeout);
+  if (rounds_ != 0) --rounds_;
   home().arm(*this, now + stall_time);
 }
 

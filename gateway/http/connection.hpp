@@ -84,7 +84,7 @@ class connection final : public pollable, private timer, public flushable {
   /// Sends what is queued, then ends the stream. To avoid a reset, it first reads and discards what
   /// the client still sends: for 2 s, or up to 60 s while the client takes bytes. on_bytes is not
   /// called any more. Aborts after `at_most`, or earlier if more than send_hard_bytes wait and the
-  /// client takes none for send_stall_ms.
+  /// client takes none for send_stall_ms. protocol::keeps_flushing can postpone both.
   void close_after_flush(milliseconds at_most, errc why = errc::closed_by_us);
   /// Closes the fd now and drops what is queued. on_closed follows at the end of the turn.
   void abort(error_code why = errc::aborted);

@@ -314,6 +314,12 @@ void http_protocol::on_drained() {
   update_reading();
 }
 
+// The last answer of a connection gets as much time as any other.
+bool http_protocol::keeps_flushing(time_point now) const {
+  const milliseconds limit = part_.options().write_stall_max;
+  return now - connection_.last_progress() < limit || connection_.has_delivered(limit);
+}
+
 void http_protocol::on_stopping() {
   if (slots_.empty() && incoming_ == nullptr) {
     connection_.close_after_flush(flush_time_max, errc::server_stopping);

@@ -46,6 +46,7 @@ class http_protocol final : public protocol {
   void on_drained() override;
   void on_timer(time_point now) override;
   bool on_half_closed() override;
+  [[nodiscard]] bool keeps_flushing(time_point now) const override;
   void on_stopping() override;
 
   /// Answers in place of a handler, then closes the connection.

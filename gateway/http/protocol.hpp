@@ -44,6 +44,10 @@ class protocol {
   /// they are still delivered, and nothing is sent any more. It is asked again after each pause.
   [[nodiscard]] virtual bool takes_rest() const { return false; }
 
+  /// The time of connection::close_after_flush is over, and bytes are still queued. If this returns
+  /// true, the connection goes on sending, and asks again after send_stall_ms.
+  [[nodiscard]] virtual bool keeps_flushing(time_point /*now*/) const { return false; }
+
   /// The server is stopping: close if idle, finish what is under way, start nothing new.
   virtual void on_stopping() {}
 };

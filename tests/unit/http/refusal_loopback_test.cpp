@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <string>
 #include <thread>
 
@@ -140,11 +141,39 @@ TEST_F(HttpRefusal, ClosesAClientThatReadsNothingOfItsAnswer) {
         x->respond(std::move(out));
       },
       options);
-  client c(port, 4096);
-  c.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
-  // The client never reads, so the server's counter shows when the server has finished.
-  while (http->stats().connections_closed == 0) std::this_thread::yield();
-  EXPECT_LT(c.read_all().size(), 32'000'000U);
+  std::array clients{client(port, 4096), client(port, 4096)};
+  clients[0].write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
+  clients[1].write("GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
+  // The clients never read, so the server's counter shows when the server has finished.
+  while (http->stats().connections_closed < clients.size())
+    std::this_thread::sleep_for(milliseconds(1));
+  for (client& c : clients) EXPECT_LT(c.read_all().size(), 32'000'000U);
+}
+
+// The kernel takes more of an answer only when much of its buffer is free. So the server writes
+// nothing for longer than the limit, although the client reads all the time.
+TEST_F(HttpRefusal, KeepsAClientThatReadsItsAnswerSlowly) {
+  constexpr std::size_t size = 16'000'000;
+  server_options options;
+  options.write_stall_max = seconds(2);
+  start(
+      [](const std::shared_ptr<exchange>& x) {
+        response out;
+        out.body.assign(size, 'x');
+        x->respond(std::move(out));
+      },
+      options);
+  std::array clients{client(port, 32'768), client(port, 32'768)};
+  clients[0].write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
+  clients[1].write("GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
+  constexpr std::size_t piece = 16'384;
+  constexpr std::size_t pieces = 60;  // for longer than send_stall_ms
+  for (std::size_t i = 0; i < pieces; ++i) {
+    for (client& c : clients) EXPECT_EQ(c.read(piece).size(), piece);
+    std::this_thread::sleep_for(milliseconds(100));
+  }
+  constexpr std::size_t rest = size - pieces * piece;
+  for (client& c : clients) EXPECT_EQ(c.read(rest).size(), rest);
 }
 
 TEST_F(HttpRefusal, RefusesConnectionsOverTheLimit) {
