@@ -1,18 +1,10 @@
 """What the tests expect of a deployed Admin UI."""
-import contextlib
-import http.client
 import json
 import re
 
+from http_client import ask
+
 POLLING = '/socket.io/?EIO=4&transport=polling'
-
-
-def ask(address, target, body=None):
-    """Returns the status and the text of the answer."""
-    with contextlib.closing(http.client.HTTPConnection(address, timeout=60)) as connection:
-        connection.request('POST' if body else 'GET', target, body, {'Content-Type': 'text/plain'} if body else {})
-        answer = connection.getresponse()
-        return answer.status, answer.read().decode()
 
 
 def log_in(address, password):

@@ -20,7 +20,8 @@ import sys
 import time
 import unittest
 
-from admin_ui import ask, assert_serves_admin_ui
+from admin_ui import assert_serves_admin_ui
+from http_client import ask
 
 HERE = pathlib.Path(__file__).resolve().parent
 MODULE = HERE.parents[1] / 'deploy/terraform'

@@ -6,7 +6,6 @@ GOSSAMER_PACKAGE names the package for the image; the default is the one in buil
 import ctypes
 import fcntl
 import hashlib
-import http.client
 import json
 import os
 import shlex
@@ -26,19 +25,6 @@ from commands import attempt, sh, until  # noqa: E402
 
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "gossamer" / "image"
 CLONE_NEWNET = 0x40000000
-
-
-def get(host, port, path):
-    """Returns status and body; the status is None if nothing answers."""
-    connection = http.client.HTTPConnection(host, port, timeout=10)
-    try:
-        connection.request("GET", path)
-        response = connection.getresponse()
-        return response.status, response.read().decode()
-    except (OSError, http.client.HTTPException) as error:
-        return None, str(error)
-    finally:
-        connection.close()
 
 
 def kubernetes_tools():

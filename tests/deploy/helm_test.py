@@ -11,8 +11,9 @@ import unittest
 from pathlib import Path
 
 from admin_ui import assert_serves_admin_ui
-from containers import DEPLOY, Case, Container, Image, Process, add_address, chat, get, kubernetes_tools, leave_the_network
+from containers import DEPLOY, Case, Container, Image, Process, add_address, chat, kubernetes_tools, leave_the_network
 from fake_dns import Dns
+from http_client import get
 
 from commands import attempt, output_of, sh, until  # isort: skip; containers.py makes it known
 from revoked import API_KEY, revoke, revoked_users  # isort: skip

@@ -14,8 +14,9 @@ import unittest
 from pathlib import Path
 
 from admin_ui import assert_serves_admin_ui
-from containers import (DEPLOY, REPOSITORY, Buildah, Case, Container, Image, Process, add_address, attempt, chat, get, install,
+from containers import (DEPLOY, REPOSITORY, Buildah, Case, Container, Image, Process, add_address, attempt, chat, install,
                         kubernetes_tools, leave_the_network, sh)
+from http_client import get
 
 from revoked import BACKEND, revoke, revoked_users  # isort: skip; containers.py makes it known
 
