@@ -287,7 +287,7 @@ int serve() {
   }
   const auto others = other_apps_of(profile, echo);
   if (const std::string password = env("ADMIN_UI_PASSWORD", ""); !password.empty())
-    io.serve_admin_ui({.password = password, .events_max = 100});
+    io.serve_admin_ui({.password = password, .write = true, .events_max = 100});
   bool all = listen(io, 0);
   for (const auto& other : others) all = all && listen(other->io, other->offset);
   if (!all || !listen_ops(io)) return 1;

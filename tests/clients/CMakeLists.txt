@@ -56,7 +56,7 @@ gossamer_client_test(express express TABLES_BIN=$<TARGET_FILE:route_tables>)
 gossamer_client_test(admission admission GOSSAMER_BIN=$<TARGET_FILE:gossamer>)
 
 set(program GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)
-gossamer_client_test(admin_ui admin_ui ${program})
+gossamer_client_test(admin_ui admin_ui ${program} ${server})
 gossamer_threads(clients_admin_ui)
 foreach(name admission api history hooks issuers module notices presence recovery tokens whispers)
   gossamer_client_test(backend_${name} backend/${name} ${program})

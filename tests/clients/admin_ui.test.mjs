@@ -1,13 +1,14 @@
-// The protocol of the Admin UI, against the gossamer program (GOSSAMER_PROGRAM). tests/browser runs the UI itself.
+// The protocol of the Admin UI, against the gossamer program (GOSSAMER_PROGRAM) and the conformance server (SERVER_BIN).
+// tests/browser runs the UI itself.
 import assert from 'node:assert/strict';
 import { createHmac, pbkdf2Sync } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
 import { describe } from 'node:test';
-import { api, argumentsOf, heard, now, roomsOf, scene, sign } from './backend/lib.mjs';
+import { api, argumentsOf, heard, now, pause, roomsOf, scene, sign } from './backend/lib.mjs';
 import { oldReleases } from './lib/deps.mjs';
 import { freePorts } from './lib/ports.mjs';
-import { event, until } from './lib/server.mjs';
+import { event, startServer, until } from './lib/server.mjs';
 
 const password = 'correct horse';
 const credentials = { username: 'admin', password };
@@ -246,6 +247,35 @@ describe('the Admin UI', { concurrency: 3 }, () => {
       await until(async () => await near.metric(name) + await far.metric(name) === 1, name);
     }
     assert.ok(ada.connected);
+  });
+
+  scene('does not run a command that has waited for a paused node', async (stage) => {
+    const first = await freePorts(4);
+    const start = async (profile, i) => {
+      const server = await startServer(profile, {
+        ADMIN_UI_PASSWORD: password, CLUSTER_SECRET: 'the secret of both nodes', CLUSTER_PROFILE: 'wan', NODE_NAME: profile,
+        NODE_PORT: String(first + 2 * i), OPS_PORT: String(first + 2 * i + 1), JOIN: `127.0.0.1:${first}`, LOG: 'info',
+      });
+      stage.after(() => server.stop());
+      return Object.assign(server, { name: profile, signal: (how) => process.kill(server.pid, how) });
+    };
+    // Only the second profile has this namespace, so its node must run the commands.
+    const [near, far] = [await start('load', 0), await start('conformance', 1)];
+    const ada = stage.open({ url: `${far.http}/custom` }, {});
+    const admin = await logIn(stage, { port: first }, 1);
+    await pause(far);
+    try {
+      admin.emit('_disconnect', '/custom', false, ada.id);
+      await until(() => near.errors().includes('admin ui: disconnect'), 'the command');
+      const deadline = Date.now() + 5000;
+      await until(() => Date.now() > deadline, 'its deadline');
+    } finally {
+      far.signal('SIGCONT');
+    }
+    await until(() => far.errors().includes('it has come too late'), 'the refusal');
+    admin.emit('join', '/custom', 'later', ada.id);
+    await until(() => eventsOf(admin, 'room_joined').some(([, room]) => room === 'later'), 'the next command');
+    assert.deepEqual(ada.ends, []);
   });
 
   scene('stops cleanly while admins are connected', async (stage) => {
