@@ -51,7 +51,7 @@ gossamer_long(cluster_recovery COMMAND node recovery.mjs {filter} ENVIRONMENT ${
 add_subdirectory(documents)
 if(TARGET documents)
   set(documents ${program} DOCUMENTS_BIN=$<TARGET_FILE:documents>)
-  gossamer_split_suite(cluster_documents EXTENDED roll roll_timers roll_copies kill kill_copies kill_upgraded
+  gossamer_split_suite(cluster_documents EXTENDED roll roll_timers roll_copies kill kill_copies pause_timers kill_upgraded
     COMMAND node documents.mjs --documents 300
     ENVIRONMENT ${documents} ${several_nodes})
   gossamer_threads(cluster_documents cluster_documents_extended)

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { releases } from '../clients/lib/deps.mjs';
 import { patience_ms, until } from './lib/launcher.mjs';
 import { runCases } from './lib/stage.mjs';
+import { slowness } from './lib/wait.mjs';
 
 const editors = 30;
 const copied = { COPIES: '2', GOSSAMER_CLUSTER_PROFILE: 'fast' };
@@ -152,6 +153,37 @@ const cases = {
     }
     await edits.check();
     assert.deepEqual(edits.errors.filter((code) => code !== 'outcome_unknown'), []);
+  },
+
+  /** A paused node continues after the other one has fired its timers, and must not fire them again. */
+  async pause_timers(stage) {
+    const [door, paused] = await stage.cluster(2, copied);
+    const socket = await connect(stage, door.url);
+    const fired = [];
+    socket.on('reminder', (text) => fired.push(text));
+    const keys = Array.from({ length: 50 }, (_, i) => `document ${i}`);
+    const texts = (round) => keys.map((key) => `${round} ${key}`);
+    const set = (round, delay_ms) => Promise.all(texts(round).map((text, i) =>
+      until(async () => await socket.emitWithAck('remind', keys[i], text, delay_ms) === true, `the timer ${text}`)));
+    const heard = (round) => until(() => texts(round).every((text) => fired.includes(text)), `the ${round} timers`);
+    await until(async () => {
+      await Promise.all(keys.map((key) => socket.emitWithAck('append', key, 'line')));
+      return await paused.metric('entities') > 0 && await paused.metric('entity_shards_underreplicated') === 0;
+    }, 'documents on both nodes');
+    await set('first', 5000 * slowness);
+    paused.signal('SIGSTOP');
+    await heard('first');
+    paused.signal('SIGCONT');
+    await stage.linked();
+    // The link keeps the order, so a repeated reminder would come before the later ones of its node.
+    await until(async () => {
+      await set('later', 0);
+      await heard('later');
+      return await paused.metric('entities') > 0;
+    }, 'documents on the node that was paused');
+    await set('last', 0);
+    await heard('last');
+    assert.deepEqual(fired.filter((text) => text.startsWith('first')).sort(), texts('first').sort());
   },
 
   /** A roll turns the copies on, and then a node is killed. Some documents have had no call since before the roll. */

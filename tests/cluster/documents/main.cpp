@@ -15,6 +15,8 @@ constexpr gossamer::event<document()> show{"show"};
 constexpr gossamer::event<bool(std::string line, int delay_ms)> schedule{"schedule"};
 constexpr gossamer::event<gossamer::outcome<std::size_t>(std::string target, std::string line)>
     relay{"relay"};
+constexpr gossamer::event<bool(std::string text, int delay_ms)> remind{"remind"};
+constexpr gossamer::event<void(std::string text)> announce{"announce"};
 
 // A statement on the connection of this thread.
 template <class... Values>
@@ -77,6 +79,24 @@ void add_later_appends(gossamer::server& io, const gossamer::entity_type<documen
         });
 }
 
+// The effect of these timers is outside the state, so a client sees it if one fires twice.
+void add_reminders(gossamer::server& io, const gossamer::entity_type<document>& documents) {
+  using gossamer::outcome, gossamer::task;
+  documents.on(announce,
+               [&io](const document&, const std::string& text) { io.emit("reminder", text); });
+  documents.on(remind,
+               [](const document&, gossamer::entity& self, const std::string& text, int delay_ms) {
+                 self.after(text, std::chrono::milliseconds(delay_ms), announce, text);
+                 return true;
+               });
+  io.on("remind",
+        [documents](std::string key, std::string text, int delay_ms) -> task<outcome<bool>> {
+          const auto is_set = co_await documents.call(key, remind, text, delay_ms);
+          if (!is_set) co_return gossamer::failure(is_set.error());
+          co_return true;
+        });
+}
+
 int main() {
   gossamer::options how;
   how.connection_state_recovery.emplace();
@@ -113,5 +133,6 @@ int main() {
           co_return *number;
         });
   add_later_appends(io, documents);
+  add_reminders(io, documents);
   return examples::serve(io, where);
 }
