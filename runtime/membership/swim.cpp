@@ -101,6 +101,7 @@ void swim::handle(const message& m, const arrival& in, time_point now) {
 
 actions swim::finish(time_point now) {
   if (running_ && !rumours_.empty()) run_gossip(now);
+  if (running_) shorten_probe(now);
   // An overdue tick stays overdue until it is called, so that a pause can be noticed. But if
   // something becomes due earlier than planned, such as a confirmed suspicion, `wake_` is now and
   // not in the past.

@@ -98,9 +98,9 @@ class swim {
   [[nodiscard]] actions unwell(time_point now, bool is_unwell);
   /// Sets the addresses of the seeds, at any time. They replace the earlier ones.
   [[nodiscard]] actions seeds_resolved(time_point now, std::vector<address> seeds);
-  /// Nothing listens at this address. If it is a member's, the silence of that member no longer
-  /// counts against this node's health. If it is a seed, a node that has not joined tries the next
-  /// one at once, so that dead seeds do not make it serve alone.
+  /// Nothing listens at this address. If it is a member's, probes of that member neither change
+  /// this node's health nor depend on it. If it is a seed, a node that has not joined tries the
+  /// next one at once, so that dead seeds do not make it serve alone.
   [[nodiscard]] actions connection_refused(time_point now, const address& at);
 
   /// Cuts `metadata` at `metadata_bytes_max` bytes.
@@ -198,6 +198,7 @@ class swim {
   void run_probe(time_point now);
   void end_probe(time_point now);
   void begin_probe(time_point now);
+  void shorten_probe(time_point now);
   [[nodiscard]] std::optional<node_id> next_target();
   void ask_relays();
   void run_relays(time_point now);

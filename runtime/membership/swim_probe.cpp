@@ -46,6 +46,23 @@ void swim::begin_probe(time_point now) {
   probe_ = fresh;
 }
 
+/// Bad health makes a probe last longer, so that late answers count. No answer is expected from a
+/// target that refuses connections, and members with a broken link need not wait after an ack.
+void swim::shorten_probe(time_point now) {
+  if (!probe_ || health_.score() == 0) return;
+  const profile& p = settings_.timing;
+  if (probe_->acked) {
+    if (!broken_.empty()) probe_at_ = std::min(probe_at_, probe_->sent_at + p.probe_interval);
+    return;
+  }
+  const member* const target = table_.find(probe_->target);
+  if (target == nullptr || !target->refuses) return;
+  // The relays keep their time, because the target may refuse only this node.
+  probe_->indirect_at =
+      std::min(probe_->indirect_at, std::max(now, probe_->sent_at + p.probe_timeout));
+  probe_at_ = std::min(probe_at_, probe_->indirect_at + (p.probe_interval - p.probe_timeout));
+}
+
 /// Members with a broken link come first, but only every second time. So a link that breaks again
 /// and again does not take all probes.
 std::optional<node_id> swim::next_target() {

@@ -140,6 +140,36 @@ TEST_F(SwimProbe, TrustsItselfWhileItsMembersCrash) {
   for (std::uint32_t n = 1; n <= 4; ++n) EXPECT_NE(state_of(peer(n).id), status::alive) << n;
 }
 
+TEST_F(SwimProbe, SuspectsCrashedMembersQuicklyAfterItsOwnPause) {
+  meet_peers(4);
+  now += 5s;
+  (void)answer(next_ping(tick()));
+  ASSERT_GE(node->health(), 6U);
+  for (std::uint32_t n = 1; n <= 2; ++n) {
+    (void)collect(node->link_broken(now, peer(n).id));
+    (void)collect(node->connection_refused(now, host(n)));
+  }
+  const time_point end = now + 3s;
+  while (wake <= end) {
+    for (const auto& asked : sent<ping>(run_until(wake))) {
+      if (asked.first != host(1) && asked.first != host(2)) (void)answer(asked);
+    }
+  }
+  for (std::uint32_t n = 1; n <= 2; ++n) EXPECT_EQ(state_of(peer(n).id), status::suspect) << n;
+}
+
+TEST_F(SwimProbe, GivesRelaysTimeForAMemberThatRefusesLateInItsProbe) {
+  meet_peers(4);
+  now += 5s;
+  const auto [to, first] = next_ping(tick());
+  (void)run_for(2s);
+  (void)collect(node->connection_refused(now, to));
+  EXPECT_EQ(sent<ping_request>(run_for(599ms)).size(), 3U);
+  EXPECT_EQ(state_of(first.target), status::alive);
+  (void)run_for(1ms);
+  EXPECT_EQ(state_of(first.target), status::suspect);
+}
+
 TEST_F(SwimProbe, AsksNoRelayThatRefusesConnections) {
   meet_peers(4);
   const auto [to, first] = next_ping(run_to_ping());
