@@ -4,6 +4,7 @@
 #include <ares.h>
 #include <arpa/nameser.h>
 #include <chrono>
+#include <cstdlib>
 #include <cstring>
 #include <fmt/format.h>
 #include <netinet/in.h>
@@ -168,7 +169,9 @@ void resolver_cares::ask(query& q) {
   if (q.name.is_service) {
     return ares_search(channel_.get(), name, ns_c_in, ns_t_srv, &callbacks::services, &q);
   }
-  const ares_addrinfo_hints wanted{ARES_AI_NOSORT | ARES_AI_ENVHOSTS, AF_UNSPEC, SOCK_DGRAM, 0};
+  // With this flag but without the variable, c-ares 1.34 reads no hosts file at all.
+  const int other_hosts = std::getenv("CARES_HOSTS") == nullptr ? 0 : ARES_AI_ENVHOSTS;
+  const ares_addrinfo_hints wanted{ARES_AI_NOSORT | other_hosts, AF_UNSPEC, SOCK_DGRAM, 0};
   ares_getaddrinfo(channel_.get(), name, nullptr, &wanted, &callbacks::addresses, &q);
 }
 

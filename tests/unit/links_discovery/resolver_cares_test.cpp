@@ -128,6 +128,11 @@ TEST_F(Resolver, AnswersThatThereIsNothingToFind) {
   EXPECT_EQ(answer.fault, "");
 }
 
+TEST_F(Resolver, ReadsTheSystemsHostsFile) {
+  EXPECT_THAT(texts_of(ask({{"localhost"}})), ::testing::Contains("127.0.0.1:7946"));
+  EXPECT_EQ(dns.queries("localhost"), 0U);
+}
+
 TEST_F(Resolver, ReadsTheHostsFileFirst) {
   const testing::scratch_folder folder;
   const auto hosts = folder.write("hosts", "10.0.0.7 seeds.test other.test\nfd00::7 seeds.test\n");
