@@ -25,8 +25,10 @@ std::string cause_of(const SSL* tls) {
   }
   const char* const reason = ERR_reason_error_string(ERR_get_error());
   ERR_clear_error();
+  char unused = 0;
+  const bool had_handshake = SSL_get_peer_finished(tls, &unused, 0) != 0;
   return fmt::format("TLS: {}{}", reason != nullptr ? reason : "failed",
-                     SSL_is_init_finished(tls) != 0 ? "" : "; does the server speak https?");
+                     had_handshake ? "" : "; does the server speak https?");
 }
 
 }  // namespace

@@ -165,8 +165,7 @@ errc tls_stream::failure() const {
   if (alert == SSL_AD_UNRECOGNIZED_NAME) return errc::other_cluster;
   if (alert == SSL_AD_UNKNOWN_PSK_IDENTITY) return errc::secret_differs;
   if (alert == SSL_AD_HANDSHAKE_FAILURE) return errc::not_a_link;
-  const bool is_forged = SSL_is_init_finished(ssl_.get()) == 1 ||
-                         reason == SSL_R_BINDER_DOES_NOT_VERIFY ||
+  const bool is_forged = is_secure_ || reason == SSL_R_BINDER_DOES_NOT_VERIFY ||
                          reason == SSL_R_DECRYPTION_FAILED_OR_BAD_RECORD_MAC;
   return is_forged ? errc::not_authentic : errc::malformed;
 }
