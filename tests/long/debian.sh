@@ -73,7 +73,7 @@ mount_all() {
 enter() {
   exec env -i HOME="$home" TERM=dumb LANG=C.UTF-8 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
     ${http_proxy:+http_proxy="$http_proxy"} ${https_proxy:+https_proxy="$https_proxy"} \
-    ${registry:+npm_config_registry="$registry"} NODE_EXTRA_CA_CERTS=/etc/ssl/host.crt \
+    ${registry:+npm_config_registry="$registry"} NODE_EXTRA_CA_CERTS=/etc/ssl/host.crt PIP_CERT=/etc/ssl/host.crt \
     chroot "$root" bash -c "cd $tree && exec \"\$@\"" bash "$@"
 }
 
