@@ -31,7 +31,7 @@ esac
 '''
 PROGRAM = '''#!/usr/bin/env python3
 import os, signal, socket, sys
-signal.signal(signal.SIGTERM, lambda *_: os._exit(0))  # an exception could get lost in a destructor
+signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})  # A handler would miss a signal just before a blocking call.
 with open('steps', 'a') as steps: steps.write('gossamer ' + ' '.join(sys.argv[1:]) + '\\n')
 with open('admin', 'w') as admin: print(os.getenv('GOSSAMER_OPS_LISTEN'), os.getenv('GOSSAMER_ADMIN_UI_PASSWORD'), file=admin)
 with socket.socket() as held:
@@ -39,7 +39,7 @@ with socket.socket() as held:
     held.bind(('127.0.0.1', int(sys.argv[sys.argv.index('--port') + 1])))
     held.listen()
     print('all nodes are up', flush=True)
-    while True: held.accept()
+    signal.sigwait({signal.SIGTERM})
 '''
 
 
