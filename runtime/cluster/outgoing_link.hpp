@@ -103,6 +103,10 @@ class outgoing_link {
   }
   /// The number of messages that were sent and may not have arrived.
   [[nodiscard]] std::uint64_t unconfirmed() const { return next_ - confirmed_; }
+  /// The size of the last of those messages. There must be one.
+  [[nodiscard]] std::size_t last_sent_bytes() const {
+    return kept_[unconfirmed() - 1].record.size();
+  }
   /// The numbers of the next message to be confirmed, sent, and pushed.
   [[nodiscard]] std::uint64_t confirmed() const { return confirmed_; }
   [[nodiscard]] std::uint64_t next() const { return next_; }

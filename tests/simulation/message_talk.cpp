@@ -163,9 +163,14 @@ void message_load::audit(time_point now) const {
     const auto* out = node_.exchange().outgoing(id);
     if (out == nullptr) {
       wrong_("has no link to a member");
-    } else if (out->queued_bytes() > bounds.queue_bytes_max + 2 * bounds.headroom_bytes ||
-               (out->flying_bytes() > out->window_bytes() && out->unconfirmed() > 1)) {
-      wrong_("a link exceeds its limits");
+    } else if (out->queued_bytes() > bounds.queue_bytes_max + 2 * bounds.headroom_bytes) {
+      wrong_("a link queues " + std::to_string(out->queued_bytes()) + " bytes, over its limit");
+    } else if (out->unconfirmed() != 0 &&
+               out->flying_bytes() > std::max(out->window_bytes(), out->last_sent_bytes())) {
+      // Only a message that is alone in the window may exceed it. Earlier ones may still be
+      // unconfirmed then, because the peer frees their bytes before it confirms them.
+      wrong_("a link has sent " + std::to_string(out->flying_bytes()) + " bytes into a window of " +
+             std::to_string(out->window_bytes()));
     }
   }
 }
