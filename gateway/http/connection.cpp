@@ -200,9 +200,7 @@ void connection::read_some() {
   }
   const auto data = buffer.first(static_cast<std::size_t>(size));
   owner_->counters_.bytes_in.fetch_add(data.size(), std::memory_order_relaxed);
-  share.measure(
-      data.size(), [this] { return home().read_clock(); },
-      [&] { tls_ == nullptr ? deliver(data) : read_tls(data); });
+  share.measure(data.size(), home(), [&] { tls_ == nullptr ? deliver(data) : read_tls(data); });
   read_halvings_ = share.halvings() & 7U;
 }
 

@@ -218,8 +218,7 @@ bool relayed_websocket::received(std::string data) {
 
 void relayed_websocket::process(std::string data) {
   const auto part = std::span(data).first(std::min(data.size(), share_.size_bytes()));
-  share_.measure(
-      part.size(), [this] { return home_.read_clock(); }, [&] { consume(part); });
+  share_.measure(part.size(), home_, [&] { consume(part); });
   if (part.size() < data.size() && !ended_) {
     held_data_.append(data, part.size());
     if (!held_) resume_later();

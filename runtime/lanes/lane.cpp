@@ -150,7 +150,13 @@ std::span<char> lane::read_buffer() noexcept {
 
 void lane::mark_dirty(flushable& what) {
   check();
-  if (!what.flush_marked()) core_->dirty.push_back(what);
+  if (what.flush_marked()) return;
+  core_->dirty.push_back(what);
+  ++core_->marked_count;
+}
+
+std::uint64_t lane::marked_count() const {
+  return core_->marked_count;
 }
 
 void lane::enter(std::string_view handler_name) noexcept {

@@ -127,6 +127,8 @@ class lane : public std::enable_shared_from_this<lane> {
 
   /// Calls `what.flush()` once, at the end of this turn. Marking it again costs nothing.
   void mark_dirty(flushable& what);
+  /// How many flushes `mark_dirty` has caused since the lane began.
+  [[nodiscard]] std::uint64_t marked_count() const;
 
   // -- watchdog ---------------------------------------------------------------------------------
 

@@ -97,6 +97,7 @@ struct lane_core {
   timer_wheel wheel;
   time_point timer_set = time_point::max();
   detail::intrusive_list dirty;
+  std::uint64_t marked_count = 0;
   std::vector<char> read_buffer;
   const std::unique_ptr<random_source> random;
   pollable* reporting = nullptr;  // whose on_ready runs

@@ -3,6 +3,9 @@
 // 64 KiB can be a part of one message, or thousands of events that keep all other clients waiting.
 // So the share follows the time that the client's last bytes have taken.
 //
+// The lane writes to each recipient once in a turn, and a smaller share would repeat all those
+// writes. So bytes that cause many writes may take about as long as these do.
+//
 // Pure.
 #pragma once
 
@@ -20,6 +23,8 @@ class read_share {
   static constexpr std::size_t bytes_max = 64U << 10U;
   static constexpr std::size_t bytes_min = 1U << 10U;
   static constexpr std::chrono::microseconds time_max{500};
+  /// Each write that the bytes cause adds this to `time_max`.
+  static constexpr std::chrono::microseconds time_per_write{4};
 
   explicit read_share(std::uint8_t halvings = 0) : halvings_(halvings) {}
 
@@ -27,15 +32,19 @@ class read_share {
   [[nodiscard]] std::uint8_t halvings() const { return halvings_; }
   [[nodiscard]] std::size_t size_bytes() const { return bytes_max >> halvings_; }
 
-  /// Calls `handle()`, which handles so many bytes. `now()` is called only for larger amounts.
-  template <class Now, class Handle>
-  void measure(std::size_t handled_bytes, Now now, Handle handle) {
+  /// Calls `handle()`, which handles so many bytes. Only for larger amounts does it ask the lane
+  /// `home` for its `read_clock()` and `marked_count()`.
+  template <class Lane, class Handle>
+  void measure(std::size_t handled_bytes, Lane& home, Handle handle) {
     if (handled_bytes < bytes_min) return handle();
-    const time_point began = now();
+    const time_point began = home.read_clock();
+    const std::uint64_t marked = home.marked_count();
     handle();
-    const duration took = std::max<duration>(now() - began, duration(1));
-    const std::size_t fitting_bytes = static_cast<std::size_t>(
-        static_cast<duration::rep>(handled_bytes) * duration(time_max) / took);
+    const duration took = std::max<duration>(home.read_clock() - began, duration(1));
+    const auto writes = static_cast<duration::rep>(home.marked_count() - marked);
+    const duration allowed = time_max + writes * time_per_write;
+    const auto fitting_bytes =
+        static_cast<std::size_t>(static_cast<duration::rep>(handled_bytes) * allowed / took);
     if (halvings_ != 0) --halvings_;
     while (size_bytes() > std::max(fitting_bytes, bytes_min)) ++halvings_;
   }
