@@ -17,8 +17,8 @@ history_node::history_node(history_node::host& owner, const log_limits& limits, 
       calls_(copies_, std::bind_front(&history_node::transmit, this)) {}
 
 void history_node::set_time(time_point now, wall_time wall) {
-  // A node with rooms ticks each second. After a pause, others may have taken its shards.
-  const bool was_paused = now - std::exchange(now_, now) > seconds(2) && counts().rooms != 0;
+  // A node with peers ticks each second. After a pause, they may have taken its shards.
+  const bool was_paused = now - std::exchange(now_, now) > seconds(2);
   store_.set_time(wall);
   if (was_paused) copies_.doubt_terms();
 }
@@ -112,8 +112,8 @@ time_point history_node::tick() {
   }
   const bool has_expired = store_.sweep();
   if (server_.sweep() || has_expired || !to_self_.empty()) return now_;
-  const time_point sweep_at = counts().rooms == 0 ? time_point::max() : now_ + seconds(1);
-  return std::min({copies_.wake(), calls_.wake(), sweep_at});
+  const bool is_idle = counts().rooms == 0 && copies_.roster().peers.empty();
+  return std::min({copies_.wake(), calls_.wake(), is_idle ? time_point::max() : now_ + seconds(1)});
 }
 
 }  // namespace gossamer::room_history

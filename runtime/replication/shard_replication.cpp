@@ -74,9 +74,8 @@ void shard_replication::lost(const node_id& who) {
 }
 
 void shard_replication::doubt_terms() {
-  for (const shard_index i : all_shards) {
-    if (shards_[i].replicas.empty() && !hosts_.empty()) end_term(i);
-  }
+  if (hosts_.empty()) return;
+  for (const shard_index i : all_shards) end_term(i);
 }
 
 void shard_replication::forget(const node_id& who) {

@@ -88,7 +88,7 @@ class shard_replication {
 
   void set_roster(const cluster::roster& now);
   void lost(const node_id& who);
-  /// Another node may have taken over. Ends the terms that have no replica to refuse their writes.
+  /// Another node may have taken over. Ends all terms, so that reads and writes wait for a survey.
   void doubt_terms();
   /// `from` must be a host.
   void receive(const node_id& from, const message& what);

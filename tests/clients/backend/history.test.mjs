@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { oldReleases } from '../lib/deps.mjs';
 import { event, patience_ms, unique, until } from '../lib/server.mjs';
-import { api, argumentsOf, comeBack, goAway, outcome, ownConnection, roomsOf, scene, sharedScene, sign } from './lib.mjs';
+import { api, argumentsOf, comeBack, goAway, outcome, ownConnection, pause, roomsOf, scene, sharedScene, sign } from './lib.mjs';
 
 const options = { history_rooms: 'chat:*,team:*,user:*', join_rooms: 'chat:*,plain' };
 const newRoom = () => unique('chat:room');
@@ -406,6 +406,22 @@ describe('faults and options', { concurrency: 3 }, () => {
     }
     assert.deepEqual(resets(client), []);
     await reaches(nodes, 'shards_underreplicated', 256);
+  });
+
+  scene('a node that continues after it was down reads no forgotten entry', async (stage) => {
+    const [paused, ...others] = await cluster(3, { cluster_profile: 'fast' })(stage);
+    const rooms = range(24).map(newRoom);
+    await Promise.all(rooms.map((room) => publish(paused, room, 'forgotten')));
+    await pause(paused);
+    await Promise.all(rooms.map(async (room) => {
+      assert.ok((await api(others[0], 'forget', { room })).ok);
+      await publish(others[0], room, 'kept');
+    }));
+    const reads = Promise.all(rooms.map((room) => read(paused, room)));
+    // The reads reach the paused node's kernel during this round trip.
+    await settled(others);
+    paused.signal('SIGCONT');
+    assert.deepEqual(await reads, rooms.map(() => ['kept']));
   });
 
   scene('a position of an earlier cluster is unknown', async (stage) => {

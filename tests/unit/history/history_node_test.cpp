@@ -25,6 +25,15 @@ struct paired_node final : history_node::host {
   std::uint64_t other_size = 0;
 };
 
+void exchange_messages(paired_node& a, paired_node& b) {
+  for (int round = 0; round < 100; ++round) {
+    for (const auto& [from, to] : {std::pair(&a, &b), std::pair(&b, &a)}) {
+      (void)from->core.tick();
+      for (const bytes& one : std::exchange(from->sent, {})) to->core.receive(from->id, one.view());
+    }
+  }
+}
+
 class two_nodes : public testing::Test {
  protected:
   two_nodes() {
@@ -32,15 +41,7 @@ class two_nodes : public testing::Test {
     b.meet(a, false);
     run();
   }
-  void run() {
-    for (int round = 0; round < 100; ++round) {
-      for (const auto& [from, to] : {std::pair(&a, &b), std::pair(&b, &a)}) {
-        (void)from->core.tick();
-        for (const bytes& one : std::exchange(from->sent, {}))
-          to->core.receive(from->id, one.view());
-      }
-    }
-  }
+  void run() { exchange_messages(a, b); }
   void publish_to_twenty_rooms() {
     for (int i = 0; i < 20; ++i) {
       b.core.call(
@@ -81,6 +82,33 @@ TEST_F(HistoryNodes, ApplyNoRequestFromBeforeAPauseWithoutASurvey) {
   EXPECT_EQ(a.core.counts().published, before);
   run();
   EXPECT_EQ(answered, 40);
+}
+
+TEST(PausedHistoryNode, AnswersNoReadBeforeItHasWhatTheOthersHaveWritten) {
+  paired_node a{1, {.copies = 2}};
+  paired_node b{2, {.copies = 2}};
+  a.meet(b);
+  b.meet(a);
+  exchange_messages(a, b);
+  EXPECT_EQ(a.core.tick(), time_point() + seconds(1));
+
+  constexpr std::size_t room_count = 20;
+  b.core.set_roster({b.id, true, {}, 0, {a.id}});
+  for (std::size_t i = 0; i < room_count; ++i)
+    b.core.call({operation::append, std::to_string(i)}, [](const reply&) {});
+  (void)b.core.tick();
+
+  std::vector<std::uint64_t> ends;
+  a.core.set_time(time_point() + seconds(10), 11 * wall_second);
+  for (std::size_t i = 0; i < room_count; ++i) {
+    a.core.call({operation::read_last, std::to_string(i)},
+                [&](const reply& answer) { ends.push_back(answer.found.head.end); });
+  }
+  exchange_messages(a, b);
+  EXPECT_TRUE(ends.empty());
+  b.meet(a);
+  exchange_messages(a, b);
+  EXPECT_EQ(ends, std::vector<std::uint64_t>(room_count, 1));
 }
 
 TEST_F(HistoryNodes, WaitForTheOthersWhenOneNodeReturnsFromAPartition) {
