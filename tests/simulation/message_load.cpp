@@ -84,7 +84,7 @@ void message_load::hear(const node_id& from, const message& m) {
   } else if (const auto* l = std::get_if<sockets_leave>(&m)) {
     heard_number(from, number_in(l->rooms.at(0)));
     from_[from].inside = false;
-    from_[from].gap = false;
+    from_[from].gap = from_[from].may_repeat;
   } else if (const auto* c = std::get_if<count_sockets>(&m)) {
     heard_question(from, *c);
   } else if (const auto* a = std::get_if<broadcast_ack>(&m)) {
@@ -113,7 +113,8 @@ void message_load::heard_number(const node_id& from, std::int64_t number) {
 void message_load::heard_broadcast(const node_id& from, const broadcast& m) {
   ++broadcasts_heard_;
   heard_number(from, number_in(m.image.json.view().substr(5)));
-  const from_peer& f = from_[from];
+  from_peer& f = from_[from];
+  f.may_repeat = false;
   const std::string& room = m.to.rooms.at(0);
   if (room != "inside" && room != "outside") return;
   if ((room == "inside") != f.inside && !f.gap) {
