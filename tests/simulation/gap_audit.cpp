@@ -106,7 +106,10 @@ bool gap_audit::may_have_gap(const cluster_node& who, const cluster_node& source
     const auto* const hello = who.exchange().hello_of(source.self());
     const bool has_restarted_apart =
         hello != nullptr && hello->was_apart && replaced_.contains({who.self(), source.boot().at});
-    return has_restarted_apart || who.first_client_at() <= d.unknown_at + conversion_error_max;
+    // At their first meeting, the node may have only one heartbeat to convert the source's times.
+    const duration error = std::max(
+        conversion_error_max, world_.link_delay_max(source.boot().machine, who.boot().machine));
+    return has_restarted_apart || who.first_client_at() <= d.unknown_at + error;
   }
   if (why != gap_cause::unreachable) return false;
   // A node whose log has dropped joins cannot tell which rooms they were for.

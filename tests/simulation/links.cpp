@@ -5,8 +5,21 @@
 
 namespace gossamer::simulation {
 
+namespace {
+
+std::uint64_t direction_of(std::size_t from, std::size_t to) {
+  return (static_cast<std::uint64_t>(from) << 32U) | to;
+}
+
+}  // namespace
+
 world::stream& world::stream_of(std::size_t from, std::size_t to) {
-  return streams_[(static_cast<std::uint64_t>(from) << 32U) | to];
+  return streams_[direction_of(from, to)];
+}
+
+duration world::link_delay_max(std::size_t from, std::size_t to) const {
+  const auto found = streams_.find(direction_of(from, to));
+  return found == streams_.end() ? duration{} : found->second.delay_max;
 }
 
 void world::post_link(std::size_t from, const address& to, std::string bytes) {
@@ -20,7 +33,7 @@ void world::post_link(std::size_t from, const address& to, std::string bytes) {
     break_link(from, target, true);
     return;
   }
-  if (s.queue.empty()) s.head_since = now_;
+  if (s.queue.empty()) s.head_since = s.filled_at = now_;
   s.queue.push_back(std::move(bytes));
   if (!s.busy) pump(from, target);
 }
@@ -51,6 +64,7 @@ void world::pump(std::size_t from, std::size_t to) {
     s.attempts = 0;
     const duration slow = is_up(to) ? network_.latency() : duration{};
     s.last_arrival = std::max(s.last_arrival, now_ + slow);
+    s.delay_max = std::max(s.delay_max, s.last_arrival - s.filled_at);
     at(s.last_arrival,
        [this, from, to, generation = s.generation, bytes = std::move(s.queue.front())]() mutable {
          if (stream_of(from, to).generation == generation) {

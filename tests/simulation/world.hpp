@@ -75,6 +75,8 @@ class world {
   /// The connection of the two breaks, and only `knows` learns it. What `other` sends is lost until
   /// it gets something over the next connection, at most for this time.
   void half_open(std::size_t knows, std::size_t other, duration at_most);
+  /// No message of the present connection has taken longer in this direction.
+  [[nodiscard]] duration link_delay_max(std::size_t from, std::size_t to) const;
   /// A firewall forgets the connection of the two. Everything is lost and neither learns it, until
   /// one closes it, at most for this time.
   void forget_link(std::size_t a, std::size_t b, duration at_most);
@@ -123,6 +125,8 @@ class world {
     std::uint64_t generation = 0;
     time_point last_arrival;
     time_point head_since;
+    time_point filled_at;  // when the queue was last empty
+    duration delay_max{};
     std::size_t attempts = 0;
     bool busy = false;
     bool dead = false;  // the sender does not know that this connection has ended
