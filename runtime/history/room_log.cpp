@@ -13,6 +13,11 @@ bool precedes(const log_head& earlier, const log_head& later) {
   return earlier.time <= later.origin;
 }
 
+/// A publisher may use its key again, so only this number tells one call from all others.
+std::uint64_t call_of(const entry& one) {
+  return one.call != 0 ? one.call : one.id;
+}
+
 }  // namespace
 
 room_log::room_log(log_slice from) : head_(std::move(from.head)), entries_(from.entries.size()) {
@@ -152,7 +157,7 @@ std::uint64_t room_log::take_from(const room_log& loser, std::uint64_t epoch_id)
 }
 
 // Readers learn of a `forget` only from its offset, so the entries after it get new positions.
-void room_log::insert_forget(wall_time time, std::uint64_t epoch_id) {
+void room_log::insert_forget(wall_time time, const call_set& forgotten, std::uint64_t epoch_id) {
   std::vector<entry> later;
   for (; head_.end >= head_.first && entries_.back().time >= time; --head_.end) {
     content_bytes_ -= entries_.back().content.size();
@@ -160,8 +165,14 @@ void room_log::insert_forget(wall_time time, std::uint64_t epoch_id) {
     entries_.pop_back();
   }
   std::erase_if(head_.epochs, [this](const epoch& one) { return one.first > head_.end; });
-  append({.time = later.empty() ? std::max(time, head_.time) : time}, epoch_id);
-  head_.forgotten = time;
+  const wall_time forget_time = later.empty() ? std::max(time, head_.time) : time;
+  const auto stays = [&](const entry& one) { return !forgotten.contains(call_of(one)); };
+  std::ranges::stable_partition(later, stays);
+  for (; !later.empty() && !stays(later.back()); later.pop_back()) {
+    later.back().time = time;
+    append(std::move(later.back()), epoch_id);
+  }
+  append({.time = forget_time}, epoch_id);
   for (; !later.empty(); later.pop_back()) append(std::move(later.back()), epoch_id);
   set_answered(std::max(head_.answered + 1, head_.base));
 }
@@ -171,9 +182,20 @@ std::uint64_t room_log::merge(room_log other, std::uint64_t epoch_id) {
   const std::uint64_t lost_count = take_from(other, epoch_id);
   // A `forget` that was repeated on this branch, or never answered, must not remove later entries.
   if (other.head_.base > other.head_.answered) return lost_count;
-  const wall_time forgotten = other.head_.forgotten;
-  if (forgotten > std::max(head_.forgotten, head_.born)) insert_forget(forgotten, epoch_id);
-  head_.forgotten = std::max(head_.forgotten, forgotten);
+  const wall_time latest = std::max(head_.forgotten, other.head_.forgotten);
+  // A request may reach its first owner long after the next owner has stored and forgotten it.
+  call_set forgotten;
+  for (std::uint64_t i = other.begin(); i < other.head_.base; ++i)
+    forgotten.insert(call_of(other.at(i)));
+  bool has_forgotten = false;
+  for (std::uint64_t i = head_.first; i <= head_.end; ++i)
+    has_forgotten |= forgotten.contains(call_of(at(i)));
+  if (latest > std::max(head_.forgotten, head_.born)) {
+    insert_forget(latest, forgotten, epoch_id);
+  } else if (has_forgotten) {
+    insert_forget(at(head_.first).time, forgotten, epoch_id);
+  }
+  head_.forgotten = latest;
   return lost_count;
 }
 

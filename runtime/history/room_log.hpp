@@ -14,6 +14,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <unordered_set>
 
 namespace gossamer::room_history {
 
@@ -54,11 +55,14 @@ class room_log {
   [[nodiscard]] std::uint64_t merge(room_log other, std::uint64_t epoch_id);
 
  private:
+  using call_set = std::unordered_set<std::uint64_t>;
+
   void push(entry added);
   void remove_first();
   [[nodiscard]] bool beats(const room_log& other) const;
   [[nodiscard]] std::uint64_t take_from(const room_log& loser, std::uint64_t epoch_id);
-  void insert_forget(wall_time time, std::uint64_t epoch_id);
+  /// Removes the entries from before `time`, and those of the `forgotten` calls.
+  void insert_forget(wall_time time, const call_set& forgotten, std::uint64_t epoch_id);
 
   log_head head_;
   boost::circular_buffer<entry> entries_;

@@ -96,6 +96,25 @@ TEST_F(HistoryStore, KeepsAForgetOfTheDiscardedBranch) {
   EXPECT_EQ(healed(), "cd0");
 }
 
+TEST_F(HistoryStore, ForgetsAnEntryThatReachesTheWinningBranchLate) {
+  publish(a, "ab");
+  split(false);
+  publish(b, "xy-");
+  publish(a, "cxdy");
+  EXPECT_EQ(healed(), "cd0");
+  EXPECT_TRUE(a.find(0, "r").find('x').has_value());
+}
+
+TEST_F(HistoryStore, ForgetsALateEntryOfALogThatBeganAfterTheForget) {
+  split(false);
+  publish(b, "x-");
+  publish(a, "cxd");
+  const bytes unmerged = a.page(0, "").data;
+  EXPECT_EQ(healed(), "cd0");
+  a.merge(0, unmerged);
+  EXPECT_EQ(shown(a).substr(0, 2), "cd");
+}
+
 TEST_F(HistoryStore, LetsNoReaderContinuePastAForgetOfTheDiscardedBranch) {
   publish(a, "ab");
   split(true);
