@@ -1,7 +1,10 @@
 # Tests that take too long for every run.
 gossamer_long(ordering COMMAND $<TARGET_FILE:actors_test> --gtest_filter=Ordering.* ENVIRONMENT GOSSAMER_ORDERING_DELIVERIES=20000000)
 gossamer_long(recovery COMMAND $<TARGET_FILE:actors_test> --gtest_filter=*.SurvivesRacesWithoutGapOrDuplicate ENVIRONMENT GOSSAMER_RECOVERY_ROUNDS=5000)
-gossamer_long(stops COMMAND $<TARGET_FILE:server_test> --gtest_filter=UncleanStop.IsSafeAtAnyMomentUnderAnyLoad ENVIRONMENT GOSSAMER_STOPS=1000)
+# Each 50 stops have their own process. Once the kernel reuses thread ids in a process, LeakSanitizer takes the thread-local
+# variables of running threads for leaks, and an unclean stop leaves threads running.
+gossamer_long(stops COMMAND sh -c [[seq 0 19 | xargs -I % env GOSSAMER_STOPS_PART=% "$0" "$1"]]
+  $<TARGET_FILE:server_test> --gtest_filter=UncleanStop.IsSafeAtAnyMomentUnderAnyLoad)
 gossamer_long(simulation_nodes COMMAND $<TARGET_FILE:simulation> --count 10000 --minutes 0.5 --threads 0)
 gossamer_long(simulation_membership COMMAND $<TARGET_FILE:simulation> --of membership --count 50000 --threads 0)
 gossamer_long(simulation_large COMMAND $<TARGET_FILE:simulation> --of membership --nodes 1000 --count 1 --minutes 0.25)

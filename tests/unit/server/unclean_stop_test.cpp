@@ -141,9 +141,10 @@ class loaded_server {
 };
 
 TEST(UncleanStop, IsSafeAtAnyMomentUnderAnyLoad) {
-  const char* told = std::getenv("GOSSAMER_STOPS");  // tests/run.sh --long sets more rounds
-  const int rounds = told == nullptr ? 50 : std::atoi(told);
-  for (int seed = 0; seed < rounds; ++seed) {
+  constexpr int rounds = 50;
+  const char* told = std::getenv("GOSSAMER_STOPS_PART");  // tests/run.sh --long runs more parts
+  const int first = told == nullptr ? 0 : rounds * std::atoi(told);
+  for (int seed = first; seed < first + rounds; ++seed) {
     loaded_server server(static_cast<std::uint64_t>(seed));
     server.load();
     const auto report = server.stop();
