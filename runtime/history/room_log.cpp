@@ -167,7 +167,7 @@ void room_log::insert_forget(wall_time time, const call_set& forgotten, std::uin
   std::erase_if(head_.epochs, [this](const epoch& one) { return one.first > head_.end; });
   const wall_time forget_time = later.empty() ? std::max(time, head_.time) : time;
   const auto stays = [&](const entry& one) { return !forgotten.contains(call_of(one)); };
-  std::ranges::stable_partition(later, stays);
+  std::stable_partition(later.begin(), later.end(), stays);
   for (; !later.empty() && !stays(later.back()); later.pop_back()) {
     later.back().time = time;
     append(std::move(later.back()), epoch_id);
