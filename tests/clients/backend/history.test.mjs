@@ -413,6 +413,7 @@ describe('faults and options', { concurrency: 3 }, () => {
     const rooms = range(24).map(newRoom);
     await Promise.all(rooms.map((room) => publish(paused, room, 'forgotten')));
     await pause(paused);
+    await settled(others);
     await Promise.all(rooms.map(async (room) => {
       assert.ok((await api(others[0], 'forget', { room })).ok);
       await publish(others[0], room, 'kept');
