@@ -121,7 +121,12 @@ void swim::begin_leave(time_point now) {
   if (leaving_ || !running_) return;
   leaving_ = true;
   self_.leaving = true;
-  rumours_.replace(self_.id, encode(dead{self_.id, self_.incarnation, self_.id}));
+  const std::string notice = encode(dead{self_.id, self_.incarnation, self_.id});
+  rumours_.replace(self_.id, notice);
+  // Gossip is most likely to miss a member in a small cluster, where this reaches all of them.
+  const std::size_t direct_count = std::min(live().size(), retransmits(settings_.timing, size()));
+  for (const member* m : live().first(direct_count))
+    post(m->record.at, begin_packet(version_for(*m)) + notice);
   leave_at_ = now + settings_.timing.leave_linger;
   probe_at_ = sync_at_ = heal_at_ = absent_at_ = join_at_ = never;
   probe_.reset();

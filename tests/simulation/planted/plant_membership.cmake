@@ -39,8 +39,8 @@ plant(swim_self.cpp "if (later && r.tag == self_.tag) change_tag();"
 plant(swim_self.cpp "contested_epoch_ = std::max(contested_epoch_, r.epoch);"
   "if (!planted(11)) contested_epoch_ = std::max(contested_epoch_, r.epoch);")
 # 12: a leave is not announced
-plant(swim_self.cpp "rumours_.replace(self_.id, encode(dead{self_.id, self_.incarnation, self_.id}));"
-  "if (!planted(12)) rumours_.replace(self_.id, encode(dead{self_.id, self_.incarnation, self_.id}));")
+plant(swim_self.cpp "rumours_.replace(self_.id, notice);" "if (!planted(12)) rumours_.replace(self_.id, notice);")
+plant(swim_self.cpp "live().first(direct_count)" "live().first(planted(12) ? 0 : direct_count)")
 # 13: a member that returned from death is not probed again
 plant(swim_rules.cpp "  if (before == status::dead) {\n    order_.add(r.id, random_);"
   "  if (before == status::dead) {\n    if (!planted(13)) order_.add(r.id, random_);")

@@ -47,6 +47,13 @@ TEST_F(SwimRules, RowLeaveAnnouncesItselfAndKeepsAnsweringProbes) {
   EXPECT_TRUE(hear(1, ping{1, node->self().id, peer(1).id}).datagrams.empty());
 }
 
+TEST_F(SwimRules, RowLeaveReachesEachMemberOfASmallClusterAtOnce) {
+  meet_peers(8);
+  const auto words = sent<dead>(collect(node->leave(now)));
+  for (std::uint8_t i = 1; i <= 8; ++i)
+    EXPECT_TRUE(std::ranges::any_of(words, [&](const auto& one) { return one.first == host(i); }));
+}
+
 TEST_F(SwimRules, RowRejoinAfterLeaveTakesANewIdAndEpoch) {
   settings s = own_settings();
   s.seeds = {host(1)};
