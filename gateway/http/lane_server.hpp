@@ -46,7 +46,7 @@ class lane_server final : private timer {
   void stop(milliseconds at_most, std::function<void()> done);
   /// Aborts all connections now.
   void cut_off();
-  /// From now on, each connection is closed after its next answer.
+  /// From now on, each connection is closed after its next answer. Any thread.
   void close_after_answers() { closes_after_answers_ = true; }
   [[nodiscard]] bool closes_after_answers() const { return closes_after_answers_ || stopping_; }
 
@@ -79,7 +79,7 @@ class lane_server final : private timer {
   std::uint64_t last_number_ = 0;
   std::string date_;
   time_point date_until_{};
-  bool closes_after_answers_ = false;
+  std::atomic<bool> closes_after_answers_{false};
   bool stopping_ = false;
   time_point stop_deadline_{};
   std::function<void()> stopped_;

@@ -62,9 +62,7 @@ void server::stop_listening() {
 }
 
 void server::close_after_answers() {
-  for (auto& part : per_lane_) {
-    (void)part->home().post([&part = *part] { part.close_after_answers(); });
-  }
+  for (auto& part : per_lane_) part->close_after_answers();
 }
 
 void server::close_connections(milliseconds at_most, std::function<void()> done) {

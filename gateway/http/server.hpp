@@ -46,7 +46,8 @@ class server {
   /// Closes the ports before it returns. Runs on: any thread but a lane.
   void stop_listening();
   /// From now on, each connection is closed after its next answer, so that clients and proxies open
-  /// new ones elsewhere. Idle connections stay, because a request may be on its way.
+  /// new ones elsewhere. Idle connections stay, because a request may be on its way. It holds for
+  /// all lanes when it returns, also for busy ones. Runs on: any thread.
   void close_after_answers();
   /// Closes idle connections now, and the others after their answer. Aborts what is left after
   /// `at_most`, including connections that no longer speak HTTP. When none is left, calls `done` on
@@ -74,12 +75,12 @@ class server {
   [[nodiscard]] const server_options& options() const { return options_; }
   [[nodiscard]] lane_group& lanes() { return lanes_; }
   [[nodiscard]] server_stats stats() const;
+  /// This server's connections, also accepted ones that have not reached their lane.
+  /// Runs on: the lane that accepts, or any thread after `stop_listening`.
+  [[nodiscard]] std::size_t connection_count() const;
 
  private:
   friend class listener;
-  // Counts only this server's connections: others may use the same lanes. Runs on: the lane that
-  // accepts.
-  [[nodiscard]] std::size_t connection_count() const;
   [[nodiscard]] connection_slot place_connection();
   [[nodiscard]] lane_server& part_of(const lane& which);
 

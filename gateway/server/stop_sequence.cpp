@@ -76,7 +76,7 @@ void server::parts::stop_sequence::drain() {
   for (auto now = clock::now(); now < until && all_.cluster->others_stay(); now = clock::now()) {
     const auto relayed = all_.forwarder == nullptr ? 0 : all_.forwarder->relayed();
     // Idle connections count too, because their clients may be sending a request at any moment.
-    if (all_.http_server->stats().connections() + all_.session_count() == 0) break;
+    if (all_.http_server->connection_count() + all_.session_count() == 0) break;
     const auto steps_left = static_cast<std::size_t>((until - now) / step + 1);
     if (relayed != 0) all_.forwarder->close_relayed((relayed + steps_left - 1) / steps_left);
     all_.runtime->lanes().wait_until(std::min(until, now + step));

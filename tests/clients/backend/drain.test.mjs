@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { get, until } from '../../cluster/lib/launcher.mjs';
+import { slowness } from '../../cluster/lib/wait.mjs';
 import { never_ms } from '../lib/server.mjs';
 import { api, ownConnection, scene, variables } from './lib.mjs';
 
@@ -19,17 +20,22 @@ scene('a node that drains answers on an idle connection, and says that it closes
   ].map(([status, ...request]) => ({ status, request, connection: ownConnection(leaving) }));
   for (const { request, connection } of calls)
     assert.notEqual((await api(connection, ...request)).headers.get('connection'), 'close');
+  const busy = ownConnection(leaving);
+  const closesBusy = async () => (await api(busy, 'emit', notice)).headers.get('connection') === 'close';
+  assert.equal(await closesBusy(), false);
 
   const stopped = leaving.stop();
   try {
-    const isRefused = () => get(leaving.port, '/').then(() => false, (error) => error.code === 'ECONNREFUSED');
-    await until(isRefused, 'the drain');
+    await until(closesBusy, 'the drain');
+    // The port has closed before, or a caller that is sent away could return to it.
+    await assert.rejects(get(leaving.port, '/'), { code: 'ECONNREFUSED' });
     for (const { status, request, connection } of calls) {
       const answer = await api(connection, ...request);
       assert.deepEqual([answer.status, answer.headers.get('connection')], [status, 'close']);
     }
   } finally {
     for (const one of clients) one.disconnect();
+    for (const one of [busy, ...calls.map(({ connection }) => connection)]) one.close();
     await stopped;
   }
 });
@@ -39,7 +45,7 @@ for (const [what, users] of [
   ['without clients, whose drain ends at once', 0],
 ]) {
   scene(`no call fails in a roll of nodes ${what}`, async (stage) => {
-    const fleet = await stage.fleet(['--drain-time=1000'], variables({}));
+    const fleet = await stage.fleet([`--drain-time=${2000 * slowness}`], variables({}));
     await connectUsers(stage, fleet, users, { reconnection: true, reconnectionDelay: 200 });
     const failures = [];
     const callers = [0, 1, 5, 5, 20, 20, 50, 50, 200, 200].map((pause_ms) => ({ pause_ms, calls: 0 }));

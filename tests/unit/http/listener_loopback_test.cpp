@@ -220,6 +220,24 @@ TEST_F(Listener, RefusesConnectionsOnceStopped) {
   EXPECT_EQ(kept.read_answer().body, "GET /still\n");
 }
 
+TEST_F(Listener, ClosesAfterTheNextAnswerEvenIfTheLaneWasBusyWhenItWasTold) {
+  std::promise<void> is_busy;
+  std::promise<void> is_told;
+  start([&](std::shared_ptr<exchange> x) {
+    is_busy.set_value();
+    is_told.get_future().wait();
+    echo(std::move(x));
+  });
+  client asking(port);
+  asking.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
+  is_busy.get_future().wait();
+  http->close_after_answers();
+  is_told.set_value();
+  EXPECT_EQ(asking.read_answer().field("Connection"), "close");
+  asking.close();
+  stop();  // The handler uses the promises.
+}
+
 TEST_F(Listener, ClosesIdleConnectionsAndFinishesAnswersWhenTheServerStops) {
   std::promise<std::shared_ptr<exchange>> seen;
   start([&seen](std::shared_ptr<exchange> x) { seen.set_value(std::move(x)); });
