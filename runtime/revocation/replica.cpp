@@ -44,7 +44,7 @@ void replica::set_roster(const cluster::roster& members, time_point now) {
   const bool may_lack = is_cut_short || members.merges != roster_.merges ||
                         members.self != roster_.self || members.has_joined != roster_.has_joined;
   roster_ = members;
-  is_current_ = is_current_ && !may_lack;
+  if (may_lack) is_current_ = has_pulled_list_ = false;
   auto before = std::exchange(peers_, {});
   for (const auto& member : members.peers) {
     if (!may_serve(&member)) continue;
@@ -110,7 +110,7 @@ void replica::receive(const node_id& from, const message& what, time_point now, 
     sender.buckets_left -= got.bucket_count;
     sender.next_pull = {};
     sender.heard_at = now;
-    has_list_ |= sender.buckets_left == 0 && got.has_list;
+    if (sender.buckets_left == 0 && got.has_list) has_list_ = has_pulled_list_ = true;
     if (sender.buckets_left == 0 && sender.is_leaving)
       todo_.messages.emplace_back(from, pull_done{});
   }
@@ -162,8 +162,9 @@ void replica::check_current(time_point now) {
   for (const auto& [id, one] : peers_) {
     if (one.buckets_left == 0) continue;
     if (!has_list_ && !roster_.any(service_state::absent)) return;
-    if (now >= one.heard_at + silence_max) continue;
-    wake_ = std::min<time_point>(wake_, one.heard_at + silence_max);
+    const time_point until = one.heard_at + (has_pulled_list_ ? silence_max : unanswered_max);
+    if (now >= until) continue;
+    wake_ = std::min(wake_, until);
     return;
   }
   is_current_ = has_list_ = true;

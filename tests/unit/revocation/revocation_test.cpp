@@ -196,6 +196,30 @@ TEST(RevocationReplica, WaitsForASilentPeerOnlyIfNoOtherHasTheList) {
   EXPECT_TRUE(all.nodes.at(0).may_leave());
 }
 
+TEST(RevocationReplica, DoesNotTrustItsOldListWhileItsLinksOpenAgain) {
+  network all(3);
+  all.isolate(2);
+  all.revoke(0, "ada");
+  all.run(6s);
+  ++all.merges;
+  all.tell_members();
+  all.run(2500ms);
+  EXPECT_TRUE(all.nodes.at(1).is_current()) << "one silent peer delays the others only briefly";
+  EXPECT_FALSE(all.nodes.at(2).is_current());
+  all.heal();
+  all.run(1s);
+  EXPECT_TRUE(all.nodes.at(2).is_current() && all.covers(2, "ada"));
+}
+
+TEST(RevocationReplica, GoesOnWithItsOldListIfAllPeersStaySilent) {
+  network all(2);
+  all.isolate(0);
+  ++all.merges;
+  all.tell_members();
+  all.run(replica::unanswered_max + 100ms);
+  EXPECT_TRUE(all.nodes.at(1).is_current());
+}
+
 TEST(RevocationReplica, SendsAsManyIdleMessagesInALargeClusterAsInASmallOne) {
   for (const std::uint64_t count : {3U, 30U}) {
     network all(count);
