@@ -22,20 +22,21 @@ std::string service_notices::next(const service_state& now) {
   return text + "\n";
 }
 
-void send_notice(const std::string& socket, const std::string& text) {
+bool send_notice(const std::string& socket, const std::string& text) {
   sockaddr_un to{};
   to.sun_family = AF_UNIX;
-  if (socket.empty() || socket.size() >= sizeof to.sun_path) return;
+  if (socket.empty() || socket.size() >= sizeof to.sun_path) return false;
   socket.copy(to.sun_path, socket.size());
   // An abstract name begins with a null byte, and its length counts.
   const bool is_abstract = socket.front() == '@';
   if (is_abstract) to.sun_path[0] = '\0';
   const auto size = offsetof(sockaddr_un, sun_path) + socket.size() + (is_abstract ? 0 : 1);
   const int fd = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  if (fd < 0) return;
-  (void)::sendto(fd, text.data(), text.size(), MSG_NOSIGNAL, reinterpret_cast<const sockaddr*>(&to),
-                 static_cast<socklen_t>(size));
+  if (fd < 0) return false;
+  const auto sent = ::sendto(fd, text.data(), text.size(), MSG_NOSIGNAL,
+                             reinterpret_cast<const sockaddr*>(&to), static_cast<socklen_t>(size));
   ::close(fd);
+  return sent >= 0;
 }
 
 }  // namespace gossamer::ops

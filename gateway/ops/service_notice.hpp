@@ -34,7 +34,8 @@ class service_notices {
   bool was_stopping_ = false;
 };
 
-/// Sends a datagram to that socket, if it exists and has room. Never blocks. Any thread.
-void send_notice(const std::string& socket, const std::string& text);
+/// Sends a datagram to that socket. False if that does not exist or has no room; what is said only
+/// once must then be sent again. Never blocks. Any thread.
+[[nodiscard]] bool send_notice(const std::string& socket, const std::string& text);
 
 }  // namespace gossamer::ops

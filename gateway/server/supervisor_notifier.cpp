@@ -34,7 +34,9 @@ ops::service_state supervisor_notifier::service_state() const {
 
 void supervisor_notifier::notify() {
   const std::lock_guard lock(mutex_);
-  if (has_started_) ops::send_notice(settings_.socket, notices_.next(service_state()));
+  if (!has_started_) return;
+  auto afterwards = notices_;
+  if (ops::send_notice(settings_.socket, afterwards.next(service_state()))) notices_ = afterwards;
 }
 
 void supervisor_notifier::start() {

@@ -190,15 +190,14 @@ void supervisor::execute(const command_list& what) {
   if (!was_whole_ && core_.has_been_whole()) {
     was_whole_ = true;
     say_whole_at_ = clock::now() + pause_before_whole;
-    ops::send_notice(manager_, "READY=1\n");
+    tell_state("READY=1\n");
   }
   if (was_rolling_ != core_.is_rolling()) {
     was_rolling_ = core_.is_rolling();
     const auto now = std::chrono::duration_cast<std::chrono::microseconds>(
         clock::now().time_since_epoch());  // the monotonic clock, as systemd wants it
-    ops::send_notice(manager_, was_rolling_
-                                   ? fmt::format("RELOADING=1\nMONOTONIC_USEC={}\n", now.count())
-                                   : "READY=1\n");
+    tell_state(was_rolling_ ? fmt::format("RELOADING=1\nMONOTONIC_USEC={}\n", now.count())
+                            : "READY=1\n");
   }
 }
 
@@ -296,7 +295,7 @@ void supervisor::read_signals() {
     switch (found.ssi_signo) {
       case SIGCHLD: reap(); break;
       case SIGHUP: execute(core_.roll(clock::now())); break;
-      default: ops::send_notice(manager_, "STOPPING=1\n"); execute(core_.stop(clock::now()));
+      default: tell_state("STOPPING=1\n"); execute(core_.stop(clock::now()));
     }
   }
 }
@@ -343,8 +342,13 @@ void supervisor::read_output(std::size_t node) {
 
 // -- what people and systemd see ------------------------------------------------------------------
 
+void supervisor::tell_state(std::string notice) {
+  unsent_state_ = ops::send_notice(manager_, notice) ? std::string() : std::move(notice);
+}
+
 void supervisor::tell_manager() {
   if (manager_.empty()) return;
+  if (!unsent_state_.empty()) tell_state(unsent_state_);
   const auto all = core_.nodes();
   std::size_t clients = 0;
   std::size_t up = 0;
@@ -352,8 +356,9 @@ void supervisor::tell_manager() {
     clients += each.clients;
     up += each.state == phase::up ? 1 : 0;
   }
-  ops::send_notice(manager_, fmt::format("WATCHDOG=1\nSTATUS={} of {} nodes are up, {} clients\n",
-                                         up, all.size(), clients));
+  (void)ops::send_notice(manager_,
+                         fmt::format("WATCHDOG=1\nSTATUS={} of {} nodes are up, {} clients\n", up,
+                                     all.size(), clients));
 }
 
 void supervisor::warn_if_alone() {

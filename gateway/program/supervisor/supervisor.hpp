@@ -54,6 +54,7 @@ class supervisor {
   void read_output(std::size_t node);
   void read_signals();
   void reap();
+  void tell_state(std::string notice);
   void tell_manager();
   void warn_if_alone();
   void show();
@@ -70,7 +71,8 @@ class supervisor {
   screen screen_;
   time_point wake_{};
   std::optional<int> exit_code_;
-  std::string manager_;  // NOTIFY_SOCKET of this process
+  std::string manager_;       // NOTIFY_SOCKET of this process
+  std::string unsent_state_;  // the latest change of state, until the manager has had room for it
   bool was_whole_ = false;
   time_point say_whole_at_ = time_point::max();
   time_point check_seeds_at_ = time_point::max();

@@ -1,4 +1,5 @@
 // A server that stops slowly, shares its port, and tells who watches over it.
+#include "gateway/ops/service_notice.hpp"
 #include "gossamer/cluster.hpp"
 #include "runtime/base/unique_fd.hpp"
 #include "tests/unit/server/loopback.hpp"
@@ -209,32 +210,52 @@ TEST(Launched, NamesTheVariableThatIsWrong) {
   EXPECT_EQ(complaint(), "WATCHDOG_USEC = 'soon': must be a number");
 }
 
-TEST(Notices, SayThatAServerIsReadyAndThatItStops) {
-  const unique_fd manager(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
-  const auto name = "gossamer-notices-" + std::to_string(::getpid());
-  sockaddr_un at{};
-  at.sun_family = AF_UNIX;
-  name.copy(at.sun_path + 1, name.size());  // an abstract name
-  const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + name.size());
-  ASSERT_EQ(::bind(manager.get(), reinterpret_cast<const sockaddr*>(&at), size), 0);
-  const auto next = [&] {
-    std::array<char, 4096> data{};
-    const auto got = ::recv(manager.get(), data.data(), data.size(), 0);
-    return std::string(data.data(), static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
-  };
-  loopback_server server([&](options& to) {
-    to.notify.socket = "@" + name;
-    to.notify.watchdog = 100ms;
-  });
-  server.listen();
-  EXPECT_EQ(next(), "READY=1\nWATCHDOG=1\nX_GOSSAMER=0 0 0\nSTATUS=0 clients, 0 rooms\n");
-  const socket_client one(server.port);
-  while (next().find("X_GOSSAMER=1 ") == std::string::npos) {
+class Notices : public ::testing::Test {
+ protected:
+  Notices() {
+    sockaddr_un at{};
+    at.sun_family = AF_UNIX;
+    name_.copy(at.sun_path + 1, name_.size());  // an abstract name
+    const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + name_.size());
+    EXPECT_EQ(::bind(manager_.get(), reinterpret_cast<const sockaddr*>(&at), size), 0);
   }
-  (void)server.io.stop({200ms});
-  std::string last;
-  while (last.find("STOPPING=1") == std::string::npos) last = next();
-  EXPECT_THAT(last, HasSubstr("not ready: the server stops"));
+
+  /// Reads up to the first notice with this text. Empty if none comes.
+  std::string next_with(std::string_view text) {
+    std::string found;
+    EXPECT_TRUE(eventually([&] {
+      std::array<char, 4096> data{};
+      const auto got = ::recv(manager_.get(), data.data(), data.size(), MSG_DONTWAIT);
+      const std::string_view one(data.data(), static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
+      if (one.find(text) != std::string_view::npos) found = one;
+      return !found.empty();
+    })) << text;
+    return found;
+  }
+
+  const unique_fd manager_{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  const std::string name_ = "gossamer-notices-" + std::to_string(::getpid());
+  loopback_server server_{[this](options& to) {
+    to.notify.socket = "@" + name_;
+    to.notify.watchdog = long_time;
+  }};
+};
+
+TEST_F(Notices, SayThatAServerIsReadyAndThatItStops) {
+  server_.listen();
+  EXPECT_EQ(next_with("\n"), "READY=1\nWATCHDOG=1\nX_GOSSAMER=0 0 0\nSTATUS=0 clients, 0 rooms\n");
+  const socket_client one(server_.port);
+  EXPECT_THAT(next_with("X_GOSSAMER=1 "), StartsWith("WATCHDOG=1\n"));
+  (void)server_.io.stop({200ms});
+  EXPECT_THAT(next_with("STOPPING=1"), HasSubstr("not ready: the server stops"));
+}
+
+TEST_F(Notices, SayAgainWhatAFullSocketHasLost) {
+  int waiting = 0;
+  while (waiting < 100'000 && ops::send_notice("@" + name_, "of another process")) ++waiting;
+  server_.listen();
+  for (char byte = 0; waiting > 0; --waiting) ASSERT_EQ(::recv(manager_.get(), &byte, 1, 0), 1);
+  EXPECT_THAT(next_with("\n"), StartsWith("READY=1\n"));
 }
 
 }  // namespace
