@@ -24,13 +24,14 @@ pid_of() {
   echo "$pid"
 }
 
-# wait_for SECONDS OFFSET GOOD BAD: 0 if the log has GOOD after the offset, 1 if it has BAD, or the process has ended, or the time is over
+# wait_for SECONDS OFFSET GOOD BAD RUNS...: 0 if the log has GOOD after the offset, 1 if it has BAD, or the time is over, or the
+# command RUNS fails because the process has ended
 wait_for() {
   local until=$((SECONDS + $1)) news
   while [[ $SECONDS -lt $until ]]; do
     news=$(tail -c "+$(($2 + 1))" "$log")
     if grep -q "$3" <<< "$news"; then return 0; fi
-    if grep -q "$4" <<< "$news" || ! pid_of > /dev/null; then break; fi
+    if grep -q "$4" <<< "$news" || ! "${@:5}" &> /dev/null; then break; fi
     sleep 0.2
   done
   tail -n 5 "$log" >&2
@@ -51,10 +52,13 @@ case ${1:?} in
     mkdir -p "$state/run"
     printf '%s\n' "$secret" > "$state/secret"
     [[ ! -e $log ]] || mv "$log" "$log.1"
+    : > "$log"
     RUNTIME_DIRECTORY=$state/run STATE_DIRECTORY=$state \
       setsid "$program" cluster --secret-file "$state/secret" "$@" > "$log" 2>&1 < /dev/null &
-    echo $! > "$state/pid"
-    wait_for "$start_time" 0 ' nodes are up' '^error: ' || { "$BASH" -c "kill $!" 2> /dev/null || true; exit 1; }
+    pid=$!
+    echo "$pid" > "$state/pid"
+    # pid_of does not know the child until it has become the program.
+    wait_for "$start_time" 0 ' nodes are up' '^error: ' kill -0 "$pid" || { "$BASH" -c "kill $pid" 2> /dev/null || true; exit 1; }
     echo "up, pid $(pid_of)"
     ;;
   status)
@@ -67,7 +71,7 @@ case ${1:?} in
     (umask 077 && printf '%s\n' "$secret" > "$state/secret")  # it may have changed
     before=$(stat -c %s "$log")
     kill -HUP "$pid"
-    wait_for "$roll_time" "$before" 'all nodes were replaced' 'the roll stops\|no roll'
+    wait_for "$roll_time" "$before" 'all nodes were replaced' 'the roll stops\|no roll' pid_of
     tail -c "+$((before + 1))" "$log" | grep 'all nodes were replaced'
     ;;
   down)

@@ -2,12 +2,15 @@
 
 Their files are in a temporary folder. tests/long starts hosts and uses ssh.
 """
+import contextlib
 import os
 import pathlib
 import re
 import shutil
+import socket
 import subprocess
 import sys
+import time
 import unittest
 
 from ports import free_ports
@@ -20,11 +23,11 @@ DEPLOY = pathlib.Path(__file__).resolve().parents[2] / 'deploy'
 
 
 class Scripts(Case):
-    def call(self, name, *arguments, code=0):
+    def call(self, name, *arguments, code=0, **variables):
         ended = subprocess.run(
             [DEPLOY / 'cluster' / f'{name}.sh', *arguments], capture_output=True, text=True, timeout=4 * PATIENCE_S, check=False,
             env=environment(HOME=str(self.folder), XDG_STATE_HOME='', XDG_CONFIG_HOME='', XDG_RUNTIME_DIR=str(self.folder),
-                            GOSSAMER_PROGRAM=path()))
+                            **{'GOSSAMER_PROGRAM': path(), **variables}))
         self.assertEqual(ended.returncode, code, ended.stdout + ended.stderr)
         return ended.stdout + ended.stderr
 
@@ -45,6 +48,16 @@ class Scripts(Case):
         self.assertEqual(secret.stat().st_mode & 0o777, 0o600)
         secret.chmod(0o644)
         self.assertIn('others may read it: chmod 600', self.call('up', code=1))
+
+    def test_wait_for_a_process_that_becomes_the_program_late(self):
+        self.addCleanup(self.call, 'down')
+        # For a second, the arguments of this process do not show what it will be.
+        late = self.file('late', f'#!/bin/bash\nLINE=$(printf "%q " {path()!r} "$@") exec bash -c \'sleep 1; eval "exec $LINE"\'\n')
+        os.chmod(late, 0o700)
+        self.assertRegex(self.call('up', '--nodes', '1', '--port', str(free_ports()), GOSSAMER_PROGRAM=late), r'local: up, pid \d+')
+
+    def test_notice_a_program_that_ends_without_a_word(self):
+        self.assertIn('local cannot start', self.call('up', '--port', str(free_ports()), code=1, GOSSAMER_PROGRAM=shutil.which('false')))
 
     def test_keep_revoked_users_while_all_nodes_are_down(self):
         self.addCleanup(self.call, 'down')
@@ -217,6 +230,28 @@ class Units(Case):
         judged = subprocess.run(['systemd-analyze', 'security', '--offline=true', '--no-pager', service], capture_output=True, text=True,
                                 timeout=PATIENCE_S, check=False)
         self.assertLess(float(re.search(r'exposure level for \S+: ([\d.]+)', judged.stdout)[1]), 3)
+
+    def test_hear_that_a_cluster_is_ready_although_their_socket_was_full(self):
+        address = str(self.folder / 'notify')
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+            manager.bind(address)
+            with contextlib.suppress(BlockingIOError):
+                for _ in range(100_000):
+                    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as other:
+                        other.sendto(b'of another service', socket.MSG_DONTWAIT, address)
+            port = free_ports(8)
+            flags = ['--nodes=1', '--host=127.0.0.1', f'--port={port}', f'--cluster-port={port + 1}', f'--ops-port={port + 3}']
+            with subprocess.Popen([path(), 'cluster', *flags], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                                  env=environment(NOTIFY_SOCKET=address, XDG_RUNTIME_DIR=str(self.folder))) as supervisor:
+                try:
+                    self.assertTrue(any('nodes are up' in line for line in supervisor.stdout))
+                    manager.settimeout(PATIENCE_S)
+                    end = time.monotonic() + PATIENCE_S
+                    while manager.recv(4096) != b'READY=1\n':
+                        self.assertLess(time.monotonic(), end, 'no READY=1')
+                finally:
+                    supervisor.terminate()
+                    supervisor.communicate(timeout=PATIENCE_S)
 
     def settings(self, name):
         text = (DEPLOY / 'systemd' / name).read_text(encoding='utf-8')
