@@ -261,15 +261,16 @@ connection_slot lane_group::place_connection() noexcept {
   // A lane that has been busy for longer than this counts as blocked.
   const auto in_time = clock::now() - options_.slow_handler;
   lane* best = nullptr;
-  bool best_is_held = false;
+  duration best_overdue{};
   for (std::size_t i = 0; i < size(); ++i) {
     lane& each = *lanes_[i];
-    const bool held = each.core().mark.busy_since_before(in_time);
-    const bool better = best == nullptr || (best_is_held && !held) ||
-                        (best_is_held == held && each.connections() < best->connections());
+    const auto seen = each.core().mark.read();
+    const duration overdue = seen.busy ? std::max(in_time - seen.since, duration{}) : duration{};
+    const bool better = best == nullptr || overdue < best_overdue ||
+                        (overdue == best_overdue && each.connections() < best->connections());
     if (!better) continue;
     best = &each;
-    best_is_held = held;
+    best_overdue = overdue;
   }
   return connection_slot(*best);
 }

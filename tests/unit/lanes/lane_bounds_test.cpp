@@ -2,6 +2,7 @@
 #include "runtime/lanes/lane.hpp"
 #include "tests/unit/lanes/lane_fixture.hpp"
 
+#include <array>
 #include <atomic>
 #include <cerrno>
 #include <memory>
@@ -185,7 +186,9 @@ TEST(LaneBounds, LoseNothingUnderLoad) {
 TEST(Watchdog, ReportsASlowHandlerByName) {
   log_lines lines;
   started_group lanes(lane_options{.lanes = 1, .slow_handler = 20ms, .log = lines.make()});
+  std::uint64_t before = 0;  // On a busy machine other turns may be slow too.
   on_lane(lanes[0], [&] {
+    before = lanes[0].stats().slow_turns;
     const handler_scope outer(lanes[0], "batch");
     const handler_scope inner(lanes[0], "order");
     const auto until = clock::now() + 25ms;
@@ -193,8 +196,7 @@ TEST(Watchdog, ReportsASlowHandlerByName) {
     }
   });
   EXPECT_NE(lines.wait_for("handler 'order' blocked lane 0 for "), "");
-  on_lane(lanes[0], [] {});
-  EXPECT_EQ(lanes[0].stats().slow_turns, 1U) << lines.all();
+  on_lane(lanes[0], [&] { EXPECT_EQ(lanes[0].stats().slow_turns - before, 1U) << lines.all(); });
   EXPECT_GE(lanes[0].stats().longest_turn, 25ms);
   lanes.finish();
 }
@@ -231,6 +233,26 @@ TEST(LaneGroup, PlacesConnectionsOnTheLaneWithTheFewest) {
   std::erase_if(slots, [&](const connection_slot& s) { return s.home() == &group.at(1); });
   EXPECT_EQ(group.at(1).connections(), 0U);
   EXPECT_EQ(group.place_connection().home(), &group.at(1));
+}
+
+TEST(LaneGroup, PlacesNoConnectionOnTheLaneThatHasBeenBlockedLongest) {
+  std::array<std::promise<void>, 2> entered;
+  std::promise<void> release;
+  const auto released = release.get_future().share();
+  lane_group group(lane_options{.lanes = 2, .slow_handler = 1ms});
+  group.start();
+  const connection_slot taken(group.at(std::size_t{1}));
+  for (std::size_t i = 0; i < entered.size(); ++i) {
+    (void)group.at(i).post([&entered, i, released] {
+      std::this_thread::sleep_for(20ms);  // From now on the lane counts as blocked.
+      entered[i].set_value();
+      released.wait();
+    });
+    entered[i].get_future().wait();
+  }
+  EXPECT_EQ(group.place_connection().home(), &group.at(std::size_t{1}));
+  release.set_value();
+  EXPECT_TRUE(group.stop(30s).clean());
 }
 
 TEST(LaneGroup, RunsQueuedDeliveriesEvenBetweenLanesWhenItStops) {
