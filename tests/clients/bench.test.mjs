@@ -193,7 +193,7 @@ describe('planted faults', () => {
 
   it('blame the generator if it is held up', async (t) => {
     const { io, url } = await startNode(t);
-    const run = startBench(['echo', url, '--rate=20', '--warm-up=0', '--duration=1', '--clients=1', '--timeout=60', '--json']);
+    const run = startBench(['echo', url, '--rate=20', '--warm-up=0', '--duration=3', '--clients=1', '--timeout=60', '--json']);
     io.on('connection', (socket) => socket.once('echo', () => {
       run.child.kill('SIGSTOP');
       setTimeout(() => run.child.kill('SIGCONT'), 4000);

@@ -77,13 +77,14 @@ class test_run {
     if (has_warm_up) measured_ = {};
     pass("measuring", from.at + how_.measured, [this] { return state_.is_done; });
     const counter_snapshot to = read();
+    ends_at_ = to.at;
     if (state_.is_done) {  // a script that ends by itself is measured as a whole
       from = connected;
       measured_ = {};
       measured_ += total_;
     }
     const std::size_t clients = state_.connected;
-    for (worker& each : workers_) each.end(to.at);
+    for (worker& each : workers_) each.await_end();
     drain();
     outcome found = outcome_of(from, to);
     found.server = server_figures_of(from, to, connected, clients);
@@ -103,7 +104,8 @@ class test_run {
     for (assignment& each : parts) {
       if (each.clients.empty()) break;
       workers_.emplace_back(how_, net_,
-                            assignment{workers_.size(), std::move(each.clients), run, streams_});
+                            assignment{workers_.size(), std::move(each.clients), run, streams_},
+                            ends_at_);
     }
   }
 
@@ -256,6 +258,7 @@ class test_run {
   const network net_;
   server_probe probe_;
   std::vector<stream> streams_;
+  std::atomic<time_point> ends_at_{time_point::max()};
   std::deque<worker> workers_;
 
   scenario::state state_;

@@ -23,9 +23,11 @@ std::unique_ptr<scenario> scenario_for(const client_context& in, assignment part
 
 }  // namespace
 
-worker::worker(const settings& how, const network& net, assignment part)
+worker::worker(const settings& how, const network& net, assignment part,
+               const std::atomic<time_point>& ends_at)
     : in_{how, net, loop_, counts_},
       scenario_(scenario_for(in_, std::move(part))),
+      ends_at_(ends_at),
       thread_([this] { run(); }) {}
 
 worker::~worker() {
@@ -48,6 +50,7 @@ void worker::run() try {
       }
     }
     const time_point now = clock::now();
+    end_if_told();
     loop_.turn(
         std::min(now + seconds(1), has_finished_ ? time_point::max() : scenario_->advance(now)));
   }
@@ -55,6 +58,11 @@ void worker::run() try {
   const std::scoped_lock lock(mutex_);
   failure_ = std::current_exception();
   answered_.notify_one();
+}
+
+void worker::end_if_told() {
+  const time_point at = ends_at_;
+  if (at != time_point::max() && !std::exchange(has_ended_, true)) scenario_->end(at);
 }
 
 void worker::call(std::function<void()> request) {
@@ -69,8 +77,8 @@ void worker::begin(time_point now) {
   call([this, now] { scenario_->begin(now); });
 }
 
-void worker::end(time_point now) {
-  call([this, now] { scenario_->end(now); });
+void worker::await_end() {
+  call([this] { end_if_told(); });
 }
 
 void worker::finish() {

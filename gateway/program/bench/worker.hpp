@@ -6,6 +6,7 @@
 
 #include "gateway/program/bench/scenario.hpp"
 
+#include <atomic>
 #include <condition_variable>
 #include <exception>
 #include <functional>
@@ -21,14 +22,17 @@ class worker {
     duration idle{};  // so far
   };
 
-  /// Its clients begin to connect.
-  worker(const settings& how, const network& net, assignment part);
+  /// Its clients begin to connect. The load ends once `ends_at` is not `time_point::max()`, so one
+  /// store ends it for all workers.
+  worker(const settings& how, const network& net, assignment part,
+         const std::atomic<time_point>& ends_at);
   ~worker();
   worker(const worker&) = delete;
   worker& operator=(const worker&) = delete;
 
   void begin(time_point now);
-  void end(time_point now);
+  /// Waits until the worker has noticed `ends_at`.
+  void await_end();
   /// Afterwards only `collect` is useful.
   void finish();
   /// Adds what has been counted since the last call.
@@ -37,11 +41,14 @@ class worker {
  private:
   void call(std::function<void()> request);
   void run();
+  void end_if_told();
 
   event_loop loop_;
   tally counts_;
   const client_context in_;
   const std::unique_ptr<scenario> scenario_;
+  const std::atomic<time_point>& ends_at_;
+  bool has_ended_ = false;
   bool has_finished_ = false;
 
   std::mutex mutex_;  // for the next three
