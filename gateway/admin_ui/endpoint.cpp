@@ -121,10 +121,10 @@ void endpoint::on_command(const socket& admin, admin_action action, const args& 
     return log_.warn(
         "admin ui: a command is ignored, because its arguments are wrong or no node lists its "
         "namespace");
+  nodes_->post(*node, command_request{std::move(real), wall_microseconds() / 1000 + 5'000});
   log_.info("admin ui: {} nsp={} target={} room={} address={}",
             names.at(static_cast<std::size_t>(shown->action)), shown->nsp, shown->target,
             shown->room, admin.handshake().address());
-  nodes_->post(*node, command_request{std::move(real), wall_microseconds() / 1000 + 5'000});
 }
 
 void endpoint::ask_nodes() {

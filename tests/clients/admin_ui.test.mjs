@@ -274,7 +274,9 @@ describe('the Admin UI', { concurrency: 3 }, () => {
     }
     await until(() => far.errors().includes('it has come too late'), 'the refusal');
     admin.emit('join', '/custom', 'later', ada.id);
-    await until(() => eventsOf(admin, 'room_joined').some(([, room]) => room === 'later'), 'the next command');
+    // The admin gets a new list instead of the event if the pause has taken the node off the list.
+    const isTold = () => eventsOf(admin, 'room_joined').some(([, room]) => room === 'later');
+    await until(() => isTold() || admin.listed.get(ada.id)?.rooms.includes('later'), 'the next command');
     assert.deepEqual(ada.ends, []);
   });
 
