@@ -187,12 +187,15 @@ std::uint64_t room_log::merge(room_log other, std::uint64_t epoch_id) {
   call_set forgotten;
   for (std::uint64_t i = other.begin(); i < other.head_.base; ++i)
     forgotten.insert(call_of(other.at(i)));
-  bool has_forgotten = false;
-  for (std::uint64_t i = head_.first; i <= head_.end; ++i)
-    has_forgotten |= forgotten.contains(call_of(at(i)));
+  const auto has_forgotten_entry = [&] {
+    for (std::uint64_t i = head_.first; i <= head_.end; ++i) {
+      if (forgotten.contains(call_of(at(i)))) return true;
+    }
+    return false;
+  };
   if (latest > std::max(head_.forgotten, head_.born)) {
     insert_forget(latest, forgotten, epoch_id);
-  } else if (has_forgotten) {
+  } else if (has_forgotten_entry()) {
     insert_forget(at(head_.first).time, forgotten, epoch_id);
   }
   head_.forgotten = latest;
