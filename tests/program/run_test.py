@@ -92,7 +92,7 @@ class Clients(Case):
         with Running('--listen', '127.0.0.1:0') as server:
             answer = self.join(server)[1]
             self.assertTrue(answer.startswith(b'40{"sid":"'), answer)
-            self.assertNotIn(b'pid', answer)
+            self.assertNotIn(b'"pid"', answer)
             self.assertEqual(server.stop(), 0)
 
     def test_are_closed_if_they_use_another_parser(self):

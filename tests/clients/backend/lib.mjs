@@ -254,6 +254,10 @@ class Scene extends Stage {
   }
 }
 
+/** True if the text has the beginning of a token's header or claims. Random ids and folder names may contain `eyJ` too. */
+const hasToken = (text) =>
+  [...text.matchAll(/eyJ[\w-]+/g)].some(([part]) => /^\{"\w+"/.test(Buffer.from(part, 'base64url').toString()));
+
 /** Calls `run(stage)`. The nodes must end cleanly, and must have logged no secret. */
 export async function runScene(run) {
   const stage = new Scene(process.env.GOSSAMER_PROGRAM);
@@ -266,8 +270,9 @@ export async function runScene(run) {
   } finally {
     await stage.end();
   }
-  for (const secret of [...Object.values(secrets), secrets.hook.slice(6), 'eyJ'])
+  for (const secret of [...Object.values(secrets), secrets.hook.slice(6)])
     assert.ok(!stage.logs().includes(secret), stage.logs());
+  assert.ok(!hasToken(stage.logs()), stage.logs());
 }
 
 /** The same as a case of the test runner. */

@@ -201,7 +201,7 @@ TEST(WithoutRecovery, NothingIsAddedToPackets) {
   w.start();
   auto& client = w.open(0);
   client.says("0");
-  EXPECT_THAT(client.received(), ElementsAre(Not(HasSubstr("pid")), "42[\"hello\"]"));
+  EXPECT_THAT(client.received(), ElementsAre(Not(HasSubstr("\"pid\"")), "42[\"hello\"]"));
 }
 
 }  // namespace
