@@ -291,6 +291,7 @@ TEST(RoomGroup, MayBeEmptiedAndRecreatedByTwoThreads) {
     const std::jthread two(churn, 1);
   }
   w.settle();
+  for (const auto& each : actors) EXPECT_EQ(asked(w, each, std::string("sync")), 0);
   EXPECT_FALSE(w.of("/").core().rooms().find("busy"));
   EXPECT_GE(into[0].lines().size() + into[1].lines().size(), 2'000U);
 }

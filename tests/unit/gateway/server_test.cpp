@@ -82,9 +82,18 @@ TEST(After, CallsInOrderOfTimeOnTheLaneOfTheCaller) {
 TEST(After, DoesNotCallACancelledFunction) {
   server io(two_lanes());
   std::atomic<int> calls{0};
+  std::promise<void> holds;
+  std::promise<void> cancelled;
+  // The lane waits, so that the function cannot run first, however late this thread is.
+  (void)io.after(milliseconds(0), [&] {
+    holds.set_value();
+    cancelled.get_future().wait();
+  });
+  holds.get_future().wait();
   auto waiting = io.after(milliseconds(40), [&] { ++calls; });
   waiting.cancel();
   waiting.cancel();
+  cancelled.set_value();
   std::promise<void> later;
   (void)io.after(milliseconds(80), [&] { later.set_value(); });
   later.get_future().wait();

@@ -27,6 +27,15 @@ class HttpRefusal : public loopback {
         milliseconds(60);
     return options;
   }
+  /// Connects and writes while the lane waits, so that no time limit ends between the two.
+  client opened_with(std::string_view text) {
+    std::promise<void> written;
+    (void)lanes->at(0).post([until = written.get_future()] { until.wait(); });
+    client made(port);
+    made.write(text);
+    written.set_value();
+    return made;
+  }
 };
 
 TEST_F(HttpRefusal, AnswersGarbageWith400) {
@@ -91,15 +100,13 @@ TEST_F(HttpRefusal, AnswersEarlierRequestsFirst) {
 
 TEST_F(HttpRefusal, ClosesAClientWhoseHeadArrivesTooSlowly) {
   start(echo, quick());
-  client c(port);
-  c.write("GET / HTTP/1.1\r\nHo");
+  client c = opened_with("GET / HTTP/1.1\r\nHo");
   expect_refused(c, refusal::head_timeout);
 }
 
 TEST_F(HttpRefusal, ClosesAClientWhoseBodyDoesNotArrive) {
   start(echo, quick());
-  client c(port);
-  c.write("POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nab");
+  client c = opened_with("POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nab");
   expect_refused(c, refusal::body_timeout);
 }
 
@@ -107,8 +114,7 @@ TEST_F(HttpRefusal, ClosesSilentAndIdleConnectionsQuietly) {
   start(echo, quick());
   client silent(port);
   EXPECT_EQ(silent.read_all(), "");
-  client idle(port);
-  idle.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
+  client idle = opened_with("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
   idle.read_answer();
   EXPECT_EQ(idle.read_all(), "");
   EXPECT_FALSE(idle.was_reset());
@@ -118,8 +124,7 @@ TEST_F(HttpRefusal, ClosesSilentAndIdleConnectionsQuietly) {
 TEST_F(HttpRefusal, WaitsForAHandlerWithoutATimeLimit) {
   std::promise<std::shared_ptr<exchange>> seen;
   start([&seen](std::shared_ptr<exchange> x) { seen.set_value(std::move(x)); }, quick());
-  client waiting(port);
-  waiting.write("GET /wait HTTP/1.1\r\nHost: x\r\n\r\n");
+  client waiting = opened_with("GET /wait HTTP/1.1\r\nHost: x\r\n\r\n");
   auto held = seen.get_future().get();
   client other(port);  // shows when the time limit for silent clients has passed
   EXPECT_EQ(other.read_all(), "");

@@ -65,6 +65,7 @@ class loopback : public ::testing::Test {
     routes.set(std::move(f));
     lane_options threads;
     threads.lanes = lane_count;
+    threads.slow_handler = std::chrono::hours(1);  // A lane that is late gets connections too.
     lanes = std::make_unique<lane_group>(std::move(threads));
     lanes->start();
     options.send_date = false;

@@ -22,7 +22,7 @@ constexpr std::size_t inbox_bytes = 64U << 10U;
 
 class Drops : public ::testing::Test {
  protected:
-  Drops() {
+  explicit Drops(milliseconds hangs_after = 1h) : hangs_after_(hangs_after) {
     io().on("hold", [this](socket) {
       entered_.set_value();
       may_go_on_.get_future().wait();
@@ -38,16 +38,17 @@ class Drops : public ::testing::Test {
   }
   server& io() { return server_.io; }
 
+  const milliseconds hangs_after_;
   std::promise<void> entered_;
   std::promise<void> may_go_on_;
-  ops_server server_{[](options& to) {
+  ops_server server_{[this](options& to) {
     to.lanes = 1;
     to.lane_inbox_bytes_max = inbox_bytes;
     to.send_soft_bytes = 64U << 10U;
     to.send_hard_bytes = 128U << 10U;
     to.send_cap_bytes = 256U << 10U;
     to.slow_handler = 30ms;
-    to.lane_hangs_after = 200ms;
+    to.lane_hangs_after = hangs_after_;
   }};
 };
 
@@ -190,8 +191,13 @@ TEST_F(Health, IsServedByAnAppThatMountsIt) {
   EXPECT_EQ(by.get("/metrics").status, 404U);
 }
 
+class ImpatientHealth : public Drops {
+ protected:
+  ImpatientHealth() : Drops(200ms) {}
+};
+
 // The only lane for clients hangs. Operators still get answers, with the name of the handler.
-TEST_F(Health, NamesTheHandlerThatBlocksALane) {
+TEST_F(ImpatientHealth, NamesTheHandlerThatBlocksALane) {
   socket_client client(server_.port);
   client.emit(R"(["hold"])");
   entered_.get_future().wait();

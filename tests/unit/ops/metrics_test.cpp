@@ -254,15 +254,17 @@ TEST_F(Metrics, CountAcks) {
 TEST_F(Metrics, NeverGoBackUnderLoad) {
   constexpr int rounds = 500;
   std::atomic<int> talking{2};
+  std::atomic<int> scrapes{0};
+  std::atomic<int> echoes{0};
   const auto talk = [&] {
     socket_client client(server_.port);
-    for (int i = 0; i < rounds; ++i) EXPECT_EQ(client.echo("x"), "[\"x\"]");
+    for (int i = 0; i < rounds || scrapes < 3; ++i, ++echoes)
+      EXPECT_EQ(client.echo("x"), "[\"x\"]");
     --talking;
   };
   std::thread one(talk);
   std::thread two(talk);
   auto last = server_.scrape();
-  int scrapes = 0;
   for (bool more = true; more; ++scrapes) {
     more = talking != 0;
     auto now = server_.scrape();
@@ -274,8 +276,7 @@ TEST_F(Metrics, NeverGoBackUnderLoad) {
   }
   one.join();
   two.join();
-  EXPECT_GT(scrapes, 2);
-  server_.expect({{"gossamer_events_received_total", 2.0 * rounds}});
+  server_.expect({{"gossamer_events_received_total", static_cast<double>(echoes)}});
   EXPECT_GT(server_.scrape().at("gossamer_lane_turn_seconds_count"), rounds);
   EXPECT_GT(server_.scrape().at("gossamer_lane_turn_seconds_sum"), 0);
 }

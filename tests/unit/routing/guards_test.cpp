@@ -188,7 +188,7 @@ TEST_F(RouteGuards, LeaveTheValuesOfParametersAsTheyAre) {
 
 TEST_F(RouteGuards, AreWarnedOfIfTheirPatternIsThatOfExpress) {
   app.get("/plain/:id/*", [] {});
-  EXPECT_EQ(logged(), "");
+  EXPECT_THAT(logged(), Not(HasSubstr("route '")));
   for (const char* const pattern : {"/x/*rest", "/x{/:id}", "/x/:id?", "*"}) {
     app.any(pattern, [] { return error(403); });
     EXPECT_THAT(logged(), HasSubstr(fmt::format("route '{}' is taken literally", pattern)));

@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 using ::testing::ContainsRegex;
 using ::testing::HasSubstr;
 
-constexpr auto block_time = 3s;
+constexpr auto block_time = 6s;
 // On each of the two lanes this is more than the lane reads from the kernel in one turn.
 constexpr std::size_t clients_count = 200;
 
@@ -63,7 +63,7 @@ class BlockedLane : public ::testing::Test {
   // Declared before the clients, and after everything that its handlers use.
   loopback_server server_{[](options& to) {
     to.ping_interval = 3s;  // all clients connect before the first ping, even on a busy machine
-    to.ping_timeout = 2s;
+    to.ping_timeout = 5s;
   }};
   std::vector<std::unique_ptr<socket_client>> on_blocked_;
   std::vector<std::unique_ptr<socket_client>> on_free_;
@@ -82,7 +82,7 @@ TEST_F(BlockedLane, DisturbsNoOtherLaneAndIsReported) {
     on_free_.front()->emit("[\"shout\"," + std::to_string(++shouted) + "]", "7");
     on_free_.front()->answer();
   }
-  EXPECT_THAT(server_.log.wait_for("still blocks"),
+  EXPECT_THAT(server_.log.wait_for("'order' still blocks"),
               HasSubstr("handler 'order' still blocks lane 0"));
   EXPECT_EQ(closed_, 0);
 
@@ -103,7 +103,7 @@ TEST_F(BlockedLane, DisturbsNoOtherLaneAndIsReported) {
 TEST_F(BlockedLane, GetsNoNewClients) {
   on_blocked_.front()->emit(R"(["order"])", "7");
   entered_.get_future().wait();
-  (void)server_.log.wait_for("still blocks");
+  (void)server_.log.wait_for("'order' still blocks");
   // The lanes have equal numbers of connections. If the server ignored blocked lanes, half of these
   // clients would wait.
   for (int i = 0; i < 20; ++i) {

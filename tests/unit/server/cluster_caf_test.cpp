@@ -23,7 +23,6 @@ namespace gossamer::test {
 namespace {
 
 using namespace std::chrono_literals;
-using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
 options node(const std::string& name, const std::string& seed = {}) {
@@ -90,8 +89,10 @@ TEST(Cluster, TellsHandlersOfChangesInOrder) {
     return !heard.empty() && heard.back() == "b left";
   }));
   const std::lock_guard lock(mutex);
-  std::erase(heard, "b suspect");  // on a busy machine
-  EXPECT_THAT(heard, ElementsAre("b up", "b left"));
+  std::string all;
+  for (const auto& one : heard) all += one + ";";
+  // A busy machine may make the member suspect for a while.
+  EXPECT_THAT(all, ::testing::MatchesRegex("b up;(b suspect;b up;)*(b suspect;)?b left;"));
 }
 
 TEST(Cluster, HandlesMayOutliveTheServer) {

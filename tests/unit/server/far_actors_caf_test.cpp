@@ -314,9 +314,9 @@ TEST(FarActors, SayWhatWasNotSent) {
 }
 
 TEST(FarActors, RefuseMessagesForOneThatDoesNotRead) {
-  far_nodes both;
   std::promise<void> goes_on;
   std::promise<void> stands;
+  far_nodes both;
   both.a.cluster().register_actor(
       "busy", both.a.system().spawn<caf::detached>([&](caf::event_based_actor*) -> caf::behavior {
         return {[&](const std::string&) {},

@@ -136,7 +136,8 @@ TEST(Server, StartsAndStopsAHundredTimesUnderLoad) {
     if (HasFailure()) return;
   }
   EXPECT_EQ(open_fds(), fds);
-  EXPECT_EQ(threads(), running);
+  // The kernel lists a thread for a moment after it was joined.
+  EXPECT_TRUE(eventually([&] { return threads() <= running; })) << threads() << " > " << running;
   EXPECT_LT(live_heap_objects() - objects, rounds / 2);
 }
 

@@ -147,7 +147,8 @@ TEST_F(Waiting, WhatIsLateIsNotMadeUpFor) {
     return begins.size() > 5;
   }));
   stop();
-  for (std::size_t i = 1; i < begins.size(); ++i) EXPECT_GE(begins[i] - begins[i - 1], 20ms);
+  // The third call follows the slow one at once, and the fourth a whole interval later.
+  EXPECT_GE(begins.at(3) - begins.at(1), 235ms);
 }
 
 TEST_F(Waiting, AForgottenCallbackEndsItsTurnInOrder) {

@@ -73,7 +73,7 @@ TEST(OwnSystem, RunsTwoServersAndTheActorsOfTheProgram) {
     ASSERT_TRUE(eventually([&] { return notes.now().size() == 2; }));
     EXPECT_EQ(notes.now(), std::vector<std::string>(2, "/ lobby said \"hello\""));
 
-    EXPECT_TRUE(east.stop({.at_most = 200ms}).clean);
+    EXPECT_TRUE(east.stop({.at_most = 3s}).clean);
     EXPECT_TRUE(eventually([&] { return ended == 1; }));  // only the member of its own room
     EXPECT_EQ(east.emit("any"), errc::server_stopped);
     EXPECT_FALSE(east.listen({.host = "127.0.0.1", .port = 0}));

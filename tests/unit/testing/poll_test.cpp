@@ -13,6 +13,7 @@
 #include <stdexcept>
 #include <string>
 #include <thread>
+#include <utility>
 
 namespace gossamer::test {
 namespace {
@@ -82,8 +83,12 @@ TEST(Poll, WakesForTimersAndForOtherThreads) {
   server io({.polled = true});
   bool timer = false;
   bool posted = false;
-  (void)io.after(20ms, [&] { timer = true; });
-  while (io.poll()) {
+  // On a busy machine the timer may end before the lane has gone to sleep.
+  for (auto delay = 20ms; delay < 60s; delay *= 2) {
+    (void)io.after(delay, [&] { timer = true; });
+    while (io.poll()) {
+    }
+    if (!std::exchange(timer, false)) break;
   }
   pollfd one{io.poll_fd(), POLLIN, 0};
   ASSERT_EQ(::poll(&one, 1, 60'000), 1);
