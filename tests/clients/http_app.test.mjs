@@ -67,10 +67,13 @@ describe('a web node and three socket nodes', () => {
     for (const asked of [web, a]) await until(async () => (await burst(asked, 30)).size === 3, 'all nodes to be named');
     return { web, a, b, slow, stop };
   }
-  async function burst(node, count) {
+  const report_interval_ms = 500; // Each report of a node replaces what others have counted for it.
+  /** Asks `count` times, and goes on until `least_ms` have passed. */
+  async function burst(node, count, least_ms = 0) {
     const named = new Map();
+    const end = Date.now() + least_ms;
     await Promise.all(Array.from({ length: 10 }, async () => {
-      for (let i = 0; i < count / 10; i++) {
+      for (let i = 0; i < count / 10 || Date.now() < end; i++) {
         const { url } = await (await fetch(`${node.url}/assign`)).json();
         if (url) named.set(url, (named.get(url) ?? 0) + 1);
       }
@@ -82,12 +85,13 @@ describe('a web node and three socket nodes', () => {
     const { web, a, b, slow } = await fleet(t);
     const { headers } = await fetch(`${a.url}/assign`, { headers: { origin: 'https://page.example' } });
     assert.deepEqual([headers.get('access-control-allow-origin'), headers.get('cache-control')], ['*', 'no-store']);
-    const named = await burst(a, 1000);
-    for (const { url } of [a, b, slow]) assert.ok(Math.abs(named.get(url) - 1000 / 3) <= 200 / 3, JSON.stringify([...named]));
+    const named = await burst(a, 1000, 6 * report_interval_ms);
+    const share = [...named.values()].reduce((sum, one) => sum + one) / 3;
+    for (const { url } of [a, b, slow]) assert.ok(Math.abs(named.get(url) - share) <= share / 5, JSON.stringify([...named]));
 
     process.kill(slow.pid, 'SIGTERM');
     for (const asked of [slow, web, a]) {
-      await until(async () => !(await burst(asked, 30)).has(slow.url), 'the drain to be known');
+      await until(async () => !(await burst(asked, 30, 3 * report_interval_ms)).has(slow.url), 'the drain to be known');
       assert.deepEqual([...(await burst(asked, 300)).keys()].sort(), [a.url, b.url].sort());
     }
   });
@@ -95,8 +99,8 @@ describe('a web node and three socket nodes', () => {
   it('emits from the web node to clients, which ask again when their node stops', async (t) => {
     const { web, a, b, slow, stop } = await fleet(t);
     await event(connect(t, web, 'token-of-bob'), 'connect_error');
-    const clients = Array.from({ length: 12 }, () =>
-      connectAssigned(io, [`${web.url}/assign`], { auth: { token: 'token-of-bob' } }));
+    const open = () => connectAssigned(io, [`${web.url}/assign`], { auth: { token: 'token-of-bob' } });
+    const clients = Array.from({ length: 11 }, open);
     t.after(() => { for (const { close } of clients) close(); });
     async function allHear(text) {
       const deaf = new Set(clients);
@@ -104,8 +108,13 @@ describe('a web node and three socket nodes', () => {
       await until(async () => await send(web, { text }) && deaf.size === 0, () => `${deaf.size} clients to hear ${text}`);
     }
     const used = () => [...new Set(clients.map(({ socket }) => socket.io.uri))];
-    await allHear('before');
-    const leaving = [a, b].find(({ url }) => used().includes(url));
+    let leaving;
+    await until(async () => {
+      clients.push(open());
+      await allHear('before');
+      leaving = [a, b].find(({ url }) => used().includes(url));
+      return leaving !== undefined;
+    }, 'a client on a node that can stop');
     await stop(leaving);
     await until(() => !used().includes(leaving.url), 'the clients to ask again');
     await allHear('after');

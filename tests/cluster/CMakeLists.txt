@@ -60,6 +60,7 @@ else()
   gossamer_skipped(cluster_documents "a library of tests/cluster/documents is missing")
 endif()
 gossamer_suite(cluster_backend COMMAND ${node_test} backend.test.mjs ENVIRONMENT ${program} TIER extended ${several_nodes})
+set_tests_properties(cluster_backend PROPERTIES PROCESSORS 4)  # Its sessions move, as those of cluster_handover do.
 gossamer_threads(cluster_backend)
 
 gossamer_long(cluster_traffic COMMAND node traffic.mjs {filter} --nodes 3,5 --seed 1 --repeat 5 ENVIRONMENT ${server})

@@ -72,6 +72,12 @@ function histogram(times) {
   return `${times.length} clients returned within ${((last - first) / 1000).toFixed(1)} s, in tenths of it: ${counts.join(' ')}`;
 }
 
+/** The nodes answer at different times, so only those that are unready in two rounds were unready at once. */
+async function readyCount(fleet) {
+  const [first, second] = [await fleet.ready(), await fleet.ready()];
+  return first.filter((status, i) => status === 200 || second[i] === 200).length;
+}
+
 const cases = {
   /** Nodes are replaced one by one. Nobody is refused, all clients return, and all nodes but one are always ready. */
   async roll({ nodes, clients, rate }) {
@@ -86,7 +92,7 @@ const cases = {
       fleet.child.kill('SIGHUP');
       let least = nodes;
       while (!fleet.output.includes('all nodes were replaced')) {
-        least = Math.min(least, (await fleet.ready()).filter((status) => status === 200).length);
+        least = Math.min(least, await readyCount(fleet));
         assert.ok(!fleet.output.includes('the roll stops') && Date.now() - began < patience_ms, fleet.output.slice(-5000));
         await sleep(20);
       }

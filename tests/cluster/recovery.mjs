@@ -58,8 +58,10 @@ async function roll(fleet, sender, clients) {
     const { id } = client;
     await until(() => !client.connected, 'the disconnect');
     await emit(sender, { to: [id] }, 'missed', 0);
+    client.io.reconnection(true); // It may reach another old node, whose stop begins a moment later.
     await connect(fleet, [client]);
   })]);
+  await all(clients, (one) => one.connected, 'the return');
 }
 
 async function startFleet(stage, options, flags = []) {

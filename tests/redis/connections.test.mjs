@@ -98,7 +98,7 @@ describe('a name', () => {
     writeFileSync(s.file('hosts'), '::1 redis.test\n127.0.0.2 redis.test\n127.0.0.1 redis.test\n');
     const server = await s.server(`valkey://redis.test:${redis.port}?family=0&maxRetries=3\n`, { CARES_HOSTS: s.file('hosts') });
     await passes(s, server, redis);
-    assert.match(server.errors(), /parameters of the URL have no effect: maxRetries$/m);
+    await logs(server, /parameters of the URL have no effect: maxRetries$/m);
   }));
 
   it('is resolved again when its server becomes a replica', scene(async (s) => {
@@ -145,7 +145,7 @@ describe('sentinels', () => {
     await sentinel.client.sendCommand(['SENTINEL', 'REMOVE', 'main']);
     await sentinel.client.sendCommand(['SENTINEL', 'MONITOR', 'main', '127.0.0.1', String(second.port), '1']);
     await passes(s, server, second);
-    assert.match(server.errors(), /the primary is now/);
+    await logs(server, /the primary is now/);
   }));
 
   it('get the primary\'s password only if they ask for one', scene(async (s) => {

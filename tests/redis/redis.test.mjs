@@ -8,7 +8,7 @@ import { releases } from '../clients/lib/deps.mjs';
 import { ask, startNodes } from '../clients/lib/nodes.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { event, startProgram, startServer } from '../clients/lib/server.mjs';
-import { run } from './lib.mjs';
+import { logs, run } from './lib.mjs';
 import { Redis, until, Way } from './redis.mjs';
 
 const require = createRequire(import.meta.url);
@@ -356,6 +356,6 @@ describe('a cluster', () => {
     await redis.heardBy(3, 'fleet');
     new Emitter(redis.client, { key: 'fleet' }).emit('back');
     await until(() => all.every((one) => one.heard.length === 2), 'the event of the emitter');
-    for (const one of nodes) assert.match(one.errors(), /redis: away: .*goes on without it/);
+    for (const one of nodes) await logs(one, /redis: away: .*goes on without it/);
   });
 });

@@ -40,6 +40,9 @@ export function frame(opcode, payload = '', { fin = true, rsv = 0, mask = true, 
   }
   return { raw: Buffer.concat([Buffer.from([(fin ? 0x80 : 0) | (rsv << 4) | opcode]), length, mask ? key : Buffer.alloc(0), data]) };
 }
+/** Text messages in one write, so that no timer of the server can end between them. */
+export const together = (...texts) => ({ raw: Buffer.concat(texts.map((text) => frame(1, text).raw)) });
+
 export const closeFrame = (code, reason = '') =>
   frame(8, Buffer.concat([Buffer.from([code >> 8, code & 255]), Buffer.from(reason)]));
 

@@ -1,5 +1,5 @@
 // Engine.IO revision 3 and Socket.IO protocol 4: lengths, JSONP, the automatic CONNECT, queries of namespaces.
-import { hex } from './bytes.mjs';
+import { hex, together } from './bytes.mjs';
 
 const unknown = 'GET 400 {"code":1,"message":"Session ID unknown"}';
 const octets = 'application/octet-stream';
@@ -117,7 +117,7 @@ export const old = [
       ['/ again with a query', ['40/?a=b,']],
       ['a namespace twice', ['40/custom?token=a,', '40/custom?token=b,'], ['40/custom,', '42/custom,["auth",{"token":"a"}]']],
       ['an event of a namespace not joined', ['42/custom,["message"]']],
-      ['an event while the middleware works', ['40/auth?token=secret,', '42/auth,["message"]']],
+      ['an event while the middleware works', [together('40/auth?token=secret,', '42/auth,["message"]')]],
       ['a namespace of 600 bytes', [`40/${'n'.repeat(600)},`]],
       ['a query of 20,000 bytes', [`40/custom?${'a=b&'.repeat(5000)},`]],
       ['an error packet', ['44"x"']],
@@ -130,7 +130,7 @@ export const old = [
   {
     id: 'connect-3-odd', input: 'unusual namespaces of revision 3', ends: ['alive'], where: 'WebSocket 3',
     cases: [
-      ['one twice while its middleware works', ['40/auth?token=x,', '40/auth?token=secret,', { take: 'main' }, { take: 'main' }], ['40/auth,', '42/auth,["auth",{"token":"secret"}]']],
+      ['one twice while its middleware works', [together('40/auth?token=x,', '40/auth?token=secret,'), { take: 'main' }, { take: 'main' }], ['40/auth,', '42/auth,["auth",{"token":"secret"}]']],
       ['2000 unknown ones', Array(2000).fill('40/none?a=b,'), ['44/none,{"message":"Invalid namespace"} ×2000']],
       ['escapes that are not UTF-8', ['40/custom?a=%ff,'], ['40/custom,', '42/custom,["auth",{"a":"\ufffd"}]']],
       ['names of the prototype', ['40/custom?__proto__=1&constructor=2,'], ['40/custom,', '42/custom,["auth",{"__proto__":"1","constructor":"2"}]']],

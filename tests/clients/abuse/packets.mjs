@@ -1,5 +1,5 @@
 // Socket.IO with the default parser: packets, JSON, attachments, acks, CONNECT.
-import { times } from './bytes.mjs';
+import { times, together } from './bytes.mjs';
 
 const hole = (num) => `{"_placeholder":true,"num":${num}}`;
 const one = Buffer.from([1]);
@@ -156,8 +156,8 @@ export const packets = [
     cases: [
       ['/ again', ['40']],
       ['/ again by its name', ['40/,']],
-      ['an event while the middleware works', ['40/auth,{"token":"secret"}', '42/auth,["message"]']],
-      ['DISCONNECT while the middleware works', ['40/auth,{"token":"secret"}', '41/auth,']],
+      ['an event while the middleware works', [together('40/auth,{"token":"secret"}', '42/auth,["message"]')]],
+      ['DISCONNECT while the middleware works', [together('40/auth,{"token":"secret"}', '41/auth,')]],
       ['an event of a namespace not joined', ['42/custom,["message"]']],
       ['an ack of a namespace not joined', ['43/custom,1[]']],
       ['DISCONNECT of a namespace not joined', ['41/custom,']],
@@ -174,7 +174,7 @@ export const packets = [
   },
   {
     id: 'connect-again', input: 'CONNECT to a namespace whose middleware still decides about an earlier one: only the last one counts', ends: ['alive'], where: 'WebSocket 4',
-    cases: [['another token', ['40/auth,{"token":"x"}', '40/auth,{"token":"secret"}', { take: 'main' }, { take: 'main' }], ['40/auth,{"sid":"…"}', '42/auth,["auth",{"token":"secret"}]']]],
+    cases: [['another token', [together('40/auth,{"token":"x"}', '40/auth,{"token":"secret"}'), { take: 'main' }, { take: 'main' }], ['40/auth,{"sid":"…"}', '42/auth,["auth",{"token":"secret"}]']]],
   },
   {
     id: 'connect-first', input: 'anything except CONNECT as the first packet', ends: ['close'], where: 'WebSocket 4, not joined',

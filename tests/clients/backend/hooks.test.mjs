@@ -242,6 +242,8 @@ scene('the bytes that wait have a bound, which is free again afterwards', async 
     release({ ack: [{ ok: true }] });
     assert.deepEqual(await Promise.all(answers), [true, true]);
     assert.equal(await counted(node, 'event', 'dropped'), 2 * round);
+    // A hook's turn ends after its ack. This event waits for that.
+    assert.equal(await outcome(first, 'gossamer:leave', 'none'), true);
   }
 });
 
@@ -333,7 +335,7 @@ scene('what is no reply is a failure, and is never sent twice', async (stage) =>
     backend.calls.map((one) => one.event).filter((one) => one in failures),
     Object.keys(failures),
   );
-  assert.match(node.log, /hook failed type=event reason=status 403/);
+  await until(() => node.log.includes('hook failed type=event reason=status 403'), () => `the warning in ${node.log}`);
 
   const hasty = await stage.start({ ...backend.options, hook_timeout: 500, max_http_buffer_size: 10_000 });
   const token = await sign({ sub: '1' });

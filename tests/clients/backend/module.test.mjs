@@ -135,7 +135,7 @@ describe('tokens', () => {
   });
 
   scene('short tokens are refreshed once each, on one connection', async (stage) => {
-    const life = 2 * slowness;
+    const life = 4 * slowness;
     const short = () => token({ iat: Date.now() / 1000, exp: Date.now() / 1000 + life });
     const fetchToken = inTurn(expiring, short, renewed);
     const node = await stage.start();
