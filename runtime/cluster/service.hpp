@@ -52,6 +52,8 @@ struct roster {
   std::vector<node_id> absent{};
   /// The last members that have ended, or outlasted their hold, with messages for any node unsent.
   std::vector<node_id> ended_holding{};
+  /// How many of the `merges` were pauses of this node.
+  std::uint64_t pauses = 0;
 
   /// The peer with this id, or null if the roster does not have it.
   [[nodiscard]] const peer* find(const node_id& id) const {

@@ -162,7 +162,7 @@ void node_core::on_member(time_point now, const membership::notice& n) {
     case notice_kind::down: on_down(now, r.id); break;
     case notice_kind::left:
     case notice_kind::replaced: on_gone(now, n); break;
-    case notice_kind::paused: services_.merged(); break;
+    case notice_kind::paused: services_.paused(); break;
     case notice_kind::renewed:
       own_updates_ = 0;
       exchange_.renewed(now);

@@ -73,7 +73,7 @@ void service_hub::follow_members() {
 }
 
 cluster::roster service_hub::roster_for(const std::string& name) const {
-  cluster::roster made{self_, has_joined_, {}, merges_, absent_, ended_holding_};
+  cluster::roster made{self_, has_joined_, {}, merges_, absent_, ended_holding_, pauses_};
   for (const auto& [id, one] : peers_) {
     const auto* const member = core_.swim().find(id);
     if (member == nullptr || core_.has_ended(*member)) continue;

@@ -49,6 +49,11 @@ class service_hub {
     ++merges_;
     is_stale_ = true;
   }
+  /// See `roster::pauses`.
+  void paused() {
+    ++pauses_;
+    merged();
+  }
   /// See `roster::peer::missed_removal`.
   void missed_removals() {
     is_stale_ = true;
@@ -100,6 +105,7 @@ class service_hub {
   std::vector<node_id> absent_;
   std::vector<node_id> ended_holding_;
   std::uint64_t merges_ = 0;
+  std::uint64_t pauses_ = 0;
   bool has_joined_ = false;
   bool is_stale_ = true;
   bool awaits_lists_ = false;  // a peer may turn out to know no services

@@ -43,8 +43,9 @@ void replica::set_roster(const cluster::roster& members, time_point now) {
   });
   const bool may_lack = is_cut_short || members.merges != roster_.merges ||
                         members.self != roster_.self || members.has_joined != roster_.has_joined;
+  was_paused_ = was_paused_ || members.pauses != roster_.pauses;
   roster_ = members;
-  if (may_lack) is_current_ = has_pulled_list_ = false;
+  is_current_ = is_current_ && !may_lack;
   auto before = std::exchange(peers_, {});
   for (const auto& member : members.peers) {
     if (!may_serve(&member)) continue;
@@ -110,7 +111,7 @@ void replica::receive(const node_id& from, const message& what, time_point now, 
     sender.buckets_left -= got.bucket_count;
     sender.next_pull = {};
     sender.heard_at = now;
-    if (sender.buckets_left == 0 && got.has_list) has_list_ = has_pulled_list_ = true;
+    has_list_ |= sender.buckets_left == 0 && got.has_list;
     if (sender.buckets_left == 0 && sender.is_leaving)
       todo_.messages.emplace_back(from, pull_done{});
   }
@@ -162,12 +163,13 @@ void replica::check_current(time_point now) {
   for (const auto& [id, one] : peers_) {
     if (one.buckets_left == 0) continue;
     if (!has_list_ && !roster_.any(service_state::absent)) return;
-    const time_point until = one.heard_at + (has_pulled_list_ ? silence_max : unanswered_max);
+    const time_point until = one.heard_at + (was_paused_ ? silence_after_pause_max : silence_max);
     if (now >= until) continue;
     wake_ = std::min(wake_, until);
     return;
   }
   is_current_ = has_list_ = true;
+  was_paused_ = false;
 }
 
 replica::effects replica::tick(time_point now, wall_time date) {

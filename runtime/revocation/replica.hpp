@@ -33,10 +33,11 @@ class replica {
   /// A request is repeated after this time, which doubles while the peer is silent.
   static constexpr seconds retry_time{1};
   static constexpr seconds pull_interval{1};
-  /// A node that has pulled a peer's list waits so long for a silent one before it is current.
+  /// A node that has a list waits so long for a silent peer before it counts as current.
   static constexpr seconds silence_max{1};
-  /// The same for a node that has only its old list. After a pause its links must open again first.
-  static constexpr seconds unanswered_max{4};
+  /// The same after its own pause. Its links must open again first, and the peers that answer at
+  /// once may have been paused with it.
+  static constexpr seconds silence_after_pause_max{4};
 
   struct effects {
     std::vector<std::pair<node_id, message>> messages;
@@ -108,8 +109,8 @@ class replica {
   node_id last_pulled_;
   time_point next_pull_{};
   bool has_list_ = false;
-  bool has_pulled_list_ = false;  // It has pulled a whole list since it last may have missed calls.
   bool is_current_ = false;
+  bool was_paused_ = false;  // since it was last current
   effects todo_;
   time_point wake_ = time_point::max();
 };

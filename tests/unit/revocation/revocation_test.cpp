@@ -75,6 +75,7 @@ struct network {
   void tell_members() {
     for (auto& [index, node] : nodes) {
       cluster::roster members{id_of(index), true, {}, merges};
+      members.pauses = pauses[index];
       for (const auto& other : nodes) {
         if (other.first != index)
           members.peers.push_back({id_of(other.first), other.first < leaving_count
@@ -83,6 +84,11 @@ struct network {
       }
       node.set_roster(members, now);
     }
+  }
+  void end_pause(std::initializer_list<std::uint64_t> indexes) {
+    for (const auto index : indexes) ++pauses[index];
+    ++merges;
+    tell_members();
   }
   void revoke(std::uint64_t at, const std::string& user, wall_time until = far) {
     ASSERT_TRUE(nodes.at(at).revoke(user, until, now, ++date));
@@ -126,6 +132,7 @@ struct network {
   wall_time date = second;
   std::uint64_t leaving_count = 0;  // of the first nodes
   std::uint64_t merges = 0;
+  std::map<std::uint64_t, std::uint64_t> pauses;  // by node
   std::size_t message_count = 0;
   std::size_t pulled_count = 0;
 };
@@ -196,27 +203,29 @@ TEST(RevocationReplica, WaitsForASilentPeerOnlyIfNoOtherHasTheList) {
   EXPECT_TRUE(all.nodes.at(0).may_leave());
 }
 
-TEST(RevocationReplica, DoesNotTrustItsOldListWhileItsLinksOpenAgain) {
+TEST(RevocationReplica, DoesNotTrustOldListsWhileItsLinksOpenAgainAfterAPause) {
   network all(3);
-  all.isolate(2);
+  all.isolate(0);
   all.revoke(0, "ada");
   all.run(6s);
-  ++all.merges;
-  all.tell_members();
+  all.end_pause({1, 2});
   all.run(2500ms);
-  EXPECT_TRUE(all.nodes.at(1).is_current()) << "one silent peer delays the others only briefly";
-  EXPECT_FALSE(all.nodes.at(2).is_current());
+  EXPECT_TRUE(all.nodes.at(0).is_current()) << "silent peers delay a healthy node only briefly";
+  EXPECT_FALSE(all.nodes.at(1).is_current() || all.nodes.at(2).is_current());
   all.heal();
   all.run(1s);
   EXPECT_TRUE(all.nodes.at(2).is_current() && all.covers(2, "ada"));
 }
 
-TEST(RevocationReplica, GoesOnWithItsOldListIfAllPeersStaySilent) {
+TEST(RevocationReplica, GoesOnWithItsOldListIfAPeerStaysSilentAfterAPause) {
   network all(2);
   all.isolate(0);
+  all.end_pause({1});
+  all.run(replica::silence_after_pause_max + 100ms);
+  EXPECT_TRUE(all.nodes.at(1).is_current());
   ++all.merges;
   all.tell_members();
-  all.run(replica::unanswered_max + 100ms);
+  all.run(replica::silence_max + 100ms);
   EXPECT_TRUE(all.nodes.at(1).is_current());
 }
 
