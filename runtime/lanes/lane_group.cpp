@@ -14,6 +14,7 @@
 #include <sched.h>
 #include <system_error>
 #include <thread>
+#include <tuple>
 
 namespace gossamer {
 
@@ -258,19 +259,20 @@ void lane_group::end_driven(time_point until) {
 }
 
 connection_slot lane_group::place_connection() noexcept {
-  // A lane that has been busy for longer than this counts as blocked.
-  const auto in_time = clock::now() - options_.slow_handler;
-  lane* best = nullptr;
-  duration best_overdue{};
-  for (std::size_t i = 0; i < size(); ++i) {
-    lane& each = *lanes_[i];
-    const auto seen = each.core().mark.read();
-    const duration overdue = seen.busy ? std::max(in_time - seen.since, duration{}) : duration{};
-    const bool better = best == nullptr || overdue < best_overdue ||
-                        (overdue == best_overdue && each.connections() < best->connections());
-    if (!better) continue;
-    best = &each;
-    best_overdue = overdue;
+  const auto now = clock::now();
+  const auto rank = [&](lane& of) {
+    const auto& mark = of.core().mark;
+    const bool is_late = mark.busy_since_before(now - options_.slow_handler);
+    const bool hangs = mark.busy_since_before(now - 10 * options_.slow_handler);
+    return std::tuple(hangs, is_late, of.connections());
+  };
+  lane* best = lanes_.front().get();
+  auto best_rank = rank(*best);
+  for (std::size_t i = 1; i < size(); ++i) {
+    const auto own_rank = rank(*lanes_[i]);
+    if (own_rank >= best_rank) continue;
+    best = lanes_[i].get();
+    best_rank = own_rank;
   }
   return connection_slot(*best);
 }

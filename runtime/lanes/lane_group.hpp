@@ -110,7 +110,7 @@ class lane_group {
   [[nodiscard]] detail::turn_taking& turns() noexcept { return turns_; }
 
   /// Chooses the clients' lane with the fewest connections, and avoids lanes that a handler blocks.
-  /// If all are blocked, it chooses the one that has been for the shortest time.
+  /// If all are blocked, it avoids those that have been for ten times `slow_handler`.
   [[nodiscard]] connection_slot place_connection() noexcept;
 
  private:

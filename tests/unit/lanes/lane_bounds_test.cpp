@@ -1,5 +1,6 @@
 // The limits of lanes: queues, the watchdog, the deadline of a stop.
 #include "runtime/lanes/lane.hpp"
+#include "runtime/lanes/lane_core.hpp"
 #include "tests/unit/lanes/lane_fixture.hpp"
 
 #include <array>
@@ -235,24 +236,15 @@ TEST(LaneGroup, PlacesConnectionsOnTheLaneWithTheFewest) {
   EXPECT_EQ(group.place_connection().home(), &group.at(1));
 }
 
-TEST(LaneGroup, PlacesNoConnectionOnTheLaneThatHasBeenBlockedLongest) {
-  std::array<std::promise<void>, 2> entered;
-  std::promise<void> release;
-  const auto released = release.get_future().share();
-  lane_group group(lane_options{.lanes = 2, .slow_handler = 1ms});
-  group.start();
-  const connection_slot taken(group.at(std::size_t{1}));
-  for (std::size_t i = 0; i < entered.size(); ++i) {
-    (void)group.at(i).post([&entered, i, released] {
-      std::this_thread::sleep_for(20ms);  // From now on the lane counts as blocked.
-      entered[i].set_value();
-      released.wait();
-    });
-    entered[i].get_future().wait();
-  }
-  EXPECT_EQ(group.place_connection().home(), &group.at(std::size_t{1}));
-  release.set_value();
-  EXPECT_TRUE(group.stop(30s).clean());
+TEST(LaneGroup, SpreadsConnectionsOverLateLanesAndAvoidsOneThatHangs) {
+  lane_group group(lane_options{.lanes = 3, .slow_handler = 10s});
+  const std::array<duration, 3> busy_for{101s, 12s, 11s};
+  for (std::size_t i = 0; i < busy_for.size(); ++i)
+    group.at(i).core().mark.set_busy_since(clock::now() - busy_for[i]);
+  std::array<connection_slot, 10> slots;
+  for (auto& each : slots) each = group.place_connection();
+  EXPECT_EQ(group.at(std::size_t{1}).connections(), 5U);
+  EXPECT_EQ(group.at(std::size_t{2}).connections(), 5U);
 }
 
 TEST(LaneGroup, RunsQueuedDeliveriesEvenBetweenLanesWhenItStops) {
