@@ -203,6 +203,14 @@ describe('planted faults', () => {
 });
 
 describe('the results', () => {
+  it('count no load outside the measured time if the metrics are slow', async (t) => {
+    const metrics = 'process_cpu_seconds_total 1\nprocess_resident_memory_bytes 1\n';
+    const answer = (_, response) => setTimeout(() => response.end(metrics), 400);
+    const { url } = await startNode(t, { answer });
+    const { sent, measured_seconds: seconds } = await bench('echo', url, '--rate', 100, '--metrics', `${url}/metrics`);
+    assert.ok(Math.abs(sent - seconds * 100) <= 2, `${sent} in ${seconds} s`);
+  });
+
   it('have the server\'s CPU and memory, by pid or from metrics', async (t) => {
     let cpu = 0;
     const answer = (_, response) => response.end(`process_cpu_seconds_total ${cpu}\nprocess_resident_memory_bytes 5e6\n`);

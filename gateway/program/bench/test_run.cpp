@@ -66,7 +66,10 @@ class test_run {
     began_ = last_ = read();
     began_.server = before;
     pass("connecting", time_point::max(), [this] { return state_.unsettled == 0; });
-    const counter_snapshot connected = read();
+    // The probe may take long, so it runs before the load begins, and after it has ended.
+    const auto server_when_connected = probe_.read();
+    counter_snapshot connected = read_workers();
+    connected.server = server_when_connected;
     for (worker& each : workers_) {
       if (!is_interrupted_) each.begin(connected.at);
     }
@@ -76,8 +79,9 @@ class test_run {
     counter_snapshot from = has_warm_up ? read() : connected;
     if (has_warm_up) measured_ = {};
     pass("measuring", from.at + how_.measured, [this] { return state_.is_done; });
-    const counter_snapshot to = read();
+    counter_snapshot to = read_workers();
     ends_at_ = to.at;
+    to.server = probe_.read();
     if (state_.is_done) {  // a script that ends by itself is measured as a whole
       from = connected;
       measured_ = {};
@@ -127,14 +131,20 @@ class test_run {
     for (tally* each : {&total_, &measured_, &recent_}) *each += fresh;
   }
 
-  counter_snapshot read() {
+  counter_snapshot read_workers() {
     look();
     return {clock::now(),
             static_cast<double>(total_.completed),
             static_cast<double>(total_.bytes_in),
             static_cast<double>(total_.bytes_out),
             idle_,
-            probe_.read()};
+            std::nullopt};
+  }
+
+  counter_snapshot read() {
+    counter_snapshot all = read_workers();
+    all.server = probe_.read();
+    return all;
   }
 
   void take_sample(std::string_view phase) {
