@@ -7,6 +7,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import socket
 import subprocess
 import sys
@@ -231,7 +232,7 @@ class Units(Case):
                                 timeout=PATIENCE_S, check=False)
         self.assertLess(float(re.search(r'exposure level for \S+: ([\d.]+)', judged.stdout)[1]), 3)
 
-    def test_hear_that_a_cluster_is_ready_although_their_socket_was_full(self):
+    def test_hear_each_state_of_a_cluster_although_their_socket_was_full(self):
         address = str(self.folder / 'notify')
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
             manager.bind(address)
@@ -245,13 +246,24 @@ class Units(Case):
                                   env=environment(NOTIFY_SOCKET=address, XDG_RUNTIME_DIR=str(self.folder))) as supervisor:
                 try:
                     self.assertTrue(any('nodes are up' in line for line in supervisor.stdout))
-                    manager.settimeout(PATIENCE_S)
-                    end = time.monotonic() + PATIENCE_S
-                    while manager.recv(4096) != b'READY=1\n':
-                        self.assertLess(time.monotonic(), end, 'no READY=1')
+                    self.hear(manager, b'READY=1')
+                    supervisor.send_signal(signal.SIGHUP)
+                    self.hear(manager, b'RELOADING=1')
                 finally:
                     supervisor.terminate()
                     supervisor.communicate(timeout=PATIENCE_S)
+            manager.setblocking(False)
+            last = b''
+            with contextlib.suppress(BlockingIOError):
+                for _ in range(100_000):
+                    last += manager.recv(4096)
+            self.assertNotRegex(last, rb'(?s)STOPPING=1.*READY=1')
+
+    def hear(self, manager, notice):
+        manager.settimeout(PATIENCE_S)
+        end = time.monotonic() + PATIENCE_S
+        while not manager.recv(4096).startswith(notice):
+            self.assertLess(time.monotonic(), end, f'no {notice}')
 
     def settings(self, name):
         text = (DEPLOY / 'systemd' / name).read_text(encoding='utf-8')

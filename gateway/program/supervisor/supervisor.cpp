@@ -192,7 +192,7 @@ void supervisor::execute(const command_list& what) {
     say_whole_at_ = clock::now() + pause_before_whole;
     tell_state("READY=1\n");
   }
-  if (was_rolling_ != core_.is_rolling()) {
+  if (was_rolling_ != core_.is_rolling() && !core_.is_stopping()) {
     was_rolling_ = core_.is_rolling();
     const auto now = std::chrono::duration_cast<std::chrono::microseconds>(
         clock::now().time_since_epoch());  // the monotonic clock, as systemd wants it
