@@ -102,9 +102,11 @@ class called_server {
 
 // Clients that connect, send events and leave, until the server refuses them.
 void visit(std::uint16_t port, const std::atomic<bool>& over) {
-  while (!over) {
+  for (bool is_open = true; is_open && !over;) {
     try {
+      is_open = false;
       test_client wire(port);
+      is_open = true;
       wire.upgrade(websocket_url);
       (void)wire.frame();
       wire.text("40");

@@ -46,6 +46,7 @@ class test_client {
     to.sin_port = htons(port);
     to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     if (::connect(fd_, reinterpret_cast<const sockaddr*>(&to), sizeof to) != 0) {
+      ::close(fd_);
       throw std::runtime_error("cannot connect");
     }
   }
