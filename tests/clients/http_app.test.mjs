@@ -92,7 +92,7 @@ describe('a web node and three socket nodes', () => {
     process.kill(slow.pid, 'SIGTERM');
     for (const asked of [slow, web, a]) {
       await until(async () => !(await burst(asked, 30, 3 * report_interval_ms)).has(slow.url), 'the drain to be known');
-      assert.deepEqual([...(await burst(asked, 300)).keys()].sort(), [a.url, b.url].sort());
+      assert.deepEqual([...(await burst(asked, 300, 3 * report_interval_ms)).keys()].sort(), [a.url, b.url].sort());
     }
   });
 

@@ -18,7 +18,7 @@ afterEach(() => {
   open.clear();
 });
 
-/** One client on each node, or more: client i is on node i % 3. */
+/** One client on each node, or more: client i is on node i % 3. All nodes know where the namespace has clients. */
 async function clients(count = 3, nsp = '/') {
   const all = await Promise.all(Array.from({ length: count }, (_, i) => connect(nodes[i % 3], nsp)));
   for (const socket of all) {
@@ -26,6 +26,7 @@ async function clients(count = 3, nsp = '/') {
     socket.heard = [];
     socket.onAny((name, ...args) => { if (name !== 'auth') socket.heard.push([name, ...args]); });
   }
+  await known(all);
   return all;
 }
 
