@@ -56,6 +56,12 @@ const returns = (recovers, boot, time = 15_000, closedByClient = true) => (histo
   else history.sessions.push({ ...session, received: [], notices: [], connections: [next] });
 };
 const [moves, startsAnew] = [returns(true, 'n1.1'), returns(false, 'n1.1')];
+const afterLongWait = (history) => {
+  const [connection] = history.sessions.at(-1).connections;
+  connection.from += 8000;
+  connection.presence[0].at += 8000;
+};
+const lateGap = (history) => history.gaps.push({ boot: 'n1.1', peer: 'n0', cause: 'partition', at: 25_000 });
 const isClosed = returns(false, 'n1.1', 21_000, false);
 const silentSender = fault('cut', ['n0'], ['n1', 'n2']);
 const flood = (bytes) => (history) => history.floods.push({ boot: 'n0.1', bytes, at: 9000 });
@@ -88,6 +94,7 @@ const accepted = {
   'the loss of the last events of a node that stopped alone': [silentSender, stop, gets(0)],
   'the loss of a refused event': [gets(0, 2), (history) => { history.events[1].answer = undefined; }],
   'a hole after a move, with a notice': [silentSender, moves, gets(0, 2), gap({ boot: 'n1.1' })],
+  'a gap for a session whose move ends after its client has started anew': [silentSender, cut, startsAnew, afterLongWait, lateGap],
   'a gap for the rooms of sessions that a stop hands over': [cut, stop, gap({ boot: 'n1.1', peer: 'n2', cause: 'unreachable' })],
   'a new session behind a cut': [cut, startsAnew],
   'a new session after an absence during a gap': [silentSender, shortHold, startsAnew, gap({ at: 15_050 }), told()],
@@ -131,6 +138,7 @@ const refused = {
   },
   falseGaps: {
     'a gap because a session has left': [silentSender, moves, gap()],
+    'a gap for a session that has not begun to move': [silentSender, cut, startsAnew, lateGap],
     'a gap for a member that has sent nothing': [silentSender, moves, gap({ boot: 'n1.1', peer: 'n2' })],
     'a gap after a short pause': [fault('pause', ['n2'], ['n0', 'n1']), gap()],
     'a gap at a bystander': [cut, shortHold, gap({ boot: 'n1.1' })],

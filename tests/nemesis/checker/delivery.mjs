@@ -104,7 +104,7 @@ function mayHaveFiltered(timeline, receiver, round) {
 /** Whether a session may have come to `receiver` without events of `sender`. */
 function mayHaveMoved(timeline, sender, receiver, round) {
   if (!timeline.events.some(({ boot, sentAt }) => boot === sender.id && round.has(sentAt))) return false;
-  return mayHaveHandedOver(timeline, round) ||
+  return mayHaveHandedOver(timeline, round) || timeline.hasLateMove(receiver, round) ||
     timeline.sessions.some((session) => timeline.blindMoves(session, round).some(({ boot }) => boot === receiver.id));
 }
 

@@ -43,6 +43,8 @@ export function emptyHistory(slowness = 1) {
 
 /** A move waits this long for a silent member. */
 const barrier_ms = 1500;
+/** A client starts anew if its move takes longer. */
+const move_ms = 8000;
 
 export const seconds = (time) => `${(time / 1000).toFixed(3)} s`;
 
@@ -119,7 +121,15 @@ export class Timeline {
       i > 0 && one.boot !== connections[i - 1].boot && round.has(one.from) && (this.isShaken(one.from) || wasSlow(one)));
   }
 
-  /** Whether such a move may have kept a removal from the session. Its sender does not remember whom a removal has selected. */
+  /** Whether a client has started anew at `receiver` because its move took too long. Its old session may still have come there. */
+  hasLateMove(receiver, round) {
+    return this.sessions.some(({ user, connections: [first] }) =>
+      first?.boot === receiver.id && round.has(first.from) && this.isShaken(first.from) && first.from - first.askedAt > move_ms &&
+      this.sessions.some(({ user: other, connections }) =>
+        other === user && connections.at(-1)?.to <= first.askedAt && connections.at(-1).boot !== receiver.id));
+  }
+
+  /** Whether a blind move may have kept a removal from the session. Its sender does not remember whom a removal has selected. */
   mayLackRemoval(session, time) {
     const round = this.roundAt(time);
     return this.blindMoves(session, round).some(({ from }) =>
