@@ -94,7 +94,7 @@ const accepted = {
   'the loss of the last events of a node that stopped alone': [silentSender, stop, gets(0)],
   'the loss of a refused event': [gets(0, 2), (history) => { history.events[1].answer = undefined; }],
   'a hole after a move, with a notice': [silentSender, moves, gets(0, 2), gap({ boot: 'n1.1' })],
-  'a gap for a session whose move ends after its client has started anew': [silentSender, cut, startsAnew, afterLongWait, lateGap],
+  'a gap for a move that ends after its client has started anew': [silentSender, cut, startsAnew, afterLongWait, lateGap],
   'a gap for the rooms of sessions that a stop hands over': [cut, stop, gap({ boot: 'n1.1', peer: 'n2', cause: 'unreachable' })],
   'a new session behind a cut': [cut, startsAnew],
   'a new session after an absence during a gap': [silentSender, shortHold, startsAnew, gap({ at: 15_050 }), told()],

@@ -121,7 +121,7 @@ export class Timeline {
       i > 0 && one.boot !== connections[i - 1].boot && round.has(one.from) && (this.isShaken(one.from) || wasSlow(one)));
   }
 
-  /** Whether a client has started anew at `receiver` because its move took too long. Its old session may still have come there. */
+  /** Whether a client has started anew at `receiver` because its move took too long. The old session may still arrive. */
   hasLateMove(receiver, round) {
     return this.sessions.some(({ user, connections: [first] }) =>
       first?.boot === receiver.id && round.has(first.from) && this.isShaken(first.from) && first.from - first.askedAt > move_ms &&
