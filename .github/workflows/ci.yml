@@ -43,11 +43,11 @@ jobs:
           persist-credentials: false
 
       # Some tests need a newer Node than version 18 of Debian 12.
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
           node-version: 20
 
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: ${{ env.CCACHE_DIR }}
           key: ccache-${{ github.sha }}
