@@ -124,3 +124,22 @@ groups:
         annotations:
           summary: "More than 5% of the {{ $labels.type }} hooks of {{ $labels.instance }} fail"
           description: "The backend at hook_url is down, slow or answers wrongly. The node's log has the reason."
+      - alert: GossamerClockSkew
+        expr: gossamer_cluster_clock_skew_seconds > 5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from a peer's by more than 5 s"
+          description: "Check NTP on all nodes. Tokens, revocations and timers depend on their clocks."
+      - alert: GossamerLogLinesDropped
+        expr: increase(gossamer_log_lines_dropped_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} drops lines of its log"
+          description: "The reader of its log is gone or too slow. Check the log collector, or log less."
+      - alert: GossamerPressureEvictions
+        expr: increase(gossamer_pressure_evictions_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has reached its bound for {{ $labels.resource }}"
+          description: "Whoever held most has lost some. Look for an abusive client; under ordinary load, add nodes."

@@ -234,3 +234,35 @@ tests:
             exp_annotations:
               summary: "bad has lost entries of room history"
               description: "Both sides of a partition published to one room, or no copy was reachable; see docs/history.md."
+  # The good node's clock is wrong only briefly, and its losses are long past.
+  - interval: 1m
+    input_series:
+      - {series: 'gossamer_cluster_clock_skew_seconds{job="gossamer", instance="bad"}', values: 0x5 6x15}
+      - {series: 'gossamer_cluster_clock_skew_seconds{job="gossamer", instance="good"}', values: 5x12 20x2 0x5}
+      - {series: 'gossamer_log_lines_dropped_total{job="gossamer", instance="bad"}', values: 0x12 3x8}
+      - {series: 'gossamer_log_lines_dropped_total{job="gossamer", instance="good"}', values: 0 3x19}
+      - {series: 'gossamer_pressure_evictions_total{job="gossamer", instance="bad", resource="send_buffers"}', values: 0x12 3x8}
+      - {series: 'gossamer_pressure_evictions_total{job="gossamer", instance="bad", resource="hooks"}', values: 0x20}
+      - {series: 'gossamer_pressure_evictions_total{job="gossamer", instance="good", resource="send_buffers"}', values: 0 3x19}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerClockSkew
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossamer, instance: bad}
+            exp_annotations:
+              summary: "The clock of bad differs from a peer's by more than 5 s"
+              description: "Check NTP on all nodes. Tokens, revocations and timers depend on their clocks."
+      - eval_time: 15m
+        alertname: GossamerLogLinesDropped
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossamer, instance: bad}
+            exp_annotations:
+              summary: "bad drops lines of its log"
+              description: "The reader of its log is gone or too slow. Check the log collector, or log less."
+      - eval_time: 15m
+        alertname: GossamerPressureEvictions
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossamer, instance: bad, resource: send_buffers}
+            exp_annotations:
+              summary: "bad has reached its bound for send_buffers"
+              description: "Whoever held most has lost some. Look for an abusive client; under ordinary load, add nodes."
