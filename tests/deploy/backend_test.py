@@ -66,6 +66,11 @@ class Deployed(Case):
         for secret in '\n'.join(SECRETS.values()).split():
             self.assertNotIn(secret, text)
 
+    def admin_page(self):
+        """Returns a folder that stands in for the package's page of the Admin UI."""
+        self.file('index.html', '<title>Socket.IO Admin UI</title><script src="index.html"></script>')
+        return str(self.folder)
+
     def assert_serves_the_backend(self, variables, admin_password=None):
         with Running('--listen=127.0.0.1:0', '--ops-listen=127.0.0.1:9464', '--cluster-listen=127.0.0.1:0', '--cluster-join=',
                      '--lanes=1', '--drain-delay=0', '--drain-time=0', f'--cluster-control-dir={self.folder}',
@@ -108,6 +113,35 @@ class Chart(Deployed):
             self.file(item['path'], SECRETS[item['key']])
         file = self.file('gossamer.toml', config.replace(mount['mountPath'], str(self.folder)))
         self.assert_serves_the_backend({'GOSSAMER_CONFIG': str(file), 'GOSSAMER_CLUSTER_SECRET': secrets.token_hex()})
+
+    def secret_config(self, options):
+        """Returns the configuration in the Secret that the pods mount. No other object may show a secret."""
+        values = json.dumps({'config': {'app': 'backend', 'auth_anonymous': True, **options}})
+        output_of(self.run_helm('lint', '--strict', values=values))
+        text = output_of(self.run_helm('template', values=values))
+        self.assert_no_secret_in(text)
+        objects = list(importlib.import_module('yaml').safe_load_all(text))
+        (pod,) = [one['spec']['template']['spec'] for one in objects if one['kind'] == 'Deployment']
+        (source,) = [one['secret'] for one in pod['volumes'] if one['name'] == 'config']
+        (secret,) = [one for one in objects if one['metadata']['name'] == source['secretName']]
+        self.assertEqual((secret['kind'], source['defaultMode']), ('Secret', 0o440))
+        return base64.b64decode(secret['data']['gossamer.toml']).decode()
+
+    def test_a_password_in_config_reaches_the_program_through_a_secret(self):
+        config = self.secret_config({'admin_ui_password': SECRETS['admin'], 'admin_ui_dir': self.admin_page(),
+                                     'api_key_file': self.file('api', SECRETS['api'])})
+        variables = {'GOSSAMER_CONFIG': self.file('gossamer.toml', config), 'GOSSAMER_CLUSTER_SECRET': secrets.token_hex()}
+        self.assert_serves_the_backend(variables, SECRETS['admin'])
+
+    def test_urls_with_credentials_are_in_a_secret(self):
+        word = SECRETS['admin']
+        plain = {'redis': 'redis://cache', 'hooks': ['event'], 'hook_url': 'http://shop/hook', 'hook_secret_file': '/vault/hook',
+                 'auth_jwks': 'https://login/keys', 'auth_issuer': 'me@login', 'auth_audience': 'shop', 'admin_ui_password': ''}
+        self.assertIn('redis = "redis://cache"', self.render('--set', ANONYMOUS, values=json.dumps({'config': plain}))[1])
+        for option, url in (('redis', f'redis://:{word}@cache'), ('redis', f'redis+sentinel://a/main?sentinel_password={word}'),
+                            ('hook_url', f'https://shop/hook?code={word}'), ('auth_jwks', f'https://me:{word}@login/keys')):
+            with self.subTest(url):
+                self.assertIn(f'{option} = "{url}"', self.secret_config(plain | {option: url}))
 
     def test_the_chat_is_the_default_also_with_values_of_an_older_chart(self):
         for values in ('', 'backendSecret: null'):
@@ -216,9 +250,7 @@ class Module(Deployed):
         self.assert_no_secret_in(printed + unit)
         variables = dict(one.split('=', 1) for one in printed.split('\0') if one.startswith('GOSSAMER_'))
         self.assertEqual(variables['GOSSAMER_ADMIN_UI_DIR'], '/usr/share/gossamer/client/.admin-ui')
-        # This stands in for the package's page.
-        self.file('index.html', '<title>Socket.IO Admin UI</title><script src="index.html"></script>')
-        variables['GOSSAMER_ADMIN_UI_DIR'] = str(self.folder)
+        variables['GOSSAMER_ADMIN_UI_DIR'] = self.admin_page()
         variables = {name: value.replace(f'/run/credentials/{boot.NODE}', str(credentials)) for name, value in variables.items()}
         shown = sh(path(), '--print-config', env=environment(**variables))
         for name in SECRET_OPTIONS:

@@ -311,7 +311,8 @@ class Releases(Case):
             mode, files = volume["configMap"]["defaultMode"], self.read("configmap", volume["configMap"]["name"])["data"]
         elif "secret" in volume:
             mode, data = volume["secret"]["defaultMode"], self.read("secret", volume["secret"]["secretName"])["data"]
-            files = {item["path"]: base64.b64decode(data[item["key"]]).decode() for item in volume["secret"]["items"]}
+            items = volume["secret"].get("items", [{"key": key, "path": key} for key in data])
+            files = {item["path"]: base64.b64decode(data[item["key"]]).decode() for item in items}
         else:
             self.assertIn("emptyDir", volume)
             return folder
@@ -383,6 +384,20 @@ class Releases(Case):
         node = self.start_pod(pod, "10.244.7.1", f"10.244.7.1 {self.peers}\n")
         node.wait_for("it is ready", lambda: self.probe(pod, "10.244.7.1", "readiness") == 200)
         assert_serves_admin_ui(self, "127.0.0.1:9464", password)  # kubectl port-forward connects to loopback.
+
+    def test_an_upgrade_moves_a_config_with_a_password_into_a_secret(self):
+        self.deploy("install", {})
+        templates = []
+        for password in ("the first password", "the first password", "the second password"):
+            self.deploy("upgrade", {"config": {"admin_ui_password": password}})
+            self.assertEqual(self.all("configmaps"), [])
+            templates.append(self.read("deployment")["spec"]["template"])
+            folder = self.volume(templates[-1]["spec"]["volumes"][0], os.getgid())
+            self.assertIn(f'admin_ui_password = "{password}"\n', (folder / "gossamer.toml").read_text())
+            self.assertEqual((folder / "peers.sh").read_text(), (CHART / "files/peers.sh").read_text())
+        self.assertEqual([one == templates[0] for one in templates], [True, True, False], "only a change replaces the pods")
+        self.helm("rollback", "chat", "1")
+        self.assertEqual([one["metadata"]["name"] for one in self.all("configmaps,secrets")], ["chat-gossamer"] * 2)
 
     def install_backend(self, persistence):
         self.kubectl("create", "secret", "generic", "backend", f"--from-literal=api={API_KEY}")

@@ -12,7 +12,8 @@ imagePullSecrets: []
 replicaCount: 3
 
 # Options of the program, by their names in docs/reference/options.md. A change replaces the pods.
-# Addresses, secrets and the drain belong to the chart and are refused here.
+# Addresses, the drain, and the secrets of the cluster and the backend belong to the chart and are refused here.
+# With admin_ui_password, or with credentials in a URL, the options are stored in a Secret instead of a ConfigMap.
 # `app: backend` replaces the chat, and drops this web_dir, which has the chat's page.
 config:
   web_dir: /usr/share/gossamer/web

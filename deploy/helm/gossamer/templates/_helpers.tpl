@@ -103,3 +103,23 @@ emptyDir: {}
 {{ $option }} = {{ toJson $value }}
 {{- end }}
 {{- end }}
+
+{{/*
+The name of the Secret that replaces the ConfigMap if `config` has a password, or a URL that may have credentials. Otherwise empty.
+The whole file moves, because a variable would win over envFrom, and would reach programs that do not read `config`.
+*/}}
+{{- define "gossamer.configSecret" -}}
+{{- $options := .Values.config | default dict -}}
+{{- if or $options.admin_ui_password (pick $options "redis" "hook_url" "auth_jwks" | toJson | regexMatch "[@?]") -}}
+{{ include "gossamer.name" . }}-toml
+{{- end -}}
+{{- end }}
+
+{{/* Whoever can read a pod can test guesses of a password against this checksum. derivePassword slows that down with scrypt. */}}
+{{- define "gossamer.configChecksum" -}}
+{{- $text := include "gossamer.config" . -}}
+{{- if include "gossamer.configSecret" . -}}
+{{- $text = derivePassword 1 "maximum" $text (print .Release.Namespace "/" .Release.Name) "gossamer" -}}
+{{- end -}}
+{{- sha256sum $text -}}
+{{- end }}

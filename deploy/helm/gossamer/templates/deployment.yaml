@@ -33,7 +33,7 @@ spec:
       labels:
         {{- merge (include "gossamer.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
       annotations:
-        {{- $checksum := dict "checksum/config" (include "gossamer.config" . | sha256sum) }}
+        {{- $checksum := dict "checksum/config" (include "gossamer.configChecksum" .) }}
         {{- $defaults := dict "kubectl.kubernetes.io/default-container" "gossamer" }}
         {{- /* Otherwise an emptyDir on disk keeps the cluster autoscaler from removing the machine. */}}
         {{- $_ := set $defaults "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" "revoked-users" }}
@@ -129,7 +129,11 @@ spec:
             {{- end }}
       volumes:
         - name: config
+          {{- with include "gossamer.configSecret" . }}
+          secret: {secretName: {{ . }}, defaultMode: 288}
+          {{- else }}
           configMap: {name: {{ $name }}}
+          {{- end }}
         - name: secret
           secret:
             secretName: {{ .Values.clusterSecret.existingSecret | default $name | quote }}
