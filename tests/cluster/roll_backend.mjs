@@ -1,9 +1,9 @@
-// A cluster of release 0.3 in backend mode is rolled to this version under API traffic, hooks, presence and recovering clients.
-// The cases `history_*` turn on room history in a roll.
+// A cluster of a release in backend mode is rolled to this version under API traffic, hooks, presence and recovering clients.
+// The cases `history_beside_*` turn on room history in a roll.
 //
-//   node roll_backend.mjs [CASE...] [--repeat N]
+//   [RELEASE=0.3] node roll_backend.mjs [CASE...] [--repeat N]
 //
-// GOSSAMER_PROGRAM is the new program. roll_releases.mjs finds the old one.
+// GOSSAMER_PROGRAM is the new program. roll_releases.mjs finds the old one, by default that of 0.4.
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -20,7 +20,8 @@ import { Loops } from './lib/loops.mjs';
 import { runCases } from './lib/stage.mjs';
 import { programOf } from './roll_releases.mjs';
 
-const oldProgram = programOf('0.3', 'gossamer');
+const release = process.env.RELEASE ?? '0.4';
+const oldProgram = programOf(release, 'gossamer');
 const room = 'team:7';
 const users = Array.from({ length: 12 }, (_, i) => `user ${i}`).sort();
 const transports = [['websocket'], ['polling', 'websocket'], ['polling']];
@@ -450,7 +451,7 @@ const historyBeside = (program, refusal) => async (stage) => {
   await logs.checkReader(outsider, first); // It has brought the room along from a node without history.
 };
 
-/** The chat of 0.3 has no room history. Its messages must enter that of the new nodes, each once. */
+/** Each message of the old chat must enter the history of the new nodes once, although the chat of 0.3 has no room history. */
 async function chatBeside(stage) {
   const said = [];
   const ask = (client, ...event) => client.timeout(patience_ms).emitWithAck(...event);
@@ -481,12 +482,84 @@ async function chatBeside(stage) {
   assert.deepEqual(await pastOf(bob), said);
 }
 
+/** Returns true if the node admits the user, or else the code of its refusal. */
+async function admissionAt(stage, node, user) {
+  const client = openClient(stage, node, { token: await sign({ sub: user }) });
+  await until(() => client.connected || client.refusal, `the admission of ${user} at ${node.name}`);
+  client.disconnect();
+  return client.refusal?.message ?? true;
+}
+
+/** A client of each node whispers to the others. Its binary data stands beside an object that only looks like a placeholder. */
+async function whispersReachAll(stage, nodes) {
+  const { clients, to } = await visit(stage, nodes);
+  await command(nodes[0], 'join', { to, rooms: ['doc:3'] });
+  const args = [Buffer.from('é'), { _placeholder: false }];
+  for (const sender of clients) {
+    assert.equal((await sender.timeout(patience_ms).emitWithAck('gossamer:whisper', 'doc:3', 'cursor', ...args)).ok, true);
+    for (const other of clients.filter((one) => one !== sender)) {
+      const heard = () => argumentsOf(other, 'gossamer:whisper').find(({ user }) => user === sender.user);
+      await until(heard, `the whisper of ${sender.user} at ${other.user}`);
+      assert.deepEqual(heard().args, args);
+    }
+  }
+  for (const client of clients) client.disconnect();
+}
+
+/** After each step of a roll, each node publishes and revokes, and all nodes know all of that. One reader stays throughout. */
+async function stateBeside(stage) {
+  const rooms = { join_rooms: 'chat:*', history_rooms: 'chat:*', whisper_rooms: 'doc:*' };
+  const env = variables({ ...rooms, connection_state_recovery: true, drain_time: 100 });
+  const nodes = await stage.cluster(2, env);
+  const [logs, revoked] = [new Logs(), []];
+  const reader = await connect(stage, nodes[0], 'reader');
+  await joinChat(reader, { last: 10 });
+  async function addAndCheck() {
+    await holdAll(nodes, 0);
+    await logs.publishAt(nodes);
+    await logs.checkReader(reader);
+    await whispersReachAll(stage, nodes);
+    for (const asked of nodes) {
+      const user = `revoked ${revoked.length}`;
+      const clients = await Promise.all(nodes.map((node) => connect(stage, node, user)));
+      assert.equal((await post(asked, 'revoke', { user })).json.complete, true, `the revocation at ${asked.name}`);
+      await until(() => clients.every((one) => !one.connected), `the disconnects of ${user}`);
+      revoked.push(user);
+    }
+    const lifted = revoked.pop();
+    await command(nodes[0], 'revoke', { user: lifted, until: 0 });
+    for (const node of nodes) {
+      await logs.checkAt(node);
+      for (const user of revoked) assert.equal(await admissionAt(stage, node, user), 'token_revoked', `${user} at ${node.name}`);
+      assert.equal(await admissionAt(stage, node, lifted), true, `${lifted} at ${node.name}`);
+    }
+  }
+  await addAndCheck();
+  stage.program = newProgram;
+  for (let left = nodes.length; left > 0; left--) {
+    nodes.push(await stage.node(env));
+    await stage.linked();
+    // The session moves in both directions, and ends on the new node.
+    for (const node of [nodes.at(-1), nodes[0], nodes.at(-1)]) {
+      await leaveNode(reader);
+      assert.equal(await comeBack(node, reader), true, `the recovery of the reader at ${node.name}`);
+    }
+    await addAndCheck();
+    await nodes.shift().stop();
+    await addAndCheck();
+  }
+}
+
+const casesOfRelease = {
+  '0.3': { history_beside_release: historyBeside(oldProgram, [404, 'not_found']) },
+  '0.4': { history_beside_unset: historyBeside(newProgram, [400, 'no_history']), history_and_revocations: stateBeside },
+};
+
 await runCases(oldProgram, {
   stop_first: nodeByNode([0, 1, 2], false),
   start_first: nodeByNode([2, 1, 0], true),
   supervisor: underSupervisor,
   idempotency_keys: keysBeside,
-  history_beside_release: historyBeside(oldProgram, [404, 'not_found']),
-  history_beside_unset: historyBeside(newProgram, [400, 'no_history']),
   history_of_chat: chatBeside,
+  ...casesOfRelease[release],
 }, {});

@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 const releases = {
   '0.2': { commit: '994e7de', conformance: 'OLD_SERVER_BIN' },
   '0.3': { commit: 'be50522', conformance: 'OLD_SERVER_BIN_0_3', gossamer: 'OLD_PROGRAM_0_3' },
+  '0.4': { commit: '355c749', conformance: 'OLD_SERVER_BIN_0_4', gossamer: 'OLD_PROGRAM_0_4' },
 };
 
 /** The path of the release's program `conformance` or `gossamer`. A failed build ends this process with its exit code. */

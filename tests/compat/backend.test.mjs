@@ -1,18 +1,19 @@
-// Backend mode as release 0.3 has it, against GOSSAMER_PROGRAM: the conversations of backend.json, the key files and the metrics.
+// Backend mode as the releases have it, against GOSSAMER_PROGRAM: their conversations, stored files and metrics.
 // README.md describes the steps of a conversation.
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import fs from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { now, scene, sign } from '../clients/backend/lib.mjs';
+import { now, scene, sign, variables } from '../clients/backend/lib.mjs';
 import { patience_ms, until } from '../clients/lib/server.mjs';
 import { get } from '../cluster/lib/launcher.mjs';
 import { request } from './requests.mjs';
 
-const pathOf = (name) => fileURLToPath(new URL(`be50522/${name}`, import.meta.url));
-const read = (name) => fs.readFileSync(pathOf(name), 'utf8');
-const linesOf = (name) => read(name).trim().split('\n').map((line) => line.trim());
+const releases = { '0.3': 'be50522', '0.4': '355c749' };
+const pathOf = (name, release = '0.3') => fileURLToPath(new URL(`${releases[release]}/${name}`, import.meta.url));
+const read = (name, release) => fs.readFileSync(pathOf(name, release), 'utf8');
+const linesOf = (name, release) => read(name, release).trim().split('\n').map((line) => line.trim());
 
 const keyFiles = {
   auth_secret: undefined,
@@ -24,17 +25,23 @@ const bearer = (key = linesOf('api.key')[0]) => ({ authorization: `Bearer ${key}
 const tokenOf = (claims, seconds = 3600) => sign({ exp: now() + seconds, ...claims }, Buffer.from(linesOf('auth.secret')[0]));
 const asBody = (value) => (typeof value === 'string' ? value : JSON.stringify(value));
 
-/** Fails unless `got` has all that `wanted` has. An object may have further members, but an array no further elements. */
-function assertHas(got, wanted, place) {
+/**
+ * Fails unless `got` has all that `wanted` has. An object may have further members, but an array no further elements.
+ * The map `named` gets the text that matches each `$=NAME`.
+ */
+function assertHas(got, wanted, place, named) {
   const problem = `${place} is ${JSON.stringify(got)}, not ${JSON.stringify(wanted)}`;
   if (wanted === '$string' || wanted === '$number') {
     assert.equal(typeof got, wanted.slice(1), problem);
+  } else if (typeof wanted === 'string' && wanted.startsWith('$=')) {
+    assert.equal(typeof got, 'string', problem);
+    named.set(wanted.replace('=', ''), got);
   } else if (wanted === null || typeof wanted !== 'object') {
     assert.equal(got, wanted, problem);
   } else {
     assert.ok(got !== null && typeof got === 'object' && Array.isArray(got) === Array.isArray(wanted), problem);
     if (Array.isArray(wanted)) assert.equal(got.length, wanted.length, problem);
-    for (const [name, value] of Object.entries(wanted)) assertHas(got[name], value, `${place}.${name}`);
+    for (const [name, value] of Object.entries(wanted)) assertHas(got[name], value, `${place}.${name}`, named);
   }
 }
 
@@ -52,6 +59,7 @@ function assertSigned({ method, url, headers, body }) {
 /** One node, its clients by name, and the backend that gets its hooks. */
 class Conversation {
   #clients = new Map();
+  #named = new Map();
   #calls = [];
   #hook;
 
@@ -68,10 +76,9 @@ class Conversation {
     return this;
   }
 
-  /** Replaces each `$NAME` of a client by its socket id. */
-  #withIds(value) {
-    const ids = new Map([...this.#clients].map(([name, { id }]) => [`$${name}`, id]));
-    return JSON.parse(JSON.stringify(value), (_, one) => ids.get(one) ?? one);
+  /** Replaces each `$NAME` by that client's socket id, or by the text of that name in an earlier answer. */
+  #resolved(value) {
+    return JSON.parse(JSON.stringify(value), (_, one) => this.#named.get(one) ?? one);
   }
 
   async #connect({ connect, claims, expires_in, auth, query, headers, refused }) {
@@ -83,11 +90,12 @@ class Conversation {
     if (refused) assertHas(socket.refusal, refused, 'connect_error');
     else assert.ifError(socket.refusal);
     this.#clients.set(connect, client);
+    this.#named.set(`$${connect}`, client.id);
   }
 
   async #post({ post, body, headers, method, status = 200, answer, answer_headers = {} }) {
     const got = await request(this.node, post, body, { ...bearer(), ...headers }, method);
-    assertHas(got, { json: answer, status, headers: answer_headers }, 'response');
+    assertHas(got, { json: answer, status, headers: answer_headers }, 'response', this.#named);
   }
 
   async #emit(socket, { emit, claims, ack }) {
@@ -123,17 +131,19 @@ class Conversation {
 
   async take(step) {
     this.#hook = step.hook;
-    await this.#act(this.#withIds(step));
+    await this.#act(this.#resolved(step));
     if (!step.hook) return;
     await until(() => this.#calls.length > 0, 'the hook');
     const call = this.#calls.shift();
     assertSigned(call);
-    assertHas(JSON.parse(call.body), this.#withIds(step.hook.body), 'hook');
+    assertHas(call.headers, step.hook.headers ?? {}, 'hook headers');
+    assertHas(JSON.parse(call.body), this.#resolved(step.hook.body), 'hook');
   }
 }
 
-for (const [name, { options, steps }] of Object.entries(JSON.parse(read('backend.json')))) {
-  scene(name, async (stage) => {
+const conversationsOf = (release) => Object.entries(JSON.parse(read('backend.json', release))).map((one) => [release, ...one]);
+for (const [release, name, { options, steps }] of Object.keys(releases).flatMap(conversationsOf)) {
+  scene(`${release}: ${name}`, async (stage) => {
     const conversation = await new Conversation().start(stage, options);
     for (const step of steps) {
       await conversation.take(step).catch((cause) => {
@@ -156,16 +166,34 @@ scene('each key of the key files and of the JWKS is in use', async (stage) => {
   }
 });
 
+scene('the file of revoked users opens whole, and a later save keeps its entries', async (stage) => {
+  const { at, revoked, admitted } = JSON.parse(read('revocations.json', '0.4'));
+  stage.file('revocations', fs.readFileSync(pathOf('revocations', '0.4')));
+  for (const [added, folder] of ['GOSSAMER_CLUSTER_STATE_DIR', 'STATE_DIRECTORY'].entries()) {
+    const node = await stage.node({ ...variables({ ...keyFiles, cluster_join: '' }), [folder]: stage.folder });
+    const attempt = async (sub, iat) => stage.attempt(node, { token: await tokenOf({ sub, iat }) });
+    for (const user of revoked) {
+      const got = [await attempt(user), await attempt(user, at), await attempt(user, at + 1)];
+      assert.deepEqual(got, ['token_revoked', 'token_revoked', true], user);
+    }
+    for (const user of admitted) assert.equal(await attempt(user), true, user);
+    await until(async () => await node.metric('revoked_users') === revoked.length + added, 'the count of revoked users');
+    assertHas(await request(node, 'revoke', { user: 'another' }, bearer()), { status: 200 }, 'revoke');
+    await node.stop();
+  }
+});
+
 scene('metrics keep their types and labels', async (stage) => {
-  const conversation = await new Conversation().start(stage, { hooks: 'connect' });
+  const conversation = await new Conversation().start(stage, { hooks: 'connect', history_rooms: 'chat:*' });
   await conversation.take({ connect: 'ada', claims: { sub: '42' } });
   await conversation.take({ client: 'ada', emit: ['order'], ack: [{}] });
   await conversation.take({ post: 'emit', body: { all: true, event: 'x' }, headers: { 'idempotency-key': '1' }, answer: {} });
   const { body } = await get(conversation.node.port + 1, '/metrics');
-  for (const [name, type, ...labels] of linesOf('backend_metrics.txt').map((line) => line.split(' '))) {
+  const listed = Object.keys(releases).flatMap((release) => linesOf('backend_metrics.txt', release));
+  for (const [name, type, ...labels] of listed.map((line) => line.split(' '))) {
     assert.ok(body.includes(`# TYPE ${name} ${type}\n`), name);
-    const samples = body.split('\n').filter((line) => line.startsWith(`${name}{`));
+    const samples = body.split('\n').filter((line) => line.split(/[{ ]/)[0] === name);
     assert.ok(samples.length > 0, name);
-    for (const sample of samples) assert.deepEqual(sample.match(/\w+(?==")/g).sort(), labels.sort(), name);
+    for (const sample of samples) assert.deepEqual(sample.match(/\w+(?==")/g)?.sort() ?? [], labels.sort(), name);
   }
 });

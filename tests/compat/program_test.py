@@ -15,7 +15,7 @@ from program import PATIENCE_S, POLLING, Case, Running, open_session, run, wait_
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-RELEASES = ("0668357", "994e7de", "be50522")
+RELEASES = ("0668357", "994e7de", "be50522", "355c749")
 VERSION = re.search(r"project\(gossamer VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
 ONLY_AFTER_EVENTS = {"gossamer_slow_handlers_total"}  # metrics without a sample on an idle node
 
@@ -42,7 +42,9 @@ class Settings(Case):
     def effective(self, *arguments, **variables):
         done = run("--print-config", *arguments, **variables)
         self.assertEqual((done.returncode, done.stderr), (0, ""))
-        return tomllib.loads(done.stdout.replace("(secret)", ""))
+        # A secret that is given is printed as this text, even if it is empty or a list.
+        printed = tomllib.loads(done.stdout.replace("(secret)", ""))
+        return printed | {"hook_static_headers": printed["hook_static_headers"] or []}
 
     def test_options_work_in_files_flags_and_variables(self):
         for release in RELEASES:
