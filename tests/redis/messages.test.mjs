@@ -4,7 +4,8 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { describe, it } from 'node:test';
-import { oldReleases } from '../clients/lib/deps.mjs';
+import { oldReleases, releases } from '../clients/lib/deps.mjs';
+import { samples } from '../clients/lib/json_samples.mjs';
 import { ask } from '../clients/lib/nodes.mjs';
 import { event, startProgram } from '../clients/lib/server.mjs';
 import { emit, hears, logs, run, scene } from './lib.mjs';
@@ -103,6 +104,66 @@ describe('binaries', () => {
       await hears(client, 'buffers');
       assert.deepEqual(client.heard.splice(0), [['buffers', sent, null, '1970-01-01T00:00:01.000Z']]);
     }
+  }));
+});
+
+describe('relayed values', () => {
+  /** Records the events `value` by their first argument. */
+  function recording(client) {
+    const got = new Map();
+    client.on('value', (id, ...values) => got.set(id, values));
+    return Object.assign(client, { got });
+  }
+
+  /** Waits for the id `end`. Until then, the client must have got each sample that it can read, and unchanged. */
+  async function assertRelayed(client, all) {
+    await until(() => client.got.has('end') || !client.connected, 'the last event');
+    for (const [id, { values, label, mayBeRefused, mustBeRefused }] of all.entries()) {
+      if (mustBeRefused) assert.ok(!client.got.has(id), `relayed: ${label}`);
+      else if (client.got.has(id) || !mayBeRefused) assert.deepEqual(client.got.get(id), values, label);
+    }
+    assert.ok(client.connected);
+  }
+
+  for (const binary of [false, true]) {
+    it(`of an emitter reach clients 2, 3 and 4 ${binary ? 'with' : 'without'} binary data`, scene(async (s) => {
+      const redis = await s.redis();
+      const server = await s.server(redis.url);
+      await redis.heardBy(1);
+      const clients = await Promise.all([...releases, oldReleases[0]].map((one) => s.client(server, '', one).then(recording)));
+      const all = samples({ binary, msgpack: true });
+      const emitter = new Emitter(redis.client);
+      for (const [id, { values }] of all.entries()) emitter.emit('value', id, ...values);
+      emitter.emit('value', 'end');
+      for (const one of clients) await assertRelayed(one, all);
+    }));
+  }
+
+  it('of a client reach the clients of a Node server', scene(async (s) => {
+    const { here, there } = await mixed(s);
+    recording(there);
+    // JSON.stringify leaves out a member that has become undefined.
+    const all = [{ text: '{"a":null\t}', values: [{ a: null }] }, ...samples({ msgpack: true })];
+    for (const [id, { text }] of all.entries()) here.io.engine.write(`2["op-emit",{},"value",[${id},${text}]]`);
+    here.emit('op-emit', {}, 'value', ['end']);
+    await assertRelayed(there, all);
+  }));
+
+  it('in JSON reach a client with the msgpack parser', scene(async (s) => {
+    const redis = await s.redis();
+    const chat = await startProgram([process.env.GOSSAMER_PROGRAM, '--port=0', '--ops-listen=', '--parser=msgpack'],
+      { GOSSAMER_HOST: '127.0.0.1', GOSSAMER_REDIS: redis.url, GOSSAMER_REDIS_PARSER: 'json' });
+    s.atEnd(() => chat.stop());
+    await redis.heardBy(1);
+    const parser = createRequire(new URL('../clients/', import.meta.url))('socket.io-msgpack-parser');
+    const io = (url, options) => releases[0].io(url, { ...options, parser });
+    const client = recording(await s.client({ http: chat.url }, '', { io }));
+    const publish = (items) =>
+      redis.client.publish('socket.io#/#', `["emitter",{"type":2,"nsp":"/","data":["value",${items}]},{}]`);
+    const all = samples({ msgpack: true });
+    for (const [id, { text }] of all.entries()) await publish(`${id},${text}`);
+    await publish('"end"');
+    await assertRelayed(client, all);
   }));
 });
 
