@@ -199,7 +199,51 @@ describe('the Admin UI', { concurrency: 3 }, () => {
     assert.equal(await stage.attempt(adminOf(changed), { sessionId }), 'invalid credentials');
   });
 
-  scene('disconnects an admin whose session expires', async (stage) => {
+  scene('admits a valid session after any wrong logins from its address', async (stage) => {
+    const node = await stage.start(on);
+    const [sessionId] = argumentsOf(await logIn(stage, node, 0), 'session');
+    for (let i = 0; i < 7; i++) {
+      for (const wrong of [{ username: 'admin', password: password + i }, { sessionId: `${now() + 3600}.${`${i}`.repeat(64)}` }])
+        assert.match(await stage.attempt(adminOf(node), wrong), /^(invalid credentials|too many attempts)/);
+    }
+    assert.equal(await stage.attempt(adminOf(node), { sessionId }), true);
+  });
+
+  for (const transport of ['websocket', 'polling']) {
+    scene(`admits only its own page, the hosted UI and programs over ${transport}`, async (stage) => {
+      const node = await stage.start(on);
+      const attempt = (extraHeaders) => stage.attempt(adminOf(node), credentials, { transports: [transport], extraHeaders });
+      for (const origin of [
+        'https://other.example', 'null', node.url, 'http://127.0.0.1', `${ops(node)}.other.example`,
+        'http://admin.socket.io', 'https://admin.socket.io.other.example',
+      ])
+        assert.match(`${await attempt({ origin })}`, /^(websocket|xhr poll) error$/, origin);
+      for (const headers of [{}, { origin: ops(node) }, { origin: 'https://admin.socket.io' }])
+        assert.equal(await attempt(headers), true, headers.origin);
+    });
+  }
+
+  scene('knows its own origin behind a tunnel or a proxy, also on admin_ui_listen', async (stage) => {
+    const address = `127.0.0.1:${await freePorts(1)}`;
+    await stage.start({ ...on, admin_ui_listen: address });
+    for (const [host, origin, expected] of [
+      ['localhost:8080', 'http://localhost:8080', true],
+      ['[::1]:8080', 'http://[::1]:8080', true],
+      ['ops.example', 'https://ops.example', true],
+      ['localhost:8080', 'http://localhost:8081', 'websocket error'],
+    ]) {
+      const result = await stage.attempt({ url: `http://${address}/admin` }, credentials, { extraHeaders: { host, origin } });
+      assert.equal(result, expected, origin);
+    }
+  });
+
+  // A script element of any page can load JSONP, and sends no Origin.
+  scene('gives no session to a script of another page', async (stage) => {
+    const node = await stage.start(on);
+    assert.doesNotMatch(await (await fetch(`${ops(node)}${handshake}&j=0`)).text(), /^___eio.*sid/);
+  });
+
+  scene('makes the UI ask for the password when a session expires', async (stage) => {
     const node = await stage.start(on);
     const sessionUntil = sessionSigner();
     const lasting = stage.open(adminOf(node), sessionUntil(now() + 3600));
@@ -211,10 +255,12 @@ describe('the Admin UI', { concurrency: 3 }, () => {
     do {
       lifetime_s *= 2;
       expiry = now() + lifetime_s;
-      brief = stage.open(adminOf(node), sessionUntil(expiry));
-      await until(() => brief.refusal || brief.ends.length > 0, 'the end of the session');
-    } while (brief.refusal && lifetime_s < 16);
-    assert.deepEqual(brief.ends, ['io server disconnect'], brief.refusal);
+      brief = stage.open(adminOf(node), sessionUntil(expiry), { reconnection: true });
+      await until(() => !brief.active, 'the end of the session');
+    } while (brief.events.length === 0 && lifetime_s < 16);
+    assert.ok(brief.events.length > 0, 'no login has succeeded');
+    // After a login, the UI opens its form only for a connect_error with this message.
+    assert.equal(brief.refusal?.message, 'invalid credentials', `${brief.ends}`);
     await until(() => now() >= expiry, 'the expiry');
     assert.equal(await stage.attempt(adminOf(node), sessionUntil(expiry)), 'invalid credentials');
     const reports = eventsOf(lasting, 'server_stats').length;

@@ -64,6 +64,36 @@ describe('client files', () => {
     });
   }
 
+  it('has one ETag for each coding', async () => {
+    const path = '/socket.io/socket.io.js';
+    const tags = new Map();
+    for (const coding of ['identity', 'gzip', 'deflate', 'br']) {
+      const accepted = { 'accept-encoding': coding };
+      const { headers } = await get(path, accepted);
+      tags.set(headers['content-encoding'], headers.etag);
+      assert.equal((await get(path, accepted, 'HEAD')).headers.etag, headers.etag);
+      const again = await get(path, { ...accepted, 'if-none-match': headers.etag });
+      assert.deepEqual([again.status, again.headers.etag, again.headers.vary], [304, headers.etag, headers.vary]);
+    }
+    assert.equal(new Set(tags.values()).size, tags.size, [...tags].join(' '));
+    assert.equal((await get(path, { 'if-none-match': tags.get('gzip') })).status, 200);
+  });
+
+  it('resumes a download only in the coding that If-Range names', async () => {
+    const path = '/socket.io/socket.io.js';
+    const [plain, packed] = [await get(path), await get(path, { 'accept-encoding': 'gzip' })];
+    const resume = (begun, coding) => get(path, { range: 'bytes=100-', 'if-range': begun.headers.etag, 'accept-encoding': coding });
+    assert.equal((await resume(plain, 'identity')).status, 206);
+    for (const begun of [plain, packed]) {
+      for (const coding of ['identity', 'gzip']) {
+        const { status, headers, body } = await resume(begun, coding);
+        const whole = headers['content-encoding'] ? packed : plain;
+        assert.ok(body.equals(status === 206 ? begun.body.subarray(100) : whole.body), `${status} for ${coding}`);
+        assert.equal(headers.etag, whole.headers.etag);
+      }
+    }
+  });
+
   it('serves no other files of the folder, and none above it', async () => {
     for (const path of ['/socket.io/package.json', '/socket.io/none.js', '/socket.io/', '/socket.io/socket.io.js/',
       '/socket.io/%2e%2e/package.json', '/socket.io/..%2fpackage.json']) {

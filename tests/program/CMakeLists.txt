@@ -1,5 +1,5 @@
 # The gossamer program as an operator starts it.
-foreach(name config run cluster_page deploy setups)
+foreach(name config run cluster_page deploy setups log reload)
   gossamer_suite(program_${name} COMMAND ${python} ${name}_test.py -k{filter}
     ENVIRONMENT GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer> LABEL conformance COST 10)
 endforeach()

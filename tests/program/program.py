@@ -50,11 +50,14 @@ def run(*arguments, **variables):
 class Running:
     """A server that runs until the end of the with block. `lines` has its log."""
 
-    def __init__(self, *arguments, addresses=1, **variables):
+    def __init__(self, *arguments, addresses=1, user=None, **variables):
         self.lines = []
         self.changed = threading.Condition()
-        self.process = subprocess.Popen([path(), *arguments], env=environment(**variables), text=True,
-                                        stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        with open(path(), 'rb') as program:
+            # Another user may have no access to the folders above the program.
+            as_user = {'user': user, 'executable': f'/proc/self/fd/{program.fileno()}', 'pass_fds': [program.fileno()]}
+            self.process = subprocess.Popen([path(), *arguments], env=environment(**variables), text=True,
+                                            stdout=subprocess.PIPE, stderr=subprocess.PIPE, **(as_user if user else {}))
         self.reader = threading.Thread(target=self.read_log, daemon=True)
         self.reader.start()
         self.urls = []

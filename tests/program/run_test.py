@@ -77,6 +77,45 @@ class Operators(Case):
                 self.assertEqual(server.stop(), 0)
 
 
+class PublicProbes(Case):
+    APPS = (('--app=chat',), ('--app=backend', '--auth-anonymous', '--api-key=the-key-of-the-api-in-this-test-file'))
+
+    @staticmethod
+    def statuses(server):
+        return [server.ask(target)[0].status for target in ('/healthz', '/readyz')]
+
+    def test_are_off_by_default(self):
+        for app in self.APPS:
+            with self.subTest(app), Running('--listen=127.0.0.1:0', *app) as server:
+                self.assertEqual(self.statuses(server), [404, 404])
+                self.assertEqual(server.stop(), 0)
+
+    def test_expose_nothing_else_of_the_ops_port(self):
+        ops = self.folder / 'ops'
+        self.file('index.html', 'the page')
+        for app in self.APPS:
+            with self.subTest(app), Running('--listen=127.0.0.1:0', '--public-probes', f'--ops-listen=unix:{ops}', *app,
+                                            '--admin-ui-password=correct horse', f'--admin-ui-dir={self.folder}') as server:
+                self.assertEqual(self.statuses(server), [200, 200])
+                for target in ('/metrics', '/admin', '/admin/'):
+                    self.assertEqual(server.ask(target)[0].status, 404, target)
+                for target in ('/healthz', '/readyz', '/metrics', '/admin/'):
+                    self.assertRegex(Operators.ask(ops, target), '^HTTP/1.1 200 ')
+                self.assertEqual(server.stop(), 0)
+
+    def test_report_a_drain_without_an_ops_port_and_beside_web_files(self):
+        self.file('index.html', 'the page')
+        for app in self.APPS:
+            with self.subTest(app), Running('--listen=127.0.0.1:0', '--ops-listen=', '--drain-delay=600000', *app,
+                                            f'--web-dir={self.folder}', GOSSAMER_PUBLIC_PROBES='true') as server:
+                self.assertEqual(self.statuses(server), [200, 200])
+                answer, _ = server.ask('/readyz', 'HEAD')
+                self.assertEqual((answer.status, answer.headers['Cache-Control']), (200, 'no-store'))
+                server.process.terminate()
+                server.line('drain_delay')
+                self.assertEqual(self.statuses(server), [200, 503])
+
+
 class Clients(Case):
     @staticmethod
     def join(server):
@@ -150,7 +189,7 @@ class Log(Case):
 
     def test_gives_a_reason_for_each_close(self):
         _, closes = self.closes_of()
-        reasons = re.findall(r' debug session closed sid=\S{20} reason=(\w+) transport=polling\n', ''.join(closes))
+        reasons = re.findall(r' debug session closed \w+=\S+ reason=(\w+) transport=polling\n', ''.join(closes))
         self.assertEqual(sorted(reasons), ['bad_packet', 'client_closed', 'ping_timeout'])
 
     def test_is_json_if_configured(self):
@@ -190,6 +229,42 @@ class Files(Case):
                 again, nothing = server.ask(target, Accept_Encoding='gzip', If_None_Match=etag)
                 self.assertEqual((again.status, nothing), (304, b''), target)
                 self.assertTrue(server.ask(target)[1].decode().endswith(text))
+            self.assertEqual(server.stop(), 0)
+
+    def test_named_htm_are_html(self):
+        self.file('page.htm', '<p>')
+        with Running('--listen=127.0.0.1:0', f'--web-dir={self.folder}') as server:
+            self.assertEqual(server.ask('/page.htm')[0].headers['Content-Type'], 'text/html; charset=utf-8')
+            self.assertEqual(server.stop(), 0)
+
+    def test_may_be_the_symbolic_links_of_a_config_map(self):
+        (self.folder / 'web/..2026_01_01/js').mkdir(parents=True)
+        self.file('web/..2026_01_01/index.html', 'the page')
+        self.file('web/..2026_01_01/js/app.js', 'the script')
+        for name, target in {'web/..data': '..2026_01_01', 'web/index.html': '..data/index.html', 'web/js': '..data/js',
+                             'current': 'web'}.items():
+            (self.folder / name).symlink_to(target)
+        for root in ('web', 'current/'):
+            with Running('--listen=127.0.0.1:0', f'--web-dir={self.folder}/{root}') as server:
+                self.assertEqual([server.ask(target)[1] for target in ('/', '/index.html', '/js/app.js')],
+                                 [b'the page', b'the page', b'the script'])
+                for target in ('/..data/index.html', '/..2026_01_01/index.html'):
+                    self.assertEqual(server.ask(target)[0].status, 404, target)
+                self.assertEqual(server.stop(), 0)
+
+    def test_exclude_links_that_leave_the_folder_dangle_or_loop(self):
+        web = self.folder / 'web'
+        web.mkdir()
+        (self.folder / 'web-private').mkdir()
+        self.file('web/index.html', 'the page')
+        links = {'absolute': self.file('web-private/key', 'private'), 'relative': '../web-private/key', 'chain': 'relative',
+                 'folder': '../web-private', 'parent': '..', 'dangling': 'missing', 'loop': 'loop'}
+        for name, target in (links | {'here': '.', 'again': '.'}).items():
+            (web / name).symlink_to(target)
+        with Running('--listen=127.0.0.1:0', f'--web-dir={web}') as server:
+            self.assertEqual(server.ask('/')[1], b'the page')
+            for name in (*links, 'folder/key', 'parent/web-private/key', 'here/relative'):
+                self.assertEqual(server.ask(f'/{name}')[0].status, 404, name)
             self.assertEqual(server.stop(), 0)
 
     def test_may_be_disabled(self):

@@ -1,5 +1,6 @@
 // The HTTP API on three nodes. `api` checks each answer against the OpenAPI document.
 import assert from 'node:assert/strict';
+import net from 'node:net';
 import { until } from '../lib/server.mjs';
 import { api, heard, now, openapi, operation, roomsOf, scene, schemaAt, secrets, sign } from './lib.mjs';
 
@@ -78,6 +79,63 @@ scene('requests without the key, and other wrong ones, do nothing', async (stage
   assert.deepEqual(await heard(node, [client]), [[]]);
   assert.equal(await node.metric('api_requests_total{route="emit",status="401"}'), 8);
   assert.equal(await node.metric('api_requests_total{route="other",status="404"}'), 1);
+});
+
+/** Sends only the head of a request to the API. Returns the connection, whose `answer` has what it has received. */
+function sendHead(stage, node, fields) {
+  const socket = Object.assign(net.connect(node.port, '127.0.0.1'), { answer: '' });
+  socket.on('data', (part) => { socket.answer += part; });
+  socket.on('error', (error) => { socket.answer += error.code; });
+  stage.after(() => socket.destroy());
+  socket.write(['POST /api/v1/emit HTTP/1.1', 'Host: localhost', ...fields, '', ''].join('\r\n'));
+  return socket;
+}
+
+for (const fields of [['Content-Length: 9000'], ['Transfer-Encoding: chunked'], ['Content-Length: 2', 'Expect: 100-continue']]) {
+  scene(`a wrong or missing key gets 401 before the body, with ${fields.at(-1)}`, async (stage) => {
+    const node = await stage.start();
+    for (const key of [[], [`Authorization: Bearer ${secrets.auth}`]]) {
+      const socket = sendHead(stage, node, [...fields, ...key]);
+      await until(() => socket.answer.includes('\r\n') || socket.destroyed, 'an answer');
+      assert.match(socket.answer, /^HTTP\/1\.1 401 /);
+      await until(() => socket.answer.includes('"code":"unauthorized"'), () => `the error in ${socket.answer}`);
+    }
+    assert.equal(await node.metric('api_requests_total{route="emit",status="401"}'), 2);
+  });
+}
+
+scene('the right key gets 100 Continue, and a wrong one with a large body still gets its answer', async (stage) => {
+  const node = await stage.start();
+  const body = JSON.stringify({ all: true, event: 'x', args: ['x'.repeat(500_000)] });
+  const key = `Authorization: Bearer ${secrets.api}`;
+  const socket = sendHead(stage, node, [key, `Content-Length: ${body.length}`, 'Expect: 100-continue']);
+  await until(() => socket.answer.startsWith('HTTP/1.1 100 '), () => `100 in ${socket.answer}`);
+  socket.write(body);
+  await until(() => socket.answer.includes('HTTP/1.1 200 '), () => `200 in ${socket.answer}`);
+  assert.equal((await api(node, 'emit', body, { authorization: 'Bearer wrong' })).status, 401);
+  assert.equal((await api(node, 'emit', body)).status, 200);
+});
+
+scene('the error for a malformed body names its line and column', async (stage) => {
+  const node = await stage.start();
+  for (const [body, line, column] of [
+    ['all=true', 1, 1],
+    ["{'all':true}", 1, 2],
+    ['{"all":true,}', 1, 13],
+    ['{"all":true', 1, 12],
+    ['{"all":true} x', 1, 14],
+    ['{\n  "all": true\n  "event": "x"\n}', 3, 3],
+    ['{\r\n  "all": True\r\n}', 2, 10],
+    ['\n\n  {"args":[1,?]}', 3, 14],
+    ['\ufeff{?}', 1, 2],
+    [Buffer.from('{\n"event":"\xff"}', 'latin1'), 2, 10],
+  ]) {
+    for (const route of ['emit', 'batch', 'revoke']) {
+      const { status, error } = await api(node, route, body);
+      assert.deepEqual([status, error.code], [400, 'bad_request']);
+      assert.match(error.message, new RegExp(`line ${line}, column ${column}\\b`), `${body}: ${error.message}`);
+    }
+  }
 });
 
 scene('the document has each route of the server', async (stage) => {

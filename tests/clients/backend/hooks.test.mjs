@@ -8,7 +8,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Webhook } from 'standardwebhooks';
 import { WebSocket } from '../lib/deps.mjs';
-import { event, until } from '../lib/server.mjs';
+import { event, patience_ms, until } from '../lib/server.mjs';
 import { api, heard, now, outcome, pause, roomsOf, scene, secrets, sign, variables } from './lib.mjs';
 
 const refusal = { error: { code: 'banned', message: 'no', until: 5 } };
@@ -306,6 +306,35 @@ scene('a client that is disconnected between its hook and its admission must ask
   const [result] = await Promise.all([ended, command]);
   // The lane may take the reply a moment after the command, and then asks the hook again.
   assert.equal(result, backend.calls.length === 2 ? 'banned' : 'transport close');
+});
+
+scene('null is an empty reply to an event or a disconnect', async (stage) => {
+  const backend = await stage.backend('event,disconnect', ({ args }, response) => void response.end(args?.[0] ?? 'null'));
+  const node = await stage.start(backend.options);
+  const client = await stage.connect(node, { sub: '1' });
+  const replies = ['{}', 'null', ' null\r\n', '\ufeffnull'];
+  for (const reply of replies) assert.equal(await client.timeout(patience_ms).emitWithAck('e', reply), undefined, reply);
+  await until(async () => (await counted(node, 'event', 'ok')) === replies.length, 'the count of successes');
+  assert.doesNotMatch(node.log, /hook failed/);
+  for (const reply of ['"null"', 'nullx', 'false']) assert.equal(await outcome(client, 'e', reply), 'backend_unavailable', reply);
+  client.disconnect();
+  await until(async () => (await counted(node, 'disconnect', 'ok')) === 1, 'the success of the disconnect hook');
+});
+
+scene('null admits nobody to the server or to a room', async (stage) => {
+  const backend = await stage.backend('connect,join');
+  const node = await stage.start(backend.options);
+  const client = await stage.connect(node, { sub: '1' });
+  backend.reply = () => null;
+  assert.notEqual(await outcome(client, 'gossamer:join', 'doc:1'), true);
+  assert.equal(backend.of('join').length, 1);
+  assert.deepEqual(await roomsOf(node, client), ['user:1']);
+  // A client whose connect hook has failed is closed only after hook_timeout.
+  const hasty = await stage.startAlone({ ...backend.options, hook_timeout: 500 });
+  await until(async () => {
+    assert.notEqual(await stage.attempt(hasty, client.auth), true);
+    return backend.of('connect').length > 1;
+  }, 'a connect hook');
 });
 
 scene('what is no reply is a failure, and is never sent twice', async (stage) => {

@@ -1,6 +1,6 @@
 // Keys, and the two libraries that sign the tests' tokens with them.
 import { execFileSync } from 'node:child_process';
-import { createPrivateKey, createPublicKey, generateKeyPairSync } from 'node:crypto';
+import { createPrivateKey, createPublicKey, generateKeyPairSync, sign as signBytes } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { patience_ms } from '../lib/server.mjs';
 import { now, secrets, sign } from './lib.mjs';
@@ -32,6 +32,13 @@ export const signers = {
     return execFileSync('/usr/bin/python3', ['-B', script], { input, encoding: 'utf8', timeout: patience_ms }).trim().split('\n');
   },
 };
+
+/** Signs with an Edwards key under any `alg`. The installed jose and PyJWT do not know both names of RFC 9864. */
+export function signWithEdwardsKey(order) {
+  const { claims, key, header } = withDefaults(order);
+  const signed = [header, claims].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
+  return `${signed}.${signBytes(null, Buffer.from(signed), key.signing).toString('base64url')}`;
+}
 
 /** Returns each order twice, with the `token` of each signer, and with a text `what` for the message of a failure. */
 export async function signedByBoth(orders) {

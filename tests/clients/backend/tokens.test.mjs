@@ -2,11 +2,11 @@
 import { CompactSign } from 'jose';
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { createPublicKey } from 'node:crypto';
+import { createPublicKey, randomBytes } from 'node:crypto';
 import { describe } from 'node:test';
 import { slowness } from '../../cluster/lib/wait.mjs';
 import { patience_ms, startProgram, until } from '../lib/server.mjs';
-import { makeKey, secret, signedByBoth } from './keys.mjs';
+import { makeKey, secret, signWithEdwardsKey, signedByBoth } from './keys.mjs';
 import { api, heard, now, outcome, scene, sharedScene, sign, variables } from './lib.mjs';
 
 const bom = '\ufeff';
@@ -106,6 +106,29 @@ sharedScene('a node with a secret and a key server', startWithKeyServer, {
         assert.ok(message.includes(alg ?? 'alg'), message);
       }
     }
+  },
+
+  async 'Ed25519 and Ed448 admit, each only with a key of its curve'(stage, node) {
+    assert.equal(await stage.attempt(node, { token: await sign(ada, keys.ed25519.signing, { alg: 'Ed25519' }) }), true);
+    for (const alg of ['Ed25519', 'Ed448']) {
+      for (const kind of ['ed25519', 'ed448']) {
+        for (const kid of [kind, undefined]) {
+          const token = signWithEdwardsKey(order(keys[kind], alg, kid));
+          assert.equal(await stage.attempt(node, { token }), alg.toLowerCase() === kind || invalid, `${alg} ${kind} ${kid}`);
+        }
+      }
+    }
+  },
+
+  async 'only a typ that is known to be no login is refused, also in a refresh'(stage, node) {
+    const spellings = (types) => types.flatMap((typ) => [typ, typ.toUpperCase(), `application/${typ}`, `Application/${typ}`]);
+    const logins = [...spellings(['jwt', 'at+jwt']), 'JOSE', 'Bearer', 'shop+jwt', 'no-logout+jwt', '', null];
+    for (const typ of [...logins, ...spellings(['logout+jwt', 'secevent+jwt', 'dpop+jwt'])]) {
+      const token = await sign(ada, secret.signing, { alg: 'HS256', typ });
+      assert.equal(await stage.attempt(node, { token }), logins.includes(typ) || invalid, `${typ}`);
+    }
+    const logout = await sign(ada, keys.rsa.signing, { alg: 'RS256', typ: 'logout+jwt' });
+    assert.equal(await outcome(await stage.connect(node, ada), 'gossamer:refresh', logout), invalid);
   },
 
   async 'a public key is no secret'(stage, node) {
@@ -263,6 +286,65 @@ scene('a key in the wrong option is an error at the start', async (stage) => {
     assert.match(stderr, cause);
     assert.ok(!stderr.includes(keys.rsa.text.split('\n')[5]), stderr);
   }
+});
+
+/** Returns the line of an OpenSSH public key with this type and these fields (RFC 4253, 6.6). */
+function sshLine(type, ...fields) {
+  const parts = [type, ...fields].flatMap((field) => [Buffer.from([0, 0, field.length >> 8, field.length]), Buffer.from(field)]);
+  return `${type} ${Buffer.concat(parts).toString('base64')} ada@host`;
+}
+
+scene('a public key without PEM lines is no auth_secret either', (stage) => {
+  const bare = (pem) => pem.replace(/-----.*-----/g, '').trim();
+  const oneLine = (pem) => bare(pem).replaceAll('\n', '');
+  const bytes = (kind, member) => Buffer.from(keys[kind].jwk[member], 'base64url');
+  const forms = [
+    ...['rsa', 'P-256', 'ed25519'].flatMap((kind) => [oneLine(keys[kind].pem), JSON.stringify(keys[kind].jwk)]),
+    bare(keys.rsa.pem),
+    oneLine(createPublicKey(keys.rsa.pem).export({ type: 'pkcs1', format: 'pem' })),
+    oneLine(certify(stage, 'own', keys['P-256'])),
+    JSON.stringify({ keys: [keys.rsa.jwk] }),
+    JSON.stringify({ keys: [keys.ed25519.jwk] }, null, 2),
+    sshLine('ssh-ed25519', bytes('ed25519', 'x')),
+    sshLine('ssh-rsa', bytes('rsa', 'e'), [0, ...bytes('rsa', 'n')]),
+    sshLine('ecdsa-sha2-nistp256', 'nistp256', [4, ...bytes('P-256', 'x'), ...bytes('P-256', 'y')]),
+  ];
+  const auth_secret_file = stage.file('secrets', `${secret.text}\n${forms[0]}\n`);
+  for (const options of [...forms.map((auth_secret) => ({ auth_secret })), { auth_secret_file }]) {
+    const { status, stderr } = stage.runToExit(options);
+    assert.equal(status, 2, JSON.stringify(options));
+    assert.match(stderr, /auth_secret.*public key/);
+  }
+});
+
+scene('a random secret works, even if it begins as a public key does', async (stage) => {
+  const random = (encoding) => randomBytes(48).toString(encoding);
+  const all = [
+    ...['', 'MIIB', 'MCow', 'ssh-', '{'].map((start) => start + random('base64')),
+    JSON.stringify({ kty: 'oct', k: random('base64url') }),
+  ];
+  const node = await stage.startAlone({ auth_secret_file: stage.file('secrets', all.join('\n')) });
+  for (const one of all)
+    assert.equal(await stage.attempt(node, { token: await sign({ sub: '1' }, Buffer.from(one)) }), true, one);
+});
+
+const startWithKeys = (stage, set) =>
+  stage.startAlone({ ...provider, auth_jwks: stage.file('keys.json', JSON.stringify({ keys: set })) });
+
+scene('a key set may have only keys with the alg Ed25519 or Ed448', async (stage) => {
+  const orders = ['Ed25519', 'Ed448'].map((alg) => order(keys[alg.toLowerCase()], alg, alg));
+  const node = await startWithKeys(stage, orders.map(({ key, header }) => ({ ...key.jwk, ...header })));
+  for (const one of orders) assert.equal(await stage.attempt(node, { token: signWithEdwardsKey(one) }), true, one.header.alg);
+});
+
+scene('a key with key_ops verifies only if they have verify', async (stage) => {
+  const rows = [
+    ...[null, ['verify'], ['sign', 'verify']].map((key_ops) => [key_ops, true, makeKey('P-256')]),
+    ...[['encrypt'], ['deriveKey', 'wrapKey']].map((key_ops) => [key_ops, invalid, makeKey('P-256')]),
+  ];
+  const node = await startWithKeys(stage, rows.map(([key_ops, , { jwk }]) => ({ ...jwk, key_ops })));
+  for (const [key_ops, expected, { signing }] of rows)
+    assert.equal(await stage.attempt(node, { token: await sign(ada, signing, { alg: 'ES256' }) }), expected, `${key_ops}`);
 });
 
 describe('cases that wait for timers of the node', { concurrency: true }, () => {
