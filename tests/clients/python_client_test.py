@@ -13,8 +13,7 @@ import threading
 import unittest
 
 try:
-    import engineio.payload
-    import requests  # noqa: F401 (the client's polling)
+    import requests
     import socketio
     import websocket  # noqa: F401 (the client's WebSocket)
 except ImportError as missing:
@@ -24,8 +23,6 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'program'))
 from ports import free_ports  # noqa: E402 (after its folder is known)
 
 PATIENCE_S = 30
-# By default the client accepts at most 16 packets in one answer.
-engineio.payload.Payload.max_decode_packets = 1000
 
 
 class Server:
@@ -52,17 +49,17 @@ class Server:
 class Client:
     """One connection and the events that it received."""
 
-    def __init__(self, url, transports, namespaces=('/',), auth=None, **options):
+    def __init__(self, url, transports, namespaces=('/',), auth=None, headers=None, **options):
         self.heard = queue.Queue()
         self.connected = threading.Semaphore(0)
         self.sio = socketio.Client(reconnection_delay=0.05, reconnection_delay_max=0.2, randomization_factor=0, **options)
         for nsp in namespaces:
             self.sio.on('connect', self.connected.release, namespace=nsp)
-            for event in ('message-back', 'binary-back', 'note', 'mw-error', 'emit-with-ack'):
+            for event in ('message-back', 'binary-back', 'note', 'mw-error', 'emit-with-ack', 'flood-item'):
                 self.sio.on(event, self.listener(event, nsp), namespace=nsp)
             self.sio.on('question', lambda i: i, namespace=nsp)
             self.sio.on('sum', lambda a, b: (a + b, b'\x05'), namespace=nsp)
-        self.sio.connect(url, transports=transports, namespaces=list(namespaces), auth=auth, wait_timeout=PATIENCE_S)
+        self.sio.connect(url, headers or {}, transports=transports, namespaces=list(namespaces), auth=auth, wait_timeout=PATIENCE_S)
         for _ in namespaces:
             self.wait_connected()
 
@@ -75,6 +72,10 @@ class Client:
 
     def next(self):
         return self.heard.get(timeout=PATIENCE_S)
+
+    def take(self, count):
+        """Returns the arguments of the next events. They are sorted, because the client handles each event in its own thread."""
+        return sorted(self.next()[2] for _ in range(count))
 
     def ask(self, event, *args, namespace='/'):
         return self.sio.call(event, args, namespace=namespace, timeout=PATIENCE_S)
@@ -128,6 +129,23 @@ class Transport:
         self.assertEqual(tree, {'a': [bytes(i & 255 for i in range(300)), 'text'], 'b': {'c': b'', 'd': None}})
         self.assertEqual(last, b'\x01\x02\x03')
         self.assertEqual(client.ask('message-with-ack', data), data)
+
+    def test_receives_a_burst(self):
+        """The client closes its connection if the answer to a poll has more than 16 packets."""
+        session = self.enterContext(requests.Session())
+        session.headers['User-Agent'] = 'Mozilla/5.0'
+        for options in ({}, {'headers': {'User-Agent': 'shop/1.0'}}, {'http_session': session}):
+            client = self.client(**options)
+            client.sio.emit('flood', 100)
+            self.assertEqual(client.take(100), [[i] for i in range(100)], options)
+
+    def test_receives_a_burst_of_binary_events(self):
+        """Each event has three packets, so an answer of 16 packets ends within an event."""
+        client = self.client()
+        events = [[i, bytes([i]), bytes([30, i])] for i in range(100)]
+        for args in events:
+            client.sio.emit('message', tuple(args))
+        self.assertEqual(client.take(100), events)
 
     def test_acks_events_of_the_server(self):
         client = self.client()
@@ -183,10 +201,6 @@ class Transport:
         client.wait_connected()
         self.assertEqual(client.ask('message-with-ack', 'again'), 'again')
 
-
-class Drop:
-    """Not over polling, where a dropped client gets a close packet. This client does not reconnect after that."""
-
     def test_reconnects_after_a_drop(self):
         client = self.client()
         before = client.sio.get_sid()
@@ -195,20 +209,31 @@ class Drop:
         self.assertEqual(client.ask('message-with-ack', 'again'), 'again')
         self.assertNotEqual(client.sio.get_sid(), before)
 
+    def test_receives_the_events_that_precede_a_drop(self):
+        client = self.client()
+        client.sio.emit('flood', 100)
+        client.sio.emit('drop')
+        self.assertEqual(client.take(100), [[i] for i in range(100)])
+        client.wait_connected()
+
 
 class Polling(Transport, unittest.TestCase):
     transports = ['polling']
 
 
-class WebSocket(Transport, Drop, unittest.TestCase):
+class WebSocket(Transport, unittest.TestCase):
     transports = ['websocket']
 
 
-class Upgrade(Transport, Drop, unittest.TestCase):
+class Upgrade(Transport, unittest.TestCase):
     transports = ['polling', 'websocket']
 
 
-if __name__ == '__main__':
+def main():
     outcome = unittest.main(exit=False, warnings='ignore').result
     sys.stderr.flush()
     os._exit(not outcome.wasSuccessful())  # the client of a failed test may have a thread that tries to reconnect forever
+
+
+if __name__ == '__main__':
+    main()

@@ -1,0 +1,133 @@
+"""Debian's python-socketio client against `gossamer --app backend`: replayed history, and nodes that stop.
+
+GOSSAMER_PROGRAM is the program.
+"""
+import json
+import pathlib
+import secrets
+import signal
+import subprocess
+import sys
+import threading
+import time
+
+import jwt
+import requests
+from python_client_test import Client, main
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'program'))
+from ports import free_ports  # noqa: E402 (after its folder is known)
+from program import Case, Running, environment, path, wait_until  # noqa: E402
+
+SECRETS = {f'GOSSAMER_{name}': secrets.token_hex() for name in ('API_KEY', 'AUTH_SECRET', 'CLUSTER_SECRET')}
+TRANSPORTS = (['polling'], ['websocket'], ['polling', 'websocket'])
+
+
+class Balancer(requests.Session):
+    """Sends the first handshake to `owner`, and leaves every other request to the node that its URL names."""
+
+    def __init__(self, owner):
+        super().__init__()
+        self.owner = owner
+
+    def request(self, method, url, **options):
+        if self.owner:
+            url, self.owner = self.owner.urls[0] + url[url.index('/socket.io'):], None
+        return super().request(method, url, **options)
+
+
+class Launcher(Running):
+    """`gossamer cluster` with one node. Unlike a node, it writes its log to the standard output."""
+
+    def __init__(self, **variables):
+        port = free_ports(3)
+        self.urls = [f'http://127.0.0.1:{port}']
+        self.lines = []
+        self.changed = threading.Condition()
+        command = [path(), 'cluster', '--nodes=1', '--host=127.0.0.1', f'--port={port}', f'--ops-port={port + 1}',
+                   f'--cluster-port={port + 2}', '--drain-time=300']
+        self.process = subprocess.Popen(command, env=environment(**variables), text=True,
+                                        stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.process.stderr = self.process.stdout
+        self.reader = threading.Thread(target=self.read_log, daemon=True)
+        self.reader.start()
+
+
+class Backend(Case):
+    def run_program(self, kind, *arguments):
+        running = kind(*arguments, **SECRETS, GOSSAMER_APP='backend', GOSSAMER_LANES='1', XDG_RUNTIME_DIR=str(self.folder))
+        self.addCleanup(self.stop, running)
+        return running
+
+    def start(self, *flags, port=0):
+        return self.run_program(Running, f'--listen=127.0.0.1:{port}', '--ops-listen=', *flags)
+
+    def stop(self, node):
+        self.assertEqual(node.stop(), 0, ''.join(node.lines))
+
+    def api(self, node, route, **body):
+        answer, content = node.ask(f'/api/v1/{route}', 'POST', json.dumps(body),
+                                   authorization=f'Bearer {SECRETS["GOSSAMER_API_KEY"]}')
+        self.assertEqual(answer.status, 200, content)
+        return json.loads(content)
+
+    def connect(self, node, transports, **options):
+        token = jwt.encode({'sub': 'ada', 'exp': time.time() + 3600}, SECRETS['GOSSAMER_AUTH_SECRET'])
+        client = Client(node.urls[0], transports, auth={'token': token}, **options)
+        self.addCleanup(client.close)
+        return client
+
+    def expect_return(self, node, clients):
+        for client in clients:
+            self.addCleanup(client.close)  # The client must close before this node stops, or it would try to reconnect forever.
+            client.wait_connected()
+        wait_until(lambda: self.api(node, 'count', all=True)['count'] == len(clients))
+        self.api(node, 'emit', all=True, event='note', args=['again'])
+        for client in clients:
+            self.assertEqual(client.next()[2][0], 'again')
+
+    def test_receives_replayed_history(self):
+        node = self.start('--history-rooms=chat', '--join-rooms=chat')
+        positions = [self.api(node, 'publish', room='chat', event='note', args=[i])['position'] for i in range(20)]
+        for transports in TRANSPORTS:
+            client = self.connect(node, transports)
+            self.assertEqual(client.ask('gossamer:join', 'chat', {'last': 20})['position'], positions[-1])
+            self.assertEqual([args[0] for args in client.take(20)], list(range(20)))
+
+    def restart(self, *flags):
+        port = free_ports()
+        node = self.start(*flags, port=port)
+        clients = [self.connect(node, transports) for transports in TRANSPORTS]
+        self.stop(node)
+        self.expect_return(self.start(port=port), clients)
+
+    def test_reconnects_after_a_stop(self):
+        self.restart()
+
+    def test_reconnects_after_a_drain(self):
+        self.restart('--drain-time=300')
+
+    def test_reconnects_after_a_roll(self):
+        fleet = self.run_program(Launcher)
+        fleet.line('all 1 nodes are up')
+        clients = [self.connect(fleet, transports) for transports in TRANSPORTS]
+        fleet.process.send_signal(signal.SIGHUP)
+        fleet.line('all nodes were replaced')
+        self.expect_return(fleet, clients)
+
+    def test_polls_through_a_node_that_does_not_hold_the_session(self):
+        port = free_ports(2)
+        owner = self.start('--cluster-name=owner', f'--cluster-listen=127.0.0.1:{port}')
+        other = self.start('--cluster-name=other', f'--cluster-listen=127.0.0.1:{port + 1}', f'--cluster-join=127.0.0.1:{port}')
+        witness = self.connect(owner, ['websocket'])
+        wait_until(lambda: self.api(other, 'count', all=True)['count'] == 1)
+        witness.close()
+        client = self.connect(other, ['polling'], http_session=Balancer(owner))
+        self.api(owner, 'batch', commands=[{'op': 'emit', 'all': True, 'event': 'note', 'args': [i]} for i in range(100)])
+        self.assertEqual([args[0] for args in client.take(100)], list(range(100)))
+        self.stop(owner)
+        self.expect_return(other, [client])
+
+
+if __name__ == '__main__':
+    main()
