@@ -29,7 +29,7 @@ const seen = (clients, users) =>
 /** A member on a bare WebSocket, which costs the test less than an official client. */
 async function enterBare(stage, node, sub) {
   const token = await sign(member(sub));
-  const ws = new WebSocket(`ws://127.0.0.1:${node.port}/socket.io/?EIO=4&transport=websocket`, { skipUTF8Validation: true });
+  const ws = new WebSocket(`ws://127.0.0.1:${node.port}/socket.io/?EIO=4&transport=websocket`);
   stage.after(() => ws.terminate());
   ws.on('message', (data) => data.length === 1 && ws.send('3'));
   await event(ws, 'message');

@@ -39,7 +39,6 @@ export class Client {
     this.socket = releases[0].io(`http://127.0.0.1:${node.port + app}`, {
       transports: upgrades ? ['polling', 'websocket'] : [polling ? 'polling' : 'websocket'],
       transportOptions: { websocket: { port: (via ?? node).port + app } },
-      perMessageDeflate: false,
       forceNew: true,
       reconnection: false,
       timeout: patience_ms,
