@@ -17,7 +17,7 @@ class GeneratedClient(NodeCase):
            '--output-path', self.folder / 'generated', cwd=self.folder)
         sys.path.append(str(self.folder))
         self.models = importlib.import_module('generated.models')
-        self.start('--presence-rooms=team:*', '--history-rooms=chat:*', '--revocations-max=1')
+        self.start('--presence-rooms=team:*', '--history-rooms=chat:*', '--revocations-max=1', '--room-revocations-max=1')
         self.succeeded = set()
         self.client = self.enterContext(importlib.import_module('generated').AuthenticatedClient(
             self.url, API_KEY, timeout=PATIENCE_S, raise_on_unexpected_status=True,
@@ -69,8 +69,9 @@ class GeneratedClient(NodeCase):
         self.assert_heard(ada=[['echo', 5]], bob=[['echo', 5]])
 
     def check_rooms(self):
-        for operation, event in (('join', ['news']), ('leave', ['gossamer:left', {'room': 'lobby', 'reason': 'leave'}])):
-            self.apply(operation, self.models.Rooms(to=['user:2'], rooms=['lobby']))
+        for operation, model, event in (('join', self.models.Rooms, ['news']),
+                                        ('leave', self.models.Leave, ['gossamer:left', {'room': 'lobby', 'reason': 'leave'}])):
+            self.apply(operation, model(to=['user:2'], rooms=['lobby']))
             self.call('emit', self.models.Emit(to=['lobby'], event='news'))
             self.assertEqual(self.bob.next_event(), event)
             self.assert_heard()
@@ -116,6 +117,18 @@ class GeneratedClient(NodeCase):
         self.apply('revoke', self.models.Revoke(user='5', until=0))
         self.connect('5')
 
+    def check_bar(self):
+        vault, until = ['vault'], time.time() + 3600
+        self.apply('leave', self.models.Leave(to=['user:7'], rooms=vault, until=until))
+        self.connect('7', rooms=vault)
+        self.assertEqual(self.call('count', self.models.Count(to=vault)).count, 0)
+        further = self.models.Leave(to=['user:8'], rooms=vault, until=until)
+        self.assertEqual(self.call('leave', further, 507).error.code, 'too_many_revocations')
+        self.apply('batch', self.models.BatchBody(commands=[
+            self.models.RoomsCommand(op=self.models.RoomsCommandOp.LEAVE, to=['user:7'], rooms=vault, until=0)]))
+        self.connect('7', rooms=vault)
+        self.assertEqual(self.call('count', self.models.Count(to=vault)).count, 1)
+
     def test_every_route_has_its_effect(self):
         self.check_emit()
         self.check_queries()
@@ -124,6 +137,7 @@ class GeneratedClient(NodeCase):
         self.check_history()
         self.check_disconnect()
         self.check_revoke()
+        self.check_bar()
         self.assert_heard()
         self.assertEqual(self.succeeded, OPERATIONS, 'this test must call each route of the document')
 
