@@ -65,7 +65,7 @@ if [[ $with_tests == yes ]]; then
     "clang-$clang" "clang-format-$clang" "clang-tidy-$clang" "libclang-rt-$clang-dev"
     shellcheck python3 git redis-server nginx haproxy jq openssl curl systemd iproute2 nftables procps
     python3-socketio python3-requests python3-websocket python3-pip python3-flask python3-jwt
-    python3-cryptography ruby ruby-msgpack ruby-redis
+    python3-cryptography ruby ruby-msgpack ruby-redis datefudge
   )
   if [[ -n $chromium ]]; then
     packages+=("$chromium")
