@@ -9,7 +9,9 @@ import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { lateCommands, membersMin, revokedInPartition, revokedInPause, seedsRestart, takenName } from './lib/backend_cases.mjs';
+import {
+  barredInPartition, lateCommands, membersMin, removalsBeyondHold, revokedInPartition, revokedInPause, seedsRestart, takenName,
+} from './lib/backend_cases.mjs';
 import { Cluster } from './lib/cluster.mjs';
 import { blockedLane, holderStops, isolatedNode, overflow, pairCut, silentJoin, stoppedPeer } from './lib/gap_cases.mjs';
 import { Network, unshare, whyUnavailable } from './lib/network.mjs';
@@ -48,6 +50,9 @@ const cases = {
   taken_name: takenName,
   revoked_in_partition: revokedInPartition,
   revoked_in_pause: revokedInPause,
+  removed_while_down: removalsBeyondHold({ isDown: true }),
+  removed_without_link: removalsBeyondHold({ isDown: false }),
+  barred_in_partition: barredInPartition,
 };
 
 function runHere(name) {

@@ -101,6 +101,9 @@ const accepted = {
   'the end of a moved session that may lack a removal': [silentSender, command('leave', 9000, { user: 'bob' }), moves, isClosed],
   'a leave that is applied in order': [cut, command('leave', 10_500), gets(0)],
   'events that overtake the incomplete leave of another sender': [cut, command('leave', 10_500, elsewhere)],
+  'a join that ends with the hold': [cut, shortHold, outside, command('join', 9000), lastAfterHealing, gets(), gap()],
+  'a leave that ends with its source': [cut, stop, command('leave', 10_500), gap({ cause: 'unreachable' })],
+  'a leave from a node that started in a partition': [cut, lateStart, command('leave', 10_500), gap()],
   'an answer that names the silent node': [cut, answers({ count: 0, ...without('n2') })],
   'a node that is gone behind a rejecting firewall': [fault('reject', ['n2'], ['n0']), answers({ count: 0, gone: ['n2'] })],
   'counted calls that a merge drops': [cut, keeps('memory', 1), counted],
@@ -150,6 +153,9 @@ const refused = {
   ignoredRemovals: {
     'an event after the disconnect of its sender': [cut, command('disconnect', 10_500)],
     'an event after a complete leave': [cut, command('leave', 10_500, { ...elsewhere, answer: complete })],
+    'a leave that ends with the hold': [cut, shortHold, command('leave', 6000), lastAfterHealing, gets(2), gap()],
+    'a lost disconnect from after the hold': [cut, shortHold, command('disconnect', 9000), lastAfterHealing, gets(2), gap()],
+    'a leave that an overflow discards': [cut, flood(20 << 20), command('leave', 6000), gets(2), gap({ cause: 'overflow' })],
     'a join that overrides a leave': [cut, outside, command('join', 6000), command('leave', 9000, elsewhere), lastAfterHealing],
   },
   closedBystanders: {

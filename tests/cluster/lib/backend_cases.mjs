@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { api, argumentsOf, gate, heard, pause, roomsOf, runScene, sign, variables } from '../../clients/backend/lib.mjs';
+import { api, argumentsOf, gate, heard, now, pause, roomsOf, runScene, sign, variables } from '../../clients/backend/lib.mjs';
 import { until } from './launcher.mjs';
 import { endless_ms, slowness, waitFor } from './wait.mjs';
 
@@ -175,11 +175,19 @@ export const takenName = inScene(async (stage) => {
 
 const short_hold = { cluster_hold_time: 500, lanes: 1 };
 
-/** Waits until `node` has given up an event for `absent`. No later command is held for that member. */
-async function outlastHold(node, absent) {
-  await seesDown(node, 1);
+/** Waits until `node` has given up an event for `absent`. */
+async function outlastHold(node, absent, isDown = true) {
+  if (isDown) await seesDown(node, 1);
   await api(node, 'emit', { all: true, event: 'lost' });
   await waitFor(() => node.log.includes(`messages for ${absent.name} were discarded`), `the end of the hold at ${node.name}`);
+}
+
+/** A member that is up but has no link is held again and again. Waits until `node` has discarded its queue once more. */
+async function outlastNextHold(node, absent) {
+  const dropped = () => node.metric(`link_dropped_total{peer="${absent.name}"}`);
+  const before = await waitFor(dropped, `the first discard in the metrics of ${node.name}`);
+  await api(node, 'emit', { all: true, event: 'lost' });
+  await waitFor(async () => await dropped() > before, `the end of the next hold at ${node.name}`);
 }
 
 async function revoke(node, body) {
@@ -190,6 +198,67 @@ async function assertToldOfGap(client) {
   await waitFor(() => argumentsOf(client, 'gossamer:gap').length > 0, 'the notice of the gap');
   assert.deepEqual([client.ends, client.events[0]], [[], ['gossamer:gap', {}]]);
 }
+
+/** A returning node gets the ban's disconnect from its source, and the list of bans from any peer. Either may be first. */
+function assertEndedByBan(client) {
+  assert.match(client.ends.join(), /^(io server disconnect|transport close)$/);
+}
+
+/** Connects a client for each kind of removal. Returns them, and the batch that removes them. */
+async function connectTargets(stage, node, prefix) {
+  const removals = [{ op: 'leave', rooms: ['team'] }, { op: 'disconnect' }, { op: 'disconnect', reconnect: true }];
+  const clients = await Promise.all(removals.map((_, i) => stage.connect(node, { sub: `${prefix}${i}`, rooms: ['team'] })));
+  return { clients, batch: { commands: removals.map((removal, i) => ({ ...removal, to: [`user:${prefix}${i}`] })) } };
+}
+
+/** Node a issues removals before and after the end of its hold for c. That node is down, or else lacks only its link to a. */
+export const removalsBeyondHold = ({ isDown }) => inScene(async (stage, network) => {
+  const nodes = await start(stage, ['a', 'b', 'c'], short_hold);
+  const [a, b, c] = nodes;
+  const stays = await stage.connect(c, { sub: 'stays', rooms: ['team'] });
+  const [early, late] = await Promise.all(['early', 'late'].map((prefix) => connectTargets(stage, c, prefix)));
+  await waitFor(async () => (await api(a, 'count', { to: ['team'] })).count === 7, 'the members of the room at a');
+  network.cut(c, isDown ? [a, b] : [a], { tcpOnly: !isDown });
+  assert.equal((await api(a, 'batch', early.batch)).status, 200);
+  await outlastHold(a, c, isDown);
+  assert.equal((await api(a, 'batch', late.batch)).status, 200);
+  if (!isDown) await outlastNextHold(a, c);
+  network.heal();
+
+  await whole(stage, nodes);
+  await assertToldOfGap(stays);
+  await waitFor(async () => {
+    await api(a, 'emit', { to: ['team'], event: 'secret' });
+    return argumentsOf(stays, 'secret').length > 0;
+  }, 'an event after the healing');
+  const members = (await api(c, 'sockets', { to: ['team'] })).sockets.map(({ user }) => user);
+  assert.deepEqual(members.sort(), ['stays']);
+  for (const { clients } of [early, late]) {
+    const [removed, ...ended] = clients;
+    await waitFor(() => argumentsOf(removed, 'gossamer:left').length > 0 && ended.every((one) => !one.connected), 'the removals');
+    assert.deepEqual(clients.map((one) => one.ends), [[], ['io server disconnect'], ['transport close']]);
+    assert.deepEqual(clients.flatMap((one) => argumentsOf(one, 'secret')), []);
+  }
+});
+
+/** Node c is cut off beyond the hold, and the source of a bar crashes meanwhile. So c learns of it only from the list of b. */
+export const barredInPartition = inScene(async (stage, network) => {
+  const [a, b, c] = await start(stage, ['a', 'b', 'c'], short_hold);
+  const [stays, barred] = await Promise.all(['stays', 'barred'].map((sub) =>
+    stage.connect(c, { sub, rooms: ['team', 'vault'] })));
+  network.cut(c, [a, b]);
+  await outlastHold(a, c);
+  const { status, text } = await api(a, 'leave', { to: ['user:barred'], rooms: ['vault'], until: now() + 3600 });
+  assert.equal(status, 200, text);
+  await waitFor(async () => await b.metric('revoked_rooms') === 1, 'the bar at b');
+  await a.stop('SIGKILL');
+  network.heal();
+
+  await waitFor(async () => (await api(c, 'count', { to: ['vault'] })).count === 1, 'the removal at c');
+  await whole(stage, [b, c]);
+  assert.deepEqual((await stage.admission(c, barred.auth)).rooms, ['team', 'user:barred']);
+  assert.deepEqual(await roomsOf(c, stays), ['team', 'user:stays', 'vault']);
+});
 
 /** Node c is cut off beyond the hold, and both sides get calls meanwhile. */
 export const revokedInPartition = inScene(async (stage, network) => {
@@ -212,7 +281,7 @@ export const revokedInPartition = inScene(async (stage, network) => {
   network.heal();
 
   await waitFor(() => !onC.connected && !onB.connected, 'the end of the revoked sockets');
-  assert.deepEqual(onC.ends, ['transport close']);
+  assertEndedByBan(onC);
   await whole(stage, nodes);
   for (const node of nodes) {
     const attempt = async (sub) => stage.attempt(node, { token: await sign({ sub }) });
@@ -242,7 +311,7 @@ export const revokedInPause = inScene(async (stage) => {
   c.signal('SIGCONT');
 
   await waitFor(() => !banned.connected && waiting.every((one) => one.refusal?.message === 'token_revoked'), 'the refusals');
-  assert.deepEqual(banned.ends, ['transport close']);
+  assertEndedByBan(banned);
   await assertToldOfGap(stays);
   assert.equal(await stage.attempt(c, stays.auth), true);
   assert.equal(admitted, 0, 'the node has admitted the user before it had the list');

@@ -32,7 +32,10 @@ function precedes(timeline, session, command, event) {
     !timeline.holdMayHaveEnded(source, home, round, command.answeredAt);
   const { complete = true, gone = [] } = command.answer; // A bare `ok` claims that the command is done.
   if (complete && gone.length === 0 && knowsHome) return true;
-  if (timeline.gapsFor(session, command).length > 0) return false;
+  // A source that survives keeps its removals for the nodes that it knows, through an overflow and beyond the hold.
+  const isKept = command.op !== 'join' && !round.ended.includes(source) && !timeline.mayBeStrangers(source, home, round) &&
+    session.connections.every(({ boot }) => boot === home.id);
+  if (!isKept && timeline.gapsFor(session, command).length > 0) return false;
   return command.sender === event.sender || (event.sentAt > round.healedAt && !timeline.mayHaveDiedWith(command));
 }
 

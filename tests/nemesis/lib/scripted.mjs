@@ -8,9 +8,10 @@ import { allKeys, keys } from './workload.mjs';
 const three = ['n0', 'n1', 'n2'];
 
 /** A round in which n2 is cut off or paused for at least `least_ms`. `meanwhile` runs once the sides have given each other up. */
-function withoutThird(trial, kind, { least_ms = 0, meanwhile = () => {}, empty }) {
+function withoutThird(trial, kind, { least_ms = 0, atOnce = () => {}, meanwhile = () => {}, empty }) {
   return trial.round(() => trial.disturb(kind, ['n2'], allBut('n2'), async () => {
     const held = sleep(least_ms);
+    await atOnce();
     await trial.together(seeds);
     if (kind !== 'pause') await trial.together(['n2']);
     await meanwhile();
@@ -69,7 +70,10 @@ export const scripted = {
 
   async hold_ends(trial) {
     await trial.begin(three, { hold_ms: 3000 });
-    await withoutThird(trial, 'cut', { meanwhile: () => sleep(3 * trial.history.hold_ms) });
+    await withoutThird(trial, 'cut', {
+      atOnce: () => Promise.all(seeds.map((host) => trial.workload.command(host))),
+      meanwhile: () => sleep(3 * trial.history.hold_ms).then(() => trial.workload.command('n2')),
+    });
     assert.notEqual(trial.history.gaps.length, 0, 'the end of the hold has caused no gap');
   },
 
