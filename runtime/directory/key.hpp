@@ -5,6 +5,7 @@
 #pragma once
 
 #include "gossamer/ids.hpp"
+#include "runtime/base/siphash.hpp"
 
 #include <array>
 #include <cstdint>
@@ -13,10 +14,8 @@
 
 namespace gossamer::directory {
 
-using key_secret = std::array<std::uint8_t, 16>;
-
-/// SipHash-2-4 (Aumasson, Bernstein 2012) of `text`.
-[[nodiscard]] std::uint64_t siphash(const key_secret& secret, std::string_view text);
+using key_secret = siphash_key;
+using gossamer::siphash;
 
 /// The key of a room. If the room's name is an id, `hint` is the tag of the node that probably made
 /// the id.
