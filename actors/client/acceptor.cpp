@@ -15,11 +15,12 @@ std::unique_ptr<gossamer::client> acceptor::on_session(engine_session& session) 
   return made;
 }
 
-void acceptor::hold_unfinished(lane_index here, client_core& who, std::size_t bytes) {
+void acceptor::hold_unfinished(lane_index here, client_core& who, account_id account,
+                               std::size_t bytes) {
   auto& all = parts_[static_cast<std::size_t>(here)].unfinished;
   auto& counts = server_.counts(here);
   const auto before = all.bytes();
-  all.set(&who, bytes);
+  all.set(&who, account, bytes);
   while (auto* oldest = all.over(bytes_max_)) {
     all.forget(oldest);
     counts.unfinished_closed.add();

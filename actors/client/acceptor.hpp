@@ -21,9 +21,9 @@ class acceptor final : public session_acceptor {
 
   [[nodiscard]] server_core& server() const { return server_; }
   /// Records how many bytes of an incomplete packet `who` holds. While this lane's clients together
-  /// hold too many, closes the one that has held its packet longest.
+  /// hold too many, closes those that `unfinished_packets` names.
   /// Runs on: `here`.
-  void hold_unfinished(lane_index here, client_core& who, std::size_t bytes);
+  void hold_unfinished(lane_index here, client_core& who, account_id account, std::size_t bytes);
 
  private:
   struct alignas(64) lane_part {

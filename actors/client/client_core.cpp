@@ -128,9 +128,27 @@ void client_core::tell_recovery(void (recovery::*what)(const socket_core&)) {
   if (more_ != nullptr) std::ranges::for_each(more_->entries, tell);
 }
 
+// The payload of a CONNECT stays with its socket, so what exceeds any real token counts too.
+std::size_t client_core::pending_input_bytes() const {
+  constexpr std::size_t free_auth_bytes = 16U << 10U;
+  std::size_t events = 0;
+  std::size_t auth = 0;
+  const auto add_waiting = [&](const entry& one) {
+    if (one.pending != nullptr) auth += one.pending->auth.items().size();
+    const socket_extras* const extras = one.socket == nullptr ? nullptr : one.socket->extras.get();
+    if (extras == nullptr) return;
+    auth += extras->auth.items().size();
+    if (extras->ordered != nullptr) events += extras->ordered->waiting_bytes;
+  };
+  add_waiting(first_);
+  if (more_ != nullptr) std::ranges::for_each(more_->entries, add_waiting);
+  return events + auth - std::min(auth, free_auth_bytes);
+}
+
 void client_core::hold_unfinished(std::size_t before) {
   const auto now = decoder_.held_bytes();
-  if (now != before) acceptor_.hold_unfinished(session_.home().index(), *this, now);
+  if (now != before)
+    acceptor_.hold_unfinished(session_.home().index(), *this, session_.account(), now);
 }
 
 void client_core::give_way() {
@@ -303,6 +321,8 @@ void client_core::handle_connect(std::string_view name, args auth) {
   if (entry_count() >= limits::namespaces_per_client_max) {
     return send_refusal(name, {"too many namespaces", {}});
   }
+  constexpr std::size_t audited_bytes_min = 4096;
+  if (auth.items().size() >= audited_bytes_min) session_.note_buffered(auth.items().size());
   auto join = std::make_unique<pending_join>(*this, name, std::move(auth));
   join->restarts = restarts;
   join->found = server().enter(name);

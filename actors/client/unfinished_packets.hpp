@@ -1,17 +1,20 @@
 // The packets of one lane's clients whose attachments are still missing.
 //
 // A client may leave a packet unfinished for as long as it likes. The decoder bounds each packet;
-// this bounds all of them together. Over the bound the oldest go first, because an ordinary packet
-// is complete within moments.
+// this bounds all of them together. Over the bound the account that holds most loses its oldest,
+// because an ordinary packet is complete within moments.
 //
 // Runs on: its lane.
 // Limits: `bytes_max`.
 #pragma once
 
+#include "runtime/base/accounts.hpp"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <unordered_map>
+#include <vector>
 
 namespace gossamer::detail {
 
@@ -20,12 +23,13 @@ class client_core;
 class unfinished_packets {
  public:
   /// Sets how many bytes `who` holds now; 0 forgets it.
-  void set(client_core* who, std::size_t bytes) {
+  void set(client_core* who, account_id account, std::size_t bytes) {
     if (bytes == 0) return forget(who);
     const auto [at, is_new] = held_.try_emplace(who);
     if (is_new) at->second.order = ++last_order_;
     bytes_ += bytes - at->second.bytes;
     at->second.bytes = bytes;
+    at->second.account = account;
   }
   void forget(client_core* who) {
     const auto at = held_.find(who);
@@ -33,19 +37,20 @@ class unfinished_packets {
     bytes_ -= at->second.bytes;
     held_.erase(at);
   }
-  /// The client that has held its packet longest, if all hold more than `bytes_max`; otherwise
-  /// null. O(holders).
+  /// The client to close, if all hold more than `bytes_max`; otherwise null. It sorts the holders.
   [[nodiscard]] client_core* over(std::size_t bytes_max) const {
     if (bytes_ <= bytes_max) return nullptr;
-    return std::min_element(
-               held_.begin(), held_.end(),
-               [](const auto& a, const auto& b) { return a.second.order < b.second.order; })
-        ->first;
+    std::vector<holding> all;
+    all.reserve(held_.size());
+    for (const auto& [who, one] : held_)
+      all.push_back({one.account, one.bytes, ~one.order, false, who});
+    return static_cast<client_core*>(all[choose_evictions(all, bytes_max).front()].holder);
   }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
  private:
   struct held_packet {
+    account_id account{};
     std::uint64_t order = 0;
     std::size_t bytes = 0;
   };

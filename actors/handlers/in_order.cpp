@@ -82,6 +82,7 @@ void run_in_order(const invocation& call, ordered_events::runner what) {
   const bool fits = all.waiting.empty() || all.waiting_bytes + size <= ordered_bytes_max;
   if (fits && all.waiting.size() < ordered_events_max) {
     all.waiting_bytes += size;
+    if (socket->session != nullptr) socket->session->note_buffered(size);
     all.waiting.push_back(
         {std::string(call.event), call.arguments.keep(), call.wants_ack, std::move(what)});
     return;

@@ -3,6 +3,7 @@
 // Runs on: the socket's lane.
 #include "actors/table/server_core.hpp"
 #include "gossamer/detail/operations.hpp"
+#include "runtime/base/accounts.hpp"
 
 namespace gossamer::detail {
 
@@ -41,6 +42,12 @@ bool recovered(const socket_ref& who) {
 int revision_of(const socket_ref& who) {
   const auto* socket = on_lane(who);
   return socket == nullptr || socket->session == nullptr ? 4 : socket->session->revision();
+}
+
+void charge_to(const socket_ref& who, std::string_view user) {
+  const auto* socket = on_lane(who);
+  if (socket != nullptr && socket->session != nullptr)
+    socket->session->charge_to(user_account(user));
 }
 
 boost::json::object& data_of(const socket_ref& who) {

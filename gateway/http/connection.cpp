@@ -39,7 +39,9 @@ connection::connection(connection_registry& owner, int fd, peer_address peer,
       peer_(peer),
       owner_(&owner),
       tls_(std::move(tls)),
-      last_progress_(owner.home().now()) {}
+      last_progress_(owner.home().now()),
+      opened_at_(last_progress_),
+      account_(address_account(peer.bytes())) {}
 
 connection::~connection() {
   if (state_ != state::closed) finish(errc::aborted, false);
@@ -56,6 +58,7 @@ void connection::become(std::unique_ptr<protocol> next) {
 void connection::proxied(const peer_address& client, bool secure, std::unique_ptr<tls_filter> tls,
                          std::span<char> rest) {
   peer_ = client;
+  account_ = address_account(client.bytes());
   secure_at_proxy_ = secure;
   tls_ = std::move(tls);
   count_address(true);
@@ -80,7 +83,31 @@ void connection::send(const shared_frame& frame) {
   if (queue_.empty()) last_progress_ = home().now();
   queue_.push(frame, owner_->chunks_);
   drain_wanted_ = true;
-  if (!blocked_) home().mark_dirty(*this);
+  blocked_ ? note_buffered(frame.share_bytes()) : home().mark_dirty(*this);
+}
+
+void connection::note_buffered(std::size_t size_bytes) {
+  if (state_ == state::closed) return;
+  if (!is_audited_) owner_->buffers()->add(*this);
+  is_audited_ = true;
+  owner_->buffers()->note_growth(size_bytes);
+}
+
+buffer_usage connection::measure_buffers() {
+  constexpr milliseconds limit{limits::buffer_stall_ms};
+  const buffer_usage used{account_, protocol_ == nullptr ? 0 : protocol_->buffered_bytes(),
+                          queue_.share_bytes() + tls_backlog_bytes(),
+                          blocked_ && home().now() - last_progress_ >= limit &&
+                              owner_->buffers()->is_under_pressure() && !has_delivered(limit)};
+  is_audited_ = used.size_bytes() != 0;
+  return used;
+}
+
+void connection::evict() {
+  if (state_ == state::closed) return;
+  const linger at_once{1, 0};
+  static_cast<void>(::setsockopt(fd_, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once));
+  finish(errc::aborted);
 }
 
 void connection::close_after_flush(milliseconds at_most, errc why) {
@@ -252,6 +279,7 @@ void connection::write_some() {
   if (was_reset_) return peer_gone(errc::closed_by_peer);
   const bool still_there = tls_ == nullptr ? write_plain() : write_tls();
   if (!still_there) return;
+  if (blocked_ && !is_audited_) note_buffered(queue_.share_bytes() + tls_backlog_bytes());
   if (queue_.empty() && tls_backlog_bytes() == 0) {
     all_sent();
   } else if (!blocked_ && (tls_ == nullptr || !tls_->handshaking())) {
@@ -386,6 +414,7 @@ void connection::finish(error_code why, bool notify) {
   if (has_unread_) static_cast<void>(owner_->take_unread(*this));
   queue_.clear(owner_->chunks_);
   tls_.reset();
+  if (is_audited_) owner_->buffers()->remove(this);
   if (counted_) owner_->options_.addresses->close_connection(peer_);
   counted_ = false;
   if (fd_ >= 0) {

@@ -10,10 +10,11 @@
 //
 // Runs on: its lane.
 // Owns: the fd, the protocol, the unsent frames, and a TLS filter if there is one.
-// Limits: the queue has none. Senders must watch queued_bytes(): a session has a budget, and HTTP
-// stops reading requests.
+// Limits: the queue has only that of buffer_audit. Senders must watch queued_bytes(): a session has
+// a budget, and HTTP stops reading requests.
 #pragma once
 
+#include "gateway/http/buffer_audit.hpp"
 #include "gateway/http/errc.hpp"
 #include "gateway/http/protocol.hpp"
 #include "gateway/http/send_queue.hpp"
@@ -58,6 +59,15 @@ class connection final : public pollable, private timer, public flushable {
   /// True until close_after_flush, abort or the end of the stream. After that, send() does nothing
   /// and the protocol gets no more bytes.
   [[nodiscard]] bool open() const { return state_ == state::open; }
+  /// True once the fd is closed.
+  [[nodiscard]] bool has_ended() const { return state_ == state::closed; }
+  [[nodiscard]] time_point opened_at() const { return opened_at_; }
+
+  /// Whom the fd and the buffers are charged to; at first the peer's address.
+  [[nodiscard]] account_id account() const { return account_; }
+  void charge_to(account_id account) { account_ = account; }
+  /// So many more bytes stay in the queue or in the protocol's buffers.
+  void note_buffered(std::size_t size_bytes);
 
   /// From now on `next` consumes the bytes. The old protocol gets no more calls and is destroyed at
   /// the end of the turn.
@@ -106,6 +116,11 @@ class connection final : public pollable, private timer, public flushable {
   /// nothing changes, and the result has no fd.
   [[nodiscard]] detached_connection detach();
 
+  /// \name For the audits
+  [[nodiscard]] buffer_usage measure_buffers();
+  /// Resets the connection, which also frees the kernel's buffers.
+  void evict();
+
   /// \name For the lane
   void on_ready(std::uint32_t epoll_events) override;
   void on_failed() noexcept override;
@@ -151,6 +166,7 @@ class connection final : public pollable, private timer, public flushable {
   bool secure_at_proxy_ : 1 = false;
   bool counted_ : 1 = false;            // in the server's address_limits
   bool was_reset_ : 1 = false;          // see protocol::takes_rest
+  bool is_audited_ : 1 = false;         // in the registry's buffer_audit
   std::uint8_t read_halvings_ : 3 = 0;  // see read_share
   std::uint8_t rounds_ = 0;             // flushing: progress checks left; lingering: reads done
   std::uint32_t index_ = 0;             // in the registry
@@ -159,7 +175,9 @@ class connection final : public pollable, private timer, public flushable {
   std::unique_ptr<tls_filter> tls_;
   send_queue queue_;
   time_point last_progress_{};
+  const time_point opened_at_;
+  account_id account_;
 };
-static_assert(sizeof(connection) <= 168, "an idle client costs this much");
+static_assert(sizeof(connection) <= 184, "an idle client costs this much");
 
 }  // namespace gossamer::http

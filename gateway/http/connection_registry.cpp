@@ -8,8 +8,11 @@
 
 namespace gossamer::http {
 
-connection_registry::connection_registry(lane& home, const server_options& options)
-    : home_(home), options_(options) {}
+connection_registry::connection_registry(lane& home, const server_options& options,
+                                         std::shared_ptr<buffer_pool> buffers)
+    : home_(home),
+      options_(options),
+      buffers_(std::make_shared<buffer_audit>(home, std::move(buffers))) {}
 
 connection_registry::~connection_registry() {
   hang_up();

@@ -34,13 +34,16 @@ struct connection_counters {
 class connection_registry final : private flushable {
  public:
   /// `options` outlive it.
-  connection_registry(lane& home, const server_options& options);
+  connection_registry(lane& home, const server_options& options,
+                      std::shared_ptr<buffer_pool> buffers);
   connection_registry(const connection_registry&) = delete;
   connection_registry& operator=(const connection_registry&) = delete;
   ~connection_registry();  // on the lane, or after it has ended; calls no protocol
 
   [[nodiscard]] lane& home() const { return home_; }
   [[nodiscard]] std::size_t count() const { return all_.size(); }
+  /// The sessions of the lane use it too.
+  [[nodiscard]] const std::shared_ptr<buffer_audit>& buffers() const { return buffers_; }
   [[nodiscard]] const connection_counters& counters() const { return counters_; }
   /// The bytes in all queues, without the frames in their inline slots. Any thread.
   [[nodiscard]] std::uint64_t queued_bytes() const { return chunks_.bytes_waiting(); }
@@ -84,6 +87,7 @@ class connection_registry final : private flushable {
 
   lane& home_;
   const server_options& options_;
+  const std::shared_ptr<buffer_audit> buffers_;
   chunk_pool chunks_;
   std::vector<std::unique_ptr<connection>> all_;
   std::vector<std::unique_ptr<protocol>> retired_;

@@ -33,6 +33,7 @@ void http_protocol::on_bytes(std::span<char> data) {
     if (!read_request(rest)) break;
   }
   unconsumed_ = nullptr;
+  if (incoming_ != nullptr) connection_.note_buffered(data.size());
   if (no_more_requests_ && !hijacked_) return;
   connection_.unread(rest);
   if (!hijacked_) update_reading();
@@ -77,6 +78,8 @@ request_reader::progress http_protocol::on_head(std::string_view& data) {
   head.peer = connection_.peer();
   head.secure = connection_.secure();
   part_.options().proxies.identify_client(head);
+  // A proxy uses one connection for many clients.
+  if (head.peer != connection_.peer()) connection_.charge_to(address_account(head.peer.bytes()));
   const auto [handler, body_bytes_max, takes_oversize] = part_.routes().choose(head);
   if (takes_oversize && !head.is_upgrade()) incoming_->oversize_bytes = body_bytes_max + 1;
   const auto progress = begin_body(body_bytes_max, data);
@@ -172,6 +175,7 @@ void http_protocol::answer(std::uint32_t place, response&& with) {
   answered.open = nullptr;
   answered.close = answered.close || with.close || part_.closes_after_answers();
   answered.ready = encode(with, context_of(answered));
+  if (index != 0) connection_.note_buffered(answered.ready.head.size_bytes());
   upgrade_pending_ = false;
   send_answered();
 }
@@ -324,6 +328,12 @@ void http_protocol::on_stopping() {
   if (slots_.empty() && incoming_ == nullptr) {
     connection_.close_after_flush(flush_time_max, errc::server_stopping);
   }
+}
+
+std::size_t http_protocol::buffered_bytes() const {
+  std::size_t sum = incoming_ == nullptr ? 0 : incoming_->reader.buffered_bytes();
+  for (const slot& due : slots_) sum += due.ready.head.size_bytes();
+  return sum;
 }
 
 bool http_protocol::may_read() const {

@@ -48,6 +48,7 @@ class http_protocol final : public protocol {
   bool on_half_closed() override;
   [[nodiscard]] bool keeps_flushing(time_point now) const override;
   void on_stopping() override;
+  [[nodiscard]] std::size_t buffered_bytes() const override;
 
   /// Answers in place of a handler, then closes the connection.
   void refuse(refusal why);

@@ -16,8 +16,13 @@ constexpr milliseconds stop_check{50};
 }  // namespace
 
 lane_server::lane_server(const server_options& options, const route_table& routes,
-                         log_limiter& limiter, lane& home)
-    : options_(options), routes_(routes), log_limiter_(limiter), connections_(home, options) {}
+                         log_limiter& limiter, lane& home, std::shared_ptr<buffer_pool> buffers,
+                         connection_pool& descriptors)
+    : options_(options),
+      routes_(routes),
+      log_limiter_(limiter),
+      connections_(home, options, std::move(buffers)),
+      audit_(connections_, descriptors, options.log) {}
 
 lane_server::~lane_server() = default;
 

@@ -3,6 +3,7 @@
 // Runs on: its lane, except the counters.
 #pragma once
 
+#include "gateway/http/connection_audit.hpp"
 #include "gateway/http/connection_registry.hpp"
 #include "gateway/http/errc.hpp"
 #include "gateway/http/options.hpp"
@@ -28,7 +29,7 @@ class lane_server final : private timer {
  public:
   /// All arguments must outlive it.
   lane_server(const server_options& options, const route_table& routes, log_limiter& limiter,
-              lane& home);
+              lane& home, std::shared_ptr<buffer_pool> buffers, connection_pool& descriptors);
   ~lane_server();
 
   [[nodiscard]] const route_table& routes() const { return routes_; }
@@ -36,6 +37,8 @@ class lane_server final : private timer {
   [[nodiscard]] lane& home() { return connections_.home(); }
   [[nodiscard]] const server_options& options() const { return options_; }
   [[nodiscard]] connection_registry& connections() { return connections_; }
+  /// Any thread.
+  void request_audit() { audit_.request(); }
 
   /// Starts HTTP on a new connection.
   void begin(detached_connection&& from, std::unique_ptr<tls_filter> tls);
@@ -72,6 +75,7 @@ class lane_server final : private timer {
   const route_table& routes_;
   log_limiter& log_limiter_;
   connection_registry connections_;
+  connection_audit audit_;
   std::atomic<std::uint64_t> requests_{0};
   std::atomic<std::uint64_t> idle_closed_{0};
   std::atomic<std::uint64_t> accept_pauses_{0};  // of all listeners; only the first lane counts

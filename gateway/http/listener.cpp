@@ -5,10 +5,12 @@
 #include "gateway/http/socket_address.hpp"
 #include "gateway/http/tls_filter.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <fcntl.h>
 #include <future>
 #include <netinet/in.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -24,6 +26,16 @@ constexpr int port_tries_max = 16;
 
 void set_flag(int fd, int level, int name, int on) {
   static_cast<void>(::setsockopt(fd, level, name, &on, sizeof on));
+}
+
+// The rest of the descriptors are for links, hooks and files, and for clients that arrive before
+// the next audit.
+std::size_t connection_capacity(std::size_t connections_max) {
+  rlimit files{RLIM_INFINITY, RLIM_INFINITY};
+  static_cast<void>(::getrlimit(RLIMIT_NOFILE, &files));
+  const std::size_t all = files.rlim_cur;
+  const std::size_t usable = all - std::min(all / 2, std::max<std::size_t>(all / 16, 64));
+  return connections_max == 0 ? usable : std::min(usable, connections_max);
 }
 
 // bind() would fail because of a socket file that an earlier process has left.
@@ -105,7 +117,11 @@ result<std::vector<bound_listener>> bind_listeners(server& owner, lane& home,
 }
 
 listener::listener(server& owner, lane& home, std::shared_ptr<tls_context> tls)
-    : owner_(owner), home_(home), tls_(std::move(tls)), loop_(home, *this, owner.options().log) {}
+    : owner_(owner),
+      home_(home),
+      tls_(std::move(tls)),
+      capacity_(connection_capacity(owner.options().connections_max)),
+      loop_(home, *this, owner.options().log) {}
 
 listener::~listener() {
   close();
@@ -220,12 +236,19 @@ void listener::on_accepted(unique_fd connection, const socket_address& from) {
 
 void listener::on_exhausted() {
   owner_.per_lane_.front()->count_accept_pause();
+  owner_.audit_connections(std::min(capacity_, owner_.connection_count() / 16 * 15));
 }
 
 void listener::hand_out(detached_connection&& accepted) {
   const std::size_t most = owner_.options().connections_max;
-  const std::size_t now = most == 0 ? 0 : owner_.connection_count();
-  const bool full = most != 0 && now >= most;
+  const std::size_t now = owner_.connection_count();
+  if (now >= capacity_) owner_.audit_connections(capacity_);
+  const auto displaces_another = [&] {
+    const account_id largest = owner_.descriptors_.largest;
+    return now < most + most / 16 && largest != connection_pool::nobody &&
+           largest != address_account(accepted.peer.bytes());
+  };
+  const bool full = most != 0 && now >= most && !displaces_another();
   if (full && (tls_ != nullptr || now >= most + turned_away_max)) {
     // Any lane's part will do, because the counts are added up.
     owner_.per_lane_.front()->count(refusal::server_full);

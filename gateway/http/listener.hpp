@@ -59,7 +59,8 @@ class listener final : private acceptor::owner {
   server& owner_;
   lane& home_;
   std::shared_ptr<tls_context> tls_;
-  unique_fd bound_;  // until start()
+  const std::size_t capacity_;  // From so many connections on, the server audits them.
+  unique_fd bound_;             // until start()
   std::function<unsigned()> ticks_for_others_;
   std::function<bool()> bind_again_;  // if the address was in use
   std::optional<retry_timer> attempts_;

@@ -42,6 +42,9 @@ struct server_options {
   logger log;
   /// Null: none. Connections of `proxies` do not count.
   std::shared_ptr<address_limits> addresses{};
+  /// The buffers of all connections and sessions together; see limits.hpp.
+  std::size_t buffers_soft_bytes = limits::buffers_soft_bytes;
+  std::size_t buffers_hard_bytes = limits::buffers_hard_bytes;
 };
 
 /// Where to listen.

@@ -7,6 +7,7 @@
 #include "gossamer/result.hpp"
 #include "runtime/base/time.hpp"
 
+#include <cstddef>
 #include <span>
 
 namespace gossamer::http {
@@ -47,6 +48,10 @@ class protocol {
   /// The time of connection::close_after_flush is over, and bytes are still queued. If this returns
   /// true, the connection goes on sending, and asks again after send_stall_ms.
   [[nodiscard]] virtual bool keeps_flushing(time_point /*now*/) const { return false; }
+
+  /// The memory of unfinished requests, and of answers that wait for earlier ones. Call
+  /// connection::note_buffered when it grows.
+  [[nodiscard]] virtual std::size_t buffered_bytes() const { return 0; }
 
   /// The server is stopping: close if idle, finish what is under way, start nothing new.
   virtual void on_stopping() {}

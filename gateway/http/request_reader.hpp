@@ -43,6 +43,10 @@ class request_reader {
 
   [[nodiscard]] refusal why() const { return why_; }
   [[nodiscard]] bool in_body() const { return stage_ == stage::body; }
+  /// The memory of the unfinished head or body.
+  [[nodiscard]] std::size_t buffered_bytes() const {
+    return in_body() ? parsed_->body.size() : partial_.size();
+  }
   /// After `head`.
   [[nodiscard]] request& parsed() { return *parsed_; }
   /// May be called after `head`. The request must then exist until its body is `complete`.

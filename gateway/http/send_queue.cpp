@@ -57,6 +57,15 @@ void send_queue::clear(chunk_pool& pool) {
   sent_of_first_ = 0;
 }
 
+std::size_t send_queue::share_bytes() const {
+  std::size_t sum = 0;
+  for (const shared_frame& frame : inline_) sum += frame.share_bytes();
+  for (const frame_chunk* chunk = chunks_; chunk != nullptr; chunk = chunk->next) {
+    for (std::uint16_t i = chunk->begin; i < chunk->end; ++i) sum += chunk->slots[i].share_bytes();
+  }
+  return sum;
+}
+
 std::size_t send_queue::gather(iovec* out, std::size_t capacity) const {
   std::size_t count = 0;
   std::size_t skip = sent_of_first_;

@@ -60,6 +60,8 @@ class send_queue {
   void clear(chunk_pool& pool);
   [[nodiscard]] bool empty() const { return inline_count_ == 0 && chunks_ == nullptr; }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
+  /// The sum of the frames' `share_bytes`. O(frames).
+  [[nodiscard]] std::size_t share_bytes() const;
 
   /// Fills up to `capacity` vectors with the next bytes to send. Returns the number of vectors.
   [[nodiscard]] std::size_t gather(iovec* out, std::size_t capacity) const;

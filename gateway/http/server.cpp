@@ -27,8 +27,12 @@ class cut_off_delivery final : public delivery {
 
 server::server(lane_group& lanes, const route_table& routes, server_options options)
     : lanes_(lanes), routes_(routes), options_(std::move(options)) {
+  buffers_->bounds = {options_.buffers_soft_bytes, options_.buffers_hard_bytes};
+  buffers_->lane_count = lanes_.size();
+  buffers_->log = options_.log;
   const auto add = [this](lane& home) {
-    per_lane_.push_back(std::make_unique<lane_server>(options_, routes_, log_limiter_, home));
+    per_lane_.push_back(std::make_unique<lane_server>(options_, routes_, log_limiter_, home,
+                                                      buffers_, descriptors_));
   };
   if (options_.on_service_lane) {
     add(lanes_.service());
@@ -104,6 +108,11 @@ lane_server& server::part_of(const lane& which) {
                                   : *per_lane_[static_cast<std::size_t>(which.index())];
 }
 
+void server::audit_connections(std::size_t capacity) {
+  descriptors_.capacity = capacity;
+  for (auto& part : per_lane_) part->request_audit();
+}
+
 connection_slot server::place_connection() {
   return options_.on_service_lane ? connection_slot(lanes_.service()) : lanes_.place_connection();
 }
@@ -122,6 +131,9 @@ server_stats server::stats() const {
   for (const auto& part : per_lane_) {
     if (part != nullptr) part->add_to(sum);
   }
+  sum.buffer_bytes = buffers_->ledger.total();
+  sum.buffer_evictions = buffers_->ledger.eviction_count();
+  sum.connection_evictions = descriptors_.ledger.eviction_count();
   if (options_.addresses != nullptr) sum.addresses = options_.addresses->now();
   return sum;
 }

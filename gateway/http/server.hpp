@@ -9,6 +9,8 @@
 // it.
 #pragma once
 
+#include "gateway/http/buffer_audit.hpp"
+#include "gateway/http/connection_audit.hpp"
 #include "gateway/http/connection_registry.hpp"
 #include "gateway/http/options.hpp"
 #include "gateway/http/server_stats.hpp"
@@ -81,6 +83,8 @@ class server {
 
  private:
   friend class listener;
+  /// Makes the lanes close connections beyond `capacity`, by the rules of connection_audit.hpp.
+  void audit_connections(std::size_t capacity);
   [[nodiscard]] connection_slot place_connection();
   [[nodiscard]] lane_server& part_of(const lane& which);
 
@@ -88,6 +92,8 @@ class server {
   const route_table& routes_;
   server_options options_;
   log_limiter log_limiter_;  // for log lines that clients and proxies can provoke
+  const std::shared_ptr<buffer_pool> buffers_ = std::make_shared<buffer_pool>();
+  connection_pool descriptors_;
   std::vector<std::unique_ptr<lane_server>> per_lane_;
   std::vector<std::unique_ptr<listener>> listeners_;
   // Counts accepted connections that have not reached their lane: each carries a copy.

@@ -19,6 +19,8 @@ struct server_stats {
   std::uint64_t idle_closed = 0;    // connections closed because no request came
   std::uint64_t accept_pauses = 0;  // `accept` lacked an fd or memory
   std::uint64_t tls_failures = 0;
+  std::uint64_t buffer_bytes = 0;  // as of the last audits
+  std::uint64_t buffer_evictions = 0, connection_evictions = 0;
   address_limits::stats addresses{};
   [[nodiscard]] std::uint64_t connections() const {
     return connections_opened - connections_closed;

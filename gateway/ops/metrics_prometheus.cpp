@@ -194,6 +194,13 @@ class metrics::collector final : public prometheus::Collectable {
     to.gauge("gossamer_send_queue_bytes", "Bytes that wait for clients to take them.")
         .add(number(http.queued_bytes), {{"queue", "connections"}})
         .add(number(engines.outbox_bytes), {{"queue", "polls"}});
+    to.gauge("gossamer_buffer_bytes", "Memory that counts towards buffer_bytes_max.",
+             number(http.buffer_bytes));
+    to.counter(
+          "gossamer_pressure_evictions_total",
+          "Connections closed because their user or address held most of a resource that ran out.")
+        .add(number(http.buffer_evictions), {{"resource", "buffers"}})
+        .add(number(http.connection_evictions), {{"resource", "connections"}});
     collect_sockets(to, from, namespaces_);
     collect_cluster(to, from);
     collect_redis(to, from);

@@ -21,6 +21,7 @@ namespace {
 constexpr allowed_values times{1, std::numeric_limits<std::int32_t>::max(), "milliseconds"};
 constexpr allowed_values times_or_none{0, times.max, times.words};
 constexpr allowed_values byte_counts{1, std::int64_t{1} << 40, "bytes"};
+constexpr allowed_values bytes_or_auto{0, byte_counts.max, "bytes"};
 constexpr allowed_values bytes_or_none{0, byte_counts.max, "bytes"};
 constexpr allowed_values count{1, 100'000'000};
 constexpr allowed_values count_or_none{0, count.max};
@@ -186,6 +187,8 @@ constexpr std::tuple table{
                     "send_soft_bytes"),
     GOSSAMER_SHARED(send_cap_bytes, byte_counts, "unsent to a client: over it the client is closed",
                     "send_hard_bytes"),
+    GOSSAMER_OWN(buffer_bytes_max, bytes_or_auto,
+                 "buffers of all clients; 0: a quarter of the memory, up to 1 GiB"),
     GOSSAMER_SHARED(connections_max, count_or_none, "connections at once; 0: no limit"),
     GOSSAMER_OWN(connections_per_address_max, count_or_none,
                  "clients of one address at once; 0: no limit"),

@@ -8,6 +8,7 @@
 #include "gateway/ops/routes.hpp"
 #include "gateway/server/option_table.hpp"
 #include "runtime/base/random.hpp"
+#include "runtime/lanes/cgroup.hpp"
 #include "runtime/lanes/lane.hpp"
 
 #include <algorithm>
@@ -52,6 +53,21 @@ std::shared_ptr<http::static_files> client_files(const options& settings, std::s
                               added.error().message());
 }
 
+void set_buffer_limits(const options& from, http::server_options& to) {
+  to.buffers_hard_bytes = from.buffer_bytes_max;
+  to.buffers_soft_bytes = from.buffer_bytes_max / 2;
+  if (from.buffer_bytes_max != 0) return;
+  const auto physical =
+      static_cast<std::size_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE));
+  const std::size_t memory =
+      std::min<std::size_t>(physical, read_cgroup_limits().memory_bytes.value_or(physical));
+  // The default leaves room for what the other options allow a single client.
+  const std::size_t of_one = std::max(from.send_cap_bytes, from.max_http_buffer_size);
+  to.buffers_hard_bytes = std::max(std::min(memory / 4, limits::buffers_hard_bytes), 2 * of_one);
+  to.buffers_soft_bytes =
+      std::max(std::min(to.buffers_hard_bytes / 2, limits::buffers_soft_bytes), of_one);
+}
+
 redis::bridge_settings redis_settings_of(const options& from) {
   if (from.redis.empty()) return {};
   auto where = *redis::read_url(from.redis);
@@ -86,6 +102,7 @@ void refuse_on_lane(const char* call, const char* instead) {
 // `hand_on` copies the options that a part has under the same name. The others are converted here.
 part_options::part_options(const options& from) {
   hand_on(from, *this);
+  set_buffer_limits(from, http);
   http.proxies = gossamer::http::trusted_proxies(from.trusted_proxies);
   if (from.connections_per_address_max != 0 || from.handshakes_per_second_max != 0) {
     engine.addresses = http.addresses =

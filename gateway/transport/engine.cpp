@@ -49,7 +49,7 @@ class engine::lane_router final : public session_owner {
 struct engine::lane_part {
   lane_part(engine& owner, lane& here)
       : home(here),
-        sessions(owner, here, counters),
+        sessions(owner, here, counters, owner.below_.registry(here.index()).buffers()),
         router(owner, here, counters),
         requests(std::make_shared<front>(owner, here, sessions, router, counters)) {}
   lane& home;

@@ -155,9 +155,12 @@ void front::answer(std::uint64_t number, http::response&& content) {
 }
 
 void front::answer(session_answer&& with) {
-  if (!with.is_unknown) return answer(with.to.number, std::move(with.content));
   const auto found = waiting_.find(with.to.number);
-  if (found != waiting_.end()) refuse(found->second, engineio::errc::unknown_sid);
+  if (found == waiting_.end()) return;
+  if (with.is_unknown) return refuse(found->second, engineio::errc::unknown_sid);
+  http::connection* const below = found->second.exchange->connection_or_null();
+  if (below != nullptr && with.account) below->charge_to(*with.account);
+  if (!with.is_pending) answer(found->second, std::move(with.content));
 }
 
 void front::answer(waiting_request& asks, http::response&& content) {

@@ -6,6 +6,7 @@
 #include "gateway/transport/engine_base.hpp"
 #include "gateway/transport/relay.hpp"
 #include "gateway/transport/session_driver.hpp"
+#include "gateway/transport/session_nodes.hpp"
 #include "gateway/transport/websocket_stream.hpp"
 #include "gateway/websocket/handshake.hpp"
 #include "runtime/base/random.hpp"
@@ -34,10 +35,12 @@ std::string_view name_of(transport_kind transport) {
 
 }  // namespace
 
-lane_sessions::lane_sessions(engine_base& owner, lane& home, lane_counters& counters)
+lane_sessions::lane_sessions(engine_base& owner, lane& home, lane_counters& counters,
+                             std::shared_ptr<http::buffer_audit> buffers)
     : engine_(owner),
       home_(home),
       counters_(counters),
+      buffers_(std::move(buffers)),
       ping_(shared_frame::make(frame_kind::text, {"2"})),
       pong_(shared_frame::make(frame_kind::text, {"3"})),
       probe_pong_(shared_frame::make(frame_kind::text, {"3probe"})) {}
@@ -108,7 +111,9 @@ void lane_sessions::handle_known(session_driver& session, session_request&& requ
       if (request.is_confirmed_later) unconfirmed_.add(session.id(), request.from);
       return session.poll_arrived(request.from);
     case kind::post_begins:
-      static_cast<void>(session.post_begins(request.from, request.octet_stream));
+      if (session.post_begins(request.from, request.octet_stream) && is_user(session.account()) &&
+          request.from.front != other_node)
+        engine_.answer(home_, {request.from, {}, false, session.account(), true});
       return;
     case kind::post:
       if (!session.post_begins(request.from, request.octet_stream)) return;
@@ -128,8 +133,9 @@ void lane_sessions::refuse(const session_request& request, engineio::errc why) {
   answer(request.from, refusal_answer(refused, request.asked.form));
 }
 
-void lane_sessions::answer(const request_key& to, http::response&& content) {
-  engine_.answer(home_, {to, std::move(content)});
+void lane_sessions::answer(const request_key& to, http::response&& content,
+                           std::optional<account_id> account) {
+  engine_.answer(home_, {to, std::move(content), false, account});
 }
 
 bool lane_sessions::all_listening() const {

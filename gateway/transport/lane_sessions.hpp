@@ -4,6 +4,7 @@
 // Owns: the sessions. A session that has ended is destroyed at the end of the turn.
 #pragma once
 
+#include "gateway/http/buffer_audit.hpp"
 #include "gateway/transport/counters.hpp"
 #include "gateway/transport/messages.hpp"
 #include "gateway/transport/options.hpp"
@@ -34,7 +35,8 @@ class channel_to_front;
 
 class lane_sessions final : private flushable, private timer {
  public:
-  lane_sessions(engine_base& owner, lane& home, lane_counters& counters);
+  lane_sessions(engine_base& owner, lane& home, lane_counters& counters,
+                std::shared_ptr<http::buffer_audit> buffers);
   ~lane_sessions() override;
 
   [[nodiscard]] lane& home() const { return home_; }
@@ -42,6 +44,7 @@ class lane_sessions final : private flushable, private timer {
   [[nodiscard]] lane_counters& counters() { return counters_; }
   [[nodiscard]] const rate_limit& packet_rate() const { return packet_rate_; }
   [[nodiscard]] outbox_pool& outboxes() { return outboxes_; }
+  [[nodiscard]] http::buffer_audit& buffers() { return *buffers_; }
   [[nodiscard]] const shared_frame& ping_frame() const { return ping_; }
   [[nodiscard]] const shared_frame& pong_frame() const { return pong_; }
   [[nodiscard]] const shared_frame& probe_pong_frame() const { return probe_pong_; }
@@ -79,7 +82,8 @@ class lane_sessions final : private flushable, private timer {
   /// \name For the sessions
   /// Null if the application threw or does not accept the session.
   [[nodiscard]] std::unique_ptr<client> make_client(session_driver& session);
-  void answer(const request_key& to, http::response&& content);
+  void answer(const request_key& to, http::response&& content,
+              std::optional<account_id> account = {});
   /// False while a lane does not read its clients' data, which may be for sessions of this lane.
   [[nodiscard]] bool all_listening() const;
   /// The form of a binary frame for a WebSocket client of revision 3. Valid until the next call.
@@ -115,6 +119,7 @@ class lane_sessions final : private flushable, private timer {
   engine_base& engine_;
   lane& home_;
   lane_counters& counters_;
+  const std::shared_ptr<http::buffer_audit> buffers_;
   const rate_limit packet_rate_{options().events_per_second_max};
   session_table sessions_;
   unconfirmed_polls unconfirmed_;

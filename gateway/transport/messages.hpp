@@ -14,8 +14,10 @@
 #include "gateway/engineio/request.hpp"
 #include "gossamer/http/response.hpp"
 #include "gossamer/ids.hpp"
+#include "runtime/base/accounts.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace gossamer::transport {
@@ -75,6 +77,8 @@ struct session_answer {
   request_key to;
   http::response content;
   bool is_unknown = false;  // no node has the session: the front refuses, and `content` is empty
+  std::optional<account_id> account{};  // of the session, if that is on this node
+  bool is_pending = false;              // It only names the account, and the answer follows later.
 };
 
 }  // namespace gossamer::transport

@@ -55,6 +55,11 @@ void relay::end(bool at_once) {
                 [at_once](relay& to) { to.front->end(at_once); });
 }
 
+void relay::charge_to(account_id account) {
+  post_to_front(front_lane_, shared_from_this(), 0,
+                [account](relay& to) { to.front->charge_to(account); });
+}
+
 // ---- the connection's end ----
 
 relay_front::relay_front(http::connection& below, std::shared_ptr<channel_to_session> session,
@@ -126,6 +131,10 @@ void relay_front::end(bool at_once) {
   } else {
     below_.close_after_flush(milliseconds(limits::polling_close_ms));
   }
+}
+
+void relay_front::charge_to(account_id account) {
+  below_.charge_to(account);
 }
 
 void relay_front::report_closed() {

@@ -67,6 +67,8 @@ class channel_to_front {
   virtual void consumed(std::uint64_t total) = 0;
   virtual void send(std::vector<shared_frame> frames) = 0;
   virtual void end(bool at_once) = 0;
+  /// A front on another node keeps charging the client's address.
+  virtual void charge_to(account_id /*account*/) {}
   /// True while too much data of all relays waits on this channel. Ask again later.
   [[nodiscard]] virtual bool is_congested() const { return false; }
 
@@ -107,6 +109,7 @@ class relay final : public channel_to_session,
   void consumed(std::uint64_t total) override;
   void send(std::vector<shared_frame> frames) override;
   void end(bool at_once) override;
+  void charge_to(account_id account) override;
 
  private:
   lane& front_lane_;
@@ -134,6 +137,7 @@ class relay_front final : public http::protocol {
   [[nodiscard]] std::size_t queued_bytes() const;
   void send(const std::vector<shared_frame>& frames);
   void end(bool at_once);
+  void charge_to(account_id account);
 
  private:
   void pace_reading();
@@ -171,6 +175,11 @@ class relayed_websocket final : public websocket_stream, private flushable, priv
   }
   [[nodiscard]] time_point last_progress() const override { return last_progress_; }
   [[nodiscard]] bool relayed() const override { return true; }
+  void charge_to(account_id account) override { front_->charge_to(account); }
+  [[nodiscard]] std::size_t input_bytes() const override {
+    return websocket_stream::input_bytes() + held_data_.size();
+  }
+  [[nodiscard]] std::span<const shared_frame> waiting_frames() const override { return frames_; }
   void hold() override { held_ = true; }
   void release() override;
   void end() override;

@@ -42,6 +42,7 @@ session_driver::session_driver(lane_sessions& owner, const session_id& id,
       websocket_base64_(asked.base64) {}
 
 session_driver::~session_driver() {
+  if (is_audited_) owner_.buffers().remove(this);
   if (websocket_ != nullptr) websocket_->detach();
 }
 
@@ -65,6 +66,7 @@ void session_driver::begin(const request_key& first_poll) {
 void session_driver::begin(websocket_stream& first) {
   websocket_ = &first;
   first.attach(*this);
+  first.charge_to(account_);
   put_open_packets();
   start_client();
 }
@@ -99,6 +101,11 @@ send_status session_driver::send(std::span<const shared_frame> frames) {
   for (const shared_frame& frame : frames) {
     queued = put(frame);
     added += frame.size_bytes();
+  }
+  // Most queues are short and end with the turn, so they are not worth an audit.
+  constexpr std::size_t audited_bytes_min = 4096;
+  if (queued >= audited_bytes_min && (!on_websocket() || websocket_->relayed())) {
+    for (const shared_frame& frame : frames) note_buffered(frame.share_bytes());
   }
   if (queued <= budget()) return send_status::queued;
   if (queued > added) return send_status::over_limit;
@@ -177,6 +184,40 @@ void session_driver::drained() {
 void session_driver::give_outbox_back() {
   if (outbox_ != nullptr) owner_.counters().outbox_bytes.subtract(outbox_->payload_bytes);
   owner_.outboxes().give_back(std::move(outbox_));
+}
+
+// ---- shared resources ----
+
+void session_driver::charge_to(account_id account) {
+  if (std::exchange(account_, account) != account && websocket_ != nullptr)
+    websocket_->charge_to(account);
+}
+
+void session_driver::note_buffered(std::size_t size_bytes) {
+  if (!is_audited_) owner_.buffers().add(*this);
+  is_audited_ = true;
+  owner_.buffers().note_growth(size_bytes);
+}
+
+http::buffer_usage session_driver::measure_buffers() {
+  http::buffer_usage used{account_};
+  const auto add_output = [&](std::span<const shared_frame> frames, time_point progress) {
+    for (const shared_frame& frame : frames) used.output_bytes += frame.share_bytes();
+    used.is_output_stalled |=
+        !frames.empty() && home().now() - progress >= milliseconds(limits::buffer_stall_ms);
+  };
+  if (outbox_ != nullptr) add_output(outbox_->frames, outbox_->since);
+  if (websocket_ != nullptr) {
+    add_output(websocket_->waiting_frames(), websocket_->last_progress());
+    used.input_bytes += websocket_->input_bytes();
+  }
+  if (unread_ != nullptr) {
+    used.input_bytes += unread_->size_bytes();
+    for (const session_request& one : unread_->later) used.input_bytes += one.body.size();
+  }
+  if (client_ != nullptr) used.input_bytes += client_->pending_input_bytes();
+  is_audited_ = used.size_bytes() != 0;
+  return used;
 }
 
 // ---- packets ----
@@ -261,6 +302,7 @@ bool session_driver::takes_probe(websocket_stream& probe, const engineio::reques
   websocket_ = &probe;
   websocket_base64_ = asked.base64;
   probe.attach(*this);
+  probe.charge_to(account_);
   rearm();
   return true;
 }
@@ -432,6 +474,7 @@ void session_driver::receive_post(unread_post&& post) {
   post.read_bytes = post.body.size() - reader.rest().size();
   const auto size_bytes = post.size_bytes();
   unread_ = std::make_unique<unread_post>(std::move(post));
+  if (!is_audited_) note_buffered(size_bytes);
   if (must_wait()) {
     throttle();
   } else if (is_paused(home())) {
@@ -466,7 +509,7 @@ bool session_driver::defers(session_request& request) {
 void session_driver::end_post(unread_post& post) {
   post_ = {};
   execute(session_.post_finished(), post.from);
-  owner_.answer(post.from, post_answer());  // does nothing if the POST was refused
+  owner_.answer(post.from, post_answer(), account_);  // does nothing if the POST was refused
   rearm();
   for (auto& request : post.later) owner_.handle(std::move(request));
 }
@@ -523,7 +566,7 @@ void session_driver::respond(std::string payload, payload_form form, bool compre
   }
   http::response answer = poll_answer(std::move(payload), form);
   answer.compressible = compressible;
-  owner_.answer(std::exchange(poll_, {}), std::move(answer));
+  owner_.answer(std::exchange(poll_, {}), std::move(answer), account_);
 }
 
 // -- the rate limit -------------------------------------------------------------------------------

@@ -13,6 +13,7 @@
 
 #include "gateway/engineio/payload.hpp"
 #include "gateway/engineio/session.hpp"
+#include "gateway/http/buffer_audit.hpp"
 #include "gateway/transport/messages.hpp"
 #include "gateway/transport/outbox.hpp"
 #include "gateway/transport/websocket_stream.hpp"
@@ -54,6 +55,13 @@ class session_driver final : public websocket_session, private timer, private fl
   [[nodiscard]] std::size_t queued_bytes() const override;
   void check_budget() override;
   void close(disconnect_reason reason) override;
+  [[nodiscard]] account_id account() const override { return account_; }
+  void charge_to(account_id account) override;
+  void note_buffered(std::size_t size_bytes) override;
+
+  /// \name For the audit. The queue of the session's connection counts with that connection.
+  [[nodiscard]] http::buffer_usage measure_buffers();
+  void evict() { cut_off(engineio::close_cause::slow_client); }
 
   /// \name The beginning: call one of these once, right after construction
   /// The first poll gets the open packet before the application learns of the session.
@@ -150,6 +158,7 @@ class session_driver final : public websocket_session, private timer, private fl
   engineio::session session_;
   std::unique_ptr<client> client_;
   std::shared_ptr<const handshake_info> handshake_;
+  account_id account_ = address_account(handshake_->address());
   websocket_stream* websocket_ = nullptr;  // the probe, or the transport
   std::unique_ptr<outbox> outbox_;
   request_key poll_;                     // the waiting GET
@@ -168,6 +177,7 @@ class session_driver final : public websocket_session, private timer, private fl
   bool extended_ : 1 = false;          // has got extra time for that
   bool throttled_ : 1 = false;         // its packets wait for the rate, or for a queue
   bool was_charged_ : 1 = false;       // it has a `source_pause`
+  bool is_audited_ : 1 = false;        // in the lane's buffer_audit
 };
 
 static_assert(sizeof(session_driver) <= 320, "every idle client costs this much");

@@ -34,6 +34,7 @@ void websocket_stream::close(websocket::close_code code) {
 }
 
 void websocket_stream::consume(std::span<char> data) {
+  const std::size_t size_bytes = data.size();
   consuming_ = true;
   while (session_ != nullptr) {
     if (held()) {
@@ -48,7 +49,8 @@ void websocket_stream::consume(std::span<char> data) {
     handle(*event);
   }
   consuming_ = false;
-  if (session_ == nullptr) free_unfinished();
+  if (session_ == nullptr) return free_unfinished();
+  if (input_bytes() != 0) session_->note_buffered(size_bytes);
 }
 
 void websocket_stream::detach() {
@@ -116,6 +118,10 @@ bool plain_websocket::unsent_from_earlier_turn() const {
 
 time_point plain_websocket::last_progress() const {
   return below_.last_progress();
+}
+
+void plain_websocket::charge_to(account_id account) {
+  below_.charge_to(account);
 }
 
 void plain_websocket::hold() {

@@ -16,6 +16,7 @@
 #include "gateway/websocket/frame_decoder.hpp"
 #include "gossamer/engine_session.hpp"
 #include "gossamer/shared_frame.hpp"
+#include "runtime/base/accounts.hpp"
 #include "runtime/base/time.hpp"
 
 #include <cstddef>
@@ -64,6 +65,12 @@ class websocket_stream {
   [[nodiscard]] virtual time_point last_progress() const = 0;
   /// True if the connection lives on another lane.
   [[nodiscard]] virtual bool relayed() const { return false; }
+  /// Charges the connection, if it is on this node.
+  virtual void charge_to(account_id /*account*/) {}
+  /// The memory of what the client has sent and the session has not got yet.
+  [[nodiscard]] virtual std::size_t input_bytes() const { return decoder_.buffered_bytes(); }
+  /// The frames that have not reached the connection yet.
+  [[nodiscard]] virtual std::span<const shared_frame> waiting_frames() const { return {}; }
   /// True if the client negotiated permessage-deflate.
   [[nodiscard]] bool deflates() const { return decoder_.deflate(); }
   /// These functions stop and restart reading. No data is lost or reordered.
@@ -111,6 +118,7 @@ class plain_websocket final : public http::protocol, public websocket_stream {
   [[nodiscard]] std::size_t queued_bytes() const override;
   [[nodiscard]] bool unsent_from_earlier_turn() const override;
   [[nodiscard]] time_point last_progress() const override;
+  void charge_to(account_id account) override;
   void hold() override;
   void release() override;
   void end() override;

@@ -56,4 +56,11 @@ inline constexpr std::size_t send_hard_bytes = 4U << 20U;
 inline constexpr std::size_t send_cap_bytes = 64U << 20U;
 inline constexpr std::uint32_t send_stall_ms = 5'000;
 
+// The buffers of all clients together. Over the soft limit, the accounts that hold most lose their
+// connections that have made no progress for `buffer_stall_ms`. Over the hard limit they lose the
+// others too. By default the hard limit is a quarter of the memory, up to the value here.
+inline constexpr std::size_t buffers_soft_bytes = 128U << 20U;
+inline constexpr std::size_t buffers_hard_bytes = 1U << 30U;
+inline constexpr std::uint32_t buffer_stall_ms = 1'000;
+
 }  // namespace gossamer::limits

@@ -104,6 +104,10 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
   [[nodiscard]] transport_kind transport() const { return detail::transport_of(ref_); }
   /// *Lane*. Engine.IO revision of the client.
   [[nodiscard]] int revision() const { return detail::revision_of(ref_); }
+  /// *Lane*. Charges what the socket's connection uses of shared resources to this user instead of
+  /// its address, until the connection ends. When a resource runs out, whoever holds most loses
+  /// first. See docs/fairness.md.
+  void charge_to(std::string_view user) const { detail::charge_to(ref_, user); }
 
   /// *Lane*. JSON data of this socket, which fetch_sockets returns. Exists until the `disconnect`
   /// handlers have run.

@@ -283,6 +283,13 @@ struct options {
   /// With `public_url`, a GET here returns `{"url":…}` of a ready node with few clients. Empty: no
   /// such route.
   std::string assign_path = "/assign";
+
+  // -- shared resources; see docs/fairness.md -----------------------------------------------------
+
+  /// The unsent output and unfinished input of all clients together. Over it, the users or
+  /// addresses that hold most lose connections; over half of it, only stalled ones. 0: a quarter of
+  /// the memory, up to 1 GiB, and for stalled connections up to 128 MiB.
+  std::size_t buffer_bytes_max = 0;
 };
 
 struct listen_options {

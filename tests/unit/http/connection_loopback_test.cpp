@@ -40,7 +40,7 @@ class mirror final : public protocol {
 class Connection : public loopback {};
 
 TEST_F(Connection, IsSmallWhenIdle) {
-  EXPECT_LE(sizeof(connection), 168U);
+  EXPECT_LE(sizeof(connection), 184U);
 }
 
 TEST_F(Connection, GivesUnreadBytesToTheProtocolAfterAnUpgrade) {

@@ -4,6 +4,7 @@
 // All calls in both directions run on the session's lane, and none of them may block.
 #pragma once
 
+#include "gossamer/account_id.hpp"
 #include "gossamer/bytes.hpp"
 #include "gossamer/ids.hpp"
 #include "gossamer/session.hpp"
@@ -51,6 +52,12 @@ class engine_session {
   /// Calls `on_close`, perhaps before this returns. Repeated calls do nothing.
   virtual void close(disconnect_reason reason) = 0;
 
+  /// Whom the session's use of shared resources is charged to; at first its address.
+  [[nodiscard]] virtual detail::account_id account() const { return {}; }
+  virtual void charge_to(detail::account_id /*account*/) {}
+  /// The client object's `pending_input_bytes` have grown by so much.
+  virtual void note_buffered(std::size_t /*size_bytes*/) {}
+
  protected:
   ~engine_session() = default;
 };
@@ -64,6 +71,8 @@ class client {
   virtual void on_binary(bytes message) = 0;
   /// The queue is empty: the kernel or a poll has taken all bytes.
   virtual void on_drain() {}
+  /// The size of the messages that wait in this object. They count towards `buffer_bytes_max`.
+  [[nodiscard]] virtual std::size_t pending_input_bytes() const { return 0; }
   /// The last call. The session then destroys the client object.
   virtual void on_close(disconnect_reason reason) = 0;
 };

@@ -47,6 +47,13 @@ class shared_frame {
   [[nodiscard]] std::string_view wire() const { return {rep_->data(), rep_->size}; }
   [[nodiscard]] std::string_view payload() const { return wire().substr(rep_->header_size); }
   [[nodiscard]] std::size_t size_bytes() const { return rep_ == nullptr ? 0 : rep_->size; }
+  /// The memory of this pointer, with its share of the frame. The shares of all pointers add up to
+  /// the frame's size.
+  [[nodiscard]] std::size_t share_bytes() const {
+    return rep_ == nullptr ? 0
+                           : sizeof *this + (sizeof *rep_ + rep_->size) /
+                                                rep_->references.load(std::memory_order_relaxed);
+  }
 
   /// The compressed form of this frame. The first call makes it by `make(const shared_frame&)`,
   /// which returns an empty frame if compression does not help. Other threads wait meanwhile, and

@@ -1,0 +1,82 @@
+// Keeps the buffers of one lane's clients within the bound of their server; see limits.hpp.
+//
+// A connection or session registers when bytes stay in its buffers, so clients that keep up cost
+// nothing. The audit measures the registered holders about ten times a second, and at the end of a
+// turn in which they have grown much. A frame with several receivers counts once.
+//
+// Runs on: its lane.
+#pragma once
+
+#include "gateway/http/resource_ledger.hpp"
+#include "runtime/lanes/lane.hpp"
+#include "runtime/lanes/log_limiter.hpp"
+
+#include <memory>
+#include <unordered_map>
+
+namespace gossamer::http {
+
+/// What the audits of a server's lanes share.
+struct buffer_pool {
+  resource_ledger::bounds bounds;
+  std::size_t lane_count = 1;
+  logger log;
+  resource_ledger ledger;
+  log_limiter limiter;
+};
+
+struct buffer_usage {
+  account_id account{};
+  std::size_t input_bytes = 0;
+  std::size_t output_bytes = 0;
+  bool is_output_stalled = false;
+
+  [[nodiscard]] std::size_t size_bytes() const { return input_bytes + output_bytes; }
+};
+
+class buffer_audit final : private timer, private flushable {
+ public:
+  buffer_audit(lane& home, std::shared_ptr<buffer_pool> pool)
+      : home_(home), pool_(std::move(pool)) {}
+  ~buffer_audit() override = default;
+
+  /// Registers a holder until `remove`, or until its `measure_buffers()` gives no bytes. Its
+  /// `evict()` must close it, and must not destroy any holder. There is no base class, because each
+  /// idle client would pay for it.
+  template <class Holder>
+  void add(Holder& holder) {
+    holders_[&holder] = {[](void* it) { return static_cast<Holder*>(it)->measure_buffers(); },
+                         [](void* it) { static_cast<Holder*>(it)->evict(); }};
+    if (!armed()) home_.arm(*this, interval);
+  }
+  void remove(void* holder) { holders_.erase(holder); }
+  /// The registered holders have grown by about so much.
+  void note_growth(std::size_t size_bytes) {
+    if ((growth_bytes_ += size_bytes) >= growth_max_) home_.mark_dirty(*this);
+  }
+  /// False while it does not matter who is stalled.
+  [[nodiscard]] bool is_under_pressure() const {
+    return pool_->ledger.total() > pool_->bounds.soft / 2;
+  }
+
+ private:
+  static constexpr milliseconds interval{100};
+
+  struct entry {
+    buffer_usage (*measure)(void*) = nullptr;
+    void (*evict)(void*) = nullptr;
+    std::size_t input_bytes = 0;
+    time_point input_changed_at{};
+  };
+
+  void on_timer(time_point) override { home_.mark_dirty(*this); }
+  void flush() override;
+
+  lane& home_;
+  const std::shared_ptr<buffer_pool> pool_;
+  const std::size_t growth_max_ = pool_->bounds.hard / 8 / pool_->lane_count;
+  std::unordered_map<void*, entry> holders_;
+  std::size_t growth_bytes_ = 0;
+};
+
+}  // namespace gossamer::http

@@ -1,0 +1,48 @@
+// Frees descriptors for new clients when a server has no more, and one account holds many of them.
+//
+// Such an account loses its newest connections. So if thousands of real clients share it, those
+// that are connected stay, and they do not displace each other in turn.
+//
+// Runs on: its lane, except where marked. It does nothing while the server is not full.
+#pragma once
+
+#include "gateway/http/resource_ledger.hpp"
+#include "runtime/lanes/lane.hpp"
+#include "runtime/lanes/log_limiter.hpp"
+
+#include <atomic>
+
+namespace gossamer::http {
+
+class connection_registry;
+
+/// What the audits of a server's lanes share. Any thread.
+struct connection_pool {
+  static constexpr account_id nobody{~std::uint64_t{0}};
+
+  std::atomic<std::size_t> capacity{0};
+  /// The account that would lose a connection, as of the last audit.
+  std::atomic<account_id> largest{nobody};
+  resource_ledger ledger;
+  log_limiter limiter;
+};
+
+class connection_audit final : private timer {
+ public:
+  /// The arguments must outlive it.
+  connection_audit(connection_registry& connections, connection_pool& pool, const logger& log)
+      : connections_(connections), pool_(pool), log_(log) {}
+
+  /// Audits the lane's connections a few times. Any thread.
+  void request();
+
+ private:
+  void on_timer(time_point now) override;
+
+  connection_registry& connections_;
+  connection_pool& pool_;
+  const logger& log_;
+  std::atomic<int> rounds_left_{0};
+};
+
+}  // namespace gossamer::http

@@ -1,0 +1,44 @@
+// What the clients of all lanes hold of one resource, as each lane has last reported it.
+//
+// Every lane applies the same rule to the same reports, and evicts only its own holders. So no lane
+// waits for another, and one lane may use all of the resource.
+//
+// Runs on: any thread.
+#pragma once
+
+#include "gossamer/ids.hpp"
+#include "runtime/base/accounts.hpp"
+
+#include <atomic>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <vector>
+
+namespace gossamer::http {
+
+class resource_ledger {
+ public:
+  struct bounds {
+    std::size_t soft = 0;  // Beyond it, only stalled holdings are evicted.
+    std::size_t hard = 0;
+    std::size_t account_min = 0;  // See `choose_evictions`.
+  };
+
+  /// Replaces the holdings of a lane. Returns the holders that the lane must evict now.
+  [[nodiscard]] std::vector<void*> report(lane_index from, std::vector<holding> own,
+                                          const bounds& within);
+  /// The account that holds most, if that is more than `account_min`.
+  [[nodiscard]] std::optional<account_id> largest(std::size_t account_min) const;
+
+  [[nodiscard]] std::size_t total() const { return total_; }
+  [[nodiscard]] std::uint64_t eviction_count() const { return eviction_count_; }
+
+ private:
+  mutable std::mutex mutex_;
+  std::map<lane_index, std::vector<holding>> reports_;
+  std::atomic<std::size_t> total_{0};
+  std::atomic<std::uint64_t> eviction_count_{0};
+};
+
+}  // namespace gossamer::http
