@@ -1,4 +1,5 @@
-// The sessions of one lane whose clients are away, by their ids, their rooms and their age. Pure.
+// The sessions of one lane whose clients are away, by their ids, their rooms, their age and their
+// accounts. Pure.
 #pragma once
 
 #include "actors/recovery/recovery_log.hpp"
@@ -11,7 +12,10 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <span>
+#include <tuple>
+#include <unordered_map>
 #include <vector>
 
 namespace gossamer::detail {
@@ -48,14 +52,19 @@ struct recovery_selection {
 
 class away_sessions {
  public:
-  /// No session with the same pid may be here.
-  void put(session_ptr session, const void* nsp, std::span<const void* const> rooms);
+  /// No session with the same pid may be here. The session counts as `weight` sessions.
+  void put(session_ptr session, const void* nsp, std::span<const void* const> rooms,
+           std::size_t weight = 1);
   /// Null if the session is not here.
   [[nodiscard]] recovery_session* find(const session_id& pid) const;
   [[nodiscard]] session_ptr take(const session_id& pid);
   /// The session that expires first, or null.
   [[nodiscard]] recovery_session* oldest() const;
+  /// The oldest session that `may_go`, of the account that has most. Null if none may go.
+  [[nodiscard]] recovery_session* next_to_evict(
+      const std::function<bool(const recovery_session&)>& may_go) const;
   [[nodiscard]] std::size_t size() const { return by_pid_.size(); }
+  [[nodiscard]] std::size_t total_weight() const { return total_weight_; }
 
   /// Calls `visit` for the sessions, oldest first, until it returns false. It must not put or take.
   void each(const std::function<bool(recovery_session&)>& visit) const;
@@ -82,9 +91,17 @@ class away_sessions {
     recovery_session* session = nullptr;
     membership* of = nullptr;
   };
+  struct account_sessions {
+    std::multimap<time_point, recovery_session*> by_age;
+    std::size_t weight = 0;
+  };
+  /// The lowest rank has the highest weight, and among equals the oldest session.
+  using account_rank = std::tuple<std::ptrdiff_t, time_point, account_id>;
   struct entry {
     session_ptr session;
     std::vector<membership> groups;  // the namespace first
+    std::size_t weight = 1;
+    decltype(account_sessions::by_age)::iterator in_account{};
   };
   using entries = std::multimap<time_point, entry>;
 
@@ -103,7 +120,14 @@ class away_sessions {
     }
   }
 
+  /// Calls `change(account_sessions&)`, and keeps the account's rank right.
+  template <class Change>
+  void change_account(account_id account, Change change);
+
   entries by_age_;
+  std::unordered_map<account_id, account_sessions> by_account_;
+  std::set<account_rank> ranks_;
+  std::size_t total_weight_ = 0;
   boost::unordered_flat_map<session_id, entries::iterator, short_id_hash> by_pid_;
   boost::unordered_flat_map<socket_id, entry*, short_id_hash> by_id_;
   boost::unordered_flat_map<const void*, std::vector<member>> by_group_;

@@ -2,6 +2,7 @@
 
 #include "gossamer/detail/data_types.hpp"
 
+#include <charconv>
 #include <map>
 #include <mutex>
 #include <set>
@@ -129,6 +130,20 @@ std::optional<session_data> read_data(const moved_data& data, const logger& log)
     all.typed.emplace_back(type.codec.key, std::move(value));
   }
   return all;
+}
+
+void write_account(account_id account, moved_data& to) {
+  if (to.empty() || !to.front().type.empty()) to.insert(to.begin(), {{}, "{}", {}});
+  to.front().attachments.emplace_back(std::to_string(static_cast<std::uint64_t>(account)));
+}
+
+std::optional<account_id> read_account(const moved_data& from) {
+  if (from.empty() || !from.front().type.empty() || from.front().attachments.empty())
+    return std::nullopt;
+  const std::string_view digits = from.front().attachments.front().view();
+  std::uint64_t number = 0;
+  (void)std::from_chars(digits.data(), digits.data() + digits.size(), number);
+  return account_id{number};
 }
 
 }  // namespace gossamer::detail

@@ -3,6 +3,7 @@
 // Runs on: any thread. A type that cannot move is logged once in a process.
 #pragma once
 
+#include "gossamer/account_id.hpp"
 #include "gossamer/log.hpp"
 #include "runtime/handover/session_codec.hpp"
 
@@ -26,5 +27,10 @@ using moved_data = std::vector<handover::session_states::value>;
 [[nodiscard]] moved_data write_data(const session_data& data);
 /// Decodes the data. Empty if this program lacks one of its types, or has the type in another form.
 [[nodiscard]] std::optional<session_data> read_data(const moved_data& data, const logger& log);
+
+/// Adds the session's account, as an attachment of the untyped data, which release 0.4 ignores.
+void write_account(account_id account, moved_data& to);
+/// Empty for the data of a node of release 0.4 or earlier.
+[[nodiscard]] std::optional<account_id> read_account(const moved_data& from);
 
 }  // namespace gossamer::detail

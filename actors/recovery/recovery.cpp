@@ -5,6 +5,7 @@
 #include "actors/recovery/recovery_parts.hpp"
 #include "actors/socketio/read_back.hpp"
 #include "actors/table/member_observer.hpp"
+#include "runtime/base/accounts.hpp"
 #include "runtime/base/random.hpp"
 
 #include <algorithm>
@@ -300,6 +301,7 @@ void recovery::begin(socket_core& socket, recovery_offset start) {
   const session_id pid(mine.home().random(), server_.lanes().tag(), mine.index);
   mine.of(socket) = {pid, std::make_unique<recovery_session>(mine.log(), pid, socket.id, start)};
   mine.of(socket).session->connected_at = mine.now();
+  update_account(socket);
   mine.connected[pid] = &socket;
 }
 
@@ -307,7 +309,13 @@ const session_id& recovery::pid_of(const socket_core& socket) const {
   return part(socket.home_lane).of(socket).pid;
 }
 
+void recovery::update_account(const socket_core& socket) {
+  if (const auto& session = part(socket.home_lane).of(socket).session)
+    session->tail.account = socket.session->account();
+}
+
 void recovery::pinged(const socket_core& socket) {
+  update_account(socket);
   auto& mine = part(socket.home_lane);
   if (const auto& session = mine.of(socket).session) mine.log().pinged(session->tail);
 }
@@ -319,6 +327,7 @@ void recovery::ponged(const socket_core& socket) {
 
 bool recovery::leave(const socket_core& socket, disconnect_reason reason) {
   auto& mine = part(socket.home_lane);
+  update_account(socket);
   session_ptr session = std::exchange(mine.of(socket), {}).session;
   if (session == nullptr) return false;
   mine.connected.erase(session->pid);
@@ -332,6 +341,7 @@ bool recovery::leave(const socket_core& socket, disconnect_reason reason) {
   session->holds =
       std::make_shared<away_state>(socket.nsp, socket.home_lane, socket.id, std::move(rooms));
   put(socket.home_lane, std::move(session));
+  evict_surplus(mine);
   return true;
 }
 
@@ -346,21 +356,36 @@ void recovery::store_data(socket_core& socket, const session_id& pid) {
 void recovery::put(lane_index here, session_ptr session) {
   auto& mine = part(here);
   (void)mine.take(session->pid);
-  if (mine.away.size() >= std::max<std::size_t>(1, options_.sessions_max / parts_.size())) {
-    discard(here, mine.away.oldest()->pid);
-    counts_.sessions_dropped.fetch_add(1, std::memory_order_relaxed);
-  }
   recovery_log::disconnected(session->tail);
   mine.index_away(std::move(session));
   mine.arm();
+}
+
+void recovery::evict_surplus(lane_part& here, const session_id& arriving) {
+  while (here.away.total_weight() >
+         std::max<std::size_t>(1, options_.sessions_max / parts_.size())) {
+    // A moving session is about to leave, or has not brought its account from another node yet.
+    const auto* const session = here.away.next_to_evict([&](const recovery_session& one) {
+      return !away_state::of(one).is_moving && one.pid != arriving;
+    });
+    if (session == nullptr) return;
+    discard(here.index, session->pid);
+    counts_.sessions_dropped.fetch_add(1, std::memory_order_relaxed);
+  }
 }
 
 void recovery::lane_part::index_away(session_ptr session) {
   const auto& held = away_state::of(*session);
   std::vector<const void*> rooms;
   rooms.reserve(held.rooms.size());
-  for (const auto& room : held.rooms) rooms.push_back(room.get());
-  away.put(std::move(session), &held.nsp, rooms);
+  // Clients choose the names, so a session with very long ones counts as several.
+  constexpr std::size_t name_bytes_per_session = 8U << 10U;
+  std::size_t name_bytes = 0;
+  for (const auto& room : held.rooms) {
+    rooms.push_back(room.get());
+    name_bytes += room->name().size();
+  }
+  away.put(std::move(session), &held.nsp, rooms, 1 + name_bytes / name_bytes_per_session);
   shown_sessions.store(away.size(), std::memory_order_relaxed);
 }
 
@@ -442,6 +467,7 @@ struct recovery::move {
   socket_id id;
   time_point until;
   std::uint64_t end = 0;
+  account_id account{};
   handover::cursor_list cursors;
   std::optional<carried_tail> tail;  // empty if the session is gone or incomplete
   session_data data;
@@ -568,6 +594,7 @@ void recovery::describe(const std::shared_ptr<move>& moving) {
     moving->id = session->id;
     moving->cursors = session->cursors;
     moving->until = session->until;
+    moving->account = session->tail.account;
   }
   to_lane(moving->to, moving, &recovery::receive);
 }
@@ -581,6 +608,7 @@ void recovery::receive(const std::shared_ptr<move>& moving) {
   auto session =
       std::make_unique<recovery_session>(part(moving->to).log(), moving->ticket.pid, moving->id);
   session->until = moving->until;
+  session->tail.account = moving->account;
   session->cursors = std::move(moving->cursors);
   {
     const std::lock_guard lock(mutex_);
@@ -594,6 +622,7 @@ void recovery::receive(const std::shared_ptr<move>& moving) {
     any_moved_.store(true, std::memory_order_relaxed);
   }
   put(moving->to, std::move(session));
+  evict_surplus(part(moving->to), moving->ticket.pid);
   to_lane(moving->from, moving, &recovery::hand_over);
 }
 
@@ -650,6 +679,8 @@ void recovery::prepare(socket_core& socket, const session_id& pid) {
   const auto& held = away_state::of(*session);
   socket.id = session->id;
   socket.recovered = true;
+  // The middleware that has named the user may not run again.
+  if (is_user(session->tail.account)) socket.session->charge_to(session->tail.account);
   part(socket.home_lane).of(socket).pid = pid;
   if (held.data.untyped.empty() && held.data.typed.empty()) return;
   socket.extra().data = held.data.untyped;

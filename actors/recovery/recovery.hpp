@@ -230,6 +230,10 @@ class recovery {
   [[nodiscard]] lane_part& part(lane_index lane) const;
   /// The session has its `until` and its `away_state`.
   void put(lane_index here, session_ptr session);
+  /// Ends the sessions that are away beyond the lane's share of `sessions_max`, but not `arriving`.
+  void evict_surplus(lane_part& here, const session_id& arriving = {});
+  /// Gives a connected session the account of its connection.
+  void update_account(const socket_core& socket);
   void make_room(lane_part& here);
   /// True if a cursor of the session has shown a loss that ends it.
   [[nodiscard]] bool has_ended(const recovery_session& session) const;

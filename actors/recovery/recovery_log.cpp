@@ -125,7 +125,7 @@ void recovery_log::each_newest_first(const recovery_tail& tail, Visit visit) con
   auto next = tail.earlier_.size();
   for (auto run = tail.last_;; run = tail.earlier_[--next]) {
     for (std::uint64_t left = run.count; left != 0; --left) {
-      if (!visit(entries_.find(run.first + left - 1)->second.event)) return;
+      if (!visit(entries_.find(run.first + left - 1)->second)) return;
     }
     if (next == tail.first_run_) return;
   }
@@ -151,9 +151,9 @@ bool recovery_log::is_usable(recovery_tail& tail) {
 bool recovery_log::confirm(recovery_tail& tail, recovery_offset offset) {
   if (!is_usable(tail)) return false;
   std::uint64_t place = tail.end_;
-  each_newest_first(tail, [&](const event_ptr& event) {
-    if (event->offset != offset) --place;
-    return event->offset != offset;
+  each_newest_first(tail, [&](const entry& one) {
+    if (one.event->offset != offset) --place;
+    return one.event->offset != offset;
   });
   const bool is_base = offset == no_offset ? tail.is_from_start_ : offset == tail.base_;
   if (place == tail.begin_ && !is_base) return false;
@@ -164,8 +164,8 @@ bool recovery_log::confirm(recovery_tail& tail, recovery_offset offset) {
 std::vector<event_ptr> recovery_log::resume(recovery_tail& tail) const {
   std::vector<event_ptr> missed(tail.end_ - std::max(tail.begin_, tail.confirmed_));
   auto next = missed.rbegin();
-  each_newest_first(tail, [&](const event_ptr& event) {
-    if (next != missed.rend()) *next++ = event;
+  each_newest_first(tail, [&](const entry& one) {
+    if (next != missed.rend()) *next++ = one.event;
     return next != missed.rend();
   });
   // A pong on the new connection does not answer a ping on the old one.
@@ -181,10 +181,10 @@ std::optional<carried_tail> recovery_log::carry(recovery_tail& tail, const event
   while (tail.begin_ < tail.confirmed_) (void)pop(tail);
   carried_tail carried{tail.base_, tail.is_from_start_};
   std::uint64_t place = tail.end_;
-  each_newest_first(tail, [&](const event_ptr& event) {
+  each_newest_first(tail, [&](const entry& one) {
     const bool is_unsent = --place >= tail.sent_;
-    if (!keep(event->stamp)) return true;
-    carried.events.push_back(event);
+    if (!keep(one.event->stamp)) return true;
+    carried.events.push_back(one.event);
     if (is_unsent) ++carried.unsent_count;
     return true;
   });
@@ -221,11 +221,44 @@ void recovery_log::begin_pass(std::size_t tail_bytes_max) {
   is_sweeping_ = true;
   tails_left_ = tails_.size();
   tail_bytes_max_ = tail_bytes_max;
-  largest_bytes_ = 0;
+  usage_ = {};
+  lower_limits_ = {};
+}
+
+std::size_t recovery_log::share_of(const recovery_tail& tail) {
+  constexpr std::size_t sample_max = 16;
+  const std::size_t last_step = steps_ + sample_max;
+  double whole = 0;
+  double own = 0;
+  each_newest_first(tail, [&](const entry& one) {
+    whole += static_cast<double>(one.event->cost);
+    own += static_cast<double>(one.event->cost) / one.users;
+    return ++steps_ < last_step;
+  });
+  return static_cast<std::size_t>(static_cast<double>(tail.bytes_) * own / whole);
+}
+
+void recovery_log::count_usage(const recovery_tail& tail) {
+  if (!target_bytes_ || tail.size() == 0) return;
+  account_usage& used = usage_[tail.account];
+  used.largest_tail = std::max(used.largest_tail, tail.bytes_);
+  used.shares += share_of(tail);
 }
 
 void recovery_log::end_pass(time_point now) {
-  if (target_bytes_ && largest_bytes_ != 0) return begin_pass(largest_bytes_ / 8 * 7);
+  if (const auto usage = std::exchange(usage_, {}); target_bytes_ && !usage.empty()) {
+    std::size_t most = 0;
+    for (const auto& [account, used] : usage)
+      most = std::max({most, used.largest_tail, used.shares});
+    begin_pass(most / 8 * 7);
+    for (const auto& [account, used] : usage) {
+      if (used.shares <= std::max(used.largest_tail, tail_bytes_max_)) continue;
+      const double kept = static_cast<double>(tail_bytes_max_) / static_cast<double>(used.shares);
+      lower_limits_[account] =
+          static_cast<std::size_t>(kept * static_cast<double>(used.largest_tail));
+    }
+    return;
+  }
   target_bytes_.reset();
   is_sweeping_ = false;
   expire_at_ = now + limits_.age_max / 8 + milliseconds(1);
@@ -244,7 +277,9 @@ bool recovery_log::sweep_front(recovery_tail& tail, time_point now) {
     (void)drop_front(tail);
     return true;
   }
-  if (!target_bytes_ || tail.bytes_ <= tail_bytes_max_) return false;
+  if (!target_bytes_) return false;
+  const auto lower = lower_limits_.find(tail.account);
+  if (tail.bytes_ <= (lower == lower_limits_.end() ? tail_bytes_max_ : lower->second)) return false;
   if (const std::size_t gone = drop_front(tail)) totals_.dropped += gone;
   return true;
 }
@@ -258,7 +293,7 @@ void recovery_log::sweep(time_point now, std::size_t steps_max) {
     } else if (tails_left_ == 0) {
       end_pass(now);
     } else if (recovery_tail& tail = *tails_[tails_left_ - 1]; !sweep_front(tail, now)) {
-      largest_bytes_ = std::max(largest_bytes_, tail.bytes_);
+      count_usage(tail);
       --tails_left_;
       ++steps_;
     }

@@ -14,6 +14,7 @@
 
 #include "actors/recovery/return_ticket.hpp"
 #include "actors/socketio/frame_set.hpp"
+#include "gossamer/account_id.hpp"
 #include "gossamer/ids.hpp"
 #include "runtime/base/time.hpp"
 
@@ -92,6 +93,9 @@ class recovery_tail {
   ~recovery_tail();
 
   [[nodiscard]] std::size_t size() const { return end_ - begin_; }
+
+  /// Whom the session is charged to. Do not change it while `away_sessions` has the session.
+  account_id account{};
 
  private:
   friend class recovery_log;
@@ -177,8 +181,8 @@ class recovery_log {
 
   // -- making room ------------------------------------------------------------------------------
 
-  /// Lets `sweep` drop confirmed events, and then the oldest events of the largest tails, until the
-  /// log has at most `bytes`.
+  /// Lets `sweep` drop confirmed events, and then the oldest events of the accounts that hold most,
+  /// from their largest tails, until the log has at most `bytes`.
   void shrink_to(std::size_t bytes);
   [[nodiscard]] bool is_shrinking() const { return target_bytes_.has_value(); }
   /// Drops what is too old or too much. Each tail and each event of a tail is one step.
@@ -196,6 +200,12 @@ class recovery_log {
     std::uint32_t users = 0;
     bool is_imported = false;
   };
+  /// What one pass has found of an account's tails, in bytes.
+  struct account_usage {
+    std::size_t largest_tail = 0;
+    std::size_t shares = 0;
+  };
+
   static constexpr std::size_t any_size = ~std::size_t{0};
 
   /// True if the event has left the node's last log.
@@ -206,11 +216,14 @@ class recovery_log {
   std::size_t pop(recovery_tail& tail);
   std::size_t drop_front(recovery_tail& tail);
   std::size_t clear(recovery_tail& tail);
-  /// Calls `visit(event_ptr)` from the newest event on, until it returns false.
+  /// Calls `visit(entry)` from the newest event on, until it returns false.
   template <class Visit>
   void each_newest_first(const recovery_tail& tail, Visit visit) const;
   void begin_pass(std::size_t tail_bytes_max);
   void end_pass(time_point now);
+  /// The tail's bytes, with each event divided among its tails. The newest events stand for all.
+  [[nodiscard]] std::size_t share_of(const recovery_tail& tail);
+  void count_usage(const recovery_tail& tail);
   /// False if the front of the tail may stay.
   [[nodiscard]] bool sweep_front(recovery_tail& tail, time_point now);
 
@@ -232,7 +245,9 @@ class recovery_log {
   std::size_t tails_left_ = 0;
   std::size_t steps_ = 0;
   std::size_t tail_bytes_max_ = any_size;
-  std::size_t largest_bytes_ = 0;
+  boost::unordered_flat_map<account_id, account_usage> usage_;
+  // These replace `tail_bytes_max_` for the accounts whose tails together exceed their largest one.
+  boost::unordered_flat_map<account_id, std::size_t> lower_limits_;
   std::optional<std::size_t> target_bytes_;
   time_point expire_at_ = time_point::max();
 };

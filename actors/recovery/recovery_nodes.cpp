@@ -446,6 +446,7 @@ std::optional<handover::session_states> recovery::node_side::take(
     writer.write(*tail, state);
     state.cursors = places_of(session->cursors);
     state.data = write_data(away_state::of(*session).data);
+    write_account(session->tail.account, state.data);
     owner_.counts_.given.fetch_add(1, std::memory_order_relaxed);
   }
   write_events(writer, states, target, knows_cursors);
@@ -545,8 +546,12 @@ void recovery::node_side::install(const session_batch& batch, handover::session_
     auto& held = away_state::of(*session);
     held.claimed = held.is_moving = false;
     held.data = std::move(*data);
+    session_ptr indexed = part_.take(session->pid);
+    indexed->tail.account = read_account(state.data).value_or(account_id());
+    part_.index_away(std::move(indexed));
     owner_.counts_.taken.fetch_add(1, std::memory_order_relaxed);
   }
+  owner_.evict_surplus(part_);
   owner_.make_room(part_);
   end_slice_after(batch);
   const std::lock_guard lock(shared.cursors_mutex);
