@@ -1,6 +1,8 @@
 #include "runtime/history/log_store.hpp"
 
 #include <algorithm>
+#include <bit>
+#include <span>
 #include <utility>
 
 namespace gossamer::room_history {
@@ -81,22 +83,31 @@ void log_store::set_answered(shard_index shard, std::string_view room, const pos
 void log_store::account(record& changed) {
   constexpr std::size_t node_bytes = sizeof(record_map::value_type) + 64;
   const room_log& log = changed.log;
-  counts_.size_bytes -= changed.size_bytes;
-  changed.size_bytes = node_bytes + changed.room->size() + log.heap_bytes();
-  counts_.size_bytes += changed.size_bytes;
+  const std::size_t size = node_bytes + changed.room->size() + log.heap_bytes();
+  const std::size_t before = std::exchange(changed.size_bytes, size);
+  counts_.size_bytes += size - before;
+  if (changed.size_class == 0) empty_log_bytes_ -= before;
+  if (log.empty()) empty_log_bytes_ += size;
+  if (size > before && (step_bytes_ += size - before) > limits_.bytes_max / 16) {
+    spared_after_ = std::exchange(next_spared_after_, newest_);
+    step_bytes_ = 0;
+  }
+  newest_ = std::max(newest_, log.head().time);
   changed.surplus.unlink();
   if (log.head().first <= log.head().before_last(limits_.size)) with_surplus_.push_back(changed);
   const wall_time oldest = log.empty() ? log.head().time : log.at(log.begin()).time;
-  if (changed.is_linked() && changed.oldest == oldest && changed.is_listed_empty == log.empty())
-    return;
+  const auto size_class = static_cast<std::uint8_t>(
+      log.empty() ? 0 : std::min<std::size_t>(std::bit_width(size), by_size_.size() - 1));
+  if (changed.is_linked() && changed.oldest == oldest && changed.size_class == size_class) return;
   changed.unlink();
   changed.oldest = oldest;
-  changed.is_listed_empty = log.empty();
-  (log.empty() ? without_entries_ : with_entries_).insert(changed);
+  changed.size_class = size_class;
+  by_size_.at(size_class).insert(changed);
 }
 
 void log_store::erase(record_map& from, record_map::iterator which) {
   counts_.size_bytes -= which->second.size_bytes;
+  if (which->second.size_class == 0) empty_log_bytes_ -= which->second.size_bytes;
   --counts_.rooms;
   from.erase(which);
 }
@@ -120,13 +131,33 @@ bool log_store::free_dropped() {
   return true;
 }
 
+log_store::record* log_store::oldest_with_entries() {
+  record* oldest = nullptr;
+  for (by_age& logs : std::span(by_size_).subspan(1)) {
+    if (!logs.empty() && (oldest == nullptr || *logs.begin() < *oldest)) oldest = &*logs.begin();
+  }
+  return oldest;
+}
+
+// A log without entries takes all older logs of its shard with it, so it can go only when it is the
+// oldest of all. If such logs fill half of the bound, the entries go by age until that is so.
+log_store::record& log_store::next_to_evict() {
+  record* const oldest = oldest_with_entries();
+  by_age& empty_logs = by_size_.front();
+  if (oldest == nullptr ||
+      (empty_log_bytes_ > limits_.bytes_max / 16 && *empty_logs.begin() < *oldest))
+    return *empty_logs.begin();
+  if (empty_log_bytes_ > limits_.bytes_max / 2 || has_expired(oldest->oldest)) return *oldest;
+  for (std::size_t i = by_size_.size() - 1; i != 0; --i) {
+    by_age& logs = by_size_.at(i);
+    if (!logs.empty() && logs.begin()->oldest <= spared_after_) return *logs.begin();
+  }
+  return *oldest;
+}
+
 void log_store::make_room() {
   while (counts_.size_bytes > limits_.bytes_max) {
-    if (free_dropped()) continue;
-    const bool is_empty_older =
-        with_entries_.empty() ||
-        (!without_entries_.empty() && *without_entries_.begin() < *with_entries_.begin());
-    drop_oldest_of(*(is_empty_older ? without_entries_ : with_entries_).begin());
+    if (!free_dropped()) drop_oldest_of(next_to_evict());
   }
 }
 
@@ -134,11 +165,12 @@ bool log_store::sweep() {
   constexpr int steps_max = 200;
   for (int step = 0; step < steps_max; ++step) {
     if (free_dropped()) continue;
-    if (!with_entries_.empty() && has_expired(with_entries_.begin()->oldest)) {
-      drop_oldest_of(*with_entries_.begin());
-    } else if (!without_entries_.empty() &&
-               has_expired(without_entries_.begin()->oldest + empty_log_time)) {
-      drop_oldest_of(*without_entries_.begin());
+    by_age& empty_logs = by_size_.front();
+    if (record* const oldest = oldest_with_entries();
+        oldest != nullptr && has_expired(oldest->oldest)) {
+      drop_oldest_of(*oldest);
+    } else if (!empty_logs.empty() && has_expired(empty_logs.begin()->oldest + empty_log_time)) {
+      drop_oldest_of(*empty_logs.begin());
     } else if (!with_surplus_.empty() &&
                with_surplus_.front().log.head().time + room_log::receipt_time <= now_) {
       record& quiet = with_surplus_.front();

@@ -1,7 +1,8 @@
 // The logs of all rooms that a node holds, as their owner or as a replica.
 //
-// Each node drops its oldest entries by itself. A log without entries stays for `empty_log_time`,
-// because it proves that a returning reader has missed nothing.
+// Each node drops entries by itself. At its bound, the largest rooms lose their oldest entries. A
+// log without entries stays for `empty_log_time`, because it proves that a returning reader has
+// missed nothing.
 //
 // Pure. Limits: `log_limits`. A page has whole rooms, up to the first beyond `page_bytes`.
 #pragma once
@@ -74,7 +75,7 @@ class log_store final : public replication::shard_store {
     wall_time oldest = 0;
     std::size_t size_bytes = 0;
     shard_index shard = 0;
-    bool is_listed_empty = false;
+    std::uint8_t size_class = 0;
     bool operator<(const record& other) const { return oldest < other.oldest; }
   };
   using record_map = std::map<std::string, record, std::less<>>;
@@ -94,14 +95,24 @@ class log_store final : public replication::shard_store {
   void erase(record_map& from, record_map::iterator which);
   void drop_oldest_of(record& one);
   [[nodiscard]] bool free_dropped();
+  /// The log with the oldest entry, or null.
+  [[nodiscard]] record* oldest_with_entries();
+  [[nodiscard]] record& next_to_evict();
   void make_room();
   void combine(shard_index shard, const shard_times& other);
 
   const log_limits limits_;
   random_source& random_;
   wall_time now_ = 0;
-  by_age with_entries_;
-  by_age without_entries_;
+  /// Class 0 has the logs without entries. The class of any other log is the bit width of its size.
+  std::array<by_age, 32> by_size_;
+  std::size_t empty_log_bytes_ = 0;
+  // Entries after `spared_after_` are still on their way to readers, so they go last. It follows
+  // `newest_` in two steps of a sixteenth of the bound each.
+  wall_time newest_ = 0;
+  wall_time next_spared_after_ = 0;
+  wall_time spared_after_ = 0;
+  std::size_t step_bytes_ = 0;
   boost::intrusive::list<
       record, boost::intrusive::member_hook<record, decltype(record::surplus), &record::surplus>,
       boost::intrusive::constant_time_size<false>>

@@ -24,7 +24,7 @@ struct history_options {
   std::chrono::milliseconds age = std::chrono::hours(1);
   /// The name and the arguments of an entry, up to 1 MiB.
   std::size_t entry_bytes_max = std::size_t{64} << 10U;
-  /// The memory of this node's rooms. The oldest entries go first.
+  /// The memory of this node's rooms. Over it, the largest rooms lose their oldest entries.
   std::size_t bytes_max = std::size_t{256} << 20U;
   /// The nodes that hold each room, 1 to 5.
   std::size_t copies = 2;
