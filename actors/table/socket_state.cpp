@@ -4,6 +4,7 @@
 #include "actors/table/server_core.hpp"
 #include "gossamer/detail/operations.hpp"
 #include "runtime/base/accounts.hpp"
+#include "runtime/base/siphash.hpp"
 
 namespace gossamer::detail {
 
@@ -48,6 +49,13 @@ void charge_to(const socket_ref& who, std::string_view user) {
   const auto* socket = on_lane(who);
   if (socket != nullptr && socket->session != nullptr)
     socket->session->charge_to(user_account(user));
+}
+
+std::uint64_t connection_key(const socket_ref& who) {
+  const auto* socket = on_lane(who);
+  return socket == nullptr || socket->session == nullptr
+             ? 0
+             : siphash({}, socket->session->id().text());
 }
 
 boost::json::object& data_of(const socket_ref& who) {

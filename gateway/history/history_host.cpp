@@ -17,8 +17,10 @@ history_host::history_host(history_options how, lane_group& lanes,
       lanes_(&lanes),
       core_(*this, limits_of(how_), kernel_random().next()) {
   lane_readers::source& from = *this;
+  const auto replay_rates =
+      std::make_shared<rate_table>((how_.replay_bytes_per_second_max + 1023) / 1024);
   for (std::size_t i = 0; i < lanes.size(); ++i)
-    parts_.push_back({std::make_shared<lane_readers>(lanes.at(i), from, how_)});
+    parts_.push_back({std::make_shared<lane_readers>(lanes.at(i), from, how_, replay_rates)});
 }
 
 history_status history_host::status() const {

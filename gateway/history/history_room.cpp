@@ -67,13 +67,19 @@ task<outcome<history_receipt>> write_log(detail::history_host& host, room_histor
   return early_result<history_receipt>::wait(std::move(result));
 }
 
+// A reply shares its entries with the log, and a page copies them. So the page is made only when
+// its reader runs.
+task<outcome<history_page>> page_from(task<outcome<room_history::reply>> reading,
+                                      std::string room) {
+  const auto answer = co_await reading;
+  co_return detail::page_of(*answer, room);
+}
+
 task<outcome<history_page>> read_log(detail::history_host& host,
                                      const room_history::request& what) {
-  auto result = std::make_shared<early_result<history_page>>();
-  host.call(what, [result, room = what.room](const room_history::reply& answer) {
-    result->set(detail::page_of(answer, room));
-  });
-  return early_result<history_page>::wait(std::move(result));
+  auto result = std::make_shared<early_result<room_history::reply>>();
+  host.call(what, [result](const room_history::reply& answer) { result->set(answer); });
+  return page_from(early_result<room_history::reply>::wait(std::move(result)), what.room);
 }
 
 task<outcome<history_page>> replay_log(const detail::history_host& host, const socket& who,

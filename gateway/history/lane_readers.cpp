@@ -5,6 +5,7 @@
 #include "actors/table/server_core.hpp"
 #include "gateway/history/public_forms.hpp"
 #include "gossamer/detail/data_types.hpp"
+#include "runtime/base/accounts.hpp"
 #include "runtime/base/room_pattern.hpp"
 
 #include <boost/describe/class.hpp>
@@ -81,8 +82,13 @@ room_history::log_limits limits_of(const history_options& how) {
           how.copies};
 }
 
-lane_readers::lane_readers(lane& home, source& from, const history_options& how)
-    : home_(home.shared_from_this()), source_(from), how_(how), table_(*this, limits_of(how)) {}
+lane_readers::lane_readers(lane& home, source& from, const history_options& how,
+                           std::shared_ptr<rate_table> replay_rates)
+    : home_(home.shared_from_this()),
+      source_(from),
+      how_(how),
+      replay_rates_(std::move(replay_rates)),
+      table_(*this, limits_of(how)) {}
 
 void lane_readers::close() {
   is_closed_ = true;
@@ -186,8 +192,18 @@ void lane_readers::replay(const socket_core& socket, std::string_view room,
   if (who->replays.size() >= replays_max) return done(*failure_of(reply_status::overloaded));
   if (who->replays.empty()) who->reset_cause = reply_status::ok;
   who->replays.push_back(std::move(done));
+  if (from.has_start()) charge_replay(*who);
   table_.restart(*who, from);
   request_turn();
+}
+
+void lane_readers::charge_replay(socket_reader& who) {
+  if (how_.replay_bytes_per_second_max == 0 || who.socket->session == nullptr) return;
+  const account_id account = who.socket->session->account();
+  const std::uint64_t sender =
+      is_user(account) ? static_cast<std::uint64_t>(account) : connection_key(who.socket->ref());
+  who.paused_until = replay_rates_->spend(
+      sender, (std::exchange(who.uncharged_bytes, 0) + 1023) / 1024, home_->now());
 }
 
 std::optional<std::string> lane_readers::position_of(const socket_core& socket,
@@ -217,8 +233,13 @@ void lane_readers::send(const std::string& room, table::cached_entry& what,
   std::optional<lane_event> event;
   for (table::reader* const one : to) {
     if (one->is_removed()) continue;
-    socket_core& socket = *static_cast<socket_reader*>(one)->socket;
+    auto& reader = *static_cast<socket_reader*>(one);
+    socket_core& socket = *reader.socket;
     if (!frames.empty() && (except.empty() || except != socket.id.text())) {
+      constexpr std::size_t uncharged_bytes_max = 16U << 10U;
+      if (!reader.replays.empty() && (reader.uncharged_bytes += static_cast<std::uint32_t>(
+                                          frames.size_bytes())) > uncharged_bytes_max)
+        charge_replay(reader);
       // Sockets share a stored event only while no handler can send another one in between.
       if (!event || socket.watches_outgoing)
         event.emplace(in.server().recovering, in, home_->index(), frames, 0);
@@ -230,7 +251,9 @@ void lane_readers::send(const std::string& room, table::cached_entry& what,
 
 bool lane_readers::is_writable(const table::reader& who) {
   constexpr std::size_t queued_bytes_max = std::size_t{256} << 10U;
-  return static_cast<const socket_reader&>(who).socket->session->queued_bytes() < queued_bytes_max;
+  const auto& own = static_cast<const socket_reader&>(who);
+  return own.socket->session->queued_bytes() < queued_bytes_max &&
+         (own.replays.empty() || own.paused_until <= home_->now());
 }
 
 void lane_readers::reset(const std::string& room, table::reader& who, reply_status why) {
@@ -244,6 +267,7 @@ void lane_readers::reset(const std::string& room, table::reader& who, reply_stat
 void lane_readers::settled(const std::string& room, table::reader& who, reply_status how) {
   auto& own = static_cast<socket_reader&>(who);
   if (own.replays.empty()) return;
+  charge_replay(own);
   const auto page = how == reply_status::ok
                         ? page_of(own.reset_cause, text_of(*who.state.cursor, room))
                         : page_of(how, {});

@@ -8,6 +8,7 @@
 
 #include "actors/table/member_observer.hpp"
 #include "gossamer/history.hpp"
+#include "runtime/base/rate_table.hpp"
 #include "runtime/history/reader_table.hpp"
 #include "runtime/lanes/lane.hpp"
 
@@ -42,8 +43,9 @@ class lane_readers final : public member_observer,
    protected:
     ~source() = default;
   };
-  /// `how` lives until `close`.
-  lane_readers(lane& home, source& from, const history_options& how);
+  /// `how` lives until `close`. All lanes share `replay_rates`, which counts KiB.
+  lane_readers(lane& home, source& from, const history_options& how,
+               std::shared_ptr<rate_table> replay_rates);
   ~lane_readers() override = default;
 
   /// Calls `step(table)` on the lane, unless that comes after `close`. Any thread.
@@ -75,6 +77,8 @@ class lane_readers final : public member_observer,
   struct socket_reader : table::reader {
     socket_core* socket = nullptr;
     std::vector<page_handler> replays;
+    std::uint32_t uncharged_bytes = 0;  // of these replays
+    time_point paused_until{};
     room_history::reply_status reset_cause =
         room_history::reply_status::ok;  // during these replays
   };
@@ -83,6 +87,7 @@ class lane_readers final : public member_observer,
   [[nodiscard]] socket_reader* find(const socket_core& socket, std::string_view room);
   void add(socket_core& socket, std::string_view room, const room_history::reader_state& state);
   void remove(by_room::node_type gone);
+  void charge_replay(socket_reader& who);
   void request_turn();
   void turn(const std::function<void(table&)>& step);
   void on_timer(time_point) override { turn({}); }
@@ -99,6 +104,7 @@ class lane_readers final : public member_observer,
   const std::shared_ptr<lane> home_;
   source& source_;
   const history_options& how_;
+  const std::shared_ptr<rate_table> replay_rates_;
   table table_;
   std::unordered_map<const socket_core*, by_room> sockets_;
   std::vector<by_room::node_type> removed_;  // until the end of the next turn

@@ -32,6 +32,9 @@ struct history_options {
   /// If set, clients get what it returns as the arguments, or without a value no event. Several
   /// lanes may call it at once.
   std::function<std::optional<args>(const history_entry&)> arguments_for_clients{};
+  /// Replays of one user (`socket::charge_to`), or else of one connection, are slowed to this rate
+  /// on each node, after a burst of one second. 0: no limit.
+  std::size_t replay_bytes_per_second_max = 0;
 };
 
 }  // namespace gossamer

@@ -307,11 +307,19 @@ void close_late(context& app, const socket& who, time_point began) {
 }
 
 task<> admit_client(context& app, const socket& who, const next& proceed) {
+  const time_point arrival = clock::now();
+  if (const time_point due = app.connect_rates.spend(connection_key(who), 1, arrival);
+      due > arrival) {
+    auto pausing = app.io.sleep(std::chrono::ceil<milliseconds>(due - arrival));
+    co_await pausing;
+    if (who.stop_token().stop_requested()) co_return;
+  }
   if (const auto wrong = check_auth_history(app, who))
     co_return proceed(refusal{wrong->code, json_of(*wrong)});
   const time_point began = clock::now();
   const credentials given = credentials_of(who);
   verdict made = co_await authorize(app, who, given);
+  if (made.granted.user) who.charge_to(*made.granted.user);
   if (!made.denied && who.recovered() && !may_recover(app, who, made.granted)) {
     co_return proceed(start_anew());
   }

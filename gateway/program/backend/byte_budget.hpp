@@ -2,9 +2,12 @@
 // sum.
 #pragma once
 
+#include "runtime/base/accounts.hpp"
+
 #include <cstddef>
 #include <memory>
 #include <mutex>
+#include <unordered_map>
 
 namespace gossamer::backend {
 
@@ -16,6 +19,9 @@ class byte_budget {
   /// while it is alone, sockets that keep sending get equal shares, and room remains for the
   /// others.
   static constexpr std::size_t share_per_free_byte = 7;
+  /// The same for an account. It is higher, so that one socket leaves room for the others of its
+  /// account.
+  static constexpr std::size_t account_share_per_free_byte = 31;
   /// The last sixteenth of the budget is not for sockets that hold more than this.
   static constexpr std::size_t small_share_bytes = 16U << 10U;
 
@@ -24,51 +30,38 @@ class byte_budget {
 
   explicit byte_budget(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  /// These count an item while the result lives. It is null if the sum would pass the bound.
-  [[nodiscard]] std::shared_ptr<void> reserve(std::size_t size_bytes) const {
-    return reserve_if(size_bytes, nullptr, [](std::size_t, std::size_t) { return true; });
+  /// Counts an item while the result lives. It is null if the sum would pass the bound, or the
+  /// account or the socket its share.
+  [[nodiscard]] std::shared_ptr<void> reserve(std::size_t size_bytes, account_id account,
+                                              const share& of_socket = nullptr) const {
+    return reserve(size_bytes + overhead_bytes, account, of_socket, false);
   }
-  /// Also null if the optional items together would pass half of the bound.
-  [[nodiscard]] std::shared_ptr<void> reserve_optional(std::size_t size_bytes) const {
-    return reserve_if(size_bytes, optional_,
-                      [this](std::size_t own, std::size_t) { return own <= bytes_max_ / 2; });
-  }
-  /// Also null if the socket would pass its share.
-  [[nodiscard]] std::shared_ptr<void> reserve(std::size_t size_bytes, const share& of) const {
-    return reserve_if(size_bytes, of, [this](std::size_t own, std::size_t free) {
-      return own <= share_per_free_byte * free &&
-             (own <= small_share_bytes || free >= bytes_max_ / 16);
-    });
+  /// Optional items must also fit into half of the bound, which they share by the same rule.
+  [[nodiscard]] std::shared_ptr<void> reserve_optional(std::size_t size_bytes,
+                                                       account_id account) const {
+    return reserve(size_bytes + overhead_bytes, account, nullptr, true);
   }
 
  private:
-  struct total {
-    std::mutex mutex;  // also of all shares
+  struct usage {
     std::size_t bytes = 0;
+    std::unordered_map<account_id, std::size_t> by_account;
+
+    [[nodiscard]] bool fits(std::size_t cost, account_id account, std::size_t bytes_max) const;
+    /// A negative amount is given modulo 2^64.
+    void add(std::size_t amount, account_id account);
+  };
+  struct totals {
+    std::mutex mutex;  // also of all shares
+    usage all;
+    usage optional;
   };
 
-  /// `fits` gets the bytes of the share and the free ones, both as they would be with the item.
-  template <class Fits>
-  [[nodiscard]] std::shared_ptr<void> reserve_if(std::size_t size_bytes, const share& of,
-                                                 Fits fits) const {
-    const std::size_t cost = size_bytes + overhead_bytes;
-    {
-      const std::lock_guard lock(total_->mutex);
-      if (total_->bytes + cost > bytes_max_) return nullptr;
-      if (!fits((of ? *of : 0) + cost, bytes_max_ - total_->bytes - cost)) return nullptr;
-      total_->bytes += cost;
-      if (of) *of += cost;
-    }
-    return {total_.get(), [all = total_, of, cost](void*) {
-              const std::lock_guard lock(all->mutex);
-              all->bytes -= cost;
-              if (of) *of -= cost;
-            }};
-  }
+  [[nodiscard]] std::shared_ptr<void> reserve(std::size_t cost, account_id account,
+                                              const share& of_socket, bool is_optional) const;
 
   std::size_t bytes_max_;
-  std::shared_ptr<total> total_ = std::make_shared<total>();
-  share optional_ = std::make_shared<std::size_t>(0);
+  std::shared_ptr<totals> totals_ = std::make_shared<totals>();
 };
 
 }  // namespace gossamer::backend

@@ -25,7 +25,7 @@ struct client_event {
   args arguments;
   ack answer;
   std::shared_ptr<void> reserved{};  // while it waits
-  std::string user{};
+  account_id account{};
 };
 
 event_kind kind_of(const context& app, std::string_view name) {
@@ -182,7 +182,7 @@ void run_own_event(const context_ptr& app, const socket& who, client_event event
 void run_event_hook(context& app, std::string_view shown, std::uint64_t position,
                     const client_event& event, turn current) {
   hook_request request{hook_type::event};
-  request.user = event.user;
+  request.account = event.account;
   request.body = event_body(shown, event.name, event.arguments, event.answer.wanted());
   request.revise = [&removals = app.removals, position](std::string& body) {
     if (removals.position() == position) return;
@@ -196,9 +196,10 @@ void run_event_hook(context& app, std::string_view shown, std::uint64_t position
 
 // -- arrival --------------------------------------------------------------------------------------
 
-bool is_within(event_rates& rates, const socket& who) {
+bool is_within(rate_table& rates, const socket& who) {
   const auto& user = state_of(who).allowed.user;
-  return rates.allows(user ? room_of_user(*user) : who.id(), clock::now());
+  return rates.allows(user ? static_cast<std::uint64_t>(user_account(*user)) : connection_key(who),
+                      clock::now());
 }
 
 void refuse_on_arrival(const context& app, const ack& answer, const failure& why) {
@@ -236,13 +237,13 @@ bool reserve_place(context& app, const socket& who, client_event& event) {
   if (!waiting) return true;
   if (*waiting >= waiting_events_max) return false;
   event.reserved = app.queue_bytes.reserve(event.name.size() + event.arguments.items().size(),
-                                           sequence_of(who).share());
+                                           event.account, sequence_of(who).share());
   return event.reserved != nullptr;
 }
 
 std::optional<failure> check_arrival(context& app, const socket& who, client_event& event) {
   const bool changes_rooms = event.kind == event_kind::join || event.kind == event_kind::leave;
-  event_rates& others = event.kind == event_kind::history ? app.history_rates : app.rates;
+  rate_table& others = event.kind == event_kind::history ? app.history_rates : app.rates;
   if (!is_within(changes_rooms ? app.join_rates : others, who)) {
     return failure{"too_fast", "too many events, wait a moment"};
   }
@@ -259,6 +260,7 @@ std::optional<failure> check_arrival(context& app, const socket& who, client_eve
 }
 
 void receive(const context_ptr& app, const socket& who, client_event event) {
+  event.account = account_of(who, state_of(who).allowed.user);
   if (const auto refused = check_arrival(*app, who, event)) {
     return refuse_on_arrival(*app, event.answer, *refused);
   }
@@ -266,7 +268,6 @@ void receive(const context_ptr& app, const socket& who, client_event event) {
     const auto room = event.arguments.get<std::string>(0);
     if (room && is_room_name(*room)) sequence_of(who).rooms_to_leave().insert(*room);
   }
-  event.user = state_of(who).allowed.user.value_or("");
   sequence_of(who).push([app, who, event = std::move(event), arrival = app->removals.position()](
                             const std::string* gone, turn current) mutable {
     event.reserved.reset();
@@ -287,17 +288,19 @@ struct pending_disconnect {
   context_ptr app;
   std::shared_ptr<event_sequence> events;
   disconnect_reason why;
+  account_id account;
   std::optional<std::size_t> user_sockets{};
 
   // The step only builds a text and queues it, so only a lack of memory throws.
   // NOLINTNEXTLINE(bugprone-exception-escape)
   ~pending_disconnect() {
-    events->push(
-        [app = app, why = why, count = user_sockets](const std::string* gone, const turn&) {
-          app->hooks->send({.type = hook_type::disconnect,
-                            .body = disconnect_body(*gone, why, count),
-                            .done = [](const auto&) {}});
-        });
+    events->push([app = app, why = why, count = user_sockets, account = account](
+                     const std::string* gone, const turn&) {
+      app->hooks->send({.type = hook_type::disconnect,
+                        .body = disconnect_body(*gone, why, count),
+                        .done = [](const auto&) {},
+                        .account = account});
+    });
   }
 };
 
@@ -305,7 +308,7 @@ task<> report_disconnect(const context_ptr& app, const socket& who, disconnect_r
   client_state& state = state_of(who);
   auto events = std::move(state.events);  // a session that waits for its client needs none
   if (!app->how.has_hook(hook_type::disconnect)) co_return;
-  pending_disconnect hook{app, std::move(events), why};
+  pending_disconnect hook{app, std::move(events), why, account_of(who, state.allowed.user)};
   if (!state.allowed.user) co_return;
   auto counting = app->io.to(room_of_user(*state.allowed.user)).count_sockets();
   const counted_sockets found = co_await counting;

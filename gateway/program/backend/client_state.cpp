@@ -14,6 +14,14 @@ constexpr double timer_seconds_max = 600;
 
 }  // namespace
 
+account_id account_of(const socket& who, const std::optional<std::string>& user) {
+  return user ? user_account(*user) : address_account(who.handshake().address());
+}
+
+std::uint64_t connection_key(const socket& who) {
+  return detail::connection_key(who.ref());
+}
+
 std::string socket_json(const socket& who) {
   return socket_json(who.id(), who.data(), who.rooms());
 }

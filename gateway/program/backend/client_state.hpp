@@ -5,6 +5,7 @@
 
 #include "gateway/program/backend/hook_messages.hpp"
 #include "gossamer/server.hpp"
+#include "runtime/base/accounts.hpp"
 #include "runtime/base/time.hpp"
 
 #include <memory>
@@ -37,6 +38,11 @@ BOOST_DESCRIBE_STRUCT(client_state, (), (allowed, tokens, removed_rooms, last_ro
 [[nodiscard]] inline client_state& state_of(const socket& who) {
   return who.data<client_state>();
 }
+/// That of the user, or else of the socket's address.
+[[nodiscard]] account_id account_of(const socket& who, const std::optional<std::string>& user);
+/// The same for all sockets that one connection has in turn.
+[[nodiscard]] std::uint64_t connection_key(const socket& who);
+
 /// The socket as hooks show it.
 [[nodiscard]] std::string socket_json(const socket& who);
 /// Those that `socket_rooms_max` counts.

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "gateway/program/backend/counters.hpp"
-#include "gateway/program/backend/event_rates.hpp"
 #include "gateway/program/backend/hook_client.hpp"
 #include "gateway/program/backend/recent_removals.hpp"
 #include "gossamer/history.hpp"
@@ -10,6 +9,7 @@
 #include "gossamer/revocations.hpp"
 #include "gossamer/tokens.hpp"
 #include "gossamer/waiting.hpp"
+#include "runtime/base/rate_table.hpp"
 
 #include <atomic>
 #include <memory>
@@ -39,7 +39,7 @@ struct context {
     }
     if (!how.hooks.empty())
       hooks.emplace(how, all, facts.body_bytes_max, queue_bytes, metrics, facts.log);
-    if (!how.history.rooms.empty()) past.emplace(io, how.history);
+    if (!how.history.rooms.empty()) past.emplace(io, how.history_rules());
     if (!how.presence_rooms.empty()) {
       online.emplace(io, "backend",
                      presence_options{.linger = how.presence_linger, .sends_updates = true});
@@ -47,14 +47,14 @@ struct context {
   }
 
   /// Not sent if the socket ends first. Runs on: its lane.
-  [[nodiscard]] task<hook_reply> call_hook(hook_type type, socket who, std::string user,
+  [[nodiscard]] task<hook_reply> call_hook(hook_type type, socket who, account_id account,
                                            std::string body) {
     co_return co_await completion<hook_reply>([&](auto done) {
       hooks->send({.type = type,
                    .body = std::move(body),
                    .done = std::move(done),
                    .abandoned = who.stop_token(),
-                   .user = std::move(user)});
+                   .account = account});
     });
   }
 
@@ -64,10 +64,11 @@ struct context {
   const counters metrics;
   std::optional<token_checker> checker;
   const revocations revoked;
-  event_rates rates;
-  event_rates join_rates;
-  event_rates whisper_rates;
-  event_rates history_rates;
+  rate_table rates;
+  rate_table join_rates;
+  rate_table whisper_rates;
+  rate_table history_rates;
+  rate_table connect_rates{10};  // by connection
   recent_removals removals;
   std::mutex counting_sockets;  // from the count of a user's sockets until the new one has joined
   std::atomic<bool> has_warned_of_audience{false};

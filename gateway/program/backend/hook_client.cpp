@@ -28,14 +28,15 @@ hook_client::hook_client(const settings& how, const secrets& all, std::size_t re
 
 void hook_client::send(hook_request request) {
   const hook_type type = request.type;
+  std::unique_lock lock(mutex_);
+  const bool waits = type == hook_type::disconnect || !queue_.is_free(request.account);
+  if (waits) request.body.shrink_to_fit();
   const std::size_t size =
       request.body.capacity() + (type == hook_type::connect ? admission_bytes : 0);
-  std::unique_lock lock(mutex_);
-  const bool waits = type == hook_type::disconnect || !queue_.is_free(request.user);
   if (type == hook_type::disconnect) {
-    request.reserved = waiting_.reserve_optional(size);
+    request.reserved = waiting_.reserve_optional(size, request.account);
   } else if (waits) {
-    request.reserved = waiting_.reserve(size);
+    request.reserved = waiting_.reserve(size, request.account);
   }
   if (has_stopped_ || (waits && request.reserved == nullptr)) {
     const hook_reply dropped{hook_result::dropped,

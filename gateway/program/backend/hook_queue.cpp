@@ -10,99 +10,115 @@ namespace {
 
 constexpr std::array retry_delays{seconds(1), seconds(5), seconds(25)};
 
-hook_request take_first(std::deque<hook_request>& from) {
-  hook_request first = std::move(from.front());
-  from.pop_front();
-  return first;
-}
-
 }  // namespace
 
-bool hook_queue::is_free(const std::string& user) const {
-  const auto own = users_.find(user);
-  return running_ + urgent_.size() < requests_max_ &&
-         (own == users_.end() || own->second.entered < user_share());
+bool hook_queue::is_free(account_id account) const {
+  const auto own = accounts_.find(account);
+  return demand_ + running_disconnects_ < requests_max_ &&
+         (own == accounts_.end() ||
+          own->second.running + own->second.waiting.size() < share_of(account));
+}
+
+template <class Change>
+void hook_queue::change_account(account_id account, Change change) {
+  account_requests& own = accounts_[account];
+  const auto demand = [&] { return std::min(own.running + own.waiting.size(), share_of(account)); };
+  demand_ -= demand();
+  if (!own.waiting.empty()) {
+    startable_.erase({own.running, *own.waiting.begin()});
+    startable_.erase({own.running, *own.waiting.rbegin()});
+  }
+  change(own);
+  demand_ += demand();
+  if (!own.waiting.empty() && own.running < share_of(account)) {
+    startable_.insert({own.running, *own.waiting.begin()});
+    startable_.insert({own.running, *own.waiting.rbegin()});
+  }
+  if (demand() == 0) accounts_.erase(account);
 }
 
 void hook_queue::push(hook_request request, time_point now) {
-  if (request.type == hook_type::disconnect)
-    return (void)disconnects_.emplace(now, std::move(request));
-  request.deadline = now + timeout_;
-  if (!request.user.empty()) {
-    user_requests& own = users_[request.user];
-    if (own.entered == user_share()) return own.deferred.push_back(std::move(request));
-    ++own.entered;
+  if (request.type == hook_type::disconnect) {
+    const std::uint64_t current = disconnects_.empty() ? 0 : disconnects_.begin()->first;
+    const std::uint64_t round = ++last_rounds_.try_emplace(request.account, current).first->second;
+    return (void)disconnects_.emplace(round, std::move(request));
   }
-  urgent_.push_back(std::move(request));
+  request.deadline = now + timeout_;
+  change_account(request.account,
+                 [this](account_requests& own) { own.waiting.insert(++last_number_); });
+  urgent_.emplace(last_number_, std::move(request));
 }
 
-void hook_queue::release(const std::string& user) {
-  const auto own = users_.find(user);
-  if (own == users_.end()) return;
-  auto& [entered, deferred] = own->second;
-  if (!deferred.empty()) {
-    const auto place =
-        std::ranges::upper_bound(urgent_, deferred.front().deadline, {}, &hook_request::deadline);
-    urgent_.insert(place, std::move(deferred.front()));
-    deferred.pop_front();
-  } else if (--entered == 0) {
-    users_.erase(own);
-  }
+hook_request hook_queue::take(std::uint64_t number, bool starts) {
+  hook_request taken = std::move(urgent_.extract(number).mapped());
+  change_account(taken.account, [&](account_requests& own) {
+    own.waiting.erase(number);
+    if (starts) ++own.running;
+  });
+  return taken;
 }
 
 std::optional<hook_request> hook_queue::take_late(time_point now) {
-  if (urgent_.empty() || urgent_.front().deadline > now) return std::nullopt;
-  hook_request late = take_first(urgent_);
-  release(late.user);
-  return late;
+  if (urgent_.empty() || urgent_.begin()->second.deadline > now) return std::nullopt;
+  return take(urgent_.begin()->first, false);
 }
 
 time_point hook_queue::next_disconnect_at() const {
   const std::size_t share = is_hurried_ ? requests_max_ : (requests_max_ + 1) / 2;
-  if (disconnects_.empty() || running_ >= requests_max_ || running_disconnects_ >= share) {
+  if ((disconnects_.empty() && retries_.empty()) || running_ >= requests_max_ ||
+      running_disconnects_ >= share) {
     return time_point::max();
   }
-  return is_hurried_ ? time_point{} : disconnects_.begin()->first;
+  return is_hurried_ || !disconnects_.empty() ? time_point{} : retries_.begin()->first;
+}
+
+hook_request hook_queue::take_disconnect(time_point now) {
+  if (disconnects_.empty() || (!retries_.empty() && retries_.begin()->first <= now))
+    return std::move(retries_.extract(retries_.begin()).mapped());
+  auto first = disconnects_.extract(disconnects_.begin());
+  if (last_rounds_.at(first.mapped().account) == first.key())
+    last_rounds_.erase(first.mapped().account);
+  return std::move(first.mapped());
 }
 
 std::optional<hook_request> hook_queue::start_next(time_point now) {
-  if (!urgent_.empty() && running_ < requests_max_) {
+  if (!startable_.empty() && running_ < requests_max_) {
     ++running_;
-    if (urgent_.front().deadline - now >= timeout_ / 2) return take_first(urgent_);
-    hook_request newest = std::move(urgent_.back());
-    urgent_.pop_back();
-    return newest;
+    const auto [fewest, oldest] = *startable_.begin();
+    if (urgent_.at(oldest).deadline - now >= timeout_ / 2) return take(oldest, true);
+    return take(std::prev(startable_.lower_bound({fewest + 1, 0}))->second, true);
   }
   if (next_disconnect_at() > now) return std::nullopt;
   ++running_;
   ++running_disconnects_;
-  hook_request next = std::move(disconnects_.extract(disconnects_.begin()).mapped());
+  hook_request next = take_disconnect(now);
   next.deadline = now + timeout_;
   return next;
 }
 
 std::optional<hook_request> hook_queue::end(hook_request request, bool has_failed, time_point now) {
   --running_;
-  release(request.user);
-  if (request.type != hook_type::disconnect) return request;
+  if (request.type != hook_type::disconnect) {
+    change_account(request.account, [](account_requests& own) { --own.running; });
+    return request;
+  }
   --running_disconnects_;
   if (!has_failed || is_hurried_ || request.attempts == retry_delays.size()) return request;
   const time_point due = now + retry_delays.at(request.attempts++);
-  disconnects_.emplace(due, std::move(request));
+  retries_.emplace(due, std::move(request));
   return std::nullopt;
 }
 
 time_point hook_queue::wake() const {
   if (urgent_.empty()) return next_disconnect_at();
-  return running_ < requests_max_ ? time_point{} : urgent_.front().deadline;
+  if (!startable_.empty() && running_ < requests_max_) return {};
+  return std::min(urgent_.begin()->second.deadline, next_disconnect_at());
 }
 
 std::vector<hook_request> hook_queue::take_all() {
   std::vector<hook_request> all;
-  std::ranges::move(std::exchange(urgent_, {}), std::back_inserter(all));
-  for (auto& [user, own] : std::exchange(users_, {}))
-    std::ranges::move(own.deferred, std::back_inserter(all));
-  for (auto& [due, one] : std::exchange(disconnects_, {})) all.push_back(std::move(one));
+  while (!urgent_.empty()) all.push_back(take(urgent_.begin()->first, false));
+  while (!disconnects_.empty() || !retries_.empty()) all.push_back(take_disconnect({}));
   return all;
 }
 

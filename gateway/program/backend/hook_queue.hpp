@@ -5,24 +5,25 @@
 // arrival, every request of a long overload would start too late. `disconnect` takes at most half
 // of the connections, and is tried four times.
 //
-// The sockets of one user leave a quarter of the connections to others. Their further requests
-// enter the queue when earlier ones end, which is before their own time is over.
+// That order holds among the accounts with the fewest running requests, which go before the others.
+// A user always leaves a quarter of the connections free; an address may use all of them.
 //
 // Pure. The caller bounds the bytes.
 #pragma once
 
 #include "gateway/program/backend/hook_messages.hpp"
+#include "runtime/base/accounts.hpp"
 #include "runtime/base/time.hpp"
 
 #include <cstddef>
-#include <deque>
 #include <functional>
-#include <list>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <stop_token>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 namespace gossamer::backend {
@@ -37,7 +38,7 @@ struct hook_request {
   time_point deadline{};
   std::size_t attempts = 0;
   std::function<void(std::string& body)> revise{};  // just before it is sent; may be empty
-  std::string user{};                               // empty if it is unknown, and for `disconnect`
+  account_id account{};
 };
 
 class hook_queue {
@@ -45,10 +46,10 @@ class hook_queue {
   hook_queue(std::size_t requests_max, duration timeout)
       : requests_max_(requests_max), timeout_(timeout) {}
 
-  /// True if a request of this user that is pushed now need not wait for others.
-  [[nodiscard]] bool is_free(const std::string& user = {}) const;
+  /// True if a request of this account that is pushed now need not wait for others.
+  [[nodiscard]] bool is_free(account_id account = {}) const;
   [[nodiscard]] bool is_idle() const {
-    return running_ == 0 && urgent_.empty() && disconnects_.empty();
+    return running_ == 0 && urgent_.empty() && disconnects_.empty() && retries_.empty();
   }
   void push(hook_request request, time_point now);
 
@@ -67,20 +68,33 @@ class hook_queue {
   [[nodiscard]] std::vector<hook_request> take_all();
 
  private:
-  struct user_requests {
-    std::size_t entered = 0;  // They are in `urgent_`, or running.
-    std::list<hook_request> deferred;
+  struct account_requests {
+    std::size_t running = 0;
+    std::set<std::uint64_t> waiting;  // their keys in `urgent_`
   };
 
-  [[nodiscard]] std::size_t user_share() const { return requests_max_ - requests_max_ / 4; }
-  void release(const std::string& user);
+  [[nodiscard]] std::size_t share_of(account_id account) const {
+    return requests_max_ - (is_user(account) ? requests_max_ / 4 : 0);
+  }
+  /// Calls `change(account_requests&)`, and keeps `startable_` and `demand_` right.
+  template <class Change>
+  void change_account(account_id account, Change change);
+  [[nodiscard]] hook_request take(std::uint64_t number, bool starts);
+  [[nodiscard]] hook_request take_disconnect(time_point now);
   [[nodiscard]] time_point next_disconnect_at() const;
 
   const std::size_t requests_max_;
   const duration timeout_;
-  std::deque<hook_request> urgent_;  // by deadline
-  std::map<std::string, user_requests> users_;
-  std::multimap<time_point, hook_request> disconnects_;  // by when they are due
+  std::map<std::uint64_t, hook_request> urgent_;  // by arrival, and so by deadline
+  std::uint64_t last_number_ = 0;
+  std::unordered_map<account_id, account_requests> accounts_;
+  // The oldest and the newest request of each account below its share, by its running requests.
+  std::set<std::pair<std::size_t, std::uint64_t>> startable_;
+  std::size_t demand_ = 0;  // the requests that run or wait, up to the share of each account
+  // The accounts take turns: each has at most one `disconnect` in a round.
+  std::multimap<std::uint64_t, hook_request> disconnects_;
+  std::unordered_map<account_id, std::uint64_t> last_rounds_;
+  std::multimap<time_point, hook_request> retries_;  // by when they are due
   std::size_t running_ = 0;
   std::size_t running_disconnects_ = 0;
   bool is_hurried_ = false;

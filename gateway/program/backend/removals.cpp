@@ -72,7 +72,7 @@ task<hook_reply> ask_for_access(
   std::set<removal> repeated;  // came during each request so far
   for (int request = 1; request <= requests_max; ++request) {
     removal_range range{app.removals.position()};
-    auto asking = app.call_hook(type, who, user.value_or(""), body());
+    auto asking = app.call_hook(type, who, account_of(who, user), body());
     hook_reply reply = co_await asking;
     if (who.stop_token().stop_requested()) co_return hook_reply{hook_result::dropped};
     if (reply.result != hook_result::ok || !is_outdated(reply, range)) co_return reply;

@@ -91,6 +91,13 @@ bool settings::has_hook(hook_type type) const {
   return std::ranges::find(hooks, text(type)) != hooks.end();
 }
 
+history_options settings::history_rules() const {
+  constexpr std::size_t read_bytes = std::size_t{4} << 20U;
+  history_options rules = history;
+  rules.replay_bytes_per_second_max = user_history_reads_max * read_bytes;
+  return rules;
+}
+
 // Release 0.3 counts joins as events, so the default is never below the limit of those.
 std::size_t settings::joins_per_second() const {
   constexpr std::size_t usual = 500;

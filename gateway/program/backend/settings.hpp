@@ -61,6 +61,8 @@ struct settings {
   [[nodiscard]] bool has_hook(hook_type type) const;
   /// What `user_joins_max` amounts to. 0: no limit.
   [[nodiscard]] std::size_t joins_per_second() const;
+  /// `history`, with the rate of replays that `user_history_reads_max` amounts to.
+  [[nodiscard]] history_options history_rules() const;
   [[nodiscard]] token_options token_rules(std::vector<std::string> token_secrets, logger log) const;
 };
 

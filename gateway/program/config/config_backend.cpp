@@ -124,7 +124,7 @@ std::vector<option> backend_options(backend::settings& of) {
       {"user_whispers_max", &of.user_whispers_max, limit_or_none,
        "the same for whispers; 0: no limit"},
       {"user_history_reads_max", &of.user_history_reads_max, limit_or_none,
-       "the same for gossamer:history; 0: no limit"},
+       "reads of history by a user in a second, and 4 MiB of replays for each; 0: no limit"},
       {"revocations_max", &of.revocations_max, {1, 1'000'000}, "users that are revoked at a time"},
   };
   const auto first = options_of_access(of);

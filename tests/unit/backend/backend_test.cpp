@@ -66,10 +66,11 @@ TEST(BackendByteBudget, GivesSocketsThatKeepSendingEqualSharesAndLeavesRoom) {
   for (int round = 0; round < 1000; ++round) {
     for (std::size_t i = 0; i < 2; ++i) {
       if (!waiting.at(i).empty()) waiting.at(i).pop_front();
-      while (auto next = budget.reserve(item_bytes, shares.at(i))) waiting.at(i).push_back(next);
+      while (auto next = budget.reserve(item_bytes, {}, shares.at(i)))
+        waiting.at(i).push_back(next);
     }
-    ASSERT_TRUE(budget.reserve(1000, std::make_shared<std::size_t>(0)));
-    ASSERT_TRUE(budget.reserve_optional(1000));
+    ASSERT_TRUE(budget.reserve(1000, {}, std::make_shared<std::size_t>(0)));
+    ASSERT_TRUE(budget.reserve_optional(1000, {}));
   }
   EXPECT_NEAR(static_cast<double>(waiting[0].size()), static_cast<double>(waiting[1].size()), 10);
   waiting = {};
@@ -82,20 +83,50 @@ TEST(BackendByteBudget, LeavesRoomBesideManySocketsThatTakeAllTheyCan) {
   for (int socket = 0; socket < 20; ++socket) {
     const auto share = std::make_shared<std::size_t>(0);
     for (std::size_t size = 900'000; size != 0; size /= 2) {
-      while (auto next = budget.reserve(size, share)) waiting.push_back(next);
+      while (auto next = budget.reserve(size, {}, share)) waiting.push_back(next);
     }
   }
-  for (int i = 0; i < 1000; ++i) ASSERT_TRUE(waiting.emplace_back(budget.reserve_optional(500)));
-  EXPECT_TRUE(budget.reserve(1000, std::make_shared<std::size_t>(0)));
+  for (int i = 0; i < 1000; ++i)
+    ASSERT_TRUE(waiting.emplace_back(budget.reserve_optional(500, {})));
+  EXPECT_TRUE(budget.reserve(1000, {}, std::make_shared<std::size_t>(0)));
 }
 
 TEST(BackendByteBudget, GivesOptionalItemsAtMostHalf) {
   const byte_budget budget(100'000);
-  const auto first = budget.reserve_optional(40'000);
+  const auto first = budget.reserve_optional(40'000, {});
   EXPECT_TRUE(first);
-  EXPECT_FALSE(budget.reserve_optional(10'000));
-  EXPECT_TRUE(budget.reserve(50'000));
-  EXPECT_FALSE(budget.reserve(60'000));
+  EXPECT_FALSE(budget.reserve_optional(10'000, {}));
+  EXPECT_TRUE(budget.reserve(50'000, {}));
+  EXPECT_FALSE(budget.reserve(60'000, {}));
+}
+
+TEST(BackendByteBudget, LeavesRoomBesideAnAccountWithManySmallItems) {
+  const byte_budget budget(std::size_t{4} << 20U);
+  std::deque<std::shared_ptr<void>> waiting;
+  while (auto next = budget.reserve_optional(100, user_account("many"))) waiting.push_back(next);
+  while (auto next = budget.reserve(100, user_account("many"))) waiting.push_back(next);
+  for (int i = 0; i < 20; ++i) {
+    EXPECT_TRUE(waiting.emplace_back(budget.reserve(100, user_account("one"))));
+    EXPECT_TRUE(waiting.emplace_back(budget.reserve_optional(100, user_account("one"))));
+  }
+}
+
+TEST(BackendHookQueue, GivesAnAddressAllConnectionsUntilAnotherOneWaits) {
+  hook_queue queue(4, 5s);
+  for (int i = 0; i < 100; ++i) queue.push({.account = address_account("127.0.0.2")}, t0);
+  hook_request running;
+  for (int i = 0; i < 4; ++i) running = queue.start_next(t0).value();
+  queue.push({.id = "other", .account = address_account("127.0.0.3")}, t0);
+  EXPECT_TRUE(queue.end(std::move(running), false, t0));
+  EXPECT_EQ(queue.start_next(t0).value().id, "other");
+}
+
+TEST(BackendHookQueue, LetsTheDisconnectsOfAccountsTakeTurns) {
+  hook_queue queue(6, 5s);
+  for (int i = 0; i < 100; ++i)
+    queue.push({.type = hook_type::disconnect, .id = "many", .account = user_account("many")}, t0);
+  queue.push({.type = hook_type::disconnect, .id = "one", .account = user_account("one")}, t0);
+  for (const char* id : {"many", "many", "one"}) EXPECT_EQ(queue.start_next(t0).value().id, id);
 }
 
 TEST(BackendHookQueue, TimesARequestFromItsArrival) {
@@ -114,18 +145,19 @@ TEST(BackendHookQueue, TimesARequestFromItsArrival) {
 
 TEST(BackendHookQueue, KeepsAQuarterFromOneUserAndStillTimesThatUsersRequests) {
   hook_queue queue(4, 5s);
-  for (int i = 0; i < 6; ++i) queue.push({.id = std::to_string(i), .user = "many"}, t0);
+  for (int i = 0; i < 6; ++i)
+    queue.push({.id = std::to_string(i), .account = user_account("many")}, t0);
   std::vector<hook_request> running;
   while (auto next = queue.start_next(t0)) running.push_back(std::move(*next));
   ASSERT_EQ(running.size(), 3U);
-  EXPECT_FALSE(queue.is_free("many"));
-  queue.push({.id = "other", .user = "one"}, t0);
+  EXPECT_FALSE(queue.is_free(user_account("many")));
+  queue.push({.id = "other", .account = user_account("one")}, t0);
   EXPECT_EQ(queue.end(queue.start_next(t0).value(), false, t0).value().id, "other");
   (void)queue.end(running[0], false, t0 + 1s);
   running[0] = queue.start_next(t0 + 1s).value();
   for (const auto& one : running) (void)queue.end(one, true, t0 + 5s);
   for (const char* id : {"4", "5"}) EXPECT_EQ(queue.take_late(t0 + 5s).value().id, id);
-  EXPECT_TRUE(queue.is_idle() && queue.is_free("many"));
+  EXPECT_TRUE(queue.is_idle() && queue.is_free(user_account("many")));
 }
 
 TEST(BackendHookQueue, KeepsAnsweringInALongOverload) {

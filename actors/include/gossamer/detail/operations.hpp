@@ -206,6 +206,7 @@ bool set_typed_data(const socket_ref& who, std::shared_ptr<void> data, const voi
 [[nodiscard]] bool recovered(const socket_ref& who);                                       // lane
 [[nodiscard]] int revision_of(const socket_ref& who);                                      // lane
 void charge_to(const socket_ref& who, std::string_view user);                              // lane
+[[nodiscard]] std::uint64_t connection_key(const socket_ref& who);                         // lane
 [[nodiscard]] std::stop_token stop_token_of(const socket_ref& who);                        // lane
 
 // -- handlers of a socket; lane -------------------------------------------------------------------

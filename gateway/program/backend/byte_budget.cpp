@@ -1,0 +1,42 @@
+#include "gateway/program/backend/byte_budget.hpp"
+
+namespace gossamer::backend {
+
+bool byte_budget::usage::fits(std::size_t cost, account_id account, std::size_t bytes_max) const {
+  if (bytes + cost > bytes_max) return false;
+  const auto own = by_account.find(account);
+  return own == by_account.end() ||
+         own->second + cost <= account_share_per_free_byte * (bytes_max - bytes - cost);
+}
+
+void byte_budget::usage::add(std::size_t amount, account_id account) {
+  bytes += amount;
+  if ((by_account[account] += amount) == 0) by_account.erase(account);
+}
+
+std::shared_ptr<void> byte_budget::reserve(std::size_t cost, account_id account,
+                                           const share& of_socket, bool is_optional) const {
+  const auto add = [sums = totals_, account, of_socket, is_optional](std::size_t amount) {
+    sums->all.add(amount, account);
+    if (is_optional) sums->optional.add(amount, account);
+    if (of_socket) *of_socket += amount;
+  };
+  {
+    const std::lock_guard lock(totals_->mutex);
+    if (!totals_->all.fits(cost, account, bytes_max_)) return nullptr;
+    if (is_optional && !totals_->optional.fits(cost, account, bytes_max_ / 2)) return nullptr;
+    if (of_socket) {
+      const std::size_t own = *of_socket + cost;
+      const std::size_t free = bytes_max_ - totals_->all.bytes - cost;
+      if (own > share_per_free_byte * free || (own > small_share_bytes && free < bytes_max_ / 16))
+        return nullptr;
+    }
+    add(cost);
+  }
+  return {totals_.get(), [add, cost](totals* sums) {
+            const std::lock_guard lock(sums->mutex);
+            add(-cost);
+          }};
+}
+
+}  // namespace gossamer::backend
