@@ -80,9 +80,15 @@ request_reader::progress http_protocol::on_head(std::string_view& data) {
   part_.options().proxies.identify_client(head);
   // A proxy uses one connection for many clients.
   if (head.peer != connection_.peer()) connection_.charge_to(address_account(head.peer.bytes()));
-  const auto [handler, body_bytes_max, takes_oversize] = part_.routes().choose(head);
+  const auto [handler, body_bytes_max, takes_oversize, skips_body] = part_.routes().choose(head);
   if (takes_oversize && !head.is_upgrade()) incoming_->oversize_bytes = body_bytes_max + 1;
-  const auto progress = begin_body(body_bytes_max, data);
+  auto progress = request_reader::progress::complete;
+  if (skips_body && (head.chunked || head.content_length != 0)) {
+    if (head.chunked) head.content_length = body_bytes_max + 1;
+    head.keep_alive = false;
+  } else {
+    progress = begin_body(body_bytes_max, data);
+  }
   const auto place = first_place_ + static_cast<std::uint32_t>(slots_.size());
   const auto opened =
       std::make_shared<exchange>(*this, place, part_.next_number(), incoming_->reader.take());

@@ -8,6 +8,8 @@
 #include "runtime/base/check.hpp"
 #include "runtime/lanes/lane_call.hpp"
 
+#include <algorithm>
+
 namespace gossamer::http {
 namespace {
 
@@ -103,6 +105,12 @@ response canonical_redirect(const request& wanted) {
 route_choice dispatch::choose(std::shared_ptr<const table> routes, const request& head) {
   auto made = std::make_shared<dispatch>(std::move(routes), head);
   const auto limit = made->plan_.body_bytes_max;
+  const auto refuses_body = [&head](const scope& one) {
+    return one.inner != nullptr && one.inner->reads_body && !one.inner->reads_body(head);
+  };
+  if ((head.chunked || head.content_length != 0) &&
+      std::ranges::any_of(made->plan_.scopes, refuses_body))
+    return {std::move(made), limit, true, true};
   const step& first = made->plan_.steps.front();
   if (first.what == kind::mounted && !made->routes_->has_use && !made->routes_->on_not_found) {
     return {made->routes_->mounts[first.detail].handler, limit};

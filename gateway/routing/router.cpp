@@ -254,4 +254,8 @@ void application::on_not_found(function handler) {
       [&](table& next) { return std::exchange(next.on_not_found, std::move(handler)); });
 }
 
+void application::read_body_if(std::function<bool(const request&)> allows) {
+  definition_->change([&](table& next) { next.reads_body.swap(allows); });
+}
+
 }  // namespace gossamer::http

@@ -90,6 +90,7 @@ struct table {
   // Only an application has these.
   std::optional<application_settings> settings;
   std::optional<callback> on_not_found;
+  std::function<bool(const request&)> reads_body;
   std::map<const void*, std::shared_ptr<const void>> values;
 };
 

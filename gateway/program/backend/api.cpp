@@ -139,9 +139,9 @@ class api {
     for (const auto& one : keys) keys_.push_back(sha256(one));
   }
 
-  [[nodiscard]] bool is_authorized(const http::routed_request& request) const {
+  [[nodiscard]] bool is_authorized(const http::request& request) const {
     constexpr std::string_view scheme = "bearer ";
-    const std::string given = request.header("authorization").value_or("");
+    const std::string given = request.headers.joined("authorization").value_or("");
     return lower_case(given.substr(0, scheme.size())) == scheme &&
            is_among(sha256(stripped(std::string_view(given).substr(scheme.size()))), keys_);
   }
@@ -196,10 +196,11 @@ std::string_view route_label(std::string_view path) {
   return found == route_names.end() ? "other" : *found;
 }
 
-void add_routes(http::router& to, const std::shared_ptr<const api>& served) {
+void add_routes(http::application& to, const std::shared_ptr<const api>& served) {
+  to.read_body_if([served](const http::request& head) { return served->is_authorized(head); });
   to.use([served](const http::routed_request& request, http::responder& response,
                   const http::route_next& pass_on) {
-    if (served->is_authorized(request)) return pass_on();
+    if (served->is_authorized(request.raw())) return pass_on();
     response.header("WWW-Authenticate", "Bearer");
     pass_on(http::error(401, "unauthorized",
                         "the API key is wrong, or not given as Authorization: Bearer KEY"));

@@ -38,6 +38,9 @@ struct route_choice {
   /// If true, the handler also gets a request whose Content-Length is over the limit, without its
   /// body. The connection closes after the answer.
   bool takes_oversize = false;
+  /// If true, any body counts as over the limit, and the handler gets the request before it has
+  /// arrived.
+  bool skips_body = false;
 };
 
 /// Chooses handlers, and does nothing else. Any thread, several at once.

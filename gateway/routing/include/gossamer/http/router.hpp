@@ -24,6 +24,7 @@
 #include "gossamer/log.hpp"
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <shared_mutex>  // released programs get it from here
@@ -196,6 +197,10 @@ class application final : public router {
   /// Gets the requests below this application's path that none of its functions has answered, with
   /// the status preset to 404. Without one they go on in the enclosing router.
   void on_not_found(function handler);
+  /// Decides by its head whether the body of a request below this application's path is read, for
+  /// example by a key. If not, the request passes the middleware at once, which may refuse it, and
+  /// fails with 413 at its route. Runs on: several lanes at once.
+  void read_body_if(std::function<bool(const request& head)> allows);
 
  private:
   void set(const void* type, std::shared_ptr<const void> value);
