@@ -294,8 +294,17 @@ void http_protocol::on_closed(error_code) {
 
 bool http_protocol::on_half_closed() {
   no_more_requests_ = true;
-  abort_open();
-  return false;
+  const auto is_wanted = [](const slot& due) {
+    return due.open == nullptr || due.handler->answers_half_closed();
+  };
+  if (slots_.empty() || upgrade_pending_ || !std::ranges::all_of(slots_, is_wanted)) {
+    abort_open();
+    return false;
+  }
+  is_half_closed_ = slots_.back().close = true;
+  abort_incoming();
+  update_timer();
+  return true;
 }
 
 void http_protocol::abort_incoming(bool notify) {
@@ -367,6 +376,9 @@ void http_protocol::update_timer() {
   } else if (slots_.empty()) {
     connection_.wake_at(now +
                         (first_place_ == 0 ? options.headers_timeout : options.keep_alive_timeout));
+  } else if (is_half_closed_) {
+    // The client may have gone altogether, and only an answer would show that.
+    connection_.wake_at(now + options.write_stall_max);
   } else {
     connection_.cancel_wake();
   }
@@ -384,6 +396,7 @@ void http_protocol::on_timer(time_point now) {
   if (incoming_ != nullptr && !incoming_->deferred) {
     return refuse(incoming_->reader.in_body() ? refusal::body_timeout : refusal::head_timeout);
   }
+  if (is_half_closed_) return connection_.abort(errc::closed_by_peer);
   if (!slots_.empty()) return;
   part_.count_idle();
   connection_.close_after_flush(flush_time_max, errc::timeout);

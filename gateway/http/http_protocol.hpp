@@ -117,6 +117,7 @@ class http_protocol final : public protocol {
   bool no_more_requests_ = false;           // further bytes are discarded
   bool upgrade_pending_ = false;
   bool hijacked_ = false;
+  bool is_half_closed_ = false;
 };
 
 }  // namespace gossamer::http

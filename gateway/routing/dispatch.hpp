@@ -45,6 +45,9 @@ class dispatch final : public request_handler, public std::enable_shared_from_th
 
   void on_body(std::shared_ptr<exchange> incoming) override;
   void on_abort(std::uint64_t number) override;
+  [[nodiscard]] bool answers_half_closed() const override {
+    return handed_to_ == nullptr || handed_to_->answers_half_closed();
+  }
 
   void adopt(std::shared_ptr<exchange> incoming);
   /// Runs a request that has no connection, for gossamer::testing.

@@ -29,6 +29,9 @@ class request_handler {
   /// The client has gone or its body was refused, before there was an answer. `number` is that of
   /// the exchange, which has ended.
   virtual void on_abort(std::uint64_t /*number*/) {}
+  /// True if a client that has ended its side of the stream still gets the answer. Otherwise it
+  /// counts as gone.
+  [[nodiscard]] virtual bool answers_half_closed() const { return false; }
 };
 
 /// The handler of a request, and the limit of its body.
