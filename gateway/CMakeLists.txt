@@ -15,7 +15,7 @@ add_library(gossamer_gateway STATIC
   history/history_host.cpp history/history_metrics.cpp history/history_room.cpp history/lane_readers.cpp
   history/public_forms.cpp server/history.cpp
   admin_ui/endpoint.cpp admin_ui/login.cpp admin_ui/overview.cpp admin_ui/redaction.cpp admin_ui/reporter.cpp
-  admin_ui/trace_log.cpp server/server_admin_ui.cpp)
+  admin_ui/trace_log.cpp server/server_admin_ui.cpp cluster/clock_service.cpp)
 gossamer_library(gossamer_gateway)
 target_compile_definitions(gossamer_gateway PRIVATE GOSSAMER_VERSION="${gossamer_VERSION}")
 target_link_libraries(gossamer_gateway PUBLIC gossamer_actors gossamer_transport gossamer_routing gossamer_ops gossamer_redis_bridge

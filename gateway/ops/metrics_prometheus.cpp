@@ -203,6 +203,11 @@ class metrics::collector final : public prometheus::Collectable {
         .add(number(http.connection_evictions), {{"resource", "connections"}});
     collect_sockets(to, from, namespaces_);
     collect_cluster(to, from);
+    if (from.clock_skew && from.cluster() != nullptr) {
+      to.gauge("gossamer_cluster_clock_skew_seconds",
+               "The largest difference between this node's wall clock and that of a member.",
+               in_seconds(std::chrono::abs(from.clock_skew())));
+    }
     collect_redis(to, from);
     collect_turns(to, from.lanes);
     collect_lanes(to, from.lanes);

@@ -45,6 +45,7 @@ struct sources {
   std::function<detail::gap_reporter::counts()> gaps;
   milliseconds lane_hangs_after{5'000};
   std::function<std::map<std::string, entity_counts>()> entities{};  // by type; may be empty
+  std::function<duration()> clock_skew{};  // of the member that differs most; may be empty
 };
 
 }  // namespace gossamer::ops

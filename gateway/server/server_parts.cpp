@@ -156,6 +156,7 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given)
   } else if (!settings.redis.empty()) {
     core.enter_cluster(with_redis(nullptr));
   }
+  registry.watch_clocks(cluster_handle(cluster));
   ops::add_routes(ops_routes, "", metrics);
   core.started();
   (void)core.table().of("/");
@@ -281,7 +282,8 @@ ops::sources server::parts::ops_sources() {
               counts[one->definition().name] = {one->entities, one->lost_calls,
                                                 one->underreplicated_count()};
             return counts;
-          }};
+          },
+          [this] { return registry.clock_skew(); }};
 }
 
 std::size_t server::parts::session_count() const {

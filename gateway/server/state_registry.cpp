@@ -3,6 +3,7 @@
 #include "actors/entities/entity_host.hpp"
 #include "actors/presence/presence_host.hpp"
 #include "actors/recovery/recovery.hpp"
+#include "gateway/cluster/clock_service.hpp"
 #include "gateway/cluster/revocation_file.hpp"
 #include "gateway/history/history_metrics.hpp"
 
@@ -68,6 +69,16 @@ std::shared_ptr<presence_host> state_registry::add_presence(std::string name,
                                       how.sends_updates, table_.lanes(), cluster_.services());
   made->start();
   return presences_.emplace_back(std::move(made));
+}
+
+void state_registry::watch_clocks(cluster_handle members) {
+  clocks_ = std::make_shared<clock_service>(table_.lanes(), cluster_.services(), std::move(members),
+                                            log_);
+  if (cluster_.services() != nullptr) clocks_->start();
+}
+
+duration state_registry::clock_skew() const {
+  return clocks_->read().skew;
 }
 
 std::shared_ptr<revocation_host> state_registry::add_revocations(std::size_t users_max,
@@ -189,6 +200,7 @@ void state_registry::close_lists() {
   const auto until =
       std::max(handover_ends_at_, clock::now() + std::min(handover_time_, milliseconds(1000)));
   close_histories(until);
+  clocks_->close();
   std::unique_lock lock(mutex_);
   for (const auto& one : presences_) one->close();
   const auto revoked = std::move(revocations_);

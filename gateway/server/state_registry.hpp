@@ -25,6 +25,7 @@ namespace gossamer::detail {
 
 struct entity_definition;
 class entity_host;
+class clock_service;
 class revocation_file;
 
 class state_registry {
@@ -44,6 +45,10 @@ class state_registry {
   /// Errors: as `add_entities`; also std::invalid_argument for a bad `name` or `linger`.
   [[nodiscard]] std::shared_ptr<presence_host> add_presence(std::string name,
                                                             const presence_options& how);
+  /// Call it once, when the server has its node, and before the other functions.
+  void watch_clocks(cluster_handle members);
+  /// How far the member that differs most is ahead of this node.
+  [[nodiscard]] duration clock_skew() const;
   /// Errors: as the constructor of `revocations`.
   [[nodiscard]] std::shared_ptr<revocation_host> add_revocations(std::size_t users_max,
                                                                  cluster_handle members,
@@ -78,6 +83,7 @@ class state_registry {
   std::vector<std::shared_ptr<entity_host>> entities_;
   std::vector<std::shared_ptr<presence_host>> presences_;
   std::vector<std::pair<nsp_ref, std::shared_ptr<history_host>>> histories_;
+  std::shared_ptr<clock_service> clocks_;
   std::shared_ptr<revocation_host> revocations_;
   std::shared_ptr<revocation_file> revocation_file_;
 };

@@ -1,0 +1,52 @@
+// Tells the other nodes this node's wall clock, keeps theirs, and warns if they differ.
+//
+// A node sends its clock when it meets a peer, when the clock is set, and to one peer after the
+// other in between.
+//
+// Runs on: any thread.
+#pragma once
+
+#include "gossamer/cluster.hpp"
+#include "runtime/cluster/wall_clocks.hpp"
+#include "runtime/node/service_driver.hpp"
+
+#include <mutex>
+#include <set>
+
+namespace gossamer::detail {
+
+class clock_service final : public node::service_driver {
+ public:
+  static constexpr seconds skew_max{5};
+
+  /// `nodes` may be null.
+  clock_service(lane_group& lanes, const std::shared_ptr<cluster::service_channel>& nodes,
+                cluster_handle members, logger log);
+
+  [[nodiscard]] cluster::clock_reading read() const;
+  /// Call it while the lanes run. `read` keeps working.
+  void close() { end_turns(); }
+
+ private:
+  // Run on: the service lane.
+  time_point turn(time_point now) override;
+  void on_roster(const cluster::roster& now) override;
+  void on_message(const node_id& from, bytes message) override;
+  void on_lost(const node_id& who) override;
+  void warn_of_skew(time_point now);
+
+  const std::weak_ptr<cluster::service_channel> channel_;
+  const cluster_handle members_;
+  const logger log_;
+  cluster::roster roster_;
+  std::set<node_id> told_;
+  std::int64_t told_base_ = 0;
+  std::size_t refresh_count_ = 0;
+  time_point next_refresh_{};
+  time_point next_warning_{};
+
+  mutable std::mutex mutex_;
+  cluster::wall_clocks clocks_;
+};
+
+}  // namespace gossamer::detail

@@ -1,0 +1,41 @@
+// How the wall clocks of the members differ from that of this node.
+//
+// A sample ties a member's wall clock to this node's steady clock. So it stays right when this
+// node's wall clock is set, and while the member cannot be reached.
+//
+// Pure. Wall times are microseconds since 1970.
+#pragma once
+
+#include "runtime/cluster/service.hpp"
+
+#include <utility>
+#include <vector>
+
+namespace gossamer::cluster {
+
+/// The clocks of all members at one moment, including this node.
+struct clock_reading {
+  std::uint64_t slowest = 0;
+  /// The median, or this node's time if that is later. No single slow clock moves it back.
+  std::uint64_t agreed = 0;
+  /// The member that differs most from this node, and how far it is ahead.
+  node_id farthest{};
+  std::chrono::microseconds skew{};
+};
+
+class wall_clocks {
+ public:
+  void sample(const node_id& of, std::uint64_t its_wall, time_point at);
+  /// Forgets the members that have ended.
+  void keep(const roster& members);
+  /// O(1).
+  [[nodiscard]] clock_reading read(std::uint64_t own_wall, time_point now) const;
+
+  /// A wall time without the steady time of the same moment. It changes only if the clock is set.
+  [[nodiscard]] static std::int64_t base_of(std::uint64_t wall, time_point at);
+
+ private:
+  std::vector<std::pair<std::int64_t, node_id>> bases_;  // ascending
+};
+
+}  // namespace gossamer::cluster
