@@ -18,7 +18,7 @@ namespace gossamer::detail {
 revocation_file::revocation_file(std::string folder, std::shared_ptr<revocation_host> list,
                                  logger log)
     : folder_(std::move(folder)),
-      path_(folder_ + "/revocations"),
+      path_(folder_ + "/" + list->kind.name),
       list_(std::move(list)),
       log_(std::move(log)),
       stamp_(file_stamp(path_)) {
@@ -36,10 +36,11 @@ std::string revocation_file::load() {
   if (!entries)
     throw std::invalid_argument(path_ +
                                 ": is damaged or of a later release; remove it, and the node takes "
-                                "the revoked users from its peers");
+                                "the " +
+                                list_->kind.content + " from its peers");
   if (!list_->merge(*entries))
-    throw std::invalid_argument(path_ +
-                                ": has more revoked users than their limit allows; raise that");
+    throw std::invalid_argument(path_ + ": has more " + list_->kind.content +
+                                " than their limit allows; raise that");
   return std::move(*content);
 }
 
@@ -75,7 +76,7 @@ void revocation_file::work(const std::stop_token& stop) {
       last_failure.clear();
     } catch (const std::exception& failure) {
       if (std::exchange(last_failure, failure.what()) != failure.what())
-        log_.error("the revoked users are not saved: {}", failure.what());
+        log_.error("the {} are not saved: {}", list_->kind.content, failure.what());
     }
   }
 }

@@ -1,4 +1,4 @@
-// Keeps the list of revoked users in the file `revocations` of `cluster_options::state_dir`, so
+// Keeps a list of revocations in the file of its name in `cluster_options::state_dir`, so
 // that it survives the stop of all nodes.
 //
 // A node shares the folder with its replacement during a roll. So it locks the folder, and merges

@@ -3,6 +3,7 @@
 #include "actors/table/callback_scope.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 namespace gossamer::detail {
@@ -14,14 +15,17 @@ failure stopping_node() {
 
 }  // namespace
 
-revocation_host::revocation_host(std::size_t users_max, lane_group& lanes,
-                                 std::shared_ptr<cluster::service_channel> nodes,
-                                 cluster_handle members)
-    : service_driver("revocations", lanes, std::move(nodes)),
+revocation_host::revocation_host(const revocation::list_kind& its_kind, std::size_t users_max,
+                                 lane_group& lanes, std::shared_ptr<cluster::service_channel> nodes,
+                                 cluster_handle members,
+                                 std::shared_ptr<const clock_service> clocks)
+    : service_driver(its_kind.name, lanes, std::move(nodes)),
+      kind(its_kind),
       first_(lanes.at(std::size_t{0}).shared_from_this()),
       members_(std::move(members)),
+      clocks_(std::move(clocks)),
       lanes_(lanes),
-      core_(users_max) {}
+      core_(users_max, kind) {}
 
 void revocation_host::close() {
   std::unique_lock lock(mutex_);
@@ -35,32 +39,53 @@ void revocation_host::close() {
   end_turns();
 }
 
-void revocation_host::revoke(std::string user, revocation::wall_time until, call_handler done) {
+// Calls are confirmed in order, so the last one stands for all.
+void revocation_host::revoke(std::vector<std::string> keys, revocation::wall_time until,
+                             call_handler done) {
   std::unique_lock lock(mutex_);
-  failure why;
-  if (user.empty() || user.size() > revocation::entry_table::user_bytes_max) {
-    why = {"bad_arguments", "the user must have 1 to 128 bytes"};
-  } else if (is_closed_) {
-    why = stopping_node();
-  } else if (!core_.takes_calls()) {
-    why = {"unavailable", "too many revocations wait for other nodes"};
-  } else if (!core_.revoke(std::move(user), until, lanes_.now(), wall_microseconds())) {
-    why = {"too_many_revocations", "the list of revoked users is full"};
-  } else {
-    calls_.push_back(std::move(done));
-    return request_turn();
+  std::optional<failure> why;
+  for (auto key = keys.begin(); key != keys.end() && !why; ++key) {
+    if (is_closed_) {
+      why = stopping_node();
+    } else if (!core_.takes_calls()) {
+      why = {"unavailable", "too many revocations wait for other nodes"};
+    } else if (!core_.revoke(std::move(*key), until, lanes_.now(), wall_microseconds(),
+                             clocks_->read().agreed)) {
+      why = {"too_many_revocations", fmt::format("the list of {} is full", kind.content)};
+    } else {
+      calls_.emplace_back([](const auto&) {});
+      request_turn();
+    }
   }
+  if (!why) return calls_.back().swap(done);
   lock.unlock();
-  done(why);
+  done(*why);
 }
 
-std::optional<bool> revocation_host::covers(std::string_view user,
-                                            std::optional<double> iat) const {
+std::optional<std::vector<std::string>> revocation_host::covered(std::string_view user,
+                                                                 std::span<const std::string> keys,
+                                                                 std::optional<double> iat) {
+  // No clock or time zone is off by more, and such an `iat` must not block the user's later tokens.
+  const double iat_max = wall_seconds() + 86'400;
   const bool is_cut_off = members_.status().lacks_members;
+  const auto clocks = clocks_->read();
   const std::lock_guard lock(mutex_);
   if (is_closed_ || !core_.is_current()) return std::nullopt;
-  if (core_.table().covers(user, iat, wall_microseconds())) return true;
-  return is_cut_off ? std::nullopt : std::optional(false);
+  std::vector<std::string> found;
+  for (const std::string& key : keys) {
+    if (core_.table().covers(key, iat, wall_microseconds())) found.push_back(key);
+  }
+  if (iat > static_cast<double>(clocks.slowest) / 1e6 && iat < iat_max &&
+      user.size() <= revocation::user_bytes_max)
+    core_.note_early_token(user, static_cast<revocation::wall_time>(std::ceil(*iat * 1e6)) + 1,
+                           clocks.agreed);
+  if (is_cut_off && found.size() < keys.size()) return std::nullopt;
+  return found;
+}
+
+bool revocation_host::has(std::string_view key, std::optional<double> iat) const {
+  const std::lock_guard lock(mutex_);
+  return core_.table().size() != 0 && core_.table().covers(key, iat, wall_microseconds());
 }
 
 void revocation_host::await_list(std::function<void()> done) {

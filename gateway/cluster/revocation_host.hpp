@@ -5,6 +5,7 @@
 // checks wait, for `wait_time_max` each.
 #pragma once
 
+#include "gateway/cluster/clock_service.hpp"
 #include "gossamer/cluster.hpp"
 #include "gossamer/errc.hpp"
 #include "runtime/node/service_driver.hpp"
@@ -16,6 +17,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -29,14 +31,23 @@ class revocation_host final : public node::service_driver {
   using user_handler = std::function<void(const std::string&)>;
 
   /// `nodes` may be null.
-  revocation_host(std::size_t users_max, lane_group& lanes,
-                  std::shared_ptr<cluster::service_channel> nodes, cluster_handle members);
+  revocation_host(const revocation::list_kind& its_kind, std::size_t users_max, lane_group& lanes,
+                  std::shared_ptr<cluster::service_channel> nodes, cluster_handle members,
+                  std::shared_ptr<const clock_service> clocks);
+
+  const revocation::list_kind& kind;
   /// Ends all that waits. Call it while the lanes run.
   void close();
 
-  void revoke(std::string user, revocation::wall_time until, call_handler done);
-  /// Empty while the list is not current, or may lack the user because the node is cut off.
-  [[nodiscard]] std::optional<bool> covers(std::string_view user, std::optional<double> iat) const;
+  /// `keys` must not be empty. If the list is full, the earlier ones stay revoked.
+  void revoke(std::vector<std::string> keys, revocation::wall_time until, call_handler done);
+  /// Those of the user's keys that are revoked for a token. No value while the list is not current,
+  /// or may lack one because the node is cut off.
+  [[nodiscard]] std::optional<std::vector<std::string>> covered(std::string_view user,
+                                                                std::span<const std::string> keys,
+                                                                std::optional<double> iat);
+  /// The same for one key, by what the list has now.
+  [[nodiscard]] bool has(std::string_view key, std::optional<double> iat) const;
   /// Calls `done` when the list is current, or at a limit.
   void await_list(std::function<void()> done);
   void add_handler(user_handler handler);
@@ -72,6 +83,7 @@ class revocation_host final : public node::service_driver {
 
   const std::shared_ptr<lane> first_;
   const cluster_handle members_;
+  const std::shared_ptr<const clock_service> clocks_;
   lane_group& lanes_;  // only until `close`
 
   mutable std::mutex mutex_;

@@ -13,21 +13,38 @@ namespace {
 using revocation_host_ptr = std::shared_ptr<detail::revocation_host>;
 using unconfirmed_nodes = outcome<std::vector<std::string>>;
 
-task<unconfirmed_nodes> revoke_at(revocation_host_ptr host, std::string user,
-                                  revocation::wall_time until) {
-  co_return co_await completion<unconfirmed_nodes>(
-      [&](auto done) { host->revoke(std::move(user), until, std::move(done)); });
+using revocation_keys = std::vector<std::string>;
+
+std::optional<failure> check_sizes(const char* what, const revocation_keys& all,
+                                   std::size_t bytes_max) {
+  if (std::ranges::all_of(all,
+                          [=](const auto& one) { return !one.empty() && one.size() <= bytes_max; }))
+    return std::nullopt;
+  return failure{"bad_arguments", fmt::format("the {} must have 1 to {} bytes", what, bytes_max)};
 }
 
-task<outcome<bool>> is_revoked_at(revocation_host_ptr host, std::string user,
-                                  std::optional<double> iat) {
-  std::optional<bool> known = host->covers(user, iat);
+task<unconfirmed_nodes> revoke_at(revocation_host_ptr host, outcome<revocation_keys> keys,
+                                  revocations::wall_time until) {
+  if (!keys || keys->empty()) co_return keys;
+  const auto end = static_cast<revocation::wall_time>(
+      std::max(until, revocations::wall_time()).time_since_epoch().count());
+  co_return co_await completion<unconfirmed_nodes>(
+      [&](auto done) { host->revoke(std::move(*keys), end, std::move(done)); });
+}
+
+/// Returns `convert(keys)` for the keys that are revoked.
+template <class T, class Convert>
+task<outcome<T>> covered_at(revocation_host_ptr host, std::string user, revocation_keys keys,
+                            std::optional<double> iat, Convert convert) {
+  auto known = host->covered(user, keys, iat);
   if (!known) {
     co_await completion<>([&](auto done) { host->await_list(std::move(done)); });
-    known = host->covers(user, iat);
+    known = host->covered(user, keys, iat);
   }
-  if (!known) co_return failure{"unavailable", "this node does not have the list of revoked users"};
-  co_return outcome<bool>(*known);
+  if (!known)
+    co_return failure{"unavailable",
+                      fmt::format("this node does not have the list of {}", host->kind.content)};
+  co_return outcome<T>(convert(std::move(*known)));
 }
 
 }  // namespace
@@ -35,17 +52,20 @@ task<outcome<bool>> is_revoked_at(revocation_host_ptr host, std::string user,
 revocations::revocations(server& io, std::size_t users_max, const std::string& folder)
     : in_(io.sockets().ref()) {
   const std::string& state_dir = io.parts_->settings.cluster.state_dir;
-  host_ = io.parts_->registry.add_revocations(users_max, io.cluster(),
+  host_ = io.parts_->registry.add_revocations(revocation::user_list, users_max, io.cluster(),
                                               state_dir.empty() ? folder : state_dir);
 }
 
 task<unconfirmed_nodes> revocations::set(std::string user, wall_time until) const {
-  const auto end = std::max(until, wall_time()).time_since_epoch().count();
-  return revoke_at(host_, std::move(user), static_cast<revocation::wall_time>(end));
+  const revocation_keys keys{std::move(user)};
+  const auto wrong = check_sizes("user", keys, revocation::user_bytes_max);
+  return wrong ? revoke_at(host_, *wrong, until) : revoke_at(host_, keys, until);
 }
 
 task<outcome<bool>> revocations::covers(std::string user, std::optional<double> iat) const {
-  return is_revoked_at(host_, std::move(user), iat);
+  revocation_keys keys{user};
+  return covered_at<bool>(host_, std::move(user), std::move(keys), iat,
+                          [](const revocation_keys& found) { return !found.empty(); });
 }
 
 std::size_t revocations::size() const {
@@ -54,6 +74,58 @@ std::size_t revocations::size() const {
 
 void revocations::add_handler(std::function<void(const std::string&)> handler) const {
   host_->add_handler(std::move(handler));
+}
+
+// -- rooms ----------------------------------------------------------------------------------------
+
+room_revocations::room_revocations(server& io, std::size_t pairs_max, const std::string& folder)
+    : in_(io.sockets().ref()) {
+  const std::string& state_dir = io.parts_->settings.cluster.state_dir;
+  host_ = io.parts_->registry.add_revocations(revocation::room_list, pairs_max, io.cluster(),
+                                              state_dir.empty() ? folder : state_dir);
+}
+
+task<unconfirmed_nodes> room_revocations::revoke(const names& users, const names& rooms,
+                                                 revocations::wall_time until) const {
+  auto wrong = check_sizes("user", users, revocation::user_bytes_max);
+  if (!wrong) wrong = check_sizes("room", rooms, revocation::room_bytes_max);
+  if (wrong) return revoke_at(host_, *wrong, until);
+  revocation_keys keys;
+  for (const std::string& user : users) {
+    for (const std::string& room : rooms) keys.push_back(revocation::room_key(user, room));
+  }
+  return revoke_at(host_, std::move(keys), until);
+}
+
+task<outcome<room_revocations::names>> room_revocations::covered(std::string user,
+                                                                 const names& rooms,
+                                                                 std::optional<double> iat) const {
+  revocation_keys keys;
+  if (user.size() <= revocation::user_bytes_max) {
+    for (const std::string& room : rooms) keys.push_back(revocation::room_key(user, room));
+  }
+  return covered_at<names>(host_, std::move(user), std::move(keys), iat, [](revocation_keys found) {
+    for (std::string& key : found) key = std::string(revocation::split_room_key(key).second);
+    return found;
+  });
+}
+
+bool room_revocations::has(std::string_view user, std::string_view room,
+                           std::optional<double> iat) const {
+  return user.size() <= revocation::user_bytes_max &&
+         host_->has(revocation::room_key(user, room), iat);
+}
+
+std::size_t room_revocations::size() const {
+  return host_->size();
+}
+
+void room_revocations::add_handler(
+    std::function<void(const std::string&, const std::string&)> handler) const {
+  host_->add_handler([handler = std::move(handler)](const std::string& key) {
+    const auto [user, room] = revocation::split_room_key(key);
+    handler(std::string(user), std::string(room));
+  });
 }
 
 }  // namespace gossamer

@@ -81,22 +81,23 @@ duration state_registry::clock_skew() const {
   return clocks_->read().skew;
 }
 
-std::shared_ptr<revocation_host> state_registry::add_revocations(std::size_t users_max,
+std::shared_ptr<revocation_host> state_registry::add_revocations(const revocation::list_kind& kind,
+                                                                 std::size_t users_max,
                                                                  cluster_handle members,
                                                                  const std::string& state_dir) {
   const std::lock_guard lock(mutex_);
   if (ready_.is_draining()) throw std::logic_error("gossamer: revocations: the server stops");
-  if (revocations_ != nullptr)
+  if (std::ranges::any_of(revocations_,
+                          [&kind](const auto& one) { return &one.first->kind == &kind; }))
     throw std::logic_error("gossamer: revocations: a server has only one list");
   if (users_max == 0 || users_max > 1'000'000)
     throw std::invalid_argument("gossamer: revocations: users_max must be 1 to 1000000");
-  auto made = std::make_shared<revocation_host>(users_max, table_.lanes(), cluster_.services(),
-                                                std::move(members));
-  if (!state_dir.empty())
-    revocation_file_ = std::make_shared<revocation_file>(state_dir, made, log_);
-  revocations_ = std::move(made);
-  revocations_->start();
-  return revocations_;
+  auto made = std::make_shared<revocation_host>(kind, users_max, table_.lanes(),
+                                                cluster_.services(), std::move(members), clocks_);
+  revocations_.emplace_back(
+      made, state_dir.empty() ? nullptr : std::make_shared<revocation_file>(state_dir, made, log_));
+  made->start();
+  return made;
 }
 
 std::shared_ptr<history_host> state_registry::add_history(const nsp_ref& in, history_options how,
@@ -134,7 +135,7 @@ void state_registry::begin_handover() {
   if (auto* const sessions = table_.recovering) sessions->stop_taking();
   for (const auto& one : entity_types()) one->leave();
   const std::lock_guard lock(mutex_);
-  if (revocations_ != nullptr) revocations_->leave();
+  for (const auto& [list, file] : revocations_) list->leave();
   for (const auto& [nsp, one] : histories_) one->leave();
 }
 
@@ -203,17 +204,17 @@ void state_registry::close_lists() {
   clocks_->close();
   std::unique_lock lock(mutex_);
   for (const auto& one : presences_) one->close();
-  const auto revoked = std::move(revocations_);
-  const auto file = std::move(revocation_file_);  // Its end saves the last changes.
+  const auto lists = std::exchange(revocations_, {});  // The end of a file saves the last changes.
   lock.unlock();
-  if (revoked == nullptr) return;
-  while (!revoked->may_leave() && clock::now() < until)
-    table_.lanes().wait_until(clock::now() + milliseconds(5));
-  if (file == nullptr && revoked->size() != 0 && !revoked->is_handed_over()) {
-    log_.warn("no other node has taken the {} revoked users; set cluster_state_dir to keep them",
-              revoked->size());
+  for (const auto& [revoked, file] : lists) {
+    while (!revoked->may_leave() && clock::now() < until)
+      table_.lanes().wait_until(clock::now() + milliseconds(5));
+    if (file == nullptr && revoked->size() != 0 && !revoked->is_handed_over()) {
+      log_.warn("no other node has taken the {} {}; set cluster_state_dir to keep them",
+                revoked->size(), revoked->kind.content);
+    }
+    revoked->close();
   }
-  revoked->close();
 }
 
 }  // namespace gossamer::detail

@@ -14,6 +14,7 @@
 #include "gossamer/history.hpp"
 #include "gossamer/log.hpp"
 #include "gossamer/presence.hpp"
+#include "runtime/revocation/list_kind.hpp"
 
 #include <cstddef>
 #include <memory>
@@ -50,7 +51,8 @@ class state_registry {
   /// How far the member that differs most is ahead of this node.
   [[nodiscard]] duration clock_skew() const;
   /// Errors: as the constructor of `revocations`.
-  [[nodiscard]] std::shared_ptr<revocation_host> add_revocations(std::size_t users_max,
+  [[nodiscard]] std::shared_ptr<revocation_host> add_revocations(const revocation::list_kind& kind,
+                                                                 std::size_t users_max,
                                                                  cluster_handle members,
                                                                  const std::string& state_dir);
   /// Errors: as the constructor of `history`. The options must be valid.
@@ -84,8 +86,9 @@ class state_registry {
   std::vector<std::shared_ptr<presence_host>> presences_;
   std::vector<std::pair<nsp_ref, std::shared_ptr<history_host>>> histories_;
   std::shared_ptr<clock_service> clocks_;
-  std::shared_ptr<revocation_host> revocations_;
-  std::shared_ptr<revocation_file> revocation_file_;
+  // A list has no file without a state folder.
+  std::vector<std::pair<std::shared_ptr<revocation_host>, std::shared_ptr<revocation_file>>>
+      revocations_;
 };
 
 }  // namespace gossamer::detail

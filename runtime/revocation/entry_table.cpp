@@ -33,12 +33,13 @@ bool entry_table::covers(std::string_view user, std::optional<double> iat, wall_
   return known != nullptr && now < known->until && !(iat > static_cast<double>(known->at) / 1e6);
 }
 
-std::optional<entry> entry_table::set(std::string user, wall_time until, wall_time now) {
+std::optional<entry> entry_table::set(std::string user, wall_time until, wall_time now,
+                                      wall_time at_min) {
   expire(now);
   if (until > now && active_.size() >= active_max_ && !covers(user, std::nullopt, now))
     return std::nullopt;
   const times* const known = find(user);
-  entry made{std::move(user), known == nullptr ? now : std::max(now, known->at + 1), until};
+  entry made{std::move(user), std::max({now, at_min, known == nullptr ? 0 : known->at + 1}), until};
   merge(made, now);
   return made;
 }
@@ -46,7 +47,7 @@ std::optional<entry> entry_table::set(std::string user, wall_time until, wall_ti
 bool entry_table::merge(const entry& one, wall_time now) {
   const times told{one.at, one.until};
   const times* const known = find(one.user);
-  if (one.user.size() > user_bytes_max || (known != nullptr && *known >= told)) return false;
+  if (one.user.size() > key_bytes_max_ || (known != nullptr && *known >= told)) return false;
   if (known != nullptr) erase(one.user);
   const std::size_t index = bucket_of(one.user);
   const std::string& user = buckets_.at(index).emplace(one.user, told).first->first;

@@ -9,6 +9,8 @@
 // as many. Beyond that, the entries that end first are dropped.
 #pragma once
 
+#include "runtime/revocation/list_kind.hpp"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -25,7 +27,7 @@ namespace gossamer::revocation {
 using wall_time = std::uint64_t;
 
 struct entry {
-  std::string user;
+  std::string user;     // or a `room_key`
   wall_time at = 0;     // of the call
   wall_time until = 0;  // 0 lifts the revocation
   friend auto operator<=>(const entry&, const entry&) = default;
@@ -34,17 +36,18 @@ struct entry {
 class entry_table {
  public:
   static constexpr std::size_t bucket_count = 256;
-  static constexpr std::size_t user_bytes_max = 128;
   static constexpr wall_time ended_time_max = wall_time{7} * 24 * 3600 * 1'000'000;
   using digest_list = std::array<std::uint64_t, bucket_count>;
 
-  explicit entry_table(std::size_t active_max) : active_max_(active_max) {}
+  explicit entry_table(std::size_t active_max, std::size_t key_bytes_max = user_bytes_max)
+      : active_max_(active_max), key_bytes_max_(key_bytes_max) {}
   entry_table(const entry_table&) = delete;
   entry_table& operator=(const entry_table&) = delete;
 
   /// Records a call that is later than all that the table knows for the user, whatever the clocks
-  /// say. Empty if it would revoke more than `active_max` users.
-  [[nodiscard]] std::optional<entry> set(std::string user, wall_time until, wall_time now);
+  /// say. Its time is at least `at_min`. Empty if it would revoke more than `active_max` users.
+  [[nodiscard]] std::optional<entry> set(std::string user, wall_time until, wall_time now,
+                                         wall_time at_min = 0);
   /// Takes another node's entry. False if it changes nothing.
   bool merge(const entry& one, wall_time now);
   void expire(wall_time now);
@@ -71,6 +74,7 @@ class entry_table {
   void erase(std::string_view user);
 
   const std::size_t active_max_;
+  const std::size_t key_bytes_max_;
   std::array<std::map<std::string, times, std::less<>>, bucket_count> buckets_;
   digest_list digests_{};
   users_by_end active_;

@@ -21,9 +21,29 @@ bool replica::retry_timer::fires(time_point now) {
   return true;
 }
 
-bool replica::revoke(std::string user, wall_time until, time_point now, wall_time date) {
-  auto made = table_.set(std::move(user), until, date);
+void replica::note_early_token(std::string_view user, wall_time iat, wall_time date) {
+  const auto [known, is_new] = early_tokens_.try_emplace(std::string(user));
+  if (iat > known->second.iat) known->second = {iat, date};
+  if (is_new) early_order_.push_back(known);
+  if (early_order_.size() <= early_tokens_max) return;
+  early_tokens_.erase(early_order_.front());
+  early_order_.pop_front();
+}
+
+bool replica::extend(entry& one, bool is_fresh, wall_time date) {
+  const auto found = early_tokens_.find(kind_.user_of(one.user));
+  if (found == early_tokens_.end() || one.until <= date) return false;
+  const auto [iat, accepted_at] = found->second;
+  if (iat <= one.at || (!is_fresh && accepted_at > one.at)) return false;
+  one.at = iat;
+  return table_.merge(one, date);
+}
+
+bool replica::revoke(std::string user, wall_time until, time_point now, wall_time date,
+                     wall_time at_min) {
+  auto made = table_.set(std::move(user), until, date, at_min);
   if (!made) return false;
+  extend(*made, true, date);
   if (until > date) todo_.revoked.push_back(made->user);
   calls_.push_back({++last_call_, std::move(*made), now + call_time_max});
   return true;
@@ -68,9 +88,17 @@ void replica::lost(const node_id& who) {
   begin_pull(found->second);
 }
 
-void replica::merge(const std::vector<entry>& entries, wall_time date) {
-  for (const entry& one : entries) {
-    if (table_.merge(one, date) && one.until > date) todo_.revoked.push_back(one.user);
+// Extended entries go to all peers before the caller gets its ack. Pulls repair a loss of them.
+void replica::merge(const std::vector<entry>& entries, bool are_fresh, wall_time date) {
+  push extended;
+  for (entry one : entries) {
+    if (!table_.merge(one, date) || one.until <= date) continue;
+    todo_.revoked.push_back(one.user);
+    if (extend(one, are_fresh, date)) extended.entries.push_back(std::move(one));
+  }
+  if (extended.entries.empty()) return;
+  for (const auto& member : roster_.peers) {
+    if (member.serves()) todo_.messages.emplace_back(member.id, extended);
   }
 }
 
@@ -92,7 +120,7 @@ void replica::receive(const node_id& from, const message& what, time_point now, 
   if (found == peers_.end()) return;
   peer& sender = found->second;
   if (const auto* const pushed = std::get_if<push>(&what)) {
-    merge(pushed->entries, date);
+    merge(pushed->entries, pushed->number != 0, date);
     todo_.messages.emplace_back(from, push_ack{pushed->number});
   } else if (const auto* const ack = std::get_if<push_ack>(&what)) {
     if (ack->number <= sender.acked || ack->number > last_call_) return;

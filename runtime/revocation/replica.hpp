@@ -5,6 +5,10 @@
 // messages of, and from one peer after the other in between. So an entry spreads from any node that
 // has it.
 //
+// A revocation covers the tokens up to its own time. A token whose `iat` is ahead of some node's
+// clock could escape that. So the node that admits such a token remembers it, and extends the next
+// revocation of its user to it.
+//
 // Pure. Call `tick` after each other call, and at `wake`.
 // Limits: `calls_max` calls wait. One push and one pull are under way for each peer, with about
 // `batch_entries_max` entries.
@@ -47,16 +51,25 @@ class replica {
     std::vector<std::string> revoked;
   };
 
-  explicit replica(std::size_t active_max) : table_(active_max) {}
+  /// So many users with early tokens are remembered; the oldest is forgotten first.
+  static constexpr std::size_t early_tokens_max = 100'000;
+
+  /// `kind` must outlive it.
+  explicit replica(std::size_t active_max, const list_kind& kind = user_list)
+      : kind_(kind), table_(active_max, kind.key_bytes_max) {}
+
+  /// A token has been accepted whose `iat` is ahead of the slowest clock of the cluster.
+  void note_early_token(std::string_view user, wall_time iat, wall_time date);
 
   [[nodiscard]] bool takes_calls() const { return calls_.size() < calls_max; }
-  /// Call it only if `takes_calls`. False if the table is full.
-  [[nodiscard]] bool revoke(std::string user, wall_time until, time_point now, wall_time date);
+  /// Call it only if `takes_calls`. False if the table is full. See `entry_table::set`.
+  [[nodiscard]] bool revoke(std::string user, wall_time until, time_point now, wall_time date,
+                            wall_time at_min = 0);
   void set_roster(const cluster::roster& members, time_point now);
   void receive(const node_id& from, const message& what, time_point now, wall_time date);
   void lost(const node_id& who);
   /// Takes entries of another node or of a file.
-  void merge(const std::vector<entry>& entries, wall_time date);
+  void merge(const std::vector<entry>& entries, wall_time date) { merge(entries, false, date); }
 
   [[nodiscard]] effects tick(time_point now, wall_time date);
   [[nodiscard]] time_point wake() const { return wake_; }
@@ -94,13 +107,25 @@ class replica {
     bool is_leaving = false;
   };
 
+  struct early_token {
+    wall_time iat = 0;
+    wall_time accepted_at = 0;
+  };
+
+  /// False if the entry needs no change. An entry that `is_fresh` comes straight from its call, so
+  /// it follows all accepted tokens, whatever its time says.
+  bool extend(entry& one, bool is_fresh, wall_time date);
+  void merge(const std::vector<entry>& entries, bool are_fresh, wall_time date);
   void begin_pull(peer& from);
   [[nodiscard]] pull_answer answer(const pull& asked) const;
   void send_requests(const node_id& id, peer& to, time_point now);
   void end_calls(time_point now);
   void check_current(time_point now);
 
+  const list_kind& kind_;
   entry_table table_;
+  std::map<std::string, early_token, std::less<>> early_tokens_;
+  std::deque<decltype(early_tokens_)::iterator> early_order_;
   cluster::roster roster_;
   std::map<node_id, peer> peers_;  // those that have the service, or may have it
   std::deque<call> calls_;

@@ -16,7 +16,7 @@
 
 namespace gossamer::revocation {
 
-/// The sender's own calls, up to the one with this number.
+/// The sender's own calls, up to the one with this number. With 0, entries that it has extended.
 struct push {
   std::uint64_t number = 0;
   std::vector<entry> entries{};

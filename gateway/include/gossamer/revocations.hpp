@@ -1,4 +1,4 @@
-// The users whose tokens are revoked, on all nodes of the cluster.
+// The users whose tokens are revoked, as a whole or for some rooms, on all nodes of the cluster.
 //
 //     const gossamer::revocations revoked(io);
 //     co_await revoked.revoke("ada", std::chrono::system_clock::now() + std::chrono::hours(24));
@@ -58,6 +58,44 @@ class revocations {
   [[nodiscard]] task<outcome<std::vector<std::string>>> set(std::string user,
                                                             wall_time until) const;
   void add_handler(std::function<void(const std::string&)> handler) const;
+
+  detail::nsp_ref in_;
+  std::shared_ptr<detail::revocation_host> host_;
+};
+
+/// The rooms that the earlier tokens of users no longer give. It is a list of its own, and works as
+/// `revocations` does, with the same errors. A cheap value, which may outlive the server. Any
+/// thread.
+class room_revocations {
+ public:
+  using names = std::vector<std::string>;
+
+  /// At most `pairs_max` pairs of a user and a room are revoked at a time.
+  explicit room_revocations(server& io, std::size_t pairs_max = 100'000,
+                            const std::string& folder = {});
+
+  /// Revokes each room for the present tokens of each user. A room has 1 to 255 bytes. If the list
+  /// fills up, some pairs stay revoked.
+  [[nodiscard]] task<outcome<names>> revoke(const names& users, const names& rooms,
+                                            revocations::wall_time until) const;
+  /// Those of the rooms that are revoked for a token. Call it for each token that you accept. It
+  /// waits and fails as `revocations::covers` does.
+  [[nodiscard]] task<outcome<names>> covered(std::string user, const names& rooms,
+                                             std::optional<double> iat) const;
+  /// The same for one room, by what this node knows now. `on_revoke` tells what it learns later.
+  [[nodiscard]] bool has(std::string_view user, std::string_view room,
+                         std::optional<double> iat) const;
+  /// The number of revoked pairs. Up to a second old.
+  [[nodiscard]] std::size_t size() const;
+
+  /// Calls `handler(user, room)` when this node learns of a revocation. Runs on: the first lane.
+  template <class Handler>
+  void on_revoke(Handler handler) const {
+    add_handler(detail::callback(in_, "revocation", std::move(handler)));
+  }
+
+ private:
+  void add_handler(std::function<void(const std::string&, const std::string&)> handler) const;
 
   detail::nsp_ref in_;
   std::shared_ptr<detail::revocation_host> host_;

@@ -328,6 +328,7 @@ class server : public detail::nsp_wide<server> {
   friend class history;
   friend class presence;
   friend class revocations;
+  friend class room_revocations;
   [[nodiscard]] broadcast_operator all() const { return sockets().all(); }
   struct parts;
   pending_call call_after(std::chrono::milliseconds delay, std::function<void()> what,
