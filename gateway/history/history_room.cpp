@@ -1,5 +1,6 @@
 #include "actors/socketio/image.hpp"
 #include "actors/table/server_core.hpp"
+#include "gateway/cluster/early_result.hpp"
 #include "gateway/history/history_host.hpp"
 #include "gateway/history/public_forms.hpp"
 #include "gossamer/history.hpp"
@@ -15,30 +16,7 @@ namespace {
 
 using history_op = room_history::operation;
 
-/// The result of a call that has begun before its task is awaited. Any thread.
-template <class T>
-class early_result {
- public:
-  void set(outcome<T> value) {
-    std::unique_lock lock(mutex_);
-    if (!waiter_) return (void)value_.emplace(std::move(value));
-    lock.unlock();
-    waiter_(std::move(value));
-  }
-  /// The task lets go of the result while it waits, so a call that is abandoned destroys it.
-  static task<outcome<T>> wait(std::shared_ptr<early_result> shared) {
-    co_return co_await completion<outcome<T>>([&](auto done) {
-      const auto self = std::move(shared);
-      const std::lock_guard lock(self->mutex_);
-      self->value_ ? done(std::move(*self->value_)) : void(self->waiter_ = std::move(done));
-    });
-  }
-
- private:
-  std::mutex mutex_;
-  std::optional<outcome<T>> value_;
-  std::function<void(outcome<T>)> waiter_;
-};
+using detail::early_result;
 
 template <class T>
 task<outcome<T>> refused_call(failure why) {

@@ -1,5 +1,6 @@
 #include "gossamer/revocations.hpp"
 
+#include "gateway/cluster/early_result.hpp"
 #include "gateway/cluster/revocation_host.hpp"
 #include "gateway/server/server_parts.hpp"
 #include "gossamer/waiting.hpp"
@@ -23,13 +24,26 @@ std::optional<failure> check_sizes(const char* what, const revocation_keys& all,
   return failure{"bad_arguments", fmt::format("the {} must have 1 to {} bytes", what, bytes_max)};
 }
 
-task<unconfirmed_nodes> revoke_at(revocation_host_ptr host, outcome<revocation_keys> keys,
-                                  revocations::wall_time until) {
-  if (!keys || keys->empty()) co_return keys;
+task<unconfirmed_nodes> begin_revoking(detail::revocation_host& host, outcome<revocation_keys> keys,
+                                       revocations::wall_time until) {
   const auto end = static_cast<revocation::wall_time>(
       std::max(until, revocations::wall_time()).time_since_epoch().count());
-  co_return co_await completion<unconfirmed_nodes>(
-      [&](auto done) { host->revoke(std::move(*keys), end, std::move(done)); });
+  auto result = std::make_shared<detail::early_result<std::vector<std::string>>>();
+  if (!keys || keys->empty()) {
+    result->set(std::move(keys));
+  } else {
+    host.revoke(std::move(*keys), end,
+                [result](unconfirmed_nodes missing) { result->set(std::move(missing)); });
+  }
+  return detail::early_result<std::vector<std::string>>::wait(std::move(result));
+}
+
+task<unconfirmed_nodes> revoke_at(revocation_host_ptr host, std::string user,
+                                  revocations::wall_time until) {
+  const revocation_keys keys(1, user);
+  if (const auto wrong = check_sizes("user", keys, revocation::user_bytes_max)) co_return *wrong;
+  auto revoking = begin_revoking(*host, keys, until);
+  co_return co_await revoking;
 }
 
 /// Returns `convert(keys)` for the keys that are revoked.
@@ -57,9 +71,7 @@ revocations::revocations(server& io, std::size_t users_max, const std::string& f
 }
 
 task<unconfirmed_nodes> revocations::set(std::string user, wall_time until) const {
-  const revocation_keys keys{std::move(user)};
-  const auto wrong = check_sizes("user", keys, revocation::user_bytes_max);
-  return wrong ? revoke_at(host_, *wrong, until) : revoke_at(host_, keys, until);
+  return revoke_at(host_, std::move(user), until);
 }
 
 task<outcome<bool>> revocations::covers(std::string user, std::optional<double> iat) const {
@@ -85,16 +97,16 @@ room_revocations::room_revocations(server& io, std::size_t pairs_max, const std:
                                               state_dir.empty() ? folder : state_dir);
 }
 
-task<unconfirmed_nodes> room_revocations::revoke(const names& users, const names& rooms,
-                                                 revocations::wall_time until) const {
+task<unconfirmed_nodes> room_revocations::set(const names& users, const names& rooms,
+                                              revocations::wall_time until) const {
   auto wrong = check_sizes("user", users, revocation::user_bytes_max);
   if (!wrong) wrong = check_sizes("room", rooms, revocation::room_bytes_max);
-  if (wrong) return revoke_at(host_, *wrong, until);
+  if (wrong) return begin_revoking(*host_, *wrong, until);
   revocation_keys keys;
   for (const std::string& user : users) {
     for (const std::string& room : rooms) keys.push_back(revocation::room_key(user, room));
   }
-  return revoke_at(host_, std::move(keys), until);
+  return begin_revoking(*host_, std::move(keys), until);
 }
 
 task<outcome<room_revocations::names>> room_revocations::covered(std::string user,

@@ -301,6 +301,7 @@ class remote_socket : public detail::emitter<remote_socket> {
   [[nodiscard]] const std::vector<std::string>& rooms() const { return snapshot_.rooms; }
   /// The JSON text of its data.
   [[nodiscard]] const std::string& data_json() const { return snapshot_.data_json; }
+  [[nodiscard]] const detail::socket_ref& ref() const { return snapshot_.ref; }
   /// As `socket::ask`.
   template <class... Answer, class... Ts>
   [[nodiscard]] auto ask(Ts&&... event_and_values) const {

@@ -74,10 +74,13 @@ class room_revocations {
   explicit room_revocations(server& io, std::size_t pairs_max = 100'000,
                             const std::string& folder = {});
 
-  /// Revokes each room for the present tokens of each user. A room has 1 to 255 bytes. If the list
-  /// fills up, some pairs stay revoked.
+  /// Revokes each room for the present tokens of each user, and begins before it is awaited. A room
+  /// has 1 to 255 bytes. If the list fills up, some pairs stay revoked.
+  template <class Duration>
   [[nodiscard]] task<outcome<names>> revoke(const names& users, const names& rooms,
-                                            revocations::wall_time until) const;
+                                            std::chrono::sys_time<Duration> until) const {
+    return set(users, rooms, std::chrono::floor<revocations::wall_time::duration>(until));
+  }
   /// Those of the rooms that are revoked for a token. Call it for each token that you accept. It
   /// waits and fails as `revocations::covers` does.
   [[nodiscard]] task<outcome<names>> covered(std::string user, const names& rooms,
@@ -95,6 +98,8 @@ class room_revocations {
   }
 
  private:
+  [[nodiscard]] task<outcome<names>> set(const names& users, const names& rooms,
+                                         revocations::wall_time until) const;
   void add_handler(std::function<void(const std::string&, const std::string&)> handler) const;
 
   detail::nsp_ref in_;

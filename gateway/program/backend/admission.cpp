@@ -29,6 +29,12 @@ struct verdict {
   hook_reply reply{};
   std::optional<denial> denied{};
   std::optional<removal_range> later_removals{};  // since the hook was asked
+  names by_token{};                               // See `rooms_by_token`.
+  names barred{};  // those of them that `leave` has taken from this token
+
+  [[nodiscard]] bool bars(const std::string& room) const {
+    return std::ranges::count(barred, room) != 0;
+  }
 };
 
 /// Closes the connection of a client whose admission has failed. The socket's end cancels it.
@@ -76,11 +82,48 @@ task<> check_token(context& app, const std::string& text, verdict& into) {
   }
 }
 
-/// Checks the user of the grant, and that of the token if the hook has named another. Only without
-/// a token does the hook's `iat` count.
+/// Only without a token does the hook's `iat` count.
+std::optional<double> iat_of(const verdict& made) {
+  const std::optional<double> iat = made.presented ? made.presented->iat : made.granted.iat;
+  return iat > wall_seconds() + tokens::clock_leeway ? std::nullopt : iat;
+}
+
+/// The rooms that a verdict brings, as far as they rest on its token. The hook's reply is the
+/// backend's present word, so no bar applies to its `rooms`.
+names rooms_by_token(const socket& who, const verdict& made) {
+  names rooms = made.granted.rooms;
+  if (const auto earlier = who.find_data<client_state>(); earlier && !who.connected())
+    rooms.insert(rooms.end(), earlier->last_rooms.begin(), earlier->last_rooms.end());
+  grant replied;
+  apply_reply(made.reply, replied);
+  std::erase_if(rooms, [&replied](const std::string& room) {
+    return std::ranges::binary_search(replied.rooms, room);
+  });
+  return rooms;
+}
+
+task<> find_barred_rooms(context& app, const socket& who, verdict& made) {
+  if (made.denied || !made.granted.user) co_return;
+  made.by_token = rooms_by_token(who, made);
+  auto checking = app.barred.covered(*made.granted.user, made.by_token, iat_of(made));
+  outcome<names> found = co_await checking;
+  if (found) {
+    made.barred = std::move(*found);
+  } else {
+    made.denied = hook_reply().as_denial();
+  }
+}
+
+/// True if a room has been barred since `find_barred_rooms`.
+bool has_new_bar(const context& app, const verdict& made) {
+  return std::ranges::any_of(made.by_token, [&, iat = iat_of(made)](const std::string& room) {
+    return app.barred.has(*made.granted.user, room, iat) && !made.bars(room);
+  });
+}
+
+/// Checks the user of the grant, and that of the token if the hook has named another.
 task<> check_revocation(context& app, verdict& made) {
-  std::optional<double> iat = made.presented ? made.presented->iat : made.granted.iat;
-  if (iat > wall_seconds() + tokens::clock_leeway) iat.reset();
+  const std::optional<double> iat = iat_of(made);
   names users;
   if (made.granted.user) users.push_back(*made.granted.user);
   if (made.presented && !made.presented->user.empty() && made.presented->user != made.granted.user)
@@ -130,9 +173,10 @@ bool is_outdated(const context& app, const socket& who, const permissions& grant
   return app.removals.affect(range, rooms, granted.join);
 }
 
-// Without a hook, the same token would only get in again.
+// Without a hook or a bar, the same token would only get in again.
 bool is_outdated(const context& app, const socket& who, const verdict& made) {
-  return made.later_removals && is_outdated(app, who, made.granted, *made.later_removals);
+  return has_new_bar(app, made) ||
+         (made.later_removals && is_outdated(app, who, made.granted, *made.later_removals));
 }
 
 task<> ask_connect_hook(context& app, const socket& who, const credentials& given, verdict& into) {
@@ -152,6 +196,17 @@ task<> ask_connect_hook(context& app, const socket& who, const credentials& give
   } else {
     into.denied = reply.as_denial();
   }
+}
+
+/// An `iat` far ahead counts as missing, but only until its time has come. The lists must learn of
+/// it now, or the token would then outlive a revocation.
+task<> note_future_iat(context& app, const verdict& made) {
+  const std::optional<double> iat = made.granted.iat;
+  if (made.denied || !made.granted.user || !iat || iat_of(made)) co_return;
+  auto with_users = app.revoked.covers(*made.granted.user, iat);
+  (void)co_await with_users;
+  auto with_rooms = app.barred.covered(*made.granted.user, names(), iat);
+  (void)co_await with_rooms;
 }
 
 /// All but the limits and the last check for a revocation, which must follow the last wait.
@@ -175,6 +230,8 @@ task<verdict> authorize(context& app, const socket& who, const credentials& give
   } else if (made.granted.exp && *made.granted.exp <= wall_seconds()) {
     made.denied = tokens::expired_token();
   }
+  co_await note_future_iat(app, made);
+  co_await find_barred_rooms(app, who, made);
   co_return made;
 }
 
@@ -236,8 +293,11 @@ names take_grant(const socket& who, client_state& state, const verdict& made) {
     removed->allow_those_of(has_new_token ? made.granted : replied);
     std::erase_if(rooms, [&removed](const std::string& room) { return removed->has(room); });
   }
-  who.data() = profile_of(made.granted);
+  std::erase_if(rooms, [&made](const std::string& room) { return made.bars(room); });
+  state.iat = iat_of(made);
   state.allowed = made.granted;
+  who.data() = profile_of(made.granted);
+  state.barred_rooms = made.barred.empty() ? std::nullopt : std::optional(made.barred);
   if (const auto exp = made.granted.exp) {
     // The life of a refreshed token begins now, or an early `iat` would cause one refresh after the
     // other.
@@ -253,7 +313,8 @@ names left_by_client(const client_state& earlier) {
   names left = earlier.allowed.rooms;
   std::erase_if(left, [&earlier](const std::string& room) {
     return std::ranges::count(earlier.last_rooms, room) != 0 ||
-           (earlier.removed_rooms && earlier.removed_rooms->has(room));
+           (earlier.removed_rooms && earlier.removed_rooms->has(room)) ||
+           (earlier.barred_rooms && std::ranges::count(*earlier.barred_rooms, room) != 0);
   });
   return left;
 }
@@ -291,9 +352,13 @@ std::optional<task<names>> enter(context& app, const socket& who, verdict& made)
   return std::nullopt;
 }
 
-bool may_recover(const context& app, const socket& who, const permissions& now) {
+bool may_recover(const context& app, const socket& who, const verdict& made) {
+  const permissions& now = made.granted;
   const auto old = who.find_data<client_state>();
   return old != nullptr && old->allowed.user == now.user &&
+         std::ranges::none_of(
+             old->last_rooms,
+             [&](const auto& room) { return made.bars(room) && !old->was_given_back(room); }) &&
          revoked_rooms(old->last_rooms, old->allowed, now, app.how.join_rooms).empty();
 }
 
@@ -320,7 +385,7 @@ task<> admit_client(context& app, const socket& who, const next& proceed) {
   const credentials given = credentials_of(who);
   verdict made = co_await authorize(app, who, given);
   if (made.granted.user) who.charge_to(*made.granted.user);
-  if (!made.denied && who.recovered() && !may_recover(app, who, made.granted)) {
+  if (!made.denied && who.recovered() && !may_recover(app, who, made)) {
     co_return proceed(start_anew());
   }
   std::optional<task<names>> joining;

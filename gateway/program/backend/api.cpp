@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <set>
 #include <utility>
 
 namespace gossamer::backend {
@@ -33,7 +34,7 @@ error_code send_command(context& app, const command& one) {
 
 /// The failure of a command; it may have reached some of its sockets.
 error_code execute(context& app, const command& one) {
-  if (one.selects_nobody()) return {};
+  if (one.selects_nobody() || one.until == 0) return {};
   error_code unannounced;
   if (one.op == route::leave) unannounced = announce(app, {one.all, one.to, one.except, one.rooms});
   if (one.op == route::disconnect) unannounced = announce(app, {one.all, one.to, one.except});
@@ -74,13 +75,42 @@ task<http::reply<names>> revoke(context& app, const command& asked) {
   co_return error_of_revoke(unconfirmed.error());
 }
 
-/// Entries take another path than the other commands, so each kind waits for the other.
+/// Returns the nodes that have not confirmed it. As in `revoke`, the removal has gone first.
+task<outcome<names>> bar_rooms(context& app, const command& asked) {
+  names users;
+  for (const std::string& room : asked.to) users.emplace_back(user_of_room(room));
+  using span = std::chrono::duration<double>;
+  return app.barred.revoke(users, asked.rooms, std::chrono::sys_time<span>(span(*asked.until)));
+}
+
+http::error error_of_bar(const failure& why) {
+  if (why.code != "too_many_revocations") return unavailable(why.message);
+  return {507, why.code,
+          "room_revocations_max is reached: the users have left, but their tokens "
+          "may still give the rooms"};
+}
+
+/// Entries and bars take other paths than the other commands, so each kind waits for the other.
+/// Returns the nodes that have not confirmed a revocation.
 task<http::reply<names>> run_commands(context& app, route of, std::span<const command> rest,
                                       batch_publishes& publishes) {
   if (of == route::revoke) co_return co_await revoke(app, rest.front());
+  std::set<std::string> unconfirmed;
   while (!rest.empty()) {
-    const std::span others(rest.begin(), std::ranges::find(rest, route::publish, &command::op));
+    const auto first_bar = std::ranges::find_if(
+        rest, [](const command& one) { return one.op == route::publish || one.bars_rooms(); });
+    const std::span bars(
+        first_bar, std::find_if_not(first_bar, rest.end(), std::mem_fn(&command::bars_rooms)));
+    const auto others =
+        rest.first(static_cast<std::size_t>(first_bar - rest.begin()) + bars.size());
     const error_code failed = execute(app, others);
+    std::vector<task<outcome<names>>> barring;
+    for (const command& one : bars) barring.push_back(bar_rooms(app, one));
+    for (auto& one : barring) {
+      const auto missing = co_await one;
+      if (!missing) co_return error_of_bar(missing.error());
+      unconfirmed.insert(missing->begin(), missing->end());
+    }
     if (failed) co_return unavailable("it may be partly delivered: " + failed.message());
     rest = rest.subspan(others.size());
     if (rest.empty()) break;
@@ -90,7 +120,7 @@ task<http::reply<names>> run_commands(context& app, route of, std::span<const co
     const auto refused = co_await publishes.finish();
     if (refused) co_return *refused;
   }
-  co_return names();
+  co_return names(unconfirmed.begin(), unconfirmed.end());
 }
 
 task<http::reply<names>> find_positions(const std::vector<command>& all,
@@ -178,8 +208,9 @@ class api {
     }
     if (!unconfirmed) throw unconfirmed.error();
     if (of == route::emit) co_return response.json(R"({"ok":true})");
-    auto answering = of == route::revoke ? answer_when_revoked(*app_, *unconfirmed)
-                                         : answer_when_applied(*app_, *commands);
+    auto answering = of == route::revoke || !unconfirmed->empty()
+                         ? answer_when_revoked(*app_, *unconfirmed)
+                         : answer_when_applied(*app_, *commands);
     std::string json = co_await answering;
     publishes.add_to(json);
     response.json(json);

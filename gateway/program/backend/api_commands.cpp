@@ -10,6 +10,8 @@ namespace gossamer::backend {
 namespace {
 
 constexpr std::size_t batch_commands_max = 1'000;
+constexpr std::size_t barred_pairs_max = 1'000;
+constexpr std::size_t barred_user_bytes_max = 128;
 constexpr std::size_t ask_timeout_max = 60'000;
 constexpr std::size_t sockets_limit_max = 10'000;
 
@@ -37,6 +39,7 @@ class command_reader {
     if (op == route::revoke) return name == "user" || name == "until";
     if (name == "event" || name == "args") return op == route::emit || op == route::ask;
     if (name == "rooms") return op == route::join || op == route::leave;
+    if (name == "until") return op == route::leave;
     if (name == "volatile") return op == route::emit;
     if (name == "reconnect") return op == route::disconnect;
     if (name == "limit") return op == route::sockets;
@@ -70,12 +73,25 @@ class command_reader {
     return true;
   }
 
+  bool can_bar() {
+    const auto is_of_user = [](const std::string& room) {
+      return is_user_room(room) && !user_of_room(room).empty() &&
+             user_of_room(room).size() <= barred_user_bytes_max;
+    };
+    if (into_.all || !into_.except.empty() || !std::ranges::all_of(into_.to, is_of_user))
+      return in_.fail(
+          "with until, to must have only user:NAME, and all and except are not allowed");
+    return into_.to.size() * into_.rooms.size() <= barred_pairs_max ||
+           in_.fail("with until, users times rooms must be at most 1000");
+  }
+
   bool is_complete() {
     const route op = into_.op;
     if (op == route::publish && into_.event.empty()) return in_.fail("event is missing");
     if (op >= route::presence) return !into_.room.empty() || in_.fail("room is missing");
     if (op == route::revoke) return !into_.user.empty() || in_.fail("user is missing");
     if (has_to_ == into_.all) return in_.fail(R"(give either "to" or "all":true)");
+    if (into_.until && !can_bar()) return false;
     if (op == route::join || op == route::leave) return has_rooms_ || in_.fail("rooms is missing");
     const bool has_event = op == route::emit || op == route::ask;
     return !has_event || !into_.event.empty() || in_.fail("event is missing");

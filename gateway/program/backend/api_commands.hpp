@@ -58,6 +58,7 @@ struct command {
   history_range range{};
 
   [[nodiscard]] bool selects_nobody() const { return !all && to.empty(); }
+  [[nodiscard]] bool bars_rooms() const { return op == route::leave && until; }
 };
 
 /// Those of a batch, or else one. Errors: bad_request, with the place and the rule.

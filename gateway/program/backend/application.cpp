@@ -42,7 +42,7 @@ application::application(server& io, const settings& how, const server_facts& fa
   const secrets all = load_secrets(how);
   context_ = std::make_shared<context>(io, how, facts, all);
   io.add_metrics(context_->metrics.registry());
-  io.add_metrics(revocation_gauge(context_->revoked));
+  io.add_metrics(revocation_gauges(context_->revoked, context_->barred));
   serve_admission(context_);
   serve_removals(context_);
   serve_client_events(context_);

@@ -69,7 +69,7 @@ task<std::optional<denial>> check_join(context& app, const socket& who, const st
     if (is_user_room(room)) co_return forbidden();
     co_return forbidden("a room without a colon must be named in join_rooms or the grant");
   }
-  const bool is_removed = state_of(who).removed().has(room);
+  const bool is_removed = state_of(who).removed().has(room) || is_barred(app, who, room);
   const bool needs_hook = is_removed || rule == join_rule::up_to_the_hook;
   if (needs_hook && !app.how.has_hook(hook_type::join)) {
     co_return is_removed ? forbidden("the backend has removed this socket from the room")

@@ -8,6 +8,7 @@
 #include "runtime/base/accounts.hpp"
 #include "runtime/base/time.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,18 +23,25 @@ struct client_state {
   permissions allowed;
   std::optional<presented_tokens> tokens{};
   std::optional<backend::removed_rooms> removed_rooms{};
-  names last_rooms{};  // from the disconnect on
+  names last_rooms{};                   // from the disconnect on
+  std::optional<names> barred_rooms{};  // those of its grant that it has not got
+  std::optional<names> given_back{};    // its barred rooms that the API or a hook has joined
   pending_call expiry{};
+  std::optional<double> iat{};  // of its token, for revocations
   std::optional<double> announced_exp{};
   double notice_seconds = 0;
   initial_events first_events{};             // until the socket is connected
   std::shared_ptr<event_sequence> events{};  // from the first one on
 
+  [[nodiscard]] bool was_given_back(std::string_view room) const {
+    return given_back && std::ranges::count(*given_back, room) != 0;
+  }
   [[nodiscard]] backend::removed_rooms& removed() {
     return removed_rooms ? *removed_rooms : removed_rooms.emplace();
   }
 };
-BOOST_DESCRIBE_STRUCT(client_state, (), (allowed, tokens, removed_rooms, last_rooms))
+BOOST_DESCRIBE_STRUCT(client_state, (),
+                      (allowed, tokens, removed_rooms, last_rooms, barred_rooms, given_back))
 
 [[nodiscard]] inline client_state& state_of(const socket& who) {
   return who.data<client_state>();

@@ -27,6 +27,7 @@ struct context {
         how(std::move(its_settings)),
         facts(std::move(its_facts)),
         revoked(io, how.revocations_max, facts.state_folder),
+        barred(io, how.room_revocations_max, facts.state_folder),
         rates(how.user_events_max),
         join_rates(how.joins_per_second()),
         whisper_rates(how.user_whispers_max),
@@ -64,6 +65,7 @@ struct context {
   const counters metrics;
   std::optional<token_checker> checker;
   const revocations revoked;
+  const room_revocations barred;
   rate_table rates;
   rate_table join_rates;
   rate_table whisper_rates;

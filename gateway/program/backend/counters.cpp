@@ -8,26 +8,33 @@ prometheus::Family<prometheus::Counter>& family(prometheus::Registry& in, const 
   return prometheus::BuildCounter().Name(name).Help(help).Register(in);
 }
 
-class revoked_users final : public prometheus::Collectable {
+prometheus::MetricFamily gauge_of(const char* name, const char* help, std::size_t value) {
+  prometheus::ClientMetric size;
+  size.gauge.value = static_cast<double>(value);
+  return {name, help, prometheus::MetricType::Gauge, {size}};
+}
+
+class list_sizes final : public prometheus::Collectable {
  public:
-  explicit revoked_users(revocations list) : list_(std::move(list)) {}
+  list_sizes(revocations users, room_revocations rooms)
+      : users_(std::move(users)), rooms_(std::move(rooms)) {}
+
   std::vector<prometheus::MetricFamily> Collect() const override {
-    prometheus::ClientMetric size;
-    size.gauge.value = static_cast<double>(list_.size());
-    return {{"gossamer_revoked_users",
-             "Users whose tokens are revoked.",
-             prometheus::MetricType::Gauge,
-             {size}}};
+    return {gauge_of("gossamer_revoked_users", "Users whose tokens are revoked.", users_.size()),
+            gauge_of("gossamer_revoked_rooms",
+                     "Pairs of a user and a room that earlier tokens do not give.", rooms_.size())};
   }
 
  private:
-  const revocations list_;
+  const revocations users_;
+  const room_revocations rooms_;
 };
 
 }  // namespace
 
-std::shared_ptr<prometheus::Collectable> revocation_gauge(revocations list) {
-  return std::make_shared<revoked_users>(std::move(list));
+std::shared_ptr<prometheus::Collectable> revocation_gauges(revocations users,
+                                                           room_revocations rooms) {
+  return std::make_shared<list_sizes>(std::move(users), std::move(rooms));
 }
 
 counters::counters()

@@ -13,8 +13,9 @@
 
 namespace gossamer::backend {
 
-/// Shows the size of the list.
-[[nodiscard]] std::shared_ptr<prometheus::Collectable> revocation_gauge(revocations list);
+/// Shows the sizes of the lists.
+[[nodiscard]] std::shared_ptr<prometheus::Collectable> revocation_gauges(revocations users,
+                                                                         room_revocations rooms);
 
 class counters {
  public:

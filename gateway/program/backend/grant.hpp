@@ -61,6 +61,10 @@ struct grant : permissions {
   return "user:" + std::string(user);
 }
 
+/// The room must be that of a user.
+[[nodiscard]] inline std::string_view user_of_room(std::string_view room) {
+  return room.substr(room.find(':') + 1);
+}
 [[nodiscard]] inline failure too_many_rooms() {
   return {"too_many_rooms", "this socket would have too many rooms"};
 }

@@ -12,6 +12,23 @@ namespace {
 constexpr event<removal> removal_event{"gossamer:removal"};
 constexpr int requests_max = 3;
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine keeps its arguments
+task<> close_barred_members(context_ptr app, std::string user_room, std::string room) {
+  if (app->io.sockets().room_size(user_room) == 0) co_return;
+  auto fetching =
+      app->io.local().to(user_room).fetch_sockets(fetch_options{.with_handshakes = false});
+  const found_sockets found = co_await fetching;
+  for (const remote_socket& one : found) {
+    if (std::ranges::count(one.rooms(), room) == 0) continue;
+    const socket who(one.ref());
+    (void)who.post([app, who, room] {
+      if (!is_in(who, room) || !is_barred(*app, who, room)) return;
+      state_of(who).given_back.reset();
+      (void)who.close_connection();
+    });
+  }
+}
+
 // A command for all sockets empties a room. It does not shut out those that were never in it.
 void forbid_rooms(const context& app, const socket& who, const names& present,
                   const socket_removal& command) {
@@ -46,12 +63,26 @@ void serve_removals(const context_ptr& app) {
       forbid_rooms(*app, who, present, command);
     }
   });
+  all.on_join_room([app](std::string_view room, const socket& who) {
+    if (!who.connected()) return;
+    auto& rooms = state_of(who).given_back;
+    if (rooms) std::erase(*rooms, room);
+    if (is_barred(*app, who, room)) (rooms ? *rooms : rooms.emplace()).emplace_back(room);
+  });
   // These sockets have come since the command to disconnect, or this node has missed that command.
   // Admission decides which of them may return.
   app->revoked.on_revoke([app](const std::string& user) {
     const std::string room = room_of_user(user);
     if (app->io.sockets().room_size(room) != 0) (void)app->io.local().to(room).close_connections();
   });
+  app->barred.on_revoke([app](const std::string& user, const std::string& room) {
+    return close_barred_members(app, room_of_user(user), room);
+  });
+}
+
+bool is_barred(const context& app, const socket& who, std::string_view room) {
+  const client_state& state = state_of(who);
+  return state.allowed.user && app.barred.has(*state.allowed.user, room, state.iat);
 }
 
 bool announces_removals(const context& app) {

@@ -14,6 +14,9 @@ namespace gossamer::backend {
 /// Registers the handlers.
 void serve_removals(const context_ptr& app);
 
+/// True if `leave` with `until` has taken the room from the socket's token. Runs on: its lane.
+[[nodiscard]] bool is_barred(const context& app, const socket& who, std::string_view room);
+
 /// True if every node must hear of each removal, because a hook may be waiting there for a socket
 /// that the cluster does not know under the selected names.
 [[nodiscard]] bool announces_removals(const context& app);

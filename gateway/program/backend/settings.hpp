@@ -54,6 +54,7 @@ struct settings {
   std::size_t user_whispers_max = 100;
   std::size_t user_history_reads_max = 10;
   std::size_t revocations_max = 100'000;
+  std::size_t room_revocations_max = 100'000;
 
   [[nodiscard]] bool has_keys() const {
     return !auth_secret.empty() || !auth_secret_file.empty() || !auth_jwks.empty();

@@ -126,6 +126,10 @@ std::vector<option> backend_options(backend::settings& of) {
       {"user_history_reads_max", &of.user_history_reads_max, limit_or_none,
        "reads of history by a user in a second, and 4 MiB of replays for each; 0: no limit"},
       {"revocations_max", &of.revocations_max, {1, 1'000'000}, "users that are revoked at a time"},
+      {"room_revocations_max",
+       &of.room_revocations_max,
+       {1, 1'000'000},
+       "pairs of a user and a room that leave with until bars at a time"},
   };
   const auto first = options_of_access(of);
   all.insert(all.begin(), first.begin(), first.end());

@@ -1,0 +1,39 @@
+// The result of a call that has begun before its task is awaited. Any thread.
+#pragma once
+
+#include "gossamer/errc.hpp"
+#include "gossamer/task.hpp"
+#include "gossamer/waiting.hpp"
+
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+
+namespace gossamer::detail {
+
+template <class T>
+class early_result {
+ public:
+  void set(outcome<T> value) {
+    std::unique_lock lock(mutex_);
+    if (!waiter_) return (void)value_.emplace(std::move(value));
+    lock.unlock();
+    waiter_(std::move(value));
+  }
+  /// The task lets go of the result while it waits, so a call that is abandoned destroys it.
+  static task<outcome<T>> wait(std::shared_ptr<early_result> shared) {
+    co_return co_await completion<outcome<T>>([&](auto done) {
+      const auto self = std::move(shared);
+      const std::lock_guard lock(self->mutex_);
+      self->value_ ? done(std::move(*self->value_)) : void(self->waiter_ = std::move(done));
+    });
+  }
+
+ private:
+  std::mutex mutex_;
+  std::optional<outcome<T>> value_;
+  std::function<void(outcome<T>)> waiter_;
+};
+
+}  // namespace gossamer::detail
