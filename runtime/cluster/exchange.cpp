@@ -55,6 +55,7 @@ void exchange::member_up(const member& who, time_point now, bool was_apart) {
   if (std::exchange(p.is_given_up, false)) {
     p.hold_until = now + settings_.link.hold_time;
     p.out.set_missed_removal(last_removal_);
+    repeat_removals(p, now);
   }
   // A member that has returned in time also gets the time to open its link.
   if (p.hold_until) p.hold_until = std::max(*p.hold_until, now + settings_.link.reconnect_within);
@@ -264,7 +265,9 @@ std::vector<std::pair<node_id, error_code>> exchange::send(std::span<const node_
   encoded_once once(m);
   const retention kind = how == priority::optional ? retention::transient : retention_of(m);
   const std::uint64_t removal = removal_serial_of(m);
-  const bool is_repeatable = removal != 0;
+  if (removal > last_removal_ && !peers_.empty()) {
+    if (const auto& record = once.as(version_max)) removals_.add(removal, *record);
+  }
   last_removal_ = std::max(last_removal_, removal);
   for (const node_id& id : to) {
     const auto at = peers_.find(id);
@@ -276,19 +279,19 @@ std::vector<std::pair<node_id, error_code>> exchange::send(std::span<const node_
     const auto& record = once.as(p.out.version());
     const error_code why = !can_read(p) ? errc::no_common_version
                            : !record    ? record.error()
-                                        : push(p, *record, how, kind, is_repeatable, now);
+                                        : push(p, *record, how, kind, removal, now);
     if (why) failed.emplace_back(id, why);
   }
   return failed;
 }
 
 error_code exchange::push(peer& p, const bytes& record, priority how, retention kind,
-                          bool is_repeatable, time_point now) {
+                          std::uint64_t removal, time_point now) {
   touch(p);
   // A member that is down drops messages for actors when it returns, so one is enough for its gap.
   const bool is_dropped = !p.health && kind == retention::actor;
   if (is_dropped && p.out.has_unsent_for_actor()) return {};
-  const error_code failed = p.out.push(record, head_, how, now, kind, is_repeatable);
+  const error_code failed = p.out.push(record, head_, how, now, kind, removal);
   if (is_dropped) p.out.reset();
   // An older release cannot tell a late command from a new one.
   if (!p.health && (p.is_given_up || p.out.version() < version_holding))
@@ -503,6 +506,21 @@ void exchange::begin_hold(peer& p, time_point since) {
   acks_.member_silent(p.who.id);
 }
 
+void exchange::end_hold(peer& p, gap_cause why) {
+  p.owed_removal = p.out.first_removal().value_or(last_removal_ + 1);
+  discard(p, why);
+  effects_.notices.push_back({p.who.id, link_event::hold_ended});
+}
+
+/// An older release cannot tell a late command from a new one.
+void exchange::repeat_removals(peer& p, time_point now) {
+  if (p.out.version() < version_holding) return;
+  for (const message& one : removals_.from(p.owed_removal)) {
+    if (const auto record = encode(one, p.out.version()))
+      (void)p.out.push(*record, 0, priority::control, now, retention::held, removal_serial_of(one));
+  }
+}
+
 /// An older release knows no other reset than the loss of all messages.
 void exchange::reset(peer& p, gap_cause why) {
   if (p.out.version() < version_holding) return discard(p, why);
@@ -544,10 +562,10 @@ void exchange::watch(peer& p, time_point now) {
   if (p.health->times_out(now)) effects_.notices.push_back({p.who.id, link_event::timed_out});
   if (overflows(p, now)) discard(p, gap_cause::overflow);
   if (p.hold_until && now >= *p.hold_until) {
-    // Again and again, so that no message arrives much later than it was sent.
-    discard(p, gap_cause::unreachable);
+    // Again and again, so that no event arrives much later than it was sent.
+    end_hold(p, gap_cause::unreachable);
+    repeat_removals(p, now);
     p.hold_until = now + std::max(settings_.link.hold_time, settings_.link.reconnect_within);
-    effects_.notices.push_back({p.who.id, link_event::hold_ended});
   }
   if (!p.health->worsens(now)) return;
   if (p.health->state() == link_state::unreachable) return reset(p, gap_cause::unreachable);
@@ -560,8 +578,7 @@ void exchange::serve_absent(peer& p, time_point now) {
   if (overflows(p, now)) discard(p, gap_cause::overflow);
   if (!p.is_given_up && now >= *p.hold_until) {
     p.is_given_up = true;
-    discard(p, gap_cause::partition);
-    effects_.notices.push_back({p.who.id, link_event::hold_ended});
+    end_hold(p, gap_cause::partition);
   }
   if (p.is_given_up && p.out.has_lost_held()) absent_.erase(p.who.id);
   time_point due = p.is_given_up ? time_point::max() : *p.hold_until;

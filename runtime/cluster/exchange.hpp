@@ -6,7 +6,7 @@
 // or one of the two nodes never returns.
 //
 // A member that is down, or whose link is missing, is *held* for `hold_time`: such messages wait
-// for it, and requests name it without waiting.
+// for it, and requests name it without waiting. Removals reach it after that time too.
 //
 //     send, request -> outgoing_link -> batches -> connection      (to each peer)
 //
@@ -32,6 +32,7 @@
 #include "runtime/cluster/peer_clock.hpp"
 #include "runtime/cluster/pending_requests.hpp"
 #include "runtime/cluster/round_pacer.hpp"
+#include "runtime/cluster/sent_removals.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -234,13 +235,14 @@ class exchange {
     bool has_ended = false;
     std::uint64_t last_removal = 0;  // the serial of the last one that has come from it
     std::uint64_t missed_removal = 0;
+    std::uint64_t owed_removal = 0;  // the first serial that it lacked at the end of its hold
   };
 
   /// The peer with this id, or null if that node is no member.
   [[nodiscard]] peer* living(const node_id& id);
   [[nodiscard]] const peer* living(const node_id& id) const;
   [[nodiscard]] error_code push(peer& p, const bytes& record, priority how, retention kind,
-                                bool is_repeatable, time_point now);
+                                std::uint64_t removal, time_point now);
   /// These nodes, and the held members that are down.
   [[nodiscard]] std::vector<member> members_to_ask(std::span<const node_id> ids) const;
   [[nodiscard]] request_id next_request() { return request_id{++last_request_}; }
@@ -263,6 +265,8 @@ class exchange {
   void missed(peer& p, gap_cause why, retention worst);
   void report_gap(const peer& p, gap_cause why, bool affects_clients);
   void begin_hold(peer& p, time_point since);
+  void end_hold(peer& p, gap_cause why);
+  void repeat_removals(peer& p, time_point now);
   void serve_absent(peer& p, time_point now);
   void reset(peer& p, gap_cause why);
   void discard(peer& p, gap_cause why);
@@ -271,6 +275,7 @@ class exchange {
 
   exchange_settings settings_;
   round_pacer pacer_;
+  sent_removals removals_{settings_.link.queue_bytes_max / 2};
   std::size_t paced_batches_ = 0;  // of this `take`
   std::size_t living_count_ = 0;
   std::uint64_t last_removal_ = 0;  // the serial of this node's last one

@@ -25,7 +25,7 @@ void outgoing_link::open(std::uint8_t version, std::uint64_t window_bytes) {
 }
 
 error_code outgoing_link::push(bytes record, std::uint64_t head, priority how, time_point now,
-                               retention kind, bool is_repeatable) {
+                               retention kind, std::uint64_t removal) {
   const bool is_behind = resuming_ || flying_bytes() + queued_bytes() > window_bytes();
   if (how == priority::optional && queued_count() != 0 && is_behind) {
     ++counters_.dropped;
@@ -33,11 +33,16 @@ error_code outgoing_link::push(bytes record, std::uint64_t head, priority how, t
   }
   if (kept_.empty() && !gap_is_unconfirmed_) progress_at_ = now;
   end_bytes_ += record.size();
-  kept_.push_back({std::move(record), head, is_repeatable});
+  kept_.push_back({std::move(record), head, removal});
   if (kind == retention::held) held_end_ = end();
   if (kind == retention::actor) actor_end_ = end();
   if (how != priority::paced) urgent_end_ = end();
   return {};
+}
+
+std::optional<std::uint64_t> outgoing_link::first_removal() const {
+  const auto found = std::ranges::find_if(kept_, [](const entry& one) { return one.removal != 0; });
+  return found == kept_.end() ? std::nullopt : std::optional(found->removal);
 }
 
 // -- batches --------------------------------------------------------------------------------------
@@ -160,7 +165,7 @@ std::uint64_t outgoing_link::discard(gap_cause why) {
     for (std::size_t i = 0; i < kept_.size(); ++i) {
       const entry& one = kept_[i];
       const bool is_unsent = confirmed_ + i >= sent_;
-      if (one.is_repeatable || (is_unsent && is_command(one.record)))
+      if (one.removal != 0 || (is_unsent && is_command(one.record)))
         command_bytes += commands.emplace_back(one).record.size();
     }
   }

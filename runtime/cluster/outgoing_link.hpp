@@ -49,10 +49,12 @@ class outgoing_link {
   void open(std::uint8_t version, std::uint64_t window_bytes);
 
   /// Queues an encoded message, which depends on the change `head` of this node's directory.
-  /// `is_repeatable` says that the peer will ignore a second copy of this command.
+  /// `removal` is the serial of a removal, or 0. The peer ignores a second copy of a removal.
   /// Errors: errc::dropped, for an optional message.
   [[nodiscard]] error_code push(bytes record, std::uint64_t head, priority how, time_point now,
-                                retention kind = retention::held, bool is_repeatable = false);
+                                retention kind = retention::held, std::uint64_t removal = 0);
+  /// The serial of the first removal that the peer has not confirmed. O(messages).
+  [[nodiscard]] std::optional<std::uint64_t> first_removal() const;
   /// See `heartbeat::missed_removal`.
   void set_missed_removal(std::uint64_t serial) { losses_.missed_removal = serial; }
   /// Adds the newest credit for the other direction to the next batch.
@@ -128,7 +130,7 @@ class outgoing_link {
   struct entry {
     bytes record;
     std::uint64_t head = 0;
-    bool is_repeatable = false;
+    std::uint64_t removal = 0;
   };
 
   [[nodiscard]] std::size_t queue_cost() const {

@@ -1,0 +1,24 @@
+#include "runtime/cluster/sent_removals.hpp"
+
+namespace gossamer::cluster {
+
+void sent_removals::add(std::uint64_t serial, bytes record) {
+  if (record.size() + entry_bytes > bytes_max_) return;
+  size_bytes_ += record.size() + entry_bytes;
+  records_.emplace_back(serial, std::move(record));
+  for (; size_bytes_ > bytes_max_; records_.pop_front())
+    size_bytes_ -= records_.front().second.size() + entry_bytes;
+}
+
+std::vector<message> sent_removals::from(std::uint64_t serial) const {
+  const bytes head = encode_head({version_max, 1, 0, 0}, 1);
+  std::vector<message> found;
+  for (const auto& [its_serial, record] : records_) {
+    if (its_serial < serial) continue;
+    if (auto read = decode(std::string(head.view()).append(record.view())))
+      found.push_back(std::move(read->messages.at(0).what));
+  }
+  return found;
+}
+
+}  // namespace gossamer::cluster

@@ -1,0 +1,33 @@
+// This node's latest removals, for peers that return after their hold.
+//
+// Such a peer has lost events, but its clients must still lose their rooms. One log serves all
+// peers, so those that never return cost nothing.
+//
+// Pure. Limits: `bytes_max`; the oldest removals are forgotten.
+#pragma once
+
+#include "runtime/cluster/codec.hpp"
+
+#include <deque>
+#include <vector>
+
+namespace gossamer::cluster {
+
+class sent_removals {
+ public:
+  explicit sent_removals(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+
+  /// Serials rise. The record is encoded for `version_max`.
+  void add(std::uint64_t serial, bytes record);
+  /// The removals from this serial on, in order.
+  [[nodiscard]] std::vector<message> from(std::uint64_t serial) const;
+
+ private:
+  static constexpr std::size_t entry_bytes = 64;
+
+  std::size_t bytes_max_;
+  std::size_t size_bytes_ = 0;
+  std::deque<std::pair<std::uint64_t, bytes>> records_;
+};
+
+}  // namespace gossamer::cluster
