@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <unordered_map>
 
 namespace gossamer::directory {
 
@@ -31,15 +32,24 @@ class op_log {
     return ops_[seq - forgotten_ - 1].at;
   }
 
+  /// The number of the last change that has added this room, or 0 if it is not here.
+  [[nodiscard]] std::uint64_t last_join(std::uint64_t room) const {
+    const auto found = joins_.find(room);
+    return found == joins_.end() ? 0 : found->second;
+  }
+
   void push(const op& o, time_point now) {
     ops_.push_back({o, now});
+    if (o.kind == op_kind::room_on) joins_[o.key] = head();
     if (ops_.size() <= window_) return;
+    if (last_join(ops_.front().what.key) == forgotten_ + 1) joins_.erase(ops_.front().what.key);
     ops_.pop_front();
     ++forgotten_;
   }
   /// Begins a new stream. No peer can have its first change, so every peer needs a sync.
   void restart() {
     ops_.clear();
+    joins_.clear();
     forgotten_ = 1;
   }
 
@@ -52,6 +62,7 @@ class op_log {
   std::size_t window_;
   std::uint64_t forgotten_ = 0;
   std::deque<entry> ops_;
+  std::unordered_map<std::uint64_t, std::uint64_t> joins_;
 };
 
 }  // namespace gossamer::directory

@@ -255,6 +255,12 @@ std::optional<std::unordered_map<std::uint64_t, time_point>> room_directory::unc
   return joins;
 }
 
+std::uint64_t room_directory::last_join(std::span<const room_key> rooms, time_point since) const {
+  std::uint64_t last = 0;
+  for (const room_key& room : rooms) last = std::max(last, log_.last_join(room.hash));
+  return last != 0 && log_.time_of(last) >= since ? last : 0;
+}
+
 const peer* room_directory::find(const node_id& id) const {
   const auto found = peers_.find(id);
   return found == peers_.end() ? nullptr : &found->second;

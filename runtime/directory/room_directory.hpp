@@ -110,6 +110,8 @@ class room_directory {
   /// True if this member has, if it is not alive, or if it was late and has confirmed that it sends
   /// this node everything.
   [[nodiscard]] bool has(const node_id& id, std::uint64_t seq) const;
+  /// The number of the last change since that time that has added one of these rooms, or 0.
+  [[nodiscard]] std::uint64_t last_join(std::span<const room_key> rooms, time_point since) const;
   /// The rooms that this node has joined before `until` without a confirmation of that peer, each
   /// with the earliest possible time of the join. Empty if the log no longer has all of them.
   [[nodiscard]] std::optional<std::unordered_map<std::uint64_t, time_point>> unconfirmed_joins(

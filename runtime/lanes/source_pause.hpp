@@ -42,6 +42,9 @@ class source_scope {
   }
   [[nodiscard]] const queue_charge& charged() const { return charged_; }
 
+  /// True once the handlers have given a room its first member on this node.
+  bool has_joined_room = false;
+
  private:
   static source_scope*& innermost() noexcept {
     static thread_local source_scope* scope = nullptr;

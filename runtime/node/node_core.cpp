@@ -439,6 +439,25 @@ std::vector<node_id> node_core::interested(time_point now,
   return ids;
 }
 
+// A member that has confirmed the join has told its own earlier joins before, and asks this node in
+// its later requests. Any other member may have joined and asked meanwhile. A join that takes
+// longer is a fault, and its member must not hold up requests.
+std::vector<node_id> node_core::to_ask(time_point now, std::span<const directory::room_key> rooms,
+                                       bool follows_join) {
+  std::vector<node_id> ids = interested(now, rooms);
+  const std::uint64_t join = follows_join
+                                 ? directory_.head()
+                                 : directory_.last_join(rooms, now - gap_detector::join_delay_max);
+  if (join == 0) return ids;
+  const std::vector<node_id> silent = exchange_.silent_since(now - silent_after_);
+  for (const node_id& id : others()) {
+    if (!directory_.has(id, join) &&
+        std::ranges::count(ids, id) + std::ranges::count(silent, id) == 0)
+      ids.push_back(id);
+  }
+  return ids;
+}
+
 error_code node_core::send(time_point now, std::span<const node_id> to, const cluster::message& m,
                            cluster::priority how) {
   error_code unsent;

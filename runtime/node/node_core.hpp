@@ -135,6 +135,12 @@ class node_core {
   /// node's own rooms first.
   [[nodiscard]] std::vector<node_id> interested(time_point now,
                                                 std::span<const directory::room_key> rooms);
+  /// The targets of a request: the `interested` members, and those that may not know of this node's
+  /// recent join of these rooms, or with `follows_join` of any room. So if two nodes each join and
+  /// then ask, at least one finds the other.
+  [[nodiscard]] std::vector<node_id> to_ask(time_point now,
+                                            std::span<const directory::room_key> rooms,
+                                            bool follows_join);
   /// Sends after everything that was sent to these members before.
   /// Errors: too_large, malformed. The members then get a gap, unless the message is optional or
   /// belongs to a request.

@@ -1,5 +1,6 @@
 #include "runtime/node/node_port.hpp"
 
+#include "runtime/lanes/source_pause.hpp"
 #include "runtime/links/crypto/link_keys.hpp"
 #include "runtime/node/cluster_node.hpp"
 
@@ -48,6 +49,10 @@ class pending_handler {
   const std::shared_ptr<lane> first_;
   std::function<void(Outcome)> done_;
 };
+
+bool caller_has_joined() {
+  return source_scope::current() != nullptr && source_scope::current()->has_joined_room;
+}
 
 std::size_t data_bytes_of(const message& m) {
   return std::visit(
@@ -99,6 +104,8 @@ void node_port::room_changed(std::string_view nsp, std::optional<std::string_vie
                              directory::joiner who, bool joined) {
   const std::string name = scoped(nsp);
   const room_key key = room ? keys_.room(name, *room) : room_key{keys_.nsp(name), {}};
+  if (auto* const source = source_scope::current())
+    source->has_joined_room |= joined && who == joiner::members;
   push(interest{key, who, joined});
 }
 
@@ -146,7 +153,7 @@ error_code node_port::send(message what, priority how) {
 
 error_code node_port::ask(message what, duration timeout, outcome_handler done) {
   if (std::string* const nsp = scoped_name_of(what)) *nsp = scoped(*nsp);
-  push(request{std::move(what), timeout, on_first_lane(std::move(done))});
+  push(request{std::move(what), timeout, on_first_lane(std::move(done)), caller_has_joined()});
   return {};
 }
 
@@ -154,7 +161,8 @@ error_code node_port::ask(cluster::broadcast_ack what, acks_handler done) {
   what.image.nsp = scoped(what.image.nsp);
   const std::size_t size = sizeof what + what.image.size_bytes();
   if (!signals_->pressure.admit(size, priority::data)) return cluster::errc::link_full;
-  if (!push(request_with_acks{std::move(what), on_first_lane(std::move(done)), size})) {
+  if (!push(request_with_acks{std::move(what), on_first_lane(std::move(done)), size,
+                              caller_has_joined()})) {
     signals_->pressure.withdraw(size);
   }
   return {};
@@ -509,7 +517,12 @@ void node_port::execute(outgoing_message& o) {
 
 void node_port::execute(request& r) {
   if (has_ended_) return;
-  const std::vector<node_id> of = node_->core().interested(service_->now(), keys_of(r.what));
+  // A confirmation concerns only the nodes that have got the commands.
+  const auto* const count = std::get_if<cluster::count_sockets>(&r.what);
+  const std::vector<node_id> of =
+      count != nullptr && count->only_confirms()
+          ? node_->core().interested(service_->now(), keys_of(r.what))
+          : node_->core().to_ask(service_->now(), keys_of(r.what), r.follows_join);
   (void)node_->core().exchange().request(of, std::move(r.what), r.timeout, service_->now(),
                                          std::move(r.by));
 }
@@ -517,15 +530,17 @@ void node_port::execute(request& r) {
 void node_port::execute(request_with_acks& r) {
   signals_->pressure.passed_on(r.admitted_bytes);
   if (has_ended_) return;
-  const std::vector<node_id> to =
-      node_->core().interested(service_->now(), keys_of(r.what.image.nsp, r.what.to.rooms));
+  const std::vector<node_id> to = node_->core().to_ask(
+      service_->now(), keys_of(r.what.image.nsp, r.what.to.rooms), r.follows_join);
   (void)node_->core().exchange().request_acks(to, std::move(r.what), service_->now(),
                                               std::move(r.by));
 }
 
 void node_port::execute(reply& r) {
-  // The answers to these are right only if their sender knows this node's rooms.
+  // The answers to these are right only if their sender knows this node's rooms. And who has found
+  // sockets may emit to their rooms next.
   if (std::holds_alternative<cluster::barrier_request>(r.what) ||
+      std::holds_alternative<cluster::sockets_found>(r.what) ||
       std::holds_alternative<cluster::cursor_query>(r.what)) {
     node_->core().flush_interest(service_->now());
   }

@@ -165,11 +165,13 @@ class node_port final : public cluster::adapter,
     cluster::message what;
     duration timeout{};
     cluster::requester<cluster::request_outcome> by;
+    bool follows_join = false;
   };
   struct request_with_acks {
     cluster::broadcast_ack what;
     cluster::requester<cluster::ack_outcome> by;
     std::size_t admitted_bytes = 0;
+    bool follows_join = false;
   };
   struct reply {
     node_id to;
