@@ -31,10 +31,14 @@ admin::node_clients rebalancer::shed_own(const admin::clients_by_node& wanted) {
   const auto view = cluster_.view();
   admin::node_clients own{view->members.front().record.name, 0, ready_.not_ready()};
   if (!in || !own.problem.empty()) return own;
-  const auto now = engines_.front()->stats();
-  own.clients = now.polling + now.websocket;
   const auto count = wanted.find(own.name);
-  if (count != wanted.end()) engines_.front()->shed(count->second, admin::shed_time);
+  std::size_t left = count == wanted.end() ? 0 : count->second;
+  for (const auto& engine : engines_) {
+    const std::size_t sessions = engine->stats().sessions();
+    own.clients += sessions;
+    if (left != 0) engine->shed(left, admin::shed_time);
+    left -= std::min(left, sessions);
+  }
   return own;
 }
 

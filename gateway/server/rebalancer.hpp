@@ -20,7 +20,7 @@ namespace gossamer::detail {
 
 class rebalancer {
  public:
-  /// The first of `engines` serves Socket.IO. It is used only while `gate` is open.
+  /// `engines` are used only while `gate` is open.
   rebalancer(const cluster_side& cluster, const readiness& ready, const lifetime_gate& gate,
              const std::vector<std::shared_ptr<transport::engine>>& engines)
       : cluster_(cluster), ready_(ready), gate_(gate), engines_(engines) {}

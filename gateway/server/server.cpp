@@ -129,6 +129,7 @@ void server::add_metrics(std::shared_ptr<prometheus::Collectable> more) {
 
 void server::use_engine(engine_middleware one) {
   if (const auto in = parts_->gate.enter()) {
+    parts_->mounted_middlewares->add(one);
     parts_->engines.front()->options().middlewares->add(std::move(one));
   }
 }
@@ -142,6 +143,7 @@ void server::mount_engine(std::string path, session_acceptor& above) {
   if (!in) return;
   auto how = parts_->settings_of_parts.engine;
   how.path = std::move(path);
+  how.middlewares = parts_->mounted_middlewares;
   parts_->add_engine(how, above);
 }
 
@@ -164,7 +166,7 @@ server_counts server::counts() const {
   const auto in = parts_->gate.enter();
   if (!in) return sum;
   sum.connections = parts_->http_server->stats().connections();
-  const auto engine = parts_->engines.front()->stats();
+  const auto engine = parts_->engine_stats();
   sum.polling_sessions = engine.polling;
   sum.websocket_sessions = engine.websocket;
   return sum;

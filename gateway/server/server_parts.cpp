@@ -162,6 +162,7 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given)
   (void)core.table().of("/");
   auto how = settings_of_parts.engine;
   how.middlewares = middlewares(settings);
+  for (const auto& one : settings.engine_middlewares) mounted_middlewares->add(one);
   if (cluster->adapter() != nullptr) {
     how.connection_error = [this, tell = how.connection_error](const auto& refused) {
       if (refused.why.code == 1) cluster->unknown_session(refused.sid, settings.log);
@@ -181,8 +182,8 @@ std::shared_ptr<detail::gap_reporter> server::parts::make_gap_reporter() {
       },
       [this](const gap& what, std::uint64_t lanes) {
         cluster->tell(what);
-        if (settings.cluster.on_gap == "reconnect" && ready.serves())
-          engines.front()->reconnect(lanes);
+        if (settings.cluster.on_gap != "reconnect" || !ready.serves()) return;
+        for (const auto& engine : engines) engine->reconnect(lanes);
       });
 }
 
@@ -261,11 +262,7 @@ ops::sources server::parts::ops_sources() {
   return {runtime->lanes(),
           core.table(),
           [this] { return http_server->stats(); },
-          [this] {
-            transport::engine_stats sum;
-            for (const auto& engine : engines) engine->add_to(sum);
-            return sum;
-          },
+          [this] { return engine_stats(); },
           [this] { return ready.is_draining(); },
           [this] { return ready.not_ready(); },
           [this] { return cluster->view(); },
@@ -286,10 +283,14 @@ ops::sources server::parts::ops_sources() {
           [this] { return registry.clock_skew(); }};
 }
 
-std::size_t server::parts::session_count() const {
+transport::engine_stats server::parts::engine_stats() const {
   transport::engine_stats sum;
   for (const auto& engine : engines) engine->add_to(sum);
-  return sum.polling + sum.websocket;
+  return sum;
+}
+
+std::size_t server::parts::session_count() const {
+  return engine_stats().sessions();
 }
 
 bool server::parts::is_empty() const {
@@ -313,6 +314,7 @@ bool server::parts::end() {
   blocking.clear();
   dispatcher.clear();
   engines.clear();
+  mounted_middlewares.reset();
   http_server.reset();
   ops_http.reset();
   core.close();

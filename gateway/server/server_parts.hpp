@@ -59,6 +59,8 @@ struct server::parts {
   ~parts();
 
   void add_engine(transport::engine_options how, session_acceptor& above);
+  /// The sum of all engines.
+  [[nodiscard]] transport::engine_stats engine_stats() const;
   /// Opens the connections to Redis, if the options name a Redis server. Hold `listening`.
   void connect_redis();
 
@@ -80,6 +82,9 @@ struct server::parts {
   http::router ops_routes;
   std::optional<http::server> ops_http;
   std::vector<std::shared_ptr<transport::engine>> engines;
+  /// Those of the first engine, without CORS.
+  std::shared_ptr<transport::middleware_list> mounted_middlewares =
+      std::make_shared<transport::middleware_list>();
 
   const std::shared_ptr<ops::metrics> metrics;
   std::mutex listening;  // held while ports are opened or closed

@@ -241,8 +241,8 @@ class server : public detail::nsp_wide<server> {
   [[nodiscard]] http::application& http();
   /// Adds an engine middleware after those of the options, for requests that arrive from now on.
   void use_engine(engine_middleware one);
-  /// Serves plain Engine.IO at another path, with this server's Engine.IO options but without CORS.
-  /// Call it before `listen`. `above` must outlive this server.
+  /// Serves plain Engine.IO at another path, with this server's Engine.IO options and middlewares,
+  /// but without CORS. Call it before `listen`. `above` must outlive this server.
   void mount_engine(std::string path, session_acceptor& above);
   /// Serves the files of a directory under `prefix`, for requests that no route takes. Returns the
   /// number of files.
