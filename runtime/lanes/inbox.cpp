@@ -1,5 +1,7 @@
 #include "runtime/lanes/inbox.hpp"
 
+#include <thread>
+
 namespace gossamer {
 
 namespace {
@@ -75,9 +77,23 @@ inbox::admission inbox::admit(std::size_t cost_bytes, post_kind kind, sender fro
 
 inbox::push_result inbox::push(std::unique_ptr<delivery>& what, post_kind kind,
                                sender from) noexcept {
-  if (from == sender::other && gate_closed_.load(std::memory_order_acquire)) {
-    return {post_result::closed};
-  }
+  if (from == sender::lane) return enqueue(what, kind, from);
+  // The first check keeps senders that never pause from holding up `close_gate`.
+  if (gate_closed_) return {post_result::closed};
+  ++in_gate_count_;
+  const push_result pushed =
+      gate_closed_ ? push_result{post_result::closed} : enqueue(what, kind, from);
+  --in_gate_count_;
+  return pushed;
+}
+
+void inbox::close_gate() noexcept {
+  gate_closed_ = true;
+  while (in_gate_count_ != 0) std::this_thread::yield();
+}
+
+inbox::push_result inbox::enqueue(std::unique_ptr<delivery>& what, post_kind kind,
+                                  sender from) noexcept {
   const std::size_t cost = what->cost_bytes;
   const auto admitted = admit(cost, kind, from);
   if (admitted == admission::no) {

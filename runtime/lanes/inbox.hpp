@@ -66,7 +66,8 @@ class inbox {
   /// Any thread. True if the consumer sleeps and the caller must wake it.
   [[nodiscard]] bool interrupt() noexcept;
   /// Any thread. From now on senders that are not lanes are refused.
-  void close_gate() noexcept { gate_closed_.store(true, std::memory_order_release); }
+  /// What it has accepted from others is in the queue when this returns.
+  void close_gate() noexcept;
 
   /// Consumer: takes everything that is queued, in order. The state is `awake` afterwards.
   [[nodiscard]] delivery_list take() noexcept;
@@ -88,11 +89,14 @@ class inbox {
   enum class admission : std::uint8_t { yes, congested, no };
   [[nodiscard]] admission admission_at(std::size_t queued, post_kind kind,
                                        sender from) const noexcept;
+  [[nodiscard]] push_result enqueue(std::unique_ptr<delivery>& what, post_kind kind,
+                                    sender from) noexcept;
   [[nodiscard]] admission admit(std::size_t cost_bytes, post_kind kind, sender from) noexcept;
   [[nodiscard]] static delivery_list turned_round(delivery* head) noexcept;
 
   const std::size_t bytes_max_;
   std::atomic<bool> gate_closed_{false};
+  std::atomic<std::uint32_t> in_gate_count_{0};  // senders between the gate and the queue
   std::array<std::atomic<std::uint64_t>, post_kinds> refused_{};
   alignas(64) std::atomic<delivery*> head_{nullptr};
   std::atomic<std::size_t> bytes_{0};
