@@ -15,7 +15,7 @@ add_library(gossamer_actors STATIC
   sending/socket_operations.cpp sending/requests_caf.cpp sending/room_actors_caf.cpp sending/room_groups_caf.cpp
   sending/server_events.cpp sending/snapshot.cpp sending/socket_commands.cpp
   table/callback_scope.cpp table/names.cpp table/nsp_cell.cpp table/nsp_core.cpp table/server_core.cpp table/socket_core.cpp
-  table/removal_log.cpp table/socket_state.cpp)
+  table/removal_log.cpp table/socket_state.cpp sending/socket_endings.cpp)
 gossamer_library(gossamer_actors)
 target_link_libraries(gossamer_actors PUBLIC gossamer_rooms gossamer_socketio gossamer_lanes gossamer_node gossamer_handover
   gossamer_replication gossamer_tracking)

@@ -122,7 +122,9 @@ void client_core::on_pong() {
 void client_core::tell_recovery(void (recovery::*what)(const socket_core&)) {
   if (server().recovering == nullptr) return;
   const auto tell = [&](const entry& one) {
-    if (one.socket != nullptr) (server().recovering->*what)(*one.socket);
+    // A pong must not confirm the events that a socket with an ending has not got.
+    if (one.socket != nullptr && one.socket->ending == socket_ending::none)
+      (server().recovering->*what)(*one.socket);
   };
   tell(first_);
   if (more_ != nullptr) std::ranges::for_each(more_->entries, tell);
@@ -217,6 +219,8 @@ void client_core::handle(socketio::packet& packet) {
     return fail(make_error_code(errc::disconnected));
   }
   auto& socket = *found->socket;
+  if (socket.ending != socket_ending::none && packet.type != packet_type::disconnect)
+    return server().counts(socket.home_lane).late_packets.add();
   switch (packet.type) {
     case packet_type::event: return dispatch_event(socket, packet);
     case packet_type::ack: return dispatch_ack(socket, packet);

@@ -26,7 +26,7 @@ void finish(const selection_job& job, const fan_out_leftovers& left,
     if (auto* socket = server.find(ref)) dispatch_outgoing(*socket, frames);
     if (is_stored) continue;
     auto* socket = server.find(ref);
-    if (socket == nullptr || socket->state != socket_state::connected) continue;
+    if (socket == nullptr || !socket->is_open()) continue;
     auto& counts = server.counts(ref.home);
     if (job.flags.is_volatile && !socket->session->ready_for_volatile()) {
       counts.volatile_dropped.add();
@@ -84,7 +84,7 @@ void fan_out_as(const selection_job& job, lane_index here, lane_event& event) {
     if constexpr (is_stored) {
       if (!event.record(socket)) return;
       if (frames.empty()) frames = event.frames().frames();
-      if (socket.state != socket_state::connected) return;  // sent when its client comes back
+      if (!socket.is_open()) return;  // sent when its client comes back
     }
     if (tracer != nullptr && !tracer->on_sent(socket, event.original())) tracer = nullptr;
     if (socket.watches_outgoing) {

@@ -94,7 +94,7 @@ void fan_out_with_ack(const selection_job& job, lane_index here, const ack_reque
   tell_actors(job, here, asked.frames);  // they do not answer
   for (const auto& ref : refs_of(job, here)) {
     auto* socket = job.nsp.server().find(ref);
-    if (socket == nullptr || socket->state != socket_state::connected) continue;
+    if (socket == nullptr || !socket->is_open()) continue;
     sink->expect(ref.id);
     const auto failed =
         expect_ack(*socket, asked.id, limit,

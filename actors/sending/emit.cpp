@@ -60,7 +60,7 @@ result<ack_request> encode_ack_request(const nsp_ref& nsp, std::string_view even
 }
 
 error_code send_now(socket_core& socket, lane_event& event, bool is_volatile) {
-  const auto is_open = [&socket] { return socket.state == socket_state::connected; };
+  const auto is_open = [&socket] { return socket.is_open(); };
   if (!is_open() && !event.is_stored()) return errc::disconnected;
   auto& counts = counts_of(socket);
   if (is_volatile && !socket.session->ready_for_volatile()) {

@@ -90,8 +90,9 @@ struct selection_job {
   }
 
   /// Calls `visit(socket_core&)` once for each selected socket on this lane. Sockets whose
-  /// `disconnecting` handlers run are left out, unless `closing_too`, and so are those that
-  /// middleware has put into a room, unless `connecting_too`. `visit` must not change rooms.
+  /// `disconnecting` handlers run, or that have an `ending`, are left out, unless `closing_too`,
+  /// and so are those that middleware has put into a room, unless `connecting_too`. `visit` must
+  /// not change rooms.
   template <bool closing_too = false, bool connecting_too = false, class Visit>
   void each(lane_index here, Visit&& visit) const {
     const auto mark = next_mark();
@@ -106,8 +107,9 @@ struct selection_job {
     const auto once = [mark, &visit](rooms::member& who) {
       auto& socket = static_cast<socket_core&>(who);
       if (who.fan_out_mark == mark) return;
-      if (socket.state != socket_state::connected &&
-          !(closing_too && socket.state == socket_state::closing) &&
+      if (!socket.is_open() &&
+          !(closing_too &&
+            (socket.state == socket_state::closing || socket.state == socket_state::connected)) &&
           !(connecting_too && socket.state == socket_state::connecting)) {
         return;
       }
@@ -193,10 +195,12 @@ error_code on_lanes(const job_ptr& job, std::size_t cost, post_kind kind, const 
 }
 
 /// The selected sockets on this lane, to be changed one by one: application code may run in
-/// between.
+/// between. Those with an `ending` are among them, because their sessions may recover.
 [[nodiscard]] inline std::vector<socket_ref> refs_of(const selection_job& job, lane_index here) {
   std::vector<socket_ref> found;
-  job.each(here, [&](socket_core& socket) { found.push_back(socket.ref()); });
+  job.each<true>(here, [&](socket_core& socket) {
+    if (socket.state == socket_state::connected) found.push_back(socket.ref());
+  });
   return found;
 }
 

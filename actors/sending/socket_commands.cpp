@@ -3,6 +3,7 @@
 #include "actors/adapter/other_nodes.hpp"
 #include "actors/handlers/user_call.hpp"
 #include "actors/sending/broadcast.hpp"
+#include "actors/sending/socket_endings.hpp"
 #include "gossamer/detail/operations.hpp"
 
 #include <atomic>
@@ -93,8 +94,8 @@ void dispatch_removal(nsp_core& nsp, lane_index here, const socket_removal& what
 }
 
 /// Sends `command` to the other nodes, and calls `act(socket_core, socket_removal, dated_command)`
-/// for the selected sockets here. It takes the path of a broadcast, so that it finds a session that
-/// moves.
+/// for the selected sockets here, which returns their `socket_ending`. It takes the path of a
+/// broadcast, so that it finds a session that moves.
 template <class Command, class Act>
 error_code remove_access(const nsp_ref& nsp, const recipients& which, const command_source& from,
                          Command command, Act act) {
@@ -125,9 +126,13 @@ error_code remove_access(const nsp_ref& nsp, const recipients& which, const comm
         if (revoking != nullptr) revoking->discard(here, job);
         const auto sockets = refs_of(job, here);
         dispatch_removal(job.nsp, here, *what, sockets);
+        socket_endings endings;
         for (const auto& ref : sockets) {
-          if (auto* const socket = job.nsp.server().find(ref)) act(*socket, *what, when);
+          auto* const socket = job.nsp.server().find(ref);
+          const auto how = socket == nullptr ? socket_ending::none : act(*socket, *what, when);
+          if (how != socket_ending::none) endings.emplace_back(ref, how);
         }
+        end_sockets(job.nsp.server(), std::move(endings));
       });
 }
 
@@ -169,8 +174,9 @@ error_code sockets_leave(const nsp_ref& nsp, const recipients& which,
     const std::size_t rooms_before = socket.memberships().size();
     (void)remove_from_rooms(socket, *what.rooms);
     // The room may have been granted again, so the client must not lose it unnoticed.
-    if (when.precedes(socket) && socket.memberships().size() < rooms_before)
-      (void)close_connection(socket.ref());
+    return when.precedes(socket) && socket.memberships().size() < rooms_before
+               ? socket_ending::close_connection
+               : socket_ending::none;
   };
   return remove_access(nsp, which, from, cluster::sockets_leave{{}, {}, std::move(names)}, act);
 }
@@ -178,8 +184,8 @@ error_code sockets_leave(const nsp_ref& nsp, const recipients& which,
 error_code disconnect_sockets(const nsp_ref& nsp, const recipients& which, bool close,
                               const command_source& from) {
   const auto act = [close](socket_core& socket, const auto&, const dated_command& when) {
-    (void)(when.precedes(socket) ? close_connection(socket.ref())
-                                 : disconnect(socket.ref(), close));
+    if (when.precedes(socket)) return socket_ending::close_connection;
+    return close ? socket_ending::disconnect_and_close : socket_ending::disconnect;
   };
   return remove_access(nsp, which, from, cluster::sockets_disconnect{{}, {}, close}, act);
 }
@@ -188,7 +194,7 @@ error_code close_connections(const nsp_ref& nsp, const recipients& which,
                              const command_source& from) {
   return remove_access(
       nsp, which, from, cluster::sockets_close{},
-      [](auto& socket, const auto&, const auto&) { (void)close_connection(socket.ref()); });
+      [](const auto&, const auto&, const auto&) { return socket_ending::close_connection; });
 }
 
 // -- the commands of this node --------------------------------------------------------------------

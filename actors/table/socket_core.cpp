@@ -17,6 +17,7 @@ lane& socket_core::home() const {
 }
 
 send_status socket_core::send(std::span<const shared_frame> frames) {
+  if (ending != socket_ending::none) return send_status::closed;
   const auto status = session->send(frames);
   if (status != send_status::over_limit) return status;
   (void)home().post([who = ref(), &here = home()] {

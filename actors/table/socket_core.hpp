@@ -35,6 +35,15 @@ class server_core;
 
 enum class socket_state : std::uint8_t { connecting, connected, closing, closed };
 
+/// How a command will end a connected socket in a later turn; see sending/socket_endings.hpp. A
+/// higher value replaces a lower one.
+enum class socket_ending : std::uint8_t {
+  none,
+  close_connection,
+  disconnect,
+  disconnect_and_close
+};
+
 class socket_core;
 
 /// The client that the sockets belong to.
@@ -129,6 +138,10 @@ class socket_core : public rooms::member {
     return {&nsp, slot, generation, home_lane, has_old_name, nsp_serial, id};
   }
   [[nodiscard]] lane& home() const;
+  /// True if events are sent to it.
+  [[nodiscard]] bool is_open() const {
+    return state == socket_state::connected && ending == socket_ending::none;
+  }
   /// Sends one message's frames. If the client is then over its budget, that is handled when no
   /// handler is running.
   send_status send(std::span<const shared_frame> frames);
@@ -152,7 +165,8 @@ class socket_core : public rooms::member {
   bool watches_outgoing : 1 = false;  // has any_outgoing handlers
   bool has_old_name : 1 = false;      // `<namespace>#<id>`, as clients of revision 3 expect
   bool recovered : 1 = false;         // continues an earlier session
-  const lane_index home_lane;         // the id does not always name it
+  socket_ending ending : 2 = socket_ending::none;
+  const lane_index home_lane;  // the id does not always name it
   const std::uint16_t nsp_serial;
   std::unique_ptr<socket_extras> extras;
   // For commands that arrive late.

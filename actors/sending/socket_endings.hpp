@@ -1,0 +1,23 @@
+// Ends the sockets that one command has selected on a lane.
+//
+// Each end runs handlers and costs system calls, so only `endings_per_turn` sockets end at once.
+// The others are marked: they get no events, their own are ignored, and no request finds them. So
+// the command keeps its place in the order of its sender.
+//
+// Runs on: the sockets' lane, in a callback.
+#pragma once
+
+#include "actors/table/socket_core.hpp"
+
+#include <utility>
+#include <vector>
+
+namespace gossamer::detail {
+
+inline constexpr std::size_t endings_per_turn = 256;
+
+using socket_endings = std::vector<std::pair<socket_ref, socket_ending>>;
+
+void end_sockets(server_core& server, socket_endings all);
+
+}  // namespace gossamer::detail
