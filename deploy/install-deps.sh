@@ -44,7 +44,7 @@ packages=(
   g++ cmake ninja-build pkg-config ccache mold ca-certificates
   "libboost$boost-dev" "libboost-json$boost-dev"
   libcaf-dev libcereal-dev libhiredis-dev libssl-dev libc-ares-dev zlib1g-dev libbrotli-dev
-  libfmt-dev libspdlog-dev libcli11-dev libtomlplusplus-dev prometheus-cpp-dev libjemalloc-dev
+  libfmt-dev libcli11-dev libtomlplusplus-dev prometheus-cpp-dev libjemalloc-dev
   libcurl4-openssl-dev
 )
 # Debian 12's package of msgpack-cxx wants another Boost (1.74) than the one gossamer needs, and only one of them can

@@ -4,6 +4,7 @@
 #include "gateway/ops/metrics.hpp"
 #include "gateway/ops/process_stats.hpp"
 #include "gateway/ops/scrape_prometheus.hpp"
+#include "runtime/base/line_output.hpp"
 #include "runtime/lanes/lane_report.hpp"
 
 #include <array>
@@ -156,6 +157,9 @@ void collect_slow(scrape& to, lane_group& lanes, bounded_names& names) {
 }
 
 void collect_process(scrape& to) {
+  to.counter("gossamer_log_lines_dropped_total",
+             "Lines for stderr that were lost, because its reader was too slow or gone.",
+             number(line_output::standard_error().dropped_count()));
   const auto now = read_process_stats();
   to.gauge("process_resident_memory_bytes", "Resident memory size in bytes.",
            number(now.resident_bytes));

@@ -5,7 +5,6 @@ if(NOT GOSSAMER_PROGRAM)
   return()
 endif()
 find_package(CLI11 REQUIRED)
-find_package(spdlog REQUIRED)
 find_package(tomlplusplus REQUIRED)
 
 add_subdirectory(backend)
@@ -19,7 +18,7 @@ add_library(gossamer_config STATIC
   supervisor/fleet.cpp supervisor/launch_plan.cpp supervisor/launch_settings.cpp
   supervisor/screen.cpp)
 target_link_libraries(gossamer_config PUBLIC gossamer_gateway gossamer_backend_formats
-  PRIVATE CLI11::CLI11 spdlog::spdlog tomlplusplus::tomlplusplus)
+  PRIVATE CLI11::CLI11 tomlplusplus::tomlplusplus)
 
 add_subdirectory(bench)
 

@@ -27,6 +27,7 @@
 #include "gossamer/cluster.hpp"
 #include "gossamer/parser.hpp"
 #include "gossamer/server.hpp"
+#include "runtime/base/line_output.hpp"
 #include "runtime/base/plain_text.hpp"
 #include "runtime/base/small_file.hpp"
 
@@ -97,7 +98,8 @@ std::string url_of(const config::settings& from, const config::address& at,
 }
 
 int fail(int code, const std::string& what) {
-  fmt::print(stderr, "gossamer: {}\n", what);
+  gossamer::line_output::standard_error().write(fmt::format("gossamer: {}\n", what));
+  config::flush_log();
   return code;
 }
 
@@ -213,8 +215,7 @@ int serve(const config::effective_settings& effective, const gossamer::logger& l
     }
     listening += fmt::format("listening {}\n", url_of(from, at, *bound));
   }
-  fmt::print("{}", listening);
-  std::fflush(stdout);
+  gossamer::line_output::standard_output().write_through(listening);
   signals.wait();
   const auto stopped = io.stop();
   if (backend) backend->finish();
@@ -238,20 +239,16 @@ int run(int argc, char** argv) {
   }
   const auto& from = line.config.values();
   const gossamer::stop_signals signals;
-  (void)std::signal(SIGHUP, SIG_IGN);  // a terminal has closed, or `gossamer cluster` is meant
+  (void)std::signal(SIGHUP, SIG_IGN);   // a terminal has closed, or `gossamer cluster` is meant
+  (void)std::signal(SIGPIPE, SIG_IGN);  // Libraries write to stderr by themselves.
   const gossamer::logger log(
       *config::read_level(from.log_level),
       config::stderr_log(from.log_format == "json" ? config::log_format::json
                                                    : config::log_format::text));
   std::at_quick_exit(config::flush_log);  // so that the log says why a node exits when unwell
-  try {
-    const int code = serve(line.config, log, signals);
-    config::flush_log();
-    return code;
-  } catch (...) {
-    config::flush_log();  // The error that follows is the last line.
-    throw;
-  }
+  const int code = serve(line.config, log, signals);
+  config::flush_log();
+  return code;
 }
 
 }  // namespace

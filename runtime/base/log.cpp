@@ -1,5 +1,7 @@
 #include "gossamer/log.hpp"
 
+#include "runtime/base/line_output.hpp"
+
 #include <algorithm>
 #include <array>
 #include <atomic>
@@ -40,8 +42,8 @@ void logger::put(log_level level, fmt::string_view format, fmt::format_args args
 log_sink stderr_sink() {
   return [](log_level level, std::string_view line) {
     static constexpr std::array<const char*, 5> names{"debug", "info", "warn", "error", "off"};
-    std::fprintf(stderr, "%s %.*s\n", names[static_cast<std::size_t>(level)],
-                 static_cast<int>(line.size()), line.data());
+    line_output::standard_error().write_through(
+        fmt::format("{} {}\n", names[static_cast<std::size_t>(level)], line));
   };
 }
 

@@ -4,6 +4,7 @@
 #include "gateway/program/cli/help.hpp"
 #include "gateway/program/config/option_topics.hpp"
 #include "gateway/server/environment.hpp"
+#include "runtime/base/line_output.hpp"
 #include "runtime/base/plain_text.hpp"
 #include "runtime/base/small_file.hpp"
 
@@ -108,7 +109,8 @@ std::optional<config::problem> check_variables() {
   const auto found = config::strangers(variables());
   if (const auto* wrong = std::get_if<config::problem>(&found)) return *wrong;
   for (const auto& name : *std::get_if<std::vector<std::string>>(&found)) {
-    fmt::print(stderr, "gossamer: {} is no option of this program; ignored\n", name);
+    line_output::standard_error().try_write(
+        fmt::format("gossamer: {} is no option of this program; ignored\n", name));
   }
   return std::nullopt;
 }

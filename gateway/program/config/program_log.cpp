@@ -1,12 +1,12 @@
 #include "gateway/program/config/program_log.hpp"
 
+#include "runtime/base/line_output.hpp"
+#include "runtime/base/utf8.hpp"
+
 #include <algorithm>
 #include <array>
 #include <ctime>
 #include <fmt/format.h>
-#include <spdlog/async.h>
-#include <spdlog/sinks/stdout_sinks.h>
-#include <spdlog/spdlog.h>
 
 namespace gossamer::config {
 namespace {
@@ -47,28 +47,21 @@ std::string log_line(log_format format, std::chrono::system_clock::time_point wh
   auto line =
       fmt::format(fmt::runtime(json ? R"({{"time":"{}","level":"{}","message":")" : "{} {} "),
                   time_text(when), level_names.at(static_cast<std::size_t>(level)));
-  add_escaped(line, message, format);
+  add_escaped(line, json && !is_utf8(message) ? repaired_utf8(message) : message, format);
   if (json) line += "\"}";
   return line;
 }
 
 log_sink stderr_log(log_format format) {
-  constexpr std::size_t waiting_max = 8192;
-  spdlog::init_thread_pool(waiting_max, 1);
-  auto log = std::make_shared<spdlog::async_logger>(
-      "gossamer", std::make_shared<spdlog::sinks::stderr_sink_mt>(), spdlog::thread_pool(),
-      spdlog::async_overflow_policy::overrun_oldest);
-  log->set_level(spdlog::level::trace);
-  log->flush_on(spdlog::level::trace);
-  log->set_pattern("%v");
-  return [log = std::move(log), format](log_level level, std::string_view message) {
-    log->info(
-        spdlog::string_view_t(log_line(format, std::chrono::system_clock::now(), level, message)));
+  return [format](log_level level, std::string_view message) {
+    line_output::standard_error().write(
+        log_line(format, std::chrono::system_clock::now(), level, message) + '\n');
   };
 }
 
 void flush_log() {
-  spdlog::shutdown();
+  line_output::standard_error().flush(seconds(1));
+  line_output::standard_output().flush(milliseconds(100));
 }
 
 }  // namespace gossamer::config

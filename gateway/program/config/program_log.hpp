@@ -1,7 +1,7 @@
 // The program's log: lines with time and level on stderr, as text or JSON.
 //
-//     2026-01-31T12:00:00.123Z info session closed sid=... reason=ping timeout
-//     {"time":"2026-01-31T12:00:00.123Z","level":"info","message":"session closed sid=..."}
+//     2026-01-31T12:00:00.123Z info session closed session=... reason=ping timeout
+//     {"time":"2026-01-31T12:00:00.123Z","level":"info","message":"session closed session=..."}
 #pragma once
 
 #include "gossamer/log.hpp"
@@ -23,10 +23,10 @@ enum class log_format : std::uint8_t { text, json };
 [[nodiscard]] std::string log_line(log_format format, std::chrono::system_clock::time_point when,
                                    log_level level, std::string_view message);
 
-/// A sink that passes lines to a thread, which writes them to stderr. Never blocks: if 8192 lines
-/// wait, the oldest is dropped. Make only one, and call `flush_log` at the end of the program.
+/// A sink that passes lines to a thread, which writes them to stderr. It never blocks; see
+/// line_output.hpp. Call `flush_log` at the end of the program.
 [[nodiscard]] log_sink stderr_log(log_format format);
-/// Writes the waiting lines and ends the thread.
+/// Waits about a second at most until the lines for stderr and stdout are written.
 void flush_log();
 
 }  // namespace gossamer::config

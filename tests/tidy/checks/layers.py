@@ -91,7 +91,7 @@ RESTRICTED = [
     ("compression", re.compile(r"(zlib\.h|brotli/)")),
     ("prometheus", re.compile(r"prometheus/")),
     ("web", re.compile(r"curl/")),
-    ("programs", re.compile(r"(CLI/|toml\+\+/|spdlog/)")),
+    ("programs", re.compile(r"(CLI/|toml\+\+/)")),
     ("files", re.compile(r"unistd\.h$")),
     ("thread", re.compile(r"(thread|mutex|shared_mutex|condition_variable|future|semaphore|latch"
                           r"|barrier|sys/socket\.h|sys/epoll\.h)$")),

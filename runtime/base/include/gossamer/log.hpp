@@ -63,7 +63,8 @@ class logger {
   std::shared_ptr<const log_sink> sink_;
 };
 
-/// A sink that writes `LEVEL line` to stderr.
+/// A sink that writes `LEVEL line` to stderr. It neither waits for the reader nor raises SIGPIPE:
+/// up to 1 MiB wait, and further lines are dropped.
 [[nodiscard]] log_sink stderr_sink();
 
 /// The logger of a program that does not set one: warnings and errors on stderr.

@@ -1,0 +1,112 @@
+#include "runtime/base/line_output.hpp"
+
+#include <algorithm>
+#include <cerrno>
+#include <climits>
+#include <csignal>
+#include <poll.h>
+#include <thread>
+#include <unistd.h>
+#include <utility>
+
+namespace gossamer {
+
+namespace {
+
+/// Blocks all signals of the calling thread, and discards a SIGPIPE that it causes meanwhile.
+class blocked_signals {
+ public:
+  blocked_signals() {
+    sigset_t all;
+    sigfillset(&all);
+    pthread_sigmask(SIG_BLOCK, &all, &before_);
+  }
+  blocked_signals(const blocked_signals&) = delete;
+  blocked_signals& operator=(const blocked_signals&) = delete;
+  ~blocked_signals() {
+    sigset_t broken_pipe;
+    sigemptyset(&broken_pipe);
+    sigaddset(&broken_pipe, SIGPIPE);
+    const timespec at_once{};
+    sigtimedwait(&broken_pipe, nullptr, &at_once);
+    pthread_sigmask(SIG_SETMASK, &before_, nullptr);
+  }
+
+ private:
+  sigset_t before_{};
+};
+
+bool await_writable(int fd, int timeout_ms) {
+  pollfd out{fd, POLLOUT, 0};
+  return ::poll(&out, 1, timeout_ms) == 1;
+}
+
+}  // namespace
+
+line_output& line_output::standard_output() {
+  static auto* const only = new line_output(STDOUT_FILENO);
+  return *only;
+}
+
+line_output& line_output::standard_error() {
+  static auto* const only = new line_output(STDERR_FILENO);
+  return *only;
+}
+
+void line_output::write(std::string_view lines) {
+  const std::lock_guard lock(mutex_);
+  if (unwritten_bytes_ + lines.size() > bytes_max) return drop(lines);
+  if (!has_thread_) {
+    const blocked_signals inherited;
+    std::thread([this] { work(); }).detach();
+    has_thread_ = true;
+  }
+  waiting_ += lines;
+  unwritten_bytes_ += lines.size();
+  changed_.notify_all();
+}
+
+void line_output::write_through(std::string_view lines) {
+  if (!try_write(lines)) write(lines);
+}
+
+bool line_output::try_write(std::string_view lines) {
+  const std::lock_guard lock(mutex_);
+  if (unwritten_bytes_ != 0 || lines.size() > PIPE_BUF || !await_writable(fd_, 0)) return false;
+  const blocked_signals meanwhile;
+  write_all(lines);
+  return true;
+}
+
+void line_output::flush(duration at_most) {
+  std::unique_lock lock(mutex_);
+  changed_.wait_for(lock, at_most, [this] { return unwritten_bytes_ == 0; });
+}
+
+void line_output::work() {
+  for (std::unique_lock lock(mutex_);; changed_.notify_all()) {
+    changed_.wait(lock, [this] { return !waiting_.empty(); });
+    const std::string lines = std::exchange(waiting_, {});
+    lock.unlock();
+    write_all(lines);
+    lock.lock();
+    unwritten_bytes_ -= lines.size();
+  }
+}
+
+// A pipe keeps up to PIPE_BUF bytes together, so lines do not mix with those of other writers.
+void line_output::write_all(std::string_view lines) {
+  while (!lines.empty()) {
+    const std::size_t last = std::min(lines.rfind('\n', PIPE_BUF - 1), lines.size() - 1);
+    const auto written = ::write(fd_, lines.data(), last + 1);
+    if (written < 0 && (errno == EINTR || (errno == EAGAIN && await_writable(fd_, -1)))) continue;
+    if (written <= 0) return drop(lines);
+    lines.remove_prefix(static_cast<std::size_t>(written));
+  }
+}
+
+void line_output::drop(std::string_view lines) {
+  dropped_count_ += static_cast<std::uint64_t>(std::ranges::count(lines, '\n'));
+}
+
+}  // namespace gossamer
