@@ -5,11 +5,13 @@
 #include "gateway/program/cli/arguments.hpp"
 #include "gateway/program/cli/command_line.hpp"
 #include "gateway/program/cli/node_commands.hpp"
+#include "gateway/program/config/program_log.hpp"
 #include "gateway/program/supervisor/launch_plan.hpp"
 #include "gateway/program/supervisor/launch_settings.hpp"
 #include "gateway/program/supervisor/supervisor.hpp"
 #include "gateway/server/environment.hpp"
 #include "gateway/server/launched.hpp"
+#include "runtime/base/line_output.hpp"
 #include "runtime/net/ip_socket.hpp"
 
 #include <CLI/CLI.hpp>
@@ -145,6 +147,17 @@ std::string advertised_host(const launch_options& how) {
   return config::read_address(own->text())->host;
 }
 
+// The supervisor must stay without threads, so warnings that the reader cannot take now are lost.
+void print_warnings(const launch_options& how) {
+  for (const auto& one : how.warnings) {
+    const std::string line =
+        how.logs_json ? config::log_line(config::log_format::json, std::chrono::system_clock::now(),
+                                         log_level::warn, one)
+                      : "gossamer: warning: " + one;
+    line_output::standard_error().try_write(line + '\n');
+  }
+}
+
 int launch(launch_options how, bool has_tls) {
   const auto folder = how.control_dir.empty() ? control_folder() : how.control_dir;
   make_folders(how, folder);
@@ -179,7 +192,7 @@ int launch(launch_options how, bool has_tls) {
                     "put it before --",
                     how.label));
   }
-  for (const auto& one : how.warnings) fmt::print(stderr, "gossamer: warning: {}\n", one);
+  print_warnings(how);
   if (!how.secret_file.empty()) {
     if (const auto wrong = supervisor::check_secret_file(how.secret_file)) {
       throw std::runtime_error(wrong->text);
@@ -259,6 +272,10 @@ std::optional<int> run_cluster_command(int argc, char** argv) {
   std::string file;
   app.add_option("--config", file,
                  "a TOML file with options for the nodes of the gossamer program");
+  std::string log_format;
+  app.add_option("--log-format", log_format,
+                 "json: each line of the output is a JSON object (text)")
+      ->check(CLI::IsMember({"text", "json"}));
   try {
     app.parse(static_cast<int>(dashes - argv) - 1, argv + 1);
   } catch (const CLI::ParseError& wrong) {
@@ -271,8 +288,11 @@ std::optional<int> run_cluster_command(int argc, char** argv) {
     }
     how.program.push_back("--config=" + file);
   }
+  if (!log_format.empty() && is_gossamer(how.program.front()))
+    how.program.push_back("--log-format=" + log_format);
   const auto nodes = configuration_of(how.program);
   if (nodes.exit_code) return *nodes.exit_code == 0 ? 0 : 1;  // as if a node had refused it
+  how.logs_json = log_format == "json" || nodes.config.values().log_format == "json";
   const auto has_flag = [&app](const std::string& flag) { return app.count(flag) != 0; };
   if (const auto wrong = supervisor::adopt_settings(how, nodes.config, has_flag)) {
     throw std::runtime_error(wrong->text);

@@ -23,6 +23,7 @@ struct launch_options {
   std::uint16_t cluster_port = 0;  // 0: free ones from 7946 on
   std::uint16_t spare_port = 0;    // 0: any, if the nodes are on loopback
   bool rolls_in_place = false;
+  bool logs_json = false;
   std::string ops_host = "127.0.0.1";
   std::uint16_t ops_port = 0;     // 0: free ones from 9464 on
   std::vector<std::string> join;  // nodes on other hosts

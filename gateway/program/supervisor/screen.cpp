@@ -1,6 +1,10 @@
 #include "gateway/program/supervisor/screen.hpp"
 
 #include "gateway/admin/text_table.hpp"
+#include "gateway/program/config/program_log.hpp"
+#include "gossamer/json.hpp"
+#include "gossamer/json_string.hpp"
+#include "runtime/base/utf8.hpp"
 #include "runtime/node/membership_log.hpp"
 
 #include <algorithm>
@@ -36,15 +40,47 @@ std::vector<std::string> status_lines(std::span<const node> all, std::span<const
   return admin::lines_of(rows);
 }
 
-screen::screen() : is_terminal_(::isatty(STDOUT_FILENO) == 1) {}
+namespace {
 
-void screen::print(const std::string& line) {
+std::string json_line(log_level level, std::string_view message) {
+  return config::log_line(config::log_format::json, std::chrono::system_clock::now(), level,
+                          message);
+}
+
+}  // namespace
+
+std::string json_line_of(const std::string& node, const std::string& line) {
+  const bool is_object =
+      line.starts_with("{\"") && line.ends_with('}') && is_utf8(line) && is_json(line);
+  std::string made =
+      is_object
+          ? line
+          : json_line(line.starts_with("gossamer: ") ? log_level::error : log_level::info, line);
+  made.back() = ',';
+  append_json_string(made += R"("node":)", node);
+  return made += '}';
+}
+
+screen::screen(bool is_json)
+    : is_json_(is_json), is_terminal_(!is_json && ::isatty(STDOUT_FILENO) == 1) {}
+
+void screen::print(log_level level, const std::string& message) {
+  append(is_json_ ? json_line(level, message)
+                  : (level >= log_level::error ? "error: " : "") + message);
+}
+
+void screen::relay(const std::string& node, const std::string& line) {
+  append(is_json_ ? json_line_of(node, line) : node + " | " + line);
+}
+
+void screen::append(const std::string& line) {
   if (new_.size() + unwritten_.size() > waiting_max) {
     ++dropped_;
     return;
   }
   if (dropped_ != 0) {
-    new_ += fmt::format("({} lines were dropped: nobody reads them)\n", std::exchange(dropped_, 0));
+    print(log_level::warn,
+          fmt::format("({} lines were dropped: nobody reads them)", std::exchange(dropped_, 0)));
   }
   new_ += line + "\n";
 }
@@ -54,7 +90,7 @@ void screen::show(const std::vector<std::string>& status) {
     unwritten_ += std::exchange(new_, {});
     return write();
   }
-  if (new_.empty() && status == shown_) return write();
+  if (new_.empty() && (status == shown_ || has_unwritten())) return write();
   winsize size{};
   if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col != 0) width_ = size.ws_col;
   // Up to the first line of the old status, and clear all below.
@@ -75,6 +111,7 @@ void screen::write() {
     const auto size = std::min<std::size_t>(unwritten_.size() - done, PIPE_BUF);
     const auto written = ::write(STDOUT_FILENO, unwritten_.data() + done, size);
     if (written < 0 && errno == EINTR) continue;
+    if (written < 0 && errno == EAGAIN) break;
     // The disk is full, or the reader has gone: the nodes matter more than their log.
     if (written < 0) done = unwritten_.size();
     if (written > 0) done += static_cast<std::size_t>(written);

@@ -18,14 +18,27 @@ namespace gossamer::supervisor {
 [[nodiscard]] std::vector<std::string> status_lines(std::span<const node> all,
                                                     std::span<const int> pids, time_point now);
 
+/// A node's line as a JSON object with the member `node`. A line that is no such object becomes the
+/// message of one.
+[[nodiscard]] std::string json_line_of(const std::string& node, const std::string& line);
+
 class screen {
  public:
-  screen();
-  void print(const std::string& line);
+  /// With `is_json`, each line is a JSON object, and there is no status.
+  explicit screen(bool is_json);
+  /// Prints a line of the supervisor.
+  void print(log_level level, const std::string& message);
+  /// Prints a line of a node.
+  void relay(const std::string& node, const std::string& line);
+  /// True while lines wait for the reader.
+  [[nodiscard]] bool has_unwritten() const { return !unwritten_.empty(); }
   /// Writes the new lines, and the status if this is a terminal. Never waits for the reader.
   void show(const std::vector<std::string>& status);
 
  private:
+  void append(const std::string& line);
+
+  const bool is_json_;
   const bool is_terminal_;
   std::size_t width_ = 80;
   void write();

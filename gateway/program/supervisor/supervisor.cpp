@@ -110,7 +110,8 @@ supervisor::supervisor(const launch_options& how, const node_ports& ports, uniqu
       has_seeds_(!how.join.empty()),
       has_join_time_(how.has_join_time),
       folder_(fmt::format("{}/supervisor-{}", folder, ::getpid())),
-      processes_(2 * how.nodes) {
+      processes_(2 * how.nodes),
+      screen_(how.logs_json) {
   if (::mkdir(folder_.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
     throw std::system_error(errno, std::system_category(), folder_);
   }
@@ -149,6 +150,7 @@ int supervisor::run() {
       fds.push_back({each.notify.get(), POLLIN, 0});
       fds.push_back({each.output.get(), POLLIN, 0});  // ignored if negative
     }
+    if (screen_.has_unwritten()) fds.push_back({STDOUT_FILENO, POLLOUT, 0});
     const auto next = std::min(wake_, say_whole_at_);
     const auto pause = std::clamp(next - clock::now(), duration::zero(), redraw_interval);
     const auto ms = std::chrono::ceil<milliseconds>(pause).count();
@@ -161,7 +163,8 @@ int supervisor::run() {
     if (!exit_code_) execute(core_.tick(clock::now()));
     if (clock::now() >= say_whole_at_) {
       say_whole_at_ = time_point::max();
-      screen_.print(fmt::format("all {} nodes are up: {}", core_.nodes().size(), url_));
+      screen_.print(log_level::info,
+                    fmt::format("all {} nodes are up: {}", core_.nodes().size(), url_));
       if (has_seeds_) check_seeds_at_ = clock::now() + seeds_answer_in;
     }
     if (clock::now() >= check_seeds_at_) warn_if_alone();
@@ -174,7 +177,7 @@ int supervisor::run() {
 
 void supervisor::execute(const command_list& what) {
   for (const line& one : what.said) {
-    screen_.print(fmt::format("{}{}", one.level >= log_level::error ? "error: " : "", one.text));
+    screen_.print(one.level, one.text);
   }
   wake_ = what.wake;
   if (what.exit_code) exit_code_ = what.exit_code;
@@ -205,7 +208,7 @@ void supervisor::execute(const command_list& what) {
 
 void supervisor::start(std::size_t node) {
   if (start_process(node)) return;
-  screen_.print(fmt::format("error: cannot start a process: {}", std::strerror(errno)));
+  screen_.print(log_level::error, fmt::format("cannot start a process: {}", std::strerror(errno)));
   execute(
       core_.ended(node, {exit_status::cannot_run, 0}, clock::now()));  // it is tried again later
 }
@@ -325,16 +328,16 @@ void supervisor::read_output(std::size_t node) {
     std::size_t begin = 0;
     for (std::size_t end = 0; (end = from.unfinished_line.find('\n', begin)) != std::string::npos;
          begin = end + 1) {
-      screen_.print(name + " | " + from.unfinished_line.substr(begin, end - begin));
+      screen_.relay(name, from.unfinished_line.substr(begin, end - begin));
     }
     from.unfinished_line.erase(0, begin);
     if (from.unfinished_line.size() > line_max) {
-      screen_.print(name + " | " + std::exchange(from.unfinished_line, {}));
+      screen_.relay(name, std::exchange(from.unfinished_line, {}));
     }
   }
   if (size == 0) {  // all of its processes have closed it
     if (!from.unfinished_line.empty()) {
-      screen_.print(name + " | " + std::exchange(from.unfinished_line, {}));
+      screen_.relay(name, std::exchange(from.unfinished_line, {}));
     }
     from.output = unique_fd();
   }
@@ -366,7 +369,8 @@ void supervisor::warn_if_alone() {
   const auto all = core_.nodes();
   const auto sees_others = [&](const node& each) { return each.members > all.size(); };
   if (std::none_of(all.begin(), all.end(), sees_others)) {
-    screen_.print("warning: no seed has answered yet: these nodes are alone, and keep trying");
+    screen_.print(log_level::warn,
+                  "warning: no seed has answered yet: these nodes are alone, and keep trying");
   }
 }
 
