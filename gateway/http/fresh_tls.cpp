@@ -1,9 +1,9 @@
 #include "gateway/http/fresh_tls.hpp"
 
 #include "gateway/http/tls.hpp"
+#include "runtime/base/small_file.hpp"
 
 #include <fmt/format.h>
-#include <sys/stat.h>
 #include <utility>
 
 namespace gossamer::http {
@@ -24,24 +24,19 @@ result<std::shared_ptr<tls_context>> fresh_tls_context::make(tls_options options
 fresh_tls_context::stamps fresh_tls_context::look() const {
   stamps all;
   for (const auto& one : options_.certificates) {
-    for (const auto& file : {one.chain_file, one.key_file}) {
-      struct stat found {};
-      if (::stat(file.c_str(), &found) != 0) found = {};
-      all.push_back(fmt::format("{} {} {} {}", found.st_ino, found.st_size, found.st_mtim.tv_sec,
-                                found.st_mtim.tv_nsec));
-    }
+    all.insert(all.end(), {file_stamp(one.chain_file), file_stamp(one.key_file)});
   }
   return all;
 }
 
 void fresh_tls_context::read_again() {
-  auto found = look();
-  if (found == seen_) return;
-  seen_ = std::move(found);
+  const stamps before = std::exchange(seen_, look());
+  if (before == seen_ && !has_failed_) return;
   std::string why;
   auto next = make_tls_context(options_, &why, shared_);
+  has_failed_ = !next;
   if (!next) {
-    log_.warn("the changed certificates are not used: {}", why);
+    if (before != seen_) log_.warn("the changed certificates are not used: {}", why);
     return;
   }
   now_ = std::move(*next);

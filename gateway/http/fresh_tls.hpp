@@ -1,7 +1,7 @@
 // Certificates that are read again when their files have changed, e.g. by certbot.
 //
 // Open connections keep the certificate that they have. If the new files cannot be used, the old
-// certificates stay, and the log says why.
+// certificates stay, the log says why, and the files are tried again after each interval.
 //
 // Runs on: any thread.
 #pragma once
@@ -34,7 +34,7 @@ class fresh_tls_context final : public tls_context {
 
  private:
   /// What tells a file from an earlier one of the same name.
-  using stamps = std::vector<std::string>;
+  using stamps = std::vector<std::size_t>;
   fresh_tls_context(tls_options options, logger log, duration interval, ticket_key_source shared)
       : options_(std::move(options)),
         log_(std::move(log)),
@@ -49,7 +49,8 @@ class fresh_tls_context final : public tls_context {
   const ticket_key_source shared_;
   std::mutex mutex_;
   std::shared_ptr<tls_context> now_;
-  stamps seen_;
+  stamps seen_;  // of the files that were last tried
+  bool has_failed_ = false;
   time_point next_look_{};
 };
 

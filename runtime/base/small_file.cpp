@@ -94,7 +94,8 @@ std::size_t file_stamp(const std::string& path) {
   for (const auto part :
        {static_cast<std::uint64_t>(about.st_ino), static_cast<std::uint64_t>(about.st_size),
         static_cast<std::uint64_t>(about.st_mtim.tv_sec),
-        static_cast<std::uint64_t>(about.st_mtim.tv_nsec)}) {
+        static_cast<std::uint64_t>(about.st_mtim.tv_nsec), std::uint64_t{about.st_mode},
+        std::uint64_t{about.st_uid}, std::uint64_t{about.st_gid}}) {
     stamp = stamp * 0x9e3779b97f4a7c15U + std::hash<std::uint64_t>()(part);
   }
   return stamp;
