@@ -19,4 +19,18 @@ void add_routes(http::router& to, const std::string& prefix,
   });
 }
 
+void add_public_probes(http::router& to, const std::shared_ptr<const metrics>& what) {
+  const auto answer = [](http::responder& response, unsigned status) {
+    response.status(status)
+        .header("Cache-Control", "no-store")
+        .json(status == 200 ? R"({"status":"ok"})" : R"({"status":"unavailable"})");
+  };
+  to.get("/healthz", [=](const auto&, auto& response) {
+    answer(response, check_health(what->from()).http_status());
+  });
+  to.get("/readyz", [=](const auto&, auto& response) {
+    answer(response, check_readiness(what->from()).http_status());
+  });
+}
+
 }  // namespace gossamer::ops

@@ -167,6 +167,7 @@ constexpr std::tuple table{
     GOSSAMER_OWN(blocking_threads, thread_counts, "threads for functions that block"),
     GOSSAMER_SHARED(lane_inbox_bytes_max, byte_counts, "bound of a thread's delivery queue"),
     GOSSAMER_SHARED(slow_handler, times, "a handler that runs longer is logged"),
+    GOSSAMER_OWN(public_probes, yes_or_no, "also serve /healthz and /readyz on the clients' port"),
     GOSSAMER_OWN(lane_hangs_after, times, "/healthz says 503 when a handler runs longer"),
     GOSSAMER_OWN(redis, redis_url, "a Redis server with emitters and Node servers; empty: none"),
     GOSSAMER_OWN(redis_key, redis_key, "the option `key` of your emitters and Node servers"),

@@ -158,6 +158,7 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given)
   }
   registry.watch_clocks(cluster_handle(cluster));
   ops::add_routes(ops_routes, "", metrics);
+  if (settings.public_probes) ops::add_public_probes(routes, metrics);
   core.started();
   (void)core.table().of("/");
   auto how = settings_of_parts.engine;

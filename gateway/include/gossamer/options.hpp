@@ -290,6 +290,11 @@ struct options {
   /// addresses that hold most lose connections; over half of it, only stalled ones. 0: a quarter of
   /// the memory, up to 1 GiB, and for stalled connections up to 128 MiB.
   std::size_t buffer_bytes_max = 0;
+
+  // -- platforms with one port --------------------------------------------------------------------
+
+  /// If true, the clients' addresses also answer `/healthz` and `/readyz`, with the status alone.
+  bool public_probes = false;
 };
 
 struct listen_options {

@@ -39,7 +39,7 @@ const std::vector<topic_rule> topic_rules{
     {"Cluster", {"cluster_name", "cluster_advertise", "cluster_*"}},
     {"Redis", {"redis*"}},
     {"Monitoring and shutdown",
-     {"ops_listen", "log_*", "slow_handler", "lane_hangs_after", "drain_*"}},
+     {"ops_listen", "public_probes", "log_*", "slow_handler", "lane_hangs_after", "drain_*"}},
     {"Admin UI", {"admin_ui_password*", "admin_ui_*"}},
     {"Threads", {"lanes", "pin_cpus", "blocking_threads", "lane_inbox_bytes_max"}},
     {missing_topic_title, {"*"}},
