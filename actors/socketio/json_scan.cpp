@@ -44,6 +44,7 @@ class checker {
   checker(std::string_view text, std::size_t depth_max)
       : at_(text.data()), end_(text.data() + text.size()), open_(depth_max) {}
   json_outline run();
+  [[nodiscard]] const char* position() const { return at_; }
 
  private:
   enum class open_result : std::uint8_t { refused, empty, entered };
@@ -224,6 +225,12 @@ json_outline checker::run() {
 
 json_outline outline_json(std::string_view text, std::size_t depth_max) {
   return checker(text, depth_max).run();
+}
+
+std::size_t json_fault_offset(std::string_view text) {
+  checker scan(text, json_depth_ceiling);
+  (void)scan.run();
+  return static_cast<std::size_t>(scan.position() - text.data());
 }
 
 json_kind kind_at(const char* at, const char* end) {

@@ -30,6 +30,9 @@ struct json_outline {
 /// Is `text` exactly one JSON value, no more than `depth_max` arrays and objects deep?
 [[nodiscard]] json_outline outline_json(std::string_view text, std::size_t depth_max);
 
+/// The offset of the byte at which `outline_json` gives up, or the size of a valid text.
+[[nodiscard]] std::size_t json_fault_offset(std::string_view text);
+
 /// What kind of value starts here.
 [[nodiscard]] json_kind kind_at(const char* at, const char* end);
 

@@ -1,12 +1,17 @@
 #include "gateway/tokens/foreign_json.hpp"
 
+#include "actors/socketio/json_scan.hpp"
 #include "runtime/base/plain_text.hpp"
 #include "runtime/base/utf8.hpp"
 
+#include <algorithm>
+#include <fmt/format.h>
+
 namespace gossamer::tokens {
 
+constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
+
 std::string_view bare_text(std::string_view text) {
-  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
   // PHP prints one for each included file that has it.
   for (text = stripped(text); text.starts_with(byte_order_mark);)
     text = stripped(text.substr(byte_order_mark.size()));
@@ -31,6 +36,26 @@ bool take_empty_array(json_reader& in) {
   if (in.each_item([](std::size_t) { return false; })) return true;
   in.rewind(begin);
   return false;
+}
+
+std::string place_of_fault(std::string_view text) {
+  if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
+  const std::string_view bare = bare_text(text);
+  if (bare.empty()) return ": it is empty";
+  std::size_t offset = bare.starts_with('{') ? socketio::json_fault_offset(bare) : 0;
+  const char* what = offset == 0             ? "expected {"
+                     : offset == bare.size() ? "unexpected end"
+                                             : "invalid JSON";
+  if (const std::string_view read = bare.substr(0, offset); !is_utf8(read)) {
+    const std::string repaired = repaired_utf8(read);
+    offset = static_cast<std::size_t>(std::ranges::mismatch(read, repaired).in1 - read.begin());
+    what = "invalid UTF-8";
+  }
+  const std::string_view before(text.data(), bare.data() + offset);
+  const auto begins_character = [](unsigned char c) { return (c & 0xc0U) != 0x80U; };
+  return fmt::format(
+      ": {} at line {}, column {}", what, 1 + std::ranges::count(before, '\n'),
+      1 + std::ranges::count_if(before.substr(before.rfind('\n') + 1), begins_character));
 }
 
 }  // namespace gossamer::tokens

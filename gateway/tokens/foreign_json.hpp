@@ -7,6 +7,7 @@
 #include "gossamer/json.hpp"
 
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace gossamer::tokens {
@@ -19,5 +20,9 @@ namespace gossamer::tokens {
 [[nodiscard]] bool take_null(json_reader& in);
 /// Takes the next value only if it is `[]`.
 [[nodiscard]] bool take_empty_array(json_reader& in);
+
+/// For a text that `object_text` refuses, the end of a message, as in `: invalid JSON at line 2,
+/// column 7`. Columns count characters from 1.
+[[nodiscard]] std::string place_of_fault(std::string_view text);
 
 }  // namespace gossamer::tokens

@@ -135,7 +135,9 @@ bool read_batch(json_reader& in, std::vector<command>& into) {
 
 outcome<std::vector<command>> read_commands(route of, std::string_view body) {
   const auto json = object_text(body);
-  if (!json) return failure{"bad_request", "the body must be a JSON object in UTF-8"};
+  if (!json)
+    return failure{"bad_request",
+                   "the body must be a JSON object in UTF-8" + tokens::place_of_fault(body)};
   json_reader in(*json);
   std::vector<command> all;
   const bool is_read = of == route::batch

@@ -251,8 +251,10 @@ hook_reply read_reply(hook_type type, long status, std::string_view body) {
   if (status < 200 || status > 299) return failed("status " + std::to_string(status));
   hook_reply reply{hook_result::ok};
   if (type == hook_type::disconnect || tokens::bare_text(body).empty()) return reply;
+  // Frameworks send this for a handler without a result. It must not admit anybody.
+  if (type == hook_type::event && tokens::bare_text(body) == "null") return reply;
   const auto json = object_text(body);
-  if (!json) return failed("the reply is no JSON object");
+  if (!json) return failed("the reply is no JSON object" + tokens::place_of_fault(body));
   grant checked;
   std::optional<std::string> misspelt;  // the name of the first member that means no
   const std::string_view all = *json;
