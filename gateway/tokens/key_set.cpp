@@ -1,9 +1,11 @@
 #include "gateway/tokens/key_set.hpp"
 
 #include "gateway/tokens/foreign_json.hpp"
+#include "gossamer/ascii.hpp"
 #include "gossamer/json_codec.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <fmt/format.h>
 #include <utility>
@@ -32,6 +34,24 @@ outcome<std::vector<verifying_key>> keys_in(std::string_view text) {
     if (usable) all.push_back(std::move(*usable));
   }
   return all;
+}
+
+/// RFC 8725, 3.11. Issuers give their logins many types, so only those that are known to be none
+/// are refused.
+bool is_other_type(std::string_view typ) {
+  constexpr std::array<std::string_view, 10> others{"logout+jwt",
+                                                    "secevent+jwt",
+                                                    "dpop+jwt",
+                                                    "oauth-authz-req+jwt",
+                                                    "token-introspection+jwt",
+                                                    "client-authentication+jwt",
+                                                    "entity-statement+jwt",
+                                                    "jwk-set+jwt",
+                                                    "kb+jwt",
+                                                    "statuslist+jwt"};
+  constexpr std::string_view prefix = "application/";
+  const std::string name = lower_case(typ);
+  return std::ranges::count(others, name.substr(name.starts_with(prefix) ? prefix.size() : 0)) != 0;
 }
 
 verification unknown_algorithm(std::string name) {
@@ -89,6 +109,8 @@ verification key_set::verify(std::string_view token) const {
   // RFC 7515, 4.1.11.
   if (text_at(*header, "crit"))
     return {status::bad, "its header has crit, and no extension is supported"};
+  if (is_other_type(text_at(*header, "typ").value_or("")))
+    return {status::bad, "its typ is not that of a login"};
   const std::string name = text_at(*header, "alg").value_or("");
   const algorithm* const used = find_algorithm(name);
   if (used == nullptr) return unknown_algorithm(name);

@@ -1,25 +1,17 @@
 #include "gateway/tokens/option_rules.hpp"
 
 #include "gateway/outbound/url.hpp"
+#include "gateway/tokens/verifying_key.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>
 
 namespace gossamer::tokens {
-namespace {
-
-bool is_public_pem(std::string_view text) {
-  return text.find(" PUBLIC KEY-----") != std::string_view::npos ||
-         text.find(" CERTIFICATE-----") != std::string_view::npos;
-}
-
-}  // namespace
-
 std::optional<std::string> fault_in(const token_options& of, std::string_view prefix) {
   for (const auto& one : of.secrets) {
     if (one.size() < secret_bytes_min)
       return fmt::format("{}secret: must have at least 32 bytes", prefix);
-    if (is_public_pem(one)) {
+    if (is_public_key_text(one)) {
       return fmt::format(
           "{0}secret: is a public key, with which anybody could sign; name its file in {0}jwks",
           prefix);

@@ -21,7 +21,7 @@ namespace {
 
 constexpr int rsa_bits_min = 2048;
 
-constexpr std::array<algorithm, 13> algorithms{{
+constexpr std::array<algorithm, 15> algorithms{{
     {"HS256", key_kind::secret, "SHA256"},
     {"HS384", key_kind::secret, "SHA384"},
     {"HS512", key_kind::secret, "SHA512"},
@@ -35,6 +35,8 @@ constexpr std::array<algorithm, 13> algorithms{{
     {"ES384", key_kind::p384, "SHA384"},
     {"ES512", key_kind::p521, "SHA512"},
     {"EdDSA", key_kind::edwards, nullptr},
+    {"Ed25519", key_kind::ed25519, nullptr},
+    {"Ed448", key_kind::ed448, nullptr},
 }};
 
 struct curve {
@@ -69,8 +71,8 @@ auto big_number(std::string_view big_endian) {
 std::optional<key_kind> kind_of(const EVP_PKEY* key) {
   if (EVP_PKEY_is_a(key, "RSA") == 1 && EVP_PKEY_get_bits(key) >= rsa_bits_min)
     return key_kind::rsa;
-  if (EVP_PKEY_is_a(key, "ED25519") == 1 || EVP_PKEY_is_a(key, "ED448") == 1)
-    return key_kind::edwards;
+  if (EVP_PKEY_is_a(key, "ED25519") == 1) return key_kind::ed25519;
+  if (EVP_PKEY_is_a(key, "ED448") == 1) return key_kind::ed448;
   std::array<char, 64> name{};
   if (EVP_PKEY_get_group_name(key, name.data(), name.size(), nullptr) != 1) return std::nullopt;
   const auto* const found =
@@ -229,6 +231,14 @@ std::optional<verifying_key> verifying_key::adopt(EVP_PKEY* key) {
 std::optional<verifying_key> verifying_key::of_jwk(const boost::json::object& jwk) {
   const openssl_error_scope errors;
   if (text_at(jwk, "use").value_or("sig") != "sig") return std::nullopt;
+  // Some issuers publish the operations of the private key.
+  const auto is_for_signatures = [](const boost::json::value& one) {
+    return one == "verify" || one == "sign";
+  };
+  const auto* const operations = jwk.contains("key_ops") ? jwk.at("key_ops").if_array() : nullptr;
+  if (operations != nullptr && !operations->empty() &&
+      std::ranges::none_of(*operations, is_for_signatures))
+    return std::nullopt;
   auto made = adopt(key_of(jwk));
   if (!made) return std::nullopt;
   if (auto id = text_at(jwk, "kid"); id != "") made->id_ = std::move(id);
@@ -261,6 +271,13 @@ std::vector<verifying_key> verifying_key::of_pem(std::string_view text) {
   return all;
 }
 
+// RFC 9864 gives EdDSA a name for each curve, and both names mean the same for a key.
+bool verifying_key::allows(const algorithm& used) const {
+  if (kind_ == key_kind::ed25519 || kind_ == key_kind::ed448)
+    return used.key == kind_ || used.key == key_kind::edwards;
+  return used.key == kind_ && (only_ == nullptr || only_ == &used);
+}
+
 bool verifying_key::verifies(const algorithm& used, std::string_view input,
                              std::string_view signature) const {
   GOSSAMER_CHECK(allows(used));
@@ -279,6 +296,27 @@ bool verifying_key::verifies(const algorithm& used, std::string_view input,
   }
   return signature.size() == 2 * on->number_bytes &&
          is_signature(key_.get(), used, input, as_der(signature));
+}
+
+bool is_public_key_text(std::string_view text) {
+  const auto has = [text](std::string_view part) {
+    return text.find(part) != std::string_view::npos;
+  };
+  if (has(" PUBLIC KEY-----") || has(" CERTIFICATE-----")) return true;
+  if (has(R"("kty")") && (has(R"("n")") || has(R"("x")")) && !has(R"("d")")) return true;
+  if ((has("ssh-") || has("ecdsa-sha2-")) && has(" AAAA")) return true;
+
+  std::string digits(text);
+  std::erase_if(digits, [](unsigned char c) { return c <= ' ' || c == '='; });
+  const auto der = decode_unpadded_base64(digits);
+  if (!der) return false;
+  const openssl_error_scope errors;
+  std::array<const unsigned char*, 3> at{};
+  at.fill(octets(der->view()));
+  const auto size = static_cast<long>(der->size());
+  return owned(d2i_PUBKEY(nullptr, &at.at(0), size), EVP_PKEY_free) ||
+         owned(d2i_PublicKey(EVP_PKEY_RSA, nullptr, &at.at(1), size), EVP_PKEY_free) ||
+         owned(d2i_X509(nullptr, &at.at(2), size), X509_free);
 }
 
 }  // namespace gossamer::tokens

@@ -1,7 +1,8 @@
 // One key for the signatures of tokens (RFC 7518 and 8037). OpenSSL imports it and checks them.
 //
 // The key decides the algorithms: HS for a secret, RS and PS for RSA with at least 2048 bits, the
-// ES of its curve, and EdDSA for Ed25519 and Ed448. A JWK with `alg` allows only that one.
+// ES of its curve, and for Ed25519 and Ed448 EdDSA or the name of the curve. A JWK with `alg`
+// allows only that one.
 //
 // Pure. Copies share the key, and any thread may verify.
 #pragma once
@@ -21,7 +22,16 @@ struct evp_pkey_st;
 
 namespace gossamer::tokens {
 
-enum class key_kind : std::uint8_t { secret, rsa, p256, p384, p521, edwards };
+enum class key_kind : std::uint8_t {
+  secret,
+  rsa,
+  p256,
+  p384,
+  p521,
+  ed25519,
+  ed448,
+  edwards
+};  // Only an algorithm has the last, for both before it.
 
 struct algorithm {
   std::string_view name;
@@ -47,9 +57,7 @@ class verifying_key {
 
   [[nodiscard]] bool is_public() const { return kind_ != key_kind::secret; }
   [[nodiscard]] const std::optional<std::string>& id() const { return id_; }
-  [[nodiscard]] bool allows(const algorithm& used) const {
-    return used.key == kind_ && (only_ == nullptr || only_ == &used);
-  }
+  [[nodiscard]] bool allows(const algorithm& used) const;
   /// Call it only with an algorithm that the key `allows`.
   [[nodiscard]] bool verifies(const algorithm& used, std::string_view input,
                               std::string_view signature) const;
@@ -65,5 +73,9 @@ class verifying_key {
   std::string secret_;
   std::shared_ptr<evp_pkey_st> key_;
 };
+
+/// True for a public key or a certificate in a usual form: PEM, its bare base64, a JWK or JWKS, or
+/// OpenSSH.
+[[nodiscard]] bool is_public_key_text(std::string_view text);
 
 }  // namespace gossamer::tokens
