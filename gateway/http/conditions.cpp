@@ -16,12 +16,16 @@ std::string_view strong_part(std::string_view tag) {
 }
 
 std::optional<std::int64_t> date_in(std::optional<std::string_view> field) {
-  if (!field || !field->ends_with(" GMT")) return std::nullopt;
-  std::istringstream in{std::string(*field)};
-  in.imbue(std::locale::classic());
-  std::tm parts{};
-  in >> std::get_time(&parts, "%a, %d %b %Y %H:%M:%S GMT");
-  return in.fail() ? std::nullopt : std::optional<std::int64_t>(::timegm(&parts));
+  if (!field) return std::nullopt;
+  // RFC 9110, 5.6.7. The last character shows that all of the text was read.
+  for (const char* form :
+       {"%a, %d %b %Y %H:%M:%S GMT;", "%A, %d-%b-%y %H:%M:%S GMT;", "%a %b %e %H:%M:%S %Y;"}) {
+    std::istringstream in{std::string(*field) + ';'};
+    in.imbue(std::locale::classic());
+    std::tm parts{};
+    if (in >> std::get_time(&parts, form)) return ::timegm(&parts);
+  }
+  return std::nullopt;
 }
 
 std::optional<std::size_t> position_in(std::string_view digits) {

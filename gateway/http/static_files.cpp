@@ -23,6 +23,7 @@ struct type_row {
 };
 constexpr type_row types[] = {
     {".html", "text/html; charset=utf-8"},
+    {".htm", "text/html; charset=utf-8"},
     {".js", "application/javascript; charset=utf-8"},
     {".mjs", "application/javascript; charset=utf-8"},
     {".css", "text/css; charset=utf-8"},
@@ -90,9 +91,12 @@ result<std::string> read_file(const fs::path& path, std::uintmax_t size) {
   return content;
 }
 
-bool is_hidden(const fs::path& relative) {
-  for (const auto& part : relative) {
-    if (is_hidden_name(part.string())) return true;
+/// True if following this link to a folder would never end.
+bool is_cycle(const fs::path& directory, const fs::path& relative) {
+  std::error_code ignored;
+  for (fs::path above = relative; !above.empty();) {
+    above = above.parent_path();
+    if (fs::equivalent(directory / above, directory / relative, ignored)) return true;
   }
   return false;
 }
@@ -110,6 +114,19 @@ std::string_view content_type_of(std::string_view file_name) {
 
 bool is_hidden_name(std::string_view name) {
   return name.starts_with('.') && name != ".well-known";
+}
+
+std::optional<std::string> link_target_within(const std::string& directory,
+                                              const std::string& name) {
+  std::error_code failed;
+  const fs::path root = fs::canonical(directory, failed);
+  if (failed) return std::nullopt;
+  const fs::path target = fs::canonical(root / name, failed).lexically_relative(root);
+  const auto is_refused = [](const std::string& part) {
+    return part == ".." || (part != "." && is_hidden_name(part) && !part.starts_with(".."));
+  };
+  if (failed || std::any_of(target.begin(), target.end(), is_refused)) return std::nullopt;
+  return target.string();
 }
 
 response folder_redirect(const request& wanted) {
@@ -157,7 +174,9 @@ result<void> static_files::add(static_file file) {
 result<std::size_t> static_files::add_directory(const std::string& directory,
                                                 std::string_view prefix) {
   std::error_code ec;
-  fs::recursive_directory_iterator entry(directory, fs::directory_options::skip_permission_denied,
+  fs::recursive_directory_iterator entry(directory,
+                                         fs::directory_options::skip_permission_denied |
+                                             fs::directory_options::follow_directory_symlink,
                                          ec);
   if (ec) return errc::not_a_directory;
   std::size_t added = 0;
@@ -165,7 +184,13 @@ result<std::size_t> static_files::add_directory(const std::string& directory,
   for (; entry != fs::recursive_directory_iterator(); entry.increment(ec)) {
     const fs::path relative = entry->path().lexically_relative(directory);
     std::error_code gone;  // a file that has been deleted meanwhile
-    if (entry->is_symlink(gone) || !entry->is_regular_file(gone) || is_hidden(relative)) continue;
+    if (is_hidden_name(relative.filename().string()) ||
+        (entry->is_symlink(gone) &&
+         (!link_target_within(directory, relative) || is_cycle(directory, relative)))) {
+      entry.disable_recursion_pending();
+      continue;
+    }
+    if (!entry->is_regular_file(gone)) continue;
     auto content = read_file(entry->path(), entry->file_size(gone));
     if (!content) return content.error();
     const std::string path = std::string(prefix) + relative.generic_string();
@@ -199,20 +224,28 @@ response static_files::answer(const request& wanted, std::string_view path) cons
   response out;
   out.headers.add("Cache-Control", default_cache_control);
   if (file->available != set_of(coding::identity)) out.headers.vary("Accept-Encoding");
-  const auto range = apply_conditions(wanted, {file->forms[0].payload().size(), file->etag}, out);
+  // Ranges count the bytes of the file itself, unless If-Range names another coding or version.
+  const bool wants_range =
+      wanted.header("Range") && wanted.header("If-Range").value_or(file->etag) == file->etag;
+  const coding chosen =
+      wants_range ? coding::identity
+                  : choose_coding(wanted.headers.joined("Accept-Encoding"), file->available);
+  const shared_frame& form = file->forms[static_cast<std::size_t>(chosen)];
+  // A strong tag stands for the bytes of one coding (RFC 9110, 8.8.3.3).
+  std::string etag = file->etag;
+  if (chosen != coding::identity) etag.insert(etag.size() - 1, fmt::format("-{}", text(chosen)));
+  const auto range = apply_conditions(wanted, {form.payload().size(), etag}, out);
   if (!range) return out;
   out.headers.add("Content-Type", file->content_type);
-  if (out.status == 206) {
-    out.source = std::make_shared<stored_range>(file->forms[0], *range);
-    return out;
-  }
-  const auto accepted = wanted.headers.joined("Accept-Encoding");
-  const coding chosen = choose_coding(accepted, file->available);
   if (chosen != coding::identity) {
     out.headers.add("Content-Encoding", text(chosen));
-    out.headers.remove("Accept-Ranges");  // Ranges count the bytes of the file itself.
+    out.headers.remove("Accept-Ranges");
   }
-  out.shared = file->forms[static_cast<std::size_t>(chosen)];
+  if (out.status == 206) {
+    out.source = std::make_shared<stored_range>(form, *range);
+  } else {
+    out.shared = form;
+  }
   return out;
 }
 

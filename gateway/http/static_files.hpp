@@ -93,4 +93,10 @@ class static_files final : public request_handler {
   std::optional<cors_rules> cors_;
 };
 
+/// Where `name` in `directory` leads when all symbolic links are followed, relative to that folder.
+/// Empty if that is outside of the folder, or hidden. The folders of Kubernetes volumes, whose
+/// names begin with two dots, do not count as hidden here.
+[[nodiscard]] std::optional<std::string> link_target_within(const std::string& directory,
+                                                            const std::string& name);
+
 }  // namespace gossamer::http

@@ -2,8 +2,10 @@
 
 #include "actors/blocking_pool.hpp"
 #include "gateway/http/static_files.hpp"
+#include "runtime/base/time.hpp"
 #include "runtime/lanes/lane.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -29,20 +31,30 @@ result<unique_fd> open_at(int folder, const std::string& name, int flags) {
   return unique_fd(fd);
 }
 
+/// Follows no link below the directory, so that none can be exchanged after it was checked.
+result<unique_fd> open_below(const std::string& directory, std::string_view path) {
+  constexpr int folder_flags = O_PATH | O_DIRECTORY | O_CLOEXEC;
+  auto at = open_at(AT_FDCWD, directory, folder_flags);
+  while (at && path.size() > 1) {
+    const std::string name(take_segment(path));
+    at = open_at(at->get(), name, O_NOFOLLOW | (path.empty() ? read_flags : folder_flags));
+  }
+  return at;
+}
+
 result<unique_fd> open_place(const file_place& place) {
   const error_code missing(ENOENT, boost::system::system_category());
   const std::string path = "/" + place.name;
   if (path.find('\0') != std::string::npos || (path + "/").find("/../") != std::string::npos)
     return missing;
   if (!place.directory) return open_at(AT_FDCWD, place.name, read_flags);
-  constexpr int folder_flags = O_PATH | O_DIRECTORY | O_CLOEXEC;
-  auto at = open_at(AT_FDCWD, *place.directory, folder_flags);
-  for (std::string_view rest = path; at && rest.size() > 1;) {
-    const std::string name(take_segment(rest));
-    if (is_hidden_name(name)) return missing;
-    at = open_at(at->get(), name, O_NOFOLLOW | (rest.empty() ? read_flags : folder_flags));
+  for (std::string_view rest = path; rest.size() > 1;) {
+    if (is_hidden_name(take_segment(rest))) return missing;
   }
-  return at;
+  auto found = open_below(*place.directory, path);
+  if (found || (found.error().value() != ELOOP && found.error().value() != ENOTDIR)) return found;
+  const auto target = link_target_within(*place.directory, "." + path);
+  return target ? open_below(*place.directory, "/" + *target) : missing;
 }
 
 opened_file opened_now(const file_place& place) {
@@ -51,7 +63,11 @@ opened_file opened_now(const file_place& place) {
   auto fd = open_place(place);
   found.is_index =
       place.takes_index && fd && ::fstat(fd->get(), &about) == 0 && S_ISDIR(about.st_mode);
-  if (found.is_index) fd = open_at(fd->get(), "index.html", read_flags | O_NOFOLLOW);
+  if (found.is_index) {
+    file_place index = place;
+    index.name += place.name.empty() || place.name.ends_with('/') ? "index.html" : "/index.html";
+    fd = open_place(index);
+  }
   if (fd && ::fstat(fd->get(), &about) != 0) fd = last_error();
   if (!fd) {
     const int why = fd.error().value();
@@ -63,7 +79,9 @@ opened_file opened_now(const file_place& place) {
   found.file = std::make_shared<unique_fd>(std::move(*fd));
   found.content_type = content_type_of(found.is_index ? ".html" : place.name);
   found.size_bytes = static_cast<std::size_t>(about.st_size);
-  found.modified = about.st_mtim.tv_sec;
+  // The time must not be after that of the answer (RFC 9110, 8.8.2.1).
+  found.modified =
+      std::min<std::int64_t>(about.st_mtim.tv_sec, static_cast<std::int64_t>(wall_seconds()));
   found.etag =
       fmt::format("\"{:x}-{:x}.{:x}\"", about.st_size, about.st_mtim.tv_sec, about.st_mtim.tv_nsec);
   return found;

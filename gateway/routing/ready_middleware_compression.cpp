@@ -55,7 +55,7 @@ bool may_compress(const routed_state& of) {
   };
   if (of.answer.source != nullptr && of.answer.body_bytes() > compressed_file_bytes_max)
     return false;
-  return of.answer.status != 206 && !of.answer.shared && is_compressible(field("Content-Type")) &&
+  return !of.answer.shared && is_compressible(field("Content-Type")) &&
          field("Content-Encoding").empty() && field("Content-Length").empty() &&
          lower_case(field("Cache-Control")).find("no-transform") == std::string::npos;
 }
@@ -103,21 +103,28 @@ route_function compression(compression_options how) {
   return [how](const routed_request& asked, responder& out, const route_next& next) -> task<> {
     co_await next;
     response& answer = out.current();
-    if (answer.status == 304) answer.headers.vary("Accept-Encoding");
+    const std::string tag(answer.headers.find("ETag").value_or(""));
+    if (answer.status == 304) {
+      answer.headers.vary("Accept-Encoding");
+      // The client's tag shows whether the answer that it has stored was compressed.
+      if (tag.starts_with('"') &&
+          asked.header("If-None-Match").value_or("").find("W/" + tag) != std::string::npos)
+        answer.headers.set("ETag", "W/" + tag);
+    }
     if (!may_compress(*routed_access::state(asked))) co_return;
     answer.headers.vary("Accept-Encoding");
     const coding chosen = choose_quick_coding(asked.raw().headers.joined("Accept-Encoding"));
-    if (chosen == coding::identity || answer.body_bytes() < how.threshold) co_return;
+    if (answer.status == 206 || chosen == coding::identity || answer.body_bytes() < how.threshold)
+      co_return;
     if (answer.source == nullptr && answer.body.size() <= on_lane_bytes_max) {
       answer.compressible = true;
       compress(answer, chosen, how);
-    } else if (asked.method() != method::head) {
+    } else {
       co_await compress_elsewhere(answer, chosen, how.level);
     }
     if (!answer.headers.has("Content-Encoding")) co_return;
     // Ranges and strong tags stand for the bytes before the compression.
     answer.headers.remove("Accept-Ranges");
-    const std::string tag(answer.headers.find("ETag").value_or(""));
     if (tag.starts_with('"')) answer.headers.set("ETag", "W/" + tag);
   };
 }
