@@ -1,6 +1,7 @@
 #include "actors/adapter/arrived_event.hpp"
 
 #include "actors/socketio/image.hpp"
+#include "gossamer/placeholders.hpp"
 
 #include <utility>
 
@@ -14,6 +15,13 @@ const socketio::packet* arrived_event::open(const selection_job& job) const {
   opened_([&] {
     auto found = socketio::event_in(image_);
     if (!found) return;
+    // Redis, older nodes and nodes with another parser have not checked this.
+    if (job.nsp.address().parser == nullptr &&
+        !socketio::fits_default_parser(found->payload, image_.attachments.size())) {
+      job.nsp.server().log().debug("event dropped nsp={} event={} code=bad_arguments",
+                                   job.nsp.name(), found->name());
+      return;
+    }
     job.notification_once([&] {
       job.notification =
           room_notification{job.nsp.name(), std::string(found->name()), found->args.keep(), from_};

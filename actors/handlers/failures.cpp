@@ -71,6 +71,10 @@ error_code answer(const socket_ref& to, socketio::ack_id id, const args_view& it
   const packet_origin from(to.in());
   if (!from) return errc::disconnected;
   auto frames = socketio::encode_ack(*from, id, items);
+  if (frames.frames().empty() && (*from).parser == nullptr) {
+    const failure why{"bad_arguments", "the answer has binary data and a reserved key"};
+    frames = socketio::encode_ack(*from, id, default_answer(why));
+  }
   const nsp_use in(to);
   if (!in) return errc::disconnected;
   const auto cost = delivery_cost + frames.size_bytes();

@@ -48,7 +48,9 @@ result<socketio::frame_set> encode_event(const nsp_ref& nsp, std::optional<std::
   const packet_origin from(nsp);
   if (!from) return gone(nsp);
   if (socketio::is_reserved_event(event)) return errc::reserved_event_name;
-  return socketio::encode_event(*from, id, event, items);
+  auto frames = socketio::encode_event(*from, id, event, items);
+  if (!frames) return errc::bad_arguments;
+  return frames;
 }
 
 result<ack_request> encode_ack_request(const nsp_ref& nsp, std::string_view event,

@@ -4,6 +4,7 @@
 #include "actors/socketio/json_scan.hpp"
 #include "actors/socketio/json_text.hpp"
 #include "gossamer/ascii.hpp"
+#include "gossamer/json_marks.hpp"
 #include "gossamer/placeholders.hpp"
 
 #include <algorithm>
@@ -87,6 +88,15 @@ error_code decode_body(std::string_view rest, std::span<const bytes> attachments
   return set_payload(p, attachments, options.json_depth_max);
 }
 
+// The same on a copy in `block`, which the packet takes over. The client's tabs become spaces.
+error_code decode_copy(args_block* block, const decoder_options& options, packet& p) {
+  p.storage = args_block_ptr(block);
+  if (const auto wrong = decode_body(block->text(), block->attachments(), options, p)) return wrong;
+  // The payload is a part of the block, which is not shared yet.
+  marks::clear({const_cast<char*>(p.payload.data()), p.payload.size()});
+  return {};
+}
+
 }  // namespace
 
 // A packet whose attachments are still missing. Its block is not shared before the packet is
@@ -119,17 +129,18 @@ result<std::optional<packet>> decoder::on_text(std::string_view message,
   const int type = message[0] - '0';
   if (type <= 4) {
     made->type = static_cast<packet_type>(type);
-    if (const auto wrong = decode_body(rest, {}, options, *made)) return wrong;
+    const auto wrong = rest.find('\t') == std::string_view::npos
+                           ? decode_body(rest, {}, options, *made)
+                           : decode_copy(args_block::make(rest, 0), options, *made);
+    if (wrong) return wrong;
     return made;
   }
   made->type = type == 5 ? packet_type::event : packet_type::ack;
   const auto count = take_attachment_count(rest, options.attachments_max);
   if (!count) return count.error();
   auto* block = args_block::make(rest, *count);
-  made->storage = args_block_ptr(block);
   const std::span<bytes> attachments = block->attachments();
-  const auto wrong = decode_body(block->text(), attachments, options, *made);
-  if (wrong) return wrong;
+  if (const auto wrong = decode_copy(block, options, *made)) return wrong;
   if (!placeholders_in_range(made->payload, *count)) return errc::illegal_attachments;
   assembly_ =
       std::make_unique<assembly>(assembly{std::move(*made), attachments, 0, message.size()});

@@ -4,6 +4,7 @@
 #include "gossamer/json.hpp"
 #include "gossamer/json_marks.hpp"
 #include "gossamer/json_string.hpp"
+#include "gossamer/placeholders.hpp"
 
 #include <string>
 #include <vector>
@@ -62,6 +63,7 @@ frame_set encode_array(packet_type type, const packet_address& to, std::optional
   if (name) out.string(*name);
   out.splice(items);
   out.end_array();
+  if (to.parser == nullptr && !fits_default_parser(*text, attachments.size())) return {};
   return encode_packet(type, to, id, *text, attachments);
 }
 
@@ -113,7 +115,9 @@ result<frame_set> encode_event(const packet_address& to, std::optional<ack_id> i
                                std::string_view name, const args_view& items) {
   if (is_reserved_event(name)) return errc::reserved_event_name;
   if (to.parser != nullptr || !items.attachments().empty() || !is_plain_json(name)) {
-    return encode_array(packet_type::event, to, id, name, items);
+    auto made = encode_array(packet_type::event, to, id, name, items);
+    if (to.parser == nullptr && made.frames().empty()) return errc::illegal_attachments;
+    return made;
   }
   const prefix before(packet_type::event, to.nsp, id, 0);
   return frame_set(shared_frame::make(

@@ -6,6 +6,8 @@
 // text.
 //
 // Errors: errc::reserved_event_name for events. A parser that throws gives no frames.
+// Arguments that fail `fits_default_parser` give errc::illegal_attachments for an event, and no
+// frames for an ack.
 #pragma once
 
 #include "actors/socketio/frame_set.hpp"

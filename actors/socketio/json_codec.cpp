@@ -2,6 +2,7 @@
 
 #include "actors/socketio/json_scan.hpp"
 #include "actors/socketio/json_text.hpp"
+#include "gossamer/json_marks.hpp"
 
 #include <algorithm>
 #include <bitset>
@@ -127,7 +128,14 @@ bool json_codec<boost::json::array>::read(json_reader& in, boost::json::array& o
 bool json_codec<args>::read(json_reader& in, args& out) {
   if (in.next() != json_kind::array) return in.expected("array");
   const auto outline = socketio::outline_json(in.take(), socketio::json_depth_ceiling);
-  out = args(outline.items, outline.item_count, in.attachments());
+  std::string_view items = outline.items;
+  std::string cleared;
+  if (in.is_foreign()) {
+    cleared = items;
+    socketio::marks::clear(cleared);
+    items = cleared;
+  }
+  out = args(items, outline.item_count, in.attachments());
   return true;
 }
 

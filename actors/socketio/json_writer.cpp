@@ -1,11 +1,13 @@
 #include "actors/socketio/json_text.hpp"
 #include "gossamer/json.hpp"
+#include "gossamer/json_marks.hpp"
 #include "gossamer/placeholders.hpp"
 
 #include <array>
 #include <charconv>
 #include <cmath>
 #include <optional>
+#include <utility>
 
 namespace gossamer {
 namespace {
@@ -105,14 +107,35 @@ void json_writer::string(std::string_view given) {
 
 void json_writer::key(std::string_view name) {
   string(name);
+  if (!attachments_.empty() && name == "_placeholder") text_ += socketio::marks::no_placeholder;
   text_ += ':';
   comma_ = false;
 }
 
 void json_writer::binary(const bytes& given) {
   separate();
-  placeholder(attachments_.size());
+  placeholder(attach(given));
+}
+
+// Text without attachments needs no marks, so the first attachment adds those of the text so far.
+std::size_t json_writer::attach(const bytes& given) {
+  if (attachments_.empty() &&
+      (text_.find("_placeholder") != std::string::npos || text_.find("\\u") != std::string::npos)) {
+    const std::string earlier = std::exchange(text_, {});
+    socketio::append_without_placeholders(text_, earlier);
+  }
   attachments_.push_back(given);
+  return attachments_.size() - 1;
+}
+
+void json_writer::append_data(std::string_view json) {
+  if (!attachments_.empty()) return socketio::append_without_placeholders(text_, json);
+  text_ += json;
+}
+
+void json_writer::raw(std::string_view json) {
+  separate();
+  append_data(json);
 }
 
 void json_writer::placeholder(std::size_t number) {
@@ -157,17 +180,14 @@ void json_writer::splice(const args_view& given) {
     for (const auto& found : socketio::find_placeholders(items)) {
       if (!found.num || *found.num >= attachments.size()) continue;
       auto& number = renumbered[*found.num];
-      if (!number) {
-        number = attachments_.size();
-        attachments_.push_back(attachments[*found.num]);
-      }
-      text_ += items.substr(done, found.begin - done);
+      if (!number) number = attach(attachments[*found.num]);
+      append_data(items.substr(done, found.begin - done));
       placeholder(*number);
       done = found.end;
     }
     items.remove_prefix(done);
   }
-  text_ += items;
+  append_data(items);
 }
 
 }  // namespace gossamer

@@ -17,7 +17,17 @@ struct level {
   std::size_t found_before = 0;  // the number of placeholders in front of it
   bool marked = false;
   std::string_view num;
+  // What a client sees, which ignores marks.
+  std::string_view seen_flag{};  // the text from the value of `_placeholder` on
+  bool has_num = false;
 };
+
+// JavaScript's parsers look for `true`, and python-socketio for any truthy value beside a `num`.
+bool resembles_placeholder(const level& object) {
+  const std::string_view flag = object.seen_flag;
+  if (flag.empty() || flag.starts_with("false") || flag.starts_with("null")) return false;
+  return flag.starts_with("true") || object.has_num;
+}
 
 // The name between the quotes of a key; decoded into `buffer` where it has escapes.
 std::string_view name_of_key(std::string_view raw, std::string& buffer) {
@@ -46,6 +56,8 @@ class finder {
     while (at_ != end_) step();
     return std::move(found_);
   }
+  /// Valid after `run`.
+  [[nodiscard]] bool misleads_clients() const { return misleads_clients_; }
 
  private:
   void step() {
@@ -67,9 +79,15 @@ class finder {
     if (value == end_ || *value != ':' || open_.empty()) return;
     const std::string_view raw(begin, static_cast<std::size_t>(at_ - begin - 1));
     const std::string_view name = name_of_key(raw, buffer_);
+    if (name == "hasOwnProperty") misleads_clients_ = true;
     if (name != "_placeholder" && name != "num") return;
-    if (marks::tabs_at(at_, end_) == marks::no_placeholder.size()) return;
     value = skip_space(value + 1, end_);
+    if (name == "num") {
+      open_.back().has_num = true;
+    } else {
+      open_.back().seen_flag = text_.substr(offset(value));
+      if (marks::tabs_at(at_, end_) == marks::no_placeholder.size()) return;
+    }
     std::string_view given;
     const json_kind kind = kind_at(value, end_);
     if (kind == json_kind::number || kind == json_kind::boolean) {
@@ -87,6 +105,7 @@ class finder {
     if (open_.empty()) return;
     const level done = open_.back();
     open_.pop_back();
+    if (!done.marked && resembles_placeholder(done)) misleads_clients_ = true;
     if (!done.marked) return;
     // What a placeholder holds does not count.
     found_.resize(done.found_before);
@@ -103,7 +122,13 @@ class finder {
   std::vector<level> open_;
   std::vector<placeholder> found_;
   std::string buffer_;
+  bool misleads_clients_ = false;
 };
+
+bool all_in_range(const std::vector<placeholder>& found, std::size_t attachment_count) {
+  return std::ranges::all_of(
+      found, [&](const placeholder& p) { return p.num && *p.num < attachment_count; });
+}
 
 }  // namespace
 
@@ -112,9 +137,29 @@ std::vector<placeholder> find_placeholders(std::string_view text) {
 }
 
 bool placeholders_in_range(std::string_view text, std::size_t attachment_count) {
-  const auto found = find_placeholders(text);
-  return std::all_of(found.begin(), found.end(),
-                     [&](const placeholder& p) { return p.num && *p.num < attachment_count; });
+  return all_in_range(find_placeholders(text), attachment_count);
+}
+
+bool fits_default_parser(std::string_view text, std::size_t attachment_count) {
+  if (attachment_count == 0) return true;
+  finder search(text);
+  return all_in_range(search.run(), attachment_count) && !search.misleads_clients();
+}
+
+void append_without_placeholders(std::string& out, std::string_view text) {
+  const char* copied = text.data();
+  const char* const end = copied + text.size();
+  std::string buffer;
+  for (const char* at = std::find(copied, end, '"'); at != end; at = std::find(at, end, '"')) {
+    const char* const name = at + 1;
+    at = skip_string(at, end);
+    const char* const colon = skip_space(at, end);
+    if (colon == end || *colon != ':') continue;
+    if (name_of_key(std::string_view(name, at - 1), buffer) != "_placeholder") continue;
+    out.append(copied, at).append(marks::no_placeholder);
+    copied = colon;
+  }
+  out.append(copied, end);
 }
 
 }  // namespace gossamer::socketio

@@ -4,6 +4,7 @@
 #include "actors/socketio/msgpack.hpp"
 #include "gateway/redis/msgpack_js.hpp"
 #include "gossamer/json.hpp"
+#include "gossamer/json_marks.hpp"
 #include "runtime/base/limits.hpp"
 #include "runtime/base/wire.hpp"
 
@@ -184,7 +185,11 @@ packed::packed(std::string_view message) : storage_(std::make_unique<storage>())
   auto& rewritten = storage_->rewritten;
   const bool may_be_json = is_json_message(message);
   if (may_be_json && !is_json(message)) return;
-  if (may_be_json) rewritten = packed_values(message, {});
+  if (may_be_json) {
+    std::string json(message);
+    socketio::marks::clear(json);
+    rewritten = packed_values(json, {});
+  }
   auto read = unpack(may_be_json ? rewritten : message);
   if (!read) {
     rewritten = from_msgpack_js(message).value_or("");

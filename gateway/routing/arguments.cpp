@@ -72,6 +72,7 @@ void read_json_body(const routed_request& from, void* out, const socketio::value
         {{}, body.empty() ? "expected JSON, got nothing" : "expected JSON, got something else"});
   }
   json_reader in(body);
+  in.set_foreign();
   if (!type.read(in, out)) throw_bad_field("body", in.take_error());
 }
 

@@ -12,7 +12,7 @@ namespace gossamer {
 enum class errc {
   disconnected = 1,  // the socket is gone; nothing was sent
   ack_timeout,       // the client did not answer in time
-  bad_arguments,     // the answer is not of the expected type
+  bad_arguments,     // the answer has another type, or clients could not read the arguments
   lane_full,         // the queue of a lane or link is at its bound; see `was_partly_sent`
   server_stopped,    // the server is stopping or has stopped, or the namespace is gone
   dropped,           // a volatile packet was not sent, because the client is busy

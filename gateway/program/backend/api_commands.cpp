@@ -2,6 +2,7 @@
 
 #include "gateway/program/backend/json_fields.hpp"
 #include "gateway/tokens/claims.hpp"
+#include "runtime/base/limits.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -19,6 +20,26 @@ bool read_until(json_reader& in, double& out) {
   // A duration or a time in milliseconds would silently mean something else.
   return in.number(out) && (out == 0 || (out >= 1e9 && out < 1e12) ||
                             in.fail("must be a time in seconds since 1970, or 0"));
+}
+
+/// Takes the next value. False if it has more than `depth` levels of arrays and objects.
+bool fits_depth(json_reader& in, std::size_t depth) {
+  const json_kind kind = in.next();
+  if (kind != json_kind::array && kind != json_kind::object) return !in.take().empty();
+  if (depth == 0) return false;
+  const auto fits = [&in, depth](auto) -> bool { return fits_depth(in, depth - 1); };
+  return kind == json_kind::array ? in.each_item(fits) : in.each_member(fits);
+}
+
+/// Other nodes drop an event that exceeds the limits for clients.
+bool reaches_other_nodes(const command& given) {
+  if (given.event.size() > limits::event_name_bytes_max) return false;
+  if (given.arguments.items().size() < 2 * limits::json_depth_max) return true;
+  json_reader in(given.arguments.items());
+  while (in.next() != json_kind::none) {
+    if (!fits_depth(in, limits::json_depth_max - 1)) return false;
+  }
+  return true;
 }
 
 class command_reader {
@@ -94,6 +115,8 @@ class command_reader {
     if (into_.until && !can_bar()) return false;
     if (op == route::join || op == route::leave) return has_rooms_ || in_.fail("rooms is missing");
     const bool has_event = op == route::emit || op == route::ask;
+    if (has_event && !reaches_other_nodes(into_))
+      return in_.fail("event has over 4096 bytes, or args is nested over 512 deep");
     return !has_event || !into_.event.empty() || in_.fail("event is missing");
   }
 

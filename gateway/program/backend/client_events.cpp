@@ -218,10 +218,9 @@ std::optional<failure> pass_whisper(context& app, const socket& who, const args&
       (state.events != nullptr && state.events->rooms_to_leave().contains(read->room))) {
     return failure{"forbidden", "this socket is not in the room"};
   }
-  (void)who.to(read->room)
-      .volatile_()
-      .emit("gossamer:whisper",
-            app.facts.allows_eio3 ? in_ascii(read->delivered) : read->delivered);
+  const args delivered = app.facts.allows_eio3 ? in_ascii(read->delivered) : read->delivered;
+  if (who.to(read->room).volatile_().emit("gossamer:whisper", delivered) == errc::bad_arguments)
+    return failure{"bad_arguments", "the arguments have binary data and the key _placeholder"};
   return std::nullopt;
 }
 

@@ -1,6 +1,7 @@
 #include "gateway/program/backend/json_fields.hpp"
 
 #include "gossamer/event_names.hpp"
+#include "gossamer/json_marks.hpp"
 #include "runtime/base/plain_text.hpp"
 
 namespace gossamer::backend {
@@ -25,6 +26,7 @@ bool read_arguments(json_reader& in, args& out) {
     items += stripped(in.take());
     return true;
   });
+  socketio::marks::clear(items);
   out = args(items, count);
   return is_array;
 }

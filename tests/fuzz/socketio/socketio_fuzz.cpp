@@ -56,6 +56,7 @@ void relay(const packet& p) {
   if (p.type != packet_type::event || !p.has_name) return;
   if (p.id && !p.id->exact()) return;  // perhaps printed with an exponent, which is not a valid id
   const auto set = encode_event(p.nsp, p.id, p.name(), make_args(p.args));
+  if (!set && set.error() == errc::illegal_attachments && !p.args.attachments().empty()) return;
   GOSSAMER_CHECK(set.has_value());
   decoder again;
   auto got = again.on_text(set->frames()[0].payload().substr(1));

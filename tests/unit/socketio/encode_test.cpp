@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -121,7 +122,11 @@ TEST(SocketioEncode, DecodesToWhatWasEncoded) {
       ASSERT_EQ(p.name(), name);
     }
     ASSERT_EQ(p.args.size(), given.size());
-    for (std::size_t i = 0; i < given.size(); ++i) ASSERT_EQ(p.args.raw(i), given.raw(i));
+    for (std::size_t i = 0; i < given.size(); ++i) {
+      std::string expected(given.raw(i));
+      std::ranges::replace(expected, '\t', ' ');
+      ASSERT_EQ(p.args.raw(i), expected);
+    }
     ASSERT_EQ(std::vector<bytes>(p.args.attachments().begin(), p.args.attachments().end()),
               std::vector<bytes>(given.attachments().begin(), given.attachments().end()));
   }

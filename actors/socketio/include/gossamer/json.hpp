@@ -97,6 +97,10 @@ class json_reader {
   }
   [[nodiscard]] std::span<const bytes> attachments() const { return attachments_; }
 
+  /// Declares that the text is from outside, so that its tabs become no marks in `args`.
+  void set_foreign() { is_foreign_ = true; }
+  [[nodiscard]] bool is_foreign() const { return is_foreign_; }
+
  private:
   /// In a lossless_scope, takes NaN or an infinity. `null`, which is plain JSON's form of them, is
   /// NaN. False without an error for any other value.
@@ -109,6 +113,7 @@ class json_reader {
   const char* end_;
   std::span<const bytes> attachments_;
   conversion_error error_;
+  bool is_foreign_ = false;
 };
 
 template <class F>
@@ -138,7 +143,8 @@ bool json_reader::each_member(F&& read, std::string_view what) {
 
 /// Appends JSON text to a buffer, and binary values to a list of attachments. Adds the commas.
 /// Escapes text as JSON.stringify does, writes numbers in full, NaN and infinities as null, and
-/// `bytes` as `{"_placeholder":true,"num":i}`, numbered in order.
+/// `bytes` as `{"_placeholder":true,"num":i}`, numbered in order. Once it has an attachment, it
+/// marks all other members named `_placeholder` (json_marks.hpp).
 class json_writer {
  public:
   /// Appends to both, which outlive the writer.
@@ -160,7 +166,7 @@ class json_writer {
   void string(std::string_view given);
   void binary(const bytes& given);
   /// Valid JSON text that names no attachments.
-  void raw(std::string_view json) { scalar(json); }
+  void raw(std::string_view json);
   void json(const boost::json::value& given);
   /// The items of `given`. Their placeholders get the numbers of this writer's attachments.
   void splice(const args_view& given);
@@ -177,6 +183,9 @@ class json_writer {
   void open(char bracket);
   void close(char bracket);
   void placeholder(std::size_t number);
+  /// Returns the number of the new attachment.
+  std::size_t attach(const bytes& given);
+  void append_data(std::string_view json);
   void non_finite(double given);
 
   std::string& text_;

@@ -9,11 +9,13 @@
 //     {"_placeholder":true,"num":0}<tab>       an ArrayBuffer, where a Buffer has no mark
 //     {"_placeholder"<tab x2>:...              a member of that name, and no placeholder
 //
-// Who does not look for marks sees null, a string, a binary. JSON.stringify writes no white space,
-// so clients of the default parser make no marks.
+// Who does not look for marks sees null, a string, a binary. Tabs in JSON from outside are
+// only white space, so such text passes through `clear` before it becomes arguments.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
+#include <span>
 #include <string_view>
 
 namespace gossamer::socketio::marks {
@@ -27,6 +29,11 @@ inline constexpr std::string_view date = "\t";
 inline constexpr std::string_view array_buffer = "\t";
 /// Between the name `"_placeholder"` and its colon.
 inline constexpr std::string_view no_placeholder = "\t\t";
+
+/// Turns all tabs into spaces. `json` must be valid, so that none of its strings has a raw tab.
+inline void clear(std::span<char> json) {
+  std::replace(json.begin(), json.end(), '\t', ' ');
+}
 
 /// How many tabs follow `at`.
 [[nodiscard]] inline std::size_t tabs_at(const char* at, const char* end) {

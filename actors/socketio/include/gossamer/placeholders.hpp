@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -21,5 +22,14 @@ struct placeholder {
 
 /// Do all placeholders name one of `attachment_count` attachments?
 [[nodiscard]] bool placeholders_in_range(std::string_view text, std::size_t attachment_count);
+
+/// Can clients of the default parser read `text` beside so many attachments? They know no marks,
+/// and their format has no escape. So a binary packet must not hold another object that they take
+/// for a placeholder, nor the key `hasOwnProperty`, which socket.io-parser 4.0 calls.
+[[nodiscard]] bool fits_default_parser(std::string_view text, std::size_t attachment_count);
+
+/// Appends `text` with marks on whatever would count as a placeholder. It may be any part of a
+/// JSON text that begins and ends outside of strings.
+void append_without_placeholders(std::string& out, std::string_view text);
 
 }  // namespace gossamer::socketio
