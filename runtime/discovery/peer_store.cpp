@@ -87,21 +87,22 @@ void peer_store::keep(std::uint64_t epoch, std::vector<address> living) {
   if (living.size() > seeds_max) living.resize(seeds_max);
   latest_.epoch = epoch;
   if (!living.empty()) latest_.peers = std::move(living);
-  if (latest_ != written_ && !armed()) home_.arm(*this, write_at_);
+  if ((latest_ != written_ || failing_) && !armed()) home_.arm(*this, write_at_);
 }
 
 void peer_store::on_timer(time_point now) {
-  if (latest_ == written_) return;
-  write_at_ = now + write_interval;
   const bool busy = writing_.valid() && writing_.wait_for(seconds(0)) != std::future_status::ready;
-  if (busy) return home_.arm(*this, write_at_);  // the disk is slow
+  if (!busy && latest_ == written_ && !failing_) return;
+  // The next look finds out whether the write has failed.
+  home_.arm(*this, write_at_ = now + write_interval);
+  if (busy) return;  // the disk is slow
   writing_ = std::async(std::launch::async, [this, what = latest_] { write(what); });
   written_ = latest_;
 }
 
 void peer_store::write(const remembered_peers& what) {
   const auto done = replace_file(path_, what.text());
-  const bool was_failing = std::exchange(failing_, !done);
+  const bool was_failing = failing_.exchange(!done);
   if (was_failing == failing_) return;
   if (done) {
     home_.log().info("peers are written again file={}", path_);

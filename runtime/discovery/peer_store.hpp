@@ -19,6 +19,7 @@
 #include "runtime/lanes/lane.hpp"
 #include "runtime/membership/address.hpp"
 
+#include <atomic>
 #include <cstdint>
 #include <future>
 #include <optional>
@@ -66,8 +67,8 @@ class peer_store final : private timer {
   std::string path_;
   remembered_peers latest_;
   remembered_peers written_;
-  time_point write_at_;   // not earlier
-  bool failing_ = false;  // used by the thread that writes
+  time_point write_at_;  // not earlier
+  std::atomic<bool> failing_{false};
   std::future<void> writing_;
 };
 
