@@ -240,9 +240,9 @@ void bridge::hear_event(const subscription& on, std::string_view channel,
     if (!namespace_as_socket_id_) {
       if (log_limiter_.lets("of", home_.now())) {
         log_.warn(
-            "redis: an emitter uses of(id) for the socket {}: it must use to(id), or set "
+            "redis: an emitter uses of(id) for the socket {}...: it must use to(id), or set "
             "redis_namespace_as_socket_id",
-            id);
+            id.substr(0, 4));  // The whole id may be that of a session.
       }
       return;
     }

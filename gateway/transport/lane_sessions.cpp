@@ -9,6 +9,7 @@
 #include "gateway/transport/session_nodes.hpp"
 #include "gateway/transport/websocket_stream.hpp"
 #include "gateway/websocket/handshake.hpp"
+#include "runtime/base/log_alias.hpp"
 #include "runtime/base/random.hpp"
 #include "runtime/lanes/paused_lanes.hpp"
 
@@ -150,7 +151,9 @@ session_driver& lane_sessions::add(const session_id& id, const engineio::request
   sessions_.insert(*made);
   counters_.opened.add();
   open_count(counters_, made->transport()).add();
-  options().log.debug("session opened sid={} transport={}", id.text(), name_of(made->transport()));
+  if (options().log.enabled(log_level::debug))
+    options().log.debug("session opened sid={} transport={}", log_alias(id.text()),
+                        name_of(made->transport()));
   return *made;
 }
 
@@ -247,7 +250,7 @@ void lane_sessions::session_upgraded(session_driver& session) {
   counters_.websocket.add();
   counters_.upgraded.add();
   release_polls(session.id());  // a client upgrades only after the answer to its last poll
-  options().log.debug("session upgraded sid={}", session.id().text());
+  options().log.debug("session upgraded sid={}", log_alias(session.id().text()));
 }
 
 void lane_sessions::session_ended(session_driver& session, engineio::close_cause cause) {
@@ -263,8 +266,10 @@ void lane_sessions::session_ended(session_driver& session, engineio::close_cause
   open_count(counters_, session.transport()).subtract();
   const auto level =
       cause == engineio::close_cause::slow_client ? log_level::warn : log_level::debug;
-  options().log.write(level, "session closed sid={} reason={} transport={}", session.id().text(),
-                      engineio::text(cause), name_of(session.transport()));
+  if (options().log.enabled(level))
+    options().log.write(level, "session closed sid={} reason={} transport={}",
+                        log_alias(session.id().text()), engineio::text(cause),
+                        name_of(session.transport()));
   ended_.emplace_back(&session);
   home_.mark_dirty(*this);
 }

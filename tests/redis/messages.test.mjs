@@ -43,7 +43,8 @@ describe('ids', () => {
     emitter.of('/workspace-0123456789').emit('for a namespace');
     emitter.of(`/${client.id}`).emit('for a socket');
     await logs(server, /an emitter uses of\(id\)/);
-    assert.ok(server.errors().includes(`for the socket ${client.id}`), server.errors());
+    assert.ok(server.errors().includes(`for the socket ${client.id.slice(0, 4)}...`), server.errors());
+    assert.ok(!server.errors().includes(client.id), server.errors());
     assert.doesNotMatch(server.errors(), /workspace/);
   }));
 

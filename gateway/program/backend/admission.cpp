@@ -7,6 +7,7 @@
 #include "gateway/program/backend/room_history.hpp"
 #include "gateway/program/backend/room_presence.hpp"
 #include "gateway/tokens/claims.hpp"
+#include "runtime/base/log_alias.hpp"
 #include "runtime/base/random.hpp"
 
 #include <algorithm>
@@ -51,6 +52,10 @@ credentials credentials_of(const socket& who) {
   if (who.revision() == 3) return {asked.query("token")};
   if (auto token = asked.auth<std::string>("token")) return {std::move(token)};
   return {asked.auth("token").is_null() ? std::nullopt : std::optional<std::string>("")};
+}
+
+std::string id_for_log(const socket& who) {
+  return who.revision() == 3 ? log_alias(who.id()) : who.id();
 }
 
 names rooms_to_join(const permissions& of) {
@@ -146,7 +151,7 @@ std::string connect_request(const context& app, const socket& who, const credent
       is_foreign_origin(asked.info(), app.facts.cors_origins)) {
     app.facts.log.debug(
         "cookies withheld id={} reason=its page is not in cors_origins, or it uses JSONP",
-        who.id());
+        id_for_log(who));
   }
   std::string auth(asked.auth_args().items());
   if (given.is_refresh) {
@@ -403,7 +408,7 @@ task<> admit_client(context& app, const socket& who, const next& proceed) {
   if (!made.denied) co_await check_revocation(app, made);
   if (who.stop_token().stop_requested()) co_return;
   if (made.denied) {
-    app.facts.log.debug("client refused id={} code={}", who.id(), made.denied->code);
+    app.facts.log.debug("client refused id={} code={}", id_for_log(who), made.denied->code);
     if (made.denied->is_temporary) co_return close_late(app, who, began);
     co_return proceed(refusal{made.denied->code, made.denied->json});
   }

@@ -1,7 +1,7 @@
 // The program's log: lines with time and level on stderr, as text or JSON.
 //
-//     2026-01-31T12:00:00.123Z info session closed session=... reason=ping timeout
-//     {"time":"2026-01-31T12:00:00.123Z","level":"info","message":"session closed session=..."}
+//     2026-01-31T12:00:00.123Z info session closed sid=... reason=ping timeout
+//     {"time":"2026-01-31T12:00:00.123Z","level":"info","message":"session closed sid=..."}
 #pragma once
 
 #include "gossamer/log.hpp"

@@ -1,5 +1,6 @@
 // A request for a session of another lane whose queue is full gets 503. The session ends, because
 // it has lost a message.
+#include "runtime/base/log_alias.hpp"
 #include "tests/unit/server/loopback.hpp"
 
 #include <gmock/gmock.h>
@@ -109,7 +110,7 @@ TEST_F(BusyOwner, AnswersWith503) {
   EXPECT_GT(taken, 0U);
   EXPECT_LT(taken, posts - 1);
   // A message must not be lost between others. So the refused message ends its session.
-  const auto line = server_.log.wait_for("sid=" + sessions[posts - 1]->sid + " reason=");
+  const auto line = server_.log.wait_for("sid=" + log_alias(sessions[posts - 1]->sid) + " reason=");
   EXPECT_THAT(line, HasSubstr("reason=post_aborted"));
   EXPECT_EQ(sessions[posts - 1]->wire.get(sessions[posts - 1]->target()).status, 400U);
   EXPECT_EQ(holder_of_busy->echo("again"), R"(["again"])");

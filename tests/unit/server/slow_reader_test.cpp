@@ -1,6 +1,7 @@
 // Clients that do not read: on a WebSocket, without a poll, and with an answer that they do not
 // read. The server queues as much for them as the limits allow, and then closes them. Other clients
 // are not affected.
+#include "runtime/base/log_alias.hpp"
 #include "tests/unit/server/heap.hpp"
 #include "tests/unit/server/loopback.hpp"
 
@@ -93,7 +94,7 @@ TEST_F(SlowReader, IsClosedAtTheLimitOfItsQueue) {
   ASSERT_TRUE(closed());
   EXPECT_THAT(ended_future_.get(), HasSubstr("transport error"));
   const auto line = server_.log.wait_for("reason=slow_client");
-  EXPECT_THAT(line, HasSubstr("sid=" + slow.sid));
+  EXPECT_THAT(line, HasSubstr("sid=" + log_alias(slow.sid)));
   EXPECT_GT(most, static_cast<std::ptrdiff_t>(hard_limit));
   EXPECT_LT(most, static_cast<std::ptrdiff_t>(cap) + slack);
   EXPECT_TRUE(eventually([&] { return io().counts().connections == 1; }));
@@ -124,7 +125,7 @@ TEST_F(SlowReader, IsClosedAtThePingTimeoutIfItDoesNotPoll) {
   EXPECT_FALSE(closed());
   ASSERT_TRUE(eventually([&] { return bystander.next_by_now(), closed(); }));
   EXPECT_THAT(ended_future_.get(), HasSubstr("ping timeout"));
-  EXPECT_THAT(server_.log.wait_for("reason=ping_timeout"), HasSubstr("sid=" + sid));
+  EXPECT_THAT(server_.log.wait_for("reason=ping_timeout"), HasSubstr("sid=" + log_alias(sid)));
   EXPECT_EQ(slow.get(with_sid(polling_url, sid)).status, 400U);
   EXPECT_EQ(io().counts().polling_sessions, 0U);
 }
@@ -135,7 +136,7 @@ TEST_F(SlowReader, IsClosedAtTheLimitOfItsQueueIfItDoesNotPoll) {
   const auto sid = join_by_polling(slow);
   const auto most = emit_news_until(bystander, [&] { return closed(); });
   ASSERT_TRUE(closed());
-  EXPECT_THAT(server_.log.wait_for("reason=slow_client"), HasSubstr("sid=" + sid));
+  EXPECT_THAT(server_.log.wait_for("reason=slow_client"), HasSubstr("sid=" + log_alias(sid)));
   EXPECT_LT(most, static_cast<std::ptrdiff_t>(cap) + slack);
   EXPECT_EQ(bystander.echo("still here"), R"(["still here"])");
 }

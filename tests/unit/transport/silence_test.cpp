@@ -1,5 +1,6 @@
 // Clients that are silent, and clients that only seem to be: sessions over real connections, in
 // virtual time.
+#include "runtime/base/log_alias.hpp"
 #include "runtime/lanes/manual_clock.hpp"
 
 #include "test_server.hpp"
@@ -118,7 +119,7 @@ TEST(TransportSilence, PingsClientsAndClosesSilentOnes) {
   EXPECT_EQ(server.app.notes.next(), "closed: ping timeout");
   EXPECT_EQ(server.log.next().substr(0, 14), "session opened");
   EXPECT_EQ(server.log.next(),
-            "session closed sid=" + sid + " reason=ping_timeout transport=polling");
+            "session closed sid=" + log_alias(sid) + " reason=ping_timeout transport=polling");
 }
 
 TEST(TransportSilence, ClosesOnlyTheProbeAtTheUpgradeTimeout) {
