@@ -71,4 +71,13 @@ std::optional<errc> refuses_revision(const request& asked, bool allow_eio3) {
   return std::nullopt;
 }
 
+// The other clients put EIO first, and have no dot in their timestamp.
+bool is_python_client(std::string_view target) {
+  constexpr std::string_view usual = "transport=polling&EIO=4";
+  const auto at = target.rfind(usual);
+  if (at == std::string_view::npos) return false;
+  const std::string_view rest = target.substr(at + usual.size());
+  return rest.empty() || (rest.starts_with("&t=") && rest.find('.') != std::string_view::npos);
+}
+
 }  // namespace gossamer::engineio

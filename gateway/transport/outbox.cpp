@@ -4,6 +4,14 @@
 
 namespace gossamer::transport {
 
+shared_frame outbox::take() {
+  shared_frame first = std::move(frames[taken_count]);
+  if (2 * ++taken_count >= frames.size())
+    frames.erase(frames.begin(),
+                 frames.begin() + static_cast<std::ptrdiff_t>(std::exchange(taken_count, 0)));
+  return first;
+}
+
 std::unique_ptr<outbox> outbox_pool::take() {
   if (free_.empty()) return std::make_unique<outbox>();
   auto taken = std::move(free_.back());
@@ -16,7 +24,7 @@ void outbox_pool::give_back(std::unique_ptr<outbox> used) {
     return;
   }
   used->frames.clear();
-  used->payload_bytes = 0;
+  used->payload_bytes = used->taken_count = 0;
   used->compressible = false;
   free_.push_back(std::move(used));
 }

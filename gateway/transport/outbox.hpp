@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <span>
 #include <vector>
 
 namespace gossamer::transport {
@@ -13,8 +14,15 @@ namespace gossamer::transport {
 struct outbox {
   std::vector<shared_frame> frames;
   std::size_t payload_bytes = 0;  // an upper bound for their size in a payload
-  time_point since{};             // when the first frame was added
+  time_point since{};             // when the first frame was added, or a poll last took some
   bool compressible = false;      // at least one frame may be compressed
+  std::size_t taken_count = 0;    // So many of the first frames are empty.
+
+  [[nodiscard]] std::span<const shared_frame> waiting() const {
+    return std::span(frames).subspan(taken_count);
+  }
+  /// Removes the first waiting frame.
+  [[nodiscard]] shared_frame take();
 };
 
 /// The unused outboxes of a lane, for reuse.

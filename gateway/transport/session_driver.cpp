@@ -206,7 +206,7 @@ http::buffer_usage session_driver::measure_buffers() {
     used.is_output_stalled |=
         !frames.empty() && home().now() - progress >= milliseconds(limits::buffer_stall_ms);
   };
-  if (outbox_ != nullptr) add_output(outbox_->frames, outbox_->since);
+  if (outbox_ != nullptr) add_output(outbox_->waiting(), outbox_->since);
   if (websocket_ != nullptr) {
     add_output(websocket_->waiting_frames(), websocket_->last_progress());
     used.input_bytes += websocket_->input_bytes();
@@ -357,7 +357,7 @@ void session_driver::execute(effect what, const request_key& request) {
 void session_driver::adopt_probe() {
   owner_.session_upgraded(*this);
   if (outbox_ == nullptr) return;
-  for (const auto& frame : outbox_->frames) send_over_websocket(frame);
+  for (const auto& frame : outbox_->waiting()) send_over_websocket(frame);
   give_outbox_back();
 }
 
@@ -540,21 +540,34 @@ payload_form session_driver::answer_form(effect how) const {
 }
 
 void session_driver::answer_poll(effect how) {
+  const bool late = how == effect::answer_late_close;
+  const bool closes = late || how == effect::answer_poll_close;
+  // This client reconnects after a failed poll, as the others do after the close packet.
+  if (is_python_ && closes && close_as_ != disconnect_reason::forced_server_close)
+    return owner_.answer(std::exchange(poll_, {}), empty_answer(400));
   const payload_form form = answer_form(how);
   engineio::payload_writer payload(form);
   const bool compressible = outbox_ != nullptr && outbox_->compressible;
   if (how == effect::answer_poll_noop) {
     payload.add(engineio::packet_type::noop);
+  } else if (is_python_ && session_.revision() == 4 && outbox_ != nullptr &&
+             outbox_->waiting().size() > engineio::python_packets_max) {
+    for (std::size_t i = 0; i < engineio::python_packets_max; ++i) {
+      const shared_frame frame = outbox_->take();
+      payload.add(frame);
+      outbox_->payload_bytes -= engineio::payload_size(frame);
+      owner_.counters().outbox_bytes.subtract(engineio::payload_size(frame));
+    }
+    outbox_->since = home().now();
   } else if (outbox_ != nullptr) {
     payload.reserve(outbox_->payload_bytes + 2);
-    for (const auto& frame : outbox_->frames) payload.add(frame);
+    for (const auto& frame : outbox_->waiting()) payload.add(frame);
     give_outbox_back();
     drained_ = true;
     home().mark_dirty(*this);
   }
-  const bool late = how == effect::answer_late_close;
   if (late && payload.empty()) payload.add(engineio::packet_type::noop);
-  if (late || how == effect::answer_poll_close) payload.add(engineio::packet_type::close);
+  if (closes) payload.add(engineio::packet_type::close);
   respond(payload.take(), form, compressible);
 }
 

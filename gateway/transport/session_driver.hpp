@@ -178,6 +178,7 @@ class session_driver final : public websocket_session, private timer, private fl
   bool throttled_ : 1 = false;         // its packets wait for the rate, or for a queue
   bool was_charged_ : 1 = false;       // it has a `source_pause`
   bool is_audited_ : 1 = false;        // in the lane's buffer_audit
+  const bool is_python_ : 1 = engineio::is_python_client(handshake_->url());
 };
 
 static_assert(sizeof(session_driver) <= 320, "every idle client costs this much");
