@@ -93,8 +93,10 @@ void endpoint::on_connection(const socket& admin) {
     session = login_.make_session(wall_now());
     admin.emit("session", session);
   }
+  login_.remember(session);
+  // The UI reconnects after a close, and opens its login form when it is refused.
   const seconds left = std::min(login::expiry_of(session) - wall_now(), login::session_time);
-  const pending_call expiry = io_.after(left, [admin] { admin.disconnect(true); });
+  const pending_call expiry = io_.after(left, [admin] { admin.close_connection(); });
   admin.on_disconnect([expiry](const socket&, disconnect_reason) { expiry.cancel(); });
   json::array features;
   features.emplace_back("AGGREGATED_EVENTS");

@@ -60,12 +60,21 @@ login::verdict login::check_session(std::string_view session, std::string_view a
                                     time_point now, seconds wall) {
   const seconds expiry = expiry_of(session);
   if (expiry <= wall) return verdict::refused;
+  if (std::ranges::count(remembered_, signature_of(session)) != 0) return verdict::admitted;
   return decide(sessions_, session, make_session(expiry - session_time), address, now);
 }
 
 std::string login::make_session(seconds wall) const {
   const std::string expiry = std::to_string((wall + session_time).count());
   return expiry + "." + signature_of("session " + expiry);
+}
+
+void login::remember(std::string_view session) {
+  constexpr std::size_t remembered_max = 256;
+  std::string signature = signature_of(session);
+  std::erase(remembered_, signature);
+  remembered_.push_back(std::move(signature));
+  if (remembered_.size() > remembered_max) remembered_.pop_front();
 }
 
 }  // namespace gossamer::admin_ui

@@ -11,6 +11,7 @@
 
 #include <array>
 #include <cstdint>
+#include <deque>
 #include <string>
 #include <string_view>
 
@@ -33,6 +34,9 @@ class login {
   /// 0 if it is malformed.
   [[nodiscard]] static seconds expiry_of(std::string_view session);
   [[nodiscard]] std::string make_session(seconds wall) const;
+  /// Exempts the session of an admitted admin from the throttle, so that nobody locks it out. It
+  /// keeps the last 256.
+  void remember(std::string_view session);
 
  private:
   /// For each group of addresses, the time at which it has its whole burst again.
@@ -45,6 +49,7 @@ class login {
   std::string credentials_;
   budgets passwords_{};
   budgets sessions_{};  // Wrong passwords do not lock out an admin who has a session.
+  std::deque<std::string> remembered_;  // their signatures
 };
 
 }  // namespace gossamer::admin_ui

@@ -5,6 +5,7 @@
 #include "gateway/server/server_parts.hpp"
 #include "gossamer/cluster.hpp"
 #include "gossamer/http/ready_middleware.hpp"
+#include "runtime/base/origin.hpp"
 
 #include <filesystem>
 
@@ -12,6 +13,19 @@ namespace gossamer {
 namespace {
 
 constexpr std::size_t admin_request_bytes_max = 16'384;
+constexpr const char* hosted_admin_ui = "https://admin.socket.io";
+
+// CORS covers neither WebSockets nor JSONP, so any page could otherwise try passwords from an
+// admin's browser.
+bool may_be_admin_page(const handshake_info& asked) {
+  if (asked.query("j")) return false;
+  const auto origin = asked.header("origin");
+  if (!origin || origin == hosted_admin_ui) return true;
+  // A proxy may have replaced Host. No page can set these two fields.
+  if (asked.header("sec-fetch-site") == "same-origin") return true;
+  return is_origin_of(*origin, asked.header("host").value_or("")) ||
+         is_origin_of(*origin, asked.header("x-forwarded-host").value_or(""));
+}
 
 options admin_server_options(const options& of, const admin_ui_options& how) {
   if (how.password.size() < 8) refuse_option("admin_ui_password: must have at least 8 bytes");
@@ -31,8 +45,13 @@ options admin_server_options(const options& of, const admin_ui_options& how) {
   own.max_http_buffer_size = admin_request_bytes_max;
   own.connect_timeout = seconds(10);
   // The hosted copy of the UI needs this. No cookie admits anybody.
-  own.cors.emplace().origin = http::origin_policy::fixed("https://admin.socket.io");
+  own.cors.emplace().origin = http::origin_policy::fixed(hosted_admin_ui);
   own.cors->credentials = true;
+  own.allow_request = [](const std::shared_ptr<const handshake_info>& asked,
+                         const handshake_decision& decide) {
+    decide(may_be_admin_page(*asked),
+           "the page's origin is neither Host, X-Forwarded-Host nor https://admin.socket.io");
+  };
   return own;
 }
 

@@ -2,6 +2,7 @@
 
 #include "gateway/program/backend/json_fields.hpp"
 #include "gossamer/ascii.hpp"
+#include "runtime/base/origin.hpp"
 #include "runtime/base/utf8.hpp"
 
 #include <algorithm>
@@ -136,13 +137,9 @@ bool is_foreign_origin(const handshake_info& of, std::span<const std::string> al
     return site == "cross-site" || site == "same-site";
   }
   const std::string origin = lower_case(*given);
-  const auto scheme_end = origin.find("://");
-  if (scheme_end == std::string::npos) return true;
+  if (origin.find("://") == std::string::npos) return true;
   const auto is_it = [&origin](const std::string& one) { return lower_case(one) == origin; };
-  const std::string page_host = origin.substr(scheme_end + 3);
-  const std::string host = lower_case(of.header("host").value_or(""));
-  const char* const usual_port = origin.starts_with("https:") ? ":443" : ":80";
-  return host != page_host && host != page_host + usual_port &&
+  return !is_origin_of(origin, of.header("host").value_or("")) &&
          std::ranges::none_of(allowed, is_it);
 }
 
