@@ -12,7 +12,7 @@ import headers
 import threads
 
 FOLDER = "docs/api"
-GUIDES = ("docs/entities.md", "docs/presence.md")  # guides that are also the API page of their topic
+GUIDES = ("docs/entities.md", "docs/fairness.md", "docs/presence.md")  # guides that are also the API page of their topic
 PIECE = re.compile(r"((?:^[ \t]*// example: [^\n]*\n)+)(.*?)^[ \t]*// end\n", re.MULTILINE | re.DOTALL)
 NAMES = re.compile(r"// example: (.*)")
 SHOWN = re.compile(r"^<!-- example: (.+?) -->\n(?:```cpp\n(.*?)^```\n)?", re.MULTILINE | re.DOTALL)
@@ -47,6 +47,7 @@ WITHOUT = {
     "nsp::core": "inner: for gossamer's own templates",
     "args_view::read": "inner: for gossamer's own templates",
     "socket::ref": "inner: for gossamer's own templates",
+    "remote_socket::ref": "inner: for backend mode",
     "admission::data": "inner: what admit(value) holds until the socket has it",
     "admission::data_type": "inner: what admit(value) holds until the socket has it",
     "completion::await_ready": "co_await calls it",

@@ -16,7 +16,8 @@ NOT_CALLED = {
     **{f"socket::{name}": LANE for name in (
         "connected", "disconnected", "recovered", "stop_token", "rooms", "handshake", "transport", "revision", "data", "set_data",
         "find_data", "on", "once", "off", "listener_count", "on_any", "prepend_any", "off_any", "listeners_any", "on_any_outgoing",
-        "prepend_any_outgoing", "off_any_outgoing", "listeners_any_outgoing", "on_disconnecting", "on_disconnect", "use", "on_error")},
+        "prepend_any_outgoing", "off_any_outgoing", "listeners_any_outgoing", "on_disconnecting", "on_disconnect", "use", "on_error",
+        "charge_to")},
     **{f"server::{name}": OUTSIDE for name in ("listen", "listen_ops", "mount_ops", "mount_engine", "run", "stop", "poll", "poll_fd",
                                                "serve_until", "serve_admin_ui")},
     "cluster_handle::join": OUTSIDE,
@@ -24,7 +25,7 @@ NOT_CALLED = {
     "nsp::single_lane": "before listen",
     "server::entities": "before listen",
     "nsp::attach": "as nsp::on, which it calls",
-    "nsp::ref": INNER, "nsp::core": INNER, "socket::ref": INNER,
+    "nsp::ref": INNER, "nsp::core": INNER, "socket::ref": INNER, "remote_socket::ref": INNER,
 }
 
 

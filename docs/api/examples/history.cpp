@@ -90,7 +90,7 @@ TEST_F(ApiHistory, Options) {
   // example: history_options::bytes_max, history_options::copies, history_options::nsp
   // example: history_options::arguments_for_clients, history::members_without
   // example: history_entry::number, history_entry::time, history_entry::event
-  // example: history_entry::arguments
+  // example: history_entry::arguments, history_options::replay_bytes_per_second_max
   const auto with_number = [](const gossamer::history_entry& entry) {
     if (entry.event != "price") return entry.arguments;
     return gossamer::make_args(entry.number, entry.arguments, entry.time.time_since_epoch());
@@ -102,7 +102,8 @@ TEST_F(ApiHistory, Options) {
                                     .bytes_max = 1'000'000,
                                     .copies = 3,
                                     .nsp = "/",
-                                    .arguments_for_clients = with_number});
+                                    .arguments_for_clients = with_number,
+                                    .replay_bytes_per_second_max = 10'000'000});
   const bool reaches_all_nodes = past.members_without() == 0;
   // end
   EXPECT_TRUE(reaches_all_nodes);

@@ -192,12 +192,13 @@ TEST(ApiOptions, BlockingThreads) {
 
 TEST(ApiOptions, Bounds) {
   // example: options::send_soft_bytes, options::send_hard_bytes, options::send_cap_bytes
-  // example: options::connections_max, options::max_http_buffer_size
+  // example: options::connections_max, options::max_http_buffer_size, options::buffer_bytes_max
   gossamer::options how;
   how.max_http_buffer_size = 100'000;  // bytes of one message from a client
   how.send_soft_bytes = 64 << 10;      // unsent bytes of one client: no volatile packets over it,
   how.send_hard_bytes = 1 << 20;       // closed over it if it takes nothing any more,
   how.send_cap_bytes = 8 << 20;        // closed over it anyway
+  how.buffer_bytes_max = 256 << 20;    // the buffers of all clients together
   how.connections_max = 1;             // more are answered 503
   gossamer::server io(how);
   // end
@@ -252,13 +253,15 @@ TEST(ApiOptions, Timeouts) {
 
 TEST(ApiOptions, Ops) {
   // example: options::ops, ops_options::host, ops_options::port, options::lane_hangs_after
+  // example: options::public_probes
   gossamer::options how;
   how.ops = gossamer::ops_options{.host = "127.0.0.1", .port = 0};  // from the first listen() on
   how.lane_hangs_after = 2s;  // a lane that is held longer makes /healthz answer 503
+  how.public_probes = true;
   gossamer::server io(how);
   // end
   const brief_end soon(io);
-  (void)listen(io);
+  EXPECT_EQ(test_client(listen(io)).get("/healthz").status, 200U);
   EXPECT_EQ(test_client(io.ops_address()->port).get("/healthz").body, R"({"status":"ok"})");
 }
 

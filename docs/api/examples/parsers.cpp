@@ -1,6 +1,7 @@
 // The examples of docs/api/parsers.md: how packets travel.
 #include "tests/unit/api/site.hpp"
 
+#include <algorithm>
 #include <array>
 #include <gossamer/parser.hpp>
 
@@ -36,6 +37,7 @@ class lines final : public gossamer::parser {
     if (const auto id = field(); !id.empty()) p.id = gossamer::ack_id::parse(id);
     p.json = line;          // the server checks that it is JSON, and the rest of the packet
     p.attachments.clear();  // this one takes in none
+    std::replace(p.json.begin(), p.json.end(), '\t', ' ');
     return std::optional(std::move(p));
   }
 

@@ -171,6 +171,20 @@ TEST_F(ApiRouters, Applications) {
   EXPECT_EQ(ask("POST /", {}, "eleven bytes").status, 413U);
 }
 
+TEST_F(ApiRouters, ReadBodyIf) {
+  const auto is_valid_key = [](std::string_view key) { return key == "right"; };
+  // example: application::read_body_if
+  http::application uploads;
+  uploads.read_body_if([is_valid_key](const http::request& head) {
+    return is_valid_key(head.header("X-Key").value_or(""));
+  });
+  // end
+  uploads.post("/file", [] {});
+  io.http().use("/uploads", uploads);
+  EXPECT_EQ(ask("POST /uploads/file", "X-Key: right\r\n", "content").status, 204U);
+  EXPECT_EQ(ask("POST /uploads/file", "X-Key: wrong\r\n", "content").status, 413U);
+}
+
 TEST_F(ApiRouters, Cookies) {
   // example: responder::cookie, responder::clear_cookie, routed_request::form
   io.http().post("/theme", [](const auto& request, auto& response) {

@@ -1,4 +1,4 @@
-// The examples of docs/api/tokens.md.
+// The examples of docs/api/tokens.md and docs/fairness.md.
 #include "runtime/base/base64.hpp"
 #include "tests/unit/api/site.hpp"
 
@@ -130,6 +130,46 @@ TEST_F(ApiTokens, Revocations) {
   EXPECT_THROW(revocations{io}, std::logic_error);
   stop();
   EXPECT_EQ(revoked.size(), 1U);
+}
+
+TEST_F(ApiTokens, RoomRevocations) {
+  const token_checker tokens({.secrets = {secret}});
+  io.use(tokens.for_sockets());
+  // example: room_revocations::covered, room_revocations::has, room_revocations::on_revoke
+  // example: room_revocations::revoke, room_revocations::size
+  const gossamer::room_revocations barred(io);
+  io.on("enter", [barred](gossamer::socket s, std::string room) -> gossamer::task<bool> {
+    const auto token = s.data<gossamer::token>();
+    const std::vector<std::string> rooms(1, room);
+    s.join("user:" + token.user);
+    const auto lost = co_await barred.covered(token.user, rooms, token.iat);
+    // A revocation may have arrived during the wait.
+    if (!lost || barred.has(token.user, room, token.iat)) co_return false;
+    s.join(room);
+    co_return true;
+  });
+  barred.on_revoke([&](const std::string& user, const std::string& room) {
+    io.local().to("user:" + user).sockets_leave(room);
+  });
+  const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+  (void)barred.revoke({"ada"}, {"team:7"}, now + std::chrono::hours(24));
+  const std::size_t pairs = barred.size();
+  // end
+  EXPECT_EQ(pairs, 1U);
+  client ada(io, with(of_ada));
+  EXPECT_EQ(ada.ask(R"(["enter","team:7"])"), "[false]");
+  EXPECT_EQ(ada.ask(R"(["enter","team:8"])"), "[true]");
+  stop();
+}
+
+TEST_F(ApiTokens, ChargeTo) {
+  const token_checker tokens({.secrets = {secret}});
+  // example: socket::charge_to
+  io.use(tokens.for_sockets());
+  io.on_connection([](gossamer::socket s) { s.charge_to(s.data<gossamer::token>().user); });
+  // end
+  io.on("connected?", [](gossamer::socket s) { return s.connected(); });
+  EXPECT_EQ(client(io, with(of_ada)).ask(R"(["connected?"])"), "[true]");
 }
 
 }  // namespace
