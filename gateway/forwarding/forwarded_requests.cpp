@@ -7,6 +7,10 @@ namespace {
 
 constexpr unsigned lane_bits = 6;
 
+bool fits_limit(std::size_t more, std::size_t all, std::size_t own, std::size_t limit) {
+  return more == 0 || all + more <= limit + (own + more <= limit / 32 ? limit / 8 : 0);
+}
+
 }  // namespace
 
 std::uint64_t forwarded_requests::stream_of(const transport::request_key& key) {
@@ -20,11 +24,14 @@ transport::request_key forwarded_requests::key_of(std::uint64_t stream) {
 bool forwarded_requests::ask(std::uint64_t stream, sent_request what) {
   const auto known = asked_.find(stream);
   const bool is_one_more = what.is_posted && (known == asked_.end() || !known->second.is_posted);
-  if (is_one_more && used_->requests >= at_most_.requests) return false;
-  if (what.body_bytes != 0 && used_->body_bytes + what.body_bytes > at_most_.body_bytes)
+  auto& own = used_->of(known == asked_.end() ? what.account : known->second.account);
+  if (!fits_limit(is_one_more ? 1 : 0, used_->all.requests, own.requests, at_most_.requests) ||
+      !fits_limit(what.body_bytes, used_->all.body_bytes, own.body_bytes, at_most_.body_bytes))
     return false;
-  if (is_one_more) ++used_->requests;
-  used_->body_bytes += what.body_bytes;
+  for (auto* const sum : {&used_->all, &own}) {
+    if (is_one_more) ++sum->requests;
+    sum->body_bytes += what.body_bytes;
+  }
   if (known == asked_.end()) {
     asked_.emplace(stream, std::move(what));
   } else {
@@ -81,8 +88,10 @@ std::optional<forwarded_requests::sent_request> forwarded_requests::answered(std
 std::optional<forwarded_requests::sent_request> forwarded_requests::abort(std::uint64_t stream) {
   auto known = asked_.extract(stream);
   if (known.empty()) return std::nullopt;
-  if (known.mapped().is_posted) --used_->requests;
-  used_->body_bytes -= known.mapped().body_bytes;
+  for (auto* const sum : {&used_->all, &used_->of(known.mapped().account)}) {
+    if (known.mapped().is_posted) --sum->requests;
+    sum->body_bytes -= known.mapped().body_bytes;
+  }
   return std::move(known.mapped());
 }
 

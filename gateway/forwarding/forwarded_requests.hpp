@@ -8,6 +8,7 @@
 #include "gossamer/ids.hpp"
 #include "runtime/base/time.hpp"
 
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -21,7 +22,8 @@
 
 namespace gossamer::forwarding {
 
-/// What a node may hold for its clients while other nodes have not answered.
+/// What a node may hold for its clients while other nodes have not answered. An eighth more is kept
+/// for the accounts that hold at most a thirty-second.
 struct forward_limits {
   /// Bounds the POSTs whose whole body has come. Other requests end with their connection, so the
   /// limit on connections bounds them.
@@ -32,8 +34,17 @@ struct forward_limits {
 /// The amounts that count towards `forward_limits`. Tables on several threads may share them, and
 /// may then exceed a limit by one request each.
 struct forward_usage {
-  std::atomic<std::size_t> requests{0};
-  std::atomic<std::size_t> body_bytes{0};
+  struct amounts {
+    std::atomic<std::size_t> requests{0};
+    std::atomic<std::size_t> body_bytes{0};
+  };
+  amounts all;
+  std::array<amounts, 1021>
+      by_account;  // Several accounts share a place, so that no lock is needed.
+
+  [[nodiscard]] amounts& of(account_id account) {
+    return by_account[static_cast<std::uint64_t>(account) % by_account.size()];
+  }
 };
 
 class forwarded_requests {
@@ -52,6 +63,7 @@ class forwarded_requests {
     time_point until = time_point::max();
     std::optional<node_id> at{};  // empty while the session is looked for
     bool is_poll = false;
+    account_id account{};
   };
   /// A request from another node. `stream` is the number by which that node knows it.
   struct served_request {

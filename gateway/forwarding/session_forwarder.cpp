@@ -149,7 +149,7 @@ forward_result session_forwarder::forward(const std::string& path, session_reque
   if ((owner && is_stuck(*owner)) ||
       !in.requests.ask(
           stream, {path, request.asked.form, *request.asked.sid, request.body.size(), is_posted,
-                   lane::current()->now() + timeout, std::nullopt, is_poll})) {
+                   lane::current()->now() + timeout, std::nullopt, is_poll, request.account})) {
     counters_of(owner.value_or(port_->tags()->self))->count(forward_refusal::full);
     return forward_result::busy;
   }

@@ -109,6 +109,8 @@ void front::to_owner(waiting_request& asks, session_request::kind what) {
   session_request request;
   request.what = what;
   request.from = {asks.exchange->number(), home_.index()};
+  if (const auto* const below = asks.exchange->connection_or_null())
+    request.account = below->account();
   request.asked = asks.asked;
   if (asks.asked.method == engineio::http_method::post) {
     request.octet_stream = asked.header("content-type") == "application/octet-stream";

@@ -47,6 +47,7 @@ struct session_request {
   engineio::request asked;  // with a sid
   std::string body;
   bool is_confirmed_later = false;  // a poll of another node, which will send `passed_on`
+  account_id account{};             // of its connection; it stays on the front's node
 };
 
 /// Tells a session what has become of a request.

@@ -48,6 +48,16 @@ TEST(ForwardedRequests, HaveLimits) {
   EXPECT_FALSE(all.ask(1, asked_of(b)));  // the poll's end has made no room
 }
 
+TEST(ForwardedRequests, KeepRoomForAccountsThatHoldLittle) {
+  forwarded_requests all(at_most);
+  std::uint64_t count = 0;
+  while (all.ask(count, asked_of(a, 10))) ++count;
+  EXPECT_EQ(count, 100U);
+  while (all.ask(count, {.body_bytes = 10, .is_posted = true, .account = account_id{count}}))
+    ++count;
+  EXPECT_EQ(count, 112U);
+}
+
 TEST(ForwardedRequests, KnowARequestByItsNodeAndStream) {
   forwarded_requests all(at_most);
   const auto number = all.serve({a, 7, "/socket.io/", {}});
