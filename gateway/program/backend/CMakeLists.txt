@@ -2,7 +2,7 @@ find_package(CURL 7.87 REQUIRED)
 
 # What reads input from outside, and needs no server.
 add_library(gossamer_backend_formats STATIC api_commands.cpp byte_budget.cpp crypto.cpp grant.cpp hook_messages.cpp hook_queue.cpp
-  idempotency_table.cpp json_fields.cpp recent_removals.cpp settings.cpp whisper.cpp history_range.cpp)
+  idempotency_table.cpp json_fields.cpp recent_removals.cpp settings.cpp whisper.cpp history_range.cpp keyed_semaphore.cpp)
 gossamer_library(gossamer_backend_formats SEPARATE)
 target_link_libraries(gossamer_backend_formats PUBLIC gossamer_token_formats PRIVATE OpenSSL::Crypto)
 

@@ -121,18 +121,32 @@ task<args> join_room(context& app, const socket& who, const std::string& room,
   co_return args(finish_page(object_writer().add("ok", true).add("position", position), *page), 1);
 }
 
-task<args> read_room(context& app, const socket& who, const std::string& room,
-                     std::string_view range_json, turn& current) {
+task<keyed_semaphore::permit> permit_of(const keyed_semaphore& limit, std::uint64_t key) {
+  co_return co_await completion<keyed_semaphore::permit>(
+      [&](auto done) { limit.acquire(key, std::move(done)); });
+}
+
+task<args> read_room(context& app, const socket& who, const std::string& room, const args& sent,
+                     turn& current) {
   constexpr std::size_t entries_max = 100;
-  const auto range = read_range(range_json, false);
+  const auto range = read_range(sent.raw(1), false);
   if (!range) co_return ack_of(range.error());
   if (range->count() > entries_max)
     co_return ack_of(failure{"bad_arguments", "a client reads at most 100 entries at a time"});
   if (const auto wrong = check_history(app, room, *range)) co_return ack_of(*wrong);
   const denial no_member = forbidden("this socket is not in the room");
   if (!is_in(who, room)) co_return ack_of(no_member);
-  auto reading = read_history(app, room, *range);
+  const account_id account = account_of(who, state_of(who).allowed.user);
+  const auto place = app.read_bytes.reserve(sent.items().size(), account);
+  if (place == nullptr) co_return ack_of(failure{"overloaded", "too many reads wait"});
   current.reset();
+  const auto key = static_cast<std::uint64_t>(account);
+  auto awaiting_room = permit_of(app.reads_of_room, key ^ std::hash<std::string>()(room));
+  const auto of_room = co_await awaiting_room;
+  auto awaiting_account = permit_of(app.reads_of_account, key);
+  const auto of_account = co_await awaiting_account;
+  if (!is_in(who, room)) co_return ack_of(no_member);
+  auto reading = read_history(app, room, *range);
   const outcome<history_page> page = co_await reading;
   if (!page) co_return ack_of(page.error());
   if (!is_in(who, room)) co_return ack_of(no_member);
@@ -163,8 +177,9 @@ task<args> handle(context& app, const socket& who, const client_event& event, tu
     co_return ack_of(failure{"bad_arguments", "the argument must be a room of 1 to 255 bytes"});
   }
   if (event.kind == event_kind::leave) co_return ack_of(leave_room(who, *given));
-  auto running = (event.kind == event_kind::join ? join_room : read_room)(
-      app, who, *given, event.arguments.raw(1), current);
+  auto running = event.kind == event_kind::join
+                     ? join_room(app, who, *given, event.arguments.raw(1), current)
+                     : read_room(app, who, *given, event.arguments, current);
   co_return co_await running;
 }
 

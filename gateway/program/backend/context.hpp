@@ -3,6 +3,7 @@
 
 #include "gateway/program/backend/counters.hpp"
 #include "gateway/program/backend/hook_client.hpp"
+#include "gateway/program/backend/keyed_semaphore.hpp"
 #include "gateway/program/backend/recent_removals.hpp"
 #include "gossamer/history.hpp"
 #include "gossamer/presence.hpp"
@@ -71,6 +72,10 @@ struct context {
   rate_table whisper_rates;
   rate_table history_rates;
   rate_table connect_rates{10};  // by connection
+  // A page of history may have megabytes, so an account reads few at once.
+  const keyed_semaphore reads_of_room{1};
+  const keyed_semaphore reads_of_account{16};
+  const byte_budget read_bytes{std::size_t{16} << 20U};  // of the requests, while they wait
   recent_removals removals;
   std::mutex counting_sockets;  // from the count of a user's sockets until the new one has joined
   std::atomic<bool> has_warned_of_audience{false};

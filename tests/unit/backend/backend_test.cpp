@@ -4,6 +4,7 @@
 #include "gateway/program/backend/crypto.hpp"
 #include "gateway/program/backend/hook_queue.hpp"
 #include "gateway/program/backend/idempotency_table.hpp"
+#include "gateway/program/backend/keyed_semaphore.hpp"
 #include "gateway/program/backend/recent_removals.hpp"
 #include "gateway/program/backend/whisper.hpp"
 #include "gossamer/json_codec.hpp"
@@ -127,6 +128,21 @@ TEST(BackendHookQueue, LetsTheDisconnectsOfAccountsTakeTurns) {
     queue.push({.type = hook_type::disconnect, .id = "many", .account = user_account("many")}, t0);
   queue.push({.type = hook_type::disconnect, .id = "one", .account = user_account("one")}, t0);
   for (const char* id : {"many", "many", "one"}) EXPECT_EQ(queue.start_next(t0).value().id, id);
+}
+
+TEST(BackendKeyedSemaphore, HoldsUpOnlyItsKeyAndPassesPermitsOnInOrder) {
+  const keyed_semaphore limit(1);
+  keyed_semaphore::permit first;
+  keyed_semaphore::permit other;
+  int count = 0;
+  limit.acquire(1, [&](auto granted) { first = granted; });
+  for (int i = 0; i < 100'000; ++i)
+    limit.acquire(1, [&count, i](auto) { count += count == i ? 1 : 0; });
+  limit.acquire(2, [&](auto granted) { other = granted; });
+  EXPECT_TRUE(other);
+  EXPECT_EQ(count, 0);
+  first.reset();
+  EXPECT_EQ(count, 100'000);
 }
 
 TEST(BackendHookQueue, TimesARequestFromItsArrival) {
