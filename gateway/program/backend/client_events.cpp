@@ -72,6 +72,9 @@ task<std::optional<denial>> check_join(context& app, const socket& who, const st
   const bool is_removed = state_of(who).removed().has(room) || is_barred(app, who, room);
   const bool needs_hook = is_removed || rule == join_rule::up_to_the_hook;
   if (needs_hook && !app.how.has_hook(hook_type::join)) {
+    if (is_barred(app, who, room))
+      co_return forbidden(
+          "the backend has removed this user from the room, and the token has no later iat");
     co_return is_removed ? forbidden("the backend has removed this socket from the room")
                          : forbidden();
   }
