@@ -1,9 +1,12 @@
 #include "runtime/base/line_output.hpp"
 
+#include "runtime/base/unique_fd.hpp"
+
 #include <algorithm>
 #include <cerrno>
 #include <climits>
 #include <csignal>
+#include <fcntl.h>
 #include <poll.h>
 #include <thread>
 #include <unistd.h>
@@ -43,6 +46,25 @@ bool await_writable(int fd, int timeout_ms) {
 
 }  // namespace
 
+// A pipe that is writable takes PIPE_BUF bytes, but a terminal perhaps only one. O_NONBLOCK on `fd`
+// would affect the shell too, so a terminal is opened again.
+std::optional<std::size_t> write_without_waiting(int fd, std::string_view text) {
+  const bool is_terminal = ::isatty(fd) == 1;
+  const unique_fd again(!is_terminal ? -1
+                                     : ::open(("/proc/self/fd/" + std::to_string(fd)).c_str(),
+                                              O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
+  const std::size_t piece_max = is_terminal && !again ? 1 : PIPE_BUF;
+  std::size_t done = 0;
+  while (done < text.size() && await_writable(fd, 0)) {
+    const auto written = ::write(again ? again.get() : fd, text.data() + done,
+                                 std::min(text.size() - done, piece_max));
+    if (written < 0 && errno != EAGAIN && errno != EINTR) return std::nullopt;
+    if (written <= 0) break;
+    done += static_cast<std::size_t>(written);
+  }
+  return done;
+}
+
 line_output& line_output::standard_output() {
   static auto* const only = new line_output(STDOUT_FILENO);
   return *only;
@@ -67,15 +89,16 @@ void line_output::write(std::string_view lines) {
 }
 
 void line_output::write_through(std::string_view lines) {
-  if (!try_write(lines)) write(lines);
+  if (const std::string_view rest = try_write(lines); !rest.empty()) write(rest);
 }
 
-bool line_output::try_write(std::string_view lines) {
+std::string_view line_output::try_write(std::string_view lines) {
   const std::lock_guard lock(mutex_);
-  if (unwritten_bytes_ != 0 || lines.size() > PIPE_BUF || !await_writable(fd_, 0)) return false;
+  if (unwritten_bytes_ != 0) return lines;
   const blocked_signals meanwhile;
-  write_all(lines);
-  return true;
+  const auto written = write_without_waiting(fd_, lines);
+  if (!written) drop(lines);
+  return lines.substr(written.value_or(lines.size()));
 }
 
 void line_output::flush(duration at_most) {

@@ -12,10 +12,15 @@
 #include <atomic>
 #include <condition_variable>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 
 namespace gossamer {
+
+/// Writes as much as the reader of a pipe, socket, terminal or file takes without a wait, and
+/// returns that size. Errors: empty, with SIGPIPE if the reader has gone.
+[[nodiscard]] std::optional<std::size_t> write_without_waiting(int fd, std::string_view text);
 
 class line_output {
  public:
@@ -29,8 +34,8 @@ class line_output {
   void write(std::string_view lines);
   /// The same, but on the caller's thread if the reader is ready. So it needs no `flush` then.
   void write_through(std::string_view lines);
-  /// The same, but it never starts the thread. False if the reader is not ready.
-  bool try_write(std::string_view lines);
+  /// The same, but it never starts the thread. Returns the rest, for which the reader is not ready.
+  std::string_view try_write(std::string_view lines);
   /// Waits until all lines are written, but at most so long.
   void flush(duration at_most);
 

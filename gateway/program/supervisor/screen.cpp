@@ -4,14 +4,12 @@
 #include "gateway/program/config/program_log.hpp"
 #include "gossamer/json.hpp"
 #include "gossamer/json_string.hpp"
+#include "runtime/base/line_output.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/node/membership_log.hpp"
 
 #include <algorithm>
-#include <cerrno>
-#include <climits>
 #include <fmt/format.h>
-#include <poll.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 #include <utility>
@@ -102,21 +100,11 @@ void screen::show(const std::vector<std::string>& status) {
   write();
 }
 
-// A pipe that has space takes this much at once.
+// If the disk is full, or the reader has gone, the nodes matter more than their log.
 void screen::write() {
-  std::size_t done = 0;
-  while (done < unwritten_.size()) {
-    pollfd out{STDOUT_FILENO, POLLOUT, 0};
-    if (::poll(&out, 1, 0) != 1) break;
-    const auto size = std::min<std::size_t>(unwritten_.size() - done, PIPE_BUF);
-    const auto written = ::write(STDOUT_FILENO, unwritten_.data() + done, size);
-    if (written < 0 && errno == EINTR) continue;
-    if (written < 0 && errno == EAGAIN) break;
-    // The disk is full, or the reader has gone: the nodes matter more than their log.
-    if (written < 0) done = unwritten_.size();
-    if (written > 0) done += static_cast<std::size_t>(written);
-  }
-  unwritten_.erase(0, done);
+  if (has_unwritten())
+    unwritten_.erase(0,
+                     write_without_waiting(STDOUT_FILENO, unwritten_).value_or(unwritten_.size()));
 }
 
 }  // namespace gossamer::supervisor
