@@ -8,9 +8,9 @@
 
 #include "actors/table/member_observer.hpp"
 #include "gossamer/history.hpp"
-#include "runtime/base/rate_table.hpp"
 #include "runtime/history/reader_table.hpp"
 #include "runtime/lanes/lane.hpp"
+#include "runtime/sync/rate_table.hpp"
 
 #include <atomic>
 #include <cstdint>

@@ -4,8 +4,8 @@
 #include "gateway/ops/metrics.hpp"
 #include "gateway/ops/process_stats.hpp"
 #include "gateway/ops/scrape_prometheus.hpp"
-#include "runtime/base/line_output.hpp"
 #include "runtime/lanes/lane_report.hpp"
+#include "runtime/sync/line_output.hpp"
 
 #include <array>
 #include <limits>

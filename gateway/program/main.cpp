@@ -27,9 +27,9 @@
 #include "gossamer/cluster.hpp"
 #include "gossamer/parser.hpp"
 #include "gossamer/server.hpp"
-#include "runtime/base/line_output.hpp"
 #include "runtime/base/plain_text.hpp"
 #include "runtime/base/small_file.hpp"
+#include "runtime/sync/line_output.hpp"
 
 #include <algorithm>
 #include <csignal>

@@ -1,9 +1,6 @@
 #include "gossamer/log.hpp"
 
-#include "runtime/base/line_output.hpp"
-
 #include <algorithm>
-#include <array>
 #include <atomic>
 #include <cstdio>
 #include <fmt/format.h>
@@ -37,18 +34,6 @@ void logger::put(log_level level, fmt::string_view format, fmt::format_args args
     static std::atomic_flag told;
     if (!told.test_and_set()) std::fputs("gossamer: a log sink threw, its line is lost\n", stderr);
   }
-}
-
-log_sink stderr_sink() {
-  return [](log_level level, std::string_view line) {
-    static constexpr std::array<const char*, 5> names{"debug", "info", "warn", "error", "off"};
-    line_output::standard_error().write_through(
-        fmt::format("{} {}\n", names[static_cast<std::size_t>(level)], line));
-  };
-}
-
-logger default_logger() {
-  return {log_level::warn, stderr_sink()};
 }
 
 }  // namespace gossamer

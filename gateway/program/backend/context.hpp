@@ -10,7 +10,7 @@
 #include "gossamer/revocations.hpp"
 #include "gossamer/tokens.hpp"
 #include "gossamer/waiting.hpp"
-#include "runtime/base/rate_table.hpp"
+#include "runtime/sync/rate_table.hpp"
 
 #include <atomic>
 #include <memory>

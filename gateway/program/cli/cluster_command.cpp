@@ -11,8 +11,8 @@
 #include "gateway/program/supervisor/supervisor.hpp"
 #include "gateway/server/environment.hpp"
 #include "gateway/server/launched.hpp"
-#include "runtime/base/line_output.hpp"
 #include "runtime/net/ip_socket.hpp"
+#include "runtime/sync/line_output.hpp"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>

@@ -4,9 +4,9 @@
 #include "gateway/program/cli/help.hpp"
 #include "gateway/program/config/option_topics.hpp"
 #include "gateway/server/environment.hpp"
-#include "runtime/base/line_output.hpp"
 #include "runtime/base/plain_text.hpp"
 #include "runtime/base/small_file.hpp"
+#include "runtime/sync/line_output.hpp"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "gateway/program/config/program_log.hpp"
 
-#include "runtime/base/line_output.hpp"
 #include "runtime/base/utf8.hpp"
+#include "runtime/sync/line_output.hpp"
 
 #include <algorithm>
 #include <array>

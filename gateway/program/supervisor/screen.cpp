@@ -4,9 +4,9 @@
 #include "gateway/program/config/program_log.hpp"
 #include "gossamer/json.hpp"
 #include "gossamer/json_string.hpp"
-#include "runtime/base/line_output.hpp"
 #include "runtime/base/utf8.hpp"
 #include "runtime/node/membership_log.hpp"
+#include "runtime/sync/line_output.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>

@@ -16,6 +16,7 @@ TABLE = {
     "runtime/revocation": (("runtime/base", "runtime/directory", "runtime/cluster"), ()),
     "runtime/replication": (("runtime/base", "runtime/cluster", "runtime/handover"), ()),
     "runtime/history": (("runtime/base", "runtime/directory", "runtime/replication"), ()),
+    "runtime/sync": (("runtime/base",), ("thread",)),
     "runtime/lanes": (("runtime/base",), ("asio", "caf", "thread")),
     "runtime/net": (("runtime/base", "runtime/membership", "runtime/lanes"), ("thread",)),
     "runtime/discovery": (("runtime/base", "runtime/membership", "runtime/lanes", "runtime/net"), ("thread",)),
@@ -70,7 +71,7 @@ TABLE = {
     "gateway/program/cli": ("...", ("json", "programs", "thread")),
     "gateway/program": ("...", ("json", "programs", "thread")),
 }
-SERVERLESS = ("runtime/base", "gateway/outbound", "gateway/tokens")
+SERVERLESS = ("runtime/base", "runtime/sync", "gateway/outbound", "gateway/tokens")
 # They reach the server only through public headers, as a program could, and may include the folders of SERVERLESS.
 ON_PUBLIC_API = ("gateway/program/backend", "gateway/program/chat")
 PARTS = {f"runtime/links/{part}": "runtime/links" for part in ("basp", "crypto", "legacy")}

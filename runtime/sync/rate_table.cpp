@@ -1,4 +1,4 @@
-#include "runtime/base/rate_table.hpp"
+#include "runtime/sync/rate_table.hpp"
 
 namespace gossamer {
 

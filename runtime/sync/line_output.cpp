@@ -1,8 +1,10 @@
-#include "runtime/base/line_output.hpp"
+#include "runtime/sync/line_output.hpp"
 
+#include "gossamer/log.hpp"
 #include "runtime/base/unique_fd.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <climits>
 #include <csignal>
@@ -130,6 +132,20 @@ void line_output::write_all(std::string_view lines) {
 
 void line_output::drop(std::string_view lines) {
   dropped_count_ += static_cast<std::uint64_t>(std::ranges::count(lines, '\n'));
+}
+
+// -- the sink of <gossamer/log.hpp> ---------------------------------------------------------------
+
+log_sink stderr_sink() {
+  return [](log_level level, std::string_view line) {
+    static constexpr std::array<const char*, 5> names{"debug", "info", "warn", "error", "off"};
+    line_output::standard_error().write_through(
+        fmt::format("{} {}\n", names[static_cast<std::size_t>(level)], line));
+  };
+}
+
+logger default_logger() {
+  return {log_level::warn, stderr_sink()};
 }
 
 }  // namespace gossamer
