@@ -8,10 +8,10 @@ namespace gossamer::detail {
 
 clock_service::clock_service(lane_group& lanes,
                              const std::shared_ptr<cluster::service_channel>& nodes,
-                             cluster_handle members, logger log)
+                             const std::shared_ptr<cluster::adapter>& names, logger log)
     : service_driver("clocks", lanes, nodes),
       channel_(nodes),
-      members_(std::move(members)),
+      names_(names),
       log_(std::move(log)) {}
 
 // In a test with virtual time the samples are virtual, but tokens have real times.
@@ -53,10 +53,9 @@ void clock_service::warn_of_skew(time_point now) {
   const auto found = read();
   if (now < next_warning_ || std::chrono::abs(found.skew) <= skew_max) return;
   next_warning_ = now + std::chrono::minutes(10);
-  const auto all = members_.members();
-  const auto peer = std::ranges::find(all, found.farthest.text(), &member::id);
+  const auto names = names_.lock();
   log_.warn("clocks differ: node {} is {} s {} this one; synchronise the hosts' clocks",
-            peer == all.end() ? found.farthest.text() : peer->name,
+            names == nullptr ? found.farthest.text() : names->name_of(found.farthest),
             std::chrono::round<seconds>(std::chrono::abs(found.skew)).count(),
             found.skew.count() > 0 ? "ahead of" : "behind");
 }

@@ -6,7 +6,8 @@
 // Runs on: any thread.
 #pragma once
 
-#include "gossamer/cluster.hpp"
+#include "gossamer/log.hpp"
+#include "runtime/cluster/adapter.hpp"
 #include "runtime/cluster/wall_clocks.hpp"
 #include "runtime/node/service_driver.hpp"
 
@@ -19,9 +20,9 @@ class clock_service final : public node::service_driver {
  public:
   static constexpr seconds skew_max{5};
 
-  /// `nodes` may be null.
+  /// `nodes` and `names` may be null. They own this service until their server ends.
   clock_service(lane_group& lanes, const std::shared_ptr<cluster::service_channel>& nodes,
-                cluster_handle members, logger log);
+                const std::shared_ptr<cluster::adapter>& names, logger log);
 
   [[nodiscard]] cluster::clock_reading read() const;
   /// Call it while the lanes run. `read` keeps working.
@@ -36,7 +37,7 @@ class clock_service final : public node::service_driver {
   void warn_of_skew(time_point now);
 
   const std::weak_ptr<cluster::service_channel> channel_;
-  const cluster_handle members_;
+  const std::weak_ptr<cluster::adapter> names_;
   const logger log_;
   cluster::roster roster_;
   std::set<node_id> told_;

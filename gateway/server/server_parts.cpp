@@ -156,7 +156,6 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given)
   } else if (!settings.redis.empty()) {
     core.enter_cluster(with_redis(nullptr));
   }
-  registry.watch_clocks(cluster_handle(cluster));
   ops::add_routes(ops_routes, "", metrics);
   if (settings.public_probes) ops::add_public_probes(routes, metrics);
   core.started();
@@ -171,6 +170,7 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given)
     };
   }
   add_engine(how, core.sessions());
+  registry.watch_clocks();  // This comes last, because only a stop ends the service.
 }
 
 // Delayed calls end before the engines do.

@@ -71,8 +71,8 @@ std::shared_ptr<presence_host> state_registry::add_presence(std::string name,
   return presences_.emplace_back(std::move(made));
 }
 
-void state_registry::watch_clocks(cluster_handle members) {
-  clocks_ = std::make_shared<clock_service>(table_.lanes(), cluster_.services(), std::move(members),
+void state_registry::watch_clocks() {
+  clocks_ = std::make_shared<clock_service>(table_.lanes(), cluster_.services(), cluster_.adapter(),
                                             log_);
   if (cluster_.services() != nullptr) clocks_->start();
 }

@@ -47,7 +47,7 @@ class state_registry {
   [[nodiscard]] std::shared_ptr<presence_host> add_presence(std::string name,
                                                             const presence_options& how);
   /// Call it once, when the server has its node, and before the other functions.
-  void watch_clocks(cluster_handle members);
+  void watch_clocks();
   /// How far the member that differs most is ahead of this node.
   [[nodiscard]] duration clock_skew() const;
   /// Errors: as the constructor of `revocations`.
