@@ -17,9 +17,9 @@ function shiftedClock(seconds) {
   return { LD_PRELOAD, LD_LIBRARY_PATH, ASAN_OPTIONS, DATEFUDGE: `${-seconds}` };
 }
 
-/** Starts three nodes, and returns first the one whose clock is ahead by this many seconds. */
-const startWithOffset = (seconds) => async (stage) => {
-  const others = await stage.nodesOf(2, { lanes: 1 });
+/** Starts a cluster, and returns first the node whose clock is ahead by this many seconds. */
+const startWithOffset = (seconds, others_count = 2) => async (stage) => {
+  const others = await stage.nodesOf(others_count, { lanes: 1 });
   const shifted = await stage.node({ ...variables({ lanes: 1 }), ...shiftedClock(seconds) });
   await stage.linked();
   const offset = Date.parse((await api(shifted, 'count', { to: [] })).headers.get('date')) / 1000 - now();
@@ -99,8 +99,24 @@ sharedScene('one of three clocks is 20 s ahead', startWithOffset(20), {
   })),
 });
 
+sharedScene('one of two clocks is 5 minutes ahead', startWithOffset(300, 1), forBanAndBar((kind, revoke) => ({
+  async [`a ${kind} for 4 minutes holds on the other node`](stage, [, right]) {
+    const claims = member(-3);
+    await revoke(right, claims.sub, { until: now() + 240 });
+    await assertAccess(stage, [right], claims, false);
+  },
+})));
+
 sharedScene('the clock of the issuer is ahead of all nodes', (stage) => stage.nodesOf(2), {
   ...forBanAndBar((kind, revoke) => ({
+    async [`a ${kind} outlasts the time in which an early iat counts as missing`](stage, [node]) {
+      const claims = member(32);
+      await stage.connect(node, claims);
+      await revoke(node, claims.sub);
+      await until(() => now() + 30 > claims.iat, 'an iat within the leeway');
+      await assertAccess(stage, [node], claims, false);
+    },
+
     async [`a ${kind} covers the token of a connected socket, also after a refresh`](stage, [home, other]) {
       for (const [caller, refreshes] of [[home, false], [other, false], [other, true]]) {
         const claims = member(15);

@@ -42,6 +42,19 @@ async function assertRoomsAtAll(stage, nodes, claims, expected) {
 const features = { connection_state_recovery: true, join_rooms: 'lobby', presence_rooms: 'team:*', history_rooms: 'team:*' };
 
 sharedScene('two nodes', (stage) => stage.nodesOf(2, features), {
+  async 'a session recovers with a room that the API has given back'(stage, nodes) {
+    const claims = member();
+    const client = await stage.connect(nodes[0], claims);
+    await bar(nodes[0], claims);
+    await heard(nodes[0], [client]);
+    await apply(nodes[0], 'join', { to: [client.id], rooms: ['vault'] });
+    for (let round = 0; round < 2; round++) {
+      await goAway(nodes[0], client);
+      await comeBack(nodes[0], client);
+      assert.deepEqual([client.recovered, await grantedRooms(nodes[0], client)], [true, both]);
+    }
+  },
+
   async 'connected sockets lose the room and stay connected'(stage, nodes) {
     const claims = member();
     const clients = await Promise.all(nodes.map((node) => stage.connect(node, claims)));

@@ -220,5 +220,23 @@ TEST_F(RecoveryLog, SelectsEachAwaySessionOnce) {
   EXPECT_EQ(count({.whole_nsp = true, .except = not_in, .except_ids = {&other, 1}}), 1);
 }
 
+TEST_F(RecoveryLog, ShrinksTheAccountThatHoldsMostAndCountsASharedEventOnce) {
+  std::deque<recovery_tail> others;
+  std::vector<recovery_tail*> crowd;
+  for (int i = 0; i < 100; ++i) {
+    crowd.push_back(&others.emplace_back(log));
+    others.back().account = account_id{1};
+    others.emplace_back(log).account = account_id{2};
+    log.emit({&others.back()}, 1000);
+  }
+  log.emit(crowd, 5000);
+  log.emit({&tail}, 10'000);
+  log.shrink_to(50'000);
+  log.sweep(log.now);
+  EXPECT_LE(log.bytes(), 50'000U);
+  EXPECT_EQ(tail.size(), 1U);
+  for (const recovery_tail* one : crowd) EXPECT_EQ(one->size(), 1U);
+}
+
 }  // namespace
 }  // namespace gossamer::detail

@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
+
 namespace gossamer {
 namespace {
 
@@ -93,6 +95,18 @@ TEST_F(UnfinishedPackets, CloseAClientThatExceedsTheLimitAlone) {
   whole.says_binary(std::string(2 * bytes_max, 'x'));
   EXPECT_EQ(complete, 1);
   EXPECT_EQ(whole.closed(), std::nullopt);
+}
+
+TEST(UnfinishedPacketsOfAccounts, SpareAnOlderOneOfAnAccountThatHoldsLess) {
+  std::array<std::uint64_t, 3> places{};
+  const auto client = [&places](std::size_t i) {
+    return reinterpret_cast<detail::client_core*>(&places.at(i));
+  };
+  detail::unfinished_packets all;
+  all.set(client(0), user_account("one"), 50);
+  all.set(client(1), user_account("many"), 30);
+  all.set(client(2), user_account("many"), 30);
+  EXPECT_EQ(all.over(100), client(1));
 }
 
 }  // namespace

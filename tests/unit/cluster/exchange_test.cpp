@@ -461,6 +461,30 @@ TEST_F(Exchange, KeepsARemovalWhenAllQueuesTogetherOverflow) {
   EXPECT_EQ(gaps_at(2), std::vector{gap_cause::overflow});
 }
 
+TEST_F(Exchange, KeepsTheLatestRemovalsBeyondTheHold) {
+  use_small_limits();
+  std::uint64_t serial = 0;
+  const auto remove = [&] {
+    const std::vector to(node(1).absent().begin(), node(1).absent().end());
+    (void)node(1).send(to, sockets_leave{"/", {{"user"}, {}}, {"room"}, {}, ++serial},
+                       priority::control, now_);
+  };
+  for (const std::size_t count : {2U, 500U}) {
+    delivered_.clear();
+    take_down();
+    remove();
+    ASSERT_FALSE(say(1, 2, "lost"));
+    pass(settings_.link.hold_time + 1s, 2);
+    for (std::size_t i = 1; i < count; ++i) remove();
+    bring_back();
+    const auto& got = delivered_[2];
+    ASSERT_GE(got.size(), std::min<std::size_t>(count, 20));
+    ASSERT_LE(got.size(), std::min<std::size_t>(count, 100));
+    for (std::size_t i = 0; i < got.size(); ++i)
+      EXPECT_EQ(removal_serial_of(got[i].what), serial + 1 - got.size() + i);
+  }
+}
+
 TEST(MessageRouting, SendsRemovalsToAllNodesAndJoinsByTheirRooms) {
   const selection room{{"room"}, {}};
   EXPECT_EQ(selection_of(sockets_leave{"/", room, {"other"}}), nullptr);

@@ -53,7 +53,8 @@ TEST(ForwardedRequests, KeepRoomForAccountsThatHoldLittle) {
   std::uint64_t count = 0;
   while (all.ask(count, asked_of(a, 10))) ++count;
   EXPECT_EQ(count, 100U);
-  while (all.ask(count, {.body_bytes = 10, .is_posted = true, .account = account_id{count}}))
+  while (all.ask(count,
+                 {.engine = "", .body_bytes = 10, .is_posted = true, .account = account_id{count}}))
     ++count;
   EXPECT_EQ(count, 112U);
 }

@@ -184,5 +184,18 @@ TEST(HistoryPosition, TellsAnotherRoomFromAMalformedText) {
               position_fault::malformed);
 }
 
+TEST_F(HistoryStore, EvictsFromLargeRoomsButSparesEachNewEntry) {
+  publish(a, "abc");
+  for (std::uint64_t i = 1; i <= 1000; ++i) {
+    a.set_time(now += 10);
+    const std::string room = std::to_string(i % 100);
+    (void)a.append(
+        0, room, {.id = i, .content = bytes(std::string(i % 50 == 0 ? 20'000 : 4000, 'x'))}, false);
+    ASSERT_NE(a.find(0, room).content_bytes(), 0U) << i;
+    ASSERT_LE(a.counts().size_bytes, limits.bytes_max);
+  }
+  EXPECT_EQ(shown(a), "abc0");
+}
+
 }  // namespace
 }  // namespace gossamer::room_history

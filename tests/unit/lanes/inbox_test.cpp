@@ -190,5 +190,26 @@ TEST(Inbox, KeepsTheOrderOfEachProducerAndLosesNoWakeUp) {
   EXPECT_EQ(box.bytes(), 0U);
 }
 
+TEST(InboxGate, AcceptsNothingThatIsNotQueuedWhenItHasClosed) {
+  for (int round = 0; round < 300; ++round) {
+    inbox box(1000);
+    std::size_t accepted = 0;
+    std::thread sender([&] {
+      for (; accepted < 5000; ++accepted) {
+        std::unique_ptr<delivery> entry = std::make_unique<numbered>(0, accepted, 8);
+        if (box.push(entry, post_kind::control, inbox::sender::other).result !=
+            post_result::accepted)
+          break;
+      }
+    });
+    while (box.bytes() == 0) std::this_thread::yield();
+    box.close_gate();
+    auto queued = box.take();
+    sender.join();
+    while (queued.pop_front()) --accepted;
+    ASSERT_EQ(accepted, 0U);
+  }
+}
+
 }  // namespace
 }  // namespace gossamer

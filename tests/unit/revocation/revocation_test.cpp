@@ -259,5 +259,17 @@ TEST(RevocationReplica, ConvergesOnTheLastCallsDespiteLostMessages) {
   }
 }
 
+TEST(RevocationOfEarlyTokens, CoversThoseThatWereAcceptedBeforeTheCallEvenIfItArrivesLate) {
+  replica node(9, room_list);
+  node.note_early_token("ada", 30 * second, 5 * second);
+  node.note_early_token("bob", 30 * second, 15 * second);
+  node.merge({{room_key("ada", "r"), 10 * second, far}, {room_key("bob", "r"), 10 * second, far}},
+             99 * second);
+  EXPECT_TRUE(node.table().covers(room_key("ada", "r"), 30, 99 * second));
+  EXPECT_FALSE(node.table().covers(room_key("ada", "r"), 31, 99 * second));
+  EXPECT_FALSE(node.table().covers(room_key("bob", "r"), 30, 99 * second));
+  EXPECT_FALSE(node.table().covers(room_key("ad", "ar"), 1, 99 * second));
+}
+
 }  // namespace
 }  // namespace gossamer::revocation

@@ -171,5 +171,58 @@ TEST_F(HttpRequests, WithTooManyChunksGetTheUsual413) {
   EXPECT_EQ(got.header("Access-Control-Allow-Origin"), "*");
 }
 
+TEST_F(DiskFiles, FollowLinksOnlyToVisibleFilesOfTheirFolder) {
+  write("www/..2026/js/app.htm", "page");
+  fs::create_directory_symlink("..2026", root / "www/..data");
+  fs::create_directory_symlink("..data/js", root / "www/js");
+  fs::create_symlink(".env", root / "www/env");
+  fs::create_symlink("../secret", root / "www/out");
+  app.use("/again", serve_static(root / "www"));
+  for (const std::string at : {"GET /disk", "GET /sent", "GET /again"}) {
+    EXPECT_EQ(said(at + "/js/app.htm"), "200 page") << at;
+    for (const char* name : {"/env", "/out", "/..data/js/app.htm"})
+      EXPECT_EQ(ask(at + name).status, 404U) << at << name;
+  }
+}
+
+TEST_F(DiskFiles, KnowAllFormsOfDatesAndNoFuture) {
+  for (const std::string date : {"Sun, 06 Nov 1994 08:49:37 GMT", "Sunday, 06-Nov-94 08:49:37 GMT",
+                                 "Sun Nov  6 08:49:37 1994"})
+    EXPECT_EQ(ask("GET /disk/a.mp4", "If-Unmodified-Since: " + date + "\r\n").status, 412U) << date;
+  for (const std::string date : {"Sun", "Sun, 06 Nov 1994", "yesterday"})
+    EXPECT_EQ(ask("GET /disk/a.mp4", "If-Unmodified-Since: " + date + "\r\n").status, 200U) << date;
+  fs::last_write_time(root / "www/a.mp4",
+                      fs::file_time_type::clock::now() + std::chrono::hours(48));
+  EXPECT_EQ(
+      ask("GET /disk/a.mp4", "If-Modified-Since: " + http_date(std::time(nullptr) + 3600) + "\r\n")
+          .status,
+      304U);
+}
+
+TEST_F(DiskFiles, AllAnswersAgreeWithTheCompressedOne) {
+  write("www/long.txt", std::string(50'000, 'x'));
+  const std::string gzip = "Accept-Encoding: gzip\r\n";
+  const auto whole = ask("GET /disk/long.txt", gzip);
+  ASSERT_EQ(whole.header("Content-Encoding"), "gzip");
+  EXPECT_EQ(ask("GET /disk/long.txt", gzip + "If-None-Match: " + whole.header("ETag") + "\r\n")
+                .header("ETag"),
+            whole.header("ETag"));
+  EXPECT_EQ(ask("GET /disk/long.txt", gzip + "Range: bytes=0-9\r\n").header("Vary"),
+            "Accept-Encoding");
+  gossamer::test::test_client client(port);
+  client.send("HEAD /disk/long.txt HTTP/1.1\r\nHost: h\r\n" + gzip + "\r\n");
+  EXPECT_EQ(client.answer(true).header("Content-Length"), whole.header("Content-Length"));
+}
+
+TEST_F(DiskFiles, ReachAClientThatHasHalfClosed) {
+  write("www/long.mp4", std::string(3'000'000, 'x'));
+  gossamer::test::test_client client(port);
+  client.send(
+      "GET /disk/long.mp4 HTTP/1.1\r\nHost: h\r\n\r\nGET /sent/a.mp4 HTTP/1.1\r\nHost: h\r\n\r\n");
+  ::shutdown(client.fd(), SHUT_WR);
+  EXPECT_EQ(client.answer().body.size(), 3'000'000U);
+  EXPECT_EQ(client.answer().body, "0123456789");
+}
+
 }  // namespace
 }  // namespace gossamer::http

@@ -1,4 +1,5 @@
 #include "gateway/http/exchange.hpp"
+#include "gossamer/engine_session.hpp"
 #include "gossamer/waiting.hpp"
 #include "tests/unit/routing/web.hpp"
 
@@ -341,6 +342,39 @@ TEST_F(HttpFiles, RedirectsAFolderAndPassesOtherRequestsOn) {
   EXPECT_EQ(said("POST /files/private/"), "404 no /files/private/");
   EXPECT_EQ(said("GET /files/none"), "404 no /files/none");
   EXPECT_THROW((void)serve_static(folder + "/none"), boost::system::system_error);
+}
+
+TEST(MountedEngine, PassesTheMiddlewaresAndIsCounted) {
+  struct silent_client final : gossamer::client {
+    void on_text(std::string_view) override {}
+    void on_binary(bytes) override {}
+    void on_close(disconnect_reason) override {}
+  };
+  struct silent_acceptor final : session_acceptor {
+    std::unique_ptr<gossamer::client> on_session(engine_session&) override {
+      return std::make_unique<silent_client>();
+    }
+  } above;
+  const auto needs = [](const char* field, unsigned status) {
+    return [=](const request& asked, header_fields&) {
+      return asked.header(field) ? std::nullopt : std::optional(plain_response(status));
+    };
+  };
+  options how;
+  how.engine_middlewares.emplace_back(needs("a", 401));
+  gossamer::server io(how);
+  io.use_engine(needs("b", 402));
+  io.mount_engine("/mounted", above);
+  io.use_engine(needs("c", 403));
+  gossamer::test::test_client client(api::listen(io));
+  std::string head = "GET /mounted/?EIO=4&transport=polling HTTP/1.1\r\n";
+  for (const auto& [field, status] :
+       {std::pair("Host", 401U), {"a", 402U}, {"b", 403U}, {"c", 200U}}) {
+    client.send(head.append(field).append(": x\r\n") + "\r\n");
+    EXPECT_EQ(client.answer().status, status);
+  }
+  EXPECT_EQ(io.counts().polling_sessions, 1U);
+  (void)io.stop({.at_most = std::chrono::milliseconds(100)});
 }
 
 }  // namespace

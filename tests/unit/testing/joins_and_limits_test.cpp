@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace gossamer {
 namespace {
@@ -133,6 +134,107 @@ TEST(Broadcast, CountsBytesOfClientsWithHandlersForOutgoingEvents) {
   for (int i = 0; i < 20; ++i) io.emit("news", std::string(100'000, 'x'));
   io.run();
   EXPECT_EQ(io.sockets().socket_count(), 0U);
+}
+
+TEST(ManyDisconnects, TakeSeveralTurnsButKeepTheirPlaceInTheOrder) {
+  for (const bool may_recover : {false, true}) {
+    options how = with_recovery();
+    how.lanes = 1;
+    testing::server io(how);
+    std::size_t ended = 0;
+    std::size_t ended_at_once = 0;
+    std::optional<std::size_t> counted;
+    io.on_disconnect([&](socket, disconnect_reason) { ++ended; });
+    io.on("clear", [&](socket) -> task<> {
+      (void)io.emit("before");
+      (void)(may_recover ? io.sockets().all().close_connections()
+                         : io.sockets().all().disconnect_sockets(true));
+      ended_at_once = ended;
+      (void)io.emit("after");
+      auto counting = io.sockets().all().count_sockets();
+      const counted_sockets found = co_await counting;
+      counted = found.sockets;
+    });
+    std::vector<testing::client> clients;
+    while (clients.size() < 600) clients.push_back(io.connect());
+    clients.front().emit("clear");
+    io.run();
+    EXPECT_EQ(ended_at_once, 256U);
+    EXPECT_EQ(ended, 600U);
+    EXPECT_EQ(counted, 0U);
+    for (auto& one : clients) ASSERT_EQ(names_of(one), "before ");
+    clients.back().reconnect();
+    EXPECT_EQ(names_of(clients.back()), may_recover ? "after " : "");
+  }
+}
+
+TEST(EventsInOrder, CountTowardsTheBuffersOfTheirUser) {
+  options how;
+  how.buffer_bytes_max = 1'000'000;
+  how.log = logger::none();
+  testing::server io(how);
+  io.on("login", [](socket s, const std::string& user) { s.charge_to(user); });
+  io.on("work", in_order([&](socket, std::string) -> task<> {
+          co_await io.sleep(std::chrono::seconds(20));
+        }));
+  const auto holder = [&](const char* user, std::size_t size_bytes) {
+    auto made = io.connect();
+    made.emit("login", user);
+    made.emit("work", "");
+    made.emit("work", std::string(size_bytes, 'x'));
+    return made;
+  };
+  const auto modest = holder("one", 200'000);
+  std::vector<testing::client> greedy;
+  while (greedy.size() < 20) greedy.push_back(holder("many", 90'000));
+  io.advance(std::chrono::seconds(3));
+  EXPECT_TRUE(modest.connected());
+  EXPECT_EQ(std::ranges::count_if(greedy, &testing::client::connected), 3);
+}
+
+TEST(APlaceholderOfAClient, NeverStandsForTheBinaryDataOfAHandler) {
+  testing::server io;
+  error_code sent;
+  io.on("relay", [&](socket s, const boost::json::value& given) {
+    sent = s.emit("relayed", given, bytes("secret"));
+  });
+  auto client = io.connect();
+  client.emit("relay", boost::json::value{{"_placeholder", true}, {"num", 0}});
+  EXPECT_EQ(sent, errc::bad_arguments);
+  EXPECT_EQ(names_of(client), "");
+}
+
+TEST(LargeAuthPayloads, CountTowardsTheBuffers) {
+  options how;
+  how.buffer_bytes_max = 2'000'000;
+  how.log = logger::none();
+  testing::server io(how);
+  std::vector<testing::client> clients;
+  for (const std::size_t size : {20'000U, 500'000U, 500'000U, 500'000U})
+    clients.push_back(io.connect({.auth = {{"pad", std::string(size, 'x')}}}));
+  io.advance(std::chrono::seconds(3));
+  EXPECT_TRUE(clients.front().connected());
+  EXPECT_EQ(std::ranges::count_if(clients, &testing::client::connected), 3);
+}
+
+TEST(AwaySessions, WithLongRoomNamesCountAsSeveral) {
+  options how = with_recovery();
+  how.lanes = 1;
+  how.connection_state_recovery->sessions_max = 4;
+  testing::server io(how);
+  io.on("enter", [](socket s, const std::string& room) {
+    s.charge_to(room);
+    s.join(room);
+    s.emit("entered");
+  });
+  std::vector<testing::client> clients;
+  for (const std::size_t size : {5U, 5U, 20'000U}) {
+    clients.emplace_back(io.connect()).emit("enter", std::string(size, 'r'));
+    clients.back().drop();
+  }
+  for (auto& one : clients) one.reconnect();
+  EXPECT_TRUE(clients[0].recovered() && clients[1].recovered());
+  EXPECT_FALSE(clients[2].recovered());
 }
 
 }  // namespace

@@ -43,6 +43,31 @@ TEST_F(TestNodes, AreOneServer) {
   EXPECT_EQ(a.sockets().cluster_socket_count(), 2U);
 }
 
+TEST_F(TestNodes, NeverBothMissTheJoinThatTheOtherMadeBeforeItsRequest) {
+  std::size_t found = 0;
+  for (server* const io : {&a, &*b}) {
+    io->on("meet", [&found](socket s, std::string own, std::string other) -> task<> {
+      s.join(own);
+      auto counting = s.to(other).count_sockets();
+      const counted_sockets counted = co_await counting;
+      found += counted.sockets;
+    });
+  }
+  auto ada = a.connect();
+  auto bob = b->connect();
+  for (const auto& rooms : {std::pair("same", "same"), std::pair("left", "right")}) {
+    found = 0;
+    // Both events are sent before either server runs.
+    ada.on(rooms.first, [&, rooms](const auto&) {
+      ada.emit("meet", rooms.first, rooms.second);
+      bob.emit("meet", rooms.second, rooms.first);
+    });
+    (void)a.local().emit(rooms.first);
+    all.advance(1s);
+    EXPECT_EQ(found, 2U) << rooms.first;
+  }
+}
+
 constexpr gossamer::event<values<int, std::string>(std::string, int)> offer{"offer"};
 
 TEST_F(TestNodes, AskClientsWithTypedEvents) {

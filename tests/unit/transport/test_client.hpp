@@ -93,7 +93,7 @@ class test_client {
     }
     send(head + "\r\n" + std::string(body));
   }
-  http_answer answer() {
+  http_answer answer(bool is_to_head = false) {
     while (received_.find("\r\n\r\n") == std::string::npos) receive();
     http_answer got;
     const auto end = received_.find("\r\n\r\n") + 4;
@@ -101,7 +101,7 @@ class test_client {
     received_.erase(0, end);
     got.status = static_cast<unsigned>(std::stoul(got.head.substr(9, 3)));
     std::string length = got.header("Content-Length");
-    const std::size_t size = length.empty() ? 0 : std::stoul(length);
+    const std::size_t size = length.empty() || is_to_head ? 0 : std::stoul(length);
     while (received_.size() < size) receive();
     got.body = received_.substr(0, size);
     received_.erase(0, size);
