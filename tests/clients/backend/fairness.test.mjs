@@ -238,14 +238,12 @@ describe('buffers', () => {
 });
 
 describe('descriptors', () => {
-  /** A newcomer may be refused before the node has made room. */
-  const getsIn = (stage, node, { auth, via }) =>
-    until(async () => await stage.attempt(node, auth, via) === true, 'the admission of the modest account');
+  /** A newcomer may be refused before the node has made room. It stays, because the node evicts only while it is over its bound. */
+  const getsIn = (stage, node, account) => until(() => openWire(stage, node, account).catch(() => false), 'the modest account');
 
   accountScenes('at connections_max the account with most makes room', async (stage, { greedy, modest }) => {
     const node = await stage.start({ ...options, connections_max: 100 });
     const oldest = [await connect(stage, node, modest), await connect(stage, node, greedy)];
-    // In a burst, a connection that is on its way to a lane may count twice, and leave a place free.
     for (let i = oldest.length; i < 100; i++) await openWire(stage, node, greedy);
     await Promise.allSettled(range(10).map(() => openWire(stage, node, greedy)));
     await getsIn(stage, node, modest);
