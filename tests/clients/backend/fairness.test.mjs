@@ -238,7 +238,7 @@ describe('buffers', () => {
 });
 
 describe('descriptors', () => {
-  /** A newcomer may be refused before the node has made room. It stays, because the node evicts only while it is over its bound. */
+  /** A newcomer may be refused before the node has made room. It stays, because the node evicts only over its bound. */
   const getsIn = (stage, node, account) => until(() => openWire(stage, node, account).catch(() => false), 'the modest account');
 
   accountScenes('at connections_max the account with most makes room', async (stage, { greedy, modest }) => {
