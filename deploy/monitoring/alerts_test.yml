@@ -241,9 +241,9 @@ tests:
       - {series: 'gossamer_cluster_clock_skew_seconds{job="gossamer", instance="good"}', values: 5x12 20x2 0x5}
       - {series: 'gossamer_log_lines_dropped_total{job="gossamer", instance="bad"}', values: 0x12 3x8}
       - {series: 'gossamer_log_lines_dropped_total{job="gossamer", instance="good"}', values: 0 3x19}
-      - {series: 'gossamer_pressure_evictions_total{job="gossamer", instance="bad", resource="send_buffers"}', values: 0x12 3x8}
-      - {series: 'gossamer_pressure_evictions_total{job="gossamer", instance="bad", resource="hooks"}', values: 0x20}
-      - {series: 'gossamer_pressure_evictions_total{job="gossamer", instance="good", resource="send_buffers"}', values: 0 3x19}
+      - {series: 'gossamer_pressure_evictions_total{job="gossamer", instance="bad", resource="buffers"}', values: 0x12 3x8}
+      - {series: 'gossamer_pressure_evictions_total{job="gossamer", instance="bad", resource="connections"}', values: 0x20}
+      - {series: 'gossamer_pressure_evictions_total{job="gossamer", instance="good", resource="buffers"}', values: 0 3x19}
     alert_rule_test:
       - eval_time: 15m
         alertname: GossamerClockSkew
@@ -262,7 +262,7 @@ tests:
       - eval_time: 15m
         alertname: GossamerPressureEvictions
         exp_alerts:
-          - exp_labels: {severity: warning, job: gossamer, instance: bad, resource: send_buffers}
+          - exp_labels: {severity: warning, job: gossamer, instance: bad, resource: buffers}
             exp_annotations:
-              summary: "bad has reached its bound for send_buffers"
+              summary: "bad has reached its bound for buffers"
               description: "Whoever held most has lost some. Look for an abusive client; under ordinary load, add nodes."
