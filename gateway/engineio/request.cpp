@@ -72,12 +72,15 @@ std::optional<errc> refuses_revision(const request& asked, bool allow_eio3) {
 }
 
 // The other clients put EIO first, and have no dot in their timestamp.
-bool is_python_client(std::string_view target) {
+bool is_python_client(const handshake_info& handshake) {
+  const std::string_view target = handshake.url();
   constexpr std::string_view usual = "transport=polling&EIO=4";
   const auto at = target.rfind(usual);
   if (at == std::string_view::npos) return false;
   const std::string_view rest = target.substr(at + usual.size());
-  return rest.empty() || (rest.starts_with("&t=") && rest.find('.') != std::string_view::npos);
+  if (!rest.empty()) return rest.starts_with("&t=") && rest.find('.') != std::string_view::npos;
+  const std::string agent = handshake.header("user-agent").value_or("");
+  return agent.starts_with("python-requests/") || agent.starts_with("Python/");
 }
 
 }  // namespace gossamer::engineio

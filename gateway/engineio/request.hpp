@@ -9,6 +9,7 @@
 #include "gateway/engineio/options.hpp"
 #include "gossamer/ids.hpp"
 
+#include <gossamer/session.hpp>
 #include <optional>
 #include <string_view>
 
@@ -44,10 +45,11 @@ struct request {
 /// The last check of a handshake, after `allow_request`.
 [[nodiscard]] std::optional<errc> refuses_revision(const request& asked, bool allow_eio3 = false);
 
-/// True if the target of a handshake is that of python-engineio over polling. It fails on more than
+/// True if a handshake is that of python-engineio over polling. It fails on more than
 /// `python_packets_max` packets in one answer, and does not reconnect after a close packet. Its
-/// query identifies it, because its users can replace the User-Agent.
-[[nodiscard]] bool is_python_client(std::string_view target);
+/// query identifies it, because its users can replace the User-Agent. Without a timestamp, that
+/// header decides.
+[[nodiscard]] bool is_python_client(const handshake_info& handshake);
 inline constexpr std::size_t python_packets_max = 16;
 
 }  // namespace gossamer::engineio

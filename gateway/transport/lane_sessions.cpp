@@ -177,9 +177,9 @@ void lane_sessions::join_websocket(websocket_stream& on, const websocket_request
   }
   if (const auto why = session->refuses(request.asked)) return refuse(on, request, *why);
   const bool to_websocket = request.asked.transport == engineio::transport_name::websocket;
-  if (!to_websocket || !session->takes_probe(on, request.asked))
-    return accept_and_close(on, request);
+  const bool is_taken = to_websocket && session->takes_probe(on, request.asked);
   accept(on, request);
+  if (!is_taken) session->close_probe(on);
 }
 
 void lane_sessions::accept_and_close(websocket_stream& on, const websocket_request& request) {

@@ -345,13 +345,23 @@ void session_driver::execute(effect what, const request_key& request) {
       owner_.counters().packets_sent.add();
       websocket_->send(owner_.probe_pong_frame());
       return;
-    case effect::close_probe: owner_.counters().upgrades_failed.add(); return close_websocket();
+    case effect::close_probe:
+      owner_.counters().upgrades_failed.add();
+      if (websocket_ != nullptr) close_probe(*std::exchange(websocket_, nullptr));
+      return;
     case effect::adopt_probe: return adopt_probe();
     case effect::hold_websocket: return websocket_->hold();
     case effect::release_websocket: return websocket_->release();
     case effect::close_websocket: return close_websocket();
     case effect::closed: return finish();
   }
+}
+
+// python-engineio never connects again if a close frame answers its probe.
+void session_driver::close_probe(websocket_stream& probe) const {
+  probe.detach();
+  if (session_.cause() == close_cause::slow_client) return probe.abort();
+  is_python_ ? probe.end() : probe.close(websocket::close_code::no_status);
 }
 
 void session_driver::adopt_probe() {

@@ -90,6 +90,7 @@ class session_driver final : public websocket_session, private timer, private fl
   /// \name WebSocket
   /// True if the WebSocket becomes the probe of an upgrade. If false, close it.
   [[nodiscard]] bool takes_probe(websocket_stream& probe, const engineio::request& asked);
+  void close_probe(websocket_stream& probe) const;
   /// Completes the upgrade. Called when everything that was queued on the lane before the upgrade
   /// packet has run.
   void upgrade_now();
@@ -178,7 +179,7 @@ class session_driver final : public websocket_session, private timer, private fl
   bool throttled_ : 1 = false;         // its packets wait for the rate, or for a queue
   bool was_charged_ : 1 = false;       // it has a `source_pause`
   bool is_audited_ : 1 = false;        // in the lane's buffer_audit
-  const bool is_python_ : 1 = engineio::is_python_client(handshake_->url());
+  const bool is_python_ : 1 = engineio::is_python_client(*handshake_);
 };
 
 static_assert(sizeof(session_driver) <= 320, "every idle client costs this much");

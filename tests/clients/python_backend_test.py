@@ -13,6 +13,7 @@ import time
 
 import jwt
 import requests
+import websocket
 from python_client_test import Client, main
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'program'))
@@ -114,6 +115,18 @@ class Backend(Case):
         fleet.process.send_signal(signal.SIGHUP)
         fleet.line('all nodes were replaced')
         self.expect_return(fleet, clients)
+
+    def test_only_other_clients_get_a_close_frame_for_their_probe(self):
+        node = self.start()
+        url = f'{node.urls[0]}/socket.io/?transport=polling&EIO=4'
+        for stamp, agent, is_python in (('&t=1.5', 'own', True), ('', 'python-requests/2', True), ('', 'own', False)):
+            sid = json.loads(requests.get(url + stamp, headers={'user-agent': agent}, timeout=30).text[1:])['sid']
+            address = f'{url}&sid={sid}'.replace('http', 'ws').replace('polling', 'websocket')
+            taken, refused = (websocket.create_connection(address, timeout=30) for _ in range(2))
+            requests.post(f'{url}&sid={sid}', '1', timeout=30)
+            for probe in (taken, refused):
+                self.addCleanup(probe.shutdown)
+                self.assertEqual(probe.sock.recv(1), b'' if is_python else b'\x88')
 
     def test_polls_through_a_node_that_does_not_hold_the_session(self):
         port = free_ports(2)
