@@ -147,6 +147,19 @@ std::size_t client_core::pending_input_bytes() const {
   return events + auth - std::min(auth, free_auth_bytes);
 }
 
+// The members of a room share its cost.
+std::size_t client_core::room_bytes() const {
+  std::size_t sum = 0;
+  const auto add_rooms = [&sum](const entry& one) {
+    if (one.socket == nullptr) return;
+    for (const rooms::membership& in : one.socket->memberships())
+      sum += in.where->size_bytes() / in.where->member_count();
+  };
+  add_rooms(first_);
+  if (more_ != nullptr) std::ranges::for_each(more_->entries, add_rooms);
+  return sum - std::min(sum, socket_core::free_room_bytes);
+}
+
 void client_core::hold_unfinished(std::size_t before) {
   const auto now = decoder_.held_bytes();
   if (now != before)
@@ -538,7 +551,7 @@ bool client_core::resume(socket_core& socket, const pending_join& join) {
   socket.nsp.add(socket);
   std::vector<std::pair<const rooms::room*, rooms::membership_change>> joined;
   for (const auto& room : back->rooms) {
-    joined.emplace_back(room.get(), room->join(socket.home_lane, socket));
+    joined.emplace_back(room.get(), socket.join(*room));
   }
   for (const auto& event : back->missed) {
     server().counts(socket.home_lane).events_sent.add();

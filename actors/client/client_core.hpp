@@ -41,6 +41,7 @@ class client_core final : public gossamer::client, public socket_owner, public h
   void on_binary(bytes message) override;
   void on_close(disconnect_reason reason) override;
   [[nodiscard]] std::size_t pending_input_bytes() const override;
+  [[nodiscard]] std::size_t room_bytes() const override;
   void on_ping() override;
   void on_pong() override;
 

@@ -130,6 +130,8 @@ class room {
   [[nodiscard]] std::size_t member_count() const {
     return members_.load(std::memory_order_relaxed);
   }
+  /// About the memory that the room takes here and in the cluster's directory.
+  [[nodiscard]] std::size_t size_bytes() const { return 256 + 2 * name_.size(); }
   /// True if a fan-out may skip this lane: it has no members, and none are promised. Any thread.
   [[nodiscard]] bool idle_on(lane_index lane) const {
     return shard_of(lane).interest.load(std::memory_order_acquire) == 0;

@@ -28,6 +28,15 @@ send_status socket_core::send(std::span<const shared_frame> frames) {
   return status;
 }
 
+rooms::membership_change socket_core::join(rooms::room& room) {
+  const auto change = room.join(home_lane, *this);
+  constexpr std::size_t few = 16;
+  const bool may_count = memberships().size() > few || room.size_bytes() > free_room_bytes / few;
+  if (change && may_count && session != nullptr)
+    session->note_buffered(room.size_bytes() / room.member_count());
+  return change;
+}
+
 socket_extras& socket_core::extra() {
   if (extras == nullptr) extras = std::make_unique<socket_extras>();
   return *extras;

@@ -129,6 +129,9 @@ struct socket_extras {
 
 class socket_core : public rooms::member {
  public:
+  /// What the rooms of a connection may take before its account is charged.
+  static constexpr std::size_t free_room_bytes = 16U << 10U;
+
   socket_core(nsp_core& its_nsp, socket_owner& its_owner, engine_session& its_session);
   socket_core(const socket_core&) = delete;
   socket_core& operator=(const socket_core&) = delete;
@@ -145,6 +148,8 @@ class socket_core : public rooms::member {
   /// Sends one message's frames. If the client is then over its budget, that is handled when no
   /// handler is running.
   send_status send(std::span<const shared_frame> frames);
+  /// Joins the room, and charges it to the client's account.
+  rooms::membership_change join(rooms::room& room);
   /// The socket's extras, which are made on first use.
   [[nodiscard]] socket_extras& extra();
   /// Ends the actor; monitors see `reason`. Frees the socket as soon as no handle is left. Must be

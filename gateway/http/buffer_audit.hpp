@@ -30,8 +30,9 @@ struct buffer_usage {
   std::size_t input_bytes = 0;
   std::size_t output_bytes = 0;
   bool is_output_stalled = false;
+  std::size_t room_bytes = 0;  // These never count as stalled.
 
-  [[nodiscard]] std::size_t size_bytes() const { return input_bytes + output_bytes; }
+  [[nodiscard]] std::size_t size_bytes() const { return input_bytes + output_bytes + room_bytes; }
 };
 
 class buffer_audit final : private timer, private flushable {

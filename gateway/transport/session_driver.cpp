@@ -215,7 +215,10 @@ http::buffer_usage session_driver::measure_buffers() {
     used.input_bytes += unread_->size_bytes();
     for (const session_request& one : unread_->later) used.input_bytes += one.body.size();
   }
-  if (client_ != nullptr) used.input_bytes += client_->pending_input_bytes();
+  if (client_ != nullptr) {
+    used.input_bytes += client_->pending_input_bytes();
+    used.room_bytes = client_->room_bytes();
+  }
   is_audited_ = used.size_bytes() != 0;
   return used;
 }

@@ -120,6 +120,26 @@ describe('buffers', () => {
     await risesTo(node, evictions('buffers'), 1);
   }
 
+  accountScenes('rooms count, unless many share them', async (stage, { greedy, modest }) => {
+    const node = await stage.start({ ...options, buffer_bytes_max });
+    async function joinRooms(account, prefix) {
+      const wire = await openWire(stage, node, account);
+      for (const i of range(90)) wire.send(eventPacket('gossamer:join', `chat:${prefix}-${i}-${text(1000)}`));
+      return wire;
+    }
+    const sharing = await many(40, () => joinRooms(modest, 'shared'));
+    for (const wire of sharing) {
+      for (let i = 0; i < 90; i++) assert.equal(await wire.next(), '431[{"ok":true}]');
+    }
+    await many(40, (i) => joinRooms(greedy, i));
+    await risesTo(node, evictions('buffers'), 8);
+    await fallsTo(node, 'buffer_bytes', buffer_bytes_max);
+    for (const wire of sharing) {
+      await emitTo(node, wire.id, 1);
+      assertData(await wire.next(), 1);
+    }
+  });
+
   // `hold` makes the node buffer so many bytes. It returns a function that completes the transfer and checks the result.
   const ways = {
     'unfinished WebSocket messages': {

@@ -55,7 +55,7 @@ class engine_session {
   /// Whom the session's use of shared resources is charged to; at first its address.
   [[nodiscard]] virtual detail::account_id account() const { return {}; }
   virtual void charge_to(detail::account_id /*account*/) {}
-  /// The client object's `pending_input_bytes` have grown by so much.
+  /// The client object's `pending_input_bytes` or `room_bytes` have grown by so much.
   virtual void note_buffered(std::size_t /*size_bytes*/) {}
 
  protected:
@@ -73,6 +73,8 @@ class client {
   virtual void on_drain() {}
   /// The size of the messages that wait in this object. They count towards `buffer_bytes_max`.
   [[nodiscard]] virtual std::size_t pending_input_bytes() const { return 0; }
+  /// The memory of unusually many rooms. It counts towards `buffer_bytes_max` too.
+  [[nodiscard]] virtual std::size_t room_bytes() const { return 0; }
   /// The last call. The session then destroys the client object.
   virtual void on_close(disconnect_reason reason) = 0;
 };
