@@ -21,7 +21,7 @@ void acceptor::hold_unfinished(lane_index here, client_core& who, account_id acc
   auto& counts = server_.counts(here);
   const auto before = all.bytes();
   all.set(&who, account, bytes);
-  while (auto* oldest = all.over(bytes_max_)) {
+  for (auto* oldest : all.over(bytes_max_)) {
     all.forget(oldest);
     counts.unfinished_closed.add();
     oldest->give_way();

@@ -37,14 +37,17 @@ class unfinished_packets {
     bytes_ -= at->second.bytes;
     held_.erase(at);
   }
-  /// The client to close, if all hold more than `bytes_max`; otherwise null. It sorts the holders.
-  [[nodiscard]] client_core* over(std::size_t bytes_max) const {
-    if (bytes_ <= bytes_max) return nullptr;
+  /// The clients to close, so that the rest hold at most `bytes_max`.
+  [[nodiscard]] std::vector<client_core*> over(std::size_t bytes_max) const {
+    if (bytes_ <= bytes_max) return {};
     std::vector<holding> all;
     all.reserve(held_.size());
     for (const auto& [who, one] : held_)
       all.push_back({one.account, one.bytes, ~one.order, false, who});
-    return static_cast<client_core*>(all[choose_evictions(all, bytes_max).front()].holder);
+    std::vector<client_core*> chosen;
+    for (const std::size_t i : choose_evictions(all, bytes_max))
+      chosen.push_back(static_cast<client_core*>(all[i].holder));
+    return chosen;
   }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 

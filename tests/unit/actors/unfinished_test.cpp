@@ -106,7 +106,7 @@ TEST(UnfinishedPacketsOfAccounts, SpareAnOlderOneOfAnAccountThatHoldsLess) {
   all.set(client(0), user_account("one"), 50);
   all.set(client(1), user_account("many"), 30);
   all.set(client(2), user_account("many"), 30);
-  EXPECT_EQ(all.over(100), client(1));
+  EXPECT_EQ(all.over(100), std::vector{client(1)});
 }
 
 }  // namespace
