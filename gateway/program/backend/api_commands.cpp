@@ -3,6 +3,7 @@
 #include "gateway/program/backend/json_fields.hpp"
 #include "gateway/tokens/claims.hpp"
 #include "runtime/base/limits.hpp"
+#include "runtime/revocation/list_kind.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -12,7 +13,6 @@ namespace {
 
 constexpr std::size_t batch_commands_max = 1'000;
 constexpr std::size_t barred_pairs_max = 1'000;
-constexpr std::size_t barred_user_bytes_max = 128;
 constexpr std::size_t ask_timeout_max = 60'000;
 constexpr std::size_t sockets_limit_max = 10'000;
 
@@ -29,17 +29,6 @@ bool fits_depth(json_reader& in, std::size_t depth) {
   if (depth == 0) return false;
   const auto fits = [&in, depth](auto) -> bool { return fits_depth(in, depth - 1); };
   return kind == json_kind::array ? in.each_item(fits) : in.each_member(fits);
-}
-
-/// Other nodes drop an event that exceeds the limits for clients.
-bool reaches_other_nodes(const command& given) {
-  if (given.event.size() > limits::event_name_bytes_max) return false;
-  if (given.arguments.items().size() < 2 * limits::json_depth_max) return true;
-  json_reader in(given.arguments.items());
-  while (in.next() != json_kind::none) {
-    if (!fits_depth(in, limits::json_depth_max - 1)) return false;
-  }
-  return true;
 }
 
 class command_reader {
@@ -97,7 +86,7 @@ class command_reader {
   bool can_bar() {
     const auto is_of_user = [](const std::string& room) {
       return is_user_room(room) && !user_of_room(room).empty() &&
-             user_of_room(room).size() <= barred_user_bytes_max;
+             user_of_room(room).size() <= revocation::user_bytes_max;
     };
     if (into_.all || !into_.except.empty() || !std::ranges::all_of(into_.to, is_of_user))
       return in_.fail(
@@ -115,8 +104,6 @@ class command_reader {
     if (into_.until && !can_bar()) return false;
     if (op == route::join || op == route::leave) return has_rooms_ || in_.fail("rooms is missing");
     const bool has_event = op == route::emit || op == route::ask;
-    if (has_event && !reaches_other_nodes(into_))
-      return in_.fail("event has over 4096 bytes, or args is nested over 512 deep");
     return !has_event || !into_.event.empty() || in_.fail("event is missing");
   }
 
@@ -155,6 +142,17 @@ bool read_batch(json_reader& in, std::vector<command>& into) {
 }
 
 }  // namespace
+
+bool reaches_other_nodes(const command& given) {
+  if (given.op != route::emit && given.op != route::ask) return true;
+  if (given.event.size() > limits::event_name_bytes_max) return false;
+  if (given.arguments.items().size() < 2 * limits::json_depth_max) return true;
+  json_reader in(given.arguments.items());
+  while (in.next() != json_kind::none) {
+    if (!fits_depth(in, limits::json_depth_max - 1)) return false;
+  }
+  return true;
+}
 
 outcome<std::vector<command>> read_commands(route of, std::string_view body) {
   const auto json = object_text(body);
