@@ -69,10 +69,11 @@ task<std::optional<denial>> check_join(context& app, const socket& who, const st
     if (is_user_room(room)) co_return forbidden();
     co_return forbidden("a room without a colon must be named in join_rooms or the grant");
   }
-  const bool is_removed = state_of(who).removed().has(room) || is_barred(app, who, room);
+  const bool has_bar = is_barred(app, who, room);
+  const bool is_removed = has_bar || state_of(who).removed().has(room);
   const bool needs_hook = is_removed || rule == join_rule::up_to_the_hook;
   if (needs_hook && !app.how.has_hook(hook_type::join)) {
-    if (is_barred(app, who, room))
+    if (has_bar)
       co_return forbidden(
           "the backend has removed this user from the room, and the token has no later iat");
     co_return is_removed ? forbidden("the backend has removed this socket from the room")

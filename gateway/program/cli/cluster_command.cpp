@@ -8,6 +8,7 @@
 #include "gateway/program/config/program_log.hpp"
 #include "gateway/program/supervisor/launch_plan.hpp"
 #include "gateway/program/supervisor/launch_settings.hpp"
+#include "gateway/program/supervisor/screen.hpp"
 #include "gateway/program/supervisor/supervisor.hpp"
 #include "gateway/server/environment.hpp"
 #include "gateway/server/launched.hpp"
@@ -151,9 +152,7 @@ std::string advertised_host(const launch_options& how) {
 void print_warnings(const launch_options& how) {
   for (const auto& one : how.warnings) {
     const std::string line =
-        how.logs_json ? config::log_line(config::log_format::json, std::chrono::system_clock::now(),
-                                         log_level::warn, one)
-                      : "gossamer: warning: " + one;
+        how.logs_json ? supervisor::json_line(log_level::warn, one) : "gossamer: warning: " + one;
     line_output::standard_error().try_write(line + '\n');
   }
 }

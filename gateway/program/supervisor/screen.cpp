@@ -38,14 +38,10 @@ std::vector<std::string> status_lines(std::span<const node> all, std::span<const
   return admin::lines_of(rows);
 }
 
-namespace {
-
 std::string json_line(log_level level, std::string_view message) {
   return config::log_line(config::log_format::json, std::chrono::system_clock::now(), level,
                           message);
 }
-
-}  // namespace
 
 std::string json_line_of(const std::string& node, const std::string& line) {
   const bool is_object =

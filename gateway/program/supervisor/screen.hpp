@@ -22,6 +22,9 @@ namespace gossamer::supervisor {
 /// message of one.
 [[nodiscard]] std::string json_line_of(const std::string& node, const std::string& line);
 
+/// A line of the supervisor's own log, without its line end.
+[[nodiscard]] std::string json_line(log_level level, std::string_view message);
+
 class screen {
  public:
   /// With `is_json`, each line is a JSON object, and there is no status.
