@@ -2,6 +2,7 @@
 
 #include "gateway/outbound/url.hpp"
 #include "runtime/base/check.hpp"
+#include "runtime/base/system_authorities.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -96,9 +97,12 @@ http_client::transfer& http_client::idle_transfer() {
   made.set(CURLOPT_WRITEDATA, &made);
   made.set(CURLOPT_PREREQFUNCTION, &transfer::before_sending);
   made.set(CURLOPT_PREREQDATA, &made);
-  char* authorities = std::getenv("SSL_CERT_FILE");
+  const char* authorities = std::getenv("SSL_CERT_FILE");
   if (authorities == nullptr || *authorities == '\0') {
     curl_easy_getinfo(made.easy, CURLINFO_CAINFO, &authorities);
+    if (authorities != nullptr) {
+      if (const char* const other = authorities_instead_of({authorities})) authorities = other;
+    }
   }
   // With a folder of authorities beside the file, libcurl parses the file for each connection.
   if (authorities != nullptr) {

@@ -1,6 +1,7 @@
 #include "runtime/redis/tls_client_openssl.hpp"
 
 #include "runtime/base/check.hpp"
+#include "runtime/base/system_authorities.hpp"
 
 #include <array>
 #include <cstring>
@@ -43,6 +44,10 @@ tls_context make_tls_context(const url& of) {
   ERR_clear_error();
   const auto& [authorities, certificate, own_key] = of.files;
   if (authorities.empty()) {
+    if (const char* const file =
+            authorities_for_openssl(X509_get_default_cert_file(), X509_get_default_cert_dir())) {
+      (void)SSL_CTX_load_verify_file(context, file);
+    }
     (void)SSL_CTX_set_default_verify_paths(context);
   } else {
     require(SSL_CTX_load_verify_file(context, authorities.c_str()), "the CA file", authorities);

@@ -1,5 +1,6 @@
 #include "gateway/program/bench/network.hpp"
 
+#include "runtime/base/system_authorities.hpp"
 #include "runtime/base/unique_fd.hpp"
 
 #include <algorithm>
@@ -51,6 +52,10 @@ network::network(const settings& how) : tls_(nullptr, SSL_CTX_free) {
       throw std::invalid_argument("--tls-groups: must be names of groups, as X25519:P-256");
     }
     if (how.ca_file.empty()) {
+      if (const char* const file =
+              authorities_for_openssl(X509_get_default_cert_file(), X509_get_default_cert_dir())) {
+        (void)SSL_CTX_load_verify_file(tls_.get(), file);
+      }
       SSL_CTX_set_default_verify_paths(tls_.get());
     } else if (SSL_CTX_load_verify_file(tls_.get(), how.ca_file.c_str()) != 1) {
       throw std::invalid_argument(how.ca_file + ": no certificate can be read from it");

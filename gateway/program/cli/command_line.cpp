@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <fmt/format.h>
 #include <unistd.h>
 #include <utility>
@@ -123,6 +124,23 @@ config::checked<std::vector<config::given_value>> load(const std::string& file) 
                                      is_folder ? "it is a folder" : text.error().message())};
 }
 
+// The relocatable archive's own web files, for the options that nobody has set. Only the archive
+// has the file `relocatable`, so an installed program serves no files unless it is told to.
+std::vector<config::given_value> archive_defaults(const config::effective_settings& config) {
+  std::error_code failed;
+  const auto program = std::filesystem::read_symlink("/proc/self/exe", failed);
+  const auto files = program.parent_path().parent_path() / "share/gossamer";
+  if (failed || !std::filesystem::exists(files / "relocatable", failed)) return {};
+  std::vector<config::given_value> values;
+  const auto offer = [&](const char* name, const char* folder) {
+    if (!config.is_given(name) && std::filesystem::is_directory(files / folder, failed))
+      values.push_back({name, {(files / folder).string()}, "the archive"});
+  };
+  offer("client_dir", "client");
+  if (config.values().app == "chat") offer("web_dir", "web");
+  return values;
+}
+
 std::optional<config::problem> collect(config::effective_settings& config, const std::string& file,
                                        const CLI::App& flags, bool for_nodes) {
   if (!file.empty()) {
@@ -134,7 +152,9 @@ std::optional<config::problem> collect(config::effective_settings& config, const
   if (auto wrong = for_nodes ? std::nullopt : check_variables()) return wrong;
   if (auto wrong = config.apply(config::read_environment(detail::environment_value))) return wrong;
   if (auto wrong = config.apply(values_of(flags))) return wrong;
-  return for_nodes ? std::nullopt : config.check();
+  if (for_nodes) return std::nullopt;
+  if (auto wrong = config.apply(archive_defaults(config))) return wrong;
+  return config.check();
 }
 
 }  // namespace
