@@ -28,8 +28,14 @@ macro(gossamer_needs_module name)
   endif()
 endmacro()
 
+# deploy/install-deps.sh and deploy/build-caf.sh put here what the system cannot install. The system's own files come first.
+set(gossamer_user_folder "$ENV{HOME}/.local/share/gossamer")
+if(NOT "$ENV{XDG_DATA_HOME}" STREQUAL "")
+  set(gossamer_user_folder "$ENV{XDG_DATA_HOME}/gossamer")
+endif()
+
 gossamer_needs(Threads)
-gossamer_needs(Boost 1.81 CONFIG COMPONENTS json)  # newer CMake has no module for it
+gossamer_needs(Boost 1.81 CONFIG COMPONENTS json PATHS "${gossamer_user_folder}/usr")  # newer CMake has no module for it
 gossamer_needs(CAF 0.17...<0.18)
 gossamer_needs(fmt)
 gossamer_needs(OpenSSL)
@@ -45,7 +51,8 @@ gossamer_needs_module(prometheus_cpp prometheus-cpp-core)
 
 # Header-only, and seen by gossamer's own sources alone: programs that use an installed gossamer need not have it.
 if(NOT CMAKE_FIND_PACKAGE_NAME AND NOT TARGET gossamer_msgpack)
-  find_path(MSGPACK_CXX_INCLUDE_DIR msgpack/v3/parse.hpp DOC "Folder of msgpack-cxx 4.1 or later")
+  find_path(MSGPACK_CXX_INCLUDE_DIR msgpack/v3/parse.hpp PATHS "${gossamer_user_folder}/usr/include"
+    DOC "Folder of msgpack-cxx 4.1 or later")
   if(NOT MSGPACK_CXX_INCLUDE_DIR)
     message(FATAL_ERROR "msgpack-cxx is missing (msgpack.hpp): deploy/install-deps.sh brings it, docs/building.md says how")
   endif()

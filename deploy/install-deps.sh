@@ -1,16 +1,17 @@
 #!/usr/bin/env bash
-# Installs what gossamer needs from the distribution: Debian 12, Debian 13 or Ubuntu 24.04.
+# Installs what gossamer needs on Debian 12, Debian 13 or Ubuntu 24.04. On another Linux, it only lists that.
 #
-#   deploy/install-deps.sh           what building the library and the program needs
-#   deploy/install-deps.sh --tests   also what tests/run.sh needs
-#   deploy/install-deps.sh --package also what deploy/package.sh needs
-#   deploy/install-deps.sh --check   installs nothing; exit code 1 if something is missing
+#   deploy/install-deps.sh             what building the library and the program needs
+#   deploy/install-deps.sh --tests     also what tests/run.sh needs
+#   deploy/install-deps.sh --package   also what deploy/package.sh needs
+#   deploy/install-deps.sh --check     installs nothing; exit code 1 if a required package is missing
+#   deploy/install-deps.sh --libraries installs nothing; prints the packages of the libraries, for a cross build
 #
-# Says what it installs, and does nothing when all is there. Removes no package and starts no
-# service. Runs as root or with sudo.
+# Says what it installs, and does nothing when all is there. Removes no package and starts no service.
+# Needs root or sudo only if a required package is missing.
 set -euo pipefail
 
-usage() { sed -n '2,10s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
+usage() { sed -n '2,11s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"; }
 say() { echo "install-deps: $*"; }
 die() {
   echo "install-deps: $*" >&2
@@ -19,121 +20,197 @@ die() {
 
 with_tests=no
 with_package=no
-check_only=no
+action=install
 for argument in "$@"; do
   case $argument in
     --tests) with_tests=yes ;;
     --package) with_package=yes ;;
-    --check) check_only=yes ;;
+    --check | --libraries) action=${argument#--} ;;
     -h | --help) usage; exit 0 ;;
     *) usage >&2; die "unknown option $argument" ;;
   esac
 done
 
-[[ -r /etc/os-release ]] || die "cannot tell which system this is (no /etc/os-release)"
-# shellcheck source=/dev/null
-system=$(. /etc/os-release && echo "${ID:-?} ${VERSION_ID:-?}")
+[[ $(uname -s) == Linux ]] || die "gossamer runs only on Linux. On macOS or Windows, use the container (docs/containers.md):
+  docker build -f deploy/Dockerfile -t gossamer . && docker run --rm -p 3000:3000 gossamer"
+
+root=${GOSSAMER_SYSTEM_ROOT:-}  # Tests set this to a folder with their own /etc and /usr.
+unpacked=${XDG_DATA_HOME:-${HOME:-}/.local/share}/gossamer  # cmake/gossamer_dependencies.cmake looks here too.
+
+list_needs() {
+  say "knows no package names for $system, so it installs nothing. CMake will say if one of these is missing:"
+  echo "  tools       g++ 12, CMake 3.25, pkg-config, and Ninja or make; later versions work too
+  libraries   with their headers: Boost 1.81 with Boost.JSON, OpenSSL 3, libcurl 7.87, c-ares 1.18, zlib, brotli, fmt,
+              hiredis, prometheus-cpp, cereal 1.3, msgpack-cxx 4.1, CLI11 and toml++; later versions work too
+  CAF 0.17    and no later one. If there is no package of it, deploy/build-caf.sh builds it without root
+  optional    jemalloc, ccache, mold, and Node.js 18 with npm for the chat page and the Admin UI"
+  [[ $with_package == no ]] || echo "  packages    Ninja, npm, dpkg-dev, file and patchelf, on a system that uses dpkg"
+  [[ $with_tests == no ]] || echo "  tests       Ninja, npm, GoogleTest, Python 3, Redis, Chromium, and the other tools in docs/building.md"
+  say "the relocatable archive (docs/building.md) and the container (docs/containers.md) need none of these"
+}
+
+system="this Linux"
+if [[ -r $root/etc/os-release ]]; then
+  # shellcheck source=/dev/null
+  system=$(. "$root/etc/os-release" && echo "${ID:-linux}${VERSION_ID:+ $VERSION_ID}")
+fi
 case $system in
   "debian 12") boost=1.81 clang=14 chromium=chromium ;;
   "debian 13") boost=1.83 clang=19 chromium=chromium ;;
   "ubuntu 24.04") boost=1.83 clang=14 chromium= ;;
-  *) die "knows Debian 12, Debian 13 and Ubuntu 24.04, this is: $system. docs/building.md lists what is needed." ;;
+  *)
+    [[ $action != libraries ]] || die "knows no package names for $system"
+    list_needs
+    exit 0
+    ;;
 esac
 
-packages=(
-  g++ cmake ninja-build pkg-config ccache mold ca-certificates
-  "libboost$boost-dev" "libboost-json$boost-dev"
+boost_packages=("libboost$boost-dev" "libboost-json$boost-dev")
+libraries=(
   libcaf-dev libcereal-dev libhiredis-dev libssl-dev libc-ares-dev zlib1g-dev libbrotli-dev
-  libfmt-dev libcli11-dev libtomlplusplus-dev prometheus-cpp-dev libjemalloc-dev
-  libcurl4-openssl-dev
+  libfmt-dev libcli11-dev libtomlplusplus-dev prometheus-cpp-dev libcurl4-openssl-dev
 )
-# Debian 12's package of msgpack-cxx wants another Boost (1.74) than the one gossamer needs, and only one of them can
-# be installed. It consists of headers that do without Boost: they are taken out of the package.
-msgpack_headers=
-if [[ $system == "debian 12" ]]; then
-  [[ -e /usr/include/msgpack/v3/parse.hpp || -e /usr/local/include/msgpack/v3/parse.hpp ]] || msgpack_headers=libmsgpack-cxx-dev
-else
-  packages+=(libmsgpack-cxx-dev)
+[[ $system == "debian 12" ]] || libraries+=(libmsgpack-cxx-dev)
+if [[ $action == libraries ]]; then
+  echo "${boost_packages[*]} ${libraries[*]} libjemalloc-dev"
+  exit 0
 fi
+
+installed=$(dpkg-query -W -f '${db:Status-Abbrev}${Package}\n' | sed -n 's/^[ih]i //p')
+is_installed() { [[ $'\n'$installed$'\n' == *$'\n'"$1"$'\n'* ]]; }
+has() { command -v "$1" > /dev/null; }
+
+# These arrays collect the missing packages.
+required=()
+optional=()
+to_unpack=()
+need() { for package; do is_installed "$package" || required+=("$package"); done; }
+want() { for package; do is_installed "$package" || optional+=("$package"); done; }
+
+need g++ cmake "${libraries[@]}"
+has pkg-config || need pkg-config
+want ccache mold ca-certificates
+if [[ $with_package == yes ]]; then need libjemalloc-dev; else want libjemalloc-dev; fi
+need_or_want=want
 if [[ $with_package == yes || $with_tests == yes ]]; then
-  packages+=(dpkg-dev file)
+  need_or_want=need
+  need dpkg-dev file
 fi
-if [[ $with_tests == yes ]]; then
-  packages+=(
-    libgtest-dev libgmock-dev googletest libbenchmark-dev libsqlitecpp-dev
-    "libboost-url$boost-dev" libcjose-dev libjansson-dev  # for the earlier releases that the roll tests build
-    "clang-$clang" "clang-format-$clang" "clang-tidy-$clang" "libclang-rt-$clang-dev"
-    shellcheck python3 git redis-server nginx haproxy jq openssl curl systemd iproute2 nftables procps
-    python3-socketio python3-requests python3-websocket python3-pip python3-flask python3-jwt
-    python3-cryptography ruby ruby-msgpack ruby-redis datefudge
-  )
-  if [[ -n $chromium ]]; then
-    packages+=("$chromium")
-  fi
+if [[ $with_package == yes ]]; then need patchelf; elif [[ $with_tests == yes ]]; then want patchelf; fi
+if ! has ninja; then
+  if has make; then "$need_or_want" ninja-build; else need ninja-build; fi
 fi
 # A Node that is there already, from wherever it came, is good enough from version 18 on.
-if ! command -v npm > /dev/null || [[ $(node -p 'process.versions.node.split(".")[0] >= 18' 2> /dev/null) != true ]]; then
-  packages+=(nodejs npm)
+if ! has npm || [[ $(node -p 'process.versions.node.split(".")[0] >= 18' 2> /dev/null) != true ]]; then
+  "$need_or_want" nodejs npm
+fi
+if [[ $with_tests == yes ]]; then
+  need libgtest-dev libgmock-dev googletest libbenchmark-dev libsqlitecpp-dev \
+    "clang-$clang" "clang-format-$clang" "clang-tidy-$clang" "libclang-rt-$clang-dev" \
+    shellcheck python3 git redis-server nginx haproxy jq openssl curl systemd iproute2 nftables procps \
+    python3-socketio python3-requests python3-websocket python3-pip python3-flask python3-jwt \
+    python3-cryptography ruby ruby-msgpack ruby-redis datefudge ${chromium:+"$chromium"}
+  # The roll tests build earlier releases, which need these.
+  need libcjose-dev libjansson-dev
+  boost_packages+=("libboost-url$boost-dev")
+  [[ -n $chromium ]] || has chromium || say "note: this system has Chromium only as a snap; the browser test needs a 'chromium' command"
 fi
 
-# dpkg-query fails when it does not know one of the packages; what it prints is complete all the same.
-present=$(dpkg-query -W -f '${db:Status-Abbrev}${Package}\n' "${packages[@]}" 2> /dev/null | sed -n 's/^[ih]i //p' || true)
-missing=()
-for package in "${packages[@]}"; do
-  grep -qxF "$package" <<< "$present" || missing+=("$package")
-done
-
-if [[ -z $chromium && $with_tests == yes ]] && ! command -v chromium > /dev/null; then
-  say "note: this system has Chromium only as a snap; the browser test needs a 'chromium' command"
+# The headers of two versions of Boost cannot be installed together, but their shared libraries can.
+other_boost=$(grep -xE 'libboost1\.[0-9]+-dev' <<< "$installed" | grep -vxF "libboost$boost-dev" || true)
+if [[ -z $other_boost ]]; then
+  need "${boost_packages[@]}"
+else
+  for headers in "${boost_packages[@]}" libboost-{container,system}"$boost"-dev; do
+    [[ $headers != libboost-* ]] || need "${headers%-dev}.0"
+    [[ -e $unpacked/$headers.unpacked ]] || to_unpack+=("$headers")
+  done
 fi
-if [[ ${#missing[@]} -eq 0 && -z $msgpack_headers ]]; then
+# Debian 12's package of msgpack-cxx depends on Boost 1.74, although its headers work without Boost.
+msgpack=include/msgpack/v3/parse.hpp
+if [[ $system == "debian 12" && ! -e $root/usr/$msgpack && ! -e $root/usr/local/$msgpack && ! -e $unpacked/usr/$msgpack ]]; then
+  to_unpack+=(libmsgpack-cxx-dev)
+fi
+
+missing=("${required[@]}" "${to_unpack[@]}")
+if [[ ${#missing[@]} -eq 0 && ${#optional[@]} -eq 0 ]]; then
   say "all there"
   exit 0
 fi
-if [[ $check_only == yes ]]; then
-  say "missing: ${missing[*]} $msgpack_headers"
+if [[ $action == check ]]; then
+  [[ ${#optional[@]} -eq 0 ]] || say "optional, and not installed: ${optional[*]}"
+  [[ ${#missing[@]} -ne 0 ]] || exit 0
+  say "missing: ${missing[*]}"
   exit 1
 fi
 
 as_root=()
+may_install=yes
 if [[ $(id -u) -ne 0 ]]; then
-  command -v sudo > /dev/null || die "needs root or sudo to install: ${missing[*]} $msgpack_headers"
   as_root=(sudo)
-fi
-say "$system: installing ${missing[*]} $msgpack_headers"
-
-# redis-server, nginx and haproxy are installed as programs for the tests, not as services: a
-# policy that denies every start is there while apt runs.
-policy=/usr/sbin/policy-rc.d
-if [[ ! -e $policy ]]; then
-  trap '"${as_root[@]}" rm -f "$policy"' EXIT
-  printf '#!/bin/sh\nexit 101\n' | "${as_root[@]}" tee "$policy" > /dev/null
-  "${as_root[@]}" chmod +x "$policy"
+  # Of the optional packages, only npm is worth a password prompt, because the chat page needs it.
+  [[ ${#required[@]} -ne 0 || " ${optional[*]} " == *" npm "* ]] || as_root+=(-n)
+  if ! has sudo || ! "${as_root[@]}" true 2> /dev/null; then may_install=no; fi
 fi
 
-log=$(mktemp)
-run_apt() {
-  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=300 "$@" > "$log" 2>&1
-}
-# One retired package source fails the update, so the installation decides.
-run_apt update || { tail -20 "$log" >&2; say "apt-get update failed; installing anyway"; }
-if [[ ${#missing[@]} -ne 0 ]] && ! run_apt install -y --no-install-recommends --no-remove "${missing[@]}"; then
+work=$(mktemp -d)
+log=$work/log
+policy=
+trap 'rm -rf "$work"; [[ -z $policy ]] || "${as_root[@]}" rm -f "$policy"' EXIT
+failed() {
   tail -20 "$log" >&2
-  if grep -q 'no-remove\|remove is disabled' "$log"; then
-    die "another Boost is in the way: remove libboost-dev (docs/building.md, Boost) and try again"
+  die "$*"
+}
+run_apt() { "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=300 "$@" > "$log" 2>&1; }
+apt_install() { run_apt install -y --no-install-recommends --no-remove "$@"; }
+
+install_packages() {
+  local all=("${required[@]}" "${optional[@]}")
+  # One retired package source fails the update, so the installation decides.
+  run_apt update || { tail -20 "$log" >&2; say "apt-get update failed; installing anyway"; }
+  [[ ${#all[@]} -ne 0 ]] || return 0
+  say "$system: installing ${all[*]}"
+  # The tests start redis-server, nginx and haproxy themselves, so a policy denies the start of services while apt runs.
+  if [[ ! -e $root/usr/sbin/policy-rc.d ]]; then
+    policy=$root/usr/sbin/policy-rc.d
+    printf '#!/bin/sh\nexit 101\n' | "${as_root[@]}" tee "$policy" > /dev/null
+    "${as_root[@]}" chmod +x "$policy"
   fi
-  die "apt-get install failed"
-fi
-if [[ -n $msgpack_headers ]]; then
-  unpacked=$(mktemp -d)
-  if ! (cd "$unpacked" && apt-get -qq download "$msgpack_headers" > "$log" 2>&1 && dpkg-deb -x ./*.deb .); then
-    tail -20 "$log" >&2
-    die "cannot unpack $msgpack_headers"
+  if apt_install "${all[@]}"; then return; fi
+  [[ ${#required[@]} -eq 0 ]] || apt_install "${required[@]}" || failed "apt-get install failed"
+  for package in "${optional[@]}"; do
+    apt_install "$package" || say "going on without $package, which is optional and cannot be installed"
+  done
+}
+
+# unpack PACKAGE: takes the files out of a package that cannot be installed.
+unpack() {
+  local link library
+  (cd "$work" && apt-get -qq download "$1" && dpkg-deb -x "$1"_*.deb "$1") > "$log" 2>&1 || failed "cannot unpack $1"
+  if [[ $1 == libmsgpack-cxx-dev && $may_install == yes ]]; then
+    "${as_root[@]}" mkdir -p "$root/usr/local/include"
+    "${as_root[@]}" cp -R "$work/$1"/usr/include/msgpack{,.hpp} "$root/usr/local/include/"
+    say "headers of msgpack-cxx are in /usr/local/include"
+    return
   fi
-  "${as_root[@]}" mkdir -p /usr/local/include
-  "${as_root[@]}" cp -R "$unpacked/usr/include/msgpack" "$unpacked/usr/include/msgpack.hpp" /usr/local/include/
-  rm -rf "$unpacked"
-  say "headers of msgpack-cxx are in /usr/local/include"
+  # The package's links and CMake files expect the installed shared libraries beside them.
+  for link in "$work/$1"/usr/lib/*/*.so; do
+    [[ -L $link ]] || continue
+    library=${link%/*}/$(readlink "$link")
+    ln -s "${library#"$work/$1"}" "$library"
+  done
+  mkdir -p "$unpacked"
+  cp -RP "$work/$1/usr" "$unpacked/"
+  touch "$unpacked/$1.unpacked"
+  say "$1 is unpacked in $unpacked/usr"
+}
+
+if [[ $may_install == yes ]]; then
+  install_packages
+elif [[ ${#required[@]} -ne 0 ]]; then
+  die "needs root or sudo to install: ${required[*]}"
+elif [[ ${#optional[@]} -ne 0 ]]; then
+  say "going on without these optional packages, which only root can install: ${optional[*]}"
 fi
-rm -f "$log"
+for package in "${to_unpack[@]}"; do unpack "$package"; done
 say "done"

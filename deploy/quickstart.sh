@@ -56,14 +56,27 @@ web=examples/chat/web
 log=$build/log.txt
 
 deploy/install-deps.sh
-deploy/client/fetch.sh "$client"
+command -v cmake > /dev/null || die "needs CMake 3.25 or later"
+job_count=$(deploy/build-jobs.sh)
+pages=(--client-dir "$client" --web-dir "$web")
+if ! deploy/client/fetch.sh "$client"; then
+  say "going on without the chat page and the Admin UI; run this again when npm works"
+  pages=()
+fi
+
+# CMake cannot change the generator of a build folder.
+generator=$(sed -n 's/^CMAKE_GENERATOR:INTERNAL=//p' "$build/CMakeCache.txt" 2> /dev/null || true)
+if [[ ! -e $build/build.ninja && ! -e $build/Makefile ]]; then
+  rm -f "$build/CMakeCache.txt"  # An attempt that failed must not fix the choice of tools.
+  if command -v ninja > /dev/null; then generator=Ninja; else generator="Unix Makefiles"; fi
+fi
 
 say "building (the first time takes some minutes)"
 mkdir -p "$build"
-cmake --preset release -B "$build" -DGOSSAMER_BENCH=OFF -DGOSSAMER_EXAMPLES=OFF > "$log" 2>&1 ||
-  { tail -20 "$log" >&2; die "cmake failed"; }
-cmake --build "$build" --target help | grep '^gossamer: ' > /dev/null || die "this tree has no target 'gossamer' yet: nothing to start"
-deploy/watch-build.sh "$log" cmake --build "$build" -j "$(nproc)" --target gossamer ||
+cmake --preset release -B "$build" -G "${generator:-Ninja}" -DGOSSAMER_BENCH=OFF -DGOSSAMER_EXAMPLES=OFF > "$log" 2>&1 ||
+  { grep -A 20 -m 1 'CMake Error' "$log" >&2 || tail -20 "$log" >&2; die "cmake failed; docs/building.md lists what it needs"; }
+sed -n 's/^-- \(jemalloc is missing\)/quickstart: \1/p' "$log"
+deploy/watch-build.sh "$log" cmake --build "$build" -j "$job_count" --target gossamer ||
   { grep -A 5 -m 5 'error' "$log" >&2 || tail -20 "$log" >&2; die "the build failed"; }
 
 program=$(find "$build" -type f -name gossamer -perm -u+x -print -quit)
@@ -73,12 +86,16 @@ say "built $program"
 [[ -d $web ]] || die "there is no chat page in $web"
 
 last=$((port + nodes))
-say "the chat is at http://localhost:$port (open it in two tabs; Ctrl-C ends the server)"
+if [[ ${#pages[@]} -ne 0 ]]; then
+  say "the chat is at http://localhost:$port (open it in two tabs; Ctrl-C ends the server)"
+else
+  say "Socket.IO clients can connect to http://localhost:$port, which has no page (Ctrl-C ends the server)"
+fi
 say "it has $nodes nodes behind that port; each also has its own, from $((port + 1)) to $last"
 say "see them with: $program members"
 
 export GOSSAMER_OPS_LISTEN=${GOSSAMER_OPS_LISTEN-127.0.0.1:$(free_ops_port)}
-if [[ -n $GOSSAMER_OPS_LISTEN ]]; then
+if [[ -n $GOSSAMER_OPS_LISTEN && ${#pages[@]} -ne 0 ]]; then
   password="as you have set it"
   if [[ -z ${GOSSAMER_ADMIN_UI_PASSWORD:-}${GOSSAMER_ADMIN_UI_PASSWORD_FILE:-} ]]; then
     password=$(od -An -N12 -tx1 /dev/urandom | tr -d ' ')
@@ -88,4 +105,4 @@ if [[ -n $GOSSAMER_OPS_LISTEN ]]; then
   say "log in with server URL http://$GOSSAMER_OPS_LISTEN, username admin, password $password"
 fi
 exec "$program" cluster --nodes "$nodes" --port "$port" --node-ports $((port + 1)) -- \
-  --client-dir "$client" --web-dir "$web" --log-level warn --connection-state-recovery="$recovery"
+  "${pages[@]}" --log-level warn --connection-state-recovery="$recovery"

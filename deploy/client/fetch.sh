@@ -12,9 +12,13 @@ folder=${1:-$here/../../build/client}
 bundles=(socket.io.js socket.io.min.js socket.io.esm.min.js socket.io.msgpack.min.js)
 
 mkdir -p "$folder"
-cp "$here/gossamer.mjs" "$here/gossamer.d.mts" "$folder"
+cp "$here/gossamer.mjs" "$here/gossamer.d.mts" "$here/NOTICES" "$folder"
 if cmp -s "$here/package-lock.json" "$folder/.lock"; then
   exit 0
+fi
+if ! command -v npm > /dev/null; then
+  echo "fetch.sh: the browser client and the Admin UI come from npm, which is not installed" >&2
+  exit 1
 fi
 
 # Installed in a folder of its own, so that nothing is written beside the sources.

@@ -23,7 +23,6 @@ SCRIPT = pathlib.Path(__file__).resolve().parents[2] / 'deploy' / 'quickstart.sh
 CMAKE = '''#!/usr/bin/env bash
 echo "cmake $*" >> steps
 case "$*" in
-  *"--target help"*) echo "gossamer: phony" ;;
   *"--build"*)
     if [[ -e fails ]]; then echo "x.cpp:1: error: no"; exit 1; fi
     mkdir -p build/quickstart/gateway && cp program build/quickstart/gateway/gossamer ;;
@@ -48,7 +47,7 @@ class Quickstart(Case):
         super().setUp()
         for folder in ('deploy/client', 'examples/chat/web', 'tools'):
             (self.folder / folder).mkdir(parents=True)
-        for script in (SCRIPT, SCRIPT.with_name('watch-build.sh')):
+        for script in (SCRIPT, SCRIPT.with_name('watch-build.sh'), SCRIPT.with_name('build-jobs.sh')):
             shutil.copy(script, self.folder / 'deploy')
         self.tool('deploy/install-deps.sh', '#!/bin/sh\necho "install-deps $*" >> steps\n')
         self.tool('deploy/client/fetch.sh', '#!/bin/sh\necho "fetch $*" >> steps\n')
@@ -79,7 +78,7 @@ class Quickstart(Case):
         said = self.until_it_serves('--port', str(port))
         self.assertIn(f'http://localhost:{port} ', said)
         steps = self.steps()
-        self.assertEqual([line.split()[0] for line in steps], ['install-deps', 'fetch', 'cmake', 'cmake', 'cmake', 'gossamer'])
+        self.assertEqual([line.split()[0] for line in steps], ['install-deps', 'fetch', 'cmake', 'cmake', 'gossamer'])
         self.assertEqual(steps[-1], f'gossamer cluster --nodes 3 --port {port} --node-ports {port + 1} -- '
                                     '--client-dir build/client --web-dir examples/chat/web --log-level warn '
                                     '--connection-state-recovery=true')
@@ -137,6 +136,35 @@ class Quickstart(Case):
         self.assertEqual(code, 0)
         self.assertIn('built build/quickstart/gateway/gossamer', output)
         self.assertNotIn('gossamer', [line.split()[0] for line in self.steps()])
+
+    def test_serves_without_pages_if_npm_fails(self):
+        self.tool('deploy/client/fetch.sh', '#!/bin/sh\nexit 1\n')
+        said = self.until_it_serves('--port', str(free_ports(4)))
+        self.assertIn('going on without the chat page', said)
+        self.assertNotIn('/admin/', said)
+        self.assertRegex(self.steps()[-1], '^gossamer cluster .* -- --log-level')
+
+    def test_builds_with_make_if_ninja_is_missing_and_stays_with_it(self):
+        for name in ('bash', 'cp', 'dirname', 'find', 'mkdir', 'rm', 'sed'):
+            (self.folder / 'tools' / name).symlink_to(shutil.which(name))
+
+        def build():
+            with mock.patch.dict(os.environ, PATH='/none', CMAKE_BUILD_PARALLEL_LEVEL='7'):
+                self.assertEqual(self.run_to_end('--build-only')[0], 0)
+            return ' '.join(self.steps()[-2:])
+
+        self.assertRegex(build(), '-G Unix Makefiles .* -j 7 ')
+        self.tool('tools/ninja', '')
+        self.assertIn('-G Ninja', build())
+        self.file('build/quickstart/Makefile', '')
+        self.file('build/quickstart/CMakeCache.txt', 'CMAKE_GENERATOR:INTERNAL=Unix Makefiles\n')
+        self.assertIn('-G Unix Makefiles', build())
+
+    def test_shows_what_cmake_misses(self):
+        self.tool('tools/cmake', '#!/bin/sh\necho "CMake Error: no CAF"; seq 30; exit 1\n')
+        code, _, errors = self.run_to_end('--build-only')
+        self.assertEqual(code, 1)
+        self.assertIn('no CAF', errors)
 
     def test_shows_why_the_build_failed(self):
         (self.folder / 'fails').touch()

@@ -1,0 +1,239 @@
+"""The scripts and CMake files that prepare a build, on made-up systems. Nothing is installed, downloaded or compiled.
+
+A system is a temporary folder. Its PATH has some basic tools, and fakes that record their calls.
+"""
+import json
+import os
+import pathlib
+import re
+import shutil
+import sys
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path += [str(ROOT / 'tests/program'), str(ROOT / 'tests/runner')]
+from commands import attempt, sh  # noqa: E402
+from program import Case  # noqa: E402
+
+BASIC_TOOLS = ('bash cat chmod cmp cp cut dirname env flock grep gzip id ln mkdir mktemp nice nproc readlink realpath rm '
+               'sed sha256sum tail tar tee touch true uname')
+GB = 10**9
+
+
+class System(Case):
+    def setUp(self):
+        super().setUp()
+        self.write('calls', '')
+        (self.folder / 'bin').mkdir()
+        for name in BASIC_TOOLS.split():
+            (self.folder / 'bin' / name).symlink_to(shutil.which(name))
+
+    def write(self, name, text):
+        file = self.folder / name
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.unlink(missing_ok=True)  # It may be a link to a real tool.
+        file.write_text(str(text))
+        return file
+
+    def fake(self, name, body=''):
+        self.write(f'bin/{name}', f'#!/usr/bin/env bash\necho "{name} $*" >> ~/calls\n{body}\n').chmod(0o755)
+
+    def calls(self, name):
+        return re.findall(rf'(?m)^{name} (.*)', (self.folder / 'calls').read_text())
+
+    def script(self, name, *arguments, code=0, **variables):
+        own = {'PATH': self.folder / 'bin', 'HOME': self.folder, 'GOSSAMER_SYSTEM_ROOT': self.folder}
+        ended = attempt(ROOT / 'deploy' / name, *arguments, env=own | variables)
+        self.assertEqual(ended.returncode, code, ended.stdout + ended.stderr)
+        return ended.stderr + ended.stdout
+
+
+class BuildJobs(System):
+    def jobs(self, available_bytes=100 * GB, **variables):
+        self.fake('nproc', 'echo 16')
+        self.write('proc/meminfo', f'MemTotal:  999999999 kB\nMemAvailable:  {available_bytes // 1024} kB\n')
+        return int(self.script('build-jobs.sh', **variables))
+
+    def test_each_job_gets_a_core_and_two_gigabytes(self):
+        self.assertEqual([self.jobs(size * GB) for size in (0, 1, 7, 100)], [1, 1, 3, 16])
+
+    def test_the_limit_of_a_parent_cgroup_counts_without_its_page_cache(self):
+        self.write('proc/self/cgroup', '0::/a/b\n')
+        self.write('sys/fs/cgroup/a/b/memory.max', 'max')
+        self.write('sys/fs/cgroup/a/memory.max', 10 * GB)
+        self.write('sys/fs/cgroup/a/memory.stat', f'anon {GB}\nanon_thp 5\nfile {8 * GB}\n')
+        self.assertEqual(self.jobs(), 4)
+
+    def test_a_container_with_cgroups_of_version_1_has_its_limit_at_the_top(self):
+        self.write('proc/self/cgroup', '5:cpu:/\n4:memory:/docker/1\n')
+        for limit, expected in ((5 * GB, 2), (9223372036854771712, 16)):
+            self.write('sys/fs/cgroup/memory/memory.limit_in_bytes', limit)
+            self.assertEqual(self.jobs(), expected)
+
+    def test_the_variable_of_cmake_wins(self):
+        self.assertEqual(self.jobs(GB, CMAKE_BUILD_PARALLEL_LEVEL='40'), 40)
+        self.assertIn('positive number', self.script('build-jobs.sh', code=2, CMAKE_BUILD_PARALLEL_LEVEL='many'))
+
+
+class InstallDeps(System):
+    def debian(self, version=13, user=0, without=(), further=()):
+        """Makes a system with all required packages and no optional one."""
+        self.write('etc/os-release', f'ID=debian\nVERSION_ID="{version}"\n')
+        (self.folder / 'usr/sbin').mkdir(parents=True, exist_ok=True)
+        packages = {'g++', 'cmake', 'pkg-config', *self.install('--libraries').split(), *further} - {'libjemalloc-dev', *without}
+        self.fake('dpkg-query', f'printf "ii %s\\n" {" ".join(packages)}')
+        self.fake('dpkg-deb', 'mkdir -p "$3/usr/include/msgpack/v3"; touch "$3"/usr/include/msgpack{.hpp,/v3/parse.hpp}')
+        self.fake('id', f'echo {user}')
+        self.fake('apt-get')
+        self.fake('make')
+
+    def install(self, *arguments, code=0):
+        return self.script('install-deps.sh', *arguments, code=code)
+
+    def installations(self):
+        return [call.split('--no-remove ')[1] for call in self.calls('apt-get') if ' install ' in call]
+
+    def test_an_unknown_linux_gets_a_list_and_goes_on(self):
+        self.assertIn('CMake will say', self.install())
+        for release in ('ID=fedora\nVERSION_ID=42', 'ID=ubuntu\nVERSION_ID="22.04"', 'ID=arch'):
+            self.write('etc/os-release', release)
+            self.assertRegex(self.install('--tests'), '(?s)Boost 1.81.*deploy/build-caf.sh.*GoogleTest')
+
+    def test_macos_is_pointed_to_the_container(self):
+        self.fake('uname', 'echo Darwin')
+        self.assertIn('docker build', self.install(code=1))
+
+    def test_a_user_without_root_goes_on_without_optional_packages(self):
+        self.debian(user=1000)
+        self.assertRegex(self.install(), 'going on without .*ccache mold .*libjemalloc-dev ninja-build nodejs npm')
+        self.assertIn('optional', self.install('--check'))
+        self.fake('sudo', 'exit 1')
+        self.assertIn('going on without', self.install())
+        self.assertEqual(self.calls('apt-get'), [])
+
+    def test_a_user_without_root_learns_which_packages_are_required(self):
+        self.debian(user=1000, without=['libfmt-dev'])
+        self.assertIn('needs root or sudo to install: libfmt-dev\n', self.install(code=1))
+        self.assertIn('missing: libfmt-dev\n', self.install('--check', code=1))
+        self.assertRegex(self.install('--package', code=1), 'libjemalloc-dev .*patchelf ninja-build nodejs npm')
+
+    def test_only_a_required_package_can_fail_the_installation(self):
+        self.debian(without=['libfmt-dev'])
+        self.fake('apt-get', '[[ $* != *mold* ]]')
+        self.assertIn('going on without mold', self.install())
+        self.assertLessEqual({'libfmt-dev', 'ccache', 'npm'}, set(self.installations()))
+        self.fake('apt-get', '[[ $* != *libfmt* ]]')
+        self.assertIn('apt-get install failed', self.install(code=1))
+        self.assertEqual(list((self.folder / 'usr/sbin').iterdir()), [])
+
+    def test_boost_is_unpacked_once_beside_the_default_one_of_debian_12(self):
+        self.debian(12, without=['libboost1.81-dev', 'libboost-json1.81-dev'], further=['libboost-dev', 'libboost1.74-dev'])
+        self.assertIn('libboost-json1.81-dev is unpacked', self.install())
+        self.assertIn('libboost-json1.81.0', self.installations()[0])
+        self.assertNotIn('1.81-dev', self.installations()[0])
+        self.assertNotIn('unpacked', self.install())
+
+    def test_the_headers_of_msgpack_need_no_root(self):
+        self.debian(12, user=1000)
+        self.install('--check', code=1)
+        self.assertIn(f'unpacked in {self.folder}/.local/share/gossamer/usr', self.install())
+        self.install('--check')
+
+
+class BuildCaf(System):
+    def setUp(self):
+        super().setUp()
+        for header in ('io/caf/io/network/receive_buffer', 'core/caf/detail/atom_val', 'core/caf/detail/ripemd_160'):
+            self.write(f'caf/libcaf_{header}.hpp', '#include <memory>\n')
+        self.source = self.folder / 'caf.tar.gz'
+        sh('tar', '-czf', self.source, '-C', self.folder, 'caf')
+        self.fake('apt-helper', 'cp ~/caf.tar.gz "${!#}"')
+        self.fake('g++', 'echo 12')
+        self.fake('cmake', 'last=${!#}; [[ $last != *PREFIX=* ]] || mkdir -p "${last#*=}/include/caf"; [[ ! -e ~/fails ]]')
+
+    def build(self, *arguments, code=0):
+        """Runs a copy of the script that pins the made-up source, and returns its last line."""
+        pin = 'checksum=' + sh('sha256sum', self.source).split()[0]
+        copy = self.write('build-caf.sh', re.sub(r'checksum=\w{64}', pin, (ROOT / 'deploy/build-caf.sh').read_text()))
+        copy.chmod(0o755)
+        shutil.copy(ROOT / 'deploy/build-jobs.sh', self.folder)
+        return self.script(copy, *arguments, code=code).splitlines()[-1]
+
+    def test_refuses_another_source(self):
+        for arguments in ([], ['--source', self.source]):
+            self.assertIn('SHA-256 must be', self.script('build-caf.sh', *arguments, code=1))
+        self.assertEqual(self.calls('cmake'), [])
+
+    def test_tries_each_address_and_then_asks_for_a_file(self):
+        self.fake('apt-helper', 'exit 1')
+        self.assertIn('--source', self.build(code=1))
+        self.assertEqual(len(set(self.calls('apt-helper'))), 2)
+        self.assertEqual(self.build('--source', self.source, '--prefix', self.folder / 'my caf'), f'{self.folder}/my caf')
+
+    def test_builds_once_for_each_compiler(self):
+        for version, count in ((12, 1), (12, 1), (14, 2)):
+            self.fake('g++', f'echo {version}')
+            self.assertEqual(self.build(), f'{self.folder}/.local/share/gossamer/caf')
+            self.assertEqual(len(self.calls('cmake --build')), count)
+
+    def test_repeats_a_build_that_failed(self):
+        fails = self.write('fails', '')
+        self.assertIn('the build failed', self.build(code=1))
+        fails.unlink()
+        self.build()
+        self.assertEqual(len(self.calls('cmake --install')), 1)
+
+    def test_keeps_the_instrumented_build_apart(self):
+        self.assertIn('/.cache/gossamer/caf-tsan-', self.build('--tsan'))
+        self.assertIn('-fsanitize=thread', self.calls('cmake')[0])
+
+
+class CMakeFiles(System):
+    def configure(self, text, *options, code=0):
+        self.write('CMakeLists.txt', f'cmake_minimum_required(VERSION 3.25)\nproject(trial CXX)\n{text}')
+        ended = attempt('cmake', '-G', 'Ninja', '-S', self.folder, '-B', self.folder / 'build', *options,
+                        env=os.environ | {'XDG_DATA_HOME': str(self.folder / 'my data')})
+        self.assertEqual(ended.returncode, code, ended.stderr)
+        return ' '.join((ended.stdout + ended.stderr).split())
+
+    def caf(self, prefix, config):
+        for file in ('include/caf/all.hpp', 'include/caf/config.hpp', 'lib/libcaf_core.so', 'lib/libcaf_io.so'):
+            self.write(f'{prefix}/{file}', config)
+
+    def test_a_later_caf_is_refused_until_ours_is_built(self):
+        text = f'''set(CMAKE_PREFIX_PATH "{self.folder}/system")
+                   find_package(Boost 1.81 CONFIG QUIET PATHS "$ENV{{HOME}}/.local/share/gossamer/usr")
+                   set(MSGPACK_CXX_INCLUDE_DIR "{self.folder}")
+                   include("{ROOT}/cmake/gossamer_dependencies.cmake")'''
+        for config in ('#define CAF_VERSION 1805\n', '// The version is in another file.\n'):
+            self.caf('system', config)
+            self.assertRegex(self.configure(text, code=1), 'Run deploy/build-caf.sh.*system/include has another version')
+        self.caf('my data/gossamer/caf', '#define CAF_VERSION 1706\n')
+        self.assertIn(f'Found CAF: {self.folder}/my data/gossamer/caf/lib/', self.configure(text))
+        self.caf('system', '#define CAF_VERSION 1706\n')
+        self.assertIn(f'Found CAF: {self.folder}/system/lib/', self.configure(text, '-UCAF_*'))
+
+    def test_jemalloc_is_optional(self):
+        self.write('main.cpp', '')
+        self.assertIn('jemalloc is missing', self.configure(f'''set(ENV{{PKG_CONFIG_LIBDIR}} "{self.folder}")
+            include("{ROOT}/cmake/gossamer_allocator.cmake")
+            add_executable(program main.cpp)
+            gossamer_use_jemalloc(program)'''))
+
+
+class BrowserFiles(System):
+    def test_a_missing_npm_is_named(self):
+        self.assertIn('npm, which is not installed', self.script('client/fetch.sh', self.folder / 'client', code=1))
+
+    def test_the_notices_cover_each_package_in_the_source_maps_of_the_bundles(self):
+        modules = ROOT / 'deploy/client/node_modules'
+        maps = [*modules.glob('socket.io-client/dist/*.map'), *modules.glob('@socket.io/admin-ui/ui/dist/js/*.map')]
+        bundled = {name for file in maps for source in json.loads(file.read_text())['sources']
+                   for name in re.findall(r'node_modules/((?:@[^/]+/)?[^/]+)', source)}
+        self.assertIn('vue', bundled)
+        covered = re.findall(r'(?m)^==== (\S+) ====$', (ROOT / 'deploy/client/NOTICES').read_text(encoding='utf-8'))
+        self.assertEqual(bundled - set(covered), set())
+
+
+if __name__ == '__main__':
+    unittest.main(verbosity=2)
