@@ -1,17 +1,19 @@
 #!/usr/bin/env bash
-# Installs what a build needs, makes the Debian packages, and prints the path of the program's package.
+# Installs what a build needs, and makes the Debian packages in build/package.
 #
-#   deploy/package.sh
+#   deploy/package.sh             prints the path of the program's package, which fits the release of this machine
+#   deploy/package.sh --tarball   also makes a relocatable archive with the libraries, and prints its path instead
 #
-# The package fits the release and the architecture of this machine. It has the chat page and the browser client.
+# Both fit the architecture of this machine, and have the chat page, the browser client and the Admin UI.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-if [[ $# -ne 0 ]]; then
-  sed -n '2,6s/^# \{0,1\}//p' deploy/package.sh >&2
-  [[ $1 == -h || $1 == --help ]] || exit 2
-  exit 0
-fi
+usage() { sed -n '2,7s/^# \{0,1\}//p' deploy/package.sh >&2; }
+case $* in
+  "" | --tarball) ;;
+  -h | --help) usage; exit 0 ;;
+  *) usage; exit 2 ;;
+esac
 build=build/package
 log=$build/log.txt
 failed() {
@@ -21,9 +23,20 @@ failed() {
 }
 
 deploy/install-deps.sh --package >&2
+if ! command -v dpkg-deb > /dev/null; then
+  echo "package.sh: needs Debian or Ubuntu; docs/building.md shows how to run it in a container" >&2
+  exit 1
+fi
+job_count=$(deploy/build-jobs.sh)
 mkdir -p "$build"
 cmake --preset package > "$log" 2>&1 || failed cmake
-deploy/watch-build.sh "$log" cmake --build --preset package -j "$(nproc)" >&2 || failed "the build"
+deploy/watch-build.sh "$log" cmake --build --preset package -j "$job_count" >&2 || failed "the build"
 rm -f "$build"/*.deb
 (cd "$build" && cpack) >> "$log" 2>&1 || failed cpack
-realpath "$build"/gossamer_*.deb
+if [[ $* == --tarball ]]; then
+  rm -rf "$build/installed" "$build"/gossamer-*.tar.gz{,.sha256}
+  dpkg-deb -x "$build"/gossamer_*.deb "$build/installed"
+  deploy/make-archive.sh "$build/installed/usr" "$build"
+else
+  realpath "$build"/gossamer_*.deb
+fi

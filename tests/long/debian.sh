@@ -3,6 +3,7 @@
 #
 #   tests/long/debian.sh trixie              both commands of README.md: deploy/quickstart.sh, whose chat must
 #                                            answer, and tests/run.sh
+#   tests/long/debian.sh trixie --chat       only the first of them
 #   tests/long/debian.sh trixie COMMAND...   only this command, in the tree
 #
 # Needs root, because it mounts file systems and changes its root folder. It uses its own namespaces, so no mount and no
@@ -18,7 +19,7 @@ die() {
   exit 1
 }
 
-[[ $# -ge 1 && $1 =~ ^[a-z]+$ ]] || { sed -n '2,7s/^# \{0,1\}//p' tests/long/debian.sh >&2; exit 2; }
+[[ $# -ge 1 && $1 =~ ^[a-z]+$ ]] || { sed -n '2,8s/^# \{0,1\}//p' tests/long/debian.sh >&2; exit 2; }
 release=$1
 shift
 [[ $(id -u) -eq 0 ]] || die "needs root: a chroot with /proc, /dev and a package manager in it (sudo $0 $release)"
@@ -82,7 +83,7 @@ free_port() { PYTHONPATH=tests/program python3 -B -c 'from ports import free_por
 # expect URL TEXT: fails unless the answer from this URL contains the text.
 expect() {
   local answer
-  answer=$(curl -sSf "$1") || die "no answer from $1"
+  answer=$(curl -sSf --max-time 60 --retry 6 --retry-connrefused "$1") || die "no answer from $1"
   [[ $answer == *"$2"* ]] || die "$1 answers without $2"
 }
 
@@ -108,7 +109,9 @@ serve_the_chat() {
 if [[ ${GOSSAMER_IN_NAMESPACE:-} == yes ]]; then
   registry=$(npm config get registry 2> /dev/null || true)
   mount_all
-  if [[ $# -gt 0 ]]; then
+  if [[ $* == --chat ]]; then
+    serve_the_chat
+  elif [[ $# -gt 0 ]]; then
     (enter "$@")
   else
     serve_the_chat

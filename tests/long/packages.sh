@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Makes the Debian packages, and installs them in a fresh Debian of the host's release, in a chroot: the program must serve a client there,
-# and a program must compile with the library. Before that, the test program of tests/consumer uses gossamer as a shared library.
+# and a program must compile with the library. Before that, the relocatable archive must pass its tests,
+# and the test program of tests/consumer uses gossamer as a shared library.
 #
 #   tests/long/packages.sh              needs root, as debian.sh
 #   tests/long/packages.sh --installed  the part that runs in the chroot
@@ -36,10 +37,11 @@ fi
 
 # shellcheck source=/dev/null
 release=$(. /etc/os-release && echo "$VERSION_CODENAME")
-deploy/package.sh
+archive=$(deploy/package.sh --tarball)
+GOSSAMER_ARCHIVE=$archive python3 -B tests/deploy/archive_test.py
 
 cmake --preset package -B build/shared -DBUILD_SHARED_LIBS=ON > /dev/null
-cmake --build build/shared
+cmake --build build/shared -j "$(deploy/build-jobs.sh)"
 cmake -D way=find_package -D source="$PWD/tests/consumer" -D gossamer_source="$PWD" -D gossamer_build="$PWD/build/shared" \
   -D build="$PWD/build/shared/consumer" -P tests/consumer/use.cmake
 [[ -e build/shared/libgossamer.so.0.5 ]]  # a program notes this name

@@ -1,0 +1,235 @@
+"""A user without privileges unpacks and runs the relocatable archive, in roots that have only glibc, the C++ runtime and BusyBox.
+
+GOSSAMER_ARCHIVE names the archive. Without it, the archive is made from GOSSAMER_PACKAGE, as deploy/package.sh does.
+Needs root. The network namespace has only loopback.
+"""
+import base64
+import contextlib
+import http.server
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import ssl
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+
+from admin_ui import assert_serves_admin_ui
+from http_client import ask, get
+
+HERE = pathlib.Path(__file__).resolve().parent
+DEPLOY = HERE.parents[1] / 'deploy'
+sys.path += [str(HERE.parent / 'program'), str(HERE.parent / 'runner')]
+from commands import PATIENCE_S, attempt, sh, until  # noqa: E402
+from program import Case, use_own_network  # noqa: E402
+
+USER = 4321
+HOME = '/home/a user'
+PROGRAM = f'{HOME}/link'
+ENTER = f'''mount -t proc proc "$0/proc"
+for device in null urandom; do touch "$0/dev/$device"; mount --bind "/dev/$device" "$0/dev/$device"; done
+exec chroot --userspec={USER}:{USER} --groups= "$0" /bin/busybox env -i PATH=/bin "HOME={HOME}" "$@"'''
+AUTHORITIES = ('etc/ssl/certs/ca-certificates.crt', 'etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem', 'etc/ssl/ca-bundle.pem')
+BACKEND = ('--app=backend', '--auth-anonymous')
+
+
+def archive():
+    return pathlib.Path(os.environ['GOSSAMER_ARCHIVE'])
+
+
+def minimal_root(release):
+    return sh(HERE / 'unpacked-root.sh', release, sh('dpkg', '--print-architecture'), 'libstdc++6', 'busybox', timeout=1800)
+
+
+class Hook(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        event = json.loads(self.rfile.read(int(self.headers['Content-Length'])))['event']
+        body = json.dumps({'ack': [f'the hook got {event}']}).encode()
+        self.wfile.write(b'HTTP/1.0 200 OK\r\nContent-Length: %d\r\n\r\n%s' % (len(body), body))
+
+
+class InRoot:
+    """The cases for each release."""
+
+    def setUp(self):
+        super().setUp()
+        self.root = self.folder / 'root'
+        sh('cp', '-a', minimal_root(self.release), self.root)
+        self.home = self.root / HOME[1:]
+        for folder in (self.home, self.root / 'proc', self.root / 'dev', self.root / 'tmp'):
+            folder.mkdir(parents=True, exist_ok=True)
+        (self.root / 'tmp').chmod(0o1777)
+        (self.root / 'bin/sh').symlink_to('busybox')
+        (self.root / 'etc/hosts').write_text('127.0.0.1 backend.test\n')
+        os.chown(self.home, USER, USER)
+        shutil.copyfile(archive(), self.home / 'download.tar.gz')
+        self.unpack()
+        (self.home / 'link').symlink_to('any folder/bin/gossamer')
+
+    def inside(self, *command):
+        return ['unshare', '--mount', 'sh', '-ec', ENTER, self.root, *command]
+
+    def unpack(self):
+        sh(*self.inside('sh', '-ec', 'cd; busybox tar -xzf download.tar.gz; busybox mv gossamer-* "any folder"'))
+
+    @contextlib.contextmanager
+    def running(self, command, ready='listening http'):
+        self.log = self.folder / 'log'
+        with self.log.open('w') as log, subprocess.Popen(command, stdout=log, stderr=log) as process:
+            try:
+                self.wait_for(process, ready)
+                yield process
+            finally:
+                process.terminate()
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    process.wait(PATIENCE_S)
+                process.kill()
+        self.assertEqual(process.returncode, 0, self.log.read_text())
+
+    def wait_for(self, process, words):
+        until(lambda: words in self.log.read_text() or process.poll() is not None, self.log.read_text)
+        self.assertIn(words, self.log.read_text())
+
+    def certificate(self, name):
+        """Returns the files of a new self-signed certificate and of its key."""
+        certificate, key = self.folder / f'{name}.pem', self.folder / f'{name}.key'
+        sh('openssl', 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj', f'/CN={name}',
+           '-addext', 'subjectAltName=DNS:backend.test,IP:127.0.0.1', '-out', certificate, '-keyout', key)
+        return certificate, key
+
+    @contextlib.contextmanager
+    def trusting(self, certificate, place):
+        file = self.root / place
+        file.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copyfile(certificate, file)
+        try:
+            yield
+        finally:
+            file.unlink()
+
+    def test_serves_the_chat_on_three_nodes_and_rolls_to_a_new_download(self):
+        bundled = {one.name for one in (self.home / 'any folder/lib').iterdir()}
+        self.assertEqual(bundled & {one.name for one in (self.root / 'usr').rglob('*.so*')}, set())
+        urls = [f'http://127.0.0.1:{port}' for port in (3001, 3002, 3003)]
+        with self.running(self.inside(PROGRAM, 'cluster', '--nodes=3', '--node-ports=3001'), 'nodes are up') as supervisor:
+            self.assertEqual(os.stat(f'/proc/{supervisor.pid}').st_uid, USER)
+            self.assertEqual(sh('node', HERE / 'chat.mjs', *urls), '9')
+            (self.home / 'any folder').rename(self.home / 'old')
+            self.unpack()
+            supervisor.send_signal(signal.SIGHUP)
+            self.wait_for(supervisor, 'all nodes were replaced')
+            shutil.rmtree(self.home / 'old')
+            self.assertEqual(sh('node', HERE / 'chat.mjs', *urls), '9')
+            self.assertIn('<title>', ask('127.0.0.1:3000', '/')[1])
+
+    def statuses(self, *options):
+        """Returns the statuses of the chat page and of the browser client."""
+        with self.running(self.inside(PROGRAM, *options)):
+            return [get('127.0.0.1', 3000, target)[0] for target in ('/', '/socket.io/socket.io.js')]
+
+    def test_serves_its_own_web_files_unless_options_say_otherwise(self):
+        self.assertEqual(self.statuses(), [200, 200])
+        self.assertEqual(self.statuses(*BACKEND), [404, 200])
+        self.assertEqual(self.statuses('--web-dir=', '--client-dir='), [404, 404])
+        with self.running(self.inside('GOSSAMER_ADMIN_UI_PASSWORD=a-long-password', PROGRAM)):
+            assert_serves_admin_ui(self, '127.0.0.1:9464', 'a-long-password')
+        (self.home / 'any folder/share/gossamer/relocatable').unlink()  # The layout is now that of the Debian package.
+        self.assertEqual(self.statuses(), [404, 404])
+
+    def test_posts_hooks_over_https_to_a_backend_that_the_system_trusts(self):
+        certificate, key = self.certificate('backend')
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(certificate, key)
+        backend = self.enterContext(http.server.ThreadingHTTPServer(('127.0.0.1', 0), Hook))
+        backend.socket = context.wrap_socket(backend.socket, server_side=True)
+        threading.Thread(target=backend.serve_forever, daemon=True).start()
+        self.addCleanup(backend.shutdown)
+
+        def ack(*variables):
+            secret = 'GOSSAMER_HOOK_SECRET=whsec_' + base64.b64encode(os.urandom(32)).decode()
+            url = f'--hook-url=https://backend.test:{backend.server_port}/'
+            with self.running(self.inside(*variables, secret, PROGRAM, *BACKEND, '--hooks=event', url)):
+                return sh('node', HERE / 'ask.mjs', 'http://127.0.0.1:3000', 'order')
+
+        for place in AUTHORITIES:
+            with self.subTest(place), self.trusting(certificate, place):
+                self.assertEqual(ack(), '"the hook got order"')
+        self.assertIn('backend_unavailable', ack())
+        with self.trusting(certificate, AUTHORITIES[1]), self.trusting(self.certificate('other')[0], 'other.pem'):
+            self.assertIn('backend_unavailable', ack('SSL_CERT_FILE=/other.pem'))
+
+    def test_reaches_a_redis_that_the_system_trusts(self):
+        certificate, key = self.certificate('redis')
+        redis = ['redis-server', '--port', '0', '--tls-port', '6380', '--tls-cert-file', certificate, '--tls-key-file', key,
+                 '--tls-auth-clients', 'no', '--save', '', '--dir', self.folder]
+        emit = (PROGRAM, 'emit', '--redis=rediss://127.0.0.1:6380', 'news')
+        with self.running(redis, 'Ready to accept connections'):
+            for place in AUTHORITIES:
+                with self.subTest(place), self.trusting(certificate, place):
+                    sh(*self.inside(*emit))
+                    self.assertIn('certificate', attempt(*self.inside('SSL_CERT_DIR=/tmp', *emit)).stderr)
+            self.assertIn('certificate', attempt(*self.inside(*emit)).stderr)
+
+    def test_passes_no_library_path_to_a_seed_command(self):
+        command, seen = self.root / 'seeds', self.root / 'tmp/seen'
+        command.write_text('#!/bin/sh\nbusybox env > /tmp/partial && busybox mv /tmp/partial /tmp/seen\n')
+        command.chmod(0o755)
+        with self.running(self.inside(f'GOSSAMER_CLUSTER_SECRET={os.urandom(32).hex()}', PROGRAM, '--cluster-listen=127.0.0.1:0',
+                                      '--cluster-join=exec:/seeds', '--cluster-join-time=100')):
+            until(seen.exists, self.log.read_text)
+        self.assertIn('PATH=', seen.read_text())
+        self.assertNotRegex(seen.read_text(), '(?m)^(LD_|SSL_)|any folder')
+
+
+class Debian12(InRoot, Case):
+    release = 'bookworm'
+
+
+class Debian13(InRoot, Case):
+    release = 'trixie'
+
+
+class Contents(Case):
+    def test_each_library_has_its_licence(self):
+        sh('tar', '-xf', archive(), '-C', self.folder, '--strip-components=1')
+        licenses = self.folder / 'licenses'
+        rows = [line.split() for line in (licenses / 'INDEX').read_text().splitlines()]
+        self.assertEqual({row[0] for row in rows}, {'headers', *(one.name for one in (self.folder / 'lib').iterdir())})
+        for name in ('cereal', 'cli11', 'msgpack', 'boost', 'toml', 'fmt', 'actor-framework', 'openssl'):
+            self.assertIn(name, ' '.join(row[2] for row in rows))
+        for file in ('../LICENSE', 'npm.txt', *(row[1] for row in rows)):
+            text = (licenses / file).read_text(errors='replace')
+            self.assertIn('copyright', text.lower(), file)
+            for common in re.findall(r'common-licenses/[\w.-]*\w', text):
+                self.assertTrue((licenses / common).is_file(), f'{file} refers to {common}')
+
+    def test_the_checksum_matches(self):
+        self.assertEqual(sh('sha256sum', '-c', f'{archive().name}.sha256', cwd=archive().parent), f'{archive().name}: OK')
+
+    def test_an_incomplete_installation_is_refused(self):
+        ended = attempt(DEPLOY / 'make-archive.sh', self.folder, self.folder)
+        self.assertEqual((ended.returncode, list(self.folder.iterdir())), (1, []))
+        self.assertIn('lacks bin/gossamer', ended.stderr)
+
+
+def main():
+    os.umask(0o022)
+    # The archive and the roots need the package mirror, so they are made before the network is left.
+    if 'GOSSAMER_ARCHIVE' not in os.environ:
+        with tempfile.TemporaryDirectory() as folder:
+            sh('dpkg-deb', '-x', os.environ['GOSSAMER_PACKAGE'], folder)
+            made = sh(DEPLOY / 'make-archive.sh', f'{folder}/usr', folder, timeout=600)
+            sys.exit(subprocess.call([sys.executable, '-B', *sys.argv], env=os.environ | {'GOSSAMER_ARCHIVE': made}))
+    for case in (Debian12, Debian13):
+        minimal_root(case.release)
+    use_own_network()
+    unittest.main(verbosity=2)
+
+
+if __name__ == '__main__':
+    main()
