@@ -13,10 +13,7 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 
 version=0.17.6
 checksum=e2bf5bd243f08bb7d8adde197cfe3e6d71314ed3378fe0692f8932f4c3b3928c
-addresses=(
-  "http://deb.debian.org/debian/pool/main/a/actor-framework/actor-framework_$version.orig.tar.gz"
-  "https://github.com/actor-framework/actor-framework/archive/$version.tar.gz"
-)
+upstream=https://github.com/actor-framework/actor-framework/archive/$version.tar.gz
 # Newer standard libraries no longer include these headers indirectly.
 missing_includes=(libcaf_io/caf/io/network/receive_buffer.hpp:limits libcaf_core/caf/detail/{atom_val,ripemd_160}.hpp:cstdint)
 
@@ -92,7 +89,9 @@ download() {
 
 if [[ -z $source ]]; then
   source=$work/caf.tar.gz
-  for address in "${addresses[@]}"; do
+  # Debian's source package has the same file, and a machine may reach only its package mirror.
+  mirror=$(apt-get indextargets --format "\$(REPO_URI)" 'Label: Debian' 2> /dev/null | sed -n 1p || true)
+  for address in ${mirror:+"${mirror%/}/pool/main/a/actor-framework/actor-framework_$version.orig.tar.gz"} "$upstream"; do
     say "fetching $address"
     if download "$address" "$source" >&2 && is_the_release "$source"; then break; fi
   done

@@ -165,6 +165,7 @@ class BuildCaf(System):
         self.assertEqual(self.calls('cmake'), [])
 
     def test_tries_each_address_and_then_asks_for_a_file(self):
+        self.fake('apt-get', 'echo http://mirror.test/')
         self.fake('apt-helper', 'exit 1')
         self.assertIn('--source', self.build(code=1))
         self.assertEqual(len(set(self.calls('apt-helper'))), 2)
