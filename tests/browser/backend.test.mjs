@@ -3,19 +3,19 @@
 //
 // GOSSAMER_BIN is the server program. With SCREENSHOT_DIR set, backend.png is written there.
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import http from 'node:http';
 import { createRequire } from 'node:module';
-import os from 'node:os';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 import { freePorts } from '../clients/lib/ports.mjs';
-import { patience_ms, until, within } from '../clients/lib/server.mjs';
+import { patience_ms, startProgram, until, within } from '../clients/lib/server.mjs';
+import { Fleet, Process, temporaryFolder } from '../cluster/lib/launcher.mjs';
 import { launch } from './browser.mjs';
 
 const require = createRequire(new URL('../clients/', import.meta.url));
@@ -36,9 +36,8 @@ const secrets = {
 const desk = { width: 980, height: 480 };
 const phone = { width: 360, height: 740 };
 
-const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'gossamer-backend-'));
+const folder = temporaryFolder();
 const backendPort = await freePorts(1);
-const sharedPort = await freePorts(1);
 const nodePorts = await freePorts(3);
 const local = (port) => `http://127.0.0.1:${port}`;
 const site = local(backendPort);
@@ -47,30 +46,6 @@ let browser;
 let context;
 let tokenRouteFails = () => false;
 const pageErrors = [];
-
-/** Starts a program and waits until `isReady(output)`. The result's stop() gives the exit code and the output. */
-async function start([program, ...args], env, isReady) {
-  const child = spawn(program, args, { env: { ...process.env, ...secrets, ...env }, stdio: ['ignore', 'pipe', 'pipe'] });
-  process.once('exit', () => child.kill('SIGTERM'));
-  let output = '';
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (part) => { output += part; });
-  child.once('error', (error) => { output += error.message; });
-  const ended = new Promise((resolve) => { child.once('close', (code, signal) => resolve(code ?? signal)); });
-  async function stop() {
-    child.kill('SIGTERM');
-    return { code: await within(patience_ms, ended, `end of ${program}`), output };
-  }
-  try {
-    await until(() => {
-      assert.equal(child.exitCode ?? child.signalCode, null, `${program} ended\n${output}`);
-      return isReady(output);
-    }, () => `start of ${program}\n${output}`);
-  } catch (error) {
-    await stop();
-    throw error;
-  }
-  return { stop, signal: (name) => child.kill(name), output: () => output };
-}
 
 /** Makes a client folder whose bundles are up to date, so that fetch.sh needs no registry to add the module. */
 function makeClientFolder() {
@@ -95,7 +70,7 @@ async function post(url, body, headers = {}) {
 
 async function socketsOf(user) {
   const authorization = `Bearer ${secrets.GOSSAMER_API_KEY}`;
-  return (await post(`${local(sharedPort)}/api/v1/sockets`, { to: [`user:${user}`] }, { authorization })).body.sockets;
+  return (await post(`${fleet.url}/api/v1/sockets`, { to: [`user:${user}`] }, { authorization })).body.sockets;
 }
 
 /** Posts an event hook as gossamer does. Without a secret it has no signature. */
@@ -153,22 +128,18 @@ async function typeFor(page, name, watcher) {
 
 describe('examples/backend', () => {
   before(async () => {
-    fleet = await start([
-      process.env.GOSSAMER_BIN, 'cluster', '--nodes=3', '--host=127.0.0.1', `--port=${sharedPort}`, `--node-ports=${nodePorts}`,
-      `--ops-port=${await freePorts(3)}`, `--cluster-port=${await freePorts(3)}`, '--drain-time=0',
-      `--config=${file('examples/backend/gossamer.toml')}`, '--',
+    const flags = [`--node-ports=${nodePorts}`, '--drain-time=0', `--config=${file('examples/backend/gossamer.toml')}`];
+    fleet = await Fleet.start(3, flags, [
       `--client-dir=${makeClientFolder()}`, `--cors-origins=${site}`,
       `--hook-url=${site}/hooks`, `--hook-timeout=${patience_ms}`, '--presence-linger=100',
-    ], { XDG_RUNTIME_DIR: folder }, (output) => output.includes('all 3 nodes are up'));
+    ], secrets);
     browser = await launch();
     context = await browser.newContext({ viewport: desk, colorScheme: 'light', locale: 'en-GB' });
     context.setDefaultTimeout(patience_ms);
   });
   after(async () => {
     await browser?.close();
-    const end = await fleet?.stop();
-    fs.rmSync(folder, { recursive: true, force: true });
-    if (end) assert.equal(end.code, 0, end.output);
+    await fleet?.stop();
     assert.deepEqual(pageErrors, []);
   });
 
@@ -178,16 +149,19 @@ describe('examples/backend', () => {
       let backend, ada, grace, gracePhone, third;
 
       before(async () => {
-        backend = await start(command, {
+        const env = {
+          ...secrets,
           PORT: String(backendPort),
-          SOCKET_URL: local(sharedPort),
+          SOCKET_URL: fleet.url,
           PYTHONPATH: file('tests/browser/node_modules/.python'),
           no_proxy: '127.0.0.1',
-        }, () => post(`${site}/token`, {}).then(() => true, () => false));
+        };
+        backend = new Process(command, { env });
+        await backend.waitFor(() => post(`${site}/token`, {}).then(() => true, () => false), 'the start');
       });
       after(async () => {
         for (const page of context?.pages() ?? []) await page.close();
-        await backend?.stop();
+        await backend?.end();
       });
 
       it('a user logs in, and a token that expires is replaced on the same socket', async () => {
@@ -304,9 +278,9 @@ describe('examples/backend', () => {
           // Ada's node is replaced first, so she is away now.
           const missed = { to: ['user:Ada'], event: 'notification', args: [{ from: 'Grace', text: 'during' }] };
           const authorization = `Bearer ${secrets.GOSSAMER_API_KEY}`;
-          await until(() => post(`${local(sharedPort)}/api/v1/emit`, missed, { authorization, 'idempotency-key': 'roll' })
+          await until(() => post(`${fleet.url}/api/v1/emit`, missed, { authorization, 'idempotency-key': 'roll' })
             .then(({ status }) => status === 200, () => false), 'an emit during the roll');
-          await until(() => fleet.output().includes('all nodes were replaced'), () => `the end of the roll\n${fleet.output()}`);
+          await fleet.says('all nodes were replaced');
           await until(async () => isDeepStrictEqual(await sockets(), earlier), 'the same sockets');
 
           const tabs = [ada, grace, gracePhone, third];
@@ -382,11 +356,11 @@ it('a page of another origin cannot use the cookie of its visitor, not even by J
   const port = await freePorts(1);
   const [own, foreign] = ['www', 'blog'].map((name) => `http://${name}.shop.example:${pages.address().port}`);
   const url = `http://live.shop.example:${port}`;
-  const node = await start([
+  const node = await startProgram([
     process.env.GOSSAMER_BIN, '--app=backend', '--host=127.0.0.1', `--port=${port}`, '--ops-listen=', `--cors-origins=${own}`,
     '--cors-credentials=true', '--hooks=connect', `--hook-url=${local(pages.address().port)}/hooks`, '--hook-headers=cookie',
     `--hook-timeout=${patience_ms}`,
-  ], {}, (output) => output.includes('listening http'));
+  ], secrets);
   ends.push(node.stop);
   const chromium = await launch('--host-resolver-rules=MAP *.shop.example 127.0.0.1', '--no-proxy-server');
   ends.push(() => chromium.close());

@@ -4,58 +4,22 @@
 // client it serves. With SCREENSHOT_DIR set, chat.png and chat-phone.png are written there.
 /* global socket -- the page's */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import path from 'node:path';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../clients/lib/ports.mjs';
+import { startGossamer } from '../clients/lib/server.mjs';
 import { launch } from './browser.mjs';
 
 const folder = path.dirname(fileURLToPath(import.meta.url));
 const root = path.resolve(folder, '../..');
 
-function serverCommand() {
-  if (process.env.GOSSAMER_CMD) return process.env.GOSSAMER_CMD.trim().split(/\s+/);
-  if (process.env.GOSSAMER_BIN) return [process.env.GOSSAMER_BIN];
-  throw new Error('set GOSSAMER_BIN to the gossamer program (or GOSSAMER_CMD to a command line)');
-}
-
 /** Starts the server on the given port and resolves when it has printed its address. */
-function startServer(port) {
-  const [program, ...first] = serverCommand();
+async function startServer(port) {
   const clientDir = process.env.GOSSAMER_CLIENT_DIR ?? path.join(root, 'tests/clients/node_modules/socket.io/client-dist');
-  const args = [...first, '--port', String(port), '--ops-listen=', '--client-dir', clientDir,
-    '--web-dir', path.join(root, 'examples/chat/web'), '--connection-state-recovery'];
-  const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
-  let output = '';
-  child.stderr.on('data', (chunk) => { output = (output + chunk).slice(-20_000); });
-  const ended = new Promise((resolve) => {
-    child.once('error', (error) => resolve({ error: error.message }));
-    child.once('exit', (code, signal) => resolve({ code, signal }));
-  });
-  const listening = new Promise((resolve) => {
-    child.stdout.on('data', (chunk) => {
-      output = (output + chunk).slice(-20_000);
-      const found = /^listening (http:\/\/127\.0\.0\.1:(\d+))/m.exec(output);
-      if (found) resolve({ url: found[1], port: Number(found[2]) });
-    });
-  });
-  const stop = async () => {
-    assert.ok(child.exitCode === null && child.signalCode === null, `the server ended by itself\n${output}`);
-    child.kill('SIGTERM');
-    const timer = setTimeout(() => child.kill('SIGKILL'), 30_000);
-    const end = await ended;
-    clearTimeout(timer);
-    assert.deepEqual(end, { code: 0, signal: null }, output);
-  };
-  let timer;
-  const late = new Promise((resolve) => { timer = setTimeout(resolve, 30_000, { error: 'not listening within 30 s' }); });
-  return Promise.race([listening, ended, late]).then((result) => {
-    clearTimeout(timer);
-    if (result.url) return { ...result, stop };
-    child.kill('SIGKILL');
-    throw new Error(`${program}: ${JSON.stringify(result)}\n${output}`);
-  });
+  const server = await startGossamer(
+    ['--client-dir', clientDir, '--web-dir', path.join(root, 'examples/chat/web'), '--connection-state-recovery'], port);
+  return { ...server, stop: () => (server.alive() ? server.stop() : assert.fail('the server ended by itself')) };
 }
 
 describe('chat page', () => {

@@ -87,5 +87,5 @@ it('countdowns continue through a roll and a kill, and each answer counts once',
     assert.equal(await pages[i].textContent('#title'), game);
     assert.deepEqual(await pages[i].locator('#scores li > *').allTextContents(), scores[game], fleet.output);
   }
-  await fleet.whole();
+  await fleet.formed();
 });

@@ -3,23 +3,19 @@
 // GOSSAMER_BIN is the server program. With SCREENSHOT_DIR set, three-nodes.png is written there.
 /* global socket -- the page's */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { after, before, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { until } from '../clients/lib/server.mjs';
+import { Fleet, nameOf, temporaryFolder } from '../cluster/lib/launcher.mjs';
 import { launch } from './browser.mjs';
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../..');
-const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'gossamer-tabs-'));
-let output = '';
+const folder = temporaryFolder();
 let fleet;
-let ended;
 let ports;
-let opsPorts;
 let browser;
 
 before(async () => {
@@ -27,27 +23,13 @@ before(async () => {
   const [clientDir, bundle] = [path.join(folder, 'client'), 'socket.io.js'];
   fs.cpSync(path.join(root, 'tests/clients/node_modules/socket.io/client-dist', bundle), path.join(clientDir, bundle));
   ports = await freePorts(3);
-  opsPorts = await freePorts(3);
-  fleet = spawn(process.env.GOSSAMER_BIN, [
-    'cluster', '--nodes=3', '--host=127.0.0.1', `--port=${await freePorts(1)}`, `--node-ports=${ports}`, `--ops-port=${opsPorts}`,
-    `--cluster-port=${await freePorts(3)}`, '--drain-time=0', '--', '--connection-state-recovery',
-    `--client-dir=${clientDir}`, `--web-dir=${path.join(root, 'examples/chat/web')}`,
-  ], { env: { ...process.env, XDG_RUNTIME_DIR: folder }, stdio: ['ignore', 'pipe', 'inherit'] });
-  ended = new Promise((resolve) => { fleet.once('exit', (code, signal) => resolve(code ?? signal)); });
-  await new Promise((resolve, reject) => {
-    fleet.stdout.on('data', (part) => {
-      output += part;
-      if (output.includes('all 3 nodes are up')) resolve();
-    });
-    ended.then((code) => reject(new Error(`gossamer cluster ended with ${code}\n${output}`)));
-  });
+  fleet = await Fleet.start(3, [`--node-ports=${ports}`, '--drain-time=0'],
+    ['--connection-state-recovery', `--client-dir=${clientDir}`, `--web-dir=${path.join(root, 'examples/chat/web')}`]);
   browser = await launch();
 });
 after(async () => {
   await browser?.close();
-  fleet?.kill('SIGTERM');
-  assert.equal(await ended, 0);
-  fs.rmSync(folder, { recursive: true, force: true });
+  await fleet?.stop();
 });
 
 it('people on three nodes talk in one room, and keep their sessions through a roll', async (t) => {
@@ -76,8 +58,7 @@ it('people on three nodes talk in one room, and keep their sessions through a ro
   const frames = page.mainFrame().childFrames();
   const ids = () => Promise.all(frames.map((frame) => frame.evaluate(() => socket.id)));
   const idsBefore = await ids();
-  fleet.kill('SIGHUP');
-  await until(() => output.includes('all nodes were replaced'), () => `the end of the roll\n${output}`);
+  await fleet.roll();
   for (const frame of frames) await frame.waitForFunction(() => socket.connected && socket.recovered);
   assert.deepEqual(await ids(), idsBefore);
   await tabs[0].locator('#text').fill('Three new nodes.');
@@ -90,21 +71,21 @@ it('people on three nodes talk in one room, and keep their sessions through a ro
 });
 
 function pidOf(node) {
-  const children = fs.readFileSync(`/proc/${fleet.pid}/task/${fleet.pid}/children`, 'utf8').trim().split(' ');
-  const found = children.filter((pid) => fs.readFileSync(`/proc/${pid}/environ`, 'utf8').includes(`_CLUSTER_NAME=node${node + 1}\0`));
+  const found = fleet.pids().filter((pid) => nameOf(pid) === `node${node + 1}`);
   assert.equal(found.length, 1);
-  return Number(found[0]);
+  return found[0];
 }
 
 async function copiesInPlace() {
+  await fleet.formed();
   let shards;
   await until(async () => {
     const texts = await Promise.all([0, 1, 2].map((i) =>
-      fetch(`http://127.0.0.1:${opsPorts + i}/metrics`).then((answer) => answer.text()).catch(() => '')));
+      fetch(`http://127.0.0.1:${fleet.ops + i}/metrics`).then((answer) => answer.text()).catch(() => '')));
     shards = texts.map((text) => Number(/^gossamer_history_shards (\d+)/m.exec(text)?.[1]));
     return shards.every(Boolean) && shards[0] + shards[1] + shards[2] === 256
       && texts.every((text) => text.includes('\ngossamer_history_shards_underreplicated 0\n'));
-  }, () => `all copies, with ${shards} shards\n${output}`);
+  }, () => `all copies, with ${shards} shards\n${fleet.tail()}`);
 }
 
 async function openTab(t, node, name) {
@@ -126,7 +107,7 @@ async function messagesOf(tab, count) {
   await until(async () => {
     confirmed = await tab.locator('#log .line:not(.pending, .failed) .bubble').allTextContents();
     return confirmed.length >= count;
-  }, () => `${count} messages at ${tab.url()}, not only ${confirmed}\n${output}`);
+  }, () => `${count} messages at ${tab.url()}, not only ${confirmed}\n${fleet.tail()}`);
   return tab.locator('#log .bubble').allTextContents();
 }
 

@@ -5,6 +5,7 @@ import { createHmac, pbkdf2Sync } from 'node:crypto';
 import fs from 'node:fs';
 import path from 'node:path';
 import { describe } from 'node:test';
+import { formed } from '../cluster/lib/launcher.mjs';
 import { api, argumentsOf, heard, now, pause, roomsOf, scene, sign } from './backend/lib.mjs';
 import { oldReleases } from './lib/deps.mjs';
 import { freePorts } from './lib/ports.mjs';
@@ -303,10 +304,11 @@ describe('the Admin UI', { concurrency: 3 }, () => {
         NODE_PORT: String(first + 2 * i), OPS_PORT: String(first + 2 * i + 1), JOIN: `127.0.0.1:${first}`, LOG: 'info',
       });
       stage.after(() => server.stop());
-      return Object.assign(server, { name: profile, signal: (how) => process.kill(server.pid, how) });
+      return server;
     };
     // Only the second profile has this namespace, so its node must run the commands.
     const [near, far] = [await start('load', 0), await start('conformance', 1)];
+    await formed([near, far]);
     const ada = stage.open({ url: `${far.http}/custom` }, {});
     const admin = await logIn(stage, { port: first }, 1);
     await pause(far);

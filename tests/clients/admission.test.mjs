@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import net from 'node:net';
 import { describe, it } from 'node:test';
+import { formed } from '../cluster/lib/launcher.mjs';
 import { releases } from './lib/deps.mjs';
 import { freePorts } from './lib/ports.mjs';
 import { event, patience_ms, startProgram, until, within } from './lib/server.mjs';
@@ -16,8 +17,7 @@ async function start(t, ...flags) {
     const lines = (await (await fetch(`http://127.0.0.1:${ops}/metrics`)).text()).split('\n');
     return Number(lines.find((line) => line.startsWith(`${name} `)).split(' ').at(-1));
   };
-  const port = Number(new URL(server.url).port);
-  return { ...server, metric, port, ws: `ws://127.0.0.1:${port}/socket.io/?EIO=4&transport=websocket` };
+  return { ...server, metric, opsPort: ops, ws: `ws://127.0.0.1:${server.port}/socket.io/?EIO=4&transport=websocket` };
 }
 
 async function connect(t, server, more = {}) {
@@ -149,7 +149,7 @@ describe('events_per_second_max', { concurrency: true }, () => {
     const first = await freePorts(2);
     const [a, b] = await Promise.all([0, 1].map((i) =>
       start(t, ...flags, '--cluster-listen', `127.0.0.1:${first + i}`, '--cluster-join', `127.0.0.1:${first}`)));
-    await until(async () => await b.metric('gossamer_cluster_members{state="up"}') === 2, 'the cluster');
+    await formed([a, b]);
     const session = await Polling.open(a.url, '/socket.io/');
     const wire = await Wire.open(`${b.ws}&sid=${session.open.sid}`);
     t.after(() => wire.close());

@@ -263,14 +263,12 @@ describe('two nodes', () => {
       await good(ada, 'message', room, 'before');
       server = b;
       const bob = await person();
-      const answer = await within(20_000, (async () => { // until node b knows of the room
-        for (;;) {
-          const joined = await good(bob, 'join', room);
-          if (joined.people.length === 2 && joined.history.length === 1) return joined;
-          await good(bob, 'leave', room);
-          await new Promise((resolve) => { setTimeout(resolve, 20); });
-        }
-      })(), 'both people in the room');
+      let answer;
+      await until(async () => {
+        if (answer) await good(bob, 'leave', room);
+        answer = await good(bob, 'join', room);
+        return answer.people.length === 2 && answer.history.length === 1;
+      }, 'both people in the room');
       assert.equal(answer.history[0].text, 'before');
       const { message } = await good(bob, 'message', room, 'hello');
       assert.deepEqual((await toldOf(ada, 'message')), [message]);

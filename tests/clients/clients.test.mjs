@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { engine, releases } from './lib/deps.mjs';
 import { barrier } from './lib/nodes.mjs';
-import { event, nodes, patience_ms, startServer, unique, within } from './lib/server.mjs';
+import { event, nodes, patience_ms, startServer, unique, until, within } from './lib/server.mjs';
 
 let server;
 before(async () => { server = await startServer('matrix'); });
@@ -75,9 +75,7 @@ function suite(release, transport) {
     const socket = raw('/', { auth: { token: 'abc', n: 1 } });
     const [auth] = await heard(socket, 'auth');
     assert.deepEqual(auth, { token: 'abc', n: 1 });
-    if (transport === 'upgrade') await within(patience_ms, (async () => {
-      while (socket.io.engine.transport.name !== 'websocket') await delay(10);
-    })(), 'upgrade');
+    if (transport === 'upgrade') await until(() => socket.io.engine.transport.name === 'websocket', 'the upgrade');
     const me = await ask(socket, 'whoami');
     assert.deepEqual({ ...me, id: '' }, {
       id: '', nsp: '/', rooms: [], transport: transport === 'upgrade' ? 'websocket' : transport, eio: 4, recovered: false,
@@ -337,9 +335,7 @@ function suite(release, transport) {
       for (const socket of sockets) await ask(socket, 'join', [unique('room')]);
       assert.equal((await ask(observer, 'stats')).sockets, 6);
       for (const socket of sockets) socket.disconnect();
-      await within(patience_ms, (async () => {
-        while ((await ask(observer, 'stats')).sockets !== 1) await delay(10);
-      })(), 'baseline');
+      await until(async () => (await ask(observer, 'stats')).sockets === 1, 'the baseline');
       assert.equal((await ask(observer, 'stats')).rooms, 1);
     });
   });

@@ -4,7 +4,7 @@ import net from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { startBalancer } from './lib/balancer.mjs';
-import { ask, connect, startNodes } from './lib/nodes.mjs';
+import { ask, connect, joinsKnown, startNodes } from './lib/nodes.mjs';
 import { poll } from './lib/poll.mjs';
 import { unique } from './lib/server.mjs';
 
@@ -26,7 +26,7 @@ async function clients(count = 3, nsp = '/') {
     socket.heard = [];
     socket.onAny((name, ...args) => { if (name !== 'auth') socket.heard.push([name, ...args]); });
   }
-  await known(all);
+  await joinsKnown(all);
   return all;
 }
 
@@ -46,11 +46,6 @@ async function settled(by, sockets) {
   for (const socket of sockets) socket.heard = socket.heard.filter(([name]) => name !== last);
 }
 
-/** Waits until all nodes know which rooms the clients of the others are in. */
-async function known(sockets) {
-  for (const socket of sockets) await settled(socket, sockets);
-}
-
 /** Who has heard this event, as indices; each must have heard it once. */
 function hearers(sockets, name) {
   return sockets.flatMap((socket, i) => socket.heard.filter(([heard]) => heard === name).map(() => i));
@@ -63,7 +58,7 @@ describe('three nodes', () => {
     const muted = unique('muted');
     for (const socket of all) await ask(socket, 'join', room);
     await ask(all[4], 'join', muted);
-    await known(all);
+    await joinsKnown(all);
     await ask(all[1], 'op-emit', { from: 'socket', to: [room], except: [muted, all[5].id] }, 'news', [1, { a: 'ü' }]);
     await settled(all[1], all);
     assert.deepEqual(hearers(all, 'news'), [0, 2, 3]);
@@ -104,7 +99,7 @@ describe('three nodes', () => {
     const all = await clients();
     const room = unique('room');
     await ask(all[0], 'op-join', { to: all.map((socket) => socket.id) }, [room]);
-    await known(all);
+    await joinsKnown(all);
     all.forEach((socket, i) => socket.on('question', (x, reply) => { if (i !== 2 || x === 1) reply(x * 10 + i); }));
     const whole = await ask(all[1], 'op-emit-ack', { to: [room], timeout: 20_000 }, 'question', [1]);
     assert.equal(whole.ok, true);
@@ -263,10 +258,7 @@ describe('a node that stops answering', () => {
         return list;
       });
       for (const socket of sockets) await ask(socket, 'join', room);
-      await until(() => {
-        sockets[0].emit('op-emit', { to: [room] }, 'n', [-1], () => {});
-        return heard.every((list) => list.includes(-1));
-      });
+      await joinsKnown(sockets);
       let last = -1;
       const say = async (count, pause) => {
         for (let i = 0; i < count; i++) {
@@ -282,8 +274,8 @@ describe('a node that stops answering', () => {
       await say(200, 5);
       await until(() => heard[0].at(-1) === last && heard[1].at(-1) === last);
       const all = Array.from({ length: last + 1 }, (_, i) => i);
-      for (const list of heard.slice(0, 2)) assert.deepEqual(list.filter((i) => i >= 0), all);
-      assert.deepEqual(heard[2].filter((i) => i >= 0), all.slice(0, 20));
+      for (const list of heard.slice(0, 2)) assert.deepEqual(list, all);
+      assert.deepEqual(heard[2], all.slice(0, 20));
     } finally {
       for (const socket of sockets) socket.disconnect();
       for (const node of three.slice(0, 2)) await node.stop();

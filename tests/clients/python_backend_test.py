@@ -6,9 +6,7 @@ import json
 import pathlib
 import secrets
 import signal
-import subprocess
 import sys
-import threading
 import time
 
 import jwt
@@ -18,7 +16,7 @@ from python_client_test import Client, main
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'program'))
 from ports import free_ports  # noqa: E402 (after its folder is known)
-from program import Case, Running, environment, path, wait_until  # noqa: E402
+from program import Case, Running, formed, wait_until  # noqa: E402
 
 SECRETS = {f'GOSSAMER_{name}': secrets.token_hex() for name in ('API_KEY', 'AUTH_SECRET', 'CLUSTER_SECRET')}
 TRANSPORTS = (['polling'], ['websocket'], ['polling', 'websocket'])
@@ -37,34 +35,18 @@ class Balancer(requests.Session):
         return super().request(method, url, **options)
 
 
-class Launcher(Running):
-    """`gossamer cluster` with one node. Unlike a node, it writes its log to the standard output."""
-
-    def __init__(self, **variables):
-        port = free_ports(3)
-        self.urls = [f'http://127.0.0.1:{port}']
-        self.lines = []
-        self.changed = threading.Condition()
-        command = [path(), 'cluster', '--nodes=1', '--host=127.0.0.1', f'--port={port}', f'--ops-port={port + 1}',
-                   f'--cluster-port={port + 2}', '--drain-time=300']
-        self.process = subprocess.Popen(command, env=environment(**variables), text=True,
-                                        stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self.process.stderr = self.process.stdout
-        self.reader = threading.Thread(target=self.read_log, daemon=True)
-        self.reader.start()
-
-
 class Backend(Case):
-    def run_program(self, kind, *arguments):
-        running = kind(*arguments, **SECRETS, GOSSAMER_APP='backend', GOSSAMER_LANES='1', XDG_RUNTIME_DIR=str(self.folder))
+    def run_program(self, *arguments, **options):
+        running = Running(*arguments, **options, **SECRETS,
+                          GOSSAMER_APP='backend', GOSSAMER_LANES='1', XDG_RUNTIME_DIR=str(self.folder))
         self.addCleanup(self.stop, running)
         return running
 
-    def start(self, *flags, port=0):
-        return self.run_program(Running, f'--listen=127.0.0.1:{port}', '--ops-listen=', *flags)
+    def start(self, *flags, port=0, ops=''):
+        return self.run_program(f'--listen=127.0.0.1:{port}', f'--ops-listen={ops}', *flags)
 
     def stop(self, node):
-        self.assertEqual(node.stop(), 0, ''.join(node.lines))
+        self.assertEqual(node.stop(), 0, node.output())
 
     def api(self, node, route, **body):
         answer, content = node.ask(f'/api/v1/{route}', 'POST', json.dumps(body),
@@ -109,11 +91,14 @@ class Backend(Case):
         self.restart('--drain-time=300')
 
     def test_reconnects_after_a_roll(self):
-        fleet = self.run_program(Launcher)
-        fleet.line('all 1 nodes are up')
+        port = free_ports(3)
+        fleet = self.run_program('cluster', '--nodes=1', '--host=127.0.0.1', f'--port={port}', f'--ops-port={port + 1}',
+                                 f'--cluster-port={port + 2}', '--drain-time=300', addresses=0)
+        fleet.urls = [f'http://127.0.0.1:{port}']
+        fleet.prints('all 1 nodes are up')
         clients = [self.connect(fleet, transports) for transports in TRANSPORTS]
         fleet.process.send_signal(signal.SIGHUP)
-        fleet.line('all nodes were replaced')
+        fleet.prints('all nodes were replaced')
         self.expect_return(fleet, clients)
 
     def test_only_other_clients_get_a_close_frame_for_their_probe(self):
@@ -129,12 +114,12 @@ class Backend(Case):
                 self.assertEqual(probe.sock.recv(1), b'' if is_python else b'\x88')
 
     def test_polls_through_a_node_that_does_not_hold_the_session(self):
-        port = free_ports(2)
-        owner = self.start('--cluster-name=owner', f'--cluster-listen=127.0.0.1:{port}')
-        other = self.start('--cluster-name=other', f'--cluster-listen=127.0.0.1:{port + 1}', f'--cluster-join=127.0.0.1:{port}')
-        witness = self.connect(owner, ['websocket'])
-        wait_until(lambda: self.api(other, 'count', all=True)['count'] == 1)
-        witness.close()
+        seed, second = (f'127.0.0.1:{free_ports()}' for _ in range(2))
+        ops = free_ports(2)
+        owner = self.start('--cluster-name=owner', f'--cluster-listen={seed}', ops=f'127.0.0.1:{ops}')
+        other = self.start('--cluster-name=other', f'--cluster-listen={second}', f'--cluster-join={seed}',
+                           ops=f'127.0.0.1:{ops + 1}')
+        formed({'owner': ops, 'other': ops + 1})
         client = self.connect(other, ['polling'], http_session=Balancer(owner))
         self.api(owner, 'batch', commands=[{'op': 'emit', 'all': True, 'event': 'note', 'args': [i]} for i in range(100)])
         self.assertEqual([args[0] for args in client.take(100)], list(range(100)))

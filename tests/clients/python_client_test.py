@@ -7,7 +7,6 @@ import pathlib
 import queue
 import shlex
 import signal
-import subprocess
 import sys
 import threading
 import unittest
@@ -21,29 +20,25 @@ except ImportError as missing:
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / 'program'))
 from ports import free_ports  # noqa: E402 (after its folder is known)
+from program import Process  # noqa: E402
 
 PATIENCE_S = 30
 
 
-class Server:
-    """A running conformance server. `stop` ends it."""
+class Server(Process):
+    """A running conformance server. `finish` ends it."""
 
     def __init__(self, port=None):
         self.port = port or free_ports(3)
         self.url = f'http://127.0.0.1:{self.port}'
-        settings = os.environ | {'PORT': str(self.port), 'HOST': '127.0.0.1', 'PROFILE': 'matrix', 'CONNECT_TIMEOUT': '300000'}
+        settings = {'PORT': str(self.port), 'HOST': '127.0.0.1', 'PROFILE': 'matrix', 'CONNECT_TIMEOUT': '300000'}
         command = shlex.split(os.environ.get('SERVER_CMD', '')) or [os.environ['SERVER_BIN']]
-        self.process = subprocess.Popen(command, env=settings, stdout=subprocess.PIPE, text=True)
-        if self.process.stdout.readline() != 'READY\n':
-            self.process.kill()
-            raise RuntimeError('the server did not start')
+        super().__init__(command, settings)
+        self.prints('READY')
 
-    def stop(self, how=signal.SIGTERM, expected=0):
-        self.process.send_signal(how)
-        code = self.process.wait(PATIENCE_S)
-        self.process.stdout.close()
-        if code != expected:
-            raise RuntimeError(f'the server ended with {code}')
+    def finish(self, how=signal.SIGTERM, expected=0):
+        if (code := self.stop(how)) != expected:
+            raise RuntimeError(f'the server ended with {code}\n{self.output()}')
 
 
 class Client:
@@ -92,7 +87,7 @@ class Transport:
     @classmethod
     def setUpClass(cls):
         cls.server = Server()
-        cls.addClassCleanup(cls.server.stop)
+        cls.addClassCleanup(cls.server.finish)
 
     def client(self, *args, **options):
         made = Client(self.server.url, self.transports, *args, **options)
@@ -194,9 +189,9 @@ class Transport:
     def test_reconnects_after_a_crash_of_the_server(self):
         server = Server()
         client = Client(server.url, self.transports)
-        server.stop(signal.SIGKILL, -signal.SIGKILL)
+        server.finish(signal.SIGKILL, -signal.SIGKILL)
         server = Server(server.port)
-        self.addCleanup(server.stop)
+        self.addCleanup(server.finish)
         self.addCleanup(client.close)  # before the server stops, or the client would try to reconnect forever
         client.wait_connected()
         self.assertEqual(client.ask('message-with-ack', 'again'), 'again')

@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
 import { api, argumentsOf, heard, scene, sign, variables } from '../clients/backend/lib.mjs';
 import { all_transports } from './lib/audience.mjs';
+import { assertDelivery } from './lib/checker.mjs';
 import { patience_ms, until } from './lib/launcher.mjs';
 import { Loops } from './lib/loops.mjs';
 
@@ -117,9 +118,9 @@ scene('a roll under API traffic, hooks and presence loses no client, event or id
   for (const client of clients) {
     const copies = (number) => argumentsOf(client, 'numbered').filter((one) => one === number).length;
     const missing = () => [...attempts.keys()].filter((number) => copies(number) === 0);
-    await until(() => missing().length === 0, () => `the events ${missing()}`);
+    await until(() => missing().length === 0, () => `violation: the events ${missing()} are missing`);
     // A request that has failed may have been partly delivered.
-    assert.deepEqual([...attempts.keys()].filter((number) => copies(number) > attempts[number]), []);
+    assertDelivery([...attempts.keys()].filter((number) => copies(number) > attempts[number]), [], 'doubled events');
     assert.deepEqual(argumentsOf(client, 'gossamer:presence_diff').flatMap((news) => news.left), []);
   }
   await allAreListed();
@@ -147,6 +148,6 @@ scene('the idempotency keys of emit survive the kill of one node after the other
       const { headers } = await emitNumbered(nodes[0], number);
       assert.equal(headers.get('idempotent-replayed'), 'true', `the key of event ${number}`);
     }
-    assert.deepEqual(await heard(nodes[0], [client]), [[]]);
+    assertDelivery(await heard(nodes[0], [client]), [[]], 'a repeated request was delivered');
   }
 });

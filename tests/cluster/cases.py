@@ -17,18 +17,9 @@ import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), 'lib'))
-from nodes import (  # noqa: E402
-    PATIENCE_S,
-    RETURNS_FREED_MEMORY,
-    SECRET,
-    Cluster,
-    Node,
-    environment,
-    free_ports,
-    joined,
-    program,
-    until,
-)
+from nodes import RETURNS_FREED_MEMORY, SECRET, Cluster, Node, free_ports, joined, until  # noqa: E402
+from program import PATIENCE_S, Process  # noqa: E402
+from program import run as run_program  # noqa: E402
 
 NAMES = ['a', 'b', 'c', 'd', 'e']
 
@@ -41,15 +32,17 @@ def forms(chance, size):
         for name in order:
             cluster.start(name, join=[other for other in names[:2] if other != name])
             time.sleep(chance.choice([0, 0, 0.3]))
-        return cluster.whole()
+        took = until(lambda: all(node.linked() == set(names) for node in cluster.nodes), cluster.describe)
+        cluster.formed()
+        return took
 
 
 def killed(chance, size):
     with Cluster() as cluster:
         nodes = cluster.start_all(NAMES[:size])
-        cluster.whole()
+        cluster.formed()
         victim = chance.choice(nodes)
-        victim.end(signal.SIGKILL)
+        victim.stop(signal.SIGKILL)
         others = [node for node in nodes if node is not victim]
         return cluster.everyone_sees(others, victim.name, 'down')
 
@@ -58,75 +51,75 @@ def paused_for_a_moment(chance, size):
     """A pause of 3 s is no death with the default profile."""
     with Cluster() as cluster:
         nodes = cluster.start_all(NAMES[:size], profile='default')
-        cluster.whole()
+        cluster.formed()
         victim = chance.choice(nodes)
         victim.send(signal.SIGSTOP)
         time.sleep(3)
         victim.send(signal.SIGCONT)
-        cluster.whole()
+        cluster.formed()
         for node in nodes:
-            assert 'is down' not in node.log_text(), cluster.describe()
+            assert 'is down' not in node.output(), cluster.describe()
 
 
 def paused_for_long(chance, size):
     """The others count it as down. It returns by itself."""
     with Cluster() as cluster:
         nodes = cluster.start_all(NAMES[:size])
-        cluster.whole()
+        cluster.formed()
         victim = chance.choice(nodes)
         victim.send(signal.SIGSTOP)
         cluster.everyone_sees([node for node in nodes if node is not victim], victim.name, 'down')
         victim.send(signal.SIGCONT)
-        cluster.whole()
+        cluster.formed()
 
 
 def terminated(chance, size):
     with Cluster() as cluster:
         nodes = cluster.start_all(NAMES[:size])
-        cluster.whole()
+        cluster.formed()
         victim = chance.choice(nodes)
-        assert victim.end() == 0, cluster.describe()
+        assert victim.stop() == 0, cluster.describe()
         others = [node for node in nodes if node is not victim]
         cluster.everyone_sees(others, victim.name, 'left')
         for node in others:
-            assert f'member {victim.name} at {victim.at} is down' not in node.log_text(), cluster.describe()
+            assert f'member {victim.name} at {victim.at} is down' not in node.output(), cluster.describe()
 
 
 def left_by_command(chance, size):
     with Cluster() as cluster:
         nodes = cluster.start_all(NAMES[:size])
-        cluster.whole()
+        cluster.formed()
         victim = chance.choice(nodes)
         assert victim.ask('leave').returncode == 0, cluster.describe()
-        assert victim.process.wait(PATIENCE_S) == 0, cluster.describe()
+        assert victim.end() == 0, cluster.describe()
         cluster.everyone_sees([node for node in nodes if node is not victim], victim.name, 'left')
 
 
 def restarted_at_once(chance, size):
     with Cluster() as cluster:
         nodes = cluster.start_all(NAMES[:size])
-        cluster.whole()
+        cluster.formed()
         victim = chance.choice(nodes)
-        victim.end(signal.SIGKILL)
+        victim.stop(signal.SIGKILL)
         cluster.nodes.remove(victim)
         cluster.start(victim.name, join=NAMES[:2])
-        cluster.whole()
+        cluster.formed()
 
 
 def same_name(chance, size):
     """The later of two nodes with one name leaves, and exits if it was told to."""
     with Cluster() as cluster:
         nodes = cluster.start_all(NAMES[:size])
-        cluster.whole()
+        cluster.formed()
         host = cluster.hosts[size]
         folder = cluster.folder / 'twin'
         folder.mkdir(0o700)
         twin = Node(folder, nodes[-1].name, joined(host, free_ports(host=host)), [nodes[0].at], exit_when_unwell='true')
         try:
-            assert twin.process.wait(PATIENCE_S) == 70, cluster.describe()
-            assert 'another cluster_name' in twin.log_text()
+            assert twin.end() == 70, cluster.describe()
+            assert 'another cluster_name' in twin.output()
         finally:
-            twin.end(signal.SIGKILL)
+            twin.stop(signal.SIGKILL)
             subprocess.run(['rm', '-r', str(folder)], check=True)
         for node in nodes:
             first = next(member for member in node.members() if member['address'] == nodes[-1].at)
@@ -138,18 +131,18 @@ def two_clusters_meet(chance, size):
     with Cluster() as cluster:
         left = [cluster.start('a'), cluster.start('b', join=['a'])]
         right = [cluster.start('c'), cluster.start('d', join=['c'])]
-        cluster.whole(left)
-        cluster.whole(right)
+        cluster.formed(left)
+        cluster.formed(right)
         cluster.start('e', join=['a', 'c'])
-        cluster.whole()
+        cluster.formed()
 
 
 def other_label(chance, size):
     with Cluster() as cluster:
         nodes = cluster.start_all(NAMES[:size])
-        cluster.whole()
+        cluster.formed()
         stranger = cluster.start('test', join=['a'], label='test')
-        until(lambda: 'another label' in stranger.log_text() + nodes[0].log_text(), cluster.describe)
+        until(lambda: 'another label' in stranger.output() + nodes[0].output(), cluster.describe)
         until(stranger.view, cluster.describe)
         assert 'test' not in nodes[0].view() and set(stranger.view()) == {'test'}, cluster.describe()
 
@@ -159,7 +152,7 @@ def keys_are_rotated(chance, size):
     new = 'another secret, which replaces the first one'
     with Cluster() as cluster:
         nodes = cluster.start_all(NAMES[:size], profile='default')
-        cluster.whole()
+        cluster.formed()
         for action, secret in (('install', new), ('use', new), ('remove', SECRET)):
             for node in nodes:
                 answer = node.ask('keyring', action, given=secret + '\n')
@@ -167,12 +160,12 @@ def keys_are_rotated(chance, size):
                 time.sleep(0.5)
         assert nodes[0].ask('keyring', 'remove', given=new).returncode == 1  # it is in use
         for node in nodes:
-            assert 'suspect' not in node.log_text(), cluster.describe()
+            assert 'suspect' not in node.output(), cluster.describe()
         late = cluster.start('late', join=['a'], secret=new)
-        cluster.whole()
-        late.end()
+        cluster.formed()
+        late.stop()
         stranger = cluster.start('stranger', join=['a'])  # with the old secret
-        until(lambda: 'secret differs' in stranger.log_text(), cluster.describe)
+        until(lambda: 'secret differs' in stranger.output(), cluster.describe)
 
 
 def secret_of_two_lines(chance, size):
@@ -180,7 +173,7 @@ def secret_of_two_lines(chance, size):
     unix, windows = (f'the first line of a secret{end}and its second line' for end in ('\n', '\r\n'))
     with Cluster() as cluster:
         nodes = [cluster.start('a', secret=unix), cluster.start('b', join=['a'], secret=windows)]
-        cluster.whole()
+        cluster.formed()
         for action, secret in (('install', SECRET), ('use', SECRET), ('remove', unix)):
             for node in nodes:
                 answer = node.ask('keyring', action, given=secret)
@@ -195,7 +188,7 @@ def first_process_of_containers(chance, size):
         inside += ['--user', '--map-root-user']
     with Cluster() as cluster:
         cluster.start_all(NAMES[:size], before=inside)
-        cluster.whole()
+        cluster.formed()
 
 
 def ipv6_only(chance, size):
@@ -205,7 +198,7 @@ def ipv6_only(chance, size):
         raise unittest.SkipTest(f'this machine has no IPv6 ({why})') from why
     with Cluster(hosts=['::1']) as cluster:
         cluster.start_all(NAMES[:size])
-        cluster.whole()
+        cluster.formed()
 
 
 def both_dial(chance, size):
@@ -216,7 +209,7 @@ def both_dial(chance, size):
             cluster.place(name)
         for name in names:
             cluster.start(name, join=[other for other in names if other != name])
-        cluster.whole()
+        cluster.formed()
 
 
 def one_wrong_seed(chance, size):
@@ -226,32 +219,24 @@ def one_wrong_seed(chance, size):
         cluster.start('a', join=['nobody'])
         for name in NAMES[1:size]:
             cluster.start(name, join=['nobody', 'a'])
-        cluster.whole()
+        cluster.formed()
 
 
 def held_lanes(chance, size):
     """A handler that does not return makes its node down for the others, until it returns."""
     with Cluster() as cluster:
         nodes = cluster.start_all(NAMES[:size])
-        cluster.whole()
+        cluster.formed()
         folder = cluster.folder
         at = cluster.place('held')
-        held = subprocess.Popen([program('GOSSAMER_HELD_NODE'), 'held', at, nodes[0].at, SECRET, str(folder)],
-                                env=environment(), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-        try:
+        command = [os.environ['GOSSAMER_HELD_NODE'], 'held', at, nodes[0].at, SECRET, str(folder)]
+        with Process(command, stdin=subprocess.PIPE) as held:
             cluster.everyone_sees(nodes, 'held', 'up')
-            held.stdin.write('hold\n')
-            held.stdin.flush()
-            cluster.everyone_sees(nodes, 'held', 'down')
-            held.stdin.write('release\n')
-            held.stdin.flush()
-            cluster.everyone_sees(nodes, 'held', 'up')
-            held.stdin.close()
-            assert held.wait(PATIENCE_S) == 0
-        finally:
-            held.kill()
-            held.wait(PATIENCE_S)
-            held.stdout.close()
+            for order, state in (('hold', 'down'), ('release', 'up')):
+                print(order, file=held.process.stdin, flush=True)
+                cluster.everyone_sees(nodes, 'held', state)
+            held.process.stdin.close()
+            assert held.end() == 0, held.output()
         cluster.everyone_sees(nodes, 'held', 'left')
 
 
@@ -259,9 +244,8 @@ def no_secret(chance, size):
     """Without a secret a node listens on loopback addresses only."""
     with Cluster() as cluster:
         cluster.start_all(NAMES[:size], secret='')
-        cluster.whole()
-    refused = subprocess.run([program(), '--cluster-listen=0.0.0.0:0'], env=environment(), capture_output=True, text=True,
-                             timeout=PATIENCE_S, check=False)
+        cluster.formed()
+    refused = run_program('--cluster-listen=0.0.0.0:0')
     assert refused.returncode == 2 and 'cluster_secret' in refused.stderr, refused.stderr
 
 
@@ -277,7 +261,7 @@ def strangers(chance, size):
     """10,000 connections and as many datagrams that are no nodes: counted, closed, and no harm to the members."""
     with Cluster() as cluster:
         nodes = cluster.start_all(NAMES[:size], profile='default', variables=RETURNS_FREED_MEMORY)
-        cluster.whole()
+        cluster.formed()
         host, port = nodes[0].at.rsplit(':', 1)
         at = (host, int(port))
         greetings = [b'', b'GET / HTTP/1.1\r\n\r\n', b'glnk\x01\xff\xff', b'glnk\x01\x00\x40' + bytes(64),
@@ -298,9 +282,9 @@ def strangers(chance, size):
                     one.close()
         growth = nodes[0].peak_memory() - before
         assert growth < nodes[0].memory_growth_max(), f'{growth >> 20} MiB more'
-        cluster.whole()
+        cluster.formed()
         for node in nodes:
-            assert 'is suspect' not in node.log_text(), cluster.describe()
+            assert 'is suspect' not in node.output(), cluster.describe()
 
 
 CASES = [forms, killed, paused_for_a_moment, paused_for_long, terminated, left_by_command, restarted_at_once, same_name,
@@ -327,15 +311,15 @@ def measure_deaths(chance, size, count):
     times = []
     with Cluster() as cluster:
         cluster.start_all(NAMES[:size], profile='default')
-        cluster.whole()
+        cluster.formed()
         for _ in range(count):
             victim = chance.choice(cluster.nodes)
             others = [node for node in cluster.nodes if node is not victim]
-            victim.end(signal.SIGKILL)
+            victim.stop(signal.SIGKILL)
             times.append(cluster.everyone_sees(others, victim.name, 'down'))
             cluster.nodes.remove(victim)
             cluster.start(victim.name, join=[others[0].name], profile='default')
-            cluster.whole()
+            cluster.formed()
     print(f'all of {size} nodes know of a death: median {quantile(times, 0.5):.1f} s, p99 {quantile(times, 0.99):.1f} s '
           f'({count} deaths)', flush=True)
 
@@ -350,13 +334,13 @@ def rest(size, minutes):
     """Quiet nodes suspect nobody."""
     with Cluster() as cluster:
         nodes = cluster.start_all(NAMES[:size], profile='default')
-        cluster.whole()
+        cluster.formed()
         before = loopback_bytes()
         time.sleep(minutes * 60)
         bits = (loopback_bytes() - before) * 8 / size / minutes / 60
         print(f'each node sends {bits / 1000:.1f} kbit/s, links and headers included', flush=True)
         for node in nodes:
-            assert 'is down' not in node.log_text(), cluster.describe()
+            assert 'is down' not in node.output(), cluster.describe()
             with open(f'/proc/{node.process.pid}/stat', encoding='ascii') as file:
                 fields = file.read().rsplit(')', 1)[1].split()
             used = (int(fields[11]) + int(fields[12])) / os.sysconf('SC_CLK_TCK')

@@ -3,6 +3,7 @@
 //   node documents.mjs [CASE...] [--documents N] [--repeat N]
 import assert from 'node:assert/strict';
 import { releases } from '../clients/lib/deps.mjs';
+import { assertDelivery } from './lib/checker.mjs';
 import { patience_ms, until } from './lib/launcher.mjs';
 import { runCases } from './lib/stage.mjs';
 import { slowness } from './lib/wait.mjs';
@@ -87,11 +88,11 @@ class Edits {
     }, () => `${unfired().length} timers, such as ${JSON.stringify(unfired()[0])}`);
     const lost = this.acknowledged.filter(({ key, line, number, via }) =>
       (number && lines.get(key)[number - 1] !== line) || (via && lacks(via, line)));
-    assert.deepEqual(lost.slice(0, 5), [], `${lost.length} of ${this.acknowledged.length} acknowledged edits are lost`);
+    assertDelivery(lost.slice(0, 5), [], `${lost.length} of ${this.acknowledged.length} acknowledged edits are lost`);
     const doubled = [...lines.values()].flatMap((own) => own.filter((line, i) => own.indexOf(line) !== i));
-    assert.deepEqual(doubled.slice(0, 5), [], `${doubled.length} edits were applied twice`);
+    assertDelivery(doubled.slice(0, 5), [], `${doubled.length} edits were applied twice`);
     const all = [...lines.values()].flat();
-    assert.deepEqual(all.filter((line) => this.refused.has(line)), []);
+    assertDelivery(all.filter((line) => this.refused.has(line)), [], 'refused edits were applied');
     console.log(`     ${this.acknowledged.length} acknowledged edits, ${this.errors.length} errors`);
   }
 }
@@ -174,7 +175,7 @@ const cases = {
     paused.signal('SIGSTOP');
     await heard('first');
     paused.signal('SIGCONT');
-    await stage.linked();
+    await stage.formed();
     // The link keeps the order, so a repeated reminder would come before the later ones of its node.
     await until(async () => {
       await set('later', 0);
@@ -183,7 +184,7 @@ const cases = {
     }, 'documents on the node that was paused');
     await set('last', 0);
     await heard('last');
-    assert.deepEqual(fired.filter((text) => text.startsWith('first')).sort(), texts('first').sort());
+    assertDelivery(fired.filter((text) => text.startsWith('first')).sort(), texts('first').sort(), 'a timer has fired twice');
   },
 
   /** A roll turns the copies on, and then a node is killed. Some documents have had no call since before the roll. */

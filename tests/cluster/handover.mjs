@@ -157,7 +157,7 @@ const cases = {
     await a.stop();
     await say(b, [3, 4]);
     const c = await stage.node();
-    await stage.linked();
+    await stage.formed();
     await b.stop();
     await say(c, [5]);
     for (const one of absent) {
@@ -267,7 +267,7 @@ const cases = {
   /** A new node behind round robin gets its share. One that the balancer does not know ends the attempt. */
   async rebalance(stage, { clients }) {
     const known = [await stage.node({ BEAT_MS: 200 }), await stage.node()];
-    await stage.linked();
+    await stage.formed();
     const balancer = await startBalancer(known);
     stage.after(() => balancer.close());
     const audience = await Audience.start(stage, balancer.http, clients, { reconnectionDelay: 100 });
@@ -275,7 +275,7 @@ const cases = {
     const stream = { name, get sent() { return Math.max(...audience.listeners.map((one) => one.last.get(name) ?? 0)) + 1; } };
     await audience.hears(stream);
     const added = await stage.node();
-    await stage.linked();
+    await stage.formed();
     const rate = Math.min(clients, 500);
     const stuck = await gossamer(stage.folder, 'rebalance', '--rate=10');
     assert.equal(stuck.code, 1, stuck.stdout);

@@ -14,7 +14,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { releases } from '../clients/lib/deps.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
-import { Fleet, environment, get, isAlive, nameOf, patience_ms, program, until } from './lib/launcher.mjs';
+import { Fleet, formed, get, isAlive, nameOf, patience_ms, program, runToExit, until } from './lib/launcher.mjs';
 import { select } from './lib/select.mjs';
 
 /** Official clients that return by themselves, as in a browser. */
@@ -74,7 +74,7 @@ function histogram(times) {
 
 /** The nodes answer at different times, so only those that are unready in two rounds were unready at once. */
 async function readyCount(fleet) {
-  const [first, second] = [await fleet.ready(), await fleet.ready()];
+  const [first, second] = [await fleet.statuses(), await fleet.statuses()];
   return first.filter((status, i) => status === 200 || second[i] === 200).length;
 }
 
@@ -84,12 +84,11 @@ const cases = {
     const fleet = await Fleet.start(nodes, ['--drain-time=3000', '--roll-in-place']);
     const crowd = new Crowd(fleet.port);
     try {
-      await fleet.whole();
       await crowd.arrive(clients);
       const before = fleet.pids();
       const strangers = knock(fleet.port, rate);
       const began = Date.now();
-      fleet.child.kill('SIGHUP');
+      fleet.signal('SIGHUP');
       let least = nodes;
       while (!fleet.output.includes('all nodes were replaced')) {
         least = Math.min(least, await readyCount(fleet));
@@ -132,7 +131,7 @@ const cases = {
         }
         await sleep(1000 + 2000 * Math.random());
       }
-      await fleet.whole();
+      await fleet.formed();
       console.log(`     whole at most ${((Date.now() - last_death) / 1000).toFixed(1)} s after the last death`);
       await crowd.back();
     } finally {
@@ -146,9 +145,8 @@ const cases = {
     const fleet = await Fleet.start(nodes);
     const pids = fleet.pids();
     assert.equal(pids.length, nodes);
-    fleet.child.kill('SIGKILL');
+    fleet.signal('SIGKILL');
     await until(() => !pids.some(isAlive), 'all nodes have ended');
-    fleet.clean();
   },
 
   /** A node that stands still is killed and started again. */
@@ -159,7 +157,7 @@ const cases = {
       process.kill(victim, 'SIGSTOP');
       await fleet.says('hangs');
       await until(() => fleet.pids().length === nodes && !fleet.pids().includes(victim), 'another process');
-      await fleet.whole();
+      await fleet.formed();
     } finally {
       await fleet.stop();
     }
@@ -222,7 +220,7 @@ const cases = {
       for (const pid of fleet.pids()) {
         process.kill(pid, 'SIGKILL');
         await until(() => fleet.pids().length === nodes && !isAlive(pid), 'another node in its place');
-        await fleet.whole();
+        await fleet.formed();
       }
       await until(async () => {
         const again = crowd.clients.filter((client) => client.connected).slice(0, 2);
@@ -248,9 +246,9 @@ const cases = {
       for (const broken of ['exit 1', 'kill -KILL $$']) {
         const from = fleet.output.length;
         install(broken);
-        fleet.child.kill('SIGHUP');
+        fleet.signal('SIGHUP');
         await fleet.says('the roll stops', from);
-        assert.deepEqual([fleet.pids(), await fleet.ready()], [before, [200]]);
+        assert.deepEqual([fleet.pids(), await fleet.statuses()], [before, [200]]);
       }
       install('exec "$WORKING_PROGRAM"');
       await fleet.roll();
@@ -264,11 +262,11 @@ const cases = {
   /** Hosts start one after the other. So the first one completes its start, unready, although it needs the members of the second. */
   async members_min() {
     const env = { GOSSAMER_CLUSTER_MEMBERS_MIN: 2, GOSSAMER_CLUSTER_SECRET: 'the secret that both hosts of this test share' };
-    const fleets = [await Fleet.start(1, ['--name=first'], [], env)];
+    const fleets = [await Fleet.launch(1, ['--name=first'], [], env)];
     try {
-      assert.deepEqual(await fleets[0].ready(), [503]);
-      fleets.push(await Fleet.start(1, ['--name=second', `--cluster-join=127.0.0.1:${fleets[0].cluster_port}`], [], env));
-      for (const fleet of fleets) await fleet.whole();
+      assert.deepEqual(await fleets[0].statuses(), [503]);
+      fleets.push(await Fleet.launch(1, ['--name=second', `--cluster-join=127.0.0.1:${fleets[0].cluster_port}`], [], env));
+      await formed(fleets.flatMap((fleet) => fleet.nodes));
     } finally {
       await Promise.all(fleets.map((fleet) => fleet.stop()));
     }
@@ -282,8 +280,8 @@ const cases = {
     const secret = path.join(folder, 'open secret');
     fs.writeFileSync(secret, 'a secret that others can read', { mode: 0o644 });
     const run = (flags, after = [], env = {}) => {
-      const ended = spawnSync(program, ['cluster', '--host=127.0.0.1', ...own, '--nodes=2', ...flags, '--', ...after],
-        { env: environment({ XDG_RUNTIME_DIR: folder, ...env }), encoding: 'utf8', timeout: patience_ms });
+      const ended = runToExit([program, 'cluster', '--host=127.0.0.1', ...own, '--nodes=2', ...flags, '--', ...after],
+        { XDG_RUNTIME_DIR: folder, ...env });
       return { code: ended.status, said: ended.stdout + ended.stderr };
     };
     const taken = http.createServer().listen(other, '127.0.0.1');

@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { api, argumentsOf, openClient, pause, sign, variables } from '../clients/backend/lib.mjs';
+import { assertDelivery } from './lib/checker.mjs';
 import { isAlive, metric, nameOf, patience_ms, program, until } from './lib/launcher.mjs';
 import { runCases } from './lib/stage.mjs';
 import { slowness } from './lib/wait.mjs';
@@ -49,7 +50,9 @@ async function assertRecovered(node, clients, count) {
   assert.equal(recovered, clients.length, `${recovered} of ${clients.length} have recovered`);
   await emit(node, { all: true }, 'last', 0);
   await all(clients, (one) => argumentsOf(one, 'last').length > 0, 'the last event');
-  for (const one of clients) assert.deepEqual([argumentsOf(one, 'missed'), argumentsOf(one, 'gossamer:gap')], [range(count), []]);
+  for (const one of clients) {
+    assertDelivery([argumentsOf(one, 'missed'), argumentsOf(one, 'gossamer:gap')], [range(count), []], 'the replayed events');
+  }
 }
 
 /** Rolls the fleet. Each client misses one event of `sender`, which stays, and then returns. */
@@ -170,7 +173,7 @@ const cases = {
     await all(clients, (one) => !one.connected, 'the disconnect');
     await connect(b, clients);
     await assertRecovered(b, clients, 0);
-    assert.ok(heavy.every((one) => argumentsOf(one, 'ballast').length === 0), 'a client has got an event twice');
+    assertDelivery(heavy.flatMap((one) => argumentsOf(one, 'ballast')), [], 'a client has got an event twice');
   },
 
   second_attempt: (stage) => secondAttempt(stage, closeAll, ['source', 'first', 'third']),

@@ -34,6 +34,7 @@ const roll = (order, more = {}) => async ({ cluster, traffic }, oldProgram, rele
   const legacyProgram = release === '0.2' ? oldProgram : undefined;
   const peersOf = (node) => cluster.nodes.filter((other) => other !== node);
   const [a, b, c] = await cluster.launch([oldProgram, oldProgram, oldProgram], { ...env, ...more });
+  if (!legacyProgram) await cluster.formed(); // The server of 0.2 has no metrics, so only its traffic shows its links.
   await traffic.talkers([a, b, c]);
   await traffic.flowing();
   for (const pair of [[a, b], [a, c], [b, c]]) await talkAcross(traffic, ...pair);
@@ -55,7 +56,7 @@ const roll = (order, more = {}) => async ({ cluster, traffic }, oldProgram, rele
     await traffic.flowing({ events: 100 }); // for 5 s, in which a member that is not heard would be declared down
   }
 
-  await cluster.healthy();
+  await cluster.formed();
   for (const node of cluster.nodes) await linksFit(node, peersOf(node), legacyProgram);
   return () => {
     cluster.assertGaps();

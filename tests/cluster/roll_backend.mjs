@@ -5,7 +5,7 @@
 //
 // GOSSAMER_PROGRAM is the new program. roll_releases.mjs finds the old one, by default that of 0.4.
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import http from 'node:http';
@@ -13,9 +13,9 @@ import path from 'node:path';
 import { json } from 'node:stream/consumers';
 import { isDeepStrictEqual, promisify } from 'node:util';
 import { argumentsOf, comeBack, openClient, secrets, sign, variables } from '../clients/backend/lib.mjs';
-import { freePorts } from '../clients/lib/ports.mjs';
 import { request } from '../compat/requests.mjs';
-import { environment, patience_ms, program as newProgram, until } from './lib/launcher.mjs';
+import { assertDelivery } from './lib/checker.mjs';
+import { Fleet, patience_ms, program as newProgram, releasedPrograms, until } from './lib/launcher.mjs';
 import { Loops } from './lib/loops.mjs';
 import { runCases } from './lib/stage.mjs';
 import { programOf } from './roll_releases.mjs';
@@ -153,7 +153,7 @@ class Residents {
       for (const [name, { rounds }] of this.#streams) {
         const got = argumentsOf(client, name);
         const numbers = hasRetries ? [...new Set(got)].sort((one, other) => one - other) : got;
-        assert.deepEqual(numbers, [...Array(rounds).keys()], `the events of ${name} at ${client.user}`);
+        assertDelivery(numbers, [...Array(rounds).keys()], `the events of ${name} at ${client.user}`);
       }
       const hasLeft = ({ type, socket }) => type === 'disconnect' && socket.user === client.user;
       await until(() => this.calls.some(hasLeft), `the disconnect hook of ${client.user}`);
@@ -233,7 +233,7 @@ const nodeByNode = (order, grows) => async (stage) => {
   const add = async (program) => {
     stage.program = program;
     const node = Object.assign(await stage.node(env), { version: await versionOf(program) });
-    await stage.linked();
+    await stage.formed();
     nodes.push(node);
     return node;
   };
@@ -274,18 +274,8 @@ async function underSupervisor(stage) {
     fs.renameSync(`${installed}.new`, installed);
   };
   install(oldProgram);
-  const [port, ops, peers] = [await freePorts(1), await freePorts(3), await freePorts(3)];
-  const flags = [`--port=${port}`, `--ops-port=${ops}`, `--cluster-port=${peers}`, `--control-dir=${stage.folder}`];
-  const child = spawn(installed, ['cluster', '--nodes=3', '--host=127.0.0.1', ...flags], { env: environment(env) });
-  const fleet = { name: 'the supervisor', url: `http://127.0.0.1:${port}`, log: '' };
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (part) => { fleet.log += part; });
-  stage.nodes.push(fleet); // for the report of a failure
-  stage.after(async () => {
-    child.kill(stage.failed ? 'SIGKILL' : 'SIGTERM');
-    await until(() => child.exitCode !== null || child.signalCode !== null, 'the end of the supervisor');
-    if (!stage.failed) assert.equal(child.exitCode, 0);
-  });
-  await until(() => fleet.log.includes('all 3 nodes are up'), 'the start of the nodes');
+  releasedPrograms.add(installed);
+  const fleet = stage.own(await Fleet.start(3, [`--control-dir=${stage.folder}`], [], env, installed));
 
   const residents = await new Residents().start(stage, () => [fleet], calls);
   // As a backend does, the stream repeats a request whose node has stopped.
@@ -298,9 +288,8 @@ async function underSupervisor(stage) {
   }, 'an accepted emit'));
   await residents.flowing();
   install(newProgram);
-  child.kill('SIGHUP');
-  await until(() => fleet.log.includes('all nodes were replaced'), 'the end of the roll');
-  assert.doesNotMatch(fleet.log, /in place/);
+  await fleet.roll();
+  assert.doesNotMatch(fleet.output, /in place/);
   const versions = Array(3).fill(await versionOf(newProgram));
   const areNew = async () => isDeepStrictEqual(Object.values(await versionsIn(stage.folder).catch(() => ({}))), versions);
   await until(areNew, 'three members of the new version');
@@ -394,7 +383,7 @@ const historyBeside = (program, refusal) => async (stage) => {
   const add = async (chosen, options) => {
     stage.program = chosen;
     const node = await stage.node(variables({ ...common, ...options }));
-    await stage.linked();
+    await stage.formed();
     return node;
   };
   const addHolder = () => add(newProgram, { history_rooms: 'chat:*' });
@@ -459,7 +448,7 @@ async function chatBeside(stage) {
   async function enter(program, name) {
     stage.program = program;
     const node = await stage.node({});
-    await stage.linked();
+    await stage.formed();
     const client = openClient(stage, node);
     await ask(client, 'hello', name);
     await until(async () => isDeepStrictEqual(await pastOf(client), said), `the past for ${name}`);
@@ -538,7 +527,7 @@ async function stateBeside(stage) {
   stage.program = newProgram;
   for (let left = nodes.length; left > 0; left--) {
     nodes.push(await stage.node(env));
-    await stage.linked();
+    await stage.formed();
     // The session moves in both directions, and ends on the new node.
     for (const node of [nodes.at(-1), nodes[0], nodes.at(-1)]) {
       await leaveNode(reader);

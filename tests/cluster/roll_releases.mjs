@@ -1,6 +1,7 @@
 // The programs of the releases that a roll starts from.
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import { releasedPrograms } from './lib/launcher.mjs';
 
 /** The commit of each release, and the variables that name its programs if they are already built. */
 const releases = {
@@ -11,6 +12,12 @@ const releases = {
 
 /** The path of the release's program `conformance` or `gossamer`. A failed build ends this process with its exit code. */
 export function programOf(release, name) {
+  const program = findOrBuild(release, name);
+  releasedPrograms.add(program);
+  return program;
+}
+
+function findOrBuild(release, name) {
   const { commit, [name]: variable } = releases[release];
   if (process.env[variable]) return process.env[variable];
   const script = fileURLToPath(new URL('build-release.sh', import.meta.url));

@@ -13,7 +13,9 @@ import tempfile
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), 'lib'))
-from nodes import PATIENCE_S, environment, program, until  # noqa: E402
+from nodes import until  # noqa: E402
+from program import PATIENCE_S, environment  # noqa: E402
+from program import path as program  # noqa: E402
 
 SCRIPTS = pathlib.Path(__file__).resolve().parents[2] / 'deploy' / 'cluster'
 HOSTS = {'web1': '10.99.0.1', 'web2': '10.99.0.2', 'web3': '10.99.0.3'}

@@ -16,9 +16,10 @@ import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { startNginx } from '../clients/lib/nginx.mjs';
-import { ask, barrier, connect, formed, startNodes } from '../clients/lib/nodes.mjs';
+import { answering, ask, barrier, connect, startNodes } from '../clients/lib/nodes.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { until, within } from '../clients/lib/server.mjs';
+import { violation } from './lib/checker.mjs';
 import { select } from './lib/select.mjs';
 
 const margin = 1000; // ms
@@ -55,7 +56,7 @@ class Crowd {
   }
 
   fail(text) {
-    if (this.wrong.length < 20) this.wrong.push(text);
+    if (this.wrong.length < 20) this.wrong.push(violation(text));
   }
 
   /** From `from` until the result's `to`, events to and from this node may be lost. With `newRoomsOnly`, only in rooms joined meanwhile. */
@@ -128,7 +129,7 @@ class Crowd {
         }
       }
     } catch (error) {
-      if (client.until === undefined) this.fail(`client ${client.number}: ${error.message}`);
+      if (client.until === undefined) this.wrong.push(`client ${client.number}: ${error.message}`);
     }
   }
 
@@ -218,7 +219,7 @@ const cases = {
     await sleep(seconds * 500);
     await until(() => !crowd.nodes.at(-1).alive(), 'the end of the node');
     crowd.nodes[last(crowd)] = await crowd.nodes.at(-1).again();
-    await formed(crowd.nodes);
+    await answering(crowd.nodes);
     outage.to = performance.now();
     await crowd.begin(crowd.options.clients / crowd.nodes.length, [last(crowd)]);
     await sleep(2 * margin + seconds * 500);
@@ -246,9 +247,11 @@ const cases = {
   async held(crowd, seconds) {
     await sleep(seconds * 300);
     const from = performance.now();
-    crowd.held = { node: last(crowd), from, to: from + 3000 + margin };
-    crowd.clients.find((client) => client.node === last(crowd)).socket.emit('hold', 3000);
-    await sleep(3000 + 2 * margin + seconds * 300);
+    const { socket } = crowd.clients.find((client) => client.node === last(crowd));
+    socket.emit('hold', 3000);
+    await ask(socket, 'whoami'); // The lane answers when it is free again.
+    crowd.held = { node: last(crowd), from, to: performance.now() + margin };
+    await sleep(2 * margin + seconds * 300);
   },
 
   /** A node stands still until the others take it for dead, and returns. The events of that time arrive late. */
@@ -260,7 +263,7 @@ const cases = {
     const down = `:${nodePort} is down`;
     await until(() => crowd.nodes.slice(0, -1).every((node) => node.errors().includes(down)), `"${down}" in all logs`);
     process.kill(pid, 'SIGCONT');
-    await formed(crowd.nodes);
+    await answering(crowd.nodes);
     outage.to = performance.now();
     await crowd.begin(crowd.gone());
     await sleep(2 * margin + seconds * 500);
@@ -274,7 +277,7 @@ const cases = {
       await sleep(1000);
       resetLinks(ports);
     }
-    await formed(crowd.nodes);
+    await answering(crowd.nodes);
     await sleep(2 * margin + seconds * 500);
   },
 };

@@ -9,7 +9,7 @@ import signal
 import subprocess
 import unittest
 
-from program import PATIENCE_S, POLLING, Case, environment, path, use_own_network, wait_until
+from program import PATIENCE_S, POLLING, Case, Process, get, path, use_own_network, wait_until
 
 PORT = 3000
 OPS_PORTS = (9464, 9465)
@@ -20,15 +20,6 @@ BUFFER_BYTES = 1 << 20
 
 def connect(port):
     return contextlib.closing(http.client.HTTPConnection('127.0.0.1', port, timeout=PATIENCE_S))
-
-
-def get(port, target):
-    """Returns the status and the body. The status is 0 if no server answers."""
-    with contextlib.suppress(ConnectionError), connect(port) as connection:
-        connection.request('GET', target)
-        answer = connection.getresponse()
-        return answer.status, answer.read().decode()
-    return 0, ''
 
 
 def cause_lines(count):
@@ -42,23 +33,21 @@ def cause_lines(count):
 
 
 class Logging(Case):
-    def start(self, arguments, output, **variables):
+    def start(self, arguments, output=subprocess.PIPE, **variables):
         """Starts the program with both standard streams on `output`."""
-        process = subprocess.Popen([path(), *arguments], stdout=output, stderr=output, env=environment(
-            RUNTIME_DIRECTORY=str(self.folder), GOSSAMER_LANES='1', GOSSAMER_LOG_LEVEL='debug', **variables))
+        variables |= {'RUNTIME_DIRECTORY': str(self.folder), 'GOSSAMER_LANES': '1', 'GOSSAMER_LOG_LEVEL': 'debug'}
+        server = Process([path(), *arguments], variables, stdout=output, stderr=subprocess.STDOUT)
         # The nodes of a killed supervisor end a moment later, and the next test needs their ports.
         self.addCleanup(wait_until, lambda: all(get(port, '/')[0] == 0 for port in (PORT, *OPS_PORTS)))
-        self.addCleanup(process.wait, PATIENCE_S)
-        self.addCleanup(process.kill)
-        return process
+        self.addCleanup(server.stop, signal.SIGKILL)
+        return server
 
-    def wait_for(self, process, holds):
-        wait_until(lambda: process.poll() is not None or holds())
-        self.assertIsNone(process.poll())
+    def wait_for(self, server, holds):
+        server.wait_for(holds, 'progress')
+        self.assertIsNone(server.process.poll())
 
-    def stop(self, process):
-        process.terminate()
-        self.assertEqual(process.wait(PATIENCE_S), 0)
+    def stop(self, server):
+        self.assertEqual(server.stop(), 0)
 
 
 class Readers(Logging):
@@ -150,16 +139,14 @@ class Readers(Logging):
 class ClusterWritesJson(Logging):
     def check(self, *arguments, rolls=False, **variables):
         """Runs a cluster, checks each line of its output, and returns the messages as one text."""
-        log = self.folder / 'log'
-        with log.open('w') as output:
-            process = self.start((*CLUSTER, *arguments), output, **variables)
-        self.wait_for(process, lambda: 'nodes are up' in log.read_text())
+        process = self.start((*CLUSTER, *arguments), **variables)
+        process.prints('nodes are up')
         cause_lines(1)
         if rolls:
-            process.send_signal(signal.SIGHUP)
-            self.wait_for(process, lambda: log.read_text().count('stopped clean=') == 2)
+            process.send(signal.SIGHUP)
+            self.wait_for(process, lambda: process.output().count('stopped clean=') == 2)
         self.stop(process)
-        lines = log.read_text().splitlines()
+        lines = process.output().splitlines()
         for line in lines:
             self.assertRegex(line, r'^\{.*\}$')
             entry = json.loads(line)

@@ -1,6 +1,4 @@
 """The program in real setups: several hosts, Kubernetes' variables, read-only folders, files as people save them, signals."""
-import contextlib
-import http.client
 import json
 import os
 import re
@@ -8,15 +6,13 @@ import signal
 import subprocess
 import unittest
 
-from program import PATIENCE_S, POLLING, Case, Running, environment, path, run, use_own_network, wait_until
+from program import PATIENCE_S, POLLING, Case, Process, Running, environment, get, path, run, use_own_network, wait_until
 
 SECRET = 'a secret that the hosts of this test share'
 
 
 def status(host, port, target):
-    with contextlib.closing(http.client.HTTPConnection(host, port, timeout=PATIENCE_S)) as connection:
-        connection.request('GET', target)
-        return connection.getresponse().status
+    return get(port, target, host)[0]
 
 
 def members(folder, *more):
@@ -27,20 +23,15 @@ def members(folder, *more):
 
 class Hosts(Case):
     def host(self, number, *arguments, **variables):
-        """Starts `gossamer cluster` as a host would, with its own address and folder. Returns that folder and the log."""
-        folder, log = self.folder / f'run{number}', self.folder / f'log{number}'
+        """Starts `gossamer cluster` as a host would, with its own address and folder. Returns that folder and the process."""
+        folder = self.folder / f'run{number}'
         address = f'127.0.0.{number}'
-        with log.open('w') as output:
-            process = subprocess.Popen(
-                [path(), 'cluster', '--nodes=2', f'--cluster-host={address}', f'--ops-host={address}',
-                 *arguments],
-                env=environment(RUNTIME_DIRECTORY=str(folder), GOSSAMER_LANES='1', GOSSAMER_HOST=address, **variables),
-                stdout=output, stderr=output)
-        self.addCleanup(process.wait, PATIENCE_S)
-        self.addCleanup(process.terminate)
-        wait_until(lambda: 'nodes are up' in log.read_text() or process.poll() is not None)
-        self.assertIsNone(process.poll(), log.read_text())
-        return folder, log
+        host = Process([path(), 'cluster', '--nodes=2', f'--cluster-host={address}', f'--ops-host={address}', *arguments],
+                       {'RUNTIME_DIRECTORY': str(folder), 'GOSSAMER_LANES': '1', 'GOSSAMER_HOST': address} | variables,
+                       stderr=subprocess.STDOUT)
+        self.addCleanup(host.stop)
+        host.prints('nodes are up')
+        return folder, host
 
     def test_form_one_cluster_however_they_are_configured(self):
         mounted = self.file('mounted', SECRET + '\n')
@@ -53,14 +44,14 @@ class Hosts(Case):
                  self.host(3, GOSSAMER_CLUSTER_JOIN='127.0.0.2, 127.0.0.4\n', GOSSAMER_CLUSTER_SECRET=SECRET + '\n'),
                  self.host(4, '--', '--config', str(config))]
         names = sorted(f'node{i + 1}@127.0.0.{number}:{7946 + i}' for number in (2, 3, 4) for i in (0, 1))
-        for folder, log in hosts:
+        for folder, host in hosts:
             wait_until(lambda folder=folder: members(folder, '--node', 'node1') == names)
-            self.assertNotRegex(log.read_text(), 'is no option|secret differs|ignored')
+            self.assertNotRegex(host.output(), 'is no option|secret differs|ignored')
 
     def test_say_that_no_seed_has_answered(self):
-        folder, log = self.host(5, '--drain-time=1', '--', '--cluster-join', '127.0.0.9', '--drain-time=2')
-        wait_until(lambda: len(members(folder)) == 2 and 'no seed has answered' in log.read_text())
-        self.assertRegex(log.read_text(), '(?s)--drain-time has no effect.*the label port-3000')
+        folder, host = self.host(5, '--drain-time=1', '--', '--cluster-join', '127.0.0.9', '--drain-time=2')
+        wait_until(lambda: len(members(folder)) == 2 and 'no seed has answered' in host.output())
+        self.assertRegex(host.output(), '(?s)--drain-time has no effect.*the label port-3000')
 
     def test_name_a_read_only_folder_and_the_option(self):
         script = 'mount -t tmpfs -o ro tmpfs "$XDG_RUNTIME_DIR" && exec "$0" cluster'

@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import { after, before, beforeEach, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { releases } from '../clients/lib/deps.mjs';
-import { ask, barrier, startNodes } from '../clients/lib/nodes.mjs';
+import { ask, joinsKnown, startNodes } from '../clients/lib/nodes.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { event, startProgram, startServer } from '../clients/lib/server.mjs';
 import { logs, run } from './lib.mjs';
@@ -289,7 +289,7 @@ describe('a cluster', () => {
     nodes = await startNodes(3, 'matrix', { REDIS_URL: redis.url.replace('//', '//gossamer:secret@'), REDIS_KEY: 'fleet' });
     await redis.heardBy(3, 'fleet');
     all = await Promise.all(nodes.map((one) => connect(one.port)));
-    for (const one of all) await barrier(one); // Its node then knows that the others have a client.
+    await joinsKnown(all);
   });
   after(async () => { for (const one of nodes ?? []) await one.stop(); });
 
@@ -331,7 +331,7 @@ describe('a cluster', () => {
     try {
       await redis.heardBy(2, 'cut');
       const two = await Promise.all(cut.map((one) => connect(one.port)));
-      await barrier(two[0]);
+      await joinsKnown(two);
       const hear = (name) => until(() => two.every((one) => one.heard.filter(([heard]) => heard === name).length === 1), `the event ${name}`);
       way.cut();
       await ask(two[0], 'op-emit', {}, 'alone', []);

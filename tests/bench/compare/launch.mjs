@@ -1,30 +1,18 @@
 // Starts the servers of a comparison. All of them run on CPU 0.
-import { spawn } from 'node:child_process';
+import { Process } from '../../cluster/lib/launcher.mjs';
 
-const start_ms = 30_000;
 const stop_ms = 5000;
 
 /** Starts a server and waits until it is ready. `ending()` says how it has ended, if it has. */
 export async function launch(command, env) {
-  const child = spawn('taskset', ['-c', '0', ...command], {
-    env: { ...process.env, NODE_ENV: 'production', ...env }, stdio: ['ignore', 'pipe', 'inherit'],
+  const server = new Process(['taskset', '-c', '0', ...command], { env: { NODE_ENV: 'production', ...env }, echo: true });
+  // Only the standard output counts, because a server may log these words before it is ready.
+  let printed = '';
+  server.child.stdout.on('data', (text) => { printed += text; });
+  await server.waitFor(() => /READY|listening|Ready to accept/.test(printed), 'the start').catch(async (error) => {
+    await server.end('SIGKILL');
+    throw error;
   });
-  const kill = () => child.kill('SIGKILL');
-  process.once('exit', kill);
-  const ended = new Promise((resolve) => { child.once('exit', resolve); }).then(() => process.off('exit', kill));
-  const ending = () => child.signalCode ?? (child.exitCode === null ? undefined : `exit code ${child.exitCode}`);
-  const within = (ms, awaited) => {
-    const timer = setTimeout(kill, ms);
-    return awaited.finally(() => clearTimeout(timer));
-  };
-  await within(start_ms, new Promise((resolve, reject) => {
-    child.stdout.on('data', (text) => { if (/READY|listening|Ready to accept/.test(text)) resolve(); });
-    child.once('error', reject);
-    ended.then(() => reject(new Error(`the server did not get ready (${ending()})`)));
-  }));
-  const stop = () => {
-    child.kill('SIGTERM');
-    return within(stop_ms, ended);
-  };
-  return { port: Number(env.PORT), pid: child.pid, ending, stop };
+  const ending = () => (server.alive() ? undefined : server.child.signalCode ?? `exit code ${server.child.exitCode}`);
+  return { port: Number(env.PORT), pid: server.pid, ending, stop: () => server.end('SIGTERM', stop_ms) };
 }

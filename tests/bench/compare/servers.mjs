@@ -5,8 +5,8 @@
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '../../clients/lib/ports.mjs';
+import { formed } from '../../cluster/lib/launcher.mjs';
 
 const here = import.meta.dirname;
 export const root = path.resolve(here, '../../..');
@@ -64,17 +64,6 @@ const alone = (command, own_env) => async (run, env) => {
   return [port];
 };
 
-async function untilAllAreUp(ops_port) {
-  for (let attempt = 0; attempt < 200; attempt++) {
-    const metrics = await (await fetch(`http://127.0.0.1:${ops_port}/metrics`)).text();
-    const ready = await fetch(`http://127.0.0.1:${ops_port}/readyz`);
-    await ready.text();
-    if (ready.ok && metrics.includes(`gossamer_cluster_members{state="up"} ${nodes.length}\n`)) return;
-    await sleep(100);
-  }
-  throw new Error('the nodes have not found each other');
-}
-
 const gossamerCluster = (command, own_env) => async (run) => {
   const [first, first_link, first_ops] = await Promise.all(nodes.map(() => freePorts(nodes.length)));
   for (const i of nodes) {
@@ -84,7 +73,7 @@ const gossamerCluster = (command, own_env) => async (run) => {
       CLUSTER_SECRET: 'the secret of a benchmark', CLUSTER_PROFILE: 'default',
     });
   }
-  for (const i of nodes) await untilAllAreUp(first_ops + i);
+  await formed(nodes.map((i) => ({ name: `n${i}`, opsPort: first_ops + i })));
   return nodes.map((i) => first + i);
 };
 

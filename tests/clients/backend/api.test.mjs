@@ -318,6 +318,24 @@ scene('every route covers the cluster', async (stage) => {
   );
 });
 
+scene('a long event name and deep args are delivered on a single node, and refused in a cluster', async (stage) => {
+  const bodies = [
+    { all: true, event: 'e'.repeat(5000), args: [] },
+    { all: true, event: 'deep', args: JSON.parse(`${'['.repeat(600)}${']'.repeat(600)}`) },
+  ];
+  const [a, b] = await stage.nodesOf(2);
+  const members = await Promise.all([a, b].map((node) => stage.connect(node, { sub: '1' })));
+  const single = await stage.startAlone({ cluster_listen: '' });
+  const client = await stage.connect(single, { sub: '1' });
+  for (const body of bodies) {
+    assert.equal((await api(single, 'emit', body)).status, 200);
+    assert.equal(JSON.stringify(await heard(single, [client])), JSON.stringify([[[body.event, ...body.args]]]));
+    const { status, error } = await api(a, 'emit', body);
+    assert.deepEqual([status, error?.code], [400, 'bad_request']);
+    assert.deepEqual(await heard(a, members), [[], []]);
+  }
+});
+
 scene('a request with an Idempotency-Key runs once, on whichever nodes', async (stage) => {
   const nodes = await stage.nodesOf(3);
   const client = await stage.connect(nodes[0], { sub: '1' });

@@ -21,7 +21,7 @@ function shiftedClock(seconds) {
 const startWithOffset = (seconds, others_count = 2) => async (stage) => {
   const others = await stage.nodesOf(others_count, { lanes: 1 });
   const shifted = await stage.node({ ...variables({ lanes: 1 }), ...shiftedClock(seconds) });
-  await stage.linked();
+  await stage.formed();
   const offset = Date.parse((await api(shifted, 'count', { to: [] })).headers.get('date')) / 1000 - now();
   assert.ok(Math.abs(offset - seconds) < 10, `the node's clock is ahead by ${offset} s`);
   return [shifted, ...others];

@@ -11,7 +11,7 @@ import https from 'node:https';
 import path from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Webhook } from 'standardwebhooks';
-import { environment } from '../../cluster/lib/launcher.mjs';
+import { runToExit } from '../../cluster/lib/launcher.mjs';
 import { Stage } from '../../cluster/lib/stage.mjs';
 import { releases } from '../lib/deps.mjs';
 import { event, patience_ms, until } from '../lib/server.mjs';
@@ -167,8 +167,7 @@ class Scene extends Stage {
 
   /** Runs the program with options or flags that make it exit at once. Returns its status and its output. */
   runToExit(options, ...flags) {
-    const how = { env: environment(variables(options)), encoding: 'utf8', timeout: patience_ms };
-    return spawnSync(this.program, ['--port=0', '--ops-listen=', ...flags], how);
+    return runToExit([this.program, '--port=0', '--ops-listen=', ...flags], variables(options));
   }
 
   /** Writes a file that ends with the stage, and returns its path. */

@@ -217,7 +217,7 @@ scene('the list reaches a new node before its first client, also after a crash o
   for (const user of ['early', 'pardoned']) await revoke(a, user);
   await revoke(a, 'pardoned', 0);
   const b = await joinAt(a, 'early');
-  await stage.linked();
+  await stage.formed();
   await revoke(a, 'last');
   await a.stop('SIGKILL');
   const c = await joinAt(b, 'last');
@@ -253,9 +253,7 @@ if (process.env.ALL_ROLLS) rolls.push(['three nodes', 3], ['two nodes in place',
 for (const [what, count, ...flags] of rolls) {
   scene(`the user stays out during and after a roll of ${what}`, async (stage) => {
     const fleet = await Fleet.start(count, ['--drain-time=100', ...flags], [stage.program], variables({ lanes: 1 }));
-    stage.after(() => (stage.failed ? fleet.clean() : fleet.stop()));
-    fleet.url = `http://127.0.0.1:${fleet.port}`;
-    await fleet.whole();
+    stage.own(fleet);
     await revoke(fleet, '42');
     await assertRefusedDuring(stage, fleet, await authOf('42'), fleet.roll());
     await until(async () => (await fleet.metrics('revoked_users')).every((users) => users === 1), 'the list on each node');

@@ -1,4 +1,5 @@
 // Starts conformance servers that are nodes of one cluster.
+import { formed, until } from '../../cluster/lib/launcher.mjs';
 import { releases } from './deps.mjs';
 import { poll } from './poll.mjs';
 import { freePorts } from './ports.mjs';
@@ -24,17 +25,20 @@ export async function connect(server, nsp = '/', more = {}) {
   return socket;
 }
 
-/** Waits until the programs of all these nodes answer each other, and those of `others` that they know through Redis. */
-export async function formed(servers, others = 0) {
+/** Waits until all nodes know the namespaces and rooms that these sockets have joined. A node's request follows its joins. */
+export async function joinsKnown(sockets) {
+  for (const socket of sockets) await barrier(socket);
+}
+
+/** Waits until the cluster has formed, and its apps get answers from each other and from `others` servers behind Redis. */
+export async function answering(servers, others = 0) {
+  await formed(servers);
   for (const server of servers) {
     const socket = await connect(server);
-    const end = Date.now() + 60_000;
-    for (;;) {
+    await until(async () => {
       const { ok, responses } = await ask(socket, 'sse', 'sse-ping', ['formed?'], true);
-      if (ok && responses.length === servers.length - 1 + others) break;
-      if (Date.now() > end) throw new Error('the nodes have not found each other');
-      await new Promise((resolve) => { setTimeout(resolve, 50); });
-    }
+      return ok && responses.length === servers.length - 1 + others;
+    }, `all answers at ${server.name}`);
     socket.disconnect();
   }
 }
@@ -44,7 +48,7 @@ export async function formed(servers, others = 0) {
  * `env` may be a function of the node's index.
  */
 export async function startNodes(count, profile = 'matrix', env = {}, others = 0) {
-  const first = await freePorts(count);
+  const first = await freePorts(2 * count);
   const ports = Array.from({ length: count }, (_, i) => first + i);
   const start = async (port, i, more = {}) => {
     const server = await startServer(profile, {
@@ -52,6 +56,7 @@ export async function startNodes(count, profile = 'matrix', env = {}, others = 0
       ...typeof env === 'function' ? env(i) : env,
       NODE_NAME: String.fromCharCode(97 + i),
       NODE_PORT: String(port),
+      OPS_PORT: String(port + count),
       JOIN: ports.map((one) => `127.0.0.1:${one}`).join(','),
       CLUSTER_SECRET: secret,
       ...more,
@@ -60,6 +65,6 @@ export async function startNodes(count, profile = 'matrix', env = {}, others = 0
   };
   // The first node founds the cluster. If all had seeds, they would wait for the whole join time.
   const servers = await Promise.all(ports.map((port, i) => start(port, i, i === 0 ? { JOIN: '' } : {})));
-  await formed(servers, others);
+  await answering(servers, others);
   return servers;
 }

@@ -1,4 +1,4 @@
-// The loop behind the helpers that wait for a state that no event announces.
+// Bounded waits: for a state that no event announces, and for a promise.
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /**
@@ -12,5 +12,18 @@ export async function poll(probe, what, { patience_ms, pause_ms, pause_max_ms = 
     if (found) return found;
     if (performance.now() > end) throw new Error(`${prefix}: ${typeof what === 'function' ? what() : what}`);
     await sleep(pause);
+  }
+}
+
+/** The result of the promise, or after `ms` an error that names `what`. */
+export async function within(ms, promise, what) {
+  let timer;
+  const late = new Promise((_, reject) => {
+    timer = setTimeout(() => reject(new Error(`${what}: nothing within ${ms} ms`)), ms);
+  });
+  try {
+    return await Promise.race([promise, late]);
+  } finally {
+    clearTimeout(timer);
   }
 }

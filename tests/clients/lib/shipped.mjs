@@ -19,12 +19,8 @@ export const files = {
   haproxyTcp: 'haproxy/haproxy-tcp.cfg',
 };
 
-/** Three nodes as startNodes returns them, each with an `opsPort`. `ofFirst` is further environment for the first. */
-export async function startBalanced(env = {}, ofFirst = {}) {
-  const ops = await freePorts(3);
-  const nodes = await startNodes(3, 'matrix', (i) => ({ ...env, ...i === 0 && ofFirst, OPS_PORT: String(ops + i) }));
-  return nodes.map((node, i) => Object.assign(node, { opsPort: ops + i }));
-}
+/** Three nodes as startNodes returns them. `ofFirst` is further environment for the first. */
+export const startBalanced = (env = {}, ofFirst = {}) => startNodes(3, 'matrix', (i) => ({ ...env, ...i === 0 && ofFirst }));
 
 export const readShipped = (file) => readFileSync(new URL(`../../../deploy/${file}`, import.meta.url), 'utf8');
 

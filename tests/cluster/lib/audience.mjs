@@ -1,6 +1,7 @@
 // Official clients of moving_node that check each stream of numbered events: none missed, doubled or reordered.
 import assert from 'node:assert/strict';
 import { releases } from '../../clients/lib/deps.mjs';
+import { violation } from './checker.mjs';
 import { patience_ms, until } from './launcher.mjs';
 
 export const all_transports = [['polling', 'websocket'], ['websocket'], ['polling']];
@@ -28,7 +29,9 @@ export class Listener {
     });
     this.socket.on('numbered', (stream, number) => {
       const before = this.last.get(stream);
-      if (before !== undefined && number !== before + 1) this.faults.push(`${stream}: ${number} after ${before}${hint}`);
+      if (before !== undefined && number !== before + 1) {
+        this.faults.push(violation(`${stream}: ${number} after ${before}${hint}`));
+      }
       this.last.set(stream, number);
     });
   }

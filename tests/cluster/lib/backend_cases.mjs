@@ -17,16 +17,11 @@ async function launch(stage, name, seeds, options = {}) {
   return Object.assign(await stage.launch(variables({ ...defaults, ...place, ...options })), { host: hosts[name] });
 }
 
-async function whole(stage, nodes) {
-  for (const node of nodes) await node.ready();
-  await stage.linked();
-}
-
 /** Node a founds a cluster. The seeds of the others are a and b. */
 async function start(stage, names, options) {
   const nodes = [];
   for (const name of names) nodes.push(await launch(stage, name, name === 'a' ? [] : ['a', 'b'], options));
-  await whole(stage, nodes);
+  await stage.formed();
   return nodes;
 }
 
@@ -124,7 +119,7 @@ export const seedsRestart = inScene(async (stage, network) => {
     network.heal();
   };
   await Promise.all([...seeds.map(emit), meetAndHeal()]);
-  await whole(stage, seeds);
+  await stage.formed();
   await waitFor(() => clients.every((one) => argumentsOf(one, 'news').sort().join() === 'a,b'), 'the events of both seeds');
   await assertNoGaps([...seeds, ...members]);
 });
@@ -136,7 +131,7 @@ export const membersMin = inScene(async (stage, network) => {
   await isUnready(a, 'cluster_members_min');
   await assertRefuses(a, 'count', { all: true });
   const [b, c] = await Promise.all(['b', 'c'].map((name) => launch(stage, name, ['a'], options)));
-  await whole(stage, [a, b, c]);
+  await stage.formed();
   const clients = await Promise.all([a, b].map((node) => stage.connect(node, { sub: node.name })));
 
   network.cut(a, [b, c]);
@@ -148,7 +143,7 @@ export const membersMin = inScene(async (stage, network) => {
   assert.equal((await api(b, 'emit', { all: true, event: 'accepted' })).status, 200);
 
   network.heal();
-  await whole(stage, [a, b, c]);
+  await stage.formed();
   assert.deepEqual(await heard(b, clients), [[['accepted']], [['accepted']]]);
   assert.deepEqual(await heard(a, clients), [[], []]);
   await assertNoGaps([a, b, c]);
@@ -225,7 +220,7 @@ export const removalsBeyondHold = ({ isDown }) => inScene(async (stage, network)
   if (!isDown) await outlastNextHold(a, c);
   network.heal();
 
-  await whole(stage, nodes);
+  await stage.formed();
   await assertToldOfGap(stays);
   await waitFor(async () => {
     await api(a, 'emit', { to: ['team'], event: 'secret' });
@@ -255,7 +250,7 @@ export const barredInPartition = inScene(async (stage, network) => {
   network.heal();
 
   await waitFor(async () => (await api(c, 'count', { to: ['vault'] })).count === 1, 'the removal at c');
-  await whole(stage, [b, c]);
+  await stage.formed();
   assert.deepEqual((await stage.admission(c, barred.auth)).rooms, ['team', 'user:barred']);
   assert.deepEqual(await roomsOf(c, stays), ['team', 'user:stays', 'vault']);
 });
@@ -282,7 +277,7 @@ export const revokedInPartition = inScene(async (stage, network) => {
 
   await waitFor(() => !onC.connected && !onB.connected, 'the end of the revoked sockets');
   assertEndedByBan(onC);
-  await whole(stage, nodes);
+  await stage.formed();
   for (const node of nodes) {
     const attempt = async (sub) => stage.attempt(node, { token: await sign({ sub }) });
     for (const sub of ['by a', 'by c', 'revoked later'])

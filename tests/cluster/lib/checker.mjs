@@ -2,6 +2,23 @@
 //
 // From the first event that a client gets from a sender, each one arrives once and in order. An event may be missing only if the
 // client's node reported a gap for the sender's node after the event was sent, or if one of both clients ended before it arrived.
+import assert from 'node:assert/strict';
+
+/** Prints the line that keeps the runner from repeating the suite, even if the case then fails in another way. Returns `text`. */
+export function violation(text) {
+  console.error(`violation: ${text}`);
+  return text;
+}
+
+/** As assert.deepEqual, for a check of order, loss or duplicates. */
+export function assertDelivery(actual, expected, what) {
+  try {
+    assert.deepEqual(actual, expected);
+  } catch (error) {
+    violation(what);
+    throw error;
+  }
+}
 
 /** The ranges [first, last] that `numbers` skips, and those from its end up to `end`. */
 export function holesIn(numbers, end = 0) {
@@ -28,6 +45,6 @@ function faultsOfPair(sender, receiver) {
 export function faultsOf(clients) {
   return clients.flatMap((receiver) => [
     ...(receiver.mayDisconnect ? [] : receiver.disconnects.map((reason) => `${receiver.name} was disconnected: ${reason}`)),
-    ...clients.flatMap((sender) => faultsOfPair(sender, receiver)),
+    ...clients.flatMap((sender) => faultsOfPair(sender, receiver)).map(violation),
   ]);
 }

@@ -1,18 +1,12 @@
 // Starts and stops the nodes of one test or benchmark.
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import { freePorts } from '../../clients/lib/ports.mjs';
+import { formed, temporaryFolder } from './launcher.mjs';
 import { Node } from './node.mjs';
-import { waitFor } from './wait.mjs';
 
 export const secret = 'the secret that the nodes of this test share';
 
 const ports_per_node = 5; // three apps, operators, peers
-
-const folders = [];
-process.once('exit', () => folders.forEach((folder) => rmSync(folder, { recursive: true, force: true })));
 
 export class Cluster {
   /** The latest process of each node, in the order of names and addresses. */
@@ -23,8 +17,7 @@ export class Cluster {
   /** With `ownHosts`, which needs a network namespace, the cluster ports are on 127.0.0.11 and the next addresses. */
   constructor({ ownHosts = false } = {}) {
     this.ownHosts = ownHosts;
-    this.folder = mkdtempSync(path.join(tmpdir(), 'gossamer-cluster-'));
-    folders.push(this.folder);
+    this.folder = temporaryFolder();
   }
 
   /**
@@ -49,7 +42,7 @@ export class Cluster {
   async start(count, env = {}) {
     // The first node founds the cluster. If all had seeds, they would wait for the whole join time.
     const nodes = await this.launch(Array(count).fill(process.env.SERVER_BIN), env, { JOIN: '' });
-    await this.healthy();
+    await this.formed();
     return nodes;
   }
 
@@ -58,17 +51,11 @@ export class Cluster {
     const node = new Node(program, this.places[index], { ...this.env, ...env });
     this.nodes[index] = node;
     this.history.push(node);
-    await node.start();
+    await node.says(/^READY/m);
     return node;
   }
 
-  /** Waits until each node has a link to each other one, and is ready. */
-  async healthy() {
-    for (const node of this.nodes) {
-      await waitFor(async () => await node.metric('link_open') === this.nodes.length - 1, `all links of ${node.name}`);
-      await node.ready();
-    }
-  }
+  formed() { return formed(this.nodes); }
 
   /** `expected` has the gaps of an app by node name, each as "cause peer", in any order. A node that it leaves out has none. */
   assertGaps(expected = {}, app = 0) {
@@ -82,7 +69,7 @@ export class Cluster {
   }
 
   async kill() {
-    await Promise.all(this.nodes.map((node) => node.kill()));
+    await Promise.all(this.nodes.map((node) => node.stop('SIGKILL')));
   }
 
   /** For the report of a failure. */

@@ -2,7 +2,7 @@
 // others lose nothing.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { holesIn } from './checker.mjs';
+import { assertDelivery, holesIn } from './checker.mjs';
 import { endless_ms, slowness, waitFor } from './wait.mjs';
 
 const unreachable_ms = 30_000;
@@ -51,7 +51,7 @@ export async function pairCut({ cluster, traffic, network }) {
   await traffic.flowing();
   await outage({ cluster, network }, { node: a, others: [b], tcpOnly: false, loser: b });
   network.heal();
-  await cluster.healthy();
+  await cluster.formed();
   return () => cluster.assertGaps();
 }
 
@@ -70,7 +70,7 @@ export async function isolatedNode({ cluster, traffic, network }) {
   }
   network.heal();
   for (const [from, to] of directions) await from.reportsGap('unreachable', to, { times: 2 });
-  await cluster.healthy();
+  await cluster.formed();
   return () => cluster.assertGaps({ a: unreachableTwice('b', 'c'), b: unreachableTwice('a'), c: unreachableTwice('a') });
 }
 
@@ -121,7 +121,7 @@ async function floodPast({ cluster, traffic }, fault) {
   fault(a, c);
   sender.send(200, 50_000);
   await traffic.delivered(sender, [sender, reader]);
-  assert.deepEqual(holesIn(reader.from(sender.name)), []);
+  assertDelivery(holesIn(reader.from(sender.name)), [], 'a healthy node has missed events');
   return [a, b, c];
 }
 
@@ -136,10 +136,10 @@ export async function overflow({ cluster, traffic, network }) {
 
 /** The process of c is stopped during a flood, until the others take it for dead. Only the flood exceeds a queue. */
 export async function stoppedPeer({ cluster, traffic }) {
-  const [a, b, c] = await floodPast({ cluster, traffic }, (_, peer) => peer.child.kill('SIGSTOP'));
+  const [a, b, c] = await floodPast({ cluster, traffic }, (_, peer) => peer.signal('SIGSTOP'));
   for (const node of [a, b]) await node.seesDown(c);
   await a.discardsFor(c, 'overflow');
-  c.child.kill('SIGCONT');
+  c.signal('SIGCONT');
   await c.reportsGap('overflow', a);
   return () => cluster.assertGaps({ c: ['overflow a'] });
 }

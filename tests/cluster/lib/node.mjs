@@ -2,79 +2,39 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
-import { within } from '../../clients/lib/server.mjs';
+import { Process, get, seriesIn } from './launcher.mjs';
 import { patience_ms, waitFor } from './wait.mjs';
 
-const running = new Set();
-process.once('exit', () => {
-  for (const child of running) child.kill('SIGKILL');
-});
+// The nodes are detached, so they do not get the signals of the terminal. The exit of this process kills them.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(1));
 
-export class Node {
-  /** Standard error of the process. */
-  log = '';
+export class Node extends Process {
   /** The calls of `on_gap`: { cause, peer, app, at }. `peer` is '-' if the gap names no node. */
   gaps = [];
 
   /** `place` is { name, host, port, opsPort, nodePort, folder }. `nodePort` is on `host`, the others on 127.0.0.1. */
   constructor(program, place, env) {
-    Object.assign(this, place, { program, env });
-  }
-
-  async start() {
-    const env = {
-      ...process.env,
-      ...this.env,
-      HOST: '127.0.0.1',
-      PORT: this.port,
-      OPS_PORT: this.opsPort,
-      NODE_NAME: this.name,
-      NODE_HOST: this.host,
-      NODE_PORT: this.nodePort,
-      CONTROL_DIR: this.folder,
-    };
-    // Detached, because the kernel wakes the stopped processes of a process group that loses its shell.
-    this.child = spawn(this.program, [], { env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
-    running.add(this.child);
-    this.ended = once(this.child, 'close').finally(() => running.delete(this.child));
-    this.child.stderr.on('data', (chunk) => { this.log += chunk; });
-    const ready = new Promise((resolve) => {
-      createInterface(this.child.stdout).on('line', (line) => {
+    const { name, host, port, opsPort, nodePort, folder } = place;
+    super([program], {
+      name,
+      env: {
+        ...env, HOST: '127.0.0.1', PORT: port, OPS_PORT: opsPort, NODE_NAME: name, NODE_HOST: host, NODE_PORT: nodePort,
+        CONTROL_DIR: folder,
+      },
+      detached: true, // The kernel wakes the stopped processes of a process group that loses its shell.
+      onLine: (line) => {
         const [word, cause, peer, app] = line.split(' ');
-        if (word === 'READY') resolve(true);
         if (word === 'GAP') this.gaps.push({ cause, peer, app: Number(app), at: performance.now() });
-      });
+      },
     });
-    const outcome = await within(patience_ms, Promise.race([ready, this.ended]), `start of ${this.name}`);
-    assert.equal(outcome, true, `${this.name} ended at its start\n${this.log}`);
-  }
-
-  /** Expects a clean exit, so that a sanitizer's report fails the test. */
-  async stop() {
-    this.child.kill('SIGTERM');
-    const [code, signal] = await within(patience_ms, this.ended, `exit of ${this.name}`);
-    assert.equal(code, 0, `${this.name} exited with ${code ?? signal}`);
-  }
-
-  async kill() {
-    this.child.kill('SIGKILL');
-    await within(patience_ms, this.ended, `death of ${this.name}`);
-  }
-
-  async #get(path) {
-    const response = await fetch(`http://127.0.0.1:${this.opsPort}${path}`, { signal: AbortSignal.timeout(patience_ms) });
-    return { status: response.status, body: await response.text() };
+    Object.assign(this, place, { program, env });
   }
 
   /** The values of the series of `gossamer_NAME` that have these labels. */
   async series(name, labels = {}) {
     const wanted = Object.entries(labels).map(([label, value]) => `${label}="${value}"`);
-    return (await this.#get('/metrics')).body.split('\n')
-      .filter((line) => line.split(/[{ ]/, 1)[0] === `gossamer_${name}` && wanted.every((label) => line.includes(label)))
-      .map((line) => Number(line.split(' ').at(-1)));
+    return seriesIn((await get(this.opsPort, '/metrics')).body, name, ...wanted);
   }
 
   /** The sum of those series. NaN if there is none, so that a missing metric satisfies no comparison. */
@@ -85,14 +45,10 @@ export class Node {
 
   /** Why /readyz answers 503, or null if the node is ready. */
   async unreadyReason() {
-    const { status, body } = await this.#get('/readyz');
+    const { status, body } = await this.readiness();
     if (status === 200) return null;
     assert.equal(status, 503);
     return JSON.parse(body).reason;
-  }
-
-  ready() {
-    return waitFor(async () => await this.unreadyReason() === null, `readiness of ${this.name}`);
   }
 
   /** Runs a command of the `gossamer` program for this node. Returns { code, output }. */

@@ -8,28 +8,18 @@ import os
 import pathlib
 import signal
 import socket
-import subprocess
 import sys
 import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / 'program'))
 from ports import free_ports, release  # noqa: E402 (after its folder is known)
+from program import PATIENCE_S, Process, formed, path, run  # noqa: E402
 from waiting import poll  # noqa: E402
 
-PATIENCE_S = 60 * int(os.environ.get('TEST_SLOWNESS', '1'))
 SECRET = 'a secret that all the nodes of a test share'
 # By default jemalloc keeps freed pages for 10 s. How many pile up depends on the scheduler, and not on what a node holds.
 RETURNS_FREED_MEMORY = {'MALLOC_CONF': 'dirty_decay_ms:0'}
 STATES = ('up', 'suspect', 'down', 'left')
-
-
-def program(name='GOSSAMER_PROGRAM'):
-    return os.environ[name]
-
-
-def environment(**changes):
-    kept = {name: value for name, value in os.environ.items() if not name.startswith('GOSSAMER_')}
-    return kept | changes
 
 
 def joined(host, port):
@@ -41,7 +31,7 @@ def until(what, saying, patience=PATIENCE_S):
     return poll(what, lambda: f'not within {patience} s: {saying()}', patience, 0.02)
 
 
-class Node:
+class Node(Process):
     """One process. `options` are flags of the gossamer program without `--cluster-`."""
 
     def __init__(self, folder, name, at, join, before=(), variables=None, **options):
@@ -49,22 +39,16 @@ class Node:
         self.at = at
         self.folder = folder
         values = {'name': name, 'listen': at, 'join': ','.join(join), 'secret': SECRET, 'profile': 'fast',
-                  'control-dir': str(folder)} | options
+                  'control-dir': str(folder), 'join-time': 500} | options
         flags = [f'--cluster-{key.replace("_", "-")}={value}' for key, value in values.items()]
-        self.log = open(folder / f'{name}.log', 'ab')
+        self.ops_port = free_ports()
         # In a session of its own: the kernel wakes stopped processes of this one when its shell ends.
-        self.process = subprocess.Popen(
-            [*before, program(), '--host=127.0.0.1', '--port=0', '--lanes=1', '--ops-listen=', *flags],
-            env=environment(**(variables or {})), stdin=subprocess.DEVNULL, stdout=self.log, stderr=self.log,
-            start_new_session=True)
-
-    def log_text(self):
-        return pathlib.Path(self.log.name).read_text(errors='replace')
+        super().__init__([*before, path(), '--host=127.0.0.1', '--port=0', '--lanes=1', f'--ops-listen=127.0.0.1:{self.ops_port}',
+                          *flags], variables, start_new_session=True)
 
     def ask(self, *arguments, given=None):
         """A command such as `members` for this node."""
-        return subprocess.run([program(), *arguments, '--node', self.name, '--dir', str(self.folder)], input=given,
-                              env=environment(), capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+        return run(*arguments, '--node', self.name, '--dir', str(self.folder), given=given)
 
     def peek(self):
         """The members, or none if the node does not answer. Asks the control socket: waits repeat this too often to start programs."""
@@ -106,18 +90,6 @@ class Node:
         """What strangers may cost. Sanitizers, which map terabytes, delay the reuse of freed memory."""
         return (512 if self.status('VmSize') > 1 << 40 else 8) << 20
 
-    def send(self, how):
-        self.process.send_signal(how)
-
-    def end(self, how=signal.SIGTERM):
-        """Returns the exit code."""
-        if self.process.poll() is None:
-            self.send(signal.SIGCONT)
-            self.send(how)
-        code = self.process.wait(PATIENCE_S)
-        self.log.close()
-        return code
-
 
 class Cluster:
     """Nodes of one test, each on its own address."""
@@ -145,11 +117,8 @@ class Cluster:
         """Each joins through the first one."""
         return [self.start(name, names[:1] if name != names[0] else names[1:2], **options) for name in names]
 
-    def whole(self, nodes=None):
-        """Waits until all these nodes see each other, with links."""
-        nodes = nodes or self.nodes
-        names = {node.name for node in nodes}
-        return until(lambda: all(node.linked() == names for node in nodes), self.describe)
+    def formed(self, nodes=None):
+        formed({node.name: node.ops_port for node in nodes or self.nodes}, self.describe)
 
     def everyone_sees(self, nodes, name, *states):
         return until(lambda: all(node.view().get(name) in states for node in nodes),
@@ -160,7 +129,7 @@ class Cluster:
         for node in self.nodes:
             if node.process.poll() is None:
                 texts.append(f'{node.name} sees\n{node.ask("members").stdout}')
-            texts.append(f'log of {node.name}:\n{node.log_text()[-3000:]}')
+            texts.append(f'log of {node.name}:\n{node.output()[-3000:]}')
         return '\n'.join(texts)
 
     def __enter__(self):
@@ -168,10 +137,8 @@ class Cluster:
 
     def __exit__(self, *_):
         for node in self.nodes:
-            if node.process.poll() is None:
-                node.send(signal.SIGKILL)
-            node.process.wait(PATIENCE_S)
-            node.log.close()
+            node.stop(signal.SIGKILL)
+            release(node.ops_port)
         for file in self.folder.iterdir():
             file.unlink()
         self.folder.rmdir()

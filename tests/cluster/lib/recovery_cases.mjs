@@ -89,10 +89,10 @@ export async function death({ cluster, traffic }) {
   await traffic.flowing();
   await away.goAway();
   victim.mayDisconnect = true;
-  await c.kill();
+  await c.stop('SIGKILL');
   for (const node of [a, b]) await node.seesDown(c);
   const successor = await cluster.startNode(2);
-  await cluster.healthy();
+  await cluster.formed();
   await traffic.talker(successor, { app });
   await traffic.flowing();
   assert.equal(await away.comeBack(), true, 'the death of another node prevented a recovery');

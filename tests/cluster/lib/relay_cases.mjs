@@ -1,5 +1,6 @@
 // The case of links.mjs about broadcasts to relayed clients.
 import assert from 'node:assert/strict';
+import { assertDelivery } from './checker.mjs';
 import { waitFor } from './wait.mjs';
 
 const relayed_clients = 12;
@@ -37,7 +38,7 @@ async function assertOrderWithOwnFrames(client) {
     expected.push(`broadcast ${number}`, `echo ${number}`);
   }
   await waitFor(() => arrived.length >= expected.length, `the events of ${client.name}`);
-  assert.deepEqual(arrived, expected);
+  assertDelivery(arrived, expected, 'the order of relayed frames');
 }
 
 /** Node b relays clients whose sessions are on both lanes of node a, and has no members of its own. */

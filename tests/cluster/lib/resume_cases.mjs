@@ -116,6 +116,6 @@ export async function keyring({ cluster, traffic, network }) {
   await onAllNodes('use', next);
   await onAllNodes('remove', secret);
   await Promise.all(pairs.map((pair, i) => network.connection(...pair, before[i])));
-  await cluster.healthy();
+  await cluster.formed();
   return () => cluster.assertGaps();
 }

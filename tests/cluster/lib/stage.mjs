@@ -1,13 +1,9 @@
 // What a case of handover.mjs or documents.mjs has started, and its end.
-import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import fs from 'node:fs';
-import os from 'node:os';
-import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { within } from '../../clients/lib/server.mjs';
-import { Fleet, environment, get, metric, patience_ms, until } from './launcher.mjs';
+import { Fleet, Process, formed, patience_ms, temporaryFolder } from './launcher.mjs';
 import { select } from './select.mjs';
 
 const case_ms = 4 * patience_ms;
@@ -16,8 +12,8 @@ const secret = { GOSSAMER_CLUSTER_SECRET: 'the secret of all nodes of a test' };
 export class Stage {
   nodes = [];
   #ends = [];
-  #fleets = [];
-  folder = fs.mkdtempSync(path.join(os.tmpdir(), 'gossamer-stage-'));
+  #processes = [];
+  folder = temporaryFolder();
 
   constructor(program) { this.program = program; }
 
@@ -36,9 +32,10 @@ export class Stage {
     const port = await freePorts(3);
     const name = env.GOSSAMER_CLUSTER_NAME ?? `n${this.nodes.length}`;
     const seeds = seed ? [seed] : this.nodes.map((one) => one.cluster_port);
-    const child = spawn(this.program, {
-      stdio: ['ignore', 'ignore', 'pipe'],
-      env: environment({
+    const node = new Process([this.program], {
+      name,
+      opsPort: port + 1,
+      env: {
         ...secret,
         PORT: port,
         GOSSAMER_PORT: port,
@@ -48,53 +45,40 @@ export class Stage {
         GOSSAMER_CLUSTER_JOIN: seeds.map((one) => `127.0.0.1:${one}`).join(','),
         GOSSAMER_CLUSTER_CONTROL_DIR: this.folder,
         ...env,
-      }),
-    });
-    const alive = () => child.exitCode === null && child.signalCode === null;
-    const node = {
-      name, port, alive, pid: child.pid, cluster_port: port + 2, url: `http://127.0.0.1:${port}`, log: '',
-      metric: (what) => metric(port + 1, what),
-      /** The answer of /readyz. Its status is 0 if there is none. */
-      readiness: () => get(port + 1, '/readyz').catch(() => ({ status: 0, body: '' })),
-      ready: () => until(async () => (await node.readiness()).status === 200, () => `${name}: ${node.log}`),
-      signal: (how) => child.kill(how),
-      async stop(how = 'SIGTERM') {
-        child.kill(how);
-        await until(() => !alive(), `the end of ${name}`);
-        if (how === 'SIGTERM') assert.equal(child.exitCode, 0, node.log);
       },
-    };
-    child.stderr.on('data', (part) => { node.log = (node.log + part).slice(-20_000); });
-    this.nodes.push(node);
-    this.after(() => alive() && node.stop(this.failed ? 'SIGKILL' : 'SIGTERM'));
-    return node;
+    });
+    this.nodes.push(Object.assign(node, { port, cluster_port: port + 2, url: `http://127.0.0.1:${port}` }));
+    return this.own(node);
+  }
+
+  /** Stops a node or a fleet after the case, and adds its output to `logs`. Only a node may have ended earlier. */
+  own(one) {
+    this.#processes.push(one);
+    this.after(() => (one.alive() || one instanceof Fleet) && one.stop(this.failed ? 'SIGKILL' : 'SIGTERM'));
+    return one;
   }
 
   /** So many nodes, each with a link to all others. */
   async cluster(count, env = {}) {
     for (let i = 0; i < count; i++) await this.node(env);
-    await this.linked();
+    await this.formed();
     return [...this.nodes];
   }
 
-  async linked(others = 0) {
-    const living = this.nodes.filter((one) => one.alive());
-    for (const one of living) {
-      await until(async () => await one.metric('link_open') === living.length - 1 + others, `the links of ${one.name}`);
-    }
-  }
+  #living() { return this.nodes.filter((one) => one.alive()); }
+
+  formed() { return formed(this.#living()); }
 
   /** `gossamer cluster` with three nodes, which join those without a supervisor. */
   async fleet(flags = [], env = {}) {
     const seeds = this.nodes.map((one) => `--cluster-join=127.0.0.1:${one.cluster_port}`);
-    const fleet = await Fleet.start(3, [...seeds, ...flags], [this.program], { ...secret, ...env });
-    this.#fleets.push(fleet);
-    this.after(() => (this.failed ? fleet.clean() : fleet.stop()));
-    await this.linked(3);
-    return Object.assign(fleet, { url: `http://127.0.0.1:${fleet.port}` });
+    const fleet = this.own(await Fleet.launch(3, [...seeds, ...flags], [this.program], { ...secret, ...env }));
+    fleet.peers = () => this.#living();
+    await fleet.formed();
+    return fleet;
   }
 
-  logs() { return [...this.nodes.map((one) => `${one.name}: ${one.log}`), ...this.#fleets.map((one) => one.output)].join('\n'); }
+  logs() { return this.#processes.map((one) => `${one.name}: ${one.output}`).join('\n'); }
 
   async end() {
     while (this.#ends.length > 0) await this.#ends.shift()();

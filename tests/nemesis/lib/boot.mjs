@@ -1,11 +1,9 @@
 // One life of a host, from its start to its end. A host runs one node of each of four clusters, and a fault hits all four.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { readFileSync, readdirSync } from 'node:fs';
 import { readlink } from 'node:fs/promises';
 import path from 'node:path';
-import { createInterface } from 'node:readline';
 import { within } from '../../clients/lib/server.mjs';
+import { Process, sumIn } from '../../cluster/lib/launcher.mjs';
 import { patience_ms, slowness, waitFor } from '../../cluster/lib/wait.mjs';
 import { request } from './http.mjs';
 
@@ -17,9 +15,6 @@ export const entriesMax = 10_000;
 const apps = ['backend', 'memory', 'store', 'copied'];
 const numberOf = (host) => Number(host.slice(1));
 export const addressOf = (host) => `127.0.0.${10 + numberOf(host)}`;
-
-const running = new Set();
-process.once('exit', () => running.forEach((child) => child.kill('SIGKILL')));
 
 /** Two of the CPUs that this process may use. The documents' server has no option for its lanes, and starts one for each CPU. */
 function twoCpus() {
@@ -49,8 +44,6 @@ class Node {
     this.app = app;
     this.name = `${boot.id} ${app}`;
     const env = {
-      PATH: process.env.PATH,
-      ...Object.fromEntries(Object.entries(process.env).filter(([name]) => /^(LD_|[A-Z]+SAN_)/.test(name))),
       // The sanitizer's quarantine and its stacks on the heap would look like a leak.
       ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:quarantine_size_mb=4:max_uar_stack_size_log=16`,
       PORT: this.port,
@@ -66,26 +59,22 @@ class Node {
       ...app === 'store' && { DATABASE: path.join(folder, 'documents.sqlite') },
       ...app === 'copied' && { COPIES: 2 },
     };
-    const [program, ...args] = commandOf(app, this.port, history);
-    this.child = spawn(program, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
-    running.add(this.child);
-    let report;
-    createInterface(this.child.stderr).on('line', (line) => {
+    const onLine = (line) => {
       log(`${this.name}: ${line}`);
-      if (/ERROR: \w+Sanitizer|runtime error:/.test(line)) report ??= line;
       if (line.includes('history: discarded')) history.discards.push({ boot: boot.id, at: performance.now() });
       const [, cause, peer] = /gap \((\w+)\): messages from (\S+) for clients/.exec(line) ?? [];
       if (cause && app === 'backend') history.gaps.push({ boot: boot.id, peer, cause, at: performance.now() });
-    });
-    this.ended = once(this.child, 'close').then(([code, signal]) => {
-      running.delete(this.child);
-      history.exits.push({ boot: boot.id, app, status: code ?? signal, report, at: performance.now() });
+    };
+    this.process = new Process(commandOf(app, this.port, history), { env, name: this.name, onLine });
+    this.child = this.process.child;
+    this.ended = this.process.ended.then(({ code, signal }) => {
+      history.exits.push({ boot: boot.id, app, status: code ?? signal, report: this.process.crash, at: performance.now() });
     });
   }
 
   /** The status of /readyz, or 0 if the node does not listen. */
   async readiness() {
-    if (!running.has(this.child)) throw new Error(`${this.name} has ended`);
+    if (this.process.exit) throw new Error(`${this.name} has ended`);
     return (await request(this.opsPort, '/readyz')).status;
   }
 
@@ -93,9 +82,7 @@ class Node {
   async metrics() {
     const { status, body } = await request(this.opsPort, '/metrics');
     if (status !== 200) throw new Error(`${this.name} serves no metrics`);
-    const lines = body.split('\n');
-    return (name, label = '') => lines.filter((line) => line.split(/[{ ]/, 1)[0] === `gossamer_${name}` && line.includes(label))
-      .reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
+    return (name, label = '') => sumIn(body, name, label);
   }
 
   #read(file) { return readFileSync(`/proc/${this.child.pid}/${file}`, 'utf8'); }
