@@ -1,8 +1,9 @@
 // Each case changes a made-up history that keeps all promises, and names the rules that must then object.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { violationsOf } from './checker/checker.mjs';
 import { emptyHistory } from './checker/history.mjs';
+import { all, brokenLink, declareCases, fault, logs, longAgo, nothingLogged } from './lib/made_up.mjs';
+import { linesOf, totalsOf } from './lib/report.mjs';
 
 const complete = { complete: true, missing: [], gone: [] };
 const without = (host) => ({ complete: false, missing: [host], gone: [] });
@@ -36,10 +37,11 @@ function flawless() {
 }
 
 const connectionOf = (history) => history.sessions[0].connections[0];
-const fault = (kind, side, others) => (history) => history.faults.push({ kind, side, others, from: 5000, to: 20_000 });
 const cut = fault('cut', ['n2'], ['n0', 'n1']);
-const ends = (killed) => (history) => Object.assign(history.boots[0], { endingAt: 13_000, endedAt: 14_000, killed });
-const [crash, stop] = [ends(true), ends(false)];
+const ends = (killed, endingAt = 13_000, index = 0) => (history) =>
+  Object.assign(history.boots[index], { endingAt, endedAt: endingAt + 1000, killed });
+const crash = ends(true);
+const stop = all(ends(false), logs('n0.1', 'cluster: this node leaves, and the messages that it holds for n2 are lost', 13_900));
 const lateStart = (history) => Object.assign(history.boots[0], { startedAt: 6000, readyAt: 9000 });
 const shortHold = (history) => { history.hold_ms = 3000; };
 const gets = (...ids) => (history) => { history.sessions[0].received = ids.map((id) => ({ id, at: 21_000 })); };
@@ -75,12 +77,25 @@ const keeps = (app, ...numbers) => (history) => {
   for (const copy of Object.values(history.rounds[0].documents[app])) copy.doc = numbers.map((number) => `${app} ${number}`);
 };
 const fails = (error) => (history) => Object.assign(history.calls[1], { position: undefined, error });
-const readsNothing = (history) => history.calls.push({ app: 'store', key: 'doc', lines: [], ...at(15_000) });
+const reads = (app, time, ...lines) => (history) => history.calls.push({ app, key: 'doc', lines, ...at(time) });
+const readsNothing = reads('store', 15_000);
 const round = (fields) => (history) => Object.assign(history.rounds[0], fields);
 const counted = round({ lostAfter: { 'n1.1': 2 } });
 const difference = (count, joined, left) => (history) => connectionOf(history).presence.push({ count, joined, left, at: 9000 });
 const flickers = [difference(0, [], ['ada']), difference(1, ['ada'], [])];
 const exit = (status, report) => (history) => history.exits.push({ boot: 'n0.1', app: 'store', status, report, at: 14_000 });
+const uncleanStop = all(stop, logs('n0.1', '2 entities of doc could not be saved', 13_900), exit(1));
+const gaveUpMove = logs('n1.1', 'recovery: a session has not arrived in time, so its client starts anew', 23_100);
+const refuses = (...ids) => (history) => ids.forEach((id) => { history.events[id].answer = undefined; });
+const connection = (fields) => (history) => Object.assign(history.sessions.at(-1).connections[0], fields);
+const polls = (history) => { history.sessions[0].transport = 'polling'; };
+const starts = (id, startedAt) => (history) =>
+  history.boots.push({ id, host: id.slice(0, 2), startedAt, readyAt: startedAt + 100 });
+const grows = (count) => all(starts('n3.1', 6000), round({ entitiesAfter: { 'n3.1': count } }));
+const secondLoss = (history) => history.calls.push({ app: 'memory', key: 'other', line: 'other', position: 1, ...at(1500) });
+const pause = fault('pause', ['n2'], ['n0', 'n1']);
+const laterCut = fault('cut', ['n2'], ['n0', 'n1'], 15_000);
+const leavesOther = (more) => command('leave', 9000, { room: 'other', ...more });
 const uses = (fields) => (history) => Object.assign(history.usage[0], fields);
 
 const accepted = {
@@ -90,15 +105,35 @@ const accepted = {
   'a loss with a gap after an overflow': [cut, flood(20 << 20), gets(2), gap({ cause: 'overflow' })],
   'a gap for a node that started in a partition': [cut, lateStart, gets(), gap()],
   'a gap for a node that stopped in a partition': [cut, stop, gets(), gap({ cause: 'unreachable' })],
-  'the loss of the last events of a crashed node': [crash, gets(0)],
+  'the loss of the last events of a crashed node': [crash, gets(0, 1)],
   'the loss of the last events of a node that stopped alone': [silentSender, stop, gets(0)],
-  'the loss of a refused event': [gets(0, 2), (history) => { history.events[1].answer = undefined; }],
+  'a refused event of a node that stops': [ends(false, 11_500), refuses(2), gets(0, 1)],
+  'a refused event of a node that starts': [(history) => { history.boots[0].readyAt = 10_500; }, refuses(0), gets(1, 2)],
+  'the loss of what a crashed node held': [cut, ends(true, 19_000), gets()],
+  'the loss of an event just after an unconfirmed admission': [cut, connection({ from: 9000 }), gets(1, 2)],
+  'held events that the leave of another sender overtakes': [cut, command('leave', 15_000, elsewhere), gets()],
+  'the loss of held events with their session': [cut, startsAnew, gets()],
+  'a leave that a crash loses': [cut, command('leave', 6000, elsewhere), ends(true, 9000, 1), lastAfterHealing],
+  'a gap for a join in a partition': [cut, connection({ joinedAt: 5100 }), gap({ cause: 'unreachable' })],
+  'the end of a poll at a paused node': [pause, polls, isClosed],
+  'a new session after a leave while away': [command('leave', 15_050, { answer: complete }), startsAnew],
+  'a new session after the crash of its node': [ends(true, 14_900, 2), startsAnew],
+  'a new session after an attempt at a crashed node': [ends(true, 15_050), startsAnew, connection({ triedBefore: ['n0.1'] })],
+  'a join that its node cannot tell a third one': [brokenLink, command('join', 9000)],
+  'an answer without a node that was never met': [cut, lateStart, answers({ count: 0 })],
+  'an answer without a node whose hold has ended': [cut, shortHold, answers({ count: 0 })],
+  'a host that is gone just after its restart': [ends(true, 8000, 1), starts('n1.2', 9500), answers({ gone: ['n1'] })],
+  'a read without a call that a merge has dropped': [cut, keeps('memory', 1), counted, reads('memory', 35_000, 'memory 1')],
+  'an old read after the other side has ended': [cut, crash, reads('store', 35_000, 'store 1')],
+  'the loss of the entities that move to a new host in a cut': [cut, grows(2), keeps('memory'), secondLoss],
+  'an unclean stop beside a dead peer': [ends(true, 12_000, 1), uncleanStop],
+  'an old read that a slow build has not settled': [cut, longAgo, readsNothing, (history) => { history.slowness = 2; }],
   'a hole after a move, with a notice': [silentSender, moves, gets(0, 2), gap({ boot: 'n1.1' })],
-  'a gap for a move that ends after its client has started anew': [silentSender, cut, startsAnew, afterLongWait, lateGap],
+  'a gap for a move that ends after its client has started anew': [silentSender, cut, startsAnew, gaveUpMove, lateGap],
   'a gap for the rooms of sessions that a stop hands over': [cut, stop, gap({ boot: 'n1.1', peer: 'n2', cause: 'unreachable' })],
   'a new session behind a cut': [cut, startsAnew],
   'a new session after an absence during a gap': [silentSender, shortHold, startsAnew, gap({ at: 15_050 }), told()],
-  'the end of a moved session that may lack a removal': [silentSender, command('leave', 9000, { user: 'bob' }), moves, isClosed],
+  'the end of a moved session that may lack a removal': [silentSender, leavesOther(), moves, isClosed],
   'a leave that is applied in order': [cut, command('leave', 10_500), gets(0)],
   'events that overtake the incomplete leave of another sender': [cut, command('leave', 10_500, elsewhere)],
   'a join that ends with the hold': [cut, shortHold, outside, command('join', 9000), lastAfterHealing, gets(), gap()],
@@ -108,19 +143,32 @@ const accepted = {
   'a node that is gone behind a rejecting firewall': [fault('reject', ['n2'], ['n0']), answers({ count: 0, gone: ['n2'] })],
   'counted calls that a merge drops': [cut, keeps('memory', 1), counted],
   'an entity that ends with its node': [crash, keeps('memory'), round({ entities: { 'n0.1': 1 } })],
-  'an applied call with an unknown outcome': [fails('outcome_unknown')],
+  'an applied call with an unknown outcome': [cut, fails('outcome_unknown')],
   'an old read in a partition': [cut, readsNothing],
   'a user who leaves the list in a partition': [cut, ...flickers],
-  'an unclean stop in a partition': [cut, stop, exit(1)],
+  'an unclean stop in a partition': [cut, uncleanStop],
 };
 
 const refused = {
+  refusedCalls: {
+    'that every emit is refused without a fault': [refuses(0, 1, 2), gets()],
+    'a refused emit in a partition': [cut, refuses(1), gets(0, 2)],
+    'a refused command': [leavesOther({ answer: undefined })],
+    'a refused query': [(history) => { history.queries[0].answer = undefined; }],
+  },
   disorders: {
     'an event that comes twice': [gets(0, 1, 1, 2)],
     'swapped events': [gets(0, 2, 1)],
     'events of a foreign room': [outside],
   },
   losses: {
+    'the loss of all events of a sender that dies 17 s later': [ends(true, 29_000), gets()],
+    'a loss with a sender that dies after the partition has settled': [cut, ends(true, 29_000), gets()],
+    'a loss with a sender that held events only for another node': [fault('cut', ['n0'], ['n1']), ends(true, 19_000), gets()],
+    'a loss that a stopping node does not log': [silentSender, stop, nothingLogged, gets(0)],
+    'a loss from before the fault of a gap': [laterCut, shortHold, gets(0, 2), gap()],
+    'a loss long before the leave of another sender': [command('leave', 20_000, { ...elsewhere, answer: complete }), gets()],
+    'a loss long before the end of the session': [ends(true, 14_900, 2), startsAnew, gets()],
     'a lost first event': [lateStart, gets(1, 2)],
     'a lost last event': [cut, gets(0, 1)],
     'a hole in the events of a crashed node': [crash, gets(0, 2)],
@@ -134,16 +182,24 @@ const refused = {
     'a leave that overtakes an event of its sender': [cut, command('leave', 10_500), gets()],
   },
   failedRecoveries: {
+    'a new session over 10 s after a brief cut': [cut, longAgo, startsAnew],
+    'a new session long after a leave': [leavesOther({ answer: complete }), startsAnew],
+    'a new session after the leave of another user': [silentSender, leavesOther({ user: 'bob' }), startsAnew],
     'a new session in a whole cluster': [startsAnew],
     'a new session because a third node is silent': [silentSender, startsAnew],
     'a new session at the same node, which is cut off': [cut, returns(false, 'n2.1')],
     'a new session after a gap of which the client was told': [silentSender, shortHold, gap({ at: 9000 }), startsAnew],
   },
   falseGaps: {
+    'a gap for a late move that the node has not logged': [silentSender, cut, startsAnew, afterLongWait, lateGap],
+    'a gap for a move long after a cut': [silentSender, longAgo, moves, gap({ boot: 'n1.1' })],
+    'a gap for a hold that has outlasted its cut': [cut, (history) => { history.hold_ms = 25_000; }, gap({ at: 35_000 })],
+    'a gap long after a start in a partition': [cut, lateStart, gap({ at: 35_000 })],
+    'a gap for a crash long after a cut': [cut, longAgo, crash, gap()],
     'a gap because a session has left': [silentSender, moves, gap()],
     'a gap for a session that has not begun to move': [silentSender, cut, startsAnew, lateGap],
     'a gap for a member that has sent nothing': [silentSender, moves, gap({ boot: 'n1.1', peer: 'n2' })],
-    'a gap after a short pause': [fault('pause', ['n2'], ['n0', 'n1']), gap()],
+    'a gap after a short pause': [pause, gap()],
     'a gap at a bystander': [cut, shortHold, gap({ boot: 'n1.1' })],
     'a gap after an orderly start': [lateStart, gap()],
     'a gap after a crash': [crash, gap()],
@@ -151,6 +207,7 @@ const refused = {
     'an overflow within the bound': [cut, flood(12 << 20), gap({ cause: 'overflow' })],
   },
   ignoredRemovals: {
+    'an event long after the cut that held a leave': [cut, longAgo, command('leave', 1750, elsewhere)],
     'an event after the disconnect of its sender': [cut, command('disconnect', 10_500)],
     'an event after a complete leave': [cut, command('leave', 10_500, { ...elsewhere, answer: complete })],
     'a leave that ends with the hold': [cut, shortHold, command('leave', 6000), lastAfterHealing, gets(2), gap()],
@@ -159,10 +216,21 @@ const refused = {
     'a join that overrides a leave': [cut, outside, command('join', 6000), command('leave', 9000, elsewhere), lastAfterHealing],
   },
   closedBystanders: {
+    'the end of a moved session after the complete leave of another user':
+      [silentSender, command('leave', 3000, { user: 'bob', answer: complete }), moves, isClosed],
+    'the end of a moved session after the held leave of another user':
+      [silentSender, leavesOther({ user: 'bob' }), moves, isClosed],
+    'the end of a moved session that has had its leave':
+      [silentSender, leavesOther({ ...at(3000), answer: complete }), moves, isClosed],
+    'the end of a poll long after a pause': [pause, longAgo, polls, isClosed],
     'the end of a moved session without any removal': [silentSender, moves, isClosed],
     'a client that a healthy node closes': [(history) => { connectionOf(history).to = 35_000; }],
   },
   dishonestAnswers: {
+    'a leave that names a node which it reaches': [brokenLink, leavesOther()],
+    'a missing node long after a cut': [cut, longAgo, answers(without('n2'))],
+    'a node that is gone long after a rejecting firewall': [fault('reject'), longAgo, answers({ gone: ['n2'] })],
+    'a host that is gone long after its restart': [ends(true, 3000, 1), starts('n1.2', 4500), answers({ gone: ['n1'] })],
     'a complete count without the silent node': [cut, answers({ count: 0 })],
     'a list without a connected user': [answers({ sockets: ['bob'] })],
     'a complete answer with a missing node': [cut, answers({ missing: ['n2'] })],
@@ -170,15 +238,24 @@ const refused = {
   },
   misappliedCalls: {
     'a call that is applied twice': [keeps('store', 1, 2, 2)],
-    'a refused call that is applied': [fails('entity_unavailable')],
+    'a refused call that is applied': [cut, fails('entity_unavailable')],
     'swapped calls': [(history) => { history.calls[2].sentAt = 11_000; }],
   },
   staleCopies: {
     'old state of a store after a merge': [cut, keeps('store', 1)],
     'two copies after a merge': [cut, (history) => history.rounds[0].documents.memory['n2.1'].doc.pop()],
   },
-  staleReads: { 'an old read in a whole cluster': [readsNothing] },
+  staleReads: {
+    'an old read in a whole cluster': [readsNothing],
+    'an old read over 10 s after a brief cut': [cut, longAgo, readsNothing],
+    'an old read before a cut': [laterCut, reads('store', 11_000)],
+    'an old read in a cut in which no member was down': [cut, nothingLogged, readsNothing],
+  },
   destroyedEntities: {
+    'that all entities vanish in a cut in which a host is added': [cut, grows(1), keeps('memory'), secondLoss],
+    'an entity that is lost to a host that is added after a cut': [cut, longAgo, grows(1), keeps('memory'),
+      (history) => Object.assign(history.boots[3], { startedAt: 15_000, readyAt: 15_100 })],
+    'a call that is lost long after a cut': [cut, longAgo, keeps('memory', 1), counted],
     'a call that an orderly stop loses': [stop, keeps('memory', 1), round({ entities: { 'n0.1': 1 } })],
     'an entity that a merge empties': [cut, keeps('memory'), counted],
     'an entity that ends with another node': [crash, keeps('memory')],
@@ -189,12 +266,16 @@ const refused = {
     'a client that lacks a user': [cut, flickers[0]],
   },
   wrongDifferences: {
+    'a user who leaves the list before a cut': [laterCut, ...flickers],
     'a user who joins twice': [difference(2, ['ada'], [])],
     'a connected user who leaves the list': flickers,
   },
   crashes: {
+    'an unclean stop over 10 s after a brief cut': [cut, longAgo, uncleanStop],
+    'an unclean stop before a crash': [uncleanStop, ends(true, 20_000, 1)],
+    'an unclean stop whose cause is not logged': [cut, stop, exit(1)],
     'an exit that nobody asked for': [exit(0)],
-    'an unclean stop without a fault': [stop, exit(1)],
+    'an unclean stop without a fault': [uncleanStop],
     'the report of a sanitizer': [cut, stop, exit(1, 'ERROR: LeakSanitizer')],
   },
   leaks: {
@@ -204,13 +285,10 @@ const refused = {
   },
 };
 
-function brokenRules(changes) {
-  const history = flawless();
-  for (const change of changes) change(history);
-  return Object.keys(violationsOf(history));
-}
+declareCases(flawless, accepted, refused);
 
-for (const [name, changes] of Object.entries(accepted)) it(`accepts ${name}`, () => assert.deepEqual(brokenRules(changes), []));
-for (const [rule, cases] of Object.entries(refused)) {
-  for (const [name, changes] of Object.entries(cases)) it(`finds ${name}`, () => assert.deepEqual(brokenRules(changes), [rule]));
-}
+it('marks violations, and adds up the excuses of all plans', () => {
+  const lines = linesOf('plan', { violations: { losses: ['one', 'two'] }, excuses: { 'crashes.deadPeer': 3 } });
+  assert.equal(lines[0], 'violation: plan: 2 losses');
+  assert.ok(totalsOf([lines.join('\n'), lines.join('\n'), '']).includes('  crashes: 0 silentPeer, 6 deadPeer'));
+});

@@ -1,6 +1,9 @@
 // Each case changes a made-up history of one document with copies, and names the rule that must then object.
 import { emptyHistory } from './checker/history.mjs';
-import { all, crash, cut, declareCases, fourBoots, grows, nextCrash, pause, stop, tangle } from './lib/made_up.mjs';
+import {
+  all, brokenLink, crash, cut, declareCases, doubleCrash, fourBoots, grows, longAgo, nextCrash, nothingLogged,
+  pause, stop, tangle,
+} from './lib/made_up.mjs';
 
 const callOf = (boot, sentAt, fields) => ({ app: 'copied', key: 'doc', boot, sentAt, answeredAt: sentAt + 10, ...fields });
 const documentsOf = (lines) => ({ copied: Object.fromEntries(fourBoots().map(({ id }) => [id, { doc: [...lines] }])) });
@@ -22,7 +25,7 @@ const flawless = () => ({
 });
 
 const changes = (index, fields) => (history) => Object.assign(history.calls[index], fields);
-const fails = (error) => changes(2, { isSet: false, error });
+const fails = (error) => changes(2, { isSet: false, error, answeredAt: 13_050 });
 const restored = (history) => history.entityRestorations.push(14_000);
 const counts = (count) => (history) => { history.rounds[0].changesLost['n2.1'] = count; };
 const reads = (time, ...lines) => (history) => history.calls.push(callOf('n2.1', time, { lines }));
@@ -32,22 +35,31 @@ const loneSideLoses = all(cut, changes(1, { boot: 'n2.1' }), changes(2, { boot: 
 const noTimer = keeps('old', 'new');
 
 const harmless = {
-  'a stop': stop, 'a join': grows, 'a crash': crash, 'a pause': pause, 'two crashes': all(crash, restored, nextCrash),
+  'a stop': stop, 'a join': grows, 'a crash': crash, 'a pause': pause, 'two crashes': all(doubleCrash, restored),
 };
 const inEach = (what, change) =>
   Object.fromEntries(Object.entries(harmless).map(([name, fault]) => [`${what} in ${name}`, [fault, change]]));
 
 declareCases(flawless, {
   ...inEach('no loss', all()),
-  'a loss in a double crash': [crash, nextCrash, keeps(), reads(16_000)],
+  'a loss in a double crash': [doubleCrash, keeps(), reads(16_000)],
+  'a count in a double crash': [doubleCrash, counts(1)],
+  'a count of changes that were not answered': [rivalWins, counts(3)],
+  'a timeout behind a broken link': [brokenLink, fails('outcome_unknown')],
+  'no answer from a paused node': [pause, fails('no_answer'), changes(2, { boot: 'n2.1' })],
+  'an error at a node that starts': [grows, fails('outcome_unknown'), changes(2, { boot: 'n3.1', sentAt: 6500 })],
   'counted changes that give way to a rival': [rivalWins, counts(2)],
   'counted changes of a side without a copy': [loneSideLoses, reads(9000), reads(30_000, 'old')],
   'a loss among several cuts': [tangle, keeps('old')],
   'an unknown outcome that was applied': [crash, fails('outcome_unknown')],
   'a refusal in a pause': [pause, fails('entity_unavailable'), noTimer],
-  'no answer from a node that stops': [stop, fails('no_answer'), changes(2, { boot: 'n0.1', answeredAt: 13_050 })],
+  'no answer from a node that stops': [stop, fails('no_answer'), changes(2, { boot: 'n0.1' })],
 }, {
   lostChanges: {
+    'a loss long after several cuts': [tangle, longAgo, keeps('old')],
+    'a loss in cuts in which no member was down': [tangle, nothingLogged, keeps('old')],
+    'a loss in a double crash that no node logs': [crash, nextCrash, keeps()],
+    'a loss long after a double crash': [doubleCrash, changes(2, { sentAt: 35_000, answeredAt: 35_010 }), noTimer],
     ...inEach('a lost append', keeps('old', 'timed')),
     ...inEach('a lost timer', noTimer),
     'an append at another position': [keeps('old', 'timed', 'new')],
@@ -59,6 +71,10 @@ declareCases(flawless, {
   },
   miscountedChanges: { ...inEach('a false count', counts(1)), 'too low a count': [rivalWins, counts(1)] },
   failedCalls: {
+    'an error long after a cut': [cut, longAgo, fails('outcome_unknown')],
+    'an error before a crash': [nextCrash, fails('outcome_unknown')],
+    'an error long after a crash': [crash, fails('outcome_unknown'), changes(2, { sentAt: 30_000, answeredAt: 30_010 })],
+    'no answer from a node that runs': [cut, fails('no_answer')],
     'an error in a stop': [stop, fails('outcome_unknown')],
     'an error in a join': [grows, fails('entity_unavailable'), noTimer],
     'an error that no crash explains': [crash, fails('request_failed')],
@@ -69,4 +85,4 @@ declareCases(flawless, {
   },
   staleCopies: { 'two states after a merge': [cut, (history) => history.rounds[0].documents.copied['n2.1'].doc.pop()] },
   staleReads: { 'an old state after a crash': [crash, reads(16_000, 'old')] },
-});
+}, ['staleReads']);

@@ -1,9 +1,12 @@
 // Disturbs clusters of real processes, each plan in a network namespace of its own, and checks what their clients have seen.
 //
-//   node nemesis.mjs [PLAN...] [--seeds N] [--rounds N] [--repeat N] [--jobs N] [--keep] [--busy] [--no-history] [--no-copies]
+//   node nemesis.mjs [PLAN...] [--seeds N] [--first-seed N] [--minutes N] [--rounds N] [--repeat N] [--jobs N] [--keep]
+//                    [--no-history] [--no-copies]
+//   node nemesis.mjs --check FOLDER...
 //
 // GOSSAMER_PROGRAM is the `gossamer` program, and DOCUMENTS_BIN is tests/cluster/documents.
 // Exits with 77 if it can make no namespace.
+import { AssertionError } from 'node:assert';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -16,10 +19,11 @@ import { within } from '../clients/lib/server.mjs';
 import { unshare, whyUnavailable } from '../cluster/lib/network.mjs';
 import { select } from '../cluster/lib/select.mjs';
 import { patience_ms } from '../cluster/lib/wait.mjs';
-import { violationsOf } from './checker/checker.mjs';
+import { judge } from './checker/checker.mjs';
 import { copiesPlans } from './lib/copies_plans.mjs';
 import { historyPlans } from './lib/history_plans.mjs';
 import { recoveryPlans } from './lib/recovery_plans.mjs';
+import { linesOf, totalsOf } from './lib/report.mjs';
 import { scripted } from './lib/scripted.mjs';
 import { planOf, runPlan } from './lib/seeded.mjs';
 import { Trial } from './lib/trial.mjs';
@@ -28,15 +32,16 @@ const number = (value) => ({ type: 'string', default: String(value) });
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
-    seeds: number(20), rounds: number(5), repeat: number(1), jobs: number(3),
-    keep: { type: 'boolean' }, busy: { type: 'boolean' }, inside: { type: 'string' },
+    seeds: number(20), 'first-seed': number(1), minutes: number(Infinity), rounds: number(5), repeat: number(1), jobs: number(3),
+    keep: { type: 'boolean' }, check: { type: 'boolean' }, inside: { type: 'string' },
     'no-history': { type: 'boolean' }, 'no-copies': { type: 'boolean' },
   },
 });
 const hasLogs = !values['no-history'];
 const hasCopies = !values['no-copies'];
 const plans = { ...scripted, ...recoveryPlans, ...hasLogs && historyPlans, ...hasCopies && copiesPlans };
-for (let seed = 1; seed <= Number(values.seeds); seed++) {
+const firstSeed = Number(values['first-seed']);
+for (let seed = firstSeed; seed < firstSeed + Number(values.seeds); seed++) {
   plans[`seed_${seed}`] = (trial) => runPlan(trial, planOf(seed, Number(values.rounds)));
 }
 const plan_ms = (5 + 2 * Number(values.rounds)) * patience_ms;
@@ -56,25 +61,31 @@ function summaryOf({ faults, boots, sessions, commands, queries, calls, gaps, pu
 async function runHere(name) {
   const folder = mkdtempSync(path.join(tmpdir(), `gossamer-nemesis-${name}-`));
   const trial = new Trial(name, folder);
-  Object.assign(trial.history, { isBusy: values.busy ?? false, hasLogs, hasCopies });
+  Object.assign(trial.history, { hasLogs, hasCopies });
   const problems = [];
-  await within(plan_ms, plans[name](trial).then(() => trial.finish()), name).catch((error) => problems.push(error.message));
-  for (const [rule, found] of Object.entries(violationsOf(trial.history))) {
-    problems.push(`${found.length} ${rule}:`, ...found.slice(0, 4).map((line) => `  ${line}`));
-  }
-  const passed = problems.length === 0;
+  await within(plan_ms, plans[name](trial).then(() => trial.finish()), name).catch((error) => {
+    problems.push(error instanceof AssertionError ? `violation: ${name}: ${error.message}` : `  ${error.message}`);
+  });
+  writeFileSync(path.join(folder, 'history.json'), JSON.stringify(trial.history));
+  const verdict = judge(trial.history);
+  const passed = problems.length + Object.keys(verdict.violations).length === 0;
   console.log(`${passed ? 'ok  ' : 'FAIL'} ${name}: ${summaryOf(trial.history)}, ${(performance.now() / 1000).toFixed(1)} s`);
+  console.log([...problems, ...linesOf(name, verdict)].join('\n'));
   if (!passed) {
     const steps = readFileSync(path.join(folder, 'log.txt'), 'utf8').match(/^\S+ nemesis: .*|^.*: +(#\d+ 0x|SUMMARY: ).*/gm);
-    console.log([...problems, ...steps].map((line) => `  ${line}`).join('\n'));
+    console.log(steps.map((line) => `  ${line}`).join('\n'));
   }
-  if (passed && !values.keep) {
-    rmSync(folder, { recursive: true });
-  } else {
-    writeFileSync(path.join(folder, 'history.json'), JSON.stringify(trial.history));
-    console.log(`  The log and the history are in ${folder}`);
-  }
+  if (passed && !values.keep) rmSync(folder, { recursive: true });
+  else console.log(`  The log and the history are in ${folder}`);
   return passed;
+}
+
+/** Judges the histories that earlier runs have left. */
+function checkFolders() {
+  const verdicts = positionals.map((folder) => judge(JSON.parse(readFileSync(path.join(folder, 'history.json'), 'utf8'))));
+  const reports = positionals.map((folder, i) => [folder, ...linesOf(path.basename(folder), verdicts[i])].join('\n'));
+  console.log([...reports, ...totalsOf(reports)].join('\n'));
+  return verdicts.length > 0 && verdicts.every(({ violations }) => Object.keys(violations).length === 0);
 }
 
 const children = new Set();
@@ -91,7 +102,7 @@ async function runInNamespace(name) {
   const [report, [code, signal]] = await Promise.all([text(child.stdout), once(child, 'close')]);
   children.delete(child);
   console.log(report.trimEnd() || `FAIL ${name}: no result, exit ${code ?? signal}`);
-  return code === 0;
+  return { name, report, passed: code === 0 };
 }
 
 async function runAll() {
@@ -101,16 +112,21 @@ async function runAll() {
     console.log(obstacle);
     process.exit(77);
   }
-  const failed = [];
+  const [results, omitted] = [[], []];
   await Promise.all(Array.from({ length: Number(values.jobs) }, async () => {
     while (queue.length > 0) {
       const name = queue.shift();
-      if (!await runInNamespace(name)) failed.push(name);
+      if (/^seed_\d/.test(name) && performance.now() > 60_000 * Number(values.minutes)) omitted.push(name);
+      else results.push(await runInNamespace(name));
     }
   }));
+  console.log(totalsOf(results.map(({ report }) => report)).join('\n'));
+  if (omitted.length > 0) console.log(`${values.minutes} minutes have passed, so the seeds from ${omitted[0]} on have not run`);
+  const failed = results.filter(({ passed }) => !passed).map(({ name }) => name);
   if (failed.length > 0) console.log(`${failed.length} failed: ${failed.join(', ')}`);
-  return failed.length === 0;
+  return results.length > 0 && failed.length === 0;
 }
 
-const passed = await (values.inside ? runHere(values.inside) : runAll());
+const run = values.check ? checkFolders : runAll;
+const passed = await (values.inside ? runHere(values.inside) : run());
 process.stdout.write('', () => process.exit(passed ? 0 : 1));

@@ -1,6 +1,9 @@
 // Each case changes a made-up history of one room, and names the rules of checker/room_logs.mjs that must then object.
 import { emptyHistory } from './checker/history.mjs';
-import { all, crash, cut, declareCases, fourBoots, grows, nextCrash, pause, stop, tangle } from './lib/made_up.mjs';
+import {
+  all, brokenLink, crash, cut, declareCases, doubleCrash, fourBoots, grows, longAgo, nextCrash, nothingLogged,
+  pause, stop, tangle,
+} from './lib/made_up.mjs';
 
 const room = 'log';
 const entryOf = (item) => (typeof item === 'number' ? { id: item, position: `p${item}` } : item);
@@ -49,11 +52,12 @@ const nextRoundKeeps = (...items) => (history) =>
   Object.assign(history.rounds[1], { entriesLostBefore: {}, logs: { copies: { 'n1.1': logsOf(items) }, lost: {}, at: 50_000 } });
 const harmless = {
   'a roll': stop, 'a scale-out': grows, 'a pause': pause, 'a crash': crash,
-  'a second crash after the copies were restored': all(crash, restored, nextCrash),
+  'a second crash after the copies were restored': all(doubleCrash, restored),
   'a partition in which one side has published': all(cut, counts(1), logged),
 };
 const inEach = (what, change) =>
   Object.fromEntries(Object.entries(harmless).map(([name, cause]) => [`${what} in ${name}`, [cause, change]]));
+const unplugged = (history) => { history.boots[3].unplugged = true; };
 
 const accepted = {
   'a flawless log': [],
@@ -63,7 +67,15 @@ const accepted = {
   'an applied publish with an unknown outcome': [cut, fails('outcome_unknown')],
   'the loss of a publish with an unknown outcome': [cut, fails('outcome_unknown'), allHave(0, 1)],
   'either order of publishes that overlap': [changes(1, { answeredAt: 12_000 }), allHave(0, 2, 1)],
-  'a loss and a reset after two crashes at once': [crash, nextCrash, allHave(2), adaGets(0, 1, reset('start'), 2)],
+  'a loss and a reset after two crashes at once': [doubleCrash, counts(1), allHave(2), adaGets(0, 1, reset('start'), 2)],
+  'a repeat with another position after a double crash': [doubleCrash, repeats('q2')],
+  'a loss and a reset among several cuts': [tangle, allHave(0, 1), adaGets(0, reset('p1'))],
+  'a count of entries that were not answered': [adaLoses, counts(2)],
+  'a timeout behind a broken link': [brokenLink, fails('outcome_unknown')],
+  'a timeout beside a dead host': [nextCrash, unplugged, fails('outcome_unknown'), changes(2, { answeredAt: 26_000 })],
+  'no answer from a paused node': [pause, fails('no_answer'), changes(2, { boot: 'n2.1' })],
+  'no answer from a node that stops': [stop, fails('no_answer'), changes(2, { answeredAt: 13_050 })],
+  'no answer from a node that starts': [grows, fails('no_answer'), changes(2, { boot: 'n3.1', sentAt: 6500 })],
   'the loss of the shorter branch': [adaLoses, branches([0, 1, 2], [0, 3])],
   'the loss of a longer branch that began empty': [bobLoses, branches([1, 2], [0, 3])],
   'new positions for the entries of a side without a copy':
@@ -78,6 +90,7 @@ const refused = {
     'a log that a node cannot read': [(history) => { history.rounds[0].logs.copies['n2.1'] = {}; }],
   },
   misappliedPublishes: {
+    'another position long after a cut': [cut, longAgo, repeats('q2')],
     'a repeat that is applied again': [tangle, keeps(0, 1, 2, moved(2)), adaGets(moved(2)), bobGets(moved(2))],
     'a repeat with another position': [crash, repeats('q2')],
     'a refused publish that is applied': [cut, fails('unavailable')],
@@ -85,10 +98,14 @@ const refused = {
     'an entry that overtakes an answered one': [allHave(0, 2, 1)],
   },
   failedPublishes: {
-    'a publish that fails because another node has crashed': [nextCrash, fails('outcome_unknown')],
+    'a timeout long after a cut': [cut, longAgo, fails('outcome_unknown')],
+    'a publish that fails because another node has crashed':
+      [nextCrash, fails('outcome_unknown'), changes(2, { answeredAt: 26_000 })],
     'an error that no partition explains': [cut, fails('key_reused')],
   },
   lostPublishes: {
+    'a loss long after several cuts': [tangle, longAgo, allHave(0, 1), counts(1)],
+    'a loss in a double crash that no node logs': [doubleCrash, nothingLogged, allHave(2)],
     ...inEach('a lost entry', allHave(0, 1)),
     'the loss of an entry from before the faults': [tangle, crash, allHave(1, 2)],
     'the loss of an entry of an earlier round': [nextRoundKeeps(1, 2)],
@@ -97,7 +114,7 @@ const refused = {
     'a shorter branch that stays': [bobLoses, branches([0, 1, 2], [0, 3])],
     'a branch that began empty and stays': [adaLoses, branches([1, 2], [0, 3])],
     'two branches that are mixed': [cut, rival, allHave(0, 1, 2, 3), branches([0, 1, 2], [0, 3])],
-    'new entries in front of the older ones': [cut, allHave(1, 2, 0), branches([1, 2], [0])],
+    'new entries in front of the older ones': [cut, changes(0, { answeredAt: 5010 }), allHave(1, 2, 0), branches([1, 2], [0])],
   },
   miscountedEntries: {
     'a loss that is not counted': [adaLoses, counts(0)],
@@ -121,6 +138,7 @@ const refused = {
     'a reader that stays on a discarded branch': [adaLoses, adaGets(0, 3)],
   },
   falseResets: {
+    'a reset long after several cuts': [tangle, longAgo, adaIsReset],
     ...inEach('a reset', adaIsReset),
     'a reset on the branch that stays': [adaLoses, bobGets(0, 1, 2, reset('p2'))],
   },

@@ -1,45 +1,73 @@
-// An answer of the API covers every node, or names those that it leaves out.
+// The API answers each call. An answer covers every node, or names those that it leaves out.
+import { anyApplies, unless } from './excuses.mjs';
 import { seconds, separates } from './history.mjs';
+
+const describe = ({ op = 'emit', boot, sentAt }) => `${op} at ${boot} at ${seconds(sentAt)}`;
+
+/** A node that is ready accepts each emit, command and query, whatever happens to the others. */
+export function* refusedCalls(timeline) {
+  for (const call of [...timeline.events, ...timeline.commands, ...timeline.queries]) {
+    if (!call.answeredAt || call.answer) continue;
+    yield unless(timeline.unready(call), `${describe(call)} failed with status ${call.status}`);
+  }
+}
 
 /** The users in the query's room whose connections outlast the query, and whose nodes the answer does not name. */
 function owedUsers(timeline, { room, boot, sentAt, answeredAt, answer }) {
-  const [asker, round] = [timeline.boot(boot), timeline.roundAt(sentAt)];
-  const isOwed = (connection) => {
-    const home = timeline.boot(connection.boot);
-    // A client learns late that its connection has ended, so only one that outlasts the round is known to have been open.
-    return timeline.knownAt(connection) < sentAt && !(connection.to < round.to) &&
-      ![...answer.missing, ...answer.gone].includes(home.host) &&
-      (sentAt > round.healedAt ||
-        !(timeline.mayBeStrangers(asker, home, round) || timeline.holdMayHaveEnded(asker, home, round, answeredAt)));
-  };
-  return timeline.sessions.filter(({ rooms, connections }) => rooms.includes(room) && connections.some(isOwed))
-    .map(({ user }) => user);
+  const asker = timeline.boot(boot);
+  // A client may learn late that its connection has ended.
+  const closedAfter = answeredAt + timeline.grace_ms;
+  return timeline.sessions.filter(({ rooms }) => rooms.includes(room)).flatMap(({ user, connections }) => {
+    const open = connections.find((one) => timeline.knownAt(one) < sentAt && !(one.to < closedAfter));
+    const home = open && timeline.boot(open.boot);
+    if (!home || home.endingAt < answeredAt || [...answer.missing, ...answer.gone].includes(home.host)) return [];
+    const excuses = {
+      strangers: timeline.mayBeStrangers(asker, home, sentAt, answeredAt),
+      holdEnded: timeline.holdMayHaveEnded(asker, home, sentAt, answeredAt),
+    };
+    return { user, excuses };
+  });
 }
 
-/** A living node looks gone only behind a firewall that rejects. A node that has ended is named for the hold time. */
-function mayLookGone(timeline, host, { boot, sentAt, answeredAt }) {
-  const [asker, round] = [timeline.boot(boot), timeline.roundAt(sentAt)];
-  const boots = timeline.boots.filter((one) => one.host === host);
-  return boots.every((one) => one.endingAt < answeredAt || one.startedAt > round.from) ||
-    round.faults.some((fault) => fault.kind === 'reject' && fault.from < answeredAt && separates(fault, asker, { host }));
+/** A host that does not run may be named. A living node looks gone only behind a firewall that rejects. */
+function* wrongNames(timeline, call) {
+  const { sentAt, answeredAt, answer: { missing = [], gone = [] } } = call;
+  const asker = timeline.boot(call.boot);
+  for (const host of [...missing, ...gone]) {
+    const named = timeline.boots.find((one) => one.host === host && one.readyAt < sentAt && !(one.endingAt < answeredAt));
+    if (!named) continue;
+    const rejects = (outage) =>
+      outage.kind === 'reject' && separates(outage, asker, named) && sentAt <= timeline.dueAt(outage.from);
+    const isCutOff = timeline.mayBeCutOff(asker, named, sentAt, answeredAt);
+    // A join is complete only when its node has told all others, so that their emits reach the socket.
+    const lacksPeer = timeline.crashed('backend', sentAt, answeredAt).length > 0 ||
+      timeline.boots.some((third) => timeline.mayBeCutOff(named, third, sentAt, answeredAt));
+    yield unless({
+      silent: !gone.includes(host) && isCutOff,
+      unpublishedJoin: !gone.includes(host) && call.op === 'join' && lacksPeer,
+      rejected: isCutOff && timeline.outages(0, answeredAt).some(rejects),
+      restarted: timeline.boots.some((one) => one.host === host && one.endingAt < sentAt) &&
+        (sentAt < named.readyAt + timeline.grace_ms || timeline.mayBeStrangers(asker, named, sentAt, answeredAt)),
+    }, `${describe(call)} calls the living ${host} ${gone.includes(host) ? 'gone' : 'missing'}`);
+  }
 }
 
 export function* dishonestAnswers(timeline) {
-  const describe = ({ op, boot, sentAt }) => `${op} at ${boot} at ${seconds(sentAt)}`;
   for (const call of [...timeline.queries, ...timeline.commands].filter(({ answer }) => answer)) {
-    const { complete, missing = [], gone = [] } = call.answer;
+    const { complete, missing = [] } = call.answer;
     if (complete === undefined) yield `${describe(call)} does not say whether it is complete`;
     if (complete && missing.length > 0) yield `${describe(call)} is complete although ${missing} is missing`;
-    const living = gone.filter((host) => !mayLookGone(timeline, host, call));
-    if (living.length > 0) yield `${describe(call)} calls the living ${living} gone`;
+    yield* wrongNames(timeline, call);
   }
-  for (const query of timeline.queries) {
+  for (const query of timeline.queries.filter(({ answer }) => answer)) {
     const { count, sockets, complete, missing } = query.answer;
+    const omitted = (some) => some.map(({ user }) => user).filter((user) => sockets && !sockets.includes(user));
+    const covers = (some) => !(count < some.length) && omitted(some).length === 0;
     const owed = owedUsers(timeline, query);
-    const omitted = owed.filter((user) => sockets && !sockets.includes(user));
-    if (count < owed.length || omitted.length > 0) {
-      const lack = sockets ? `omits ${omitted}` : `has ${count} of at least ${owed.length} sockets`;
-      yield `${describe(query)} ${lack}, with complete: ${complete} and missing: [${missing}]`;
-    }
+    if (covers(owed)) continue;
+    const certain = owed.filter(({ excuses }) => !anyApplies(excuses));
+    const lack = sockets ? `omits ${omitted(certain)}` : `has ${count} of at least ${certain.length} sockets`;
+    yield unless(covers(certain) ? owed.map(({ excuses }) => excuses).find(anyApplies) : {},
+      `${describe(query)} ${lack}, with complete: ${complete} and missing: [${missing}]`);
   }
 }

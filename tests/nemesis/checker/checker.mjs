@@ -3,17 +3,26 @@ import * as answers from './answers.mjs';
 import * as copiedEntities from './copied_entities.mjs';
 import * as delivery from './delivery.mjs';
 import * as entities from './entities.mjs';
-import { Timeline } from './history.mjs';
+import { excusesOfRules, isViolation } from './excuses.mjs';
 import * as presence from './presence.mjs';
 import * as processes from './processes.mjs';
 import * as recovery from './recovery.mjs';
 import * as roomLogs from './room_logs.mjs';
+import { Timeline } from './timeline.mjs';
 
 const rules = { ...processes, ...delivery, ...recovery, ...answers, ...entities, ...copiedEntities, ...presence, ...roomLogs };
 
-/** The sentences of each rule that is broken, by the rule's name. */
-export function violationsOf(history) {
+/** `violations` has the sentences of each broken rule by its name. `excuses` has a count for each `rule.excuse` that applied. */
+export function judge(history) {
   const timeline = new Timeline(history);
-  const results = Object.entries(rules).map(([name, rule]) => [name, [...rule(timeline)]]);
-  return Object.fromEntries(results.filter(([, found]) => found.length > 0));
+  const [violations, excuses] = [{}, {}];
+  for (const [name, rule] of Object.entries(rules)) {
+    for (const finding of rule(timeline)) {
+      const key = `${name}.${finding.excuse}`;
+      if (isViolation(finding)) (violations[name] ??= []).push(finding);
+      else if (excusesOfRules[name]?.includes(finding.excuse)) excuses[key] = (excuses[key] ?? 0) + 1;
+      else throw new Error(`excuses.mjs does not list ${key}`);
+    }
+  }
+  return { violations, excuses };
 }

@@ -1,5 +1,6 @@
-// The promises of docs/delivery.md. Each rule takes a Timeline, and yields one sentence for each violation.
-import { seconds, separates } from './history.mjs';
+// The promises of docs/delivery.md. Each rule takes a Timeline, and yields the findings that excuses.mjs describes.
+import { anyApplies, unless } from './excuses.mjs';
+import { seconds } from './history.mjs';
 
 const describe = (event) => `event ${event.id} (${event.room}, from ${event.boot} at ${seconds(event.sentAt)})`;
 const nameOf = (session) => `${session.user} on ${session.connections.map(({ boot }) => boot).join(', ')}`;
@@ -23,40 +24,55 @@ export function* disorders(timeline) {
   }
 }
 
-/** Whether the command must have been applied to the session before the event reaches it. */
-function precedes(timeline, session, command, event) {
-  if (!command.answer || !(command.answeredAt <= event.sentAt)) return false;
-  const round = timeline.roundAt(command.sentAt);
+/** The excuses for an answered command that has not been applied to the session when a later event reaches it. */
+function mayBeUnapplied(timeline, session, command, event) {
+  const { sentAt, answeredAt } = command;
   const [source, home] = [timeline.boot(command.boot), timeline.boot(session.connections[0].boot)];
-  const knowsHome = !timeline.mayBeStrangers(source, home, round) &&
-    !timeline.holdMayHaveEnded(source, home, round, command.answeredAt);
+  const areStrangers = timeline.mayBeStrangers(source, home, sentAt, answeredAt);
   const { complete = true, gone = [] } = command.answer; // A bare `ok` claims that the command is done.
-  if (complete && gone.length === 0 && knowsHome) return true;
+  if (complete && gone.length === 0 && !areStrangers && !timeline.holdMayHaveEnded(source, home, sentAt, answeredAt)) return {};
   // A source that survives keeps its removals for the nodes that it knows, through an overflow and beyond the hold.
-  const isKept = command.op !== 'join' && !round.ended.includes(source) && !timeline.mayBeStrangers(source, home, round) &&
+  const isKept = command.op !== 'join' && !(source.endingAt < timeline.dueAt(answeredAt)) && !areStrangers &&
     session.connections.every(({ boot }) => boot === home.id);
-  if (!isKept && timeline.gapsFor(session, command).length > 0) return false;
-  return command.sender === event.sender || (event.sentAt > round.healedAt && !timeline.mayHaveDiedWith(command));
+  const isUnordered = command.sender !== event.sender;
+  return {
+    onItsWay: isUnordered && timeline.mayBeHeld(command, session, event.sentAt),
+    senderDied: isUnordered && anyApplies(timeline.mayHaveDiedWith(command, session)),
+    gap: !isKept && timeline.gapsFor(session, command).length > 0,
+  };
 }
 
-function isMember(timeline, session, commands, event) {
-  const mayOvertake = (command) => command.sentAt < timeline.roundAt(event.sentAt).to &&
-    !(command.sender === event.sender && command.sentAt > event.sentAt);
-  if (commands.some((command) => removes(command, event.room) && mayOvertake(command))) return false;
-  if (session.rooms.includes(event.room)) return event.sentAt > timeline.knownAt(session.connections[0]);
-  return commands.some((command) =>
-    command.op === 'join' && command.room === event.room && precedes(timeline, session, command, event));
+const precedes = (command, event) => command.answer && command.answeredAt <= event.sentAt;
+
+/** The excuses for a session whose membership is in doubt, or null if the event was not meant for the session. */
+function mayBeOutside(timeline, session, commands, event) {
+  const removals = commands.filter((command) => removes(command, event.room));
+  const joins = commands.filter((command) => command.op === 'join' && command.room === event.room && precedes(command, event));
+  const [[first], isGranted] = [session.connections, session.rooms.includes(event.room)];
+  if (event.sentAt <= first.from || !(isGranted || joins.length > 0)) return null;
+  if (removals.some(({ sentAt }) => sentAt <= event.sentAt)) return null;
+  return {
+    recentJoin: isGranted && event.sentAt <= timeline.knownAt(first),
+    lateJoin: !isGranted && joins.every((join) => anyApplies(mayBeUnapplied(timeline, session, join, event))),
+    overtaken: removals.some(({ sender, sentAt }) => sender !== event.sender && timeline.mayBeOnItsWay(event, session, sentAt)),
+  };
 }
 
-/** Whether the client itself has got the notice of a gap that explains the loss, or its session has ended before it could. */
-function wasTold(timeline, session, event, skippedAt) {
+/** `skippedAt` is when the session got a later message of the event's sender, or Infinity. */
+function mayBeMissed(timeline, session, event, skippedAt) {
   const { grace_ms } = timeline;
-  const { to: end } = session.connections.at(-1);
-  const round = timeline.roundAt(event.sentAt);
-  if (end < skippedAt + grace_ms && end < round.flushedAt && timeline.mayLackRemoval(session, end)) return true;
-  // The log and the notice reach the test on different ways, so either may come first.
-  return timeline.gapsFor(session, event, Math.max(skippedAt, round.to) + grace_ms).some((gap) =>
-    end < gap.at + grace_ms || session.notices.some((at) => at > Math.max(event.sentAt, gap.at - grace_ms)));
+  const { to = Infinity, boot } = session.connections.at(-1);
+  const end = Math.min(to, timeline.boot(boot).endingAt ?? Infinity);
+  const gaps = timeline.gapsFor(session, event);
+  const isLast = skippedAt === Infinity;
+  return {
+    ...isLast && timeline.mayHaveDiedWith(event, session),
+    // The log and the notice reach the test on different ways, so either may come first.
+    told: gaps.some((gap) => session.notices.some((at) => at > Math.max(event.sentAt, gap.at - grace_ms))),
+    sessionEnded: (isLast && end < timeline.roundAt(event.sentAt).flushedAt && timeline.mayBeOnItsWay(event, session, end)) ||
+      gaps.some((gap) => end < gap.at + grace_ms) ||
+      (end < skippedAt + grace_ms && timeline.mayBeHeld(event, session) && timeline.mayLackRemoval(session, end)),
+  };
 }
 
 /** An accepted event reaches each member of its room, however often that has recovered, or the member gets `gossamer:gap`. */
@@ -70,11 +86,13 @@ export function* losses(timeline) {
     const nextArrival = new Map(disconnect ? [[disconnect.sender, end]] : []);
     for (const event of [...timeline.events].reverse()) {
       if (arrivals.has(event.id)) nextArrival.set(event.sender, arrivals.get(event.id));
-      if (arrivals.has(event.id) || !event.answer || !isMember(timeline, session, commands, event)) continue;
+      if (arrivals.has(event.id) || !event.answer || event.sentAt > end) continue;
+      const doubts = mayBeOutside(timeline, session, commands, event);
       const skippedAt = nextArrival.get(event.sender) ?? Infinity;
-      const isDue = skippedAt < Infinity || (end > timeline.roundAt(event.sentAt).flushedAt && !timeline.mayHaveDiedWith(event));
-      if (!isDue || wasTold(timeline, session, event, skippedAt)) continue;
-      yield `${nameOf(session)} missed ${describe(event)} without the notice of a gap`;
+      // A plan that has failed in the middle of a round has not waited for the last events.
+      if (!doubts || (skippedAt === Infinity && !timeline.roundAt(event.sentAt).flushedAt)) continue;
+      yield unless({ ...doubts, ...mayBeMissed(timeline, session, event, skippedAt) },
+        `${nameOf(session)} missed ${describe(event)} without the notice of a gap`);
     }
   }
 }
@@ -83,57 +101,62 @@ export function* losses(timeline) {
 export function* ignoredRemovals(timeline) {
   for (const session of timeline.sessions) {
     for (const command of timeline.commandsFor(session)) {
-      const leaked = session.received.map(({ id }) => timeline.events[id])
-        .find((event) => removes(command, event.room) && precedes(timeline, session, command, event));
-      if (leaked) yield `${nameOf(session)} got ${describe(leaked)} after the ${command.op} of ${seconds(command.sentAt)}`;
+      for (const event of session.received.map(({ id }) => timeline.events[id])) {
+        if (!removes(command, event.room) || !precedes(command, event)) continue;
+        yield unless(mayBeUnapplied(timeline, session, command, event),
+          `${nameOf(session)} got ${describe(event)} after the ${command.op} of ${seconds(command.sentAt)}`);
+      }
     }
   }
 }
 
-/** Whether a node has stopped while a member was silent. It hands its sessions, with their rooms, to any other. */
-const mayHaveHandedOver = (timeline, round) => round.ended.some((boot) => !boot.killed && timeline.isShaken(boot.endedAt));
-
-/** Whether a client has joined a room at `receiver` while `sender` may have filtered that room out. */
-function mayHaveFiltered(timeline, receiver, round) {
-  return timeline.sessions.some((session) => session.connections.some((connection) => {
-    if (connection.boot !== receiver.id) return false;
-    if (round.has(connection.joinedAt) && timeline.isShaken(connection.joinedAt)) return true;
-    const isSlowJoin = ({ op, sentAt, answer }) =>
-      op === 'join' && round.has(sentAt) && !(answer?.complete && !answer.gone.length);
-    return (round.has(connection.from) && !timeline.isConfirmed(connection)) || timeline.commandsFor(session).some(isSlowJoin);
-  }));
+/** The periods in which clients have joined rooms at `receiver` without the confirmation of all nodes. */
+function unconfirmedJoins(timeline, receiver) {
+  return timeline.sessions.flatMap((session) => session.connections.filter(({ boot }) => boot === receiver.id).flatMap((one) => [
+    ...timeline.isConfirmed(one) ? [] : [[one.askedAt, one.from]],
+    ...one.joinedAt ? [[one.from, one.joinedAt]] : [],
+    ...timeline.commandsFor(session).filter(({ op, answer }) => op === 'join' && !(answer?.complete && !answer.gone.length))
+      .map(({ sentAt, answeredAt }) => [sentAt, timeline.dueAt(answeredAt)]),
+  ]));
 }
 
-/** Whether a session may have come to `receiver` without events of `sender`. */
-function mayHaveMoved(timeline, sender, receiver, round) {
-  if (!timeline.events.some(({ boot, sentAt }) => boot === sender.id && round.has(sentAt))) return false;
-  return mayHaveHandedOver(timeline, round) || timeline.hasLateMove(receiver, round) ||
-    timeline.sessions.some((session) => timeline.blindMoves(session, round).some(({ boot }) => boot === receiver.id));
+/** Whether `receiver` has logged that it gave up waiting for a session. That session may still arrive. */
+function hasLateMove(timeline, receiver, time) {
+  return timeline.logged('backend', /recovery: a session has not arrived in time/, 0, time)
+    .some(({ boot, at }) => boot === receiver.id && timeline.isShaken(at) && timeline.follows(time, at));
 }
 
-function mayHaveDiscarded(timeline, sender, round, { boot, cause, at }) {
-  const receiver = timeline.boot(boot);
-  const endedHolding = round.ended.includes(sender) && sender.endingAt < at && timeline.isShaken(sender.endedAt);
-  if (endedHolding && at < round.to + timeline.hold_ms + timeline.grace_ms) return true;
-  if (at < round.from || at > round.to + timeline.grace_ms || sender.startedAt > at || sender.endedAt < round.from) return false;
-  if (timeline.holdMayHaveEnded(sender, receiver, round, at)) return true;
-  switch (cause) {
-    case 'partition':
-      return timeline.mayBeStrangers(sender, receiver, round) || mayHaveMoved(timeline, sender, receiver, round);
-    case 'unreachable': return mayHaveFiltered(timeline, receiver, round) || mayHaveHandedOver(timeline, round);
-    case 'overflow': return round.faults.some((fault) => separates(fault, sender, receiver)) &&
-      timeline.floods.some((flood) => flood.boot === sender.id && round.has(flood.at) && flood.bytes >= timeline.queue_bytes);
-    default: return false;
-  }
+function mayHaveDiscarded(timeline, sender, { boot, cause, at }) {
+  const [receiver, since] = [timeline.boot(boot), at - timeline.grace_ms];
+  const endedHolding = sender.endingAt < at && timeline.endedHolding(sender) && since < timeline.endKnownAt(sender);
+  const round = timeline.roundAt(timeline.outages(since, at)[0]?.from ?? at);
+  if (!round || sender.startedAt > at || sender.endedAt < round.from) return { endedHolding };
+  const hasSent = [...timeline.events, ...timeline.publishes].some((one) => one.boot === sender.id && round.has(one.sentAt));
+  const mayMissMove = cause === 'partition' && hasSent;
+  const wasUnheard = ([from, to]) => timeline.follows(at, from, to) && timeline.mayBeCutOff(sender, receiver, from, to);
+  // A node that stops hands its sessions, with their rooms, to any other.
+  const handedOver = (one) => !one.killed && timeline.follows(at, one.endingAt, one.endedAt) &&
+    [one, receiver].some((holder) => timeline.mayBeCutOff(sender, holder, one.endingAt, one.endedAt));
+  const overflowed = (flood) => flood.boot === sender.id && flood.bytes >= timeline.queue_bytes && wasUnheard([flood.at]);
+  return {
+    holdEnded: timeline.holdMayHaveEnded(sender, receiver, since, at),
+    overflow: cause === 'overflow' && timeline.floods.some(overflowed),
+    strangers: cause === 'partition' && timeline.mayBeStrangers(sender, receiver, since, at),
+    endedHolding,
+    blindMove: mayMissMove && timeline.sessions.flatMap((session) => timeline.blindMoves(session, sender))
+      .some((move) => move.boot === boot && timeline.follows(at, move.askedAt, move.from)),
+    lateMove: mayMissMove && hasLateMove(timeline, receiver, at),
+    filteredJoin: cause === 'unreachable' && unconfirmedJoins(timeline, receiver).some(wasUnheard),
+    handover: (mayMissMove || cause === 'unreachable') && round.ended.some((one) => one !== sender && handedOver(one)),
+  };
 }
 
 /** A node reports a gap for clients only if something for it may have been discarded. */
 export function* falseGaps(timeline) {
   for (const gap of timeline.gaps) {
     const senders = timeline.boots.filter(({ host }) => host === gap.peer);
-    if (!senders.some((sender) => timeline.rounds.some((round) => mayHaveDiscarded(timeline, sender, round, gap)))) {
-      yield `${gap.boot} reported a gap (${gap.cause}) for ${gap.peer} at ${seconds(gap.at)}, but nothing had to be discarded`;
-    }
+    yield unless(senders.map((sender) => mayHaveDiscarded(timeline, sender, gap)).findLast(anyApplies) ?? {},
+      `${gap.boot} reported a gap (${gap.cause}) for ${gap.peer} at ${seconds(gap.at)}, but nothing had to be discarded`);
   }
 }
 
@@ -141,13 +164,12 @@ export function* falseGaps(timeline) {
 export function* closedBystanders(timeline) {
   for (const session of timeline.sessions) {
     for (const { boot, to, reason, closedByClient } of session.connections) {
-      const { host, endingAt } = timeline.boot(boot);
-      if (to === undefined || closedByClient || endingAt < to) continue;
-      const wasPaused = timeline.roundAt(to).faults.some(({ kind, side }) => kind === 'pause' && side.includes(host));
-      const wasRemoved = timeline.commandsFor(session).some(({ op, sentAt }) => op === 'disconnect' && sentAt < to);
-      if (wasRemoved || (wasPaused && session.transport === 'polling')) continue;
-      if (to === session.connections.at(-1).to && timeline.mayLackRemoval(session, to)) continue;
-      yield `${session.user} lost its connection to ${boot} at ${seconds(to)}: ${reason}`;
+      if (to === undefined || closedByClient || timeline.boot(boot).endingAt < to) continue;
+      if (timeline.commandsFor(session).some(({ op, sentAt }) => op === 'disconnect' && sentAt < to)) continue;
+      yield unless({
+        pausedPoll: session.transport === 'polling' && timeline.wasPaused(timeline.boot(boot), to),
+        missedRemoval: to === session.connections.at(-1).to && timeline.mayLackRemoval(session, to),
+      }, `${session.user} lost its connection to ${boot} at ${seconds(to)}: ${reason}`);
     }
   }
 }

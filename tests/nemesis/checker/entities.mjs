@@ -1,5 +1,6 @@
 // The promises of docs/entities.md. A document is a list of unique lines, and an append answers with its line's position.
-import { hasDoubleCrash, soleFault } from './forks.mjs';
+import { unless } from './excuses.mjs';
+import { mayBeStalled, soleFault } from './forks.mjs';
 import { seconds } from './history.mjs';
 
 const notApplied = ['entity_unavailable', 'lane_full', 'server_stopped'];
@@ -10,10 +11,12 @@ const answeredAppends = (timeline, app, round) =>
   timeline.calls.filter((call) => call.app === app && call.position && round.has(call.sentAt));
 const audited = (timeline) => timeline.rounds.filter((round) => round.documents);
 
-/** The documents without a store at the end of the round, as the first node has read them. */
-const finalOf = (round) => Object.values(round.documents.memory)[0];
-const lostAppends = (timeline, round) =>
-  answeredAppends(timeline, 'memory', round).filter((append) => !holds(finalOf(round)[append.key] ?? [], append));
+/** Whether the append is missing at the end of the round, as the first node has read the documents. */
+const isLost = (round, append) => !holds(Object.values(round.documents?.[append.app] ?? {})[0]?.[append.key] ?? [], append);
+const lostAppends = (timeline, round) => answeredAppends(timeline, 'memory', round).filter((append) => isLost(round, append));
+
+/** Whether a node was out of reach or newly dead at some time between these two. */
+const isDisturbed = (timeline, app, from, to) => timeline.stalls(from, to).length + timeline.crashed(app, from, to).length > 0;
 
 /** A call is applied at most once, in its sender's order, and not at all if its error says so. */
 export function* misappliedCalls(timeline) {
@@ -57,45 +60,90 @@ export function* staleCopies(timeline) {
   }
 }
 
+/** Whether a node has ended in a partition, and neither its next boot nor the end of its hold has told the other side yet. */
+function hasSideEnded(timeline, round, time) {
+  return round.ended.some((boot) => {
+    const next = round.started.find(({ host, startedAt }) => host === boot.host && startedAt > boot.endingAt);
+    const knownAt = next ? timeline.dueAt(next.readyAt) + timeline.reunion_ms : timeline.endKnownAt(boot);
+    return timeline.maySplit('store', boot.endingAt) && boot.endingAt < time && time < knownAt;
+  });
+}
+
 /** While the cluster is in one piece, a read shows every call that was answered before it. */
 export function* staleReads(timeline) {
-  for (const round of timeline.rounds.filter((one) => !timeline.maySplit(one))) {
-    const apps = ['store'];
-    if (timeline.isOrderly(round)) apps.push('memory');
-    if (!hasDoubleCrash(timeline, round, timeline.entityRestorations)) apps.push('copied');
-    for (const app of apps) {
+  for (const round of timeline.rounds) {
+    for (const app of ['store', 'memory', 'copied']) {
       const appends = answeredAppends(timeline, app, round);
       const reads = timeline.calls.filter((call) => call.app === app && call.lines && round.has(call.sentAt));
-      for (const { key, lines, boot, sentAt } of reads) {
-        const lacking = appends.find((append) => append.key === key && append.answeredAt < sentAt && !holds(lines, append));
-        if (lacking) yield `${boot} read ${app} ${key} at ${seconds(sentAt)} without the line of ${seconds(lacking.answeredAt)}`;
+      for (const { key, lines, boot, sentAt, answeredAt } of reads) {
+        const lacking = appends.filter((append) => append.key === key && append.answeredAt < sentAt && !holds(lines, append));
+        if (lacking.length === 0) continue;
+        yield unless({
+          // `destroyedEntities` and `lostChanges` judge the loss itself.
+          lostCall: app !== 'store' &&
+            lacking.every((append) => isLost(round, append) && isDisturbed(timeline, app, append.sentAt, answeredAt)),
+          split: timeline.maySplit(app, sentAt, answeredAt),
+          sideEnded: app === 'store' && hasSideEnded(timeline, round, sentAt) &&
+            lacking.every((append) => timeline.maySplit(app, append.sentAt, append.answeredAt)),
+        }, `${boot} read ${app} ${key} at ${seconds(sentAt)} without the line of ${seconds(lacking.at(-1).answeredAt)}`);
       }
     }
   }
 }
 
+/** How many entities each end or start of the round may destroy, and until when. The metrics count each node's entities. */
+function allowancesOf(timeline, round) {
+  // A node that stops in good order may hand its entities to one that crashes later.
+  const ends = round.ended.flatMap((boot) => {
+    const causes = round.ended.filter((one) => timeline.endedAbruptly(one)).map((one) => timeline.takeoverOf('memory', one).to);
+    const until = boot.killed ? timeline.takeoverOf('memory', boot).to : Math.max(...causes);
+    return until > boot.endingAt ? { excuse: 'ownerEnded', host: boot.host, count: round.entities[boot.id] ?? 0, until } : [];
+  });
+  const added = round.started.filter(({ host }) => !ends.some((end) => end.host === host));
+  const starts = added.flatMap(({ id, startedAt, readyAt }) => {
+    if (!isDisturbed(timeline, 'memory', startedAt, readyAt + timeline.flight_ms)) return [];
+    return { excuse: 'inTransit', count: round.entitiesAfter?.[id] ?? 0, until: timeline.dueAt(readyAt) + timeline.reunion_ms };
+  });
+  return [...ends, ...starts].sort((one, other) => one.until - other.until);
+}
+
 /**
- * Without a store, an orderly round loses no answered call. In any other round, the state from before the faults is the oldest
- * changed copy, so it wins every merge. It can only be lost with a node that ends, or on its way to a host that is added.
+ * Without a store, a merge drops only calls from during the split, because the oldest changed copy wins. Any other call can only
+ * be lost with a node that ends, or on its way to a node that starts amid faults.
  */
 export function* destroyedEntities(timeline) {
   for (const round of audited(timeline)) {
-    const orderly = timeline.isOrderly(round);
-    const grows = round.started.some(({ host }) => !round.ended.some((boot) => boot.host === host));
-    if (grows && !orderly) continue;
-    const lost = lostAppends(timeline, round).filter((append) => orderly || append.answeredAt < round.loadedAt);
-    const keys = [...new Set(lost.map(({ key }) => key))];
-    const allowed = orderly ? 0 : sum(round.ended.map(({ id }) => round.entities[id] ?? 0));
-    if (keys.length > allowed) yield `${round.name} destroyed ${keys.length} entities, and may destroy ${allowed}: ${keys}`;
+    const [lost, allowances] = [lostAppends(timeline, round), allowancesOf(timeline, round)];
+    for (const key of new Set(lost.map((append) => append.key))) {
+      const last = lost.findLast((one) => one.key === key && !timeline.maySplit('memory', one.sentAt, one.answeredAt));
+      const allowance = last && allowances.find(({ count, until }) => count > 0 && last.sentAt < until);
+      if (allowance) allowance.count--;
+      yield unless({ split: !last, ...allowance && { [allowance.excuse]: true } },
+        `${round.name} destroyed ${key} with its line of ${seconds(last?.answeredAt)}, beyond what ended or moved`);
+    }
   }
 }
 
 /** The calls that a merge drops are counted. A second fault could lose a copy in transit, which no node can count. */
 export function* uncountedCalls(timeline) {
-  for (const round of audited(timeline)) {
-    if (!round.lostAfter || !soleFault(round)) continue;
+  for (const round of audited(timeline).filter(({ lostAfter, faults }) => lostAfter && faults.length > 0)) {
     const counted = sum(Object.values(round.lostAfter)) - sum(Object.values(round.lostBefore));
     const lost = lostAppends(timeline, round).length;
-    if (counted < lost) yield `${round.name} lost ${lost} answered calls, and the nodes counted ${counted}`;
+    if (lost === 0 || counted >= lost) continue;
+    yield unless({ severalFaults: !soleFault(round) },
+      `${round.name} lost ${lost} answered calls, and the nodes counted ${counted}`);
+  }
+}
+
+/** A call at a ready node succeeds, also while other nodes join or stop in good order. */
+export function* failedCalls(timeline) {
+  for (const call of timeline.calls.filter(({ error }) => error)) {
+    const { app, op, key, boot, sentAt, answeredAt, error } = call;
+    yield unless({
+      ...timeline.unready(call),
+      paused: error === 'no_answer' && timeline.wasPaused(timeline.boot(boot), sentAt, answeredAt),
+      ...['entity_unavailable', 'outcome_unknown'].includes(error) &&
+        { ...mayBeStalled(timeline, call), crash: timeline.crashed(app, sentAt, answeredAt).length > 0 },
+    }, `the ${op} (${app} ${key}, from ${boot} at ${seconds(sentAt)}) failed with ${error}`);
   }
 }

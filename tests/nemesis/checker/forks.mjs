@@ -1,24 +1,40 @@
 // What the faults of a round may do to data with copies, which are the logs of rooms and the copied entities.
+import { overlaps } from './timeline.mjs';
 
 /** The only fault of a round in which no node starts or ends. */
 export const soleFault = ({ faults, started, ended }) =>
   (faults.length === 1 && started.length + ended.length === 0 ? faults[0] : null);
 
-/** Whether a shard may have had two owners. A node that was only paused cannot have answered without the others. */
-export const mayFork = (timeline, round) => timeline.maySplit(round) && soleFault(round)?.kind !== 'pause';
+/** Whether a shard may have had two owners between these times. A node that was only paused has answered nothing alone. */
+export const mayFork = (timeline, app, from, to) =>
+  soleFault(timeline.roundAt(from))?.kind !== 'pause' && timeline.maySplit(app, from, to);
 
-/** The earliest time at which that may have begun, or Infinity. */
-export function forkedAt(timeline, round) {
-  if (!mayFork(timeline, round)) return Infinity;
-  const strangers = round.started.filter((boot) => timeline.startedApart(boot, round));
-  return Math.min(...round.faults.map(({ from }) => from), ...strangers.map(({ startedAt }) => startedAt));
+export const hasFork = (timeline, app, round) => mayFork(timeline, app, round.from, round.to);
+
+/**
+ * The takeovers of the nodes that have ended abruptly before the copies of another such node were restored. They count only if a
+ * node has logged that shards have lost all their holders.
+ */
+export function doubleCrashes(timeline, app, round) {
+  const [restorations, loss] = app === 'copied'
+    ? [timeline.entityRestorations, /entities doc: shards begin empty/]
+    : [timeline.restorations, /history: \d+ shards begin empty/];
+  const ends = round.ended.filter((boot) => timeline.endedAbruptly(boot)).map((boot) => timeline.takeoverOf(app, boot));
+  const interrupts = (second, first) => first !== second && overlaps(first, second.from) &&
+    !restorations.some((at) => first.from < at && at < second.from);
+  return ends.filter((end) =>
+    ends.some((first) => interrupts(end, first)) && timeline.logged(app, loss, round.from, end.to).length > 0);
 }
 
-/** Whether two nodes have ended without handing their copies over, and none of the times `restorations` is between them. */
-export function hasDoubleCrash(timeline, round, restorations) {
-  const ends = round.ended.filter((boot) => boot.killed || timeline.isShaken(boot.endedAt))
-    .map(({ endingAt }) => endingAt).sort((one, other) => one - other);
-  return ends.slice(1).some((end, i) => !restorations.some((at) => ends[i] < at && at < end));
+/** Whether a double crash of the round may have taken all copies of what the request has written. */
+export const mayLoseAllCopies = (timeline, app, round, { sentAt }) =>
+  doubleCrashes(timeline, app, round).some(({ to }) => sentAt < to);
+
+/** The excuses for a request that has waited in vain for its shard. A broken link leaves both its ends in the cluster. */
+export function mayBeStalled(timeline, { sentAt, answeredAt }) {
+  const stalls = timeline.stalls(sentAt, answeredAt);
+  const isOneLink = ({ side, others }) => side?.length === 1 && others.length === 1;
+  return { partition: !stalls.every(isOneLink), brokenLink: stalls.some(isOneLink) };
 }
 
 /** The round's only fault, if it divides the boots `ids` into two sides. Otherwise a node may reach several owners in turn. */

@@ -1,4 +1,5 @@
 // The promises of docs/presence.md. All but the quiet clients are in the one room that has presence.
+import { unless } from './excuses.mjs';
 import { seconds } from './history.mjs';
 
 const connectionsOf = ({ sessions }) => sessions.filter(({ isQuiet }) => !isQuiet)
@@ -34,9 +35,10 @@ export function* wrongDifferences(timeline) {
       if (!knewAll || listed.length !== count || new Set(listed).size !== count) {
         yield `the presence event for ${user} on ${boot} at ${seconds(at)} does not fit its list`;
       }
-      if (timeline.maySplit(round)) continue;
       const stayer = connections.find((one) => left.includes(one.user) && one.from < round.loadedAt && !(one.to < round.to));
-      if (stayer) yield `${user} on ${boot} saw the connected ${stayer.user} leave at ${seconds(at)}`;
+      if (!stayer) continue;
+      yield unless({ split: timeline.maySplit('backend', at) },
+        `${user} on ${boot} saw the connected ${stayer.user} leave at ${seconds(at)}`);
     }
   }
 }

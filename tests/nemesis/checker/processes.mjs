@@ -1,14 +1,19 @@
 // Nodes end only when they are told to, and give back what the faults made them take.
+import { unless } from './excuses.mjs';
 import { seconds } from './history.mjs';
 
-/** Status 1 means that a stop was not clean, which a peer that is silent or dead can cause. */
+/** Status 1 means that a stop was not clean, which a silent or dead peer can cause. The node must log what is not saved. */
 export function* crashes(timeline) {
   for (const { boot, app, status, report, at } of timeline.exits) {
     const { endingAt, killed } = timeline.boot(boot);
-    const mayBeUnclean = timeline.isShaken(at) || timeline.roundAt(at)?.ended.some((one) => one.killed);
-    const isExpected = killed ? status === 'SIGKILL' : status === 0 || (status === 1 && mayBeUnclean);
     if (report) yield `${boot} ${app}: ${report}`;
-    else if (!(endingAt < at && isExpected)) yield `${boot} ${app} ended with ${status} at ${seconds(at)}`;
+    if (report || (endingAt < at && status === (killed ? 'SIGKILL' : 0))) continue;
+    const isUnclean = status === 1 && !killed &&
+      timeline.logged(app, /entities of .* (are not|could not be) saved/, endingAt, at).some((line) => line.boot === boot);
+    yield unless({
+      silentPeer: isUnclean && timeline.isShaken(endingAt, at),
+      deadPeer: isUnclean && timeline.crashed(app, endingAt, at).length > 0,
+    }, `${boot} ${app} ended with ${status} at ${seconds(at)}`);
   }
 }
 

@@ -1,5 +1,6 @@
 // The promises of docs/history.md. A room's history is called its log here: a list of { id, position }, which no limit trims.
-import { cleanPartition, forkedAt, hasDoubleCrash, mayFork } from './forks.mjs';
+import { unless } from './excuses.mjs';
+import { cleanPartition, doubleCrashes, hasFork, mayBeStalled, mayFork, mayLoseAllCopies } from './forks.mjs';
 import { seconds } from './history.mjs';
 
 const describe = ({ id, room, boot, sentAt }) => `entry ${id} (${room}, from ${boot} at ${seconds(sentAt)})`;
@@ -20,8 +21,11 @@ function attemptsOf({ publishes }) {
   return attempts;
 }
 
-const mayLoseAllCopies = (timeline, round) => hasDoubleCrash(timeline, round, timeline.restorations);
-const isSafe = (timeline, round) => !mayFork(timeline, round) && !mayLoseAllCopies(timeline, round);
+/** The excuses for an entry that does not keep its place in this round. `publishes` are its attempts. */
+const mayBeDisplaced = (timeline, round, publishes) => ({
+  fork: publishes.some(({ sentAt, answeredAt }) => round.has(sentAt) && mayFork(timeline, 'backend', sentAt, answeredAt)),
+  doubleCrash: publishes.some((publish) => mayLoseAllCopies(timeline, 'backend', round, publish)),
+});
 
 function partitionOf(timeline, round) {
   const partition = cleanPartition(timeline, round, Object.keys(round.logs.copies));
@@ -55,19 +59,19 @@ export function* misappliedPublishes(timeline) {
   const attempts = attemptsOf(timeline);
   const found = new Set();
   for (const round of audited(timeline)) {
-    const safe = isSafe(timeline, round);
     for (const [room, log = []] of Object.entries(finalLogs(round))) {
       const seen = new Set();
       let lastSentAt = 0;
       for (const { id, position } of log) {
         const all = attempts.get(id) ?? [];
-        const binding = all.filter((one) => safe && one.position && round.has(one.sentAt));
+        const binding = all.filter((one) => one.position && round.has(one.sentAt));
         const subject = `${room} has entry ${id}`;
+        const misplaced = (where) => found.add(unless(mayBeDisplaced(timeline, round, all), `${subject} ${where}`));
         if (all[0]?.room !== room) found.add(`${subject}, which nobody has sent to it`);
         else if (seen.has(id)) found.add(`${subject} twice`);
         else if (all.every(({ error }) => error === 'unavailable')) found.add(`${subject}, which was refused`);
-        else if (binding.some((one) => one.position !== position)) found.add(`${subject} at another position than was answered`);
-        else if (binding.some((one) => one.answeredAt < lastSentAt)) found.add(`${subject} behind one sent after its answer`);
+        else if (binding.some((one) => one.position !== position)) misplaced('at another position than was answered');
+        else if (binding.some((one) => one.answeredAt < lastSentAt)) misplaced('behind one sent after its answer');
         seen.add(id);
         lastSentAt = Math.max(lastSentAt, all[0]?.sentAt ?? 0);
       }
@@ -79,22 +83,27 @@ export function* misappliedPublishes(timeline) {
 /** While no node is silent, a publish waits for its shard and succeeds. */
 export function* failedPublishes(timeline) {
   for (const publish of timeline.publishes.filter(({ error }) => error)) {
-    const [boot, round] = [timeline.boot(publish.boot), timeline.roundAt(publish.sentAt)];
-    if (!(boot.readyAt < publish.sentAt) || boot.endingAt < publish.answeredAt) continue;
-    const mayTimeOut = timeline.maySplit(round) || round.ended.some(({ unplugged }) => unplugged);
-    if (mayTimeOut && ['unavailable', 'outcome_unknown', 'no_answer'].includes(publish.error)) continue;
-    yield `${describe(publish)} failed with ${publish.error}`;
+    const { boot, sentAt, answeredAt, error } = publish;
+    const deadHost = timeline.crashed('backend', sentAt, answeredAt).some(({ unplugged }) => unplugged);
+    yield unless({
+      ...timeline.unready(publish),
+      paused: error === 'no_answer' && timeline.wasPaused(timeline.boot(boot), sentAt, answeredAt),
+      ...['unavailable', 'outcome_unknown'].includes(error) && { ...mayBeStalled(timeline, publish), deadHost },
+    }, `${describe(publish)} failed with ${error}`);
   }
 }
 
 /** An answered publish stays. A partition may discard only its own entries, and only if both sides have published. */
 export function* lostPublishes(timeline) {
-  for (const round of audited(timeline).filter((one) => !mayLoseAllCopies(timeline, one))) {
+  for (const round of audited(timeline)) {
     const partition = partitionOf(timeline, round);
     for (const publish of lostIn(timeline, round)) {
-      const hasRival = !partition || partition.publishesOn(!partition.sideOf(publish), publish.room).length > 0;
-      if (publish.answeredAt > forkedAt(timeline, round) && hasRival) continue;
-      yield `${round.name} lost the answered ${describe(publish)}`;
+      const { fork, doubleCrash } = mayBeDisplaced(timeline, round, [publish]);
+      yield unless({
+        rivalBranch: fork && partition?.publishesOn(!partition.sideOf(publish), publish.room).length > 0,
+        tangledFork: fork && !partition,
+        doubleCrash,
+      }, `${round.name} lost the answered ${describe(publish)}`);
     }
   }
 }
@@ -123,14 +132,18 @@ export function* wrongBranches(timeline) {
 /** What a partition discards is counted and logged. Under load, an owner may also count an entry whose answer never arrived. */
 export function* miscountedEntries(timeline) {
   for (const round of audited(timeline)) {
-    const safe = isSafe(timeline, round);
-    if (!safe && !partitionOf(timeline, round)) continue;
+    const [forked, partition] = [hasFork(timeline, 'backend', round), partitionOf(timeline, round)];
     const counted = Object.entries(round.logs.lost).reduce((sum, [id, now]) => sum + now - (round.entriesLostBefore[id] ?? 0), 0);
-    const lost = safe ? 0 : lostIn(timeline, round).length;
-    if (counted < lost || (counted > lost && (safe || round.branches))) {
-      yield `${round.name} discarded ${lost} answered entries, and the nodes counted ${counted}`;
+    const lost = forked ? lostIn(timeline, round).length : 0;
+    if (counted !== lost) {
+      yield unless({
+        unanswered: forked && counted > lost && !round.branches,
+        severalFaults: forked && !partition,
+        doubleCrash: doubleCrashes(timeline, 'backend', round).length > 0,
+      }, `${round.name} discarded ${lost} answered entries, and the nodes counted ${counted}`);
     }
-    if (lost > 0 && !timeline.discards.some(({ at }) => round.has(at))) yield `no node logged what ${round.name} discarded`;
+    const isLogged = timeline.discards.some(({ at }) => round.has(at));
+    if (partition && lost > 0 && !isLogged) yield `no node logged what ${round.name} discarded`;
   }
 }
 
@@ -143,7 +156,6 @@ export function* brokenStreams(timeline) {
     const round = rounds.find(({ logs }) => entry.at < logs.at);
     const log = round ? finalLog(round, room) : [];
     const index = log.findIndex(({ id, position }) => id === entry.id && position === entry.position);
-    if (index < 0 && round && isSafe(timeline, round)) return 'at a position where the log does not have it';
     if (!last) return null;
     const before = log[index - 1];
     if (last.isReset) {
@@ -164,8 +176,14 @@ export function* brokenStreams(timeline) {
         seen.clear();
         continue;
       }
+      const subject = `at ${seconds(item.at)}, ${user} got entry ${item.id} of ${room}`;
       const fault = seen.has(item.id) ? 'twice' : faultOf(room, got[i - 1], item);
-      if (fault) yield `at ${seconds(item.at)}, ${user} got entry ${item.id} of ${room} ${fault}`;
+      const round = rounds.find(({ logs }) => item.at < logs.at);
+      if (fault) {
+        yield `${subject} ${fault}`;
+      } else if (round && !holds(finalLog(round, room), item)) {
+        yield unless(mayBeDisplaced(timeline, round, attempts.get(item.id) ?? []), `${subject} at a position that the log lacks`);
+      }
       seen.add(item.id);
     }
   }
@@ -187,12 +205,17 @@ export function* laggingReaders(timeline) {
 /** In a partition, the reader must have been on a branch that has not stayed, or have asked a side that may lack its position. */
 function mayBeReset(timeline, round, { user, room }, at) {
   const partition = partitionOf(timeline, round);
-  if (!partition) return !isSafe(timeline, round) && at > round.loadedAt;
-  if (at < partition.from) return false;
+  const forked = mayFork(timeline, 'backend', at);
+  if (!partition || !forked) {
+    // The readers of a room that has lost all copies get their reset only with the next entry, which may be that of the audit.
+    return { tangledFork: forked, doubleCrash: doubleCrashes(timeline, 'backend', round).some(({ from }) => from < at) };
+  }
   const connection = connectionsOf(timeline, user).findLast(({ from }) => from <= at);
-  if (connection.from > round.loadedAt) return true;
-  return partition.publishesOn(partition.sideOf(connection), room)
-    .some((publish) => publish.sentAt < partition.from || !holds(finalLog(round, room), publish));
+  return {
+    lostBranch: partition.publishesOn(partition.sideOf(connection), room)
+      .some((publish) => publish.sentAt < partition.from || !holds(finalLog(round, room), publish)),
+    reconnected: connection.from > partition.from,
+  };
 }
 
 /** A reader gets no reset in a roll, a scale-out, a pause or a single crash, nor because only the other side has published. */
@@ -200,8 +223,8 @@ export function* falseResets(timeline) {
   for (const stream of timeline.streams) {
     for (const { at } of stream.got.filter(({ isReset }) => isReset)) {
       const round = timeline.roundAt(at);
-      if (!round.logs || mayBeReset(timeline, round, stream, at)) continue;
-      yield `${stream.user} got a reset of ${stream.room} at ${seconds(at)}`;
+      if (!round.logs) continue;
+      yield unless(mayBeReset(timeline, round, stream, at), `${stream.user} got a reset of ${stream.room} at ${seconds(at)}`);
     }
   }
 }

@@ -24,7 +24,8 @@ export class Caller {
       if (![0, 200, 503].includes(response.status)) throw new Error(`${route} at ${this.boot.id}: ${response.body}`);
       if (!senders.has(response.socket)) senders.set(response.socket, ++senderCount);
       const answer = response.status === 200 ? JSON.parse(response.body) : undefined;
-      Object.assign(record, { sender: senders.get(response.socket), answeredAt: performance.now(), answer });
+      const sender = senders.get(response.socket);
+      Object.assign(record, { sender, answeredAt: performance.now(), status: response.status, answer });
       return answer;
     });
     return this.#last;
@@ -47,7 +48,8 @@ export class Caller {
   async query(op, room) {
     const query = { op, room };
     const answer = await this.call(op, { to: [room] }, query);
-    if (answer) this.history.queries.push({ ...query, answer: { ...answer, sockets: answer.sockets?.map(({ user }) => user) } });
+    const sockets = answer?.sockets?.map(({ user }) => user);
+    this.history.queries.push({ ...query, answer: answer && { ...answer, sockets } });
     return answer;
   }
 

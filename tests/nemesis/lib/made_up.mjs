@@ -1,29 +1,52 @@
-// Faults for the made-up histories of data with copies. Each is a function that changes a history.
+// Faults for made-up histories. Each is a function that changes a history.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { violationsOf } from '../checker/checker.mjs';
+import { judge } from '../checker/checker.mjs';
+import { excusesOfRules } from '../checker/excuses.mjs';
 
 export const fourBoots = () =>
   ['n0', 'n1', 'n2', 'n3'].map((host) => ({ id: `${host}.1`, host, isSeed: host < 'n2', startedAt: 0, readyAt: 100 }));
 
 export const all = (...changes) => (history) => changes.forEach((change) => change(history));
-export const fault = (kind) => (history) =>
-  history.faults.push({ kind, side: ['n2'], others: ['n0', 'n1', 'n3'], from: 5000, to: 20_000 });
+export const logs = (boot, text, at) => (history) =>
+  history.lines.push(...['backend', 'memory', 'store', 'copied'].map((app) => ({ boot, app, text, at })));
+export const nothingLogged = (history) => { history.lines = []; };
+export const fault = (kind, side = ['n2'], others = ['n0', 'n1', 'n3'], from = 5000, to = 20_000) => all(
+  (history) => history.faults.push({ kind, side, others, from, to }),
+  logs(`${others[0]}.1`, `cluster: member ${side[0]} at 10.0.0.2:7946 is down`, Math.min(to, from + 4000)));
+/** Moves all faults so far to a time of 100 ms, whose effects end before the first call under load. */
+export const longAgo = (history) => {
+  for (const one of history.faults) Object.assign(one, { from: 1700, to: 1800 });
+  for (const line of history.lines) line.at = 1800;
+};
 export const [cut, pause, tangle] = [fault('cut'), fault('pause'), all(fault('cut'), fault('one_way'))];
 export const ends = (index, endingAt, killed) => (history) =>
   Object.assign(history.boots[index], { endingAt, endedAt: endingAt + 100, killed });
 export const [stop, crash, nextCrash] = [ends(0, 13_000, false), ends(0, 13_000, true), ends(3, 15_000, true)];
+export const doubleCrash = all(crash, nextCrash,
+  logs('n1.1', 'entities doc: shards begin empty', 16_000), logs('n1.1', 'history: 40 shards begin empty', 16_000));
+export const brokenLink = fault('cut', ['n2'], ['n1']);
 export const grows = (history) => Object.assign(history.boots[3], { startedAt: 6000, readyAt: 7000 });
 
-/** A case is a list of changes to `flawless()`. `refused` groups its cases by the only rule that must object. */
-export function declareCases(flawless, accepted, refused) {
-  function brokenRules(steps) {
+/**
+ * A case is a list of changes to `flawless()`. `refused` groups its cases by the only rule that must object. Each excuse of these
+ * rules must apply to an accepted case, except for the rules that are tested `elsewhere`.
+ */
+export function declareCases(flawless, accepted, refused, elsewhere = []) {
+  function verdictOf(steps) {
     const history = flawless();
     all(...steps)(history);
-    return Object.keys(violationsOf(history));
+    return judge(history);
   }
-  for (const [name, steps] of Object.entries(accepted)) it(`accepts ${name}`, () => assert.deepEqual(brokenRules(steps), []));
+  const assertBroken = (steps, rules) => assert.deepEqual(Object.keys(verdictOf(steps).violations), rules);
+  for (const [name, steps] of Object.entries(accepted)) it(`accepts ${name}`, () => assertBroken(steps, []));
   for (const [rule, cases] of Object.entries(refused)) {
-    for (const [name, steps] of Object.entries(cases)) it(`finds ${name}`, () => assert.deepEqual(brokenRules(steps), [rule]));
+    for (const [name, steps] of Object.entries(cases)) it(`finds ${name}`, () => assertBroken(steps, [rule]));
   }
+  it('counts each excuse in some accepted case', () => {
+    const counted = Object.values(accepted).flatMap((steps) => Object.keys(verdictOf(steps).excuses));
+    const listed = Object.keys(refused).filter((rule) => !elsewhere.includes(rule))
+      .flatMap((rule) => (excusesOfRules[rule] ?? []).map((name) => `${rule}.${name}`));
+    assert.deepEqual(listed.filter((name) => !counted.includes(name)), []);
+  });
 }

@@ -47,7 +47,7 @@ export const scripted = {
     const meanwhile = () => Promise.all(three.map((host) => trial.workload.command(host)));
     await withoutThird(trial, 'cut', { least_ms: 20_000, meanwhile });
     const { queries, grace_ms } = trial.history;
-    const isPrompt = ({ answer, sentAt, answeredAt }) => answer.missing.includes('n2') && answeredAt - sentAt < grace_ms;
+    const isPrompt = ({ answer, sentAt, answeredAt }) => answer?.missing.includes('n2') && answeredAt - sentAt < grace_ms;
     assert.ok(queries.some(isPrompt), 'no query has named the silent member without waiting for it');
   },
 

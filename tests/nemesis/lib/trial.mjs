@@ -7,10 +7,12 @@ import { patience_ms, slowness, waitFor } from '../../cluster/lib/wait.mjs';
 import { lostChanges, miscountedChanges } from '../checker/copied_entities.mjs';
 import { losses } from '../checker/delivery.mjs';
 import { staleCopies, uncountedCalls } from '../checker/entities.mjs';
-import { Timeline, emptyHistory } from '../checker/history.mjs';
+import { isViolation } from '../checker/excuses.mjs';
+import { emptyHistory } from '../checker/history.mjs';
 import { wrongLists } from '../checker/presence.mjs';
 import { leaks } from '../checker/processes.mjs';
 import { divergedLogs, laggingReaders, miscountedEntries } from '../checker/room_logs.mjs';
+import { Timeline } from '../checker/timeline.mjs';
 import { Boot, addressOf } from './boot.mjs';
 import { Firewall } from './firewall.mjs';
 import { Random } from './random.mjs';
@@ -38,7 +40,13 @@ export class Trial {
     this.workload = new Workload(this);
   }
 
-  log = (line) => appendFileSync(path.join(this.folder, 'log.txt'), `${(performance.now() / 1000).toFixed(3)} ${line}\n`);
+  /** The line of a node begins with its boot and its app. The history keeps it as evidence for the checker. */
+  log = (line) => {
+    const at = performance.now();
+    appendFileSync(path.join(this.folder, 'log.txt'), `${(at / 1000).toFixed(3)} ${line}\n`);
+    const [, boot, app, text] = /^(n\d+\.\d+) (\w+): (.*)/.exec(line) ?? [];
+    if (boot) this.history.lines.push({ boot, app, text, at });
+  };
 
   #tell(line) { this.log(`nemesis: ${line}`); }
 
@@ -155,12 +163,12 @@ export class Trial {
     this.#tell('entities restored');
   }
 
-  /** Repeats `observe` until `rule` finds nothing. If the time runs out, the last observation stays for the checker. */
+  /** Repeats `observe` until `rule` finds no violation. If the time runs out, the last observation stays for the checker. */
   async #converge(rule, observe, limit_ms = patience_ms) {
     const end = performance.now() + limit_ms;
     for (let pause_ms = 100; performance.now() < end; pause_ms = Math.min(2 * pause_ms, 1000)) {
       await observe();
-      if (rule(new Timeline(this.history)).next().done) return;
+      if (![...rule(new Timeline(this.history))].some(isViolation)) return;
       await sleep(pause_ms);
     }
     throw new Error(`not in time: the end of ${rule.name}`);
@@ -211,6 +219,7 @@ export class Trial {
     await this.#converge(staleCopies, async () => {
       round.documents = { memory: await this.#documents('memory'), store: await this.#documents('store') };
     });
+    round.entitiesAfter = await this.#entityMetric('entities');
     await this.#converge(wrongLists, async () => {
       const list = async (_, { inquirer }) =>
         (await inquirer.call('presence', { room: rooms.team }))?.users.map(({ user }) => user);

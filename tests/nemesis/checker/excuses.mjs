@@ -1,0 +1,36 @@
+// A rule yields a finding for each observation that a cluster without faults would not allow. A finding is the sentence of a
+// violation, or { excuse }. README.md explains each excuse.
+
+export const excusesOfRules = {
+  refusedCalls: ['starting', 'ending'],
+  losses: ['recentJoin', 'lateJoin', 'overtaken', 'diedInFlight', 'diedHeld', 'told', 'sessionEnded'],
+  ignoredRemovals: ['onItsWay', 'senderDied', 'gap'],
+  falseGaps: ['holdEnded', 'overflow', 'strangers', 'blindMove', 'lateMove', 'filteredJoin', 'handover', 'endedHolding'],
+  closedBystanders: ['pausedPoll', 'missedRemoval'],
+  failedRecoveries: ['removed', 'closedByNode', 'holderCrashed', 'triedBefore', 'holderCutOff', 'gapWhileAway'],
+  dishonestAnswers: ['strangers', 'holdEnded', 'restarted', 'rejected', 'silent', 'unpublishedJoin'],
+  staleReads: ['split', 'lostCall', 'sideEnded'],
+  destroyedEntities: ['split', 'ownerEnded', 'inTransit'],
+  uncountedCalls: ['severalFaults'],
+  failedCalls: ['starting', 'ending', 'paused', 'crash', 'brokenLink', 'partition'],
+  lostChanges: ['rivalBranch', 'sideWithoutCopy', 'tangledFork', 'doubleCrash'],
+  miscountedChanges: ['unanswered', 'severalFaults', 'doubleCrash'],
+  wrongDifferences: ['split'],
+  misappliedPublishes: ['fork', 'doubleCrash'],
+  failedPublishes: ['starting', 'ending', 'paused', 'deadHost', 'brokenLink', 'partition'],
+  lostPublishes: ['rivalBranch', 'tangledFork', 'doubleCrash'],
+  miscountedEntries: ['unanswered', 'severalFaults', 'doubleCrash'],
+  brokenStreams: ['fork', 'doubleCrash'],
+  falseResets: ['lostBranch', 'reconnected', 'tangledFork', 'doubleCrash'],
+  crashes: ['silentPeer', 'deadPeer'],
+};
+
+/** The finding for `violation`. `excuses` says for each name whether it applies, and the first one that does is counted. */
+export function unless(excuses, violation) {
+  const excuse = Object.keys(excuses).find((name) => excuses[name]);
+  return excuse ? { excuse } : violation;
+}
+
+export const anyApplies = (excuses) => Object.values(excuses).some(Boolean);
+
+export const isViolation = (finding) => typeof finding === 'string';

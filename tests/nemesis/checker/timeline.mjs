@@ -1,0 +1,222 @@
+// A history with the questions that several rules ask. A period is { from, to }, and no period outlasts its round.
+import { separates } from './history.mjs';
+import { timeoutsAt } from './timeouts.mjs';
+
+export const overlaps = (period, from, to = from) => period.from <= to && from <= period.to;
+
+/** The first time from `time` on that is inside none of the periods. */
+function endOf(periods, time) {
+  const current = periods.find(({ from, to }) => from <= time && time < to);
+  return current ? endOf(periods, current.to) : time;
+}
+
+export class Timeline {
+  /** For each cut or pause, the period until the links work again. */
+  #outages;
+  /** For each boot that may have begun to serve without some member, the period until it has met them all. */
+  #searches;
+  #lines = new Map();
+
+  constructor(history) {
+    Object.assign(this, history, timeoutsAt(history.slowness));
+    this.rounds = history.rounds.map((round, i) => {
+      const to = history.rounds[i + 1]?.from ?? Infinity;
+      const has = (time) => time >= round.from && time < to;
+      return {
+        ...round, to, has,
+        name: `round ${i + 1}`,
+        faults: history.faults.filter((fault) => has(fault.from)),
+        started: history.boots.filter((boot) => has(boot.startedAt)),
+        ended: history.boots.filter((boot) => has(boot.endingAt)),
+      };
+    });
+    this.#outages = this.faults.map((fault) => ({ ...fault, ...this.#untilHealed(fault.from, this.#settledAt(fault)) }));
+    this.#searches = this.rounds.flatMap(({ started }) => started).flatMap((boot) => this.#searchOf(boot) ?? []);
+  }
+
+  #untilHealed(from, to) {
+    const round = this.roundAt(from);
+    return { from, to: Math.min(to, round.healedAt ?? round.to) };
+  }
+
+  #withReunion(period) { return { ...period, to: Math.min(period.to + this.reunion_ms, this.roundAt(period.from).to) }; }
+
+  #settledAt({ from, to = Infinity }) {
+    if (to - from < this.brief_ms) return to + this.catchUp_ms;
+    return to + this.relink_ms + (to - from > this.hold_ms ? this.heal_ms : 0);
+  }
+
+  /** The members find a seed by themselves. Any other node needs a seed that runs. */
+  #searchOf(boot) {
+    const { startedAt, readyAt = Infinity } = boot;
+    const seeds = this.boots.filter((seed) => seed.isSeed && !(seed.endingAt < readyAt));
+    const guidedAt = boot.isSeed ? 0 : Math.min(...seeds.map((seed) => seed.readyAt ?? Infinity));
+    const gaveUp = guidedAt > startedAt && readyAt - startedAt >= this.join_ms;
+    if (!gaveUp && !this.isShaken(startedAt, readyAt)) return null;
+    return { boot, ...this.#untilHealed(startedAt, endOf(this.#outages, Math.max(readyAt, guidedAt + this.relink_ms))) };
+  }
+
+  boot(id) { return this.boots.find((boot) => boot.id === id); }
+
+  roundAt(time) { return this.rounds.find((round) => round.has(time)); }
+
+  /** The matching lines that the nodes of `app` have logged between two times. A line may reach the test after its effect. */
+  logged(app, pattern, from, to) {
+    const key = `${app} ${pattern}`;
+    if (!this.#lines.has(key)) this.#lines.set(key, this.lines.filter((line) => line.app === app && pattern.test(line.text)));
+    return this.#lines.get(key).filter(({ at }) => from <= at && at <= to + this.grace_ms);
+  }
+
+  /** The cuts and pauses that were in effect, or had not settled, at some time between these two. */
+  outages(from, to) { return this.#outages.filter((outage) => overlaps(outage, from, to)); }
+
+  isShaken(from, to) { return this.outages(from, to).length > 0; }
+
+  /** Whether some node may have been unable to reach another, or has not known it. */
+  isUnsettled(from, to) { return this.isShaken(from, to) || this.#searches.some((search) => overlaps(search, from, to)); }
+
+  /** By when a message of this time must have reached all living nodes, or have been discarded. */
+  dueAt(time) { return endOf([...this.#outages, ...this.#searches], time + this.flight_ms); }
+
+  /** Whether something at `time` can be the report of what happened during this period. */
+  follows(time, from, to = from) { return from <= time && time <= this.dueAt(to) + this.grace_ms; }
+
+  wasPaused({ host }, from, to) {
+    return this.outages(from, to).some(({ kind, side }) => kind === 'pause' && side.includes(host));
+  }
+
+  mayBeStrangers(one, other, from, to) {
+    return one !== other && this.#searches.some((search) => [one, other].includes(search.boot) && overlaps(search, from, to));
+  }
+
+  /** Whether the backends of two boots may have had no link. Gossip can make a node give up a member that it reaches itself. */
+  mayBeCutOff(one, other, from, to = from) {
+    const gaveUp = (boot, { host }, outage) =>
+      this.logged('backend', new RegExp(`member ${host} .* is down`), outage.from, to).some((line) => line.boot === boot.id);
+    return this.mayBeStrangers(one, other, from, to) || this.outages(from, to)
+      .some((outage) => separates(outage, one, other) || gaveUp(one, other, outage) || gaveUp(other, one, outage));
+  }
+
+  holdMayHaveEnded(one, other, from, to = from) {
+    const between = this.#outages.filter((outage) => separates(outage, one, other));
+    return between.some((outage) => {
+      const beyond = { from: outage.from + this.hold_ms, to: endOf(between, outage.from) };
+      return beyond.from < beyond.to && overlaps(beyond, from, to);
+    });
+  }
+
+  /** The periods in which shards may have waited for a link or a member, if they overlap these times. */
+  stalls(from, to) {
+    return [...this.#outages, ...this.#searches].map((one) => this.#withReunion(one)).filter((one) => overlaps(one, from, to));
+  }
+
+  /**
+   * Whether two parts of a cluster may have served without each other. That takes a start without some member, or a node that has
+   * logged the loss of a living one. Behind a firewall that rejects, a suspicion is enough.
+   */
+  maySplit(app, from, to) {
+    const isOfLiving = ({ text, at }) =>
+      this.boots.some(({ host, startedAt, endedAt }) => text.includes(`member ${host} `) && startedAt < at && !(endedAt < at));
+    const splits = (stall) => stall.boot ||
+      this.logged(app, stall.kind === 'reject' ? / is (down|suspect)/ : / is down/, stall.from, stall.to).some(isOfLiving);
+    // The sides cannot merge while a further fault stalls the shards.
+    const stalls = this.stalls(0, Infinity);
+    return stalls.some((stall) => overlaps({ from: stall.from, to: endOf(stalls, stall.from) }, from, to) && splits(stall));
+  }
+
+  /** From the end of a boot until the others have taken over its shards. Only their logs can show a slow detection. */
+  takeoverOf(app, { host, endingAt, endedAt = Infinity }) {
+    const verdicts = this.logged(app, new RegExp(`member ${host} .* is down`), endingAt, endedAt + this.loneDetection_ms);
+    const noticedAt = Math.max(endedAt + this.detection_ms, ...verdicts.map(({ at }) => at));
+    return this.#withReunion(this.#untilHealed(endingAt, endOf(this.#outages, noticedAt)));
+  }
+
+  /** The killed boots whose shards may have had no owner at some time between these two. */
+  crashed(app, from, to) { return this.boots.filter((boot) => boot.killed && overlaps(this.takeoverOf(app, boot), from, to)); }
+
+  /** Whether the boot has ended without a chance to hand its state over. */
+  endedAbruptly(boot) { return boot.killed || this.isShaken(boot.endingAt, boot.endedAt); }
+
+  /** The excuses for a failed call at a node that does not serve. */
+  unready({ boot, sentAt, answeredAt }) {
+    const { readyAt, endingAt } = this.boot(boot);
+    return { starting: !(readyAt < sentAt), ending: endingAt < answeredAt };
+  }
+
+  /** Admission waits a second for the other nodes, so a quicker one in a calm cluster has reached them all. */
+  isConfirmed({ askedAt, from }) { return from - askedAt < 1000 && !this.isShaken(askedAt, from); }
+
+  /** From when all nodes must know the rooms of this connection. */
+  knownAt(connection) { return connection.from + (this.isConfirmed(connection) ? 0 : this.grace_ms); }
+
+  /** The boots that may have had the session between two times. A node that stops may hand the session to any other. */
+  holdersOf({ connections }, from, to) {
+    return connections.flatMap((connection, i) => {
+      const [home, leftAt] = [this.boot(connection.boot), connections[i + 1]?.from ?? Infinity];
+      if (!overlaps({ from: connection.askedAt, to: leftAt }, from, to)) return [];
+      if (home.killed || !(home.endingAt < Math.min(leftAt, to))) return [home];
+      return this.boots.filter((boot) => boot.startedAt < to && !(boot.endedAt < home.endingAt));
+    });
+  }
+
+  /** Whether a fault may have kept the event or command from the session until `time`. */
+  mayBeHeld(message, session, time = message.sentAt) {
+    const { sentAt, answeredAt = sentAt } = message;
+    const [sender, arrival] = [this.boot(message.boot), answeredAt + this.flight_ms];
+    return time <= this.dueAt(answeredAt) && this.holdersOf(session, sentAt, arrival)
+      .some((holder) => this.mayBeCutOff(sender, holder, sentAt, arrival) || this.wasPaused(holder, sentAt, arrival));
+  }
+
+  mayBeOnItsWay(message, session, time) {
+    return !(time > message.answeredAt + this.flight_ms) || this.mayBeHeld(message, session, time);
+  }
+
+  /** Whether the boot has ended while it may have held messages. A node that stops logs their loss. */
+  endedHolding({ id, killed, endingAt, endedAt = Infinity }) {
+    return this.isUnsettled(endingAt, endedAt) &&
+      (killed || this.logged('backend', /this node leaves/, endingAt, endedAt).some(({ boot }) => boot === id));
+  }
+
+  /** The excuses for a message that has ended with its node. A node that stops tells any lasting member what it held. */
+  mayHaveDiedWith(message, session) {
+    const [sender, round] = [this.boot(message.boot), this.roundAt(message.sentAt)];
+    if (!round.ended.includes(sender)) return {};
+    const { killed, endingAt, endedAt } = sender;
+    const isWitness = (boot) =>
+      boot.startedAt < round.from && !(boot.endingAt < round.to) && !this.mayBeCutOff(sender, boot, endingAt, endedAt);
+    return {
+      diedInFlight: killed && endingAt < message.answeredAt + this.flight_ms,
+      diedHeld: this.mayBeHeld(message, session, endingAt) && this.endedHolding(sender) &&
+        (killed || !this.boots.some(isWitness)),
+    };
+  }
+
+  /** By when a node must know that a member has ended with messages for it. It may have to wait for the end of the hold. */
+  endKnownAt({ endedAt = Infinity }) { return Math.max(this.dueAt(endedAt), endedAt + this.loneDetection_ms) + this.hold_ms; }
+
+  /** The gaps that nodes of the session have reported for the node of `message`, if a fault may have held that message. */
+  gapsFor(session, message) {
+    if (!this.mayBeHeld(message, session)) return [];
+    const [sender, dueAt] = [this.boot(message.boot), this.dueAt(message.answeredAt)];
+    const until = (sender.endingAt < dueAt ? this.endKnownAt(sender) : dueAt) + this.grace_ms;
+    return this.gaps.filter(({ boot, peer, at }) => peer === sender.host && at > message.sentAt && at < until &&
+      this.holdersOf(session, message.sentAt, at).includes(this.boot(boot)));
+  }
+
+  /** The connections with which the session has come to another node while `sender` may have been silent for either node. */
+  blindMoves(session, sender) {
+    return session.connections.filter(({ boot, askedAt, from }, i) => i > 0 && boot !== session.connections[i - 1].boot &&
+      this.holdersOf(session, askedAt, from).some((holder) => this.mayBeCutOff(sender, holder, askedAt, from)));
+  }
+
+  /** Whether a blind move may have kept a removal of its own user from the session, and that can show at `time`. */
+  mayLackRemoval(session, time) {
+    return this.commandsFor(session).some((command) => command.op !== 'join' &&
+      this.blindMoves(session, this.boot(command.boot)).some(({ askedAt, from }) =>
+        command.sentAt < from && this.mayBeHeld(command, session, askedAt) && this.follows(time, from)));
+  }
+
+  commandsFor({ user, connections }) {
+    return this.commands.filter((command) => command.user === user && command.sentAt > connections[0].askedAt);
+  }
+}
