@@ -171,7 +171,8 @@ class InRoot:
         with self.running(redis, 'Ready to accept connections'):
             for place in AUTHORITIES:
                 with self.subTest(place), self.trusting(certificate, place):
-                    sh(*self.inside(*emit))
+                    # The program learns from Redis's reply that nobody has subscribed.
+                    self.assertIn('no server with the key', attempt(*self.inside(*emit)).stderr)
                     self.assertIn('certificate', attempt(*self.inside('SSL_CERT_DIR=/tmp', *emit)).stderr)
             self.assertIn('certificate', attempt(*self.inside(*emit)).stderr)
 
