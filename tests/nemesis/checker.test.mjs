@@ -96,6 +96,7 @@ const secondLoss = (history) => history.calls.push({ app: 'memory', key: 'other'
 const pause = fault('pause', ['n2'], ['n0', 'n1']);
 const laterCut = fault('cut', ['n2'], ['n0', 'n1'], 15_000);
 const leavesOther = (more) => command('leave', 9000, { room: 'other', ...more });
+const strangersLeave = all(silentSender, lateStart, leavesOther({ user: 'bob' }));
 const uses = (fields) => (history) => Object.assign(history.usage[0], fields);
 
 const accepted = {
@@ -115,6 +116,8 @@ const accepted = {
   'the loss of held events with their session': [cut, startsAnew, gets()],
   'a leave that a crash loses': [cut, command('leave', 6000, elsewhere), ends(true, 9000, 1), lastAfterHealing],
   'a gap for a join in a partition': [cut, connection({ joinedAt: 5100 }), gap({ cause: 'unreachable' })],
+  'the end of a session whose new node never gets a removal': [strangersLeave, moves, isClosed],
+  'a new session at a node that never gets a removal': [strangersLeave, startsAnew],
   'the end of a poll at a paused node': [pause, polls, isClosed],
   'a new session after a leave while away': [command('leave', 15_050, { answer: complete }), startsAnew],
   'a new session after the crash of its node': [ends(true, 14_900, 2), startsAnew],

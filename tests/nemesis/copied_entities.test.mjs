@@ -2,7 +2,7 @@
 import { emptyHistory } from './checker/history.mjs';
 import {
   all, brokenLink, crash, cut, declareCases, doubleCrash, fourBoots, grows, longAgo, nextCrash, nothingLogged,
-  pause, stop, tangle,
+  pause, restartBetweenCrashes, stop, tangle,
 } from './lib/made_up.mjs';
 
 const callOf = (boot, sentAt, fields) => ({ app: 'copied', key: 'doc', boot, sentAt, answeredAt: sentAt + 10, ...fields });
@@ -43,6 +43,7 @@ const inEach = (what, change) =>
 declareCases(flawless, {
   ...inEach('no loss', all()),
   'a loss in a double crash': [doubleCrash, keeps(), reads(16_000)],
+  'a loss that a new node does not log': [restartBetweenCrashes, keeps(), counts(4)],
   'a count in a double crash': [doubleCrash, counts(1)],
   'a count of changes that were not answered': [rivalWins, counts(3)],
   'a timeout behind a broken link': [brokenLink, fails('outcome_unknown')],

@@ -2,7 +2,7 @@
 import { emptyHistory } from './checker/history.mjs';
 import {
   all, brokenLink, crash, cut, declareCases, doubleCrash, fourBoots, grows, longAgo, nextCrash, nothingLogged,
-  pause, stop, tangle,
+  pause, restartBetweenCrashes, stop, tangle,
 } from './lib/made_up.mjs';
 
 const room = 'log';
@@ -69,6 +69,8 @@ const accepted = {
   'either order of publishes that overlap': [changes(1, { answeredAt: 12_000 }), allHave(0, 2, 1)],
   'a loss and a reset after two crashes at once': [doubleCrash, counts(1), allHave(2), adaGets(0, 1, reset('start'), 2)],
   'a repeat with another position after a double crash': [doubleCrash, repeats('q2')],
+  'a loss that a new node does not log':
+    [restartBetweenCrashes, counts(1), repeats('q2'), allHave(2), adaGets(0, 1, reset('start'), 2)],
   'a loss and a reset among several cuts': [tangle, allHave(0, 1), adaGets(0, reset('p1'))],
   'a count of entries that were not answered': [adaLoses, counts(2)],
   'a timeout behind a broken link': [brokenLink, fails('outcome_unknown')],

@@ -39,8 +39,7 @@ function mayBeDiscarded(timeline, round, change) {
 export function* lostChanges(timeline) {
   for (const round of audited(timeline)) {
     for (const change of lostIn(timeline, round)) {
-      const doubleCrash = mayLoseAllCopies(timeline, 'copied', round, change);
-      yield unless({ ...mayBeDiscarded(timeline, round, change), doubleCrash },
+      yield unless({ ...mayBeDiscarded(timeline, round, change), ...mayLoseAllCopies(timeline, 'copied', round, change) },
         `${round.name} lost the answered ${describe(change)}`);
     }
   }
@@ -57,7 +56,7 @@ export function* miscountedChanges(timeline) {
     yield unless({
       unanswered: forked && counted > lost,
       severalFaults: forked && !soleFault(round),
-      doubleCrash: doubleCrashes(timeline, 'copied', round).length > 0,
+      ...doubleCrashes(timeline, 'copied', round),
     }, `${round.name} lost ${lost} answered changes, and the nodes counted ${counted}`);
   }
 }

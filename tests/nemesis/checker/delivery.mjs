@@ -71,7 +71,8 @@ function mayBeMissed(timeline, session, event, skippedAt) {
     told: gaps.some((gap) => session.notices.some((at) => at > Math.max(event.sentAt, gap.at - grace_ms))),
     sessionEnded: (isLast && end < timeline.roundAt(event.sentAt).flushedAt && timeline.mayBeOnItsWay(event, session, end)) ||
       gaps.some((gap) => end < gap.at + grace_ms) ||
-      (end < skippedAt + grace_ms && timeline.mayBeHeld(event, session) && timeline.mayLackRemoval(session, end)),
+      (end < skippedAt + grace_ms && end < timeline.dueAt(event.sentAt) + grace_ms &&
+        timeline.mayBeHeld(event, session) && anyApplies(timeline.mayLackRemoval(session, end))),
   };
 }
 
@@ -168,7 +169,7 @@ export function* closedBystanders(timeline) {
       if (timeline.commandsFor(session).some(({ op, sentAt }) => op === 'disconnect' && sentAt < to)) continue;
       yield unless({
         pausedPoll: session.transport === 'polling' && timeline.wasPaused(timeline.boot(boot), to),
-        missedRemoval: to === session.connections.at(-1).to && timeline.mayLackRemoval(session, to),
+        ...to === session.connections.at(-1).to && timeline.mayLackRemoval(session, to),
       }, `${session.user} lost its connection to ${boot} at ${seconds(to)}: ${reason}`);
     }
   }

@@ -1,27 +1,29 @@
 // A rule yields a finding for each observation that a cluster without faults would not allow. A finding is the sentence of a
 // violation, or { excuse }. README.md explains each excuse.
 
+const doubleCrashes = ['doubleCrash', 'unloggedDoubleCrash'];
+
 export const excusesOfRules = {
   refusedCalls: ['starting', 'ending'],
   losses: ['recentJoin', 'lateJoin', 'overtaken', 'diedInFlight', 'diedHeld', 'told', 'sessionEnded'],
   ignoredRemovals: ['onItsWay', 'senderDied', 'gap'],
   falseGaps: ['holdEnded', 'overflow', 'strangers', 'blindMove', 'lateMove', 'filteredJoin', 'handover', 'endedHolding'],
-  closedBystanders: ['pausedPoll', 'missedRemoval'],
-  failedRecoveries: ['removed', 'closedByNode', 'holderCrashed', 'triedBefore', 'holderCutOff', 'gapWhileAway'],
+  closedBystanders: ['pausedPoll', 'missedRemoval', 'unknownRemoval'],
+  failedRecoveries: ['removed', 'closedByNode', 'holderCrashed', 'triedBefore', 'holderCutOff', 'gapWhileAway', 'unknownRemoval'],
   dishonestAnswers: ['strangers', 'holdEnded', 'restarted', 'rejected', 'silent', 'unpublishedJoin'],
   staleReads: ['split', 'lostCall', 'sideEnded'],
   destroyedEntities: ['split', 'ownerEnded', 'inTransit'],
   uncountedCalls: ['severalFaults'],
   failedCalls: ['starting', 'ending', 'paused', 'crash', 'brokenLink', 'partition'],
-  lostChanges: ['rivalBranch', 'sideWithoutCopy', 'tangledFork', 'doubleCrash'],
-  miscountedChanges: ['unanswered', 'severalFaults', 'doubleCrash'],
+  lostChanges: ['rivalBranch', 'sideWithoutCopy', 'tangledFork', ...doubleCrashes],
+  miscountedChanges: ['unanswered', 'severalFaults', ...doubleCrashes],
   wrongDifferences: ['split'],
-  misappliedPublishes: ['fork', 'doubleCrash'],
+  misappliedPublishes: ['fork', ...doubleCrashes],
   failedPublishes: ['starting', 'ending', 'paused', 'deadHost', 'brokenLink', 'partition'],
-  lostPublishes: ['rivalBranch', 'tangledFork', 'doubleCrash'],
-  miscountedEntries: ['unanswered', 'severalFaults', 'doubleCrash'],
-  brokenStreams: ['fork', 'doubleCrash'],
-  falseResets: ['lostBranch', 'reconnected', 'tangledFork', 'doubleCrash'],
+  lostPublishes: ['rivalBranch', 'tangledFork', ...doubleCrashes],
+  miscountedEntries: ['unanswered', 'severalFaults', ...doubleCrashes],
+  brokenStreams: ['fork', ...doubleCrashes],
+  falseResets: ['lostBranch', 'reconnected', 'tangledFork', ...doubleCrashes],
   crashes: ['silentPeer', 'deadPeer'],
 };
 

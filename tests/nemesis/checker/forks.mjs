@@ -12,23 +12,28 @@ export const mayFork = (timeline, app, from, to) =>
 export const hasFork = (timeline, app, round) => mayFork(timeline, app, round.from, round.to);
 
 /**
- * The takeovers of the nodes that have ended abruptly before the copies of another such node were restored. They count only if a
- * node has logged that shards have lost all their holders.
+ * The excuses for a round in which a node has ended abruptly before the copies of another such node were restored. `matters` gets
+ * the period of the second takeover. A node must log the emptied shards, unless it is too new to know that they were served.
  */
-export function doubleCrashes(timeline, app, round) {
+export function doubleCrashes(timeline, app, round, matters = () => true) {
   const [restorations, loss] = app === 'copied'
     ? [timeline.entityRestorations, /entities doc: shards begin empty/]
     : [timeline.restorations, /history: \d+ shards begin empty/];
   const ends = round.ended.filter((boot) => timeline.endedAbruptly(boot)).map((boot) => timeline.takeoverOf(app, boot));
   const interrupts = (second, first) => first !== second && overlaps(first, second.from) &&
     !restorations.some((at) => first.from < at && at < second.from);
-  return ends.filter((end) =>
-    ends.some((first) => interrupts(end, first)) && timeline.logged(app, loss, round.from, end.to).length > 0);
+  const doubles = ends.filter((end) => ends.some((first) => interrupts(end, first)) && matters(end));
+  const hasNewOwner = (second) => round.started.some(({ startedAt, readyAt }) =>
+    ends.some((first) => interrupts(second, first) && first.from < readyAt && startedAt < second.to));
+  return {
+    doubleCrash: doubles.some(({ to }) => timeline.logged(app, loss, round.from, to).length > 0),
+    unloggedDoubleCrash: doubles.some(hasNewOwner),
+  };
 }
 
-/** Whether a double crash of the round may have taken all copies of what the request has written. */
+/** The excuses for a double crash that may have taken all copies of what the request has written. */
 export const mayLoseAllCopies = (timeline, app, round, { sentAt }) =>
-  doubleCrashes(timeline, app, round).some(({ to }) => sentAt < to);
+  doubleCrashes(timeline, app, round, ({ to }) => sentAt < to);
 
 /** The excuses for a request that has waited in vain for its shard. A broken link leaves both its ends in the cluster. */
 export function mayBeStalled(timeline, { sentAt, answeredAt }) {

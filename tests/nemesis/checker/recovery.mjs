@@ -12,6 +12,7 @@ function mayBeLost(timeline, session, last, next) {
     [...holders, target].some(({ id }) => id === boot);
   const endsSession = (command) =>
     command.op !== 'join' && command.sentAt < next.from && timeline.mayBeOnItsWay(command, session, last.to);
+  const withAttempt = { ...session, connections: [...session.connections, next] };
   return {
     removed: timeline.commandsFor(session).some(endsSession),
     closedByNode: !last.closedByClient && !(source.endingAt < last.to), // `closedBystanders` judges that.
@@ -20,6 +21,7 @@ function mayBeLost(timeline, session, last, next) {
     triedBefore: next.triedBefore?.map((id) => timeline.boot(id)).some((boot) => hasCrashed(boot) && boot.endingAt > last.to),
     holderCutOff: holders.some((holder) => timeline.mayBeCutOff(holder, target, movedFrom, next.from)),
     gapWhileAway: timeline.gaps.some(wasAwayAt),
+    unknownRemoval: timeline.mayLackRemoval(withAttempt, next.from).unknownRemoval,
   };
 }
 

@@ -24,7 +24,7 @@ function attemptsOf({ publishes }) {
 /** The excuses for an entry that does not keep its place in this round. `publishes` are its attempts. */
 const mayBeDisplaced = (timeline, round, publishes) => ({
   fork: publishes.some(({ sentAt, answeredAt }) => round.has(sentAt) && mayFork(timeline, 'backend', sentAt, answeredAt)),
-  doubleCrash: publishes.some((publish) => mayLoseAllCopies(timeline, 'backend', round, publish)),
+  ...publishes[0] && mayLoseAllCopies(timeline, 'backend', round, publishes[0]),
 });
 
 function partitionOf(timeline, round) {
@@ -98,11 +98,11 @@ export function* lostPublishes(timeline) {
   for (const round of audited(timeline)) {
     const partition = partitionOf(timeline, round);
     for (const publish of lostIn(timeline, round)) {
-      const { fork, doubleCrash } = mayBeDisplaced(timeline, round, [publish]);
+      const { fork, ...crashes } = mayBeDisplaced(timeline, round, [publish]);
       yield unless({
         rivalBranch: fork && partition?.publishesOn(!partition.sideOf(publish), publish.room).length > 0,
         tangledFork: fork && !partition,
-        doubleCrash,
+        ...crashes,
       }, `${round.name} lost the answered ${describe(publish)}`);
     }
   }
@@ -139,7 +139,7 @@ export function* miscountedEntries(timeline) {
       yield unless({
         unanswered: forked && counted > lost && !round.branches,
         severalFaults: forked && !partition,
-        doubleCrash: doubleCrashes(timeline, 'backend', round).length > 0,
+        ...doubleCrashes(timeline, 'backend', round),
       }, `${round.name} discarded ${lost} answered entries, and the nodes counted ${counted}`);
     }
     const isLogged = timeline.discards.some(({ at }) => round.has(at));
@@ -208,7 +208,7 @@ function mayBeReset(timeline, round, { user, room }, at) {
   const forked = mayFork(timeline, 'backend', at);
   if (!partition || !forked) {
     // The readers of a room that has lost all copies get their reset only with the next entry, which may be that of the audit.
-    return { tangledFork: forked, doubleCrash: doubleCrashes(timeline, 'backend', round).some(({ from }) => from < at) };
+    return { tangledFork: forked, ...doubleCrashes(timeline, 'backend', round, ({ from }) => from < at) };
   }
   const connection = connectionsOf(timeline, user).findLast(({ from }) => from <= at);
   return {

@@ -209,11 +209,18 @@ export class Timeline {
       this.holdersOf(session, askedAt, from).some((holder) => this.mayBeCutOff(sender, holder, askedAt, from)));
   }
 
-  /** Whether a blind move may have kept a removal of its own user from the session, and that can show at `time`. */
+  /**
+   * The excuses for a session that ends at `time`, because a blind move may have kept a removal from it. That of another user
+   * counts only if its source had not met the new node, which therefore never learns whom it selects.
+   */
   mayLackRemoval(session, time) {
-    return this.commandsFor(session).some((command) => command.op !== 'join' &&
-      this.blindMoves(session, this.boot(command.boot)).some(({ askedAt, from }) =>
-        command.sentAt < from && this.mayBeHeld(command, session, askedAt) && this.follows(time, from)));
+    const movesWithout = (command) => this.blindMoves(session, this.boot(command.boot)).filter(({ askedAt, from }) =>
+      command.op !== 'join' && command.sentAt < from && this.mayBeHeld(command, session, askedAt) && this.follows(time, from));
+    return {
+      missedRemoval: this.commandsFor(session).some((command) => movesWithout(command).length > 0),
+      unknownRemoval: this.commands.some((command) => command.boot && movesWithout(command)
+        .some(({ boot, from }) => this.mayBeStrangers(this.boot(command.boot), this.boot(boot), command.sentAt, from))),
+    };
   }
 
   commandsFor({ user, connections }) {

@@ -25,6 +25,8 @@ export const ends = (index, endingAt, killed) => (history) =>
 export const [stop, crash, nextCrash] = [ends(0, 13_000, false), ends(0, 13_000, true), ends(3, 15_000, true)];
 export const doubleCrash = all(crash, nextCrash,
   logs('n1.1', 'entities doc: shards begin empty', 16_000), logs('n1.1', 'history: 40 shards begin empty', 16_000));
+export const restartBetweenCrashes =
+  all(crash, nextCrash, (history) => history.boots.push({ ...fourBoots()[0], id: 'n0.2', startedAt: 14_000, readyAt: 16_000 }));
 export const brokenLink = fault('cut', ['n2'], ['n1']);
 export const grows = (history) => Object.assign(history.boots[3], { startedAt: 6000, readyAt: 7000 });
 

@@ -91,6 +91,18 @@ const rolls = {
     }, { idle: true });
   },
 
+  /** n4 never gets the removal of n2, so it cannot tell that the removal selects none of the sessions that have come from n0. */
+  async removal_before_meeting(trial) {
+    await trial.begin(firstHosts);
+    await trial.round(() => trial.disturb('cut', ['n2', 'n3'], [...seeds, 'n4'], async () => {
+      await trial.together(seeds);
+      await publisherOf(trial, 'n2').command('leave', 'nobody', rooms.secret);
+      await trial.start('n4');
+      await trial.together([...seeds, 'n4']);
+      await move(trial, trial.workload.travellers('n0'), 'n4');
+    }), { idle: true });
+  },
+
   async gap_before_roll(trial) {
     await trial.begin(three, { hold_ms: 3000 });
     await trial.round(async () => {
