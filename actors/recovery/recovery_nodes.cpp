@@ -52,8 +52,9 @@ std::unique_lock<std::mutex> recovery::hear(const node_id& origin, cluster::mess
   std::unique_lock lock(service_->cursors_mutex);
   const bool is_published = retention_of(what) == cluster::retention::held;
   if (*serial != 0) {
-    service_->cursors.hear(origin, *serial,
-                           is_published && !std::holds_alternative<cluster::broadcast>(what));
+    service_->cursors.hear(origin, *serial);
+    if (const auto* const which = removal_selection_of(what); which != nullptr && is_published)
+      service_->cursors.hear_removal(origin, *serial, *scoped_name_of(what), which->rooms);
   } else if (is_published) {
     service_->cursors.hear_uncounted(origin);
     service_->settle_cursors(*this);

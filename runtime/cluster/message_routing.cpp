@@ -146,4 +146,13 @@ std::uint64_t removal_serial_of(const message& m) {
       m);
 }
 
+const selection* removal_selection_of(const message& m) {
+  return std::visit(
+      []<class Kind>(const Kind& it) -> const selection* {
+        if constexpr (is_removal<Kind>) return &it.which;
+        return nullptr;
+      },
+      m);
+}
+
 }  // namespace gossamer::cluster

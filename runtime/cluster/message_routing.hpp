@@ -39,4 +39,7 @@ namespace gossamer::cluster {
 /// release 0.3.
 [[nodiscard]] std::uint64_t removal_serial_of(const message& m);
 
+/// The sockets that a leave, a disconnect or a close selects. Null for other messages.
+[[nodiscard]] const selection* removal_selection_of(const message& m);
+
 }  // namespace gossamer::cluster

@@ -1,5 +1,7 @@
 #include "runtime/handover/cursor_table.hpp"
 
+#include "runtime/directory/key.hpp"
+
 #include <algorithm>
 
 namespace gossamer::handover {
@@ -30,8 +32,16 @@ std::vector<cursor_place> places_of(const cursor_list& cursors) {
 
 // -- origins --------------------------------------------------------------------------------------
 
-void cursor_table::hear(const node_id& origin, std::uint64_t serial, bool is_removal) {
-  if (is_removal) removals_[origin] = serial;
+void cursor_table::hear_removal(const node_id& origin, std::uint64_t serial, std::string_view nsp,
+                                const std::vector<std::string>& rooms) {
+  const directory::key_maker make(directory::key_secret{});
+  std::vector<std::uint64_t> keys;
+  if (rooms.empty()) keys.push_back(make.nsp(nsp));
+  for (const auto& room : rooms) keys.push_back(make.room(nsp, room).hash);
+  removals_[origin].add(serial, keys);
+}
+
+void cursor_table::hear(const node_id& origin, std::uint64_t serial) {
   std::uint64_t& last = heard_[origin];
   last = std::max(last, serial);
 }
@@ -56,11 +66,16 @@ void cursor_table::hear_uncounted(const node_id& origin) {
 
 // A removal that has come before the session, or will never come, needs no query. Events could
 // precede its answer.
-bool cursor_table::lacks_removal(const cursor_place& place) const {
+bool cursor_table::lacks_removal(const cursor_place& place, std::string_view nsp,
+                                 const offered_session& session) const {
   const auto* const origin = roster_.find(place.origin);
   if (origin != nullptr && place.after < origin->missed_removal) return true;
-  const auto removal = removals_.find(place.origin);
-  return removal != removals_.end() && place.after < std::min(removal->second, place.through);
+  const auto heard = removals_.find(place.origin);
+  if (heard == removals_.end()) return false;
+  const directory::key_maker make(directory::key_secret{});
+  std::vector keys{make.nsp(nsp), make.room(nsp, session.id.text()).hash};
+  for (const auto& room : session.rooms) keys.push_back(make.room(nsp, room).hash);
+  return heard->second.selects(keys, place.after, place.through);
 }
 
 void cursor_table::set_roster(const cluster::roster& now, time_point time) {
@@ -115,7 +130,7 @@ cursor_list cursor_table::open(const std::string& nsp, const offered_session& se
   const auto add = [&](cursor_place place) {
     const auto heard = cuts.heard.find(place.origin);
     place.through = std::max(place.through, heard == cuts.heard.end() ? 0 : heard->second);
-    if (lacks_removal(place)) {
+    if (lacks_removal(place, nsp, session)) {
       auto ended = std::make_shared<origin_cursor>();
       ended->state = cursor_state::lacks_removals;
       return made.push_back(std::move(ended));

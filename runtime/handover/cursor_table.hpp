@@ -3,7 +3,7 @@
 // Such a session gets a *cursor*: the origin's last serial that its old node had. It skips the
 // origin's events up to there, so it gets none twice. When the origin can be reached again, this
 // node asks it whether any later message has not come here, or has come before the session. A lost
-// event is a gap. A lost removal ends the session, because it may have taken away its access.
+// event is a gap. A lost removal ends the sessions that it may have selected.
 //
 // A session that moves again before the answer takes its cursor along.
 //
@@ -14,6 +14,7 @@
 
 #include "runtime/base/time.hpp"
 #include "runtime/cluster/message.hpp"
+#include "runtime/cluster/removal_index.hpp"
 #include "runtime/cluster/service.hpp"
 #include "runtime/handover/session_codec.hpp"
 
@@ -24,6 +25,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -68,7 +70,10 @@ class cursor_table {
   };
 
   /// A message with a serial has arrived.
-  void hear(const node_id& origin, std::uint64_t serial, bool is_removal = false);
+  void hear(const node_id& origin, std::uint64_t serial);
+  /// That message was a removal of the sockets in these rooms, or without rooms of all.
+  void hear_removal(const node_id& origin, std::uint64_t serial, std::string_view nsp,
+                    const std::vector<std::string>& rooms);
   /// A broadcast or removal of release 0.3 has arrived. No cursor can place it.
   void hear_uncounted(const node_id& origin);
   [[nodiscard]] const origin_serials& heard() const { return heard_; }
@@ -106,12 +111,13 @@ class cursor_table {
   /// Gives each open cursor of this origin the state `state_of(place)`, which may be `open`.
   template <class StateOf>
   void review(const node_id& origin, StateOf state_of);
-  [[nodiscard]] bool lacks_removal(const cursor_place& place) const;
+  [[nodiscard]] bool lacks_removal(const cursor_place& place, std::string_view nsp,
+                                   const offered_session& session) const;
   void origin_ended(const node_id& origin);
 
   cluster::roster roster_;
   origin_serials heard_;
-  origin_serials removals_;  // the last ones
+  std::map<node_id, cluster::removal_index> removals_;
   std::map<node_id, time_point> gone_since_;
   std::map<node_id, open_cursors> open_;
   std::uint64_t last_number_ = 0;

@@ -41,12 +41,13 @@ void gap_detector::met(time_point now, const node_id& who) {
 
 // -- sessions that have moved ---------------------------------------------------------------------
 
-void gap_detector::count(cluster::message& m, bool is_filtered) {
+void gap_detector::count(cluster::message& m, bool is_filtered,
+                         std::span<const std::uint64_t> removed) {
   std::uint64_t* const serial = serial_of(m);
   if (serial == nullptr) return;
   *serial = ++serial_;
   if (!std::holds_alternative<cluster::broadcast>(m)) {
-    removals_.add(serial_);
+    removals_.add(serial_, removed);
   } else if (!is_filtered) {
     unfiltered_.add(serial_);
   }
@@ -72,7 +73,8 @@ cluster::cursor_answer gap_detector::answer(const node_id& from,
     const bool was_sent = std::ranges::count(one->to, static_cast<std::uint32_t>(from.low)) != 0;
     lacks_events = (was_early || !was_sent) && rooms.contains(one->room);
   }
-  return {query.nsp, query.number, lacks_events, removals_.has_any(query.after, through), serial_};
+  return {query.nsp, query.number, lacks_events,
+          removals_.selects(query.room_keys, query.after, through), serial_};
 }
 
 // -- filtered rooms -------------------------------------------------------------------------------

@@ -15,6 +15,7 @@
 #pragma once
 
 #include "runtime/cluster/exchange.hpp"
+#include "runtime/cluster/removal_index.hpp"
 #include "runtime/directory/key.hpp"
 #include "runtime/membership/record.hpp"
 #include "runtime/node/serial_set.hpp"
@@ -48,8 +49,8 @@ class gap_detector {
   // What happens on this node.
   void client_arrived(time_point now) { first_client_at_ = std::min(first_client_at_, now); }
   void published(time_point at) { published_at_ = std::max(published_at_, at); }
-  /// Gives a held message its serial, if it has one.
-  void count(cluster::message& m, bool is_filtered);
+  /// Gives a held message its serial, if it has one. See `node_core::publish` for `removed`.
+  void count(cluster::message& m, bool is_filtered, std::span<const std::uint64_t> removed);
   [[nodiscard]] std::uint64_t serial() const { return serial_; }
   /// The last counted message, which is for these rooms, has gone only to the nodes `to`.
   void filtered(time_point now, std::span<const directory::room_key> rooms,
@@ -105,7 +106,7 @@ class gap_detector {
   std::uint64_t serial_ = 0;
   std::uint64_t forgotten_serial_ = 0;  // the last one that has left `filtered_`
   serial_set unfiltered_;               // broadcasts that went to all peers
-  serial_set removals_;
+  cluster::removal_index removals_;
   // A peer gets all that was sent to it after this serial.
   std::map<node_id, std::uint64_t> complete_after_;
   std::deque<node_id> ended_;               // sources whose gap is reported

@@ -473,7 +473,8 @@ error_code node_core::send(time_point now, std::span<const node_id> to, const cl
 
 result<std::vector<node_id>> node_core::publish(time_point now,
                                                 std::span<const directory::room_key> rooms,
-                                                cluster::message& m, cluster::priority how) {
+                                                cluster::message& m, cluster::priority how,
+                                                std::span<const std::uint64_t> removed) {
   std::vector<node_id> to = interested(now, rooms);
   if (how != cluster::priority::optional && retention_of(m) == cluster::retention::held) {
     if (now >= silent_check_at_) {
@@ -486,7 +487,7 @@ result<std::vector<node_id>> node_core::publish(time_point now,
     const bool is_filtered = to.size() < swim_.live().size();
     to.insert(to.end(), exchange_.absent().begin(), exchange_.absent().end());
     gaps_.published(now);
-    gaps_.count(m, is_filtered);
+    gaps_.count(m, is_filtered, removed);
     if (is_filtered) gaps_.filtered(now, rooms, to);
   }
   if (const error_code unsent = send(now, to, m, how)) return unsent;

@@ -149,8 +149,10 @@ class node_core {
   /// Sends an event or a command to the `interested` members. A held message also goes to the
   /// members that are silent or down, and gets its serial. Do not call it while the node
   /// `is_joining`. Returns the receivers. Errors: those of `send`.
+  /// `removed` has the keys of the rooms that a removal selects.
   result<std::vector<node_id>> publish(time_point now, std::span<const directory::room_key> rooms,
-                                       cluster::message& m, cluster::priority how);
+                                       cluster::message& m, cluster::priority how,
+                                       std::span<const std::uint64_t> removed = {});
   /// Consumes a message for which this node has no server. A request is refused.
   void decline(time_point now, const cluster::receipt& of, const cluster::message& what);
   /// Destroys the requesters of this owner, without calling them.

@@ -508,7 +508,12 @@ void node_port::execute(outgoing_message& o) {
   signals_->pressure.passed_on(o.admitted_bytes);
   node_core& core = node_->core();
   const time_point now = service_->now();
-  const auto to = core.publish(now, keys_of(o.what), o.what, o.how);
+  std::vector<std::uint64_t> removed;
+  if (const auto* const which = removal_selection_of(o.what)) {
+    for (const room_key& key : keys_of(*scoped_name_of(o.what), which->rooms))
+      removed.push_back(key.hash);
+  }
+  const auto to = core.publish(now, keys_of(o.what), o.what, o.how, removed);
   if (!to) return log_unsent(to.error());
   const auto* const joining = std::get_if<cluster::sockets_join>(&o.what);
   if (joining == nullptr || to->empty()) return;

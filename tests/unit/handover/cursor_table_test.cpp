@@ -95,9 +95,25 @@ TEST_F(CursorTable, ReportsAnOriginThatEndsWhileItHoldsMessagesForAnotherNode) {
 }
 
 TEST_F(CursorTable, EndsASessionThatComesAfterARemovalWhichItsSourceLacks) {
-  table.hear(third, 5, true);
+  table.hear_removal(third, 5, "/", {});
   EXPECT_EQ(arrive("a").at(0)->state, cursor_state::open);
-  table.hear(third, 6, true);
+  table.hear_removal(third, 6, "/", {});
+  EXPECT_EQ(arrive("a").at(0)->state, cursor_state::lacks_removals);
+}
+
+TEST_F(CursorTable, KeepsASessionThatNoRemovalSelects) {
+  table.hear_removal(third, 6, "/", {"user:eve"});
+  table.hear_removal(third, 7, "/other", {});
+  table.hear_removal(third, 8, "/", {"user:ada"});  // The session gets this one here.
+  const auto kept = arrive("user:ada");
+  EXPECT_EQ(kept.at(0)->state, cursor_state::open);
+  EXPECT_EQ(arrive("user:eve").at(0)->state, cursor_state::lacks_removals);
+  EXPECT_EQ(std::ranges::count(query_at_return().rooms, "user:eve"), 0);
+}
+
+TEST_F(CursorTable, EndsASessionThatAForgottenRemovalMaySelect) {
+  for (std::size_t i = 0; i <= cluster::removal_index::keys_max; ++i)
+    table.hear_removal(third, 6 + i, "/", {"b"});
   EXPECT_EQ(arrive("a").at(0)->state, cursor_state::lacks_removals);
 }
 

@@ -183,7 +183,8 @@ TEST_F(ThreeNodes, TellWhatSessionsLackThatHaveMovedWithoutABarrier) {
   cut_off_third(20s);
   node(3).emit(lobby, "b");
   cluster::message removal = cluster::sockets_close{};
-  ASSERT_TRUE(node(3).core.publish(now, {}, removal, cluster::priority::control));
+  ASSERT_TRUE(node(3).core.publish(now, {}, removal, cluster::priority::control,
+                                   std::vector<std::uint64_t>{lobby}));
   heal();
   start(4, {1});
   ASSERT_TRUE(joins(4, 5s));
@@ -200,6 +201,7 @@ TEST_F(ThreeNodes, TellWhatSessionsLackThatHaveMovedWithoutABarrier) {
   EXPECT_EQ(lacks(1, attic, 0, 1), "events");
   EXPECT_EQ(lacks(2, lobby, 1, 2), "events");
   EXPECT_EQ(lacks(2, lobby, 2, 3), "removals");
+  EXPECT_EQ(lacks(2, attic, 2, 3), "");
   EXPECT_EQ(lacks(4, lobby, 2, 2), "removals");
   EXPECT_EQ(lacks(4, lobby, 3, 3), "");
 }
