@@ -7,6 +7,7 @@
 #include "actors/table/member_observer.hpp"
 #include "runtime/base/accounts.hpp"
 #include "runtime/base/random.hpp"
+#include "runtime/base/timeouts.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -506,24 +507,25 @@ void recovery::claim(nsp_core& nsp, lane_index here, const return_ticket& ticket
     return node_sides_[static_cast<std::size_t>(here)]->claim(nsp, ticket, std::move(is_waiting),
                                                               std::move(done));
   }
-  claim_on_lanes(
-      nsp, here, ticket,
-      [this, &nsp, here, ticket, is_waiting = std::move(is_waiting),
-       done = std::move(done)](claim_result found) {
-        lane_part& mine = part(here);
-        if (found == claim_result::try_later && mine.now() < ticket.presented_at + fetch_max) {
-          const auto again = [=, this, &nsp](claim_result) {
-            is_waiting() ? claim(nsp, here, ticket, is_waiting, done) : done(false);
-          };
-          auto pause = std::make_unique<arrival>(*this, here, ++mine.last_arrival, again);
-          pause->at_timeout = found;
-          mine.home().arm(*pause, 2 * handover::session_handover::retry_pause);
-          return (void)mine.arrivals.emplace(mine.last_arrival, std::move(pause));
-        }
-        if (found >= claim_result::elsewhere)
-          counts_.unknown.fetch_add(1, std::memory_order_relaxed);
-        done(found == claim_result::yes);
-      });
+  claim_on_lanes(nsp, here, ticket,
+                 [this, &nsp, here, ticket, is_waiting = std::move(is_waiting),
+                  done = std::move(done)](claim_result found) {
+                   lane_part& mine = part(here);
+                   if (found == claim_result::try_later &&
+                       mine.now() < ticket.presented_at + timeouts::fetch()) {
+                     const auto again = [=, this, &nsp](claim_result) {
+                       is_waiting() ? claim(nsp, here, ticket, is_waiting, done) : done(false);
+                     };
+                     auto pause =
+                         std::make_unique<arrival>(*this, here, ++mine.last_arrival, again);
+                     pause->at_timeout = found;
+                     mine.home().arm(*pause, 2 * handover::session_handover::retry_pause);
+                     return (void)mine.arrivals.emplace(mine.last_arrival, std::move(pause));
+                   }
+                   if (found >= claim_result::elsewhere)
+                     counts_.unknown.fetch_add(1, std::memory_order_relaxed);
+                   done(found == claim_result::yes);
+                 });
 }
 
 void recovery::claim_on_lanes(nsp_core& nsp, lane_index here, const return_ticket& ticket,
@@ -545,7 +547,7 @@ void recovery::claim_on_lanes(nsp_core& nsp, lane_index here, const return_ticke
   moving->to = here;
   moving->number = ++mine.last_arrival;
   auto waiting = std::make_unique<arrival>(*this, here, moving->number, std::move(done));
-  server_.lanes().at(here).arm(*waiting, answer_max);
+  server_.lanes().at(here).arm(*waiting, timeouts::lane_answer());
   mine.arrivals.emplace(moving->number, std::move(waiting));
   to_lane(where, moving, &recovery::look);
 }

@@ -51,12 +51,6 @@
 
 namespace gossamer::detail {
 
-/// How long a client that comes back waits for the lane that has its session.
-inline constexpr milliseconds answer_max{1000};
-/// How long it waits for nodes that do not answer, and for a session that may be on its way.
-inline constexpr milliseconds search_max{2900};
-inline constexpr milliseconds fetch_max{8000};
-
 /// What recovery has counted since the server started. Any thread may read the counters.
 struct recovery_counts {
   std::atomic<std::uint64_t> recovered{0};

@@ -2,6 +2,7 @@
 #include "actors/recovery/recovery_nodes.hpp"
 
 #include "actors/handlers/user_call.hpp"
+#include "runtime/base/timeouts.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -274,7 +275,7 @@ bool recovery::node_side::is_awaited(const session_id& pid) const {
 void recovery::node_side::fetched(std::uint64_t waiter, fetch_result how) {
   const auto client = clients_.find(waiter);
   if (client == clients_.end()) return;
-  if (how == fetch_result::unanswered && home_.now() < client->second.since + search_max)
+  if (how == fetch_result::unanswered && home_.now() < client->second.since + timeouts::search())
     how = fetch_result::try_later;
   if (how != fetch_result::try_later) return void(fetched_.emplace_back(waiter, how));
   to_try_again_.push_back(waiter);
@@ -292,7 +293,7 @@ void recovery::node_side::finish_turn() {
   }
   if (when_left_ && core_.has_left()) std::exchange(when_left_, nullptr)();
   auto due = std::min({core_.wake(), try_again_at_, expire_received_at_});
-  if (!clients_.empty()) due = std::min(due, clients_.begin()->second.since + fetch_max);
+  if (!clients_.empty()) due = std::min(due, clients_.begin()->second.since + timeouts::fetch());
   if (due != time_point::max()) home_.arm(*this, due);
 }
 
@@ -305,7 +306,7 @@ void recovery::node_side::on_timer(time_point now) {
     for (const auto number : std::exchange(to_try_again_, {})) try_claim(number);
   }
   for (const auto& [number, client] : clients_) {
-    if (client.since + fetch_max > now) break;
+    if (client.since + timeouts::fetch() > now) break;
     if (!client.is_on_lanes) fetched_.emplace_back(number, fetch_result::absent);
   }
   finish_turn();

@@ -88,12 +88,12 @@ carried_tail read_tail(const session_states::session& session, const session_sta
 event_ptr received_events::read(const session_states::event& event, time_point now) {
   if (const auto known = by_offset_.find(event.offset); known != by_offset_.end()) {
     by_use_.splice(by_use_.end(), by_use_, known->second);
-    known->second->until = now + keep_for;
+    known->second->until = now + keep_for();
     return known->second->event;
   }
   if (event.frames.empty()) return nullptr;
   event_ptr made = read_event(event);
-  by_offset_[event.offset] = by_use_.insert(by_use_.end(), {made, now + keep_for});
+  by_offset_[event.offset] = by_use_.insert(by_use_.end(), {made, now + keep_for()});
   bytes_ += made->cost;
   (void)expire(now);
   return made;

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "actors/recovery/recovery_log.hpp"
+#include "runtime/base/timeouts.hpp"
 #include "runtime/handover/session_handover.hpp"
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -65,8 +66,9 @@ class sent_events {
 /// The events that other nodes have lately sent. Beyond `bytes_max`, the least recently used go.
 class received_events {
  public:
-  static constexpr duration keep_for =
-      sent_events::remember_for + handover::session_handover::transfer_time_max;
+  [[nodiscard]] static duration keep_for() {
+    return sent_events::remember_for + timeouts::transfer();
+  }
 
   explicit received_events(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 

@@ -1,5 +1,6 @@
 #include "gateway/server/readiness.hpp"
 
+#include "runtime/base/timeouts.hpp"
 #include "runtime/node/node_metadata.hpp"
 
 #include <fmt/format.h>
@@ -35,7 +36,6 @@ std::string readiness::own_obstacle() const {
 
 void readiness::await_others() const {
   constexpr milliseconds step{10};
-  constexpr seconds publication_max{2};
   const auto is_joining = [this] {
     const auto view = cluster_.view();
     return view != nullptr && view->is_joining;
@@ -44,7 +44,7 @@ void readiness::await_others() const {
   if (cluster_.adapter() == nullptr || draining_) return;
   const auto known = std::make_shared<std::promise<void>>();
   cluster_.adapter()->when_published([known](const auto&) { known->set_value(); });
-  (void)lanes_.await(known->get_future(), clock::now() + publication_max);
+  (void)lanes_.await(known->get_future(), clock::now() + timeouts::first_publication());
 }
 
 }  // namespace gossamer::detail

@@ -6,6 +6,7 @@
 #include "gateway/cluster/clock_service.hpp"
 #include "gateway/cluster/revocation_file.hpp"
 #include "gateway/history/history_metrics.hpp"
+#include "runtime/base/timeouts.hpp"
 
 #include <algorithm>
 #include <future>
@@ -16,8 +17,6 @@ namespace gossamer::detail {
 namespace {
 
 constexpr std::size_t entity_types_max = 1024;
-// For the handlers of `on_owner_change`, which a busy first lane delays.
-constexpr milliseconds owner_handlers_max{1000};
 
 /// Calls `begin(done)`. The result is ready when `done` has been called or destroyed.
 template <class Begin>
@@ -174,7 +173,7 @@ std::vector<std::string> state_registry::finish_handover(milliseconds at_most) {
     types[i]->clear();
   }
   if (!lanes.await(given, until)) warn("sessions");
-  (void)lanes.await(keys, std::min(until, began + owner_handlers_max));
+  (void)lanes.await(keys, std::min(until, began + timeouts::owner_handlers()));
   return unsaved_types;
 }
 

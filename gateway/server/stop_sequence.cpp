@@ -1,6 +1,7 @@
 #include "gateway/server/stop_sequence.hpp"
 
 #include "gateway/admin_ui/reporter.hpp"
+#include "runtime/base/timeouts.hpp"
 #include "runtime/lanes/lane.hpp"
 #include "runtime/lanes/lane_report.hpp"
 #include "runtime/lanes/left_behind.hpp"
@@ -18,9 +19,6 @@ namespace {
 // If the server did not end in time, a handler that has held a lane this long is reported as the
 // cause.
 constexpr milliseconds reported_hold_min{100};
-// What a node needs at most to send its last messages, and to tell the others that it leaves.
-constexpr milliseconds goodbye_max{8'000};
-constexpr milliseconds redis_flush_max{1'500};
 
 // Does not wait for a lane that is late: that lane closes its connections later, at the latest when
 // it ends.
@@ -122,12 +120,12 @@ void server::parts::stop_sequence::close_ops() {
 
 void server::parts::stop_sequence::leave_cluster(time_point until) {
   all_.cluster->leave();
-  all_.cluster->end(std::max(until, clock::now() + goodbye_max));
+  all_.cluster->end(std::max(until, clock::now() + timeouts::goodbye()));
   all_.core.stopped();
   // Other servers may keep the node in the cluster. Clients at the wrong node then hear that their
   // sessions have ended.
   if (all_.forwarder != nullptr) all_.forwarder->close();
-  if (all_.bridge != nullptr) all_.bridge->close(clock::now() + redis_flush_max);
+  if (all_.bridge != nullptr) all_.bridge->close(clock::now() + timeouts::redis_flush());
 }
 
 stop_report server::parts::stop_sequence::end_lanes(const std::vector<std::string>& unsaved) {

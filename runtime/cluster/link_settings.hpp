@@ -66,4 +66,9 @@ enum class retention : std::uint8_t {
   held,       // it waits for `hold_time`, and its loss is a gap
 };
 
+static_assert(2 * link_settings().heartbeat_interval < link_settings().silence_max);
+static_assert(link_settings().lane_timeout < link_settings().stalled_after);
+static_assert(link_settings().silence_max < link_settings().reconnect_within);
+static_assert(link_settings().unreachable_after < link_settings().hold_time);
+
 }  // namespace gossamer::cluster

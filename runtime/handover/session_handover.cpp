@@ -1,5 +1,7 @@
 #include "runtime/handover/session_handover.hpp"
 
+#include "runtime/base/timeouts.hpp"
+
 #include <algorithm>
 
 namespace gossamer::handover {
@@ -47,9 +49,10 @@ bool session_handover::awaits_barriers(const transfer& one, time_point now) {
              return !one.is_committed && needs_barrier(one, id);
            if (needs_barrier(one, id)) return true;
            const bool lives = alive_at_[id] >= one.accepted_at;
-           const time_point until = one.accepted_at + (silent_.contains(id) ? short_answer_time
-                                                       : lives              ? living_answer_time
-                                                                            : answer_time_max);
+           const time_point until =
+               one.accepted_at + (silent_.contains(id) ? timeouts::short_answer()
+                                  : lives              ? timeouts::living_answer()
+                                                       : timeouts::node_answer());
            if (now < until) wake_by(until);
            return now < until;
          });
@@ -153,7 +156,7 @@ void session_handover::probe_origins(time_point now) {
   const auto is_due = [&](transfer& one) {
     if (one.is_committed) return false;
     const bool due = now >= one.probe_at;
-    if (due) one.probe_at = now + probe_after;
+    if (due) one.probe_at = now + timeouts::origin_probe();
     wake_by(one.probe_at);
     return due;
   };
@@ -166,7 +169,7 @@ void session_handover::probe_origins(time_point now) {
     }
   }
   for (auto& [number, one] : taken_) {
-    if (!is_due(one) || now > one.accepted_at + answer_time_max) continue;
+    if (!is_due(one) || now > one.accepted_at + timeouts::node_answer()) continue;
     barriers_seen seen{*one.its_number, {}};
     for (const auto& [id, stamp] : one.stamps) seen.origins.push_back(id);
     host_.send(one.peer, seen);
@@ -184,7 +187,7 @@ void session_handover::fetch(const session_claim& claim, std::uint64_t waiter, t
   if (fetches_.size() >= fetches_max) return host_.fetched(waiter, fetch_result::try_later);
   const auto number = next_number();
   auto& open = fetches_[number];
-  open = {waiter, {}, fetch_result::absent, wake_by(now + answer_time_max), claim};
+  open = {waiter, {}, fetch_result::absent, wake_by(now + timeouts::node_answer()), claim};
   // Most sessions are still on the node that has made their id, and then no other one is asked.
   const auto first = std::ranges::find_if(roster_.peers, [&](const auto& one) {
     return one.state == service_state::present && one.tag && one.tag == claim.pid.tag() &&
@@ -194,7 +197,7 @@ void session_handover::fetch(const session_claim& claim, std::uint64_t waiter, t
     ask_others(number, open, now);
   } else {
     open.unanswered.insert(first->id);
-    open.ask_others_at = wake_by(now + first_node_time);
+    open.ask_others_at = wake_by(now + timeouts::first_node());
     host_.send(first->id, find_session{number, claim, now});
   }
   if (open.unanswered.empty()) on({}, no_session{number, false}, now);
@@ -225,8 +228,8 @@ void session_handover::on(const node_id& from, const no_session& m, time_point n
   if ((m.try_later || m.number < repeat_below_) && open.result != fetch_result::try_later) {
     open.result = fetch_result::try_later;
     // The wait grows with the round trip, so that repeated searches do not flood a busy cluster.
-    const duration round_trip = now - (open.until - answer_time_max);
-    open.until = wake_by(std::min(open.until, now + short_answer_time + 8 * round_trip));
+    const duration round_trip = now - (open.until - timeouts::node_answer());
+    open.until = wake_by(std::min(open.until, now + timeouts::short_answer() + 8 * round_trip));
   }
   if (open.unanswered.empty()) end_fetch(m.number, open.result);
 }
@@ -247,7 +250,8 @@ void session_handover::offer(const node_id& to, std::uint64_t number, bool is_as
                              session_batch batch, time_point now) {
   const auto own = next_number();
   host_.send(to, session_offer{number, own, is_asked_for, batch});
-  given_.emplace(own, transfer{to, std::move(batch), wake_by(now + step_time_max), is_asked_for});
+  given_.emplace(
+      own, transfer{to, std::move(batch), wake_by(now + timeouts::transfer_step()), is_asked_for});
 }
 
 // Gossip soon makes the origins of two nodes equal, and barriers are better than cursors.
@@ -261,7 +265,7 @@ bool session_handover::may_begin(const transfer& one, time_point now) {
     return needs_barrier(one, id) && std::ranges::count(one.origins, id) == 0;
   };
   return one.knows_cursors && std::ranges::none_of(own, is_left_out) &&
-         now >= differs_since_.try_emplace(one.peer, now).first->second + answer_time_max;
+         now >= differs_since_.try_emplace(one.peer, now).first->second + timeouts::node_answer();
 }
 
 void session_handover::on(const node_id&, const barriers_seen& m, time_point now) {
@@ -280,10 +284,10 @@ void session_handover::on(const node_id& from, offer_accepted& m, time_point now
   one.origins = std::move(m.origins);
   if (!may_begin(one, now)) return cancel_given(given, now);
   one.accepted_at = now;
-  one.until = now + step_time_max;
+  one.until = now + timeouts::transfer_step();
   if (one.knows_cursors) {
-    one.until += living_answer_time;
-    one.probe_at = wake_by(now + probe_after);
+    one.until += timeouts::living_answer();
+    one.probe_at = wake_by(now + timeouts::origin_probe());
   }
   host_.send_barrier(from, one.batch.nsp, m.target_number, m.number);
 }
@@ -311,7 +315,7 @@ void session_handover::commit_if_ready(transfers::iterator given, time_point now
   if (!states) return cancel_given(given, now);
   host_.send(one.peer, transfer_committed{*one.its_number, std::move(*states), std::move(cuts)});
   one.is_committed = true;
-  one.until = now + transfer_time_max;
+  one.until = now + timeouts::transfer();
 }
 
 void session_handover::cancel_given(transfers::iterator given, time_point now) {
@@ -409,10 +413,10 @@ void session_handover::on(const node_id& from, session_offer& m, time_point now)
     if (asked != fetches_.end()) end_fetch(m.number, answer);
     return host_.send(from, transfer_cancelled{m.source_number, answer == fetch_result::try_later});
   }
-  transfer taken{from,           std::move(m.batch), wake_by(now + transfer_time_max),
+  transfer taken{from,           std::move(m.batch), wake_by(now + timeouts::transfer()),
                  m.is_asked_for, m.source_number,    origins()};
   taken.accepted_at = now;
-  taken.probe_at = wake_by(now + probe_after);
+  taken.probe_at = wake_by(now + timeouts::origin_probe());
   if (m.is_asked_for) taken.waiter = fetches_.extract(asked).mapped().waiter;
   accept(next_number(), std::move(taken));
 }
@@ -457,7 +461,7 @@ void session_handover::install_if_ready(transfers::iterator taken, time_point no
   for (origin_cut& cut : one.cuts) {
     const bool has_come = one.stamps.contains(cut.origin);
     if (!has_come && roster_.find(cut.origin) != nullptr &&
-        now >= one.accepted_at + short_answer_time)
+        now >= one.accepted_at + timeouts::short_answer())
       silent_.insert(cut.origin);
     cut.has_barrier = cut.has_barrier && has_come;
     if (!cut.has_barrier) one.stamps.erase(cut.origin);

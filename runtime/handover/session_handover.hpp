@@ -24,6 +24,7 @@
 #pragma once
 
 #include "runtime/base/time.hpp"
+#include "runtime/base/timeouts.hpp"
 #include "runtime/cluster/message.hpp"
 #include "runtime/cluster/service.hpp"
 #include "runtime/handover/cursor_table.hpp"
@@ -58,28 +59,12 @@ class session_handover {
   static constexpr std::size_t batch_sessions_max = 250;
   static constexpr std::size_t batches_max = 64;
   static constexpr std::size_t given_sessions_max = 8 * batch_sessions_max;
-  /// The timeout for an answer to `find_session`, and for a barrier.
-  static constexpr duration answer_time_max = milliseconds(1500);
-  /// The same for a node that has let one pass before, and for a search that will be repeated.
-  static constexpr duration short_answer_time = milliseconds(200);
-  /// The timeout for the barrier of an origin that one of the two nodes still hears. Its link to
-  /// the other may only be reconnecting, and a move without its barrier would probably cause a gap.
-  static constexpr duration living_answer_time = seconds(4);
-  /// After so long, the two nodes find out which of the awaited origins live.
-  static constexpr duration probe_after = milliseconds(500);
-  /// The timeout from the offer to its acceptance, and for the steps of the two nodes from there to
-  /// the commit.
-  static constexpr duration step_time_max = seconds(2);
-  /// The timeout of a transfer whose end the other node decides.
-  static constexpr duration transfer_time_max = seconds(10);
   static constexpr duration retry_pause = milliseconds(20);
-  /// A search asks the other nodes if the session's first node has not answered after this time.
-  static constexpr duration first_node_time = milliseconds(300);
 
   /// True for a search that a fault has delayed until its sender has long given up. Drop it, or it
   /// would move a session that nobody waits for. Its times must be of this node's clock.
   [[nodiscard]] static bool is_stale(const find_session& m, time_point now) {
-    return m.sent_at != time_point{} && now - m.sent_at > 2 * answer_time_max;
+    return m.sent_at != time_point{} && now - m.sent_at > 2 * timeouts::node_answer();
   }
 
   /// Provides the lane's sessions, and sends messages to other nodes.

@@ -1,5 +1,6 @@
 #include "runtime/node/gap_detector.hpp"
 
+#include "runtime/base/timeouts.hpp"
 #include "runtime/node/node_core.hpp"
 #include "runtime/node/node_metadata.hpp"
 
@@ -104,7 +105,7 @@ void gap_detector::heard_interest(time_point now, const node_id& from, time_poin
   constexpr milliseconds margin{100};
   // An older release sends no times, and holds no events.
   if (issued_at == time_point{}) return;
-  if (now - issued_at >= join_delay_max) return report_skipped(now, from);
+  if (now - issued_at >= timeouts::late_join()) return report_skipped(now, from);
   time_point& until = known_until_[from];
   until = std::max(until, issued_at - margin);
 }
@@ -127,7 +128,7 @@ void gap_detector::report_skipped(time_point now, const node_id& to) {
 
 bool gap_detector::had_joined(time_point now, const node_id& from,
                               const cluster::rooms_skipped& skipped) const {
-  const auto joins = core_.directory().unconfirmed_joins(from, now - join_delay_max);
+  const auto joins = core_.directory().unconfirmed_joins(from, now - timeouts::late_join());
   if (!joins) return true;
   time_point first = time_point::max();
   for (const auto& [room, at] : *joins) first = std::min(first, at);

@@ -39,9 +39,6 @@ class node_core;
 class gap_detector {
  public:
   static constexpr std::size_t filtered_max = 32'768;
-  /// A join that takes longer to reach a source is late. This is just below the timeout of
-  /// `when_published`, so a caller who has waited for that misses nothing silently.
-  static constexpr duration join_delay_max = milliseconds(900);
 
   /// `core` must outlive the detector.
   explicit gap_detector(node_core& core) : core_(core) {}

@@ -1,5 +1,6 @@
 #include "runtime/node/node_core.hpp"
 
+#include "runtime/base/timeouts.hpp"
 #include "runtime/node/node_metadata.hpp"
 #include "runtime/node/partial_partition.hpp"
 
@@ -383,8 +384,7 @@ void node_core::flush_interest(time_point now) {
 }
 
 void node_core::when_published(time_point now, cluster::requester<std::vector<std::string>> by) {
-  constexpr seconds timeout{1};
-  publications_.push_back({std::nullopt, now + timeout, std::move(by)});
+  publications_.push_back({std::nullopt, now + timeouts::publication(), std::move(by)});
   exchange_.set_waiting(publications_.size(), now);
 }
 
@@ -445,9 +445,8 @@ std::vector<node_id> node_core::interested(time_point now,
 std::vector<node_id> node_core::to_ask(time_point now, std::span<const directory::room_key> rooms,
                                        bool follows_join) {
   std::vector<node_id> ids = interested(now, rooms);
-  const std::uint64_t join = follows_join
-                                 ? directory_.head()
-                                 : directory_.last_join(rooms, now - gap_detector::join_delay_max);
+  const std::uint64_t join =
+      follows_join ? directory_.head() : directory_.last_join(rooms, now - timeouts::late_join());
   if (join == 0) return ids;
   const std::vector<node_id> silent = exchange_.silent_since(now - silent_after_);
   for (const node_id& id : others()) {

@@ -1,6 +1,7 @@
 // Suggests options for misspelt names.
 #include "gateway/program/config/config.hpp"
 #include "gossamer/ascii.hpp"
+#include "runtime/base/timeouts.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -35,7 +36,7 @@ std::size_t distance(std::string_view from, std::string_view to) {
 
 bool is_known(std::string_view variable) {
   const auto all = known_options();
-  return variable == "GOSSAMER_CONFIG" ||
+  return variable == "GOSSAMER_CONFIG" || variable == timeouts::factor_variable ||
          std::any_of(all.begin(), all.end(), [&](const option& one) {
            const auto alias = alias_of(one.name);
            return variable_of(one.name) == variable ||

@@ -1,5 +1,6 @@
 #include "gateway/program/supervisor/launch_settings.hpp"
 
+#include "runtime/base/timeouts.hpp"
 #include "runtime/net/node_address.hpp"
 
 #include <algorithm>
@@ -11,9 +12,6 @@ namespace {
 using config::effective_settings;
 using config::problem;
 using flag_test = std::function<bool(const std::string&)>;
-
-// Besides its drain and its handover, for closing clients and saying goodbye.
-constexpr milliseconds leave_margin{15'000};
 
 problem refusal(const effective_settings& nodes, std::string_view option, std::string_view why) {
   return {fmt::format("{} ({}): {}", option, nodes.place_of(option), why)};
@@ -150,7 +148,7 @@ std::optional<problem> adopt_settings(launch_options& how, const effective_setti
   }
   const auto& backend = nodes.values().backend;
   const auto needed = server.drain_delay + milliseconds(how.drain_time) +
-                      server.cluster.handover_time + leave_margin +
+                      server.cluster.handover_time + timeouts::leave_margin() +
                       (backend.hooks.empty() ? milliseconds(0) : backend.hook_timeout);
   if (!has_flag("--leave-time")) {
     how.leave_time =

@@ -185,7 +185,7 @@ TEST_F(RecoveryLog, SendsAnEventOnceToANodeAndHidesNoMissingOne) {
 
     EXPECT_EQ(other_log.since(moved, no_offset).has_value(), bytes_max == 4000);
     EXPECT_EQ(other_log.since(moved, all[0]), offset_list{all[1]});
-    EXPECT_EQ(received.expire(log.now + received_events::keep_for), time_point::max());
+    EXPECT_EQ(received.expire(log.now + received_events::keep_for()), time_point::max());
   }
 }
 

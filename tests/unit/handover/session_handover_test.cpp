@@ -1,6 +1,7 @@
 #include "runtime/handover/session_handover.hpp"
 
 #include "runtime/base/random.hpp"
+#include "runtime/base/timeouts.hpp"
 #include "tests/unit/handover/fixture.hpp"
 
 #include <gtest/gtest.h>
@@ -123,7 +124,7 @@ TEST_F(SessionHandover, AsksTheOthersOnlyIfTheFirstNodeDeniesOrIsSilent) {
 
   core.fetch(claim, 2, t0);
   EXPECT_EQ(sent.size(), 3U);
-  ASSERT_EQ(core.wake(), t0 + session_handover::first_node_time);
+  ASSERT_EQ(core.wake(), t0 + timeouts::first_node());
   core.tick(core.wake());
   EXPECT_EQ(sent.size(), 4U);
 }
@@ -131,7 +132,7 @@ TEST_F(SessionHandover, AsksTheOthersOnlyIfTheFirstNodeDeniesOrIsSilent) {
 TEST_F(SessionHandover, EndsAnUnansweredFetchAndTakesTheLateOffer) {
   core.fetch({}, 1, t0);
   const auto number = last<find_session>().target_number;
-  const time_point due = t0 + session_handover::answer_time_max;
+  const time_point due = t0 + timeouts::node_answer();
   ASSERT_EQ(core.wake(), due);
 
   core.tick(due - milliseconds(1));
@@ -147,7 +148,7 @@ TEST_F(SessionHandover, EndsAnUnansweredFetchAndTakesTheLateOffer) {
 TEST_F(SessionHandover, DeclinesALateOfferWhoseClientHasGivenUp) {
   core.fetch({}, 1, t0);
   const auto number = last<find_session>().target_number;
-  const time_point due = t0 + session_handover::answer_time_max;
+  const time_point due = t0 + timeouts::node_answer();
   core.tick(due);
   has_client = false;
 
@@ -216,7 +217,7 @@ TEST_F(SessionHandover, InstallsATransferWhoseGiverDiesAfterTheCommit) {
 TEST_F(SessionHandover, DiscardsATransferThatIsNeverCommitted) {
   begin_to_take();
 
-  core.tick(t0 + session_handover::transfer_time_max);
+  core.tick(t0 + timeouts::transfer());
 
   EXPECT_EQ(told, (words{"prepare", "discard"}));
   EXPECT_EQ(last<transfer_cancelled>(), (transfer_cancelled{77, true}));
@@ -238,7 +239,7 @@ TEST_F(SessionHandover, KeepsASessionIfATargetWithoutCursorsKnowsOtherOrigins) {
 TEST_F(SessionHandover, KeepsASessionIfABarrierIsLate) {
   core.barrier(here, begin_to_give({here, there}), 1, t0);
 
-  core.tick(t0 + session_handover::step_time_max);
+  core.tick(t0 + timeouts::transfer_step());
 
   EXPECT_EQ(told, words{"release"});
   EXPECT_TRUE(core.is_idle());
@@ -246,8 +247,7 @@ TEST_F(SessionHandover, KeepsASessionIfABarrierIsLate) {
 
 TEST_F(SessionHandover, CutsASilentOriginByItsSerialAndWaitsLessNextTime) {
   core.set_roster(roster_with({{there, service_state::present}, {third}}), t0);
-  for (const duration wait :
-       {session_handover::answer_time_max, session_handover::short_answer_time}) {
+  for (const duration wait : {timeouts::node_answer(), timeouts::short_answer()}) {
     const auto number = begin_to_give({here, there, third}, true);
     core.barrier(there, number, 1, t0, {{there, 4}});
     core.barrier(here, number, 2, t0, {{there, 5}, {third, 9}});
@@ -267,7 +267,7 @@ TEST_F(SessionHandover, NeedsTheBarrierOfAnOriginWithoutSerials) {
   const auto number = begin_to_give({here, there, third}, true);
   for (const node_id& origin : {here, there}) core.barrier(origin, number, 1, t0);
 
-  core.tick(t0 + session_handover::transfer_time_max);
+  core.tick(t0 + timeouts::transfer());
 
   EXPECT_EQ(told, words{"release"});
 }
@@ -278,9 +278,9 @@ TEST_F(SessionHandover, WaitsLongerForAnOriginThatTheTargetHears) {
   for (const node_id& origin : {here, there}) core.barrier(origin, number, 1, t0);
   core.receive(there, barriers_seen{number, {third}}, t0);
 
-  core.tick(t0 + session_handover::answer_time_max);
+  core.tick(t0 + timeouts::node_answer());
   EXPECT_TRUE(told.empty());
-  core.tick(t0 + session_handover::living_answer_time);
+  core.tick(t0 + timeouts::living_answer());
   EXPECT_EQ(told, words{"take"});
 }
 
@@ -292,7 +292,7 @@ TEST_F(SessionHandover, InstallsWithACursorIfOnlyTheSourceHasABarrier) {
                transfer_committed{number, *states, std::vector<origin_cut>{{third, 9, true}}}, t0);
   EXPECT_EQ(told, words{"prepare"});
 
-  core.tick(t0 + session_handover::answer_time_max);
+  core.tick(t0 + timeouts::node_answer());
 
   EXPECT_EQ(installed.of_source, (std::vector<origin_cut>{{third, 9, false}}));
   EXPECT_EQ(installed.heard.at(third), 7U);
