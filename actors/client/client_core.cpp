@@ -551,7 +551,7 @@ bool client_core::resume(socket_core& socket, const pending_join& join) {
   socket.nsp.add(socket);
   std::vector<std::pair<const rooms::room*, rooms::membership_change>> joined;
   for (const auto& room : back->rooms) {
-    joined.emplace_back(room.get(), socket.join(*room));
+    joined.emplace_back(room.get(), socket.enter_room(*room));
   }
   for (const auto& event : back->missed) {
     server().counts(socket.home_lane).events_sent.add();

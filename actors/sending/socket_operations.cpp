@@ -54,7 +54,7 @@ error_code join(const socket_ref& who, std::vector<std::string> names) {
         const turn_scope turn(room_turns(socket));
         for (const auto& room : keeper->rooms) {
           if (socket.state == socket_state::closed) return errc::disconnected;  // by a handler
-          const auto change = socket.join(*room);
+          const auto change = socket.enter_room(*room);
           if (change.edge) dispatch_room(socket, room->name(), room_change::created);
           if (change) dispatch_room(socket, room->name(), room_change::joined);
         }

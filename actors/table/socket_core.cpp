@@ -28,7 +28,7 @@ send_status socket_core::send(std::span<const shared_frame> frames) {
   return status;
 }
 
-rooms::membership_change socket_core::join(rooms::room& room) {
+rooms::membership_change socket_core::enter_room(rooms::room& room) {
   const auto change = room.join(home_lane, *this);
   constexpr std::size_t few = 16;
   const bool may_count = memberships().size() > few || room.size_bytes() > free_room_bytes / few;

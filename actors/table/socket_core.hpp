@@ -149,7 +149,7 @@ class socket_core : public rooms::member {
   /// handler is running.
   send_status send(std::span<const shared_frame> frames);
   /// Joins the room, and charges it to the client's account.
-  rooms::membership_change join(rooms::room& room);
+  rooms::membership_change enter_room(rooms::room& room);
   /// The socket's extras, which are made on first use.
   [[nodiscard]] socket_extras& extra();
   /// Ends the actor; monitors see `reason`. Frees the socket as soon as no handle is left. Must be

@@ -20,11 +20,11 @@ constexpr std::size_t block_bytes = 16;
 constexpr std::size_t prefix_bytes = 12;  // of the nonce, for the derived key; the rest is GCM's
 using block = std::array<std::uint8_t, block_bytes>;
 
-const unsigned char* raw(std::string_view text) {
+const unsigned char* octets_of(std::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());
 }
 
-unsigned char* raw(std::string& text) {
+unsigned char* octets_of(std::string& text) {
   return reinterpret_cast<unsigned char*>(text.data());
 }
 
@@ -96,13 +96,13 @@ std::string aead_openssl::seal(const aead_key& key, const aead_nonce& nonce,
   int written = 0;
   GOSSAMER_CHECK(EVP_EncryptInit_ex2(ctx, contexts_->gcm, derived.data(),
                                      nonce.data() + prefix_bytes, nullptr) == 1);
-  GOSSAMER_CHECK(EVP_EncryptUpdate(ctx, nullptr, &written, raw(associated),
+  GOSSAMER_CHECK(EVP_EncryptUpdate(ctx, nullptr, &written, octets_of(associated),
                                    static_cast<int>(associated.size())) == 1);
-  GOSSAMER_CHECK(
-      EVP_EncryptUpdate(ctx, raw(out), &written, raw(plain), static_cast<int>(plain.size())) == 1);
-  GOSSAMER_CHECK(EVP_EncryptFinal_ex(ctx, raw(out) + written, &written) == 1);
+  GOSSAMER_CHECK(EVP_EncryptUpdate(ctx, octets_of(out), &written, octets_of(plain),
+                                   static_cast<int>(plain.size())) == 1);
+  GOSSAMER_CHECK(EVP_EncryptFinal_ex(ctx, octets_of(out) + written, &written) == 1);
   GOSSAMER_CHECK(EVP_CIPHER_CTX_ctrl(ctx, EVP_CTRL_AEAD_GET_TAG, aead_tag_bytes,
-                                     raw(out) + plain.size()) == 1);
+                                     octets_of(out) + plain.size()) == 1);
   OPENSSL_cleanse(derived.data(), derived.size());
   return out;
 }
@@ -120,13 +120,14 @@ std::optional<std::string> aead_openssl::open(const aead_key& key, const aead_no
   GOSSAMER_CHECK(EVP_DecryptInit_ex2(ctx, contexts_->gcm, derived.data(),
                                      nonce.data() + prefix_bytes, nullptr) == 1);
   OPENSSL_cleanse(derived.data(), derived.size());
-  GOSSAMER_CHECK(EVP_DecryptUpdate(ctx, nullptr, &written, raw(associated),
+  GOSSAMER_CHECK(EVP_DecryptUpdate(ctx, nullptr, &written, octets_of(associated),
                                    static_cast<int>(associated.size())) == 1);
-  GOSSAMER_CHECK(
-      EVP_DecryptUpdate(ctx, raw(out), &written, raw(body), static_cast<int>(body.size())) == 1);
-  GOSSAMER_CHECK(EVP_CIPHER_CTX_ctrl(ctx, EVP_CTRL_AEAD_SET_TAG, aead_tag_bytes, raw(tag)) == 1);
+  GOSSAMER_CHECK(EVP_DecryptUpdate(ctx, octets_of(out), &written, octets_of(body),
+                                   static_cast<int>(body.size())) == 1);
+  GOSSAMER_CHECK(EVP_CIPHER_CTX_ctrl(ctx, EVP_CTRL_AEAD_SET_TAG, aead_tag_bytes, octets_of(tag)) ==
+                 1);
   // This checks the tag.
-  if (EVP_DecryptFinal_ex(ctx, raw(out) + written, &written) != 1) return std::nullopt;
+  if (EVP_DecryptFinal_ex(ctx, octets_of(out) + written, &written) != 1) return std::nullopt;
   return out;
 }
 
