@@ -79,6 +79,7 @@ foreach(folder
     add_subdirectory(${folder})
   endif()
 endforeach()
+include(cmake/gossamer_units.cmake)
 include(cmake/gossamer_install.cmake)
 
 if(GOSSAMER_EXAMPLES AND EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/examples/CMakeLists.txt)

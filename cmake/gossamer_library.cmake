@@ -22,6 +22,17 @@ function(gossamer_library name)
   endif()
 endfunction()
 
+# The absolute paths of a library's sources, also if gossamer_unit has taken them.
+function(gossamer_sources_of variable library)
+  get_property(sources TARGET ${library} PROPERTY GOSSAMER_SOURCES)
+  if(NOT sources)
+    get_property(sources TARGET ${library} PROPERTY SOURCES)
+    get_property(folder TARGET ${library} PROPERTY SOURCE_DIR)
+    list(TRANSFORM sources PREPEND ${folder}/)
+  endif()
+  set(${variable} ${sources} PARENT_SCOPE)
+endfunction()
+
 # The libraries of this project that these need, with themselves, and what they need of others.
 function(gossamer_parts_of parts_variable others_variable)
   set(parts "")

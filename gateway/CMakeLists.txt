@@ -20,6 +20,3 @@ gossamer_library(gossamer_gateway)
 target_compile_definitions(gossamer_gateway PRIVATE GOSSAMER_VERSION="${gossamer_VERSION}")
 target_link_libraries(gossamer_gateway PUBLIC gossamer_actors gossamer_transport gossamer_routing gossamer_ops gossamer_redis_bridge
   gossamer_revocation gossamer_history PRIVATE PkgConfig::prometheus_cpp OpenSSL::Crypto)
-if(CMAKE_BUILD_TYPE STREQUAL Debug)
-  set_target_properties(gossamer_gateway PROPERTIES UNITY_BUILD_BATCH_SIZE 12)  # less to compile after an edit
-endif()
