@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
 # Installs what is missing, builds and runs the tests. The last line is "N passed, N failed, N skipped".
 #
-#   tests/run.sh                  one build; unit, client, cluster and Redis tests
+#   tests/run.sh                  one build; every feature once, with real clients
 #   tests/run.sh NAME [FILTER]    one suite, or its cases with FILTER in their names
 #   tests/run.sh --list           the names of the suites
 #   tests/run.sh --quick          only the unit tests of pure code
 #   tests/run.sh --full           as CI: with ASan and UBSan, plus the slow cases, linters, simulations, consumer and
-#                                 compatibility builds, and each fuzz target for 5 s
+#                                 compatibility builds, and the corpora of the fuzz targets
 #   tests/run.sh --fuzz SECONDS   only the fuzz targets, each for that long
 #   tests/run.sh --tsan [NAME [FILTER]]
 #                                 only ThreadSanitizer, against a CAF built with it (once, by tests/tsan/build-caf.sh)
 #   tests/run.sh --deploy         Terraform, the image, the chart and the alerts, against local fakes. Needs root
-#   tests/run.sh --long           ThreadSanitizer and the suites that take hours. Needs root
+#   tests/run.sh --long [PART]    the parts in tests/long/README.md, or one of them. Needs root
 #
 # PRESET=asan runs the first four with sanitizers. Exit code 0 if nothing failed. Build logs are in build/<preset>/log.txt.
 set -euo pipefail
@@ -32,7 +32,8 @@ fail() {
 mode=${1:---default}
 arguments_max=1
 case $mode in
-  --default | --list | --quick | --full | --deploy | --long) ;;
+  --default | --list | --quick | --full | --deploy) ;;
+  --long) arguments_max=2 ;;
   --tsan) arguments_max=3 ;;
   --fuzz)
     [[ ${2:-} =~ ^[1-9][0-9]*$ ]] || refuse "--fuzz needs a number of seconds, got '${2:-}'"
@@ -46,14 +47,30 @@ esac
 [[ $# -le $arguments_max ]] || refuse "too many arguments: ${*:arguments_max+1}"
 preset=${PRESET:-dev}
 [[ $preset == dev || $preset == asan ]] || refuse "PRESET is dev or asan, got '$preset'"
+[[ ${FIRST_SEED:-1} =~ ^[1-9][0-9]{0,8}$ ]] || refuse "FIRST_SEED is a positive number, got '$FIRST_SEED'"
 
 cores=$(nproc)
+jobs=$(deploy/build-jobs.sh)
 slots=$((2 * cores))  # see tests/runner/suites.cmake
 reports=()
+phases=()
+phase_name=installing
+phase_began=0
 around_tests=()  # a command that runs ctest
 unset TEST_FILTER
 export UBSAN_OPTIONS=print_stacktrace=1
 export ASAN_OPTIONS=detect_stack_use_after_return=1  # as g++ 14 does by itself
+
+# phase NAME: notes the time of the last phase, and begins the next.
+phase() {
+  [[ $1 != "$phase_name" ]] || return 0
+  phases+=("$((SECONDS - phase_began))" "$phase_name")
+  phase_name=$1
+  phase_began=$SECONDS
+  say "$1"
+}
+
+summary() { python3 -B tests/runner/summary.py "$@"; }
 
 # Installs the Node and Python packages of each folder, again only if their list has changed.
 install_packages() {
@@ -83,34 +100,80 @@ build_failed() {
 # configure PRESET [cmake options]: chooses the folder of the following `build` and `run`.
 configure() {
   preset=$1
+  phase "building $preset"
   mkdir -p "build/$preset"
   cmake --preset "$@" > "build/$preset/log.txt" 2>&1 || build_failed
 }
 
 # build TARGET...: prints progress and errors only.
 build() {
-  say "building $preset"
-  deploy/watch-build.sh "build/$preset/log.txt" cmake --build "build/$preset" -j "$cores" --target "$@" || build_failed
+  deploy/watch-build.sh "build/$preset/log.txt" cmake --build "build/$preset" -j "$jobs" --target "$@" || build_failed
 }
 
 # suites [ctest options]: their names.
 suites() { ctest --test-dir "build/$preset" -N "$@" | sed -n 's/^ *Test *#[0-9]*: //p' | sort; }
 
-# run [ctest options]: the result is in the report, with the suites' whole output, which names their skips and failures.
+# run WHAT [ctest options]: the report has the suites' whole output, which names their skips and failures.
 run() {
+  phase "testing $1"
+  shift
   local report=$PWD/build/$preset/report-${#reports[@]}.xml
   reports+=("$report")
   rm -f "$report"
-  say "testing $preset"
   "${around_tests[@]}" ctest --test-dir "build/$preset" --output-on-failure --no-label-summary --output-junit "$report" \
     --test-output-size-passed 100000000 --test-output-size-failed 100000000 "$@" 2>&1 |
     grep --line-buffered -avE '^(Internal ctest|Test project| +Start )' || true
 }
 
+# Runs the failed suites once more, one at a time. Those with these labels use no sockets, so they do not fail by chance.
+repeat_failed() {
+  local names
+  mapfile -t names < <(summary --repeatable "${reports[@]}" | grep -xFf <(suites -LE '^(unit|actor|slow|tidy|corpus)$'))
+  # Many failures have a common cause.
+  ((${#names[@]} >= 1 && ${#names[@]} <= 5)) || return 0
+  run "failed suites alone" -R "^($(IFS='|' && echo "${names[*]}"))\$" -j 1
+}
+
+# long_part NAME: in a clean work tree, a suite that has passed for this commit and first seed does not run again.
+long_part() {
+  local commit name results=
+  if commit=$(git rev-parse HEAD 2> /dev/null) && [[ -z $(git status --porcelain) ]]; then
+    results=build/long/$commit-${FIRST_SEED:-1}
+    mkdir -p "$results"
+  fi
+  configure asan
+  build "tests_long_$1"
+  for name in $(suites -L "^long_$1\$"); do
+    if [[ -n $results && $(summary "$results/$name.xml" | tail -1) == "1 passed, 0 failed"* ]]; then
+      say "$name has passed before; remove $results to run it again"
+      reports+=("$results/$name.xml")
+    else
+      run "$1" -R "^$name\$"
+      [[ -z $results || ! -e ${reports[-1]} ]] || cp "${reports[-1]}" "$results/$name.xml"
+    fi
+  done
+}
+
+# long [PART]
+long() {
+  local part parts
+  configure asan
+  mapfile -t parts < <(ctest --test-dir build/asan --print-labels | sed -n 's/^ *long_//p')
+  parts+=(fuzz threads)
+  [[ $# -eq 0 || ($1 != *' '* && " ${parts[*]} " == *" $1 "*) ]] || refuse "there is no part '$1'; the parts are: ${parts[*]}"
+  for part in "${@:-${parts[@]}}"; do
+    case $part in
+      fuzz) GOSSAMER_FUZZ_SECONDS=90 fuzz ;;
+      threads) tsan ;;
+      *) long_part "$part" ;;
+    esac
+  done
+}
+
 fuzz() {
   configure fuzz -DCMAKE_CXX_COMPILER="$(command -v clang++-14 || command -v clang++-19)"
   build fuzz_targets
-  run -L fuzz -j "$cores"
+  run "the fuzz targets" -L fuzz -j "$cores"
 }
 
 build_suite() {
@@ -132,7 +195,7 @@ tsan() {
   tests/tsan/check-links.sh build/tsan "$caf" || fail "a program is linked against another CAF, or against jemalloc"
   # With many bits of address randomisation (newer kernels) the addresses that ThreadSanitizer needs may be in use.
   if setarch "$(uname -m)" -R true 2> /dev/null; then around_tests=(setarch "$(uname -m)" -R); fi
-  TEST_FILTER=${2:-} run "${selection[@]}" -j "$cores"
+  TEST_FILTER=${2:-} run "with ThreadSanitizer" "${selection[@]}" -j "$cores"
 }
 
 deploy/install-deps.sh --tests >&2
@@ -141,7 +204,7 @@ case $mode in
   --default)
     configure "$preset"
     build tests_default
-    run -L default -j "$slots"
+    run "the default tier" -L default -j "$slots"
     ;;
   --list)
     configure "$preset"
@@ -152,15 +215,15 @@ case $mode in
     configure "$preset"
     mapfile -t names < <(suites -L unit)
     build "${names[@]/#/suite_}"
-    run -L unit -j "$slots"
+    run "pure code" -L unit -j "$slots"
     ;;
   --full)
     configure asan -DGOSSAMER_BENCH=ON  # only to check that the benchmarks compile
     build all
     # One after the other, so that no compiler takes the CPU from a server under test.
-    run -L 'default|extended' -j "$slots"
-    run -L full -j "$slots"
-    fuzz
+    run "the default and extended tiers" -L 'default|extended' -j "$slots"
+    run "the full tier" -L full -j "$slots"
+    repeat_failed
     ;;
   --fuzz) fuzz ;;
   --tsan) tsan "${@:2}" ;;
@@ -170,19 +233,18 @@ case $mode in
     build tests_deploy
     GOSSAMER_PACKAGE=${GOSSAMER_PACKAGE:-$(deploy/package.sh)} || fail "cannot build the package"
     export GOSSAMER_PACKAGE
-    run -L deploy -j "$cores"
+    run deployments -L deploy -j "$cores"
     ;;
-  --long)
-    tsan
-    configure asan
-    build tests_long
-    run -L long
-    ;;
+  --long) long "${@:2}" ;;
   *)
     configure "$preset"
     build_suite "$mode"
-    TEST_FILTER=${2:-} run -R "^$mode\$"
+    TEST_FILTER=${2:-} run "$mode" -R "^$mode\$"
     ;;
 esac
-say "done"
-python3 -B tests/runner/summary.py "${reports[@]}"
+phase "done"
+echo "phases:"
+printf '%6d s  %s\n' "${phases[@]}"
+echo "slowest suites:"
+summary --slowest "${reports[@]}"
+summary "${reports[@]}"

@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
 # filtered.sh COMMAND...: runs a suite's command with TEST_FILTER in the place of {filter}.
 # Without a filter, the arguments that contain {filter} are left out.
+# FIRST_SEED, or else 1, takes the place of {seed}. With BUDGET_SECONDS, the command runs again with the next seed for as long as
+# another run probably fits.
 set -euo pipefail
 
 filter=${TEST_FILTER:-}
@@ -13,4 +15,14 @@ command=()
 for argument in "$@"; do
   if [[ -n $filter || $argument != *'{filter}'* ]]; then command+=("${argument//'{filter}'/"$filter"}"); fi
 done
-exec "${command[@]}"
+budget=${BUDGET_SECONDS:-0}
+unset BUDGET_SECONDS
+status=0
+for ((runs = 0; runs == 0 || (status == 0 && SECONDS + SECONDS / runs < budget); runs++)); do
+  seed=$((${FIRST_SEED:-1} + runs))
+  [[ $* != *'{seed}'* ]] || echo "seed $seed"
+  "${command[@]//'{seed}'/$seed}" || status=$?
+done
+# CTest's report does not tell a crash from a failure.
+if ((status > 128)); then echo "crash: the suite ended with status $status"; fi
+exit "$status"

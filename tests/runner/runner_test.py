@@ -1,6 +1,7 @@
 """The final count, the excerpts of failures and the filter, with real CTest, GoogleTest, node:test and unittest."""
 
 import os
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -70,6 +71,10 @@ class Summary(unittest.TestCase):
     def test_a_filter_without_effect_fails(self):
         self.assertEqual(summary(FRAMEWORKS + "gossamer_suite(d COMMAND true)", "Typo"), (1, "0 passed, 4 failed, 0 skipped"))
 
+    def test_a_budget_tries_seeds_until_one_fails(self):
+        suites = "gossamer_suite(a COMMAND test {seed} -ne 9 ENVIRONMENT FIRST_SEED=7 BUDGET_SECONDS=600)"
+        self.assertIn("above\n  | seed 7\n  | seed 8\n  | seed 9\n0 passed", run_summary(suites).stdout)
+
     def test_a_missing_program_fails(self):
         suites = "gossamer_suite(a COMMAND ./absent)\nadd_test(b ./absent)"
         self.assertEqual(summary(suites), (1, "0 passed, 2 failed, 0 skipped"))
@@ -81,6 +86,67 @@ class Summary(unittest.TestCase):
 
     def test_a_run_without_suites_fails(self):
         self.assertEqual(summary(""), (1, "0 passed, 1 failed, 0 skipped"))
+
+
+class Script(unittest.TestCase):
+    """tests/run.sh in a small project that needs no packages."""
+
+    def project(self, suites):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copytree(HERE, self.root / "tests/runner")
+        packages = ("deploy/client", "tests/clients", "tests/redis", "tests/browser", "tests/tidy")
+        copied = ("tests/run.sh", "CMakePresets.json", "deploy/watch-build.sh", "deploy/build-jobs.sh")
+        files = {
+            **{f"{folder}/{name}": "" for folder in packages for name in ("package-lock.json", "node_modules/.installed")},
+            **{name: (HERE.parents[1] / name).read_text() for name in copied},
+            ".gitignore": "build\n",
+            "deploy/install-deps.sh": "#!/bin/sh\n",
+            # The first run of `once NAME COMMAND...` runs the command and fails.
+            "once": '#!/bin/sh\necho >> build/$1\n[ $(wc -l < build/$1) -gt 1 ] && exit\nshift\neval "$@"\nexit 1\n',
+            "CMakeLists.txt": "cmake_minimum_required(VERSION 3.25)\nproject(sample NONE)\nenable_testing()\n"
+                              f"include(tests/runner/suites.cmake)\ngossamer_suite(z COMMAND true TIER full)\n{suites}\n",
+        }
+        for name, text in files.items():
+            (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.root / name).write_text(text)
+            (self.root / name).chmod(0o755)
+
+    def run_script(self, *arguments, status):
+        done = subprocess.run([self.root / "tests/run.sh", *arguments], capture_output=True, text=True)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def runs_of(self, name):
+        return len((self.root / "build" / name).read_text())
+
+    def test_full_names_a_flaky_suite_and_keeps_its_output(self):
+        self.project("gossamer_suite(a COMMAND ./once a echo by chance)")
+        self.assertRegex(self.run_script("--full", status=0), r"flaky: a: .*\n  \| by chance\n2 passed, 0 failed")
+        self.assertEqual((self.root / "build/asan/flaky/a.txt").read_text(), "by chance\n")
+
+    def test_the_default_run_repeats_nothing_and_prints_its_times(self):
+        self.project("gossamer_suite(a COMMAND ./once a true)")
+        self.assertRegex(self.run_script(status=1), r"\d s  testing the default tier\nslowest suites:\n +\d+ s  a\n")
+        self.assertEqual(self.runs_of("a"), 1)
+
+    def test_full_never_repeats_a_fault_of_the_product(self):
+        ways = {"a": "kill -SEGV $$", "b": "echo violation: lost", "c": f"echo {SANITIZER_ERROR}", "d": "true LABEL actor"}
+        self.project("".join(f"gossamer_suite({name} COMMAND ./once {name} {way})\n" for name, way in ways.items())
+                     + "gossamer_suite(e COMMAND false)")
+        self.assertIn("1 passed, 5 failed", self.run_script("--full", status=1))
+        self.assertEqual([self.runs_of(name) for name in ways], [1] * 4)
+
+    def test_a_long_part_resumes_while_the_tree_is_unchanged(self):
+        self.project("gossamer_long(a PART one COMMAND ./once a true)\ngossamer_long(b PART two COMMAND false)")
+        for command in ("init", "add .", "-c user.name=test -c user.email=test@example.com commit -m test"):
+            subprocess.run(["git", *command.split()], cwd=self.root, capture_output=True, check=True)
+        self.assertIn("the parts are: one two fuzz threads", self.run_script("--long", "typo", status=2))
+        for status in (1, 0, 0):
+            self.run_script("--long", "one", status=status)
+        self.assertEqual(self.runs_of("a"), 2)
+        (self.root / "new").touch()
+        self.run_script("--long", "one", status=0)
+        self.assertEqual(self.runs_of("a"), 3)
 
 
 class Excerpt(unittest.TestCase):

@@ -30,11 +30,19 @@ function(gossamer_suite name)
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   if(GOSSAMER_SANITIZE MATCHES thread)
     set(options "suppressions='${PROJECT_SOURCE_DIR}/tests/tsan/suppressions.txt' second_deadlock_stack=1 history_size=5")
-    list(APPEND arg_ENVIRONMENT TEST_SLOWNESS=4 "TSAN_OPTIONS=${options} log_exe_name=1 log_path='${tsan_folder}/${name}'")
+    set(slowness 4)
+    list(APPEND arg_ENVIRONMENT  "TSAN_OPTIONS=${options} log_exe_name=1 log_path='${tsan_folder}/${name}'")
     math(EXPR arg_TIMEOUT "4 * ${arg_TIMEOUT}")
     set_tests_properties(${name} PROPERTIES FIXTURES_REQUIRED tsan)
   elseif(GOSSAMER_SANITIZE)
-    list(APPEND arg_ENVIRONMENT TEST_SLOWNESS=2)  # stretches the few limits in real time
+    set(slowness 2)
+  endif()
+  if(slowness)
+    list(APPEND arg_ENVIRONMENT TEST_SLOWNESS=${slowness})  # stretches the tests' few limits in real time
+    # The others run in virtual time, or without peers. See runtime/base/timeouts.hpp.
+    if(NOT arg_LABEL MATCHES "^(unit|actor|slow)$")
+      list(APPEND arg_ENVIRONMENT GOSSAMER_INTERNAL_TIMEOUT_FACTOR=${slowness})
+    endif()
   endif()
   set(labels ${arg_TIER} ${arg_LABEL})
   set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${arg_TIMEOUT} PROCESSORS ${arg_PROCESSORS}
@@ -62,9 +70,18 @@ function(gossamer_skipped name reason)
   gossamer_suite(${name} ${ARGN} COMMAND sh -c [[echo "$0" && exit 77]] "${reason}")
 endfunction()
 
-# gossamer_long(NAME [options of gossamer_suite]): the suite long_NAME of `tests/run.sh --long`.
+# gossamer_long(NAME PART part [options of gossamer_suite]): the suite long_NAME of `tests/run.sh --long part`.
 function(gossamer_long name)
-  gossamer_suite(long_${name} TIER long TIMEOUT 7200 ${ARGN})
+  cmake_parse_arguments(arg "" PART "" ${ARGN})
+  if(NOT arg_PART)
+    message(FATAL_ERROR "long_${name} needs a PART")
+  endif()
+  gossamer_suite(long_${name} TIER long TIMEOUT 5400 ${arg_UNPARSED_ARGUMENTS})
+  set_property(TEST long_${name} APPEND PROPERTY LABELS long_${arg_PART})
+  if(NOT TARGET tests_long_${arg_PART})
+    add_custom_target(tests_long_${arg_PART})
+  endif()
+  add_dependencies(tests_long_${arg_PART} suite_long_${name})
 endfunction()
 
 # The beginnings of commands. A missing interpreter fails its suites.

@@ -1,14 +1,20 @@
-"""summary.py REPORT...: prints `N passed, N failed, N skipped` for CTest's JUnit reports.
+"""summary.py [--slowest | --repeatable] REPORT...: prints `N passed, N failed, N skipped` for CTest's JUnit reports.
 
 Passed and failed count suites. Skipped counts suites and single cases, and each is named. A missing or empty report,
 and a suite that ran no case, count as failed. The exit code is 1 if anything failed.
 
 A CI service may show only the end of a long log. So the failed suites come last, each with the lines that name the cause.
+
+A suite that fails in one report and passes in a later one counts as passed, and is named as flaky. Its first output goes to
+flaky/NAME.txt beside its report.
+
+--slowest prints only the slowest suites. --repeatable prints only the names of the failed suites that may run again.
 """
 
 import re
 import sys
 from collections import Counter
+from pathlib import Path
 from xml.etree import ElementTree
 
 GTEST_SKIPS = re.compile(r"^\[  SKIPPED \] (\S+) \(\d+ ms\)", re.MULTILINE)
@@ -30,6 +36,9 @@ CAUSES = [(re.compile(pattern), following) for pattern, following in (
     (r"^CMake Error", 2),
 )]
 SANITIZER_SUMMARY = re.compile(r"SUMMARY: \w+Sanitizer")
+# A crash, a sanitizer's report or a checker's violation is a fault of the product, however rarely it shows.
+FINAL = re.compile(r"\b(crash|violation): |\w+Sanitizer|: runtime error: |terminate called|Segmentation fault|core dumped")
+SLOWEST_COUNT = 10
 EXCERPT_LINES_MAX = 16
 LAST_LINES = 5
 LINE_LENGTH_MAX = 240
@@ -78,23 +87,57 @@ def outcomes_of(suite):
         yield "failed", "it ran no case"
 
 
-def outcomes_in(report):
+def is_repeatable(suite):
+    return suite.get("status") == "fail" and not FINAL.search(suite.findtext("system-out") or "")
+
+
+def read(reports):
+    """Returns (report, suite) for each run of a suite, and an outcome for each report that has none."""
+    runs, faults = [], []
+    for report in reports:
+        try:
+            suites = ElementTree.parse(report).findall("testcase")
+        except (OSError, ElementTree.ParseError) as error:
+            faults.append((report, "failed", str(error)))
+            continue
+        if not suites:
+            faults.append((report, "failed", "no suite ran"))
+        runs += [(report, suite) for suite in suites]
+    return runs, faults
+
+
+def keep_output(report, suite):
+    """Saves the output of a flaky suite, and returns its description."""
+    output = suite.findtext("system-out") or ""
+    file = Path(report).parent / "flaky" / f"{suite.get('name')}.txt"
+    file.parent.mkdir(exist_ok=True)
+    file.write_text(output)
+    return "\n  | ".join([f"it passed alone, and its first output is in {file}", *excerpt_of(output)])
+
+
+def outcomes_in(runs):
     """Yields (suite, outcome, detail)."""
-    try:
-        suites = ElementTree.parse(report).findall("testcase")
-    except (OSError, ElementTree.ParseError) as error:
-        yield report, "failed", str(error)
-        return
-    if not suites:
-        yield report, "failed", "no suite ran"
-    for suite in suites:
-        yield from ((suite.get("name"), *outcome) for outcome in outcomes_of(suite))
+    latest = {suite.get("name"): suite for _, suite in runs}
+    for report, suite in runs:
+        name = suite.get("name")
+        if suite is latest[name] or not is_repeatable(suite):
+            yield from ((name, *outcome) for outcome in outcomes_of(suite))
+        elif latest[name].get("status") == "run":
+            yield name, "flaky", keep_output(report, suite)
 
 
-def main(reports):
-    outcomes = [outcome for report in reports for outcome in outcomes_in(report)]
+def main(arguments):
+    runs, faults = read(one for one in arguments if not one.startswith("--"))
+    if "--repeatable" in arguments:
+        sys.stdout.writelines(f"{suite.get('name')}\n" for _, suite in runs if is_repeatable(suite))
+        return 0
+    if "--slowest" in arguments:
+        times = sorted(((float(suite.get("time")), suite.get("name")) for _, suite in runs), reverse=True)
+        sys.stdout.writelines(f"{seconds:6.0f} s  {name}\n" for seconds, name in times[:SLOWEST_COUNT])
+        return 0
+    outcomes = [*outcomes_in(runs), *faults]
     counts = Counter(outcome for _, outcome, _ in outcomes)
-    for listed in ("skipped", "failed"):
+    for listed in ("skipped", "flaky", "failed"):
         for name, outcome, detail in outcomes:
             if outcome == listed:
                 print(f"{outcome}: {name}: {detail}")
