@@ -1,9 +1,18 @@
 # Real clients and handwritten protocol tests against the programs. The packages come from `npm ci --prefix tests/clients`.
 set(server SERVER_BIN=$<TARGET_FILE:conformance>)
 
+# These try each feature once. The others are in the tier extended.
+set(default_suites engine_io_v4 socket_io_v5 socket_io_v5_of_nodes golden_table clients msgpack compression old_clients recovery
+  proxies relays contract chat client_files express admission admin_ui backend_admission backend_api backend_history backend_hooks
+  backend_issuers backend_module backend_notices backend_presence backend_recovery backend_whispers)
+
 # gossamer_client_test(NAME FILE environment...)
 function(gossamer_client_test name file)
-  gossamer_suite(clients_${name} COMMAND ${node_test} ${file}.test.mjs LABEL conformance COST 10 ENVIRONMENT ${ARGN})
+  set(tier extended)
+  if(name IN_LIST default_suites)
+    set(tier default)
+  endif()
+  gossamer_suite(clients_${name} COMMAND ${node_test} ${file}.test.mjs LABEL conformance TIER ${tier} COST 10 ENVIRONMENT ${ARGN})
 endfunction()
 
 # `oracle` compares our app with the same app on Socket.IO's own server.
@@ -22,16 +31,16 @@ foreach(name engine_io_v4 socket_io_v5)
 endforeach()
 # Everything else that a client may notice, on three nodes behind a balancer.
 foreach(name clients old_clients msgpack compression abuse old_protocol golden_table)
-  gossamer_long(${name}_of_nodes COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT ${server} NODES=3)
+  gossamer_long(${name}_of_nodes PART clients COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT ${server} NODES=3)
 endforeach()
 foreach(name clients old_clients msgpack)
-  gossamer_long(${name}_behind_nginx COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT ${server} NODES=3 BALANCER=nginx)
+  gossamer_long(${name}_behind_nginx PART clients COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT ${server} NODES=3 BALANCER=nginx)
 endforeach()
 
 # The distribution's Python, because only that one finds the distribution's packages.
 set(python_client /usr/bin/python3 -B python_client_test.py -k{filter})
 gossamer_suite(clients_python COMMAND ${python_client} ENVIRONMENT ${server} LABEL conformance COST 10)
-gossamer_long(python_of_nodes COMMAND ${python_client}
+gossamer_long(python_of_nodes PART clients COMMAND ${python_client}
   ENVIRONMENT ${server} "SERVER_CMD=node ${CMAKE_CURRENT_SOURCE_DIR}/lib/fleet_program.mjs")
 
 foreach(name minimal private_messaging trading game_loop custom_actor http_app)
@@ -39,7 +48,7 @@ foreach(name minimal private_messaging trading game_loop custom_actor http_app)
   if(TARGET ${name})
     gossamer_client_test(${name} ${name} ${variable}=$<TARGET_FILE:${name}>)
   else()
-    gossamer_skipped(clients_${name} "a library of examples/${name} is missing")
+    gossamer_skipped(clients_${name} "a library of examples/${name} is missing" TIER extended)
   endif()
 endforeach()
 gossamer_client_test(contract contract TRADING_CONTRACT_BIN=$<TARGET_FILE:trading_contract>)
@@ -47,6 +56,8 @@ foreach(name chat client_files)
   gossamer_client_test(${name} ${name} GOSSAMER_BIN=$<TARGET_FILE:gossamer>)
 endforeach()
 gossamer_client_test(bench bench ${server} GOSSAMER_BIN=$<TARGET_FILE:gossamer>)
+gossamer_suite(clients_bench_once COMMAND ${node_test} "--test-name-pattern=against gossamer over upgrade" bench.test.mjs
+  ENVIRONMENT ${server} GOSSAMER_BIN=$<TARGET_FILE:gossamer> LABEL conformance)
 gossamer_client_test(http_model http_model REWRITE=0)
 
 add_executable(route_tables express/tables.cpp)
@@ -60,7 +71,7 @@ gossamer_client_test(admin_ui admin_ui ${program} ${server})
 gossamer_threads(clients_admin_ui)
 gossamer_client_test(relayed_values relayed_values ${program} ${server})
 gossamer_suite(clients_python_backend COMMAND /usr/bin/python3 -B python_backend_test.py -k{filter}
-  ENVIRONMENT ${program} LABEL conformance COST 10)
+  ENVIRONMENT ${program} LABEL conformance TIER extended COST 10)
 foreach(name admission api history hooks issuers logs module notices presence recovery tokens whispers)
   gossamer_client_test(backend_${name} backend/${name} ${program})
   gossamer_threads(clients_backend_${name})
@@ -71,5 +82,5 @@ foreach(name access clocks drain fairness revocation room_revocation scale)
     TIER extended PROCESSORS 2 COST 50)
   gossamer_threads(clients_backend_${name})
 endforeach()
-gossamer_long(backend_revocation COMMAND ${node_test} backend/revocation.test.mjs ENVIRONMENT ${program} ALL_ROLLS=1)
-gossamer_long(backend_outage COMMAND ${node_test} backend/hooks.test.mjs ENVIRONMENT ${program} OUTAGE_SECONDS=60)
+gossamer_long(backend_revocation PART clients COMMAND ${node_test} backend/revocation.test.mjs ENVIRONMENT ${program} ALL_ROLLS=1)
+gossamer_long(backend_outage PART clients COMMAND ${node_test} backend/hooks.test.mjs ENVIRONMENT ${program} OUTAGE_SECONDS=60)

@@ -2,7 +2,7 @@
 foreach(name held_node moving_node)
   add_executable(${name} ${name}.cpp)
   target_link_libraries(${name} PRIVATE gossamer_gateway)
-  target_compile_options(${name} PRIVATE -Wall -Wextra)
+  gossamer_test_options(${name})
 endforeach()
 
 set(program GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)
@@ -24,7 +24,8 @@ function(gossamer_split_suite name)
   gossamer_suite(${name}_extended COMMAND ${arg_COMMAND} ${arg_EXTENDED} TIER extended ${options})
 endfunction()
 
-gossamer_suite(cluster COMMAND ./run.sh --ci --seed 1 --only={filter} ENVIRONMENT ${program} ${held} LABEL cluster COST 200)
+gossamer_suite(cluster COMMAND ./run.sh --ci --seed 1 --only={filter} ENVIRONMENT ${program} ${held} LABEL cluster COST 200
+  TIER extended)
 gossamer_split_suite(cluster_traffic EXTENDED stop pause held faint resets
   COMMAND ${traffic} --clients 60 --rooms 30 ENVIRONMENT ${server} ${several_nodes})
 gossamer_suite(cluster_balanced_traffic COMMAND ${traffic} order kill --balanced --clients 40 --rooms 20
@@ -47,10 +48,10 @@ gossamer_split_suite(cluster_handover EXTENDED round_robin tour roll roll_in_pla
   COMMAND node handover.mjs ENVIRONMENT ${moving} ${several_nodes})
 # With sanitizers its nodes fill two cores. Beside another suite, moves would run into their timeout.
 set_tests_properties(cluster_handover_extended PROPERTIES PROCESSORS 4)
-gossamer_long(handover COMMAND node handover.mjs round_robin roll kill --clients 3000 ENVIRONMENT ${moving})
+gossamer_long(handover PART moves COMMAND node handover.mjs round_robin roll kill --clients 3000 ENVIRONMENT ${moving})
 gossamer_suite(cluster_recovery COMMAND node recovery.mjs quiet_roll shared_events second_attempt stale_attempt --scale 20
   ENVIRONMENT ${program} TIER extended LABEL cluster PROCESSORS 4)
-gossamer_long(cluster_recovery COMMAND node recovery.mjs {filter} ENVIRONMENT ${program})
+gossamer_long(cluster_recovery PART moves COMMAND node recovery.mjs {filter} ENVIRONMENT ${program})
 add_subdirectory(documents)
 if(TARGET documents)
   set(documents ${program} DOCUMENTS_BIN=$<TARGET_FILE:documents>)
@@ -58,7 +59,7 @@ if(TARGET documents)
     COMMAND node documents.mjs --documents 300
     ENVIRONMENT ${documents} ${several_nodes})
   gossamer_threads(cluster_documents cluster_documents_extended)
-  gossamer_long(documents COMMAND node documents.mjs {filter} ENVIRONMENT ${documents})
+  gossamer_long(documents PART moves COMMAND node documents.mjs {filter} ENVIRONMENT ${documents})
 else()
   gossamer_skipped(cluster_documents "a library of tests/cluster/documents is missing")
 endif()
@@ -66,11 +67,13 @@ gossamer_suite(cluster_backend COMMAND ${node_test} backend.test.mjs ENVIRONMENT
 set_tests_properties(cluster_backend PROPERTIES PROCESSORS 4)  # Its sessions move, as those of cluster_handover do.
 gossamer_threads(cluster_backend)
 
-gossamer_long(cluster_traffic COMMAND node traffic.mjs {filter} --nodes 3,5 --seed 1 --repeat 5 ENVIRONMENT ${server})
-gossamer_long(forwarded_traffic COMMAND ./run.sh forward relay --nodes 3,5 --seed 1 --repeat 5 ENVIRONMENT ${server} TIMEOUT 14400)
-gossamer_long(cluster_links COMMAND node links.mjs {filter} --repeat 5 ENVIRONMENT ${server} ${program})
-gossamer_long(roll COMMAND node roll.mjs {filter} ENVIRONMENT ${server})
-gossamer_long(launch COMMAND node launch.mjs {filter} --clients 3000 --rate 500 --seconds 60 --repeat 3
-  ENVIRONMENT ${program} ${examples})
-gossamer_long(ssh COMMAND ${python} ssh.py --repeat 3 ENVIRONMENT ${program})
-gossamer_long(cluster COMMAND ./run.sh --all --seed 1 --only={filter} ENVIRONMENT ${program} ${held})
+gossamer_long(cluster_traffic PART traffic COMMAND node traffic.mjs {filter} --nodes 3,5 --seed {seed}
+  ENVIRONMENT ${server} BUDGET_SECONDS=900)
+gossamer_long(forwarded_traffic PART traffic COMMAND ./run.sh forward relay --nodes 3,5 --seed {seed}
+  ENVIRONMENT ${server} BUDGET_SECONDS=900)
+gossamer_long(cluster_links PART faults COMMAND node links.mjs {filter} ENVIRONMENT ${server} ${program} BUDGET_SECONDS=1000)
+gossamer_long(roll PART rolls COMMAND node roll.mjs {filter} ENVIRONMENT ${server})
+gossamer_long(launch PART moves COMMAND node launch.mjs {filter} --clients 3000 --rate 500 --seconds 60
+  ENVIRONMENT ${program} ${examples} BUDGET_SECONDS=900)
+gossamer_long(ssh PART faults COMMAND ${python} ssh.py ENVIRONMENT ${program} BUDGET_SECONDS=300)
+gossamer_long(cluster PART faults COMMAND ./run.sh --all --seed {seed} --only={filter} ENVIRONMENT ${program} ${held})

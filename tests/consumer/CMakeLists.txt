@@ -9,8 +9,8 @@ if(TARGET gossamer::gossamer)
     NEEDS gossamer installed_gossamer installed_testing installed_redis_emitter installed_tokens)
   gossamer_suite(consumer_versions COMMAND ${CMAKE_COMMAND} -D version=${PROJECT_VERSION} -D gossamer_build=${PROJECT_BINARY_DIR}
     -P versions.cmake)
-  gossamer_long(add_subdirectory COMMAND ${CMAKE_COMMAND} -D way=add_subdirectory ${use})
-  gossamer_long(fetch_content COMMAND ${CMAKE_COMMAND} -D way=fetch_content ${use})
+  gossamer_long(add_subdirectory PART consumers COMMAND ${CMAKE_COMMAND} -D way=add_subdirectory ${use})
+  gossamer_long(fetch_content PART consumers COMMAND ${CMAKE_COMMAND} -D way=fetch_content ${use})
   return()
 endif()
 

@@ -7,6 +7,8 @@ if(NOT TARGET documents)
 endif()
 set(programs GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer> DOCUMENTS_BIN=$<TARGET_FILE:documents>)
 # The three rounds of this seed have a pause, all kinds of cuts, a kill, a removed host and an orderly restart of both seeds.
-gossamer_suite(nemesis COMMAND node nemesis.mjs seed_3 --rounds 3 --busy ENVIRONMENT ${programs}
-  TIER extended LABEL cluster PROCESSORS 2 COST 100 TIMEOUT 1500)
-gossamer_long(nemesis COMMAND node nemesis.mjs {filter} ENVIRONMENT ${programs})
+gossamer_suite(nemesis COMMAND node nemesis.mjs seed_3 --rounds 3 ENVIRONMENT ${programs}
+  TIER extended LABEL cluster TIMEOUT 1500)
+# Its checker excuses no delay, so it has the machine to itself.
+set_tests_properties(nemesis PROPERTIES RUN_SERIAL TRUE)
+gossamer_long(nemesis PART nemesis COMMAND node nemesis.mjs {filter} ENVIRONMENT ${programs})

@@ -1,6 +1,10 @@
 # The gossamer program as an operator starts it.
 foreach(name config run cluster_page deploy setups log reload)
+  set(tier default)
+  if(name MATCHES "deploy|setups|log|reload")
+    set(tier extended)
+  endif()
   gossamer_suite(program_${name} COMMAND ${python} ${name}_test.py -k{filter}
-    ENVIRONMENT GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer> LABEL conformance COST 10)
+    ENVIRONMENT GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer> LABEL conformance TIER ${tier} COST 10)
 endforeach()
 gossamer_suite(program_quickstart COMMAND ${python} quickstart_test.py -k{filter})

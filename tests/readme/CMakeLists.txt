@@ -1,7 +1,8 @@
 # Tests the manual: everything that it names exists, and its programs print the output that it shows.
-foreach(what api claims selftest)
+foreach(what api claims)
   gossamer_suite(readme_${what} COMMAND ${python} readme.py ${what})
 endforeach()
+gossamer_suite(readme_selftest COMMAND ${python} readme.py selftest TIER full)
 
 # Here find_package(gossamer) finds the libraries in this build's folders, without an installation
 # (tests/consumer tests the installed package).

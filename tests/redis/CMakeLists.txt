@@ -6,6 +6,8 @@ set(servers SERVER_BIN=$<TARGET_FILE:conformance> GOSSAMER_PROGRAM=$<TARGET_FILE
 # They start their own clusters, whatever NODES says.
 set(environment NODES=1 ${servers} EMITTER_BIN=$<TARGET_FILE:emitter> EMITTER_CALLS_BIN=$<TARGET_FILE:emitter_calls>)
 gossamer_suite(redis COMMAND ${node_test} redis.test.mjs slow_redis.test.mjs ENVIRONMENT ${environment} LABEL conformance COST 100)
-gossamer_suite(redis_setups COMMAND ${node_test} connections.test.mjs messages.test.mjs ENVIRONMENT ${environment} LABEL conformance COST 60)
-gossamer_suite(redis_migration COMMAND node migration.mjs ENVIRONMENT ${servers} LABEL conformance PROCESSORS 2 COST 30)
-gossamer_long(redis_adapters COMMAND ${node_test} redis.test.mjs ENVIRONMENT ${environment} REDIS_ADAPTERS=all)
+gossamer_suite(redis_setups COMMAND ${node_test} connections.test.mjs messages.test.mjs ENVIRONMENT ${environment} LABEL conformance COST 60
+  TIER extended)
+gossamer_suite(redis_migration COMMAND node migration.mjs ENVIRONMENT ${servers} LABEL conformance PROCESSORS 2 COST 30
+  TIER extended)
+gossamer_long(redis_adapters PART clients COMMAND ${node_test} redis.test.mjs ENVIRONMENT ${environment} REDIS_ADAPTERS=all)

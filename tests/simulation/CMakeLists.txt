@@ -9,21 +9,17 @@ list(TRANSFORM history_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 
 # gossamer_unity(TARGET): compiles several sources together, because their headers take most of the time.
 function(gossamer_unity target)
-  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 24)
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
 endfunction()
 
 # A few runs with the options of the build, so with sanitizers if the preset has them. The cases /0 have membership
 # alone, and the cases /1 have whole nodes.
-gossamer_test(simulation_test simulation_test.cpp ${simulation_sources}
-  LIBS gossamer_handover gossamer_tracking gossamer_node_core gossamer_links_crypto LABEL slow TIER extended COST 60
+gossamer_test(simulation_test simulation_test.cpp history_test.cpp ${simulation_sources} ${history_sources}
+  LIBS gossamer_history gossamer_tracking gossamer_node_core gossamer_links_crypto LABEL slow TIER extended COST 60
   EXTENDED Of/Simulation.RepeatsARunWithTheSameSeed/1 Of/Simulation.PassesEveryCheck/0 Handover.PassesEveryCheckUnderFaults
     FaultyLinks.ANodeThatStartsInAPartition* FaultyLinks.OneBadNodeMakesNoOtherUnready
   LONG Of/Simulation.PassesEveryCheck/1)
 gossamer_unity(simulation_test)
 
-gossamer_test(simulation_history_test history_test.cpp ${history_sources}
-  links.cpp membership_node.cpp network.cpp plan.cpp scenario.cpp wired_node.cpp world.cpp
-  LIBS gossamer_history gossamer_node_core gossamer_links_crypto LABEL slow COST 5)
-gossamer_unity(simulation_history_test)
 
 add_subdirectory(fast)

@@ -11,6 +11,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <cstdio>
 #include <fmt/format.h>
 #include <mutex>
@@ -27,6 +28,7 @@ struct options {
   std::uint64_t count = 1;
   std::size_t nodes = 0;
   double minutes = 1;
+  unsigned budget_s = 0;
   bool trace = false;
   bool keeps_plans = false;
   std::string figures;
@@ -49,15 +51,17 @@ plan plan_of(const options& o, std::uint64_t seed) {
   return (o.of == "node" ? draw_cluster_plan : draw_handover_plan)(seed, o.nodes, o.minutes);
 }
 
-/// Runs all seeds on a few threads, and prints failures as they occur. Returns the number of
-/// failures.
-std::uint64_t run_all(const options& o) {
+/// Runs all seeds on a few threads, and prints failures as they occur. True if all pass.
+bool run_all(const options& o) {
   std::atomic<std::uint64_t> next = 0;
   std::atomic<std::uint64_t> failed = 0;
   std::mutex printing;
+  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(o.budget_s);
   const scenario_factory make = factory_of(o);
   const auto work = [&] {
-    for (std::uint64_t i = next++; i < o.count; i = next++) {
+    while (o.budget_s == 0 || std::chrono::steady_clock::now() < until) {
+      const std::uint64_t i = next++;
+      if (i >= o.count) return;
       const plan p = plan_of(o, o.seed + i);
       outcome got = run(p, make, o.trace);
       if (!got.ok()) {
@@ -76,7 +80,8 @@ std::uint64_t run_all(const options& o) {
   std::vector<std::thread> threads;
   for (unsigned t = 0; t < count; ++t) threads.emplace_back(work);
   for (std::thread& t : threads) t.join();
-  return failed;
+  fmt::print("{} of {} seeds failed\n", failed.load(), std::min(next.load(), o.count));
+  return failed == 0;
 }
 
 int print_scale(const options& o) {
@@ -99,6 +104,7 @@ int main(int argc, char** argv) {
   CLI::App app{"Simulates clusters under faults; every run follows from its seed."};
   app.add_option("--seed", o.seed, "the first seed");
   app.add_option("--count", o.count, "how many seeds");
+  app.add_option("--budget", o.budget_s, "seconds after which no further seed begins; 0: no limit");
   app.add_option("--nodes", o.nodes,
                  "machines in each run; 0: 3 to 15 (handover, presence, history: 3 to 6), drawn");
   app.add_option("--minutes", o.minutes, "virtual minutes with faults");
@@ -120,8 +126,5 @@ int main(int argc, char** argv) {
     std::fputs(measure(o.figures, o.quick).c_str(), stdout);
     return 0;
   }
-  const std::uint64_t failed = run_all(o);
-  std::printf("%llu of %llu seeds failed\n", static_cast<unsigned long long>(failed),
-              static_cast<unsigned long long>(o.count));
-  return failed == 0 ? 0 : 1;
+  return run_all(o) ? 0 : 1;
 }

@@ -1,5 +1,4 @@
-# The simulator with copies of the sources that have planted defects. The copies define every symbol
-# of the originals, so the originals are not linked.
+# The simulator with copies of the sources that have planted defects.
 set(planted_sources)
 function(plant_into folder)
   set(to ${CMAKE_CURRENT_BINARY_DIR}/${folder})
@@ -10,6 +9,8 @@ function(plant_into folder)
     COMMAND ${CMAKE_COMMAND} -DFROM=${from} -DTO=${to} -P ${CMAKE_CURRENT_SOURCE_DIR}/plant_${folder}.cmake
     DEPENDS plant_${folder}.cmake planting.cmake ${origins} VERBATIM)
   set(planted_sources ${planted_sources} ${copies} PARENT_SCOPE)
+  list(REMOVE_ITEM product_sources ${origins})
+  set(product_sources ${product_sources} PARENT_SCOPE)
 endfunction()
 
 plant_into(membership swim_join.cpp swim_self.cpp swim_rules.cpp swim_probe.cpp swim_sync.cpp rumours.cpp)
@@ -20,6 +21,13 @@ plant_into(handover cursor_table.cpp entity_calls.cpp moved_entities.cpp session
 plant_into(history log_server.cpp reader_table.cpp)
 plant_into(node gap_detector.cpp join_rule.cpp node_core.cpp)
 
-gossamer_test(simulation_planted_test planted_test.cpp ${planted_sources}
-  LIBS simulation_fast LABEL slow TIER full COST 60)
+# Every build checks that the defects still fit the sources.
+add_custom_target(planting ALL DEPENDS ${planted_sources})
+
+add_executable(simulation_planted_test EXCLUDE_FROM_ALL planted_test.cpp ${product_sources} ${planted_sources})
+add_dependencies(simulation_planted_test planting)
+target_link_libraries(simulation_planted_test PRIVATE simulation_fast GTest::gmock GTest::gtest_main)
+gossamer_compile_alone(planted_test.cpp)
+gossamer_long(simulation_planted PART simulation LABEL slow
+  COMMAND $<TARGET_FILE:simulation_planted_test> --gtest_filter=*{filter}*)
 gossamer_unity(simulation_planted_test)

@@ -1,9 +1,10 @@
 """Every header compiles alone, and twice.
 
-If a `.cpp` of the libraries includes a header first, the build proves that the header compiles alone. Only the others
-are compiled here, one translation unit each, syntax only.
+If a `.cpp` of the libraries includes a header first, the build proves that the header compiles alone. The others
+are compiled here if they have changed, one translation unit each, syntax only.
 """
 
+from .changes import changed
 from .tools import compile_flags, find, input_hash, run_cached
 from .tree import CODE
 
@@ -17,12 +18,14 @@ def proven(tree):
 def check(tree):
     compiler = find("g++")
     flags = [*compile_flags(tree.root), "-Werror", "-fsyntax-only", "-x", "c++", "-"]
-    built = proven(tree)
+    built, recent = proven(tree), changed(tree)
     problems, jobs = [], []
     for name in tree.named(".hpp", ".h", below=CODE):
         if name in built:
             if "\n#pragma once\n" not in "\n" + tree.text(name):
                 problems.append(f"{name}: a second include is a redefinition, #pragma once is missing")
+            continue
+        if name not in recent:
             continue
         unit = f'#include "{name}"\n#include "{name}"\n'
         jobs.append((input_hash(tree, name, compiler, "header alone", *flags), [compiler, *flags], unit))

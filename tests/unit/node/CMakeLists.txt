@@ -1,1 +1,1 @@
-gossamer_test(node_test confirmation_test.cpp partition_test.cpp request_deadlines_test.cpp LIBS gossamer_node_core)
+gossamer_test(node_test confirmation_test.cpp partition_test.cpp request_deadlines_test.cpp LIBS gossamer_node_core TIER extended)
