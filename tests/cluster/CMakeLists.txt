@@ -24,6 +24,7 @@ function(gossamer_split_suite name)
   gossamer_suite(${name}_extended COMMAND ${arg_COMMAND} ${arg_EXTENDED} TIER extended ${options})
 endfunction()
 
+gossamer_suite(cluster_launcher COMMAND ${node_test} launcher.test.mjs)
 gossamer_suite(cluster COMMAND ./run.sh --ci --seed 1 --only={filter} ENVIRONMENT ${program} ${held} LABEL cluster COST 200
   TIER extended)
 gossamer_split_suite(cluster_traffic EXTENDED stop pause held faint resets
