@@ -11,8 +11,6 @@
 namespace gossamer::tokens {
 namespace {
 
-constexpr std::size_t user_bytes_max = 128;
-
 bool read_id(json_reader& in, std::string& out) {
   if (in.next() != json_kind::number) return in.string(out, "string or integer");
   out = in.take();

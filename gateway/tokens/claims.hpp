@@ -7,11 +7,14 @@
 #include "gossamer/json.hpp"
 #include "gossamer/token.hpp"
 
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
 
 namespace gossamer::tokens {
+
+inline constexpr std::size_t user_bytes_max = 128;
 
 /// An issuer's clock may be so many seconds ahead.
 inline constexpr double clock_leeway = 30;

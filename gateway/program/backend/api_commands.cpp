@@ -3,7 +3,6 @@
 #include "gateway/program/backend/json_fields.hpp"
 #include "gateway/tokens/claims.hpp"
 #include "runtime/base/limits.hpp"
-#include "runtime/revocation/list_kind.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -86,7 +85,7 @@ class command_reader {
   bool can_bar() {
     const auto is_of_user = [](const std::string& room) {
       return is_user_room(room) && !user_of_room(room).empty() &&
-             user_of_room(room).size() <= revocation::user_bytes_max;
+             user_of_room(room).size() <= tokens::user_bytes_max;
     };
     if (into_.all || !into_.except.empty() || !std::ranges::all_of(into_.to, is_of_user))
       return in_.fail(
