@@ -13,7 +13,7 @@ namespace gossamer::cluster {
 
 namespace {
 
-constexpr std::size_t types = std::variant_size_v<message>;
+constexpr std::size_t types = std::variant_size_v<message_variant>;
 constexpr std::size_t link_types = 3;
 constexpr std::size_t record_head_bytes = 5;
 constexpr std::size_t hello_bytes = 13;
@@ -54,7 +54,7 @@ using reader_of_type = result<message> (*)(std::string_view, std::uint8_t);
 template <std::size_t... Index>
 constexpr std::array<reader_of_type, 256> make_readers(std::index_sequence<Index...>) {
   std::array<reader_of_type, 256> made{};
-  ((made[type_at(Index)] = &read_as<std::variant_alternative_t<Index, message>>), ...);
+  ((made[type_at(Index)] = &read_as<std::variant_alternative_t<Index, message_variant>>), ...);
   return made;
 }
 constexpr auto readers = make_readers(std::make_index_sequence<types>());

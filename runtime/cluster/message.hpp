@@ -453,7 +453,7 @@ struct directory_head {
   bool operator==(const directory_head&) const = default;
 };
 
-using message =
+using message_variant =
     std::variant<broadcast, broadcast_ack, ack_expect, ack_answer, ack_left, sockets_join,
                  sockets_leave, sockets_disconnect, fetch_sockets, sockets_found, server_emit,
                  server_emit_ack, server_answer, count_sockets, socket_count, request_refusal,
@@ -462,5 +462,17 @@ using message =
                  service_list, service_data, barrier_request, barrier, sockets_close, member_list,
                  earlier_events, rooms_skipped, source_ended, cursor_query, cursor_answer, credit,
                  heartbeat, directory_head>;
+
+/// Its copies and moves are not inline, because those of so large a variant take seconds to compile
+/// in each translation unit.
+struct message : message_variant {
+  using message_variant::message_variant;
+  message();
+  message(const message& other);
+  message(message&& other) noexcept;
+  message& operator=(const message& other);
+  message& operator=(message&& other) noexcept;
+  ~message();
+};
 
 }  // namespace gossamer::cluster

@@ -97,7 +97,7 @@ void write_golden(std::uint8_t version) {
 
 TEST(ClusterCodec, ReadsBackEveryMessage) {
   const auto all = one_of_each();
-  ASSERT_EQ(all.size(), std::variant_size_v<message>);
+  ASSERT_EQ(all.size(), std::variant_size_v<message_variant>);
   for (std::size_t i = 0; i < all.size(); ++i) ASSERT_EQ(all[i].index(), i);
   EXPECT_EQ(decoded_messages(batch_of(all).view()), all);
 }
@@ -268,7 +268,8 @@ TEST(ClusterCodec, RefusesToEncodeAnythingOverALimit) {
 TEST(ClusterCodec, RefusesGarbageWithoutThrowing) {
   seeded_random random(1);
   for (int i = 0; i < 5'000; ++i) {
-    std::string noise(batch_of({one_of_each()[random.below(std::variant_size_v<message>)]}).view());
+    std::string noise(
+        batch_of({one_of_each()[random.below(std::variant_size_v<message_variant>)]}).view());
     for (std::uint64_t n = 1 + random.below(4); n > 0; --n) {
       noise[random.below(noise.size())] = static_cast<char>(random.next());
     }
