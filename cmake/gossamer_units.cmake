@@ -1,6 +1,8 @@
 # In a unity build, related libraries are compiled as one translation unit, because they parse and instantiate the same templates.
-# Each library keeps its name and its dependencies, and links the unit that has its code. A unit takes up to 2 GB to compile.
-if(NOT CMAKE_UNITY_BUILD OR GOSSAMER_FUZZ)  # A fuzz target needs only its own library.
+# Each library keeps its name and its dependencies, and links the unit that has its code. The largest unit takes 3 GB to
+# compile, so small machines do without them. So do fuzz targets, which each need only one library.
+cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+if(NOT CMAKE_UNITY_BUILD OR memory_mib LESS 6000 OR GOSSAMER_FUZZ)
   return()
 endif()
 
@@ -41,5 +43,5 @@ if(TARGET gossamer_tokens)
   gossamer_unit(token_formats outbound token_formats)
 endif()
 if(GOSSAMER_PROGRAM)
-  gossamer_unit(apps backend chat)
+  gossamer_unit(apps backend_formats backend chat)
 endif()

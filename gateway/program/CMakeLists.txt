@@ -9,27 +9,26 @@ find_package(tomlplusplus REQUIRED)
 
 add_subdirectory(backend)
 
-# What of it can be tested alone.
+add_subdirectory(bench)
+
+# All but `main`, so that tests can link it, and CLI11 is compiled once.
 add_library(gossamer_config STATIC
   cli/arguments.cpp cli/compat_check.cpp cli/compat_table.cpp cli/doctor.cpp cli/help.cpp cli/node_commands.cpp
   cli/rebalance_command.cpp cli/rebalance_plan.cpp
   config/config.cpp config/config_backend.cpp config/config_names.cpp config/config_options.cpp
   config/option_topics.cpp config/program_log.cpp
   supervisor/fleet.cpp supervisor/launch_plan.cpp supervisor/launch_settings.cpp
-  supervisor/screen.cpp)
-target_link_libraries(gossamer_config PUBLIC gossamer_gateway gossamer_backend_formats
-  PRIVATE CLI11::CLI11 tomlplusplus::tomlplusplus)
+  supervisor/screen.cpp supervisor/supervisor.cpp
+  cli/bench_command.cpp cli/bench_options.cpp cli/cluster_command.cpp cli/command_line.cpp cli/emit_command.cpp)
+target_link_libraries(gossamer_config PUBLIC gossamer_backend
+  PRIVATE gossamer_bench gossamer_redis_emitter CLI11::CLI11 tomlplusplus::tomlplusplus)
 
-add_subdirectory(bench)
-
-add_executable(gossamer main.cpp cli/bench_command.cpp cli/bench_options.cpp cli/cluster_command.cpp cli/command_line.cpp
-  cli/emit_command.cpp supervisor/supervisor.cpp)
-target_link_libraries(gossamer PRIVATE gossamer_config gossamer_backend gossamer_bench gossamer_chat gossamer_redis_emitter
-  CLI11::CLI11)
-target_compile_definitions(gossamer PRIVATE GOSSAMER_VERSION="${gossamer_VERSION}")
+add_executable(gossamer main.cpp)
+target_link_libraries(gossamer PRIVATE gossamer_config gossamer_chat)
 gossamer_use_jemalloc(gossamer)
 set_target_properties(gossamer PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/gateway)
 foreach(target gossamer_config gossamer)
+  target_compile_definitions(${target} PRIVATE GOSSAMER_VERSION="${gossamer_VERSION}")
   target_compile_options(${target} PRIVATE -Wall -Wextra -Wpedantic)
 endforeach()
 
