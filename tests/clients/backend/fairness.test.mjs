@@ -121,17 +121,17 @@ describe('buffers', () => {
   }
 
   accountScenes('rooms count, unless many share them', async (stage, { greedy, modest }) => {
-    const node = await stage.start({ ...options, buffer_bytes_max });
+    const node = await stage.start({ ...options, buffer_bytes_max, user_joins_max: 1_000_000 });
     async function joinRooms(account, prefix) {
       const wire = await openWire(stage, node, account);
-      for (const i of range(90)) wire.send(eventPacket('gossamer:join', `chat:${prefix}-${i}-${text(1000)}`));
+      for (const i of range(90)) wire.send(eventPacket('gossamer:join', `chat:${prefix}-${i}-${text(230)}`));
       return wire;
     }
-    const sharing = await many(40, () => joinRooms(modest, 'shared'));
+    const sharing = await many(140, () => joinRooms(modest, 'shared'));
     for (const wire of sharing) {
       for (let i = 0; i < 90; i++) assert.equal(await wire.next(), '431[{"ok":true}]');
     }
-    await many(40, (i) => joinRooms(greedy, i));
+    await many(140, (i) => joinRooms(greedy, i));
     await risesTo(node, evictions('buffers'), 8);
     await fallsTo(node, 'buffer_bytes', buffer_bytes_max);
     for (const wire of sharing) {
