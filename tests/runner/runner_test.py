@@ -124,6 +124,10 @@ class Script(unittest.TestCase):
         self.assertRegex(self.run_script("--full", status=0), r"flaky: a: .*\n  \| by chance\n2 passed, 0 failed")
         self.assertEqual((self.root / "build/asan/flaky/a.txt").read_text(), "by chance\n")
 
+    def test_a_failure_counts_if_its_repeat_is_skipped(self):
+        self.project('gossamer_suite(a COMMAND sh -c "./once a true && exit 77")')
+        self.assertIn("1 passed, 1 failed, 1 skipped", self.run_script("--full", status=1))
+
     def test_the_default_run_repeats_nothing_and_prints_its_times(self):
         self.project("gossamer_suite(a COMMAND ./once a true)")
         self.assertRegex(self.run_script(status=1), r"\d s  testing the default tier\nslowest suites:\n +\d+ s  a\n")

@@ -120,7 +120,8 @@ def outcomes_in(runs):
     latest = {suite.get("name"): suite for _, suite in runs}
     for report, suite in runs:
         name = suite.get("name")
-        if suite is latest[name] or not is_repeatable(suite):
+        has_run_again = suite is not latest[name] and latest[name].get("status") in ("run", "fail")
+        if not has_run_again or not is_repeatable(suite):
             yield from ((name, *outcome) for outcome in outcomes_of(suite))
         elif latest[name].get("status") == "run":
             yield name, "flaky", keep_output(report, suite)
