@@ -17,15 +17,18 @@ std::vector<void*> resource_ledger::report(lane_index from, std::vector<holding>
   std::size_t total = left;
   std::vector<void*> evicted;
   if (left > within.soft && !reported.empty()) {
-    std::vector<holding> all = reported;
-    for (const auto& [lane, others] : reports_) {
-      if (lane != from) all.insert(all.end(), others.begin(), others.end());
+    // The order decides between equal holdings, so it must be the same for all lanes.
+    std::vector<holding> all;
+    std::size_t first_own = 0;
+    for (const auto& [lane, holdings] : reports_) {
+      if (lane == from) first_own = all.size();
+      all.insert(all.end(), holdings.begin(), holdings.end());
     }
     for (const std::size_t i : choose_evictions(all, within.soft, within.account_min)) {
       if (left <= within.hard && !all[i].is_stalled) continue;
       left -= all[i].amount;
-      if (i >= reported.size()) continue;
-      total -= std::exchange(reported[i].amount, 0);
+      if (i < first_own || i - first_own >= reported.size()) continue;
+      total -= std::exchange(reported[i - first_own].amount, 0);
       evicted.push_back(all[i].holder);
     }
   }

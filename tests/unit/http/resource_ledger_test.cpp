@@ -28,5 +28,18 @@ TEST(ResourceLedger, BelowTheHardBoundEvictsOnlyStalledHoldersOfLargeAccounts) {
   EXPECT_EQ(ledger.report(lane_index{0}, all, {100, 200}), std::vector<void*>{&stalled});
 }
 
+TEST(ResourceLedger, LanesAgreeOnWhichOfEqualHoldingsGoes) {
+  for (const char* const second_user : {"a", "b"}) {
+    resource_ledger ledger;
+    const std::vector<holding> first{{user_account("a"), 60, 60}};
+    const std::vector<holding> second{{user_account(second_user), 60, 60}};
+    for (int round = 0; round < 2 && ledger.eviction_count() == 0; ++round) {
+      if (ledger.report(lane_index{0}, first, {100, 100}).empty())
+        (void)ledger.report(lane_index{1}, second, {100, 100});
+    }
+    EXPECT_EQ(ledger.total(), 60U) << second_user;
+  }
+}
+
 }  // namespace
 }  // namespace gossamer::http
