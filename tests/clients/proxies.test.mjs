@@ -101,7 +101,7 @@ describe('without trusted_proxies', () => {
   });
 
   it('proxy_protocol refuses the start', async () => {
-    await assert.rejects(startServer('matrix', { PROXY_PROTOCOL: '1' }), /"code":1.*trusted_proxies/s);
+    await assert.rejects(startServer('matrix', { PROXY_PROTOCOL: '1' }), /an exit with 1 .*trusted_proxies/s);
   });
 });
 
