@@ -179,12 +179,12 @@ class api {
   task<> answer(route of, const http::routed_request& request, http::responder& response) const {
     const auto commands = read_commands(of, request.body());
     if (!commands) throw http::error(commands.error());
+    check_history_commands(*app_, of, *commands);
+    co_await require_cluster(*app_);
     if (!std::ranges::all_of(*commands, reaches_other_nodes) &&
         app_->io.cluster().members().size() > 1)
       throw http::error(
           failure{"bad_request", "event has over 4096 bytes, or args is nested over 512 deep"});
-    check_history_commands(*app_, of, *commands);
-    co_await require_cluster(*app_);
     if (of > route::revoke && of < route::publish) {
       const std::string json = co_await answer_query(*app_, commands->front());
       co_return response.json(json);
