@@ -305,10 +305,13 @@ void recovery::node_side::on_timer(time_point now) {
     try_again_at_ = time_point::max();
     for (const auto number : std::exchange(to_try_again_, {})) try_claim(number);
   }
+  const std::size_t fetched_count = fetched_.size();
   for (const auto& [number, client] : clients_) {
     if (client.since + timeouts::fetch() > now) break;
     if (!client.is_on_lanes) fetched_.emplace_back(number, fetch_result::absent);
   }
+  if (fetched_.size() != fetched_count)
+    home_.log().warn("recovery: a session has not arrived in time, so its client starts anew");
   finish_turn();
 }
 
