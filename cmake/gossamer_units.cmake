@@ -2,6 +2,14 @@
 # Each library keeps its name and its dependencies, and links the unit that has its code. The largest unit takes 3 GB to
 # compile, so small machines do without them. So do fuzz targets, which each need only one library.
 cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+foreach(container_limit /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes)
+  if(EXISTS ${container_limit})
+    file(STRINGS ${container_limit} limit_bytes)
+    if(limit_bytes LESS 6000000000)
+      return()
+    endif()
+  endif()
+endforeach()
 if(NOT CMAKE_UNITY_BUILD OR memory_mib LESS 6000 OR GOSSAMER_FUZZ)
   return()
 endif()

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Prints how many compilers a build should run at once: one for each core, as far as each gets 2 GB of memory, and at least one.
+# Prints how many compilers a build should run at once: one for each core, as far as each gets 3 GB of memory, and at least one.
 #
 #   cmake --build FOLDER -j "$(deploy/build-jobs.sh)"
 #
@@ -16,7 +16,7 @@ if [[ -n ${CMAKE_BUILD_PARALLEL_LEVEL:-} ]]; then
 fi
 
 root=${GOSSAMER_SYSTEM_ROOT:-}
-job_bytes=2000000000
+job_bytes=3000000000
 count=$(nproc)
 
 fit_into() { count=$(($1 / job_bytes < count ? $1 / job_bytes : count)); }

@@ -54,19 +54,19 @@ class BuildJobs(System):
         self.write('proc/meminfo', f'MemTotal:  999999999 kB\nMemAvailable:  {available_bytes // 1024} kB\n')
         return int(self.script('build-jobs.sh', **variables))
 
-    def test_each_job_gets_a_core_and_two_gigabytes(self):
-        self.assertEqual([self.jobs(size * GB) for size in (0, 1, 7, 100)], [1, 1, 3, 16])
+    def test_each_job_gets_a_core_and_three_gigabytes(self):
+        self.assertEqual([self.jobs(size * GB) for size in (0, 1, 7, 100)], [1, 1, 2, 16])
 
     def test_the_limit_of_a_parent_cgroup_counts_without_its_page_cache(self):
         self.write('proc/self/cgroup', '0::/a/b\n')
         self.write('sys/fs/cgroup/a/b/memory.max', 'max')
         self.write('sys/fs/cgroup/a/memory.max', 10 * GB)
         self.write('sys/fs/cgroup/a/memory.stat', f'anon {GB}\nanon_thp 5\nfile {8 * GB}\n')
-        self.assertEqual(self.jobs(), 4)
+        self.assertEqual(self.jobs(), 3)
 
     def test_a_container_with_cgroups_of_version_1_has_its_limit_at_the_top(self):
         self.write('proc/self/cgroup', '5:cpu:/\n4:memory:/docker/1\n')
-        for limit, expected in ((5 * GB, 2), (9223372036854771712, 16)):
+        for limit, expected in ((7 * GB, 2), (9223372036854771712, 16)):
             self.write('sys/fs/cgroup/memory/memory.limit_in_bytes', limit)
             self.assertEqual(self.jobs(), expected)
 
