@@ -11,4 +11,6 @@ gossamer_suite(nemesis COMMAND node nemesis.mjs seed_3 --rounds 3 ENVIRONMENT ${
   TIER extended LABEL cluster TIMEOUT 1500)
 # Its checker excuses no delay, so it has the machine to itself.
 set_tests_properties(nemesis PROPERTIES RUN_SERIAL TRUE)
-gossamer_long(nemesis PART nemesis COMMAND node nemesis.mjs {filter} ENVIRONMENT ${programs})
+gossamer_long(nemesis PART nemesis COMMAND node nemesis.mjs {filter} --seeds 0 --jobs 2 ENVIRONMENT ${programs})
+gossamer_long(nemesis_seeds PART nemesis_seeds COMMAND node nemesis.mjs seed_ --jobs 2 --minutes 25 --first-seed {seed}
+  ENVIRONMENT ${programs})
