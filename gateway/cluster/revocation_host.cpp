@@ -17,8 +17,7 @@ failure stopping_node() {
 
 revocation_host::revocation_host(const revocation::list_kind& its_kind, std::size_t users_max,
                                  lane_group& lanes, std::shared_ptr<cluster::service_channel> nodes,
-                                 cluster_handle members,
-                                 std::shared_ptr<const clock_service> clocks)
+                                 member_source members, std::shared_ptr<const clock_service> clocks)
     : service_driver(its_kind.name, lanes, std::move(nodes)),
       kind(its_kind),
       first_(lanes.at(std::size_t{0}).shared_from_this()),
@@ -67,7 +66,7 @@ std::optional<std::vector<std::string>> revocation_host::covered(std::string_vie
                                                                  std::optional<double> iat) {
   // No clock or time zone is off by more, and such an `iat` must not block the user's later tokens.
   const double iat_max = wall_seconds() + 86'400;
-  const bool is_cut_off = members_.status().lacks_members;
+  const bool is_cut_off = members_.is_cut_off();
   const auto clocks = clocks_->read();
   const std::lock_guard lock(mutex_);
   if (is_closed_ || !core_.is_current()) return std::nullopt;
@@ -143,21 +142,6 @@ bool revocation_host::may_leave() const {
   return core_.may_leave();
 }
 
-// Members that are down, but may return, are not in the roster.
-std::vector<std::string> revocation_host::names_of(const std::vector<node_id>& missing) const {
-  std::vector<std::string> names = members_.status().missing;
-  const auto all = missing.empty() ? std::vector<member>() : members_.members();
-  for (const node_id& id : missing) {
-    const auto found = std::ranges::find(all, id.text(), &member::id);
-    if (found == all.end()) {
-      names.push_back(id.text());
-    } else if (found->state != member_state::left && std::ranges::count(names, found->name) == 0) {
-      names.push_back(found->name);
-    }
-  }
-  return names;
-}
-
 void revocation_host::run_on_first_lane(callbacks all) {
   if (all.empty()) return;
   (void)first_->post([self = shared_from_this(), all = std::move(all)](lane& here) {
@@ -180,7 +164,7 @@ time_point revocation_host::turn(time_point now) {
   }
   for (auto& missing : todo.ended_calls) {
     due.emplace_back([this, done = std::move(calls_.front()), missing = std::move(missing)] {
-      done(names_of(missing));
+      done(members_.missing_names(missing));
     });
     calls_.pop_front();
   }

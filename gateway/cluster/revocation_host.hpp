@@ -6,7 +6,7 @@
 #pragma once
 
 #include "gateway/cluster/clock_service.hpp"
-#include "gossamer/cluster.hpp"
+#include "gossamer/contract.hpp"
 #include "gossamer/errc.hpp"
 #include "runtime/node/service_driver.hpp"
 #include "runtime/revocation/replica.hpp"
@@ -30,9 +30,17 @@ class revocation_host final : public node::service_driver {
   using call_handler = std::function<void(outcome<std::vector<std::string>>)>;
   using user_handler = std::function<void(const std::string&)>;
 
+  /// What the driver asks about the cluster, on any thread.
+  struct member_source {
+    /// See `cluster_status::lacks_members`.
+    std::function<bool()> is_cut_off;
+    /// The names of these nodes, and of the members that are down but may return.
+    std::function<std::vector<std::string>(const std::vector<node_id>&)> missing_names;
+  };
+
   /// `nodes` may be null.
   revocation_host(const revocation::list_kind& its_kind, std::size_t users_max, lane_group& lanes,
-                  std::shared_ptr<cluster::service_channel> nodes, cluster_handle members,
+                  std::shared_ptr<cluster::service_channel> nodes, member_source members,
                   std::shared_ptr<const clock_service> clocks);
 
   const revocation::list_kind& kind;
@@ -72,7 +80,6 @@ class revocation_host final : public node::service_driver {
     std::function<void()> done;
   };
 
-  [[nodiscard]] std::vector<std::string> names_of(const std::vector<node_id>& missing) const;
   void run_on_first_lane(callbacks all);
 
   // Run on: the service lane.
@@ -82,7 +89,7 @@ class revocation_host final : public node::service_driver {
   void on_lost(const node_id& who) override;
 
   const std::shared_ptr<lane> first_;
-  const cluster_handle members_;
+  const member_source members_;
   const std::shared_ptr<const clock_service> clocks_;
   lane_group& lanes_;  // only until `close`
 

@@ -7,7 +7,9 @@
 #pragma once
 
 #include "actors/table/member_observer.hpp"
-#include "gossamer/history.hpp"
+#include "gossamer/history_entry.hpp"
+#include "gossamer/history_options.hpp"
+#include "gossamer/socket.hpp"
 #include "runtime/history/reader_table.hpp"
 #include "runtime/lanes/lane.hpp"
 #include "runtime/sync/rate_table.hpp"

@@ -3,7 +3,7 @@
 // Pure.
 #pragma once
 
-#include "gossamer/history.hpp"
+#include "gossamer/history_entry.hpp"
 #include "runtime/history/history_codec.hpp"
 
 #include <optional>

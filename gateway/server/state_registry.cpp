@@ -18,6 +18,22 @@ namespace {
 
 constexpr std::size_t entity_types_max = 1024;
 
+// Members that are down, but may return, are not in the roster.
+std::vector<std::string> missing_names(const cluster_handle& members,
+                                       const std::vector<node_id>& missing) {
+  std::vector<std::string> names = members.status().missing;
+  const auto all = missing.empty() ? std::vector<member>() : members.members();
+  for (const node_id& id : missing) {
+    const auto found = std::ranges::find(all, id.text(), &member::id);
+    if (found == all.end()) {
+      names.push_back(id.text());
+    } else if (found->state != member_state::left && std::ranges::count(names, found->name) == 0) {
+      names.push_back(found->name);
+    }
+  }
+  return names;
+}
+
 /// Calls `begin(done)`. The result is ready when `done` has been called or destroyed.
 template <class Begin>
 std::future<void> started(const Begin& begin) {
@@ -91,8 +107,10 @@ std::shared_ptr<revocation_host> state_registry::add_revocations(const revocatio
     throw std::logic_error("gossamer: revocations: a server has only one list");
   if (users_max == 0 || users_max > 1'000'000)
     throw std::invalid_argument("gossamer: revocations: users_max must be 1 to 1000000");
+  revocation_host::member_source source{[members] { return members.status().lacks_members; },
+                                        std::bind_front(missing_names, std::move(members))};
   auto made = std::make_shared<revocation_host>(kind, users_max, table_.lanes(),
-                                                cluster_.services(), std::move(members), clocks_);
+                                                cluster_.services(), std::move(source), clocks_);
   revocations_.emplace_back(
       made, state_dir.empty() ? nullptr : std::make_shared<revocation_file>(state_dir, made, log_));
   made->start();

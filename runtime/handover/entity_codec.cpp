@@ -1,7 +1,6 @@
 #include "runtime/handover/entity_codec.hpp"
 
 #include "runtime/base/field_codec.hpp"
-#include "runtime/directory/key.hpp"
 
 namespace gossamer::handover {
 
@@ -58,10 +57,6 @@ void fields(Io& io, entity_call& m) {
 template <class Io>
 void fields(Io& io, entity_reply& m) {
   io(m.number, m.status, m.answer);
-}
-
-shard_index shard_of(std::string_view key) {
-  return static_cast<shard_index>(directory::siphash({}, key) % shard_count);
 }
 
 bytes encode(const entity_message& message) {

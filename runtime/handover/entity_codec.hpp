@@ -2,6 +2,7 @@
 #pragma once
 
 #include "gossamer/bytes.hpp"
+#include "runtime/shards/shard.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -13,10 +14,9 @@
 
 namespace gossamer::handover {
 
-/// The number of shards must be the same on all nodes and in all releases.
-inline constexpr std::size_t shard_count = 256;
-using shard_index = std::uint8_t;
-[[nodiscard]] shard_index shard_of(std::string_view key);
+using shards::shard_count;
+using shards::shard_index;
+using shards::shard_of;
 
 /// The sender wants to serve these shards. `digest` stands for the nodes that it knows.
 struct shard_claim {

@@ -9,6 +9,7 @@
 // position})`, or else the event `gossamer:reset`. docs/history.md has the guarantees.
 #pragma once
 
+#include "gossamer/history_entry.hpp"
 #include "gossamer/history_options.hpp"
 #include "gossamer/server.hpp"
 
@@ -27,35 +28,6 @@ namespace gossamer {
 namespace detail {
 class history_host;
 }
-
-struct history_entry {
-  std::string position;
-  std::uint64_t number = 0;  // It counts from 1, and again after `forget`.
-  std::chrono::sys_time<std::chrono::milliseconds> time{};
-  std::string event{};
-  args arguments{};
-
-  /// The argument of a typed event, or `values` of several. Empty for another event or other types.
-  template <class... Ts>
-  [[nodiscard]] auto as(const typed_event<void, Ts...>& contract) const {
-    using first = typename typed_event<void, Ts...>::argument_type;
-    using value = std::conditional_t<sizeof...(Ts) == 1, first, values<Ts...>>;
-    return event == contract.name ? detail::answer_in<value>(arguments) : std::nullopt;
-  }
-};
-
-struct history_receipt {
-  std::string position;
-  std::uint64_t number = 0;
-  bool is_repeat = false;  // The room had an entry with this key.
-};
-
-struct history_page {
-  std::vector<history_entry> entries;  // oldest first; none after a replay
-  std::string position;                // of the room's newest entry
-  bool complete = true;
-  std::string reason{};  // if it is not complete: entries_removed or unknown_position
-};
 
 /// The history of one room. A cheap value, which may outlive the server. Any thread, but methods
 /// marked *lane* work only in a callback of that socket.
