@@ -69,8 +69,8 @@ include(cmake/gossamer_allocator.cmake)
 
 # A folder joins the build as soon as it has a CMakeLists.txt of its own.
 foreach(folder
-    runtime/base runtime/membership runtime/directory runtime/cluster runtime/handover runtime/tracking runtime/revocation
-    runtime/replication runtime/history
+    runtime/base runtime/membership runtime/directory runtime/cluster runtime/recovery runtime/presence runtime/revocation
+    runtime/shards runtime/entities runtime/history
     runtime/lanes runtime/net runtime/discovery runtime/links runtime/node runtime/redis
     actors/ports actors/socketio actors/rooms actors
     gateway/engineio gateway/websocket gateway/http gateway/transport gateway/routing gateway/redis gateway/ops gateway
@@ -79,6 +79,10 @@ foreach(folder
     add_subdirectory(${folder})
   endif()
 endforeach()
+# Releases up to 0.4 have these names.
+add_library(gossamer::handover ALIAS gossamer_recovery)
+add_library(gossamer::replication ALIAS gossamer_shards)
+add_library(gossamer::tracking ALIAS gossamer_presence)
 include(cmake/gossamer_units.cmake)
 include(cmake/gossamer_install.cmake)
 

@@ -6,6 +6,8 @@ add_library(gossamer_actors STATIC
   entities/entity_copies.cpp entities/entity_host.cpp entities/entity_run.cpp entities/entity_table_caf.cpp
   handlers/dispatch.cpp handlers/event_names.cpp handlers/failures.cpp handlers/in_order.cpp handlers/listeners.cpp
   handlers/nsp_handlers.cpp handlers/room_events.cpp
+  history/history_host.cpp history/lane_readers.cpp history/public_forms.cpp
+  revocation/clock_service.cpp revocation/revocation_file.cpp revocation/revocation_host.cpp
   presence/presence_host.cpp presence/subscribers.cpp
   recovery/moved_data.cpp recovery/recovery.cpp recovery/recovery_log.cpp recovery/recovery_nodes.cpp
   recovery/away_sessions.cpp recovery/return_ticket.cpp recovery/tail_transfer.cpp
@@ -17,5 +19,5 @@ add_library(gossamer_actors STATIC
   table/callback_scope.cpp table/names.cpp table/nsp_cell.cpp table/nsp_core.cpp table/server_core.cpp table/socket_core.cpp
   table/removal_log.cpp table/socket_state.cpp sending/socket_endings.cpp)
 gossamer_library(gossamer_actors)
-target_link_libraries(gossamer_actors PUBLIC gossamer_rooms gossamer_socketio gossamer_lanes gossamer_node gossamer_handover
-  gossamer_replication gossamer_tracking)
+target_link_libraries(gossamer_actors PUBLIC gossamer_rooms gossamer_socketio gossamer_lanes gossamer_node gossamer_recovery
+  gossamer_entities gossamer_history gossamer_revocation gossamer_presence)

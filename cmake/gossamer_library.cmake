@@ -1,5 +1,5 @@
 set(gossamer_public_folders
-  runtime/base/include runtime/cluster/include runtime/tracking/include actors/ports/include actors/socketio/include
+  runtime/base/include runtime/cluster/include runtime/presence/include actors/ports/include actors/socketio/include
   actors/include gateway/websocket/include gateway/http/include gateway/routing/include gateway/include)
 
 # gossamer_library(NAME [SEPARATE]): what every library of the project has in common. Called once,

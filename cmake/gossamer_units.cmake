@@ -38,7 +38,7 @@ function(gossamer_unit name)
 endfunction()
 
 gossamer_unit(protocols membership directory cluster links_crypto links_pure node_core)
-gossamer_unit(services handover replication history tracking revocation)
+gossamer_unit(services recovery shards entities history presence revocation)
 gossamer_unit(redis_wire redis_client redis_wire)
 gossamer_unit(redis_emitter redis_publisher redis_emitter)
 gossamer_unit(runtime lanes net discovery links node redis)

@@ -1,7 +1,7 @@
 add_library(gossamer_gateway STATIC
-  admin/control_socket.cpp admin/inventory.cpp admin/members_text.cpp admin/server_inventory.cpp admin/text_table.cpp
+  control/control_socket.cpp control/inventory.cpp control/members_text.cpp control/server_inventory.cpp control/text_table.cpp
   cluster/cluster_actors_caf.cpp cluster/cluster_side.cpp cluster/gap_reporter.cpp cluster/key_owners.cpp
-  cluster/node_host.cpp cluster/node_loads.cpp cluster/revocation_host.cpp
+  cluster/node_host.cpp cluster/node_loads.cpp
   cluster/secret.cpp cluster/shared_tickets.cpp cluster/terms.cpp
   forwarding/chunked_bodies.cpp forwarding/forward_codec.cpp forwarding/forwarded_requests.cpp
   forwarding/relayed_websockets.cpp forwarding/session_forwarder.cpp
@@ -11,12 +11,10 @@ add_library(gossamer_gateway STATIC
   server/readiness.cpp server/rebalancer.cpp server/server.cpp server/server_life.cpp server/server_listen.cpp
   server/server_parts.cpp server/server_polling.cpp server/server_presence.cpp server/shared_port.cpp
   server/signal_wakes.cpp server/state_registry.cpp server/stop_sequence.cpp server/stop_signals.cpp
-  server/supervisor_notifier.cpp server/revocations.cpp cluster/revocation_file.cpp
-  history/history_host.cpp history/history_metrics.cpp history/history_room.cpp history/lane_readers.cpp
-  history/public_forms.cpp server/history.cpp
+  server/supervisor_notifier.cpp server/revocations.cpp server/history_room.cpp ops/history_metrics.cpp server/history.cpp
   admin_ui/endpoint.cpp admin_ui/login.cpp admin_ui/overview.cpp admin_ui/redaction.cpp admin_ui/reporter.cpp
-  admin_ui/trace_log.cpp server/server_admin_ui.cpp cluster/clock_service.cpp)
+  admin_ui/trace_log.cpp server/server_admin_ui.cpp)
 gossamer_library(gossamer_gateway)
 target_compile_definitions(gossamer_gateway PRIVATE GOSSAMER_VERSION="${gossamer_VERSION}")
 target_link_libraries(gossamer_gateway PUBLIC gossamer_actors gossamer_transport gossamer_routing gossamer_ops gossamer_redis_bridge
-  gossamer_revocation gossamer_history PRIVATE PkgConfig::prometheus_cpp OpenSSL::Crypto)
+  PRIVATE PkgConfig::prometheus_cpp OpenSSL::Crypto)

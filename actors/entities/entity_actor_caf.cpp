@@ -10,8 +10,8 @@
 namespace gossamer {
 namespace detail {
 
-using handover::call_status;
-using handover::call_ticket;
+using entities::call_status;
+using entities::call_ticket;
 
 namespace {
 
@@ -34,13 +34,13 @@ task<std::optional<args>> within(entity_run* run, task<std::optional<args>> hand
   co_return co_await handler;
 }
 
-bool may_start(const handover::entity_call& call, const entity_home::shard_status& in) {
+bool may_start(const entities::entity_call& call, const entity_home::shard_status& in) {
   return !in.is_reassigned || !call.callers.empty();
 }
 
 }  // namespace
 
-void entity_actor::call(const call_ticket& ticket, handover::entity_call what) {
+void entity_actor::call(const call_ticket& ticket, entities::entity_call what) {
   const bool is_nested = !what.callers.empty();
   // One slow entity must not use up the calls of its whole type.
   if (coroutine_ != nullptr && waiting_.size() > type().limits.calls_max / 4)
@@ -218,7 +218,7 @@ void entity_actor::abandon() {
     return drop_state();
   if (ended->cause == run_cause::timer) {
     // It fires again, but after the other timers that are due.
-    handover::entity_timer again = timers_.next();
+    entities::entity_timer again = timers_.next();
     again.due = home().read_wall_clock();
     (void)timers_.set(std::move(again));
   }

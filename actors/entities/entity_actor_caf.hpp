@@ -9,7 +9,7 @@
 #pragma once
 
 #include "actors/entities/entity_run.hpp"
-#include "runtime/handover/moved_entities.hpp"
+#include "runtime/entities/moved_entities.hpp"
 #include "runtime/lanes/actors_caf.hpp"
 #include "runtime/lanes/log_limiter.hpp"
 
@@ -18,7 +18,7 @@
 
 namespace gossamer::detail {
 
-using handover::moved_entity;
+using entities::moved_entity;
 
 /// The table of a lane, as its entities see it.
 class entity_home {
@@ -32,10 +32,10 @@ class entity_home {
     std::size_t busy_count = 0;
     std::size_t coroutine_count = 0;
   };
-  [[nodiscard]] virtual shard_status& status_of(handover::shard_index shard) = 0;
+  [[nodiscard]] virtual shard_status& status_of(shards::shard_index shard) = 0;
   /// Hands the shard over if it waits only for that.
-  virtual void settle(handover::shard_index shard) = 0;
-  virtual void remove(handover::shard_index shard, std::string_view key) = 0;
+  virtual void settle(shards::shard_index shard) = 0;
+  virtual void remove(shards::shard_index shard, std::string_view key) = 0;
   [[nodiscard]] virtual bool is_closing() const = 0;
   std::size_t uncalled_hook_count = 0;  // loads and saves for which no call waited
   log_limiter limiter;
@@ -47,7 +47,7 @@ class entity_home {
 class entity_actor final : public lean_actor, private timer {
  public:
   entity_actor(caf::actor_config& config, entity_home* table,
-               std::shared_ptr<entity_table::owner> type, handover::shard_index shard,
+               std::shared_ptr<entity_table::owner> type, shards::shard_index shard,
                std::string key)
       : lean_actor(config),
         key_(std::move(key)),
@@ -57,16 +57,16 @@ class entity_actor final : public lean_actor, private timer {
 
   [[nodiscard]] const char* name() const override { return "entity"; }
   [[nodiscard]] const std::string& key() const { return key_; }
-  void call(const handover::call_ticket& ticket, handover::entity_call what);
+  void call(const entities::call_ticket& ticket, entities::entity_call what);
   /// Answers whether this entity waits, perhaps through others, for the first one of `path`.
-  void probe(const handover::call_ticket& ticket, std::vector<std::string> path);
+  void probe(const entities::call_ticket& ticket, std::vector<std::string> path);
   /// Does what it can do now.
   void proceed();
   /// Takes the state of another node, unless its own one must stay.
   void adopt(moved_entity moved);
   /// Takes the state that the copies have, unless it has that or is writing a newer one.
-  void restore(replication::record_value value);
-  void copied(replication::write_result result);
+  void restore(entities::record_value value);
+  void copied(entities::write_result result);
   /// Saves what is unsaved, and forgets the state.
   void reload();
   /// Loads the state for its timers, if it has none.
@@ -81,20 +81,20 @@ class entity_actor final : public lean_actor, private timer {
   static constexpr duration default_idle_time = std::chrono::minutes(2);
 
   struct waiting_call {
-    handover::call_ticket ticket;
-    handover::entity_call what;
+    entities::call_ticket ticket;
+    entities::entity_call what;
     time_point until;  // Its caller has given up by then.
   };
   struct held_answer {
-    handover::call_ticket ticket;
-    handover::call_status status;
+    entities::call_ticket ticket;
+    entities::call_status status;
     bytes answer;
   };
   enum class run_cause : std::uint8_t { start, timer, call };
   struct handler_run : entity_run {
     using entity_run::entity_run;
     run_cause cause = run_cause::call;
-    handover::call_ticket ticket;
+    entities::call_ticket ticket;
     entity_request request;
     std::shared_ptr<const entity_handler> handler;
     // A coroutine may outlive the entity, so it keeps these.
@@ -135,7 +135,7 @@ class entity_actor final : public lean_actor, private timer {
 
   // Handlers and timers.
   [[nodiscard]] bool run_next(std::uint64_t wall);
-  [[nodiscard]] bool run(run_cause cause, const bytes& request, const handover::call_ticket& ticket,
+  [[nodiscard]] bool run(run_cause cause, const bytes& request, const entities::call_ticket& ticket,
                          std::uint64_t wall);
   void start_coroutine(const std::shared_ptr<handler_run>& made);
   void finish(handler_run& ended, const std::optional<args>& answer,
@@ -145,7 +145,7 @@ class entity_actor final : public lean_actor, private timer {
   void return_calls();
   [[nodiscard]] duration time_to_move() const;
   void arm_timer();
-  void answer_held(std::optional<handover::call_status> instead = std::nullopt);
+  void answer_held(std::optional<entities::call_status> instead = std::nullopt);
   void refuse_waiting();
 
   // The state.
@@ -165,7 +165,7 @@ class entity_actor final : public lean_actor, private timer {
   void save();
   void saved(save_result how, const std::string& error);
   void copy();
-  void end_write(std::optional<handover::call_status> instead = std::nullopt);
+  void end_write(std::optional<entities::call_status> instead = std::nullopt);
   template <class Work>
   [[nodiscard]] bool in_pool(Work work);
 
@@ -181,7 +181,7 @@ class entity_actor final : public lean_actor, private timer {
   const std::string key_;
   entity_home& table_;
   std::shared_ptr<entity_table::owner> type_;  // owns the table; null after the end
-  const handover::shard_index shard_;
+  const shards::shard_index shard_;
   activity busy_with_ = activity::none;
   entity_start start_cause_ = entity_start::created;
   bool is_started_ = false;
@@ -198,13 +198,13 @@ class entity_actor final : public lean_actor, private timer {
   time_point save_at_ = time_point::max();  // of answered changes, while timers prevent a stop
   std::shared_ptr<void> state_;
   std::unique_ptr<moved_entity> moved_;
-  handover::entity_timers timers_;
-  handover::entity_copy copy_;  // without a state, its fence is the one that has failed
+  entities::entity_timers timers_;
+  entities::entity_copy copy_;  // without a state, its fence is the one that has failed
   std::uint64_t stamp_ = 0;     // of the record on which the state builds
   std::uint64_t next_stamp_ = 0;
   std::shared_ptr<handler_run> coroutine_;
-  std::vector<moved_entity> arrived_;                    // while it was busy
-  std::unique_ptr<replication::record_value> restored_;  // the same
+  std::vector<moved_entity> arrived_;                 // while it was busy
+  std::unique_ptr<entities::record_value> restored_;  // the same
   std::list<waiting_call> waiting_;
   std::vector<held_answer> held_;  // until the state is saved or copied
 };

@@ -10,7 +10,7 @@
 
 namespace gossamer::detail {
 
-using handover::call_status;
+using entities::call_status;
 
 void entity_actor::look_for_cycle() {
   follow_wait({}, [this](const bytes& cycle) {
@@ -25,7 +25,7 @@ void entity_actor::look_for_cycle() {
   });
 }
 
-void entity_actor::probe(const handover::call_ticket& ticket, std::vector<std::string> path) {
+void entity_actor::probe(const entities::call_ticket& ticket, std::vector<std::string> path) {
   follow_wait(std::move(path), [type = type_, ticket](const bytes& cycle) {
     type->executed(ticket, cycle.empty() ? call_status::done : call_status::cycle, cycle);
   });

@@ -8,8 +8,8 @@
 
 namespace gossamer::detail {
 
-using handover::call_status;
-using replication::record_write;
+using entities::call_status;
+using entities::record_write;
 
 // False if no handler can run now.
 bool entity_actor::make_state() {
@@ -138,7 +138,7 @@ void entity_actor::merge(moved_entity moved) {
   const bool has_store = static_cast<bool>(type().load);
   // Between states with copies, `restore` decides.
   if (has_state() &&
-      (stamp_ != 0 || stamp != 0 || !handover::replaces(moved.copy, copy_, has_store))) {
+      (stamp_ != 0 || stamp != 0 || !entities::replaces(moved.copy, copy_, has_store))) {
     copy_.fence = std::max(copy_.fence, moved.copy.fence);
     return count_lost(moved.copy.unsaved_calls);
   }
@@ -186,7 +186,7 @@ void entity_actor::load(std::uint64_t fence) {
       const socketio::lossless_scope lossless;  // `to_json` in `save` has written NaN as null
       std::string text;
       const auto loaded = type->definition().load(key_, fence, text);
-      const auto timers = handover::entity_timers::from_text(text);
+      const auto timers = entities::entity_timers::from_text(text);
       if (!timers) throw std::runtime_error("its timers are not a text that save_with_timers got");
       return [this, fence, loaded, timers] {
         state_ = loaded;
@@ -275,7 +275,7 @@ void entity_actor::copy() {
     one.push_back(written());
     made.value.content = write_entities(one);
   }
-  if (key_.size() + made.value.content.size() > replication::record_node::bytes_max) {
+  if (key_.size() + made.value.content.size() > entities::record_node::bytes_max) {
     warn("was not copied", "its state exceeds 255 MiB");
     next_stamp_ = stamp_;
     end_write(call_status::unknown);
@@ -285,8 +285,8 @@ void entity_actor::copy() {
   type_->copy(shard_, std::move(made));
 }
 
-void entity_actor::copied(replication::write_result result) {
-  using replication::write_status;
+void entity_actor::copied(entities::write_result result) {
+  using entities::write_status;
   if (busy_with_ != activity::copy || result.stamp != next_stamp_) return;
   resume([&] {
     restored_.reset();
@@ -296,14 +296,14 @@ void entity_actor::copied(replication::write_result result) {
                                                        : call_status::unknown);
     drop_state();
     wants_stop_ = false;
-    restored_ = std::make_unique<replication::record_value>(std::move(result.current));
+    restored_ = std::make_unique<entities::record_value>(std::move(result.current));
   });
 }
 
-void entity_actor::restore(replication::record_value value) {
+void entity_actor::restore(entities::record_value value) {
   restored_.reset();
   if (value.stamp == stamp_) return;
-  restored_ = std::make_unique<replication::record_value>(std::move(value));
+  restored_ = std::make_unique<entities::record_value>(std::move(value));
   proceed();
 }
 
@@ -311,7 +311,7 @@ void entity_actor::restore(replication::record_value value) {
 void entity_actor::take_restored() {
   const auto value = std::move(restored_);
   if (value == nullptr || is_unsaved() || (value->content.empty() && stamp_ == 0)) return;
-  auto read = handover::read_entities(value->content.view());
+  auto read = entities::read_entities(value->content.view());
   read && read->size() == 1 ? set_state(std::move(read->front()), entity_start::restored)
                             : drop_state();
   copy_.unsaved_calls = 0;

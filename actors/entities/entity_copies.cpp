@@ -12,7 +12,7 @@ entity_copies::entity_copies(entity_host& of, lane_group& lanes,
       type_(&of),
       core_(*this, of.definition().limits.copies, kernel_random().next()) {}
 
-replication::record_node& entity_copies::core() {
+entities::record_node& entity_copies::core() {
   request_turn();
   return core_;
 }
@@ -57,15 +57,14 @@ void entity_copies::send(const node_id& to, bytes encoded) {
   service_driver::send(to, std::move(encoded));
 }
 
-void entity_copies::written(handover::shard_index shard, replication::write_result result) {
+void entity_copies::written(shards::shard_index shard, entities::write_result result) {
   if (type_ == nullptr) return;
   type_->on_table(shard, 0, [shard, result = std::move(result)](entity_table& table) mutable {
     table.copied(shard, std::move(result));
   });
 }
 
-void entity_copies::restore(handover::shard_index shard,
-                            std::vector<replication::record_value> all) {
+void entity_copies::restore(shards::shard_index shard, std::vector<entities::record_value> all) {
   type_->on_table(shard, 0, [shard, all = std::move(all)](entity_table& table) mutable {
     table.restore(shard, std::move(all));
   });

@@ -3,9 +3,9 @@
 // Runs on: the service lane, except where marked.
 #pragma once
 
+#include "runtime/entities/record_node.hpp"
 #include "runtime/lanes/log_limiter.hpp"
 #include "runtime/node/service_driver.hpp"
-#include "runtime/replication/record_node.hpp"
 
 #include <atomic>
 #include <memory>
@@ -16,14 +16,14 @@ namespace gossamer::detail {
 
 class entity_host;
 
-class entity_copies final : public node::service_driver, private replication::record_node::host {
+class entity_copies final : public node::service_driver, private entities::record_node::host {
  public:
   /// Any thread. `of` must live until `close`.
   entity_copies(entity_host& of, lane_group& lanes,
                 std::shared_ptr<cluster::service_channel> nodes);
 
   /// The core, whose `tick` follows.
-  [[nodiscard]] replication::record_node& core();
+  [[nodiscard]] entities::record_node& core();
   void leave();
   [[nodiscard]] bool has_left() const { return core_.copies().has_left(); }
   void close();
@@ -38,11 +38,11 @@ class entity_copies final : public node::service_driver, private replication::re
   }
   void on_lost(const node_id& who) override { core().lost(who); }
   void send(const node_id& to, bytes encoded) override;
-  void written(handover::shard_index shard, replication::write_result result) override;
-  void restore(handover::shard_index shard, std::vector<replication::record_value> all) override;
+  void written(shards::shard_index shard, entities::write_result result) override;
+  void restore(shards::shard_index shard, std::vector<entities::record_value> all) override;
 
   entity_host* type_;  // null after `close`
-  replication::record_node core_;
+  entities::record_node core_;
   log_limiter limiter_;
   bool is_leaving_ = false;
   std::uint64_t emptied_count_ = 0;

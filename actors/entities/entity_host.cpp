@@ -13,8 +13,8 @@
 
 namespace gossamer::detail {
 
-using handover::call_status;
-using handover::shard_index;
+using entities::call_status;
+using shards::shard_index;
 
 namespace {
 
@@ -197,7 +197,7 @@ std::shared_ptr<const entity_handler> entity_host::handler(std::string_view even
   return found == handlers_.end() ? nullptr : found->second;
 }
 
-error_code entity_host::call(handover::entity_call what, reply_handler done) {
+error_code entity_host::call(entities::entity_call what, reply_handler done) {
   // The handlers of a type that is still leaving may call one that has left.
   if (what.callers.empty() ? is_closed_ : is_cleared_) return errc::server_stopped;
   lane* const own = acting_lane();
@@ -260,7 +260,7 @@ void entity_host::find_due_keys() {
     std::map<shard_index, std::vector<std::string>> due;
     try {
       for (const std::string& key : type_.limits.due_keys(until_ms))
-        due[handover::shard_of(key)].push_back(key);
+        due[shards::shard_of(key)].push_back(key);
     } catch (...) {
       service_lane().log().warn("entities {}: due_keys threw: {}", type_.name,
                                 text_of(std::current_exception()));
@@ -284,7 +284,7 @@ void entity_host::on_roster(const cluster::roster& now) {
 }
 
 void entity_host::on_message(const node_id& from, bytes message) {
-  auto read = handover::decode_entity_message(message.view());
+  auto read = entities::decode_entity_message(message.view());
   if (read) core_.receive(from, std::move(*read), service_lane().now());
   request_turn();
 }
@@ -294,7 +294,7 @@ void entity_host::on_lost(const node_id& who) {
   request_turn();
 }
 
-void entity_host::send(const node_id& to, const handover::entity_message& message) {
+void entity_host::send(const node_id& to, const entities::entity_message& message) {
   service_driver::send(to, encode(message));
 }
 
@@ -302,8 +302,8 @@ std::uint64_t entity_host::wall_microseconds() {
   return gossamer::wall_microseconds();
 }
 
-void entity_host::execute(const handover::call_ticket& ticket, shard_index shard,
-                          handover::entity_call call) {
+void entity_host::execute(const entities::call_ticket& ticket, shard_index shard,
+                          entities::entity_call call) {
   on_table(shard, ticket.size_bytes,
            [ticket, shard, call = std::move(call)](entity_table& table) mutable {
              table.execute(ticket, shard, std::move(call));
@@ -347,7 +347,7 @@ error_code entity_host::run_blocking(std::function<void()> what) {
   return refused;
 }
 
-void entity_host::executed(const handover::call_ticket& ticket, call_status status, bytes values) {
+void entity_host::executed(const entities::call_ticket& ticket, call_status status, bytes values) {
   on_service([this, ticket, status, values = std::move(values)](time_point now) mutable {
     core_.executed(ticket, status, std::move(values), now);
   });
@@ -359,7 +359,7 @@ void entity_host::stopped(shard_index shard, std::vector<bytes> parts) {
   });
 }
 
-void entity_host::copy(shard_index shard, replication::record_write what) {
+void entity_host::copy(shard_index shard, entities::record_write what) {
   (void)service_lane().post([copies = copies_, shard, what = std::move(what)]() mutable {
     copies->core().write(shard, std::move(what));
   });

@@ -25,7 +25,7 @@ namespace gossamer::detail {
 
 class entity_host final : public node::service_driver,
                           public entity_table::owner,
-                          private handover::sharding::host {
+                          private entities::sharding::host {
  public:
   using blocking_runner = std::function<error_code(std::function<void()>)>;
 
@@ -37,7 +37,7 @@ class entity_host final : public node::service_driver,
   void start();
 
   void add_handler(std::string_view event, entity_handler handler);
-  [[nodiscard]] error_code call(handover::entity_call what, reply_handler done) override;
+  [[nodiscard]] error_code call(entities::entity_call what, reply_handler done) override;
 
   /// Gives the shards to nodes that stay.
   void leave();
@@ -67,13 +67,13 @@ class entity_host final : public node::service_driver,
   template <class Step>
   void on_service(Step step);
   template <class Step>
-  void on_table(handover::shard_index shard, std::size_t cost_bytes, Step step) {
+  void on_table(shards::shard_index shard, std::size_t cost_bytes, Step step) {
     const std::size_t index = shard % lanes_.size();
     (void)lanes_[index]->post([this, self = shared_from_this(), index,
                                step = std::move(step)]() mutable { step(*tables_[index]); },
                               post_cost + cost_bytes);
   }
-  static void answer(caller to, handover::call_status status, bytes values);
+  static void answer(caller to, entities::call_status status, bytes values);
 
   // Run on: the service lane.
   [[nodiscard]] time_point turn(time_point now) override;
@@ -82,26 +82,26 @@ class entity_host final : public node::service_driver,
   void on_roster(const cluster::roster& now) override;
   void on_message(const node_id& from, bytes message) override;
   void on_lost(const node_id& who) override;
-  void send(const node_id& to, const handover::entity_message& message) override;
-  void execute(const handover::call_ticket& ticket, handover::shard_index shard,
-               handover::entity_call call) override;
-  void on_served(handover::shard_index shard, std::uint64_t term) override;
-  void on_reassigned(handover::shard_index shard) override;
-  void stop_shard(handover::shard_index shard) override;
-  void import(handover::shard_index shard, bytes moved) override;
-  void reload(handover::shard_index shard) override;
-  void finished(std::uint64_t number, handover::call_status status, bytes values) override;
+  void send(const node_id& to, const entities::entity_message& message) override;
+  void execute(const entities::call_ticket& ticket, shards::shard_index shard,
+               entities::entity_call call) override;
+  void on_served(shards::shard_index shard, std::uint64_t term) override;
+  void on_reassigned(shards::shard_index shard) override;
+  void stop_shard(shards::shard_index shard) override;
+  void import(shards::shard_index shard, bytes moved) override;
+  void reload(shards::shard_index shard) override;
+  void finished(std::uint64_t number, entities::call_status status, bytes values) override;
   [[nodiscard]] std::uint64_t wall_microseconds() override;
 
   // For the tables.
   [[nodiscard]] std::shared_ptr<const entity_handler> handler(
       std::string_view event) const override;
   [[nodiscard]] error_code run_blocking(std::function<void()> what) override;
-  void executed(const handover::call_ticket& ticket, handover::call_status status,
+  void executed(const entities::call_ticket& ticket, entities::call_status status,
                 bytes values) override;
-  void stopped(handover::shard_index shard, std::vector<bytes> parts) override;
-  void renew(handover::shard_index shard, std::uint64_t term) override;
-  void copy(handover::shard_index shard, replication::record_write what) override;
+  void stopped(shards::shard_index shard, std::vector<bytes> parts) override;
+  void renew(shards::shard_index shard, std::uint64_t term) override;
+  void copy(shards::shard_index shard, entities::record_write what) override;
   [[nodiscard]] bool has_copies() const override { return copies_ != nullptr; }
   [[nodiscard]] bool may_fire_timers(time_point now) const override;
 
@@ -123,7 +123,7 @@ class entity_host final : public node::service_driver,
   // Only on the service lane, once started.
   bool has_peers_ = false;
   time_point find_due_at_ = time_point::max();
-  handover::sharding core_;
+  entities::sharding core_;
   std::unordered_map<std::uint64_t, caller> callers_;
   std::uint64_t last_call_ = 0;
   std::function<void()> when_left_;

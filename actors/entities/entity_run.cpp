@@ -12,7 +12,7 @@ namespace gossamer {
 namespace detail {
 namespace {
 
-using handover::call_status;
+using entities::call_status;
 
 errc error_of(call_status status) {
   switch (status) {
@@ -61,7 +61,7 @@ std::string cycle_text(const bytes& answer) {
 task<result<args>> await_entity(std::shared_ptr<entity_table::owner> in, std::string key,
                                 std::string event, args values) {
   entity_run* const caller = co_await enclosing_run();
-  handover::entity_call what{0, 0, std::move(key), write_request(event, values)};
+  entities::entity_call what{0, 0, std::move(key), write_request(event, values)};
   if (caller != nullptr) {
     what.callers.push_back(name_of(caller->type, caller->key()));
     caller->set_awaited(

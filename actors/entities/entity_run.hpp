@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/entities/entity_table.hpp"
-#include "runtime/handover/entity_timers.hpp"
+#include "runtime/entities/entity_timers.hpp"
 
 #include <memory>
 #include <mutex>
@@ -51,7 +51,7 @@ class entity_run : public entity {
   entity_actor& actor;
   const entity_table::owner& type;
   const lane& home;
-  handover::entity_timers timers;
+  entities::entity_timers timers;
   bool has_changed_timers = false;
 
  private:

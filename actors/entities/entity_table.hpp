@@ -10,9 +10,9 @@
 #pragma once
 
 #include "gossamer/entities.hpp"
-#include "runtime/handover/sharding.hpp"
+#include "runtime/entities/record_node.hpp"
+#include "runtime/entities/sharding.hpp"
 #include "runtime/lanes/lane.hpp"
-#include "runtime/replication/record_node.hpp"
 
 #include <atomic>
 #include <functional>
@@ -42,15 +42,15 @@ class entity_table {
         std::string_view event) const = 0;
     [[nodiscard]] virtual error_code run_blocking(std::function<void()> what) = 0;
     // To `sharding`, in order.
-    virtual void executed(const handover::call_ticket& ticket, handover::call_status status,
+    virtual void executed(const entities::call_ticket& ticket, entities::call_status status,
                           bytes answer) = 0;
-    virtual void stopped(handover::shard_index shard, std::vector<bytes> parts) = 0;
-    virtual void renew(handover::shard_index shard, std::uint64_t term) = 0;
+    virtual void stopped(shards::shard_index shard, std::vector<bytes> parts) = 0;
+    virtual void renew(shards::shard_index shard, std::uint64_t term) = 0;
     /// Only if `has_copies`. The result goes to `copied`.
-    virtual void copy(handover::shard_index shard, replication::record_write what) = 0;
+    virtual void copy(shards::shard_index shard, entities::record_write what) = 0;
     /// Unless this fails, `done` runs on the lane of the calling handler, or else on the first one.
-    using reply_handler = std::function<void(handover::call_status, const bytes& answer)>;
-    [[nodiscard]] virtual error_code call(handover::entity_call what, reply_handler done) = 0;
+    using reply_handler = std::function<void(entities::call_status, const bytes& answer)>;
+    [[nodiscard]] virtual error_code call(entities::entity_call what, reply_handler done) = 0;
     [[nodiscard]] virtual bool has_copies() const = 0;
     /// False after this process has stood still, because other nodes may have taken its entities.
     /// Also false for stored timers of a stopping node, whose calls could find no other entity.
@@ -68,20 +68,20 @@ class entity_table {
   };
 
   virtual ~entity_table() = default;
-  virtual void execute(const handover::call_ticket& ticket, handover::shard_index shard,
-                       handover::entity_call call) = 0;
+  virtual void execute(const entities::call_ticket& ticket, shards::shard_index shard,
+                       entities::entity_call call) = 0;
   // See `sharding::host` and `record_node::host`.
-  virtual void on_served(handover::shard_index shard, std::uint64_t term) = 0;
-  virtual void on_reassigned(handover::shard_index shard) = 0;
-  virtual void restore(handover::shard_index shard, std::vector<replication::record_value> all) = 0;
-  virtual void copied(handover::shard_index shard, replication::write_result result) = 0;
+  virtual void on_served(shards::shard_index shard, std::uint64_t term) = 0;
+  virtual void on_reassigned(shards::shard_index shard) = 0;
+  virtual void restore(shards::shard_index shard, std::vector<entities::record_value> all) = 0;
+  virtual void copied(shards::shard_index shard, entities::write_result result) = 0;
   /// Loads these entities for their timers, a few at a time. It replaces the shard's earlier list.
-  virtual void wake(handover::shard_index shard, std::vector<std::string> keys) = 0;
-  virtual void stop_shard(handover::shard_index shard) = 0;
-  /// Of two entities with one key, one stays; see runtime/handover/entity_merge.hpp.
-  virtual void import(handover::shard_index shard, const bytes& entities) = 0;
+  virtual void wake(shards::shard_index shard, std::vector<std::string> keys) = 0;
+  virtual void stop_shard(shards::shard_index shard) = 0;
+  /// Of two entities with one key, one stays; see runtime/entities/entity_merge.hpp.
+  virtual void import(shards::shard_index shard, const bytes& entities) = 0;
   /// Only for a type with a store. See `shard_ownership::host`.
-  virtual void reload(handover::shard_index shard) = 0;
+  virtual void reload(shards::shard_index shard) = 0;
   /// Stops all entities, which saves them, and then calls `done`, unless `close` is called again.
   /// From now on an imported entity stops at once.
   virtual void close(std::function<void()> done) = 0;

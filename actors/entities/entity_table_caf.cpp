@@ -9,9 +9,9 @@
 namespace gossamer::detail {
 namespace {
 
-using handover::call_status;
-using handover::call_ticket;
-using handover::shard_index;
+using entities::call_status;
+using entities::call_ticket;
+using shards::shard_index;
 
 constexpr std::size_t part_bytes_wanted = std::size_t{128} << 10U;
 
@@ -20,7 +20,7 @@ class lane_table final : public entity_table, public entity_home {
   lane_table(std::weak_ptr<owner> of, std::shared_ptr<lane> home)
       : owner_(std::move(of)), home_(std::move(home)) {}
 
-  void execute(const call_ticket& ticket, shard_index shard, handover::entity_call call) override {
+  void execute(const call_ticket& ticket, shard_index shard, entities::entity_call call) override {
     const auto type = owner_.lock();
     if (type == nullptr) return;
     const shard_entities& of = shards_[shard];
@@ -51,7 +51,7 @@ class lane_table final : public entity_table, public entity_home {
 
   void on_reassigned(shard_index shard) override { shards_[shard].is_reassigned = true; }
 
-  void restore(shard_index shard, std::vector<replication::record_value> all) override {
+  void restore(shard_index shard, std::vector<entities::record_value> all) override {
     if (is_closing_ || is_cleared_) return;
     for (auto& value : all) {
       entity_actor* const one =
@@ -63,7 +63,7 @@ class lane_table final : public entity_table, public entity_home {
       each_in(shards_[shard], [](entity_actor& one) { one.proceed(); });
   }
 
-  void copied(shard_index shard, replication::write_result result) override {
+  void copied(shard_index shard, entities::write_result result) override {
     if (entity_actor* const one = find(shard, result.current.key)) one->copied(std::move(result));
   }
 
@@ -81,7 +81,7 @@ class lane_table final : public entity_table, public entity_home {
   }
 
   void import(shard_index shard, const bytes& entities) override {
-    auto all = handover::read_entities(entities.view());
+    auto all = entities::read_entities(entities.view());
     if (!all || is_cleared_) return;
     for (moved_entity& moved : *all) {
       entity_actor& one = entity_of(shard, moved.key);
@@ -155,7 +155,7 @@ class lane_table final : public entity_table, public entity_home {
 
   const std::weak_ptr<owner> owner_;
   const std::shared_ptr<lane> home_;
-  std::array<shard_entities, handover::shard_count> shards_;
+  std::array<shard_entities, shards::shard_count> shards_;
   std::map<shard_index, std::vector<std::string>> due_;
   std::size_t count_ = 0;
   bool is_closing_ = false;

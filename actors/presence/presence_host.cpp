@@ -231,7 +231,7 @@ void presence_host::on_roster(const cluster::roster& members) {
 }
 
 void presence_host::on_message(const node_id& from, bytes message) {
-  auto read = tracking::decode_presence_message(message.view());
+  auto read = room_presence::decode_presence_message(message.view());
   // One turn follows all messages that have come together, because it looks at each peer.
   if (read) change([&] { core_.receive(from, std::move(*read), service_lane().now()); });
 }

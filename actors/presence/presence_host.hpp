@@ -8,8 +8,8 @@
 
 #include "actors/presence/subscribers.hpp"
 #include "runtime/node/service_driver.hpp"
-#include "runtime/tracking/diff_limiter.hpp"
-#include "runtime/tracking/tracker.hpp"
+#include "runtime/presence/diff_limiter.hpp"
+#include "runtime/presence/tracker.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -81,8 +81,8 @@ class presence_host final : public node::service_driver {
   std::vector<lane_part> parts_;
 
   mutable std::mutex mutex_;
-  tracking::tracker core_;
-  tracking::diff_limiter limiter_;
+  room_presence::tracker core_;
+  room_presence::diff_limiter limiter_;
   std::set<std::string, std::less<>> wanted_lists_;
   std::uint64_t last_publication_ = 0;
   std::vector<change_handler> handlers_;

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/recovery/recovery_log.hpp"
-#include "runtime/handover/cursor_table.hpp"
+#include "runtime/recovery/cursor_table.hpp"
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
@@ -27,7 +27,7 @@ struct recovery_session {
       : tail(log, start), pid(its_pid), id(its_id) {}
 
   std::uint64_t mark = 0;  // of the last selection that has seen it
-  handover::cursor_list cursors;
+  session_recovery::cursor_list cursors;
   recovery_tail tail;
   const session_id pid;
   const socket_id id;

@@ -5,7 +5,7 @@
 
 #include "gossamer/account_id.hpp"
 #include "gossamer/log.hpp"
-#include "runtime/handover/session_codec.hpp"
+#include "runtime/recovery/session_codec.hpp"
 
 #include <boost/json/object.hpp>
 
@@ -20,7 +20,7 @@ struct session_data {
   boost::json::object untyped;
   std::vector<std::pair<const void*, std::shared_ptr<void>>> typed;
 };
-using moved_data = std::vector<handover::session_states::value>;
+using moved_data = std::vector<session_recovery::session_states::value>;
 
 [[nodiscard]] bool can_move(const session_data& data, const logger& log);
 /// Encodes the data, for which `can_move` must be true. Leaves out the objects of `attach`.

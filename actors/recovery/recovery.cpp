@@ -276,7 +276,7 @@ void recovery::discard(lane_index here, const selection_job& job) {
 }
 
 bool recovery::has_ended(const recovery_session& session) const {
-  using handover::cursor_state;
+  using session_recovery::cursor_state;
   const auto from =
       server_.gaps_end_sessions ? cursor_state::lacks_events : cursor_state::lacks_removals;
   return session.is_revoked || std::ranges::any_of(session.cursors, [from](const auto& one) {
@@ -469,7 +469,7 @@ struct recovery::move {
   time_point until;
   std::uint64_t end = 0;
   account_id account{};
-  handover::cursor_list cursors;
+  session_recovery::cursor_list cursors;
   std::optional<carried_tail> tail;  // empty if the session is gone or incomplete
   session_data data;
   claim_result result = claim_result::no;
@@ -519,7 +519,7 @@ void recovery::claim(nsp_core& nsp, lane_index here, const return_ticket& ticket
                      auto pause =
                          std::make_unique<arrival>(*this, here, ++mine.last_arrival, again);
                      pause->at_timeout = found;
-                     mine.home().arm(*pause, 2 * handover::session_handover::retry_pause);
+                     mine.home().arm(*pause, 2 * session_recovery::session_handover::retry_pause);
                      return (void)mine.arrivals.emplace(mine.last_arrival, std::move(pause));
                    }
                    if (found >= claim_result::elsewhere)

@@ -23,7 +23,7 @@
 // the lane where the session is at that stamp. So they keep their order with the broadcasts of the
 // same sender.
 //
-// A session that is on no lane is fetched from another node: runtime/handover/session_handover.hpp.
+// A session that is on no lane is fetched from another node: runtime/recovery/session_handover.hpp.
 // Its barriers are stamps too. A broadcast goes to the other nodes under the shared lock, and this
 // node sends its own barrier under the exclusive one, so the two nodes agree on what came before.
 //

@@ -10,8 +10,8 @@
 
 namespace gossamer::detail {
 
-using handover::fetch_result;
-using handover::session_handover;
+using session_recovery::fetch_result;
+using session_recovery::session_handover;
 
 namespace {
 
@@ -20,7 +20,7 @@ std::size_t lane_in(std::uint64_t number, std::size_t lanes) {
          lanes;
 }
 
-return_ticket ticket_in(const handover::session_claim& claim) {
+return_ticket ticket_in(const session_recovery::session_claim& claim) {
   return {claim.pid, claim.offset, claim.presented_at};
 }
 
@@ -141,24 +141,25 @@ void recovery::node_service::on_message(const node_id& from, bytes message) {
   const std::lock_guard lock(mutex_);
   if (owner_ == nullptr) return;
   const auto& sides = owner_->node_sides_;
-  if (const auto number = handover::number_in(message.view())) {
+  if (const auto number = session_recovery::number_in(message.view())) {
     const std::size_t cost = delivery_cost + message.size();
     return sides[lane_in(*number, sides.size())]->post(
         [from, message = std::move(message)](session_handover& core, time_point now) {
-          auto read = handover::decode_session_message(message.view());
+          auto read = session_recovery::decode_session_message(message.view());
           if (read) core.receive(from, std::move(*read), now);
         },
         cost);
   }
-  auto read = handover::decode_session_message(message.view());
-  if (const auto* const ahead = read ? std::get_if<handover::session_events>(&*read) : nullptr) {
+  auto read = session_recovery::decode_session_message(message.view());
+  if (const auto* const ahead =
+          read ? std::get_if<session_recovery::session_events>(&*read) : nullptr) {
     const std::lock_guard received_lock(received_mutex);
     const time_point now = owner_->server_.lanes().now();
     for (const auto& event : ahead->events) (void)received.read(event, now);
     return sides.front()->post(
         [&side = *sides.front()](auto&, time_point time) { side.expire_received(time); });
   }
-  auto* const asked = read ? std::get_if<handover::find_session>(&*read) : nullptr;
+  auto* const asked = read ? std::get_if<session_recovery::find_session>(&*read) : nullptr;
   if (asked == nullptr) return;
   for (time_point* const time : {&asked->sent_at, &asked->claim.presented_at}) {
     *time = owner_->server_.services->to_local(from, *time);
@@ -183,7 +184,7 @@ void recovery::node_side::expire_received(time_point now) {
   expire_received_at_ = owner_.service_->received.expire(now);
 }
 
-void recovery::node_side::post_search(const node_id& from, handover::find_session asked,
+void recovery::node_side::post_search(const node_id& from, session_recovery::find_session asked,
                                       int looks) {
   post([this, from, asked = std::move(asked), looks](session_handover& core,
                                                      time_point now) mutable {
@@ -207,7 +208,8 @@ void recovery::node_side::clear() {
   when_left_ = nullptr;
 }
 
-void recovery::node_side::send(const node_id& to, const handover::session_message& message) {
+void recovery::node_side::send(const node_id& to,
+                               const session_recovery::session_message& message) {
   owner_.server_.services->send(node_service::name, to, encode(message));
 }
 
@@ -319,8 +321,8 @@ void recovery::node_side::on_timer(time_point now) {
 
 // The sessions of a lane, as session_handover gives and takes them.
 
-using handover::offered_session;
-using handover::session_batch;
+using session_recovery::offered_session;
+using session_recovery::session_batch;
 
 namespace {
 
@@ -329,7 +331,8 @@ constexpr std::size_t offered_max = 100'000;
 
 }  // namespace
 
-handover::barrier_stamps recovery::node_side::as_in_log(handover::barrier_stamps stamps) const {
+session_recovery::barrier_stamps recovery::node_side::as_in_log(
+    session_recovery::barrier_stamps stamps) const {
   if (auto own = stamps.extract(self_)) stamps[{}] = own.mapped();
   return stamps;
 }
@@ -371,7 +374,7 @@ void recovery::node_side::note_offered(const std::vector<offered_session>& sessi
 }
 
 std::variant<offered_session, fetch_result> recovery::node_side::reserve(
-    const handover::session_claim& claim) {
+    const session_recovery::session_claim& claim) {
   auto* const session = part_.away.find(claim.pid);
   if (session == nullptr) return fetch_result::absent;
   const auto& held = away_state::of(*session);
@@ -423,9 +426,9 @@ void recovery::node_side::release(const session_batch& batch, bool for_good) {
   }
 }
 
-std::optional<handover::session_states> recovery::node_side::take(
-    const session_batch& batch, const handover::barrier_stamps& stamps, const node_id& target,
-    bool knows_cursors) {
+std::optional<session_recovery::session_states> recovery::node_side::take(
+    const session_batch& batch, const session_recovery::barrier_stamps& stamps,
+    const node_id& target, bool knows_cursors) {
   const auto awaits_notice = [this](const offered_session& one) {
     const auto* const session = part_.away.find(one.pid);
     return session != nullptr && away_state::of(*session).awaits_notice;
@@ -438,7 +441,7 @@ std::optional<handover::session_states> recovery::node_side::take(
     const auto barrier = barriers.find(of.origin);
     return barrier == barriers.end() || of.number < barrier->second;
   };
-  handover::session_states states;
+  session_recovery::session_states states;
   tail_writer writer;
   for (const auto& one : batch.sessions) {
     auto& state = states.sessions.emplace_back();
@@ -459,11 +462,13 @@ std::optional<handover::session_states> recovery::node_side::take(
   return states;
 }
 
-void recovery::node_side::write_events(const tail_writer& writer, handover::session_states& to,
-                                       const node_id& target, bool sends_ahead) {
+void recovery::node_side::write_events(const tail_writer& writer,
+                                       session_recovery::session_states& to, const node_id& target,
+                                       bool sends_ahead) {
   for (const event_ptr& event : writer.events()) {
-    to.events.push_back(sends_ahead ? handover::session_states::event{event->offset, true, {}}
-                                    : write_event(*event));
+    to.events.push_back(sends_ahead
+                            ? session_recovery::session_states::event{event->offset, true, {}}
+                            : write_event(*event));
   }
   if (!sends_ahead) return;
   // The lock keeps the commit of another lane from overtaking these events.
@@ -518,9 +523,10 @@ fetch_result recovery::node_side::prepare(const session_batch& batch, bool) {
   return fetch_result::arrived;
 }
 
-void recovery::node_side::install(const session_batch& batch, handover::session_states states,
-                                  const handover::barrier_stamps& stamps,
-                                  const handover::transfer_cuts& cuts) {
+void recovery::node_side::install(const session_batch& batch,
+                                  session_recovery::session_states states,
+                                  const session_recovery::barrier_stamps& stamps,
+                                  const session_recovery::transfer_cuts& cuts) {
   node_service& shared = *owner_.service_;
   std::vector<event_ptr> events;
   {

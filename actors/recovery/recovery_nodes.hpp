@@ -6,7 +6,7 @@
 #include "actors/recovery/recovery_parts.hpp"
 #include "actors/recovery/tail_transfer.hpp"
 #include "runtime/cluster/service.hpp"
-#include "runtime/handover/session_handover.hpp"
+#include "runtime/recovery/session_handover.hpp"
 
 #include <functional>
 #include <map>
@@ -18,7 +18,7 @@
 namespace gossamer::detail {
 
 /// Runs on: its lane, in a callback scope.
-class recovery::node_side final : private handover::session_handover::host, private timer {
+class recovery::node_side final : private session_recovery::session_handover::host, private timer {
  public:
   node_side(recovery& owner, lane_index here, std::uint64_t first_number);
   ~node_side() override = default;
@@ -35,7 +35,7 @@ class recovery::node_side final : private handover::session_handover::host, priv
         cost_bytes);
   }
   /// Another node asks for a session, whose old connection may still be open. Any thread.
-  void post_search(const node_id& from, handover::find_session asked, int looks = 0);
+  void post_search(const node_id& from, session_recovery::find_session asked, int looks = 0);
   /// Any thread.
   void post_leave(std::function<void()> done);
 
@@ -65,31 +65,32 @@ class recovery::node_side final : private handover::session_handover::host, priv
   void on_timer(time_point now) override;
 
   // session_handover::host
-  [[nodiscard]] std::variant<handover::offered_session, handover::fetch_result> reserve(
-      const handover::session_claim& claim) override;
-  [[nodiscard]] handover::session_batch reserve_batch(std::size_t count) override;
-  void release(const handover::session_batch& batch, bool for_good) override;
-  [[nodiscard]] std::optional<handover::session_states> take(const handover::session_batch& batch,
-                                                             const handover::barrier_stamps& stamps,
-                                                             const node_id& target,
-                                                             bool knows_cursors) override;
-  [[nodiscard]] handover::fetch_result prepare(const handover::session_batch& batch,
-                                               bool is_asked_for) override;
-  void install(const handover::session_batch& batch, handover::session_states states,
-               const handover::barrier_stamps& stamps,
-               const handover::transfer_cuts& cuts) override;
-  void discard(const handover::session_batch& batch) override;
-  [[nodiscard]] handover::offered_session offer(recovery_session& session);
-  void end_slice_after(const handover::session_batch& batch);
-  void note_offered(const std::vector<handover::offered_session>& sessions);
-  void write_events(const tail_writer& writer, handover::session_states& to, const node_id& target,
-                    bool sends_ahead);
+  [[nodiscard]] std::variant<session_recovery::offered_session, session_recovery::fetch_result>
+  reserve(const session_recovery::session_claim& claim) override;
+  [[nodiscard]] session_recovery::session_batch reserve_batch(std::size_t count) override;
+  void release(const session_recovery::session_batch& batch, bool for_good) override;
+  [[nodiscard]] std::optional<session_recovery::session_states> take(
+      const session_recovery::session_batch& batch, const session_recovery::barrier_stamps& stamps,
+      const node_id& target, bool knows_cursors) override;
+  [[nodiscard]] session_recovery::fetch_result prepare(const session_recovery::session_batch& batch,
+                                                       bool is_asked_for) override;
+  void install(const session_recovery::session_batch& batch,
+               session_recovery::session_states states,
+               const session_recovery::barrier_stamps& stamps,
+               const session_recovery::transfer_cuts& cuts) override;
+  void discard(const session_recovery::session_batch& batch) override;
+  [[nodiscard]] session_recovery::offered_session offer(recovery_session& session);
+  void end_slice_after(const session_recovery::session_batch& batch);
+  void note_offered(const std::vector<session_recovery::offered_session>& sessions);
+  void write_events(const tail_writer& writer, session_recovery::session_states& to,
+                    const node_id& target, bool sends_ahead);
   [[nodiscard]] nsp_core* enter_nsp(const std::string& name);
-  [[nodiscard]] handover::barrier_stamps as_in_log(handover::barrier_stamps stamps) const;
+  [[nodiscard]] session_recovery::barrier_stamps as_in_log(
+      session_recovery::barrier_stamps stamps) const;
 
   [[nodiscard]] bool is_awaited(const session_id& pid) const override;
-  void fetched(std::uint64_t waiter, handover::fetch_result how) override;
-  void send(const node_id& to, const handover::session_message& message) override;
+  void fetched(std::uint64_t waiter, session_recovery::fetch_result how) override;
+  void send(const node_id& to, const session_recovery::session_message& message) override;
   void request_barrier(const node_id& origin, const cluster::barrier_request& what) override;
   void send_barrier(const node_id& to, const std::string& nsp, std::uint64_t its_number,
                     std::uint64_t own_number) override;
@@ -97,11 +98,11 @@ class recovery::node_side final : private handover::session_handover::host, priv
   recovery& owner_;
   lane_part& part_;
   lane& home_;
-  handover::session_handover core_;
+  session_recovery::session_handover core_;
   node_id self_;
   std::map<std::uint64_t, waiting_client> clients_;
   std::uint64_t last_client_ = 0;
-  std::vector<std::pair<std::uint64_t, handover::fetch_result>> fetched_;
+  std::vector<std::pair<std::uint64_t, session_recovery::fetch_result>> fetched_;
   std::vector<std::uint64_t> to_try_again_;
   time_point try_again_at_ = time_point::max();
   time_point expire_received_at_ = time_point::max();
@@ -126,7 +127,7 @@ class recovery::node_service final : public cluster::service {
 
   // The lanes share these. `cursors_mutex` is locked before the mutex of `recovery`.
   std::mutex cursors_mutex;
-  handover::cursor_table cursors;
+  session_recovery::cursor_table cursors;
   std::mutex sent_mutex;
   sent_events sent;
   std::mutex received_mutex;

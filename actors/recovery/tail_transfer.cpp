@@ -4,7 +4,7 @@
 
 namespace gossamer::detail {
 
-using handover::session_states;
+using session_recovery::session_states;
 
 // -- the source -----------------------------------------------------------------------------------
 
@@ -34,12 +34,12 @@ session_states::event write_event(const stored_event& event) {
   return made;
 }
 
-std::vector<handover::session_events> sent_events::send(const node_id& target,
-                                                        std::span<const event_ptr> events,
-                                                        time_point now) {
+std::vector<session_recovery::session_events> sent_events::send(const node_id& target,
+                                                                std::span<const event_ptr> events,
+                                                                time_point now) {
   std::erase_if(targets_, [now](const auto& one) { return one.second.until <= now; });
   auto& known = targets_.try_emplace(target, known_offsets{now + remember_for}).first->second;
-  std::vector<handover::session_events> messages;
+  std::vector<session_recovery::session_events> messages;
   std::size_t last_bytes = message_bytes;
   for (const event_ptr& event : events) {
     if (!known.offsets.insert(event->offset).second) continue;

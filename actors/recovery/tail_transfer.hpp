@@ -6,7 +6,7 @@
 
 #include "actors/recovery/recovery_log.hpp"
 #include "runtime/base/timeouts.hpp"
-#include "runtime/handover/session_handover.hpp"
+#include "runtime/recovery/session_handover.hpp"
 
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <boost/unordered/unordered_flat_set.hpp>
@@ -24,7 +24,7 @@ namespace gossamer::detail {
 /// Writes the tails of one transfer.
 class tail_writer {
  public:
-  void write(const carried_tail& tail, handover::session_states::session& to);
+  void write(const carried_tail& tail, session_recovery::session_states::session& to);
   /// The events to which the runs of the written sessions refer.
   [[nodiscard]] const std::vector<event_ptr>& events() const { return events_; }
 
@@ -33,12 +33,12 @@ class tail_writer {
   boost::unordered_flat_map<recovery_offset, std::uint32_t> indexes_;
 };
 
-[[nodiscard]] handover::session_states::event write_event(const stored_event& event);
+[[nodiscard]] session_recovery::session_states::event write_event(const stored_event& event);
 
 /// `events` are those of `states`, and null where this node lacks one. The tail begins after the
 /// last such event.
-[[nodiscard]] carried_tail read_tail(const handover::session_states::session& session,
-                                     const handover::session_states& states,
+[[nodiscard]] carried_tail read_tail(const session_recovery::session_states::session& session,
+                                     const session_recovery::session_states& states,
                                      std::span<const event_ptr> events);
 
 /// The events that this node has lately sent to each target.
@@ -49,9 +49,8 @@ class sent_events {
   static constexpr std::size_t message_bytes = std::size_t{256} << 10U;
 
   /// The messages with those of `events` that the target lacks.
-  [[nodiscard]] std::vector<handover::session_events> send(const node_id& target,
-                                                           std::span<const event_ptr> events,
-                                                           time_point now);
+  [[nodiscard]] std::vector<session_recovery::session_events> send(
+      const node_id& target, std::span<const event_ptr> events, time_point now);
   /// Messages for this node are lost.
   void lost(const node_id& target) { targets_.erase(target); }
 
@@ -73,7 +72,7 @@ class received_events {
   explicit received_events(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
   /// Keeps and returns the event. Null if it has no frames and is unknown.
-  event_ptr read(const handover::session_states::event& event, time_point now);
+  event_ptr read(const session_recovery::session_states::event& event, time_point now);
   /// Returns when to call it again.
   time_point expire(time_point now);
 

@@ -1,7 +1,7 @@
 #include "gateway/cluster/cluster_side.hpp"
 
-#include "gateway/admin/members_text.hpp"
 #include "gateway/cluster/shared_tickets.hpp"
+#include "gateway/control/members_text.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -28,13 +28,13 @@ std::vector<member> cluster_handle::members() const {
   const auto view = side_->view();
   std::vector<member> all;
   if (view == nullptr) return all;
-  for (const auto& each : view->members) all.push_back(admin::public_member(each));
+  for (const auto& each : view->members) all.push_back(control::public_member(each));
   return all;
 }
 
 member cluster_handle::self() const {
   const auto view = side_->view();
-  return view == nullptr ? member{} : admin::public_member(view->members.front());
+  return view == nullptr ? member{} : control::public_member(view->members.front());
 }
 
 cluster_status cluster_handle::status() const {
@@ -118,7 +118,7 @@ void cluster_side::enter(lane_group& lanes, const cluster_options& how, const st
   is_entered_ = true;
 }
 
-void cluster_side::show(const admin::inventory& what) {
+void cluster_side::show(const control::inventory& what) {
   if (host_ != nullptr) host_->show(scope_, what);
 }
 

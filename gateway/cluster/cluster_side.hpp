@@ -35,7 +35,7 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
              const network_choice& network);
 
   /// What the server has, for `gossamer rooms` and others.
-  void show(const admin::inventory& what);
+  void show(const control::inventory& what);
   /// The three interfaces to the node. Each is null without a cluster.
   [[nodiscard]] std::shared_ptr<cluster::adapter> adapter() const { return port_; }
   [[nodiscard]] std::shared_ptr<cluster::session_channel> sessions() const { return port_; }

@@ -9,8 +9,8 @@
 
 #include "gossamer/cluster.hpp"
 #include "runtime/cluster/service.hpp"
-#include "runtime/handover/view_agreement.hpp"
 #include "runtime/node/cluster_view.hpp"
+#include "runtime/shards/view_agreement.hpp"
 
 #include <atomic>
 #include <cstdint>
@@ -84,8 +84,8 @@ class key_owners final : public cluster::service, public std::enable_shared_from
   std::weak_ptr<cluster::service_channel> port_;
   std::atomic<bool> has_ended_{false};
   std::atomic<bool> is_watched_{false};
-  handover::view_agreement agreement_;  // only on the service lane
-  std::vector<watched_key> keys_;       // only on the first lane
+  shards::view_agreement agreement_;  // only on the service lane
+  std::vector<watched_key> keys_;     // only on the first lane
 
   mutable std::mutex mutex_;  // also keeps the calls in the order of the states
   std::shared_ptr<const state> latest_;

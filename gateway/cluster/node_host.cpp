@@ -1,7 +1,7 @@
 #include "gateway/cluster/node_host.hpp"
 
-#include "gateway/admin/members_text.hpp"
 #include "gateway/cluster/terms.hpp"
+#include "gateway/control/members_text.hpp"
 #include "gossamer/errc.hpp"
 #include "runtime/lanes/left_behind.hpp"
 
@@ -214,16 +214,16 @@ void node_host::disconnect(std::shared_ptr<node::node_port> port) {
   });
 }
 
-void node_host::show(const std::string& scope, const admin::inventory& what) {
+void node_host::show(const std::string& scope, const control::inventory& what) {
   const std::lock_guard lock(mutex_);
   for (user& each : users_) {
     if (each.scope == scope) each.has = what;
   }
 }
 
-std::vector<admin::control_socket::server> node_host::servers() const {
+std::vector<control::control_socket::server> node_host::servers() const {
   const std::lock_guard lock(mutex_);
-  std::vector<admin::control_socket::server> all;
+  std::vector<control::control_socket::server> all;
   if (node_ == nullptr) return all;
   for (const auto& port : node_->ports()) {
     const auto of = std::find_if(users_.begin(), users_.end(),
@@ -373,7 +373,7 @@ void node_host::on_notice(const membership::notice& n) {
   lanes_.set_tag(node_->self().tag);
   const auto now = status_after(n.kind);
   if (!now) return;
-  const auto changed = admin::public_member({n.about, *now, clock::now()});
+  const auto changed = control::public_member({n.about, *now, clock::now()});
   std::vector<listener> all;
   {
     const std::lock_guard lock(mutex_);

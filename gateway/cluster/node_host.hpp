@@ -10,7 +10,7 @@
 #pragma once
 
 #include "actors/remote/remote_actors.hpp"
-#include "gateway/admin/control_socket.hpp"
+#include "gateway/control/control_socket.hpp"
 #include "gossamer/cluster.hpp"
 #include "gossamer/options.hpp"
 #include "gossamer/result.hpp"
@@ -66,7 +66,7 @@ class node_host final : private timer,
   /// This port's server has ended.
   void disconnect(std::shared_ptr<node::node_port> port);
   /// What the server with this scope has, for the commands that ask this node.
-  void show(const std::string& scope, const admin::inventory& what);
+  void show(const std::string& scope, const control::inventory& what);
   /// The server with this scope will stop soon. If it is the last one, the others are told.
   void drain(const std::string& scope);
   /// The server with this scope stops. If it was the last one, the node tells the others that it
@@ -85,11 +85,11 @@ class node_host final : private timer,
   struct user {
     std::string scope;
     listener tell;
-    admin::inventory has{};
+    control::inventory has{};
   };
   using outcome = std::promise<std::optional<net::setup_error>>;
   // These run on the service lane.
-  [[nodiscard]] std::vector<admin::control_socket::server> servers() const;
+  [[nodiscard]] std::vector<control::control_socket::server> servers() const;
   void open(node::cluster_settings settings, outcome& done);
   [[nodiscard]] node::cluster_node::listeners listeners();
   [[nodiscard]] remote_actors::node_side side_for_actors();
@@ -108,7 +108,7 @@ class node_host final : private timer,
 
   std::mutex starting_;
   bool started_ = false;
-  std::optional<admin::control_socket> control_;
+  std::optional<control::control_socket> control_;
   // Only the service lane uses these.
   std::unique_ptr<node::cluster_node> node_;
   node::socket_network* sockets_ = nullptr;  // the network of `node_`; null in the test kit

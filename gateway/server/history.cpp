@@ -1,6 +1,6 @@
 #include "gossamer/history.hpp"
 
-#include "gateway/history/history_host.hpp"
+#include "actors/history/history_host.hpp"
 #include "gateway/server/server_parts.hpp"
 #include "runtime/base/room_pattern.hpp"
 

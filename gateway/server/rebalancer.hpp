@@ -7,8 +7,8 @@
 #pragma once
 
 #include "actors/table/server_core.hpp"
-#include "gateway/admin/inventory.hpp"
 #include "gateway/cluster/cluster_side.hpp"
+#include "gateway/control/inventory.hpp"
 #include "gateway/server/lifetime_gate.hpp"
 #include "gateway/server/readiness.hpp"
 #include "gateway/transport/engine.hpp"
@@ -27,10 +27,10 @@ class rebalancer {
 
   /// Answers the requests of other nodes from now on, and sets `commands.shed`. Call it once, and
   /// only for a server in a cluster.
-  void serve(server_core& table, admin::inventory& commands);
+  void serve(server_core& table, control::inventory& commands);
 
  private:
-  [[nodiscard]] admin::node_clients shed_own(const admin::clients_by_node& wanted);
+  [[nodiscard]] control::node_clients shed_own(const control::clients_by_node& wanted);
 
   const cluster_side& cluster_;
   const readiness& ready_;

@@ -1,7 +1,7 @@
 #include "gossamer/revocations.hpp"
 
+#include "actors/revocation/revocation_host.hpp"
 #include "gateway/cluster/early_result.hpp"
-#include "gateway/cluster/revocation_host.hpp"
 #include "gateway/server/server_parts.hpp"
 #include "gossamer/waiting.hpp"
 

@@ -1,8 +1,8 @@
 #include "gateway/server/server_parts.hpp"
 
 #include "actors/entities/entity_host.hpp"
-#include "gateway/admin/server_inventory.hpp"
 #include "gateway/cluster/terms.hpp"
+#include "gateway/control/server_inventory.hpp"
 #include "gateway/http/cors.hpp"
 #include "gateway/http/static_files.hpp"
 #include "gateway/ops/routes.hpp"
@@ -198,7 +198,7 @@ void server::parts::enter_cluster() {
         "system_options::cluster");
   }
   cluster->enter(runtime->lanes(), how, how.scope.empty() ? settings.path : how.scope, network);
-  auto commands = admin::inventory_of(core.table(), runtime->lanes().size());
+  auto commands = control::inventory_of(core.table(), runtime->lanes().size());
   rebalancing.serve(core.table(), commands);
   cluster->show(commands);
   core.enter_cluster(with_redis(cluster->adapter()), cluster->services());

@@ -3,9 +3,9 @@
 #include "actors/entities/entity_host.hpp"
 #include "actors/presence/presence_host.hpp"
 #include "actors/recovery/recovery.hpp"
-#include "gateway/cluster/clock_service.hpp"
-#include "gateway/cluster/revocation_file.hpp"
-#include "gateway/history/history_metrics.hpp"
+#include "actors/revocation/clock_service.hpp"
+#include "actors/revocation/revocation_file.hpp"
+#include "gateway/ops/history_metrics.hpp"
 #include "runtime/base/timeouts.hpp"
 
 #include <algorithm>

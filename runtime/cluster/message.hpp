@@ -388,7 +388,7 @@ struct source_ended {
 };
 
 /// Sessions have come to the sender without the receiver's barrier; see
-/// runtime/handover/cursor_table.hpp. They have the receiver's messages up to the serial `after`,
+/// runtime/recovery/cursor_table.hpp. They have the receiver's messages up to the serial `after`,
 /// and get those beyond `through` that reach the sender. The query asks whether that is all.
 struct cursor_query {
   std::string nsp;

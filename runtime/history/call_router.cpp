@@ -22,7 +22,7 @@ std::size_t units_of(const request& one) {
 }  // namespace
 
 void call_router::call(request what, reply_handler done, time_point now) {
-  const shard_index shard = handover::shard_of(what.room);
+  const shard_index shard = shards::shard_of(what.room);
   shard_calls& calls = shards_[shard];
   if (size_bytes_ > bytes_max && calls.size_bytes > bytes_max / shard_count)
     return done({reply_status::overloaded});

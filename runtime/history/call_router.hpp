@@ -26,7 +26,7 @@ class call_router {
   static constexpr std::size_t window = 256;
   static constexpr std::size_t bytes_max = std::size_t{64} << 20U;
 
-  call_router(const replication::shard_replication& copies, message_sender send)
+  call_router(const shards::shard_replication& copies, message_sender send)
       : copies_(copies), send_(std::move(send)) {}
 
   void call(request what, reply_handler done, time_point now);
@@ -53,7 +53,7 @@ class call_router {
   void send_waiting(shard_index shard, time_point now);
   void finish(shard_calls& in, open_call& one, reply answer);
 
-  const replication::shard_replication& copies_;
+  const shards::shard_replication& copies_;
   const message_sender send_;
   std::array<shard_calls, shard_count> shards_;
   std::uint64_t last_number_ = 0;

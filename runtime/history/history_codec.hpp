@@ -4,7 +4,7 @@
 #pragma once
 
 #include "runtime/history/log_head.hpp"
-#include "runtime/replication/messages.hpp"
+#include "runtime/shards/messages.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -14,8 +14,8 @@
 
 namespace gossamer::room_history {
 
-using replication::shard_count;
-using replication::shard_index;
+using shards::shard_count;
+using shards::shard_index;
 
 enum class operation : std::uint8_t {
   append,  // without content, a `forget`
@@ -107,8 +107,8 @@ struct shared_limits {
   bool operator==(const shared_limits&) const = default;
 };
 
-using message = replication::messages_with<request, reply, push, unwatch, push_credit,
-                                           pushes_skipped, progress, shared_limits>;
+using message = shards::messages_with<request, reply, push, unwatch, push_credit, pushes_skipped,
+                                      progress, shared_limits>;
 
 [[nodiscard]] bytes encode(const message& what);
 [[nodiscard]] std::optional<message> decode(std::string_view input);

@@ -28,7 +28,7 @@ void history_node::transmit(const node_id& to, message what) {
   host_.send(to, encode(what));
 }
 
-void history_node::send(const node_id& to, const replication::message& what) {
+void history_node::send(const node_id& to, const shards::message& what) {
   std::visit([&](const auto& m) { transmit(to, m); }, what);
 }
 
@@ -53,7 +53,7 @@ void history_node::dispatch(const node_id& from, message& what) {
   std::visit(
       [&](auto& m) {
         using kind = std::decay_t<decltype(m)>;
-        if constexpr (std::is_constructible_v<replication::message, kind>) {
+        if constexpr (std::is_constructible_v<shards::message, kind>) {
           copies_.receive(from, std::move(m));
         } else if constexpr (std::is_same_v<kind, reply>) {
           calls_.on(from, std::move(m), now_);
@@ -82,7 +82,7 @@ void history_node::take_push(const node_id& from, push news) {
   std::size_t& owed = owed_credit_[from];
   owed += news.cost_bytes();
   if (owed > log_server::pushed_bytes_max / 16) transmit(from, push_credit{std::exchange(owed, 0)});
-  if (copies_.route_of(handover::shard_of(news.room)).term == news.term)
+  if (copies_.route_of(shards::shard_of(news.room)).term == news.term)
     host_.deliver(std::move(news));
 }
 
@@ -93,7 +93,7 @@ void history_node::call(request what, reply_handler done) {
 }
 
 void history_node::end_watch(unwatch what) {
-  const node_id& owner = copies_.route_of(handover::shard_of(what.room)).owner;
+  const node_id& owner = copies_.route_of(shards::shard_of(what.room)).owner;
   transmit(owner, std::move(what));
 }
 

@@ -16,7 +16,7 @@
 
 namespace gossamer::room_history {
 
-class history_node final : private replication::shard_replication::host {
+class history_node final : private shards::shard_replication::host {
  public:
   /// Each lane must get these calls and the replies to its fetches in their order.
   class host {
@@ -59,11 +59,11 @@ class history_node final : private replication::shard_replication::host {
   /// Ends the open calls as their timeout does.
   void end_calls() { calls_.tick(time_point::max()); }
 
-  [[nodiscard]] const replication::shard_replication& copies() const { return copies_; }
+  [[nodiscard]] const shards::shard_replication& copies() const { return copies_; }
   [[nodiscard]] const log_store::totals& counts() const { return store_.counts(); }
 
  private:
-  void send(const node_id& to, const replication::message& what) override;
+  void send(const node_id& to, const shards::message& what) override;
   void on_confirmed(shard_index shard) override { server_.on_confirmed(shard); }
   void on_term(shard_index shard) override { server_.on_term(shard); }
   void on_route(shard_index shard) override;
@@ -79,7 +79,7 @@ class history_node final : private replication::shard_replication::host {
   time_point progress_at_{};
   const shared_limits limits_;
   log_store store_;
-  replication::shard_replication copies_;
+  shards::shard_replication copies_;
   log_server server_;
   call_router calls_;
   std::deque<message> to_self_;

@@ -12,7 +12,7 @@ std::uint64_t bit_of(std::uint8_t lane) {
 }  // namespace
 
 void log_server::on(const node_id& from, request m) {
-  const shard_index shard = handover::shard_of(m.room);
+  const shard_index shard = shards::shard_of(m.room);
   if (m.term == 0 || m.term != copies_.term_of(shard)) return;
   if (m.op == operation::fetch) shards_[shard].watchers[from][m.room] |= bit_of(m.lane);
   reply made = m.op <= operation::find    ? append(shard, m)
@@ -144,7 +144,7 @@ void log_server::on(const node_id& from, const push_credit& m) {
 }
 
 void log_server::on(const node_id& from, const unwatch& m) {
-  lanes_by_room& rooms = shards_[handover::shard_of(m.room)].watchers[from];
+  lanes_by_room& rooms = shards_[shards::shard_of(m.room)].watchers[from];
   if ((rooms[m.room] &= ~bit_of(m.lane)) == 0) rooms.erase(m.room);
 }
 

@@ -35,7 +35,7 @@ class log_server {
   static constexpr wall_time catch_up_time = 5 * wall_second;
   static constexpr wall_time provisional_time = 300 * wall_second;
 
-  log_server(replication::shard_replication& copies, log_store& store, const log_limits& limits,
+  log_server(shards::shard_replication& copies, log_store& store, const log_limits& limits,
              message_sender send)
       : copies_(copies), store_(store), limits_(limits), send_(std::move(send)) {}
 
@@ -79,7 +79,7 @@ class log_server {
   [[nodiscard]] reply fetch(shard_index shard, const request& m);
   void push_entry(shard_index shard, const std::string& room, const log_slice& news);
 
-  replication::shard_replication& copies_;
+  shards::shard_replication& copies_;
   log_store& store_;
   const log_limits limits_;
   const message_sender send_;

@@ -185,7 +185,7 @@ bool log_store::sweep() {
 
 // -- copies ---------------------------------------------------------------------------------------
 
-replication::shard_page log_store::page(shard_index shard, const std::string& cursor) {
+shards::shard_page log_store::page(shard_index shard, const std::string& cursor) {
   const auto& [rooms, times, seed] = shards_[shard];
   shard_data data{times, true};
   auto next = rooms.lower_bound(cursor);

@@ -9,7 +9,7 @@
 
 #include "runtime/history/history_codec.hpp"
 #include "runtime/history/room_log.hpp"
-#include "runtime/replication/shard_replication.hpp"
+#include "runtime/shards/shard_replication.hpp"
 
 #include <boost/intrusive/list.hpp>
 #include <boost/intrusive/set.hpp>
@@ -24,7 +24,7 @@
 
 namespace gossamer::room_history {
 
-class log_store final : public replication::shard_store {
+class log_store final : public shards::shard_store {
  public:
   static constexpr std::size_t page_bytes = std::size_t{64} << 10U;
   static constexpr wall_time empty_log_time = 86'400 * wall_second;
@@ -60,7 +60,7 @@ class log_store final : public replication::shard_store {
   /// Frees some of what has expired or was dropped. True if more is due.
   [[nodiscard]] bool sweep();
 
-  replication::shard_page page(shard_index shard, const std::string& cursor) override;
+  shards::shard_page page(shard_index shard, const std::string& cursor) override;
   void merge(shard_index shard, const bytes& page) override;
   bytes open(shard_index shard) override;
   void apply(shard_index shard, const bytes& data) override;

@@ -23,13 +23,13 @@ void reader_table::move_to(list_of<feed>& list, feed& which) {
 }
 
 reader_table::feed* reader_table::find(const std::string& room) {
-  auto& feeds = feeds_[handover::shard_of(room)];
+  auto& feeds = feeds_[shards::shard_of(room)];
   const auto found = feeds.find(room);
   return found == feeds.end() ? nullptr : &found->second;
 }
 
 void reader_table::add(reader& who, std::string_view room, wall_time now) {
-  auto& [name, in] = *feeds_[handover::shard_of(room)].try_emplace(std::string(room)).first;
+  auto& [name, in] = *feeds_[shards::shard_of(room)].try_emplace(std::string(room)).first;
   in.room = &name;
   ++in.reader_count;
   who.feed_ = &in;
@@ -49,8 +49,7 @@ void reader_table::restart(reader& who, const reader_state& from) {
 void reader_table::note_quiet_time(reader& who) const {
   const feed& in = *who.feed_;
   if (who.state.cursor != in.head.position_at(in.head.end)) return;
-  who.state.quiet_until =
-      in.is_current() ? progress_[handover::shard_of(*in.room)] : in.quiet_until;
+  who.state.quiet_until = in.is_current() ? progress_[shards::shard_of(*in.room)] : in.quiet_until;
 }
 
 void reader_table::remove(reader& who) {
@@ -193,7 +192,7 @@ void reader_table::fetch_or_end(feed& which, wall_time wall) {
     // Otherwise a client that joins and leaves in a loop would cause a fetch each time.
     if (!which.cache.empty()) return;
     host_.unwatch(*which.room);
-    auto& feeds = feeds_[handover::shard_of(*which.room)];
+    auto& feeds = feeds_[shards::shard_of(*which.room)];
     feeds.erase(feeds.find(*which.room));
   } else if (const auto wanted = std::exchange(which.wanted, std::nullopt)) {
     which.is_fetching = true;

@@ -15,7 +15,7 @@ endfunction()
 # A few runs with the options of the build, so with sanitizers if the preset has them. The cases /0 have membership
 # alone, and the cases /1 have whole nodes.
 gossamer_test(simulation_test simulation_test.cpp history_test.cpp ${simulation_sources} ${history_sources}
-  LIBS gossamer_history gossamer_tracking gossamer_node_core gossamer_links_crypto LABEL slow TIER extended COST 60
+  LIBS gossamer_history gossamer_entities gossamer_recovery gossamer_presence gossamer_node_core gossamer_links_crypto LABEL slow TIER extended COST 60
   EXTENDED Of/Simulation.RepeatsARunWithTheSameSeed/1 Of/Simulation.PassesEveryCheck/0 Handover.PassesEveryCheckUnderFaults
     FaultyLinks.ANodeThatStartsInAPartition* FaultyLinks.OneBadNodeMakesNoOtherUnready
   LONG Of/Simulation.PassesEveryCheck/1)

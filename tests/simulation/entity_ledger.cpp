@@ -5,7 +5,7 @@
 
 namespace gossamer::simulation {
 
-using handover::call_status;
+using entities::call_status;
 
 void entity_ledger::lose_state(const std::string& why) {
   kept_from_ = calls_.size();
@@ -53,7 +53,7 @@ void entity_ledger::check_refusal(std::uint64_t number) const {
   }
 }
 
-void entity_ledger::serves(handover::shard_index shard, std::size_t machine, std::uint64_t term) {
+void entity_ledger::serves(shards::shard_index shard, std::size_t machine, std::uint64_t term) {
   auto& servers = servers_[shard];
   servers.erase(machine);
   if (term == 0) return;

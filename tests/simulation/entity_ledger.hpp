@@ -4,7 +4,7 @@
 // have changed it.
 #pragma once
 
-#include "runtime/handover/entity_codec.hpp"
+#include "runtime/entities/entity_codec.hpp"
 
 #include <array>
 #include <cstddef>
@@ -49,9 +49,9 @@ class entity_ledger {
   [[nodiscard]] bool only_reads(std::uint64_t number) const { return calls_.at(number).only_reads; }
   /// `before` is the state of the entity that applies it.
   void applied(std::uint64_t number, const state& before);
-  void finished(std::uint64_t number, handover::call_status status);
+  void finished(std::uint64_t number, entities::call_status status);
   /// The node serves the shard in this term from now on; with 0 no longer.
-  void serves(handover::shard_index shard, std::size_t machine, std::uint64_t term);
+  void serves(shards::shard_index shard, std::size_t machine, std::uint64_t term);
 
   /// Notes what has become of calls that are in no store.
   void place(std::span<const std::uint64_t> unsaved, fate now);
@@ -71,7 +71,7 @@ class entity_ledger {
     bool is_applied = false;
     bool precedes_split = false;
     fate is = fate::on_a_node;
-    std::optional<handover::call_status> status{};
+    std::optional<entities::call_status> status{};
   };
   void check_refusal(std::uint64_t number) const;
 
@@ -83,8 +83,8 @@ class entity_ledger {
   std::vector<call> calls_{1};
   std::size_t kept_from_ = 1;
   std::map<std::pair<std::uint64_t, std::string>, std::uint64_t> last_applied_;
-  std::array<std::set<std::size_t>, handover::shard_count> servers_;
-  std::array<std::uint64_t, handover::shard_count> terms_{};
+  std::array<std::set<std::size_t>, shards::shard_count> servers_;
+  std::array<std::uint64_t, shards::shard_count> terms_{};
 };
 
 }  // namespace gossamer::simulation

@@ -2,15 +2,15 @@
 
 #include "runtime/base/check.hpp"
 #include "runtime/base/field_codec.hpp"
-#include "runtime/handover/moved_entities.hpp"
+#include "runtime/entities/moved_entities.hpp"
 
 #include <algorithm>
 #include <vector>
 
 namespace gossamer::simulation {
 
-using handover::call_status;
-using handover::shard_index;
+using entities::call_status;
+using shards::shard_index;
 using fate = entity_ledger::fate;
 
 namespace {
@@ -25,7 +25,7 @@ std::string padding_of(const std::string& key) {
 }  // namespace
 
 entity_load::entity_load(wired_node& owner, environment& env, gossamer::node::service_hub& hub,
-                         entity_ledger& calls, const handover::call_limits& limits,
+                         entity_ledger& calls, const entities::call_limits& limits,
                          entity_store* store)
     : node_(owner),
       env_(env),
@@ -125,11 +125,11 @@ void entity_load::on_roster(const cluster::roster& now) {
 }
 
 void entity_load::on_message(const node_id& from, bytes message) {
-  auto read = handover::decode_entity_message(message.view());
+  auto read = entities::decode_entity_message(message.view());
   GOSSAMER_CHECK(read.has_value());
-  const bool changes_no_term = std::holds_alternative<handover::entity_call>(*read) ||
-                               std::holds_alternative<handover::entity_reply>(*read) ||
-                               std::holds_alternative<handover::shards_served>(*read);
+  const bool changes_no_term = std::holds_alternative<entities::entity_call>(*read) ||
+                               std::holds_alternative<entities::entity_reply>(*read) ||
+                               std::holds_alternative<entities::shards_served>(*read);
   core_.receive(from, std::move(*read), node_.now());
   if (!changes_no_term) report_terms();
 }
@@ -141,7 +141,7 @@ void entity_load::on_lost(const node_id& who) {
 
 // -- entities -------------------------------------------------------------------------------------
 
-call_status entity_load::run(shard_index shard, const handover::entity_call& call) {
+call_status entity_load::run(shard_index shard, const entities::entity_call& call) {
   const auto number = wire::read_fields<std::uint64_t>(call.request.view()).value();
   entity& one = shards_[shard][call.key];
   if (!one.has_state) {
@@ -196,12 +196,12 @@ void entity_load::merge(entity& present, entity arrived) {
 
 // -- the host -------------------------------------------------------------------------------------
 
-void entity_load::send(const node_id& to, const handover::entity_message& message) {
+void entity_load::send(const node_id& to, const entities::entity_message& message) {
   hub_.send(name, to, encode(message));
 }
 
-void entity_load::execute(const handover::call_ticket& ticket, shard_index shard,
-                          handover::entity_call call) {
+void entity_load::execute(const entities::call_ticket& ticket, shard_index shard,
+                          entities::entity_call call) {
   add_task(shard, [this, ticket, shard, call = std::move(call)] {
     core_.executed(ticket, run(shard, call), call.request, node_.now());
   });
@@ -213,7 +213,7 @@ void entity_load::stop_shard(shard_index shard) {
     for (const auto& [key, one] : shards_[shard]) {
       if (!one.has_state) continue;
       calls_.place(one.unsaved(), fate::moving);
-      parts.push_back(handover::write_entities(
+      parts.push_back(entities::write_entities(
           {{key, one.copy, padding_of(key), {wire::write_fields(one.calls)}}}));
     }
     shards_.erase(shard);
@@ -224,7 +224,7 @@ void entity_load::stop_shard(shard_index shard) {
 
 void entity_load::import(shard_index shard, bytes entities) {
   add_task(shard, [this, shard, entities = std::move(entities)] {
-    const auto read = handover::read_entities(entities.view()).value().at(0);
+    const auto read = entities::read_entities(entities.view()).value().at(0);
     GOSSAMER_CHECK(read.json == padding_of(read.key));
     ++calls_.counted.moved;
     calls_.counted.large += read.json.empty() ? 0 : 1;
@@ -237,9 +237,9 @@ void entity_load::reload(shard_index shard) {
   if (store_ != nullptr) add_task(shard, [this, shard] { unload(shard); });
 }
 
-void entity_load::finished(std::uint64_t number, handover::call_status status, bytes answer) {
+void entity_load::finished(std::uint64_t number, entities::call_status status, bytes answer) {
   --open_count_;
-  GOSSAMER_CHECK(status != handover::call_status::done || answer == wire::write_fields(number));
+  GOSSAMER_CHECK(status != entities::call_status::done || answer == wire::write_fields(number));
   calls_.finished(number, status);
 }
 

@@ -3,8 +3,8 @@
 // save takes no time.
 #pragma once
 
-#include "runtime/handover/entity_merge.hpp"
-#include "runtime/handover/sharding.hpp"
+#include "runtime/entities/entity_merge.hpp"
+#include "runtime/entities/sharding.hpp"
 #include "runtime/node/service_hub.hpp"
 #include "tests/simulation/entity_ledger.hpp"
 #include "tests/simulation/entity_store.hpp"
@@ -21,7 +21,7 @@
 
 namespace gossamer::simulation {
 
-class entity_load final : public cluster::service, private handover::sharding::host {
+class entity_load final : public cluster::service, private entities::sharding::host {
  public:
   static constexpr const char* name = "entities";
   /// The state of this entity needs several parts of a service's message.
@@ -29,7 +29,7 @@ class entity_load final : public cluster::service, private handover::sharding::h
 
   struct entity {
     entity_ledger::state calls;
-    handover::entity_copy copy;
+    entities::entity_copy copy;
     bool has_state = false;  // If not, it only remembers the fence that has failed.
     [[nodiscard]] std::span<const std::uint64_t> unsaved() const {
       return std::span(calls).last(copy.unsaved_calls);
@@ -38,7 +38,7 @@ class entity_load final : public cluster::service, private handover::sharding::h
 
   /// `store` may be null.
   entity_load(wired_node& owner, environment& env, gossamer::node::service_hub& hub,
-              entity_ledger& calls, const handover::call_limits& limits, entity_store* store);
+              entity_ledger& calls, const entities::call_limits& limits, entity_store* store);
   ~entity_load() override;
 
   void call(const std::string& key);
@@ -68,21 +68,21 @@ class entity_load final : public cluster::service, private handover::sharding::h
   void on_message(const node_id& from, bytes message) override;
   void on_lost(const node_id& who) override;
 
-  void send(const node_id& to, const handover::entity_message& message) override;
-  void execute(const handover::call_ticket& ticket, handover::shard_index shard,
-               handover::entity_call call) override;
-  void stop_shard(handover::shard_index shard) override;
-  void import(handover::shard_index shard, bytes entities) override;
-  void reload(handover::shard_index shard) override;
-  void finished(std::uint64_t number, handover::call_status status, bytes answer) override;
+  void send(const node_id& to, const entities::entity_message& message) override;
+  void execute(const entities::call_ticket& ticket, shards::shard_index shard,
+               entities::entity_call call) override;
+  void stop_shard(shards::shard_index shard) override;
+  void import(shards::shard_index shard, bytes entities) override;
+  void reload(shards::shard_index shard) override;
+  void finished(std::uint64_t number, entities::call_status status, bytes answer) override;
   std::uint64_t wall_microseconds() override { return env_.wall_microseconds(); }
 
-  void add_task(handover::shard_index shard, std::function<void()> what);
-  [[nodiscard]] handover::call_status run(handover::shard_index shard,
-                                          const handover::entity_call& call);
+  void add_task(shards::shard_index shard, std::function<void()> what);
+  [[nodiscard]] entities::call_status run(shards::shard_index shard,
+                                          const entities::entity_call& call);
   /// If the store refuses, the entity loses its state and the shard gets a new term.
-  bool save(handover::shard_index shard, const std::string& key, entity& one);
-  void unload(handover::shard_index shard);
+  bool save(shards::shard_index shard, const std::string& key, entity& one);
+  void unload(shards::shard_index shard);
   void merge(entity& present, entity arrived);
   void report_terms();
   void end_service();
@@ -93,10 +93,10 @@ class entity_load final : public cluster::service, private handover::sharding::h
   entity_ledger& calls_;
   entity_store* const store_;
   const std::size_t machine_;
-  handover::sharding core_;
+  entities::sharding core_;
   cluster::roster roster_;
-  std::map<handover::shard_index, std::map<std::string, entity>> shards_;
-  std::array<std::uint64_t, handover::shard_count> terms_{};  // as the ledger knows them
+  std::map<shards::shard_index, std::map<std::string, entity>> shards_;
+  std::array<std::uint64_t, shards::shard_count> terms_{};  // as the ledger knows them
   model_lanes lanes_{node_, 1};
   std::size_t open_count_ = 0;
   bool is_closed_ = false;

@@ -14,7 +14,7 @@ namespace gossamer::simulation {
 
 struct handover_options {
   wired_options wired;
-  handover::call_limits calls;
+  entities::call_limits calls;
   entity_store* store = nullptr;
 };
 

@@ -161,7 +161,7 @@ void history_node::deliver(room_history::push news) {
     if (((news.lanes >> one->index) & 1U) == 0) continue;
     const bool is_full = !seen_.promised().trims && random().below(100) == 0;
     if (is_full) {
-      one->interrupt(handover::shard_of(news.room));
+      one->interrupt(shards::shard_of(news.room));
     } else {
       one->post([this, &table = one->table, news] { table.pushed(news, now()); });
     }

@@ -1,5 +1,5 @@
 // A simulated node with the production `room_history::history_node` as its service, and a
-// `reader_table` on each lane. It connects them as gateway/history does.
+// `reader_table` on each lane. It connects them as actors/history does.
 #pragma once
 
 #include "runtime/history/history_node.hpp"

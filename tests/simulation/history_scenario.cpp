@@ -24,7 +24,7 @@ std::vector<std::string> history_rooms() {
   for (std::size_t i = 0; rooms.size() < empty_rooms_end; ++i) {
     std::string name = fmt::format("r{}", i);
     const bool shares = is_large_room(rooms.size()) || rooms.size() % 4 == 0;
-    if (!shares || handover::shard_of(name) == 1) rooms.push_back(std::move(name));
+    if (!shares || shards::shard_of(name) == 1) rooms.push_back(std::move(name));
   }
   return rooms;
 }

@@ -17,7 +17,7 @@ struct presence_node::service final : cluster::service {
     of.tracker_.set_roster(now, of.now());
   }
   void on_message(const node_id& from, bytes message) override {
-    auto read = tracking::decode_presence_message(message.view());
+    auto read = room_presence::decode_presence_message(message.view());
     if (!read) return of.heard_.wrong(of, "cannot read a message");
     has_news = true;
     of.tracker_.receive(from, std::move(*read), of.now());
@@ -53,7 +53,7 @@ void presence_node::leave(time_point now) {
   settle();
 }
 
-void presence_node::connect(time_point now, const tracking::user_key& key,
+void presence_node::connect(time_point now, const room_presence::user_key& key,
                             const std::string& info) {
   begin_turn(now);
   sockets_.insert(key);
@@ -62,14 +62,14 @@ void presence_node::connect(time_point now, const tracking::user_key& key,
   settle();
 }
 
-void presence_node::disconnect(time_point now, const tracking::user_key& key) {
+void presence_node::disconnect(time_point now, const room_presence::user_key& key) {
   begin_turn(now);
   sockets_.extract(key);
   tracker_.remove_socket(key, now);
   settle();
 }
 
-void presence_node::set_info(time_point now, const tracking::user_key& key,
+void presence_node::set_info(time_point now, const room_presence::user_key& key,
                              const std::string& info) {
   begin_turn(now);
   tracker_.set_info(key, bytes(info));

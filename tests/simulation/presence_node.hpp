@@ -2,7 +2,7 @@
 // subscriber would make of the published changes.
 #pragma once
 
-#include "runtime/tracking/tracker.hpp"
+#include "runtime/presence/tracker.hpp"
 #include "tests/simulation/service_node.hpp"
 
 #include <functional>
@@ -32,14 +32,16 @@ class presence_node final : public service_node {
   void start(time_point now) override;
   void leave(time_point now) override;
 
-  void connect(time_point now, const tracking::user_key& key, const std::string& info);
-  void disconnect(time_point now, const tracking::user_key& key);
-  void set_info(time_point now, const tracking::user_key& key, const std::string& info);
+  void connect(time_point now, const room_presence::user_key& key, const std::string& info);
+  void disconnect(time_point now, const room_presence::user_key& key);
+  void set_info(time_point now, const room_presence::user_key& key, const std::string& info);
 
   [[nodiscard]] bool takes_clients() const { return !leaves_at_ && has_joined(); }
   [[nodiscard]] bool has_subscribers() const { return !sockets_.empty(); }
   /// The info of each listed user.
-  [[nodiscard]] const std::map<tracking::user_key, std::string>& listed() const { return listed_; }
+  [[nodiscard]] const std::map<room_presence::user_key, std::string>& listed() const {
+    return listed_;
+  }
 
  private:
   struct service;
@@ -51,10 +53,10 @@ class presence_node final : public service_node {
   [[nodiscard]] time_point load_wake() const override;
 
   const listener heard_;
-  tracking::tracker tracker_{linger};
+  room_presence::tracker tracker_{linger};
   const std::shared_ptr<service> service_;
-  std::multiset<tracking::user_key> sockets_;
-  std::map<tracking::user_key, std::string> listed_;
+  std::multiset<room_presence::user_key> sockets_;
+  std::map<room_presence::user_key, std::string> listed_;
   std::optional<time_point> leaves_at_;
 };
 

@@ -36,7 +36,7 @@ class presence_scenario final : public scenario {
 
  private:
   struct client {
-    tracking::user_key key;
+    room_presence::user_key key;
     std::optional<std::size_t> machine{};
     time_point returns_at{};
   };
@@ -59,7 +59,7 @@ class presence_scenario final : public scenario {
   seeded_random random_{0};
   wired_options options_;
   std::vector<client> clients_;
-  std::map<tracking::user_key, time_point> changed_at_;
+  std::map<room_presence::user_key, time_point> changed_at_;
   time_point faults_end_;
   std::optional<time_point> settled_at_;
   std::optional<time_point> all_came_at_;

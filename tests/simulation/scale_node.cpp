@@ -9,8 +9,8 @@
 namespace gossamer::simulation {
 
 using directory::joiner;
-using handover::fetch_result;
-using handover::session_batch;
+using session_recovery::fetch_result;
+using session_recovery::session_batch;
 
 namespace {
 
@@ -30,7 +30,7 @@ struct scale_node::session_service final : cluster::service {
   }
   void on_message(const node_id& from, bytes message) override {
     of.later_.emplace_back([this, from, message = std::move(message)] {
-      of.handover_.receive(from, handover::decode_session_message(message.view()).value(),
+      of.handover_.receive(from, session_recovery::decode_session_message(message.view()).value(),
                            of.now());
     });
   }
@@ -50,7 +50,8 @@ struct scale_node::presence_service final : cluster::service {
   }
   void on_message(const node_id& from, bytes message) override {
     of.tracker_has_news_ = true;
-    of.tracker_.receive(from, tracking::decode_presence_message(message.view()).value(), of.now());
+    of.tracker_.receive(from, room_presence::decode_presence_message(message.view()).value(),
+                        of.now());
   }
   void on_lost(const node_id&) override { of.fail(); }
   [[nodiscard]] bool is_paced() const override { return true; }
@@ -113,7 +114,7 @@ void scale_node::recover(const session_id& pid) {
 void scale_node::change_presence() {
   join_team();
   await_publication(now());
-  const tracking::user_key gone = team_member(oldest_member_++);
+  const room_presence::user_key gone = team_member(oldest_member_++);
   change_room(gone.room, false);
   tracker_.remove_socket(gone, now());
 }
@@ -148,13 +149,13 @@ void scale_node::await_publication(time_point began) {
   own_core().when_published(now(), {confirmed});
 }
 
-tracking::user_key scale_node::team_member(std::size_t number) const {
+room_presence::user_key scale_node::team_member(std::size_t number) const {
   return {team_prefix_ + std::to_string(number), user_room(boot().machine, number)};
 }
 
 // Each node of the team must list the user.
 void scale_node::join_team() {
-  const tracking::user_key key = team_member(next_member_++);
+  const room_presence::user_key key = team_member(next_member_++);
   tally_.awaited_count += static_cast<std::int64_t>(team_size_);
   change_room(key.room, true);
   tracker_.add_socket(key, bytes(R"({"name":"Ada Lovelace"})"));
@@ -211,26 +212,25 @@ time_point scale_node::load_wake() const {
 
 // -- the host of the handover ---------------------------------------------------------------------
 
-std::variant<handover::offered_session, fetch_result> scale_node::reserve(
-    const handover::session_claim& claim) {
+std::variant<session_recovery::offered_session, fetch_result> scale_node::reserve(
+    const session_recovery::session_claim& claim) {
   const auto found = away_.extract(claim.pid);
   if (!found) return fetch_result::absent;
-  return handover::offered_session{
+  return session_recovery::offered_session{
       claim.pid, socket_id::parse(claim.pid.text()).value(), {found.mapped()}, 0};
 }
 
-std::optional<handover::session_states> scale_node::take(const session_batch& batch,
-                                                         const handover::barrier_stamps&,
-                                                         const node_id&, bool) {
+std::optional<session_recovery::session_states> scale_node::take(
+    const session_batch& batch, const session_recovery::barrier_stamps&, const node_id&, bool) {
   change_room(batch.sessions.at(0).rooms.at(0), false);
-  handover::session_states states;
+  session_recovery::session_states states;
   states.sessions.emplace_back().is_whole = true;
   return states;
 }
 
 // The socket's id has the tag of another node, so its room enters the directory too.
 fetch_result scale_node::prepare(const session_batch& batch, bool) {
-  const handover::offered_session& one = batch.sessions.at(0);
+  const session_recovery::offered_session& one = batch.sessions.at(0);
   own_core().change_interest(now(), room_load::keys().room("/", one.id.text()), joiner::own_id,
                              true);
   change_room(one.rooms.at(0), true);
@@ -244,7 +244,7 @@ void scale_node::fetched(std::uint64_t waiter, fetch_result how) {
   tally_.longest_wait = std::max(tally_.longest_wait, now() - claimed_at_.extract(waiter).mapped());
 }
 
-void scale_node::send(const node_id& to, const handover::session_message& message) {
+void scale_node::send(const node_id& to, const session_recovery::session_message& message) {
   own_core().flush_interest(now());
   hub().send(session_service::name, to, encode(message));
 }

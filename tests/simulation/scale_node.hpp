@@ -6,8 +6,8 @@
 // Of the others, the oldest is the next to disconnect or to move.
 #pragma once
 
-#include "runtime/handover/session_handover.hpp"
-#include "runtime/tracking/tracker.hpp"
+#include "runtime/presence/tracker.hpp"
+#include "runtime/recovery/session_handover.hpp"
 #include "tests/simulation/service_node.hpp"
 
 #include <cstdint>
@@ -25,7 +25,7 @@ struct scale_tally {
   duration longest_wait{};  // This is the longest time until a client was admitted to its room.
 };
 
-class scale_node final : public service_node, private handover::session_handover::host {
+class scale_node final : public service_node, private session_recovery::session_handover::host {
  public:
   static constexpr seconds linger{5};
   /// A presence room has one user on each of so many nodes.
@@ -56,7 +56,7 @@ class scale_node final : public service_node, private handover::session_handover
   void change_room(const std::string& room, bool joined);
   void change_sockets(bool joined);
   void await_publication(time_point began);
-  [[nodiscard]] tracking::user_key team_member(std::size_t number) const;
+  [[nodiscard]] room_presence::user_key team_member(std::size_t number) const;
   void join_team();
   void tick_tracker();
   void fail() { ++tally_.failure_count; }
@@ -67,20 +67,22 @@ class scale_node final : public service_node, private handover::session_handover
   void on_unreadable(error_code) override { fail(); }
   [[nodiscard]] time_point load_wake() const override;
 
-  std::variant<handover::offered_session, handover::fetch_result> reserve(
-      const handover::session_claim& claim) override;
-  handover::session_batch reserve_batch(std::size_t) override { return {}; }
-  void release(const handover::session_batch&, bool) override { fail(); }
-  std::optional<handover::session_states> take(const handover::session_batch& batch,
-                                               const handover::barrier_stamps&, const node_id&,
-                                               bool) override;
-  handover::fetch_result prepare(const handover::session_batch& batch, bool) override;
-  void install(const handover::session_batch&, handover::session_states,
-               const handover::barrier_stamps&, const handover::transfer_cuts&) override {}
-  void discard(const handover::session_batch&) override { fail(); }
+  std::variant<session_recovery::offered_session, session_recovery::fetch_result> reserve(
+      const session_recovery::session_claim& claim) override;
+  session_recovery::session_batch reserve_batch(std::size_t) override { return {}; }
+  void release(const session_recovery::session_batch&, bool) override { fail(); }
+  std::optional<session_recovery::session_states> take(const session_recovery::session_batch& batch,
+                                                       const session_recovery::barrier_stamps&,
+                                                       const node_id&, bool) override;
+  session_recovery::fetch_result prepare(const session_recovery::session_batch& batch,
+                                         bool) override;
+  void install(const session_recovery::session_batch&, session_recovery::session_states,
+               const session_recovery::barrier_stamps&,
+               const session_recovery::transfer_cuts&) override {}
+  void discard(const session_recovery::session_batch&) override { fail(); }
   [[nodiscard]] bool is_awaited(const session_id&) const override { return true; }
-  void fetched(std::uint64_t waiter, handover::fetch_result how) override;
-  void send(const node_id& to, const handover::session_message& message) override;
+  void fetched(std::uint64_t waiter, session_recovery::fetch_result how) override;
+  void send(const node_id& to, const session_recovery::session_message& message) override;
   void request_barrier(const node_id& origin, const cluster::barrier_request& what) override;
   void send_barrier(const node_id& to, const std::string& nsp, std::uint64_t its_number,
                     std::uint64_t own_number) override;
@@ -88,9 +90,9 @@ class scale_node final : public service_node, private handover::session_handover
   scale_tally& tally_;
   const std::size_t team_size_;
   const std::string team_prefix_;
-  handover::session_handover handover_;
-  handover::cursor_table cursors_;
-  tracking::tracker tracker_{linger};
+  session_recovery::session_handover handover_;
+  session_recovery::cursor_table cursors_;
+  room_presence::tracker tracker_{linger};
   std::map<session_id, std::string> away_;  // It has the room of each session without a client.
   std::map<std::uint64_t, time_point> claimed_at_;
   std::deque<std::function<void()>> later_;  // These calls must not run inside the core's calls.

@@ -9,11 +9,11 @@
 
 namespace gossamer::simulation {
 
-using handover::barrier_stamps;
-using handover::fetch_result;
-using handover::offered_session;
-using handover::session_batch;
-using handover::session_states;
+using session_recovery::barrier_stamps;
+using session_recovery::fetch_result;
+using session_recovery::offered_session;
+using session_recovery::session_batch;
+using session_recovery::session_states;
 using claim_end = session_ledger::claim_end;
 
 namespace {
@@ -34,7 +34,7 @@ std::size_t lane_in(std::uint64_t number) {
 session_load::session_load(wired_node& owner, gossamer::node::service_hub& hub,
                            session_ledger& clients)
     : node_(owner), hub_(hub), clients_(clients), lanes_(owner, 8) {
-  handover::session_handover::host& host = *this;
+  session_recovery::session_handover::host& host = *this;
   for (std::size_t i = 0; i < model_lanes::count; ++i)
     cores_.emplace_back(host, static_cast<lane_index>(i), owner.random().next() >> 8U);
 }
@@ -143,7 +143,7 @@ void session_load::settle_cursors() {
   }
   if (todo.gaps.empty()) return;
   const auto lacks_events = [](const auto& one) {
-    return one->state == handover::cursor_state::lacks_events;
+    return one->state == session_recovery::cursor_state::lacks_events;
   };
   for (auto& [pid, one] : sessions_) {
     if (std::ranges::any_of(one.cursors, lacks_events)) end_with_gap(pid, one);
@@ -184,7 +184,8 @@ void session_load::try_claim(std::uint64_t waiter) {
   }
   session& one = found->second;
   if (one.is_moving()) {
-    waiting_.at(waiter).again_at = node_.now() + 2 * handover::session_handover::retry_pause;
+    waiting_.at(waiter).again_at =
+        node_.now() + 2 * session_recovery::session_handover::retry_pause;
     return;
   }
   if (one.is != stage::away || !one.is_whole || !clients_.clients().contains(pid)) {
@@ -213,7 +214,7 @@ void session_load::fetched(std::uint64_t waiter, fetch_result how) {
   if (how == fetch_result::arrived) return later_.push_back([this, waiter] { try_claim(waiter); });
   if (how == fetch_result::absent) return end_claim(waiter, claim_end::refused);
   if (const auto found = waiting_.find(waiter); found != waiting_.end()) {
-    found->second.again_at = node_.now() + 2 * handover::session_handover::retry_pause;
+    found->second.again_at = node_.now() + 2 * session_recovery::session_handover::retry_pause;
   }
 }
 
@@ -256,13 +257,13 @@ time_point session_load::wake() const {
 }
 
 bool session_load::has_left() const {
-  return std::ranges::all_of(cores_, &handover::session_handover::has_left);
+  return std::ranges::all_of(cores_, &session_recovery::session_handover::has_left);
 }
 
 bool session_load::is_idle() const {
   const auto rests = [](const auto& one) { return one.second.is <= stage::away; };
-  return std::ranges::all_of(cores_, &handover::session_handover::is_idle) && fetches_count_ == 0 &&
-         waiting_.empty() && std::ranges::all_of(sessions_, rests);
+  return std::ranges::all_of(cores_, &session_recovery::session_handover::is_idle) &&
+         fetches_count_ == 0 && waiting_.empty() && std::ranges::all_of(sessions_, rests);
 }
 
 void session_load::send_clients_away() {
@@ -293,10 +294,10 @@ void session_load::on_roster(const cluster::roster& now) {
 }
 
 void session_load::on_message(const node_id& from, bytes message) {
-  auto read = handover::decode_session_message(message.view());
+  auto read = session_recovery::decode_session_message(message.view());
   GOSSAMER_CHECK(read.has_value());
-  std::size_t lane = lane_in(handover::number_in(message.view()).value_or(0));
-  if (const auto* const asked = std::get_if<handover::find_session>(&*read)) {
+  std::size_t lane = lane_in(session_recovery::number_in(message.view()).value_or(0));
+  if (const auto* const asked = std::get_if<session_recovery::find_session>(&*read)) {
     if (const auto found = sessions_.find(asked->claim.pid); found != sessions_.end())
       lane = found->second.lane;
   }
@@ -314,7 +315,7 @@ void session_load::flush_interest() {
   node_.execute(node_.directory().flush(node_.now()));
 }
 
-void session_load::send(const node_id& to, const handover::session_message& message) {
+void session_load::send(const node_id& to, const session_recovery::session_message& message) {
   flush_interest();
   hub_.send(name, to, encode(message));
 }
@@ -344,7 +345,7 @@ offered_session session_load::offer(const session_id& pid) {
 }
 
 std::variant<offered_session, fetch_result> session_load::reserve(
-    const handover::session_claim& claim) {
+    const session_recovery::session_claim& claim) {
   const auto found = sessions_.find(claim.pid);
   if (found == sessions_.end() || found->second.lane != lane_) return fetch_result::absent;
   if (found->second.is_moving()) return fetch_result::try_later;
@@ -401,7 +402,8 @@ fetch_result session_load::prepare(const session_batch& batch, bool is_asked_for
 }
 
 void session_load::install(const session_batch& batch, session_states states,
-                           const barrier_stamps& stamps, const handover::transfer_cuts& cuts) {
+                           const barrier_stamps& stamps,
+                           const session_recovery::transfer_cuts& cuts) {
   for (std::size_t i = 0; i < batch.sessions.size(); ++i) {
     session& one = sessions_.at(batch.sessions[i].pid);
     std::vector<event> tail;

@@ -3,8 +3,8 @@
 // namespace. A session stays on its lane until it leaves the node.
 #pragma once
 
-#include "runtime/handover/session_handover.hpp"
 #include "runtime/node/service_hub.hpp"
+#include "runtime/recovery/session_handover.hpp"
 #include "tests/simulation/model_lanes.hpp"
 #include "tests/simulation/session_ledger.hpp"
 #include "tests/simulation/wired_node.hpp"
@@ -21,7 +21,8 @@
 
 namespace gossamer::simulation {
 
-class session_load final : public cluster::service, private handover::session_handover::host {
+class session_load final : public cluster::service,
+                           private session_recovery::session_handover::host {
  public:
   static constexpr const char* name = "sessions";
   /// A client waits so long for its session. Each reset stalls a simulated link for up to a second.
@@ -68,7 +69,7 @@ class session_load final : public cluster::service, private handover::session_ha
     bool is_unasked = false;  // No client has asked for its move to this node.
     bool is_whole = true;
     std::vector<event> tail{};
-    handover::cursor_list cursors{};
+    session_recovery::cursor_list cursors{};
     [[nodiscard]] bool is_moving() const { return is == stage::reserved || is == stage::prepared; }
   };
   struct waiting_client {
@@ -82,27 +83,29 @@ class session_load final : public cluster::service, private handover::session_ha
   void on_lost(const node_id& who) override;
   [[nodiscard]] bool is_paced() const override { return true; }
 
-  std::variant<handover::offered_session, handover::fetch_result> reserve(
-      const handover::session_claim& claim) override;
-  handover::session_batch reserve_batch(std::size_t count) override;
-  void release(const handover::session_batch& batch, bool for_good) override;
-  std::optional<handover::session_states> take(const handover::session_batch& batch,
-                                               const handover::barrier_stamps& stamps,
-                                               const node_id& target, bool knows_cursors) override;
-  handover::fetch_result prepare(const handover::session_batch& batch, bool is_asked_for) override;
-  void install(const handover::session_batch& batch, handover::session_states states,
-               const handover::barrier_stamps& stamps,
-               const handover::transfer_cuts& cuts) override;
-  void discard(const handover::session_batch& batch) override;
+  std::variant<session_recovery::offered_session, session_recovery::fetch_result> reserve(
+      const session_recovery::session_claim& claim) override;
+  session_recovery::session_batch reserve_batch(std::size_t count) override;
+  void release(const session_recovery::session_batch& batch, bool for_good) override;
+  std::optional<session_recovery::session_states> take(
+      const session_recovery::session_batch& batch, const session_recovery::barrier_stamps& stamps,
+      const node_id& target, bool knows_cursors) override;
+  session_recovery::fetch_result prepare(const session_recovery::session_batch& batch,
+                                         bool is_asked_for) override;
+  void install(const session_recovery::session_batch& batch,
+               session_recovery::session_states states,
+               const session_recovery::barrier_stamps& stamps,
+               const session_recovery::transfer_cuts& cuts) override;
+  void discard(const session_recovery::session_batch& batch) override;
   [[nodiscard]] bool is_awaited(const session_id& pid) const override;
-  void fetched(std::uint64_t waiter, handover::fetch_result how) override;
-  void send(const node_id& to, const handover::session_message& message) override;
+  void fetched(std::uint64_t waiter, session_recovery::fetch_result how) override;
+  void send(const node_id& to, const session_recovery::session_message& message) override;
   void request_barrier(const node_id& origin, const cluster::barrier_request& what) override;
   void send_barrier(const node_id& to, const std::string& nsp, std::uint64_t its_number,
                     std::uint64_t own_number) override;
 
   /// The core of the lane that runs.
-  [[nodiscard]] handover::session_handover& core() { return cores_[lane_]; }
+  [[nodiscard]] session_recovery::session_handover& core() { return cores_[lane_]; }
   void post_to_all(const std::function<void()>& task);
   void finish_connect();
   void add(const session_id& pid, session made);
@@ -111,7 +114,7 @@ class session_load final : public cluster::service, private handover::session_ha
               std::uint64_t serial);
   void settle_cursors();
   void end_with_gap(const session_id& pid, session& one);
-  [[nodiscard]] handover::offered_session offer(const session_id& pid);
+  [[nodiscard]] session_recovery::offered_session offer(const session_id& pid);
   void try_claim(std::uint64_t waiter);
   void end_claim(std::uint64_t waiter, session_ledger::claim_end how);
   void send_clients_away();
@@ -121,8 +124,8 @@ class session_load final : public cluster::service, private handover::session_ha
   gossamer::node::service_hub& hub_;
   session_ledger& clients_;
   model_lanes lanes_;
-  std::deque<handover::session_handover> cores_;
-  handover::cursor_table cursors_;
+  std::deque<session_recovery::session_handover> cores_;
+  session_recovery::cursor_table cursors_;
   std::size_t lane_ = 0;  // the one that runs
   std::map<session_id, session> sessions_;
   std::map<std::uint64_t, waiting_client> waiting_;

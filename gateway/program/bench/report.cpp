@@ -1,6 +1,6 @@
 #include "gateway/program/bench/report.hpp"
 
-#include "gateway/admin/text_table.hpp"
+#include "gateway/control/text_table.hpp"
 
 #include <cmath>
 #include <fmt/format.h>
@@ -124,7 +124,7 @@ std::string progress_line(const sample& now) {
 }
 
 std::string text_report(const outcome& of) {
-  auto text = fmt::format("{}\n\n{}\n", title_of(of), admin::table_of(figures_of(of)));
+  auto text = fmt::format("{}\n\n{}\n", title_of(of), control::table_of(figures_of(of)));
   for (const auto& each : of.notes) text += fmt::format("note: {}\n", each);
   return text + verdict_of(of) + "\n";
 }
@@ -133,7 +133,7 @@ std::string text_report(const capacity_outcome& of) {
   const auto steps = of.steps.empty() ? ""
                                       : fmt::format("capacity for {}\neach step: {}\n\n{}\n",
                                                     title_of(of.steps[0]), of.steps[0].setup,
-                                                    admin::table_of(steps_of(of)));
+                                                    control::table_of(steps_of(of)));
   return fmt::format("{}{}\nlimited by {}\n", steps, verdict_of(of), of.limited_by);
 }
 

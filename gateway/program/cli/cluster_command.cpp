@@ -1,6 +1,6 @@
 #include "gateway/program/cli/cluster_command.hpp"
 
-#include "gateway/admin/control_socket.hpp"
+#include "gateway/control/control_socket.hpp"
 #include "gateway/http/socket_address.hpp"
 #include "gateway/program/cli/arguments.hpp"
 #include "gateway/program/cli/command_line.hpp"
@@ -113,7 +113,7 @@ T value_of(config::checked<T> result) {
 }
 
 void make_folders(const launch_options& how, const std::string& control) {
-  if (const auto why = admin::make_private_folder(control)) {
+  if (const auto why = control::make_private_folder(control)) {
     throw std::runtime_error(
         fmt::format("{}. The nodes need a folder for their control sockets: set --control-dir or "
                     "GOSSAMER_CLUSTER_CONTROL_DIR, for example to a tmpfs",

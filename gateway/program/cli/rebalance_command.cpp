@@ -12,12 +12,12 @@ namespace gossamer::cli {
 namespace {
 
 /// Empty after it has said why.
-std::optional<admin::clients_by_node> clients_in(const std::optional<std::string>& answer) {
+std::optional<control::clients_by_node> clients_in(const std::optional<std::string>& answer) {
   if (!answer) return std::nullopt;
-  const auto nodes = from_json<std::vector<admin::node_clients>>(*answer);
+  const auto nodes = from_json<std::vector<control::node_clients>>(*answer);
   std::string why = nodes ? "" : "the node's answer cannot be read: " + nodes.error().message();
-  admin::clients_by_node all;
-  for (const auto& one : nodes ? *nodes : std::vector<admin::node_clients>()) {
+  control::clients_by_node all;
+  for (const auto& one : nodes ? *nodes : std::vector<control::node_clients>()) {
     if (!one.problem.empty()) why = fmt::format("{} cannot take part: {}", one.name, one.problem);
     if (!all.emplace(one.name, one.clients).second) why = one.name + " is being replaced";
   }
@@ -54,7 +54,7 @@ int run_rebalance(const rebalance_options& how,
       return 1;
     }
     if (!round.to_close.empty() && !clients_in(post(to_json(round.to_close)))) return 1;
-    std::this_thread::sleep_for(admin::shed_time + timer_wheel::tick);
+    std::this_thread::sleep_for(control::shed_time + timer_wheel::tick);
   }
 }
 

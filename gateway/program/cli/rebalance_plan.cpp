@@ -14,7 +14,7 @@ std::size_t distance(std::size_t a, std::size_t b) {
 
 }  // namespace
 
-rebalance_plan::round rebalance_plan::next(const admin::clients_by_node& clients) {
+rebalance_plan::round rebalance_plan::next(const control::clients_by_node& clients) {
   if (clients.empty()) return {verdict::even};
   std::size_t total = 0;
   for (const auto& [name, count] : clients) total += count;

@@ -6,7 +6,7 @@
 // Pure.
 #pragma once
 
-#include "gateway/admin/inventory.hpp"
+#include "gateway/control/inventory.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -28,10 +28,10 @@ class rebalance_plan {
   enum class verdict : std::uint8_t { goes_on, even, stuck, away };
   struct round {
     verdict what = verdict::goes_on;
-    admin::clients_by_node to_close{};
+    control::clients_by_node to_close{};
   };
   /// `stuck`: the clients return to the nodes that they came from. `away`: they do not return.
-  [[nodiscard]] round next(const admin::clients_by_node& clients);
+  [[nodiscard]] round next(const control::clients_by_node& clients);
   [[nodiscard]] std::size_t closed() const { return closed_; }
 
  private:

@@ -1,6 +1,6 @@
 #include "gateway/program/supervisor/screen.hpp"
 
-#include "gateway/admin/text_table.hpp"
+#include "gateway/control/text_table.hpp"
 #include "gateway/program/config/program_log.hpp"
 #include "gossamer/json.hpp"
 #include "gossamer/json_string.hpp"
@@ -35,7 +35,7 @@ std::vector<std::string> status_lines(std::span<const node> all, std::span<const
                                       time_point now) {
   std::vector<std::vector<std::string>> rows;
   for (std::size_t i = 0; i < all.size(); ++i) rows.push_back(row_of(all[i], pids[i], now));
-  return admin::lines_of(rows);
+  return control::lines_of(rows);
 }
 
 std::string json_line(log_level level, std::string_view message) {

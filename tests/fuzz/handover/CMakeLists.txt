@@ -1,1 +1,1 @@
-gossamer_fuzz(handover_fuzz handover_fuzz.cpp LIBS gossamer_replication)
+gossamer_fuzz(handover_fuzz handover_fuzz.cpp LIBS gossamer_entities gossamer_recovery)

@@ -3,11 +3,11 @@
 //
 // The input is a sequence of steps: passed time, kind of event and peer, number of bytes, bytes.
 #include "runtime/base/check.hpp"
-#include "runtime/handover/moved_entities.hpp"
-#include "runtime/handover/session_handover.hpp"
-#include "runtime/handover/sharding.hpp"
-#include "runtime/handover/view_agreement.hpp"
-#include "runtime/replication/record_store.hpp"
+#include "runtime/entities/moved_entities.hpp"
+#include "runtime/entities/record_store.hpp"
+#include "runtime/entities/sharding.hpp"
+#include "runtime/recovery/session_handover.hpp"
+#include "runtime/shards/view_agreement.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -19,7 +19,9 @@
 #include <vector>
 
 using namespace gossamer;
-using namespace gossamer::handover;
+using namespace gossamer::entities;
+using namespace gossamer::session_recovery;
+using gossamer::shards::view_agreement;
 
 namespace {
 
@@ -211,7 +213,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   if (const auto timers = entity_timers::from_text("timers1:" + std::string(rest)))
     GOSSAMER_CHECK(entity_timers::from_text(timers->text()).value().text() == timers->text());
-  replication::record_store records;
+  entities::record_store records;
   records.merge(0, bytes(rest));
   const bytes page = records.page(0, {}).data;
   records.apply(1, page);

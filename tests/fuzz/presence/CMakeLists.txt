@@ -1,1 +1,1 @@
-gossamer_fuzz(presence_fuzz presence_fuzz.cpp LIBS gossamer_tracking)
+gossamer_fuzz(presence_fuzz presence_fuzz.cpp LIBS gossamer_presence)

@@ -1,21 +1,21 @@
 // The input is messages of another node, separated by the byte 0xff.
 #include "runtime/base/check.hpp"
-#include "runtime/tracking/tracker.hpp"
+#include "runtime/presence/tracker.hpp"
 
 // NOLINTNEXTLINE(readability-identifier-naming): libFuzzer chooses the name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace gossamer;
   const node_id other{1, 2};
   time_point now{};
-  tracking::tracker node(seconds(1));
+  room_presence::tracker node(seconds(1));
   node.set_roster({{1, 1}, true, {{other, cluster::service_state::present}}}, now);
   node.add_socket({"r", "u"}, bytes("1"));
   for (std::string_view left(reinterpret_cast<const char*>(data), size); !left.empty();) {
     const std::string_view part = left.substr(0, left.find('\xff'));
     left.remove_prefix(std::min(left.size(), part.size() + 1));
-    const auto message = tracking::decode_presence_message(part);
+    const auto message = room_presence::decode_presence_message(part);
     if (!message) continue;
-    GOSSAMER_CHECK(tracking::decode_presence_message(encode(*message).view()) == message);
+    GOSSAMER_CHECK(room_presence::decode_presence_message(encode(*message).view()) == message);
     node.receive(other, *message, now);
     (void)node.tick(now += milliseconds(300));
   }

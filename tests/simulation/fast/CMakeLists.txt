@@ -7,7 +7,7 @@ endif()
 set(CMAKE_CXX_FLAGS_DEBUG "-O1")
 
 set(product_sources "")
-foreach(folder base membership directory cluster links_crypto handover tracking replication history)
+foreach(folder base membership directory cluster links_crypto recovery shards entities presence history)
   gossamer_sources_of(files gossamer_${folder})
   list(APPEND product_sources ${files})
 endforeach()

@@ -17,7 +17,8 @@ plant_into(membership swim_join.cpp swim_self.cpp swim_rules.cpp swim_probe.cpp 
 plant_into(directory expected_interest.cpp local_interest.cpp own_counts.cpp room_directory.cpp room_directory_members.cpp
   room_directory_reader.cpp room_directory_writer.cpp)
 plant_into(cluster ack_gatherer.cpp exchange.cpp incoming_link.cpp outgoing_link.cpp)
-plant_into(handover cursor_table.cpp entity_calls.cpp moved_entities.cpp session_handover.cpp shard_ownership.cpp)
+plant_into(recovery cursor_table.cpp session_handover.cpp)
+plant_into(entities entity_calls.cpp moved_entities.cpp shard_ownership.cpp)
 plant_into(history log_server.cpp reader_table.cpp)
 plant_into(node gap_detector.cpp join_rule.cpp node_core.cpp)
 

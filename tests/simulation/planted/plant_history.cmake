@@ -1,4 +1,4 @@
-# Plants defects into copies of the sources of runtime/history, as plant_handover.cmake does.
+# Plants defects into copies of the sources of runtime/history, as plant_recovery.cmake does.
 cmake_minimum_required(VERSION 3.25)
 
 include(${CMAKE_CURRENT_LIST_DIR}/planting.cmake)

@@ -11,11 +11,12 @@ TABLE = {
     "runtime/membership": (("runtime/base",), ()),
     "runtime/directory": (("runtime/base",), ()),
     "runtime/cluster": (("runtime/base", "runtime/membership", "runtime/directory"), ()),
-    "runtime/handover": (("runtime/base", "runtime/directory", "runtime/cluster"), ()),
-    "runtime/tracking": (("runtime/base", "runtime/cluster"), ()),
+    "runtime/recovery": (("runtime/base", "runtime/directory", "runtime/cluster"), ()),
+    "runtime/presence": (("runtime/base", "runtime/cluster"), ()),
     "runtime/revocation": (("runtime/base", "runtime/directory", "runtime/cluster"), ()),
-    "runtime/replication": (("runtime/base", "runtime/cluster", "runtime/handover"), ()),
-    "runtime/history": (("runtime/base", "runtime/directory", "runtime/replication"), ()),
+    "runtime/shards": (("runtime/base", "runtime/directory", "runtime/cluster"), ()),
+    "runtime/entities": (("runtime/base", "runtime/cluster", "runtime/shards"), ()),
+    "runtime/history": (("runtime/base", "runtime/directory", "runtime/shards"), ()),
     "runtime/sync": (("runtime/base",), ("thread",)),
     "runtime/lanes": (("runtime/base",), ("asio", "caf", "thread")),
     "runtime/net": (("runtime/base", "runtime/membership", "runtime/lanes"), ("thread",)),
@@ -39,6 +40,8 @@ TABLE = {
     "actors/adapter": ("...", ("json", "thread")),
     "actors/entities": ("...", ("caf", "json", "thread")),
     "actors/presence": ("...", ("json", "thread")),
+    "actors/history": ("...", ("json", "thread")),
+    "actors/revocation": ("...", ("json", "thread")),
     "actors/remote": ("...", ("caf", "json", "thread")),
     "actors/client": ("...", ("caf", "json", "thread")),
     "actors": ("...", ("asio", "caf", "json", "msgpack", "thread")),
@@ -54,10 +57,9 @@ TABLE = {
     # The public face, as that of the actors.
     "gateway/include/gossamer": ("...", ("thread",)),
     "gateway/forwarding": ("...", ("thread",)),
-    "gateway/admin": ("...", ("json", "thread")),
+    "gateway/control": ("...", ("json", "thread")),
     "gateway/cluster": ("...", ("asio", "openssl", "json", "thread")),
     "gateway/ops": ("...", ("asio", "beast", "openssl", "json", "prometheus", "thread")),
-    "gateway/history": ("...", ("json", "prometheus", "thread")),
     "gateway/admin_ui": ("...", ("json", "openssl", "thread")),
     "gateway/server": ("...", ("asio", "beast", "openssl", "json", "thread")),
     "gateway/outbound": (("runtime/base",), ("web",)),
@@ -75,8 +77,9 @@ SERVERLESS = ("runtime/base", "runtime/sync", "gateway/outbound", "gateway/token
 # They reach the server only through public headers, as a program could, and may include the folders of SERVERLESS.
 ON_PUBLIC_API = ("gateway/program/backend", "gateway/program/chat")
 PARTS = {f"runtime/links/{part}": "runtime/links" for part in ("basp", "crypto", "legacy")}
-PURE = ("runtime/membership", "runtime/directory", "runtime/cluster", "runtime/handover", "runtime/tracking",
-        "runtime/revocation", "runtime/replication", "runtime/history", "actors/socketio", "gateway/engineio", "gateway/websocket")
+PURE = ("runtime/membership", "runtime/directory", "runtime/cluster", "runtime/recovery", "runtime/presence",
+        "runtime/revocation", "runtime/shards", "runtime/entities", "runtime/history",
+        "actors/socketio", "gateway/engineio", "gateway/websocket")
 
 # Names of others that not every folder may include: the first that matches counts.
 RESTRICTED = [

@@ -167,7 +167,7 @@ TEST_F(RecoveryLog, StoresAnEventOnceForAllTailsThatMove) {
 
 TEST_F(RecoveryLog, SendsAnEventOnceToANodeAndHidesNoMissingOne) {
   const offset_list all{log.emit({&tail}, 1000), log.emit({&tail}, 1000)};
-  handover::session_states states{{{all[0], true, {}}, {all[1], true, {}}}, {{}}};
+  session_recovery::session_states states{{{all[0], true, {}}, {all[1], true, {}}}, {{}}};
   tail_writer writer;
   writer.write(*log.carry(tail, any_event), states.sessions[0]);
   sent_events sent;

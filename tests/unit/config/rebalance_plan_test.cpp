@@ -11,7 +11,7 @@ using verdict = rebalance_plan::verdict;
 
 /// Runs a plan to its end. Closed clients are away for a round, and then come to one of the first
 /// `reachable` nodes.
-verdict run_plan(admin::clients_by_node& clients, std::size_t rate, std::size_t reachable,
+verdict run_plan(control::clients_by_node& clients, std::size_t rate, std::size_t reachable,
                  random_source& random) {
   rebalance_plan plan(rate, 10);
   std::size_t away = 0;
@@ -33,7 +33,7 @@ TEST(RebalancePlan, EvensOutNodesBehindARandomBalancer) {
   seeded_random random(1);
   for (int run = 0; run < 200; ++run) {
     const std::size_t nodes = 2 + random.below(8);
-    admin::clients_by_node clients;
+    control::clients_by_node clients;
     std::size_t total = 0;
     for (std::size_t i = 0; i < nodes; ++i)
       total += clients[std::to_string(i)] = random.below(3000);
@@ -63,7 +63,7 @@ TEST(RebalancePlan, WaitsForClosedClientsAndSaysIfTheyStayAway) {
 
 TEST(RebalancePlan, GivesUpIfTheEmptyNodeGetsNobody) {
   seeded_random random(1);
-  admin::clients_by_node clients{{"0", 500}, {"1", 500}, {"2", 0}};
+  control::clients_by_node clients{{"0", 500}, {"1", 500}, {"2", 0}};
   EXPECT_EQ(run_plan(clients, 50, 2, random), verdict::stuck);
 }
 

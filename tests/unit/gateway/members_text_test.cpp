@@ -1,4 +1,4 @@
-#include "gateway/admin/members_text.hpp"
+#include "gateway/control/members_text.hpp"
 
 #include <boost/json/parse.hpp>
 #include <gtest/gtest.h>
@@ -6,7 +6,7 @@
 namespace gossamer::detail {
 namespace {
 
-using namespace gossamer::admin;
+using namespace gossamer::control;
 
 using namespace std::chrono_literals;
 

@@ -1,5 +1,6 @@
-#include "runtime/handover/entity_codec.hpp"
-#include "runtime/handover/session_codec.hpp"
+#include "runtime/entities/entity_codec.hpp"
+#include "runtime/recovery/session_codec.hpp"
+#include "tests/unit/handover/fixture.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "runtime/handover/cursor_table.hpp"
+#include "runtime/recovery/cursor_table.hpp"
 
 #include "tests/unit/handover/fixture.hpp"
 

@@ -3,6 +3,9 @@
 
 #include "runtime/base/time.hpp"
 #include "runtime/cluster/service.hpp"
+#include "runtime/entities/entity_codec.hpp"
+#include "runtime/recovery/session_codec.hpp"
+#include "runtime/shards/view_agreement.hpp"
 
 #include <chrono>
 #include <utility>
@@ -12,6 +15,9 @@
 namespace gossamer::handover {
 
 using cluster::service_state;
+using namespace entities;
+using namespace session_recovery;
+using shards::view_agreement;
 
 inline constexpr time_point t0{std::chrono::hours(1)};
 inline constexpr node_id here{1, 1};

@@ -1,24 +1,24 @@
 // The records that hold the copies of entities, and the text of stored timers.
-#include "runtime/handover/entity_timers.hpp"
-#include "runtime/replication/record_node.hpp"
+#include "runtime/entities/entity_timers.hpp"
+#include "runtime/entities/record_node.hpp"
 
 #include <gtest/gtest.h>
 
 #include <deque>
 #include <random>
 
-namespace gossamer::replication {
+namespace gossamer::entities {
 namespace {
 
 TEST(StoredTimers, KeepTheirFormat) {
-  const auto read = handover::entity_timers::from_text("timers1:010161e807640178");
+  const auto read = entity_timers::from_text("timers1:010161e807640178");
   ASSERT_TRUE(read);
   EXPECT_EQ(read->next().name, "a");
   EXPECT_EQ(read->next().due, 1000U);
   EXPECT_EQ(read->next().period, 100U);
   EXPECT_EQ(read->next().request.view(), "x");
   for (const char* wrong : {"[]", "timers1:0", "timers1:zz", "timers1:0101"})
-    EXPECT_FALSE(handover::entity_timers::from_text(wrong)) << wrong;
+    EXPECT_FALSE(entity_timers::from_text(wrong)) << wrong;
 }
 
 void change(record_store& in, std::uint64_t term, const std::string& content, std::uint64_t calls,
@@ -106,7 +106,7 @@ class record_cluster {
       if (open.contains(key)) return;
       const std::uint64_t stamp = ++in.last_stamp_;
       open[key] = {key, stamp, bytes(std::string(known[key].content.view()) + mark_of(stamp))};
-      core.write(handover::shard_of(key), {open[key], known[key].stamp, 1, stamp});
+      core.write(shards::shard_of(key), {open[key], known[key].stamp, 1, stamp});
       (void)core.tick({});
     }
     void send(const node_id& to, bytes encoded) override { in.links_[{id, to}].push_back(encoded); }
@@ -186,7 +186,7 @@ TEST(Records, AreTakenOverFirstWhereEntitiesWaitForThem) {
   }
   EXPECT_GT(a.core.copies().served_count(), 100U);
   EXPECT_GT(a.served_at_restore, 0U);
-  EXPECT_LE(a.served_at_restore, shard_replication::takeovers_max);
+  EXPECT_LE(a.served_at_restore, shards::shard_replication::takeovers_max);
 }
 
 TEST(Records, KeepEachConfirmedWriteThroughCrashes) {
@@ -204,4 +204,4 @@ TEST(Records, KeepEachConfirmedWriteThroughCrashes) {
 }
 
 }  // namespace
-}  // namespace gossamer::replication
+}  // namespace gossamer::entities

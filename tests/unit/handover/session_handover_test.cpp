@@ -1,4 +1,4 @@
-#include "runtime/handover/session_handover.hpp"
+#include "runtime/recovery/session_handover.hpp"
 
 #include "runtime/base/random.hpp"
 #include "runtime/base/timeouts.hpp"

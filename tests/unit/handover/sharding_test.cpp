@@ -1,7 +1,7 @@
-#include "runtime/handover/sharding.hpp"
+#include "runtime/entities/sharding.hpp"
 
 #include "runtime/base/field_codec.hpp"
-#include "runtime/handover/moved_entities.hpp"
+#include "runtime/entities/moved_entities.hpp"
 #include "tests/unit/handover/fixture.hpp"
 
 #include <gtest/gtest.h>

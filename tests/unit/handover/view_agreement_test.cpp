@@ -1,4 +1,4 @@
-#include "runtime/handover/view_agreement.hpp"
+#include "runtime/shards/view_agreement.hpp"
 
 #include "runtime/base/random.hpp"
 #include "tests/unit/handover/fixture.hpp"

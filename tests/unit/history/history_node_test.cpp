@@ -124,7 +124,7 @@ TEST_F(HistoryNodes, WaitForTheOthersWhenOneNodeReturnsFromAPartition) {
   run();
   EXPECT_EQ(answered, 0);
   for (paired_node* const one : {&a, &b})
-    one->core.set_time(time_point() + replication::shard_replication::reunion_time, wall_second);
+    one->core.set_time(time_point() + shards::shard_replication::reunion_time, wall_second);
   run();
   EXPECT_EQ(answered, 20);
 }

@@ -1,1 +1,1 @@
-gossamer_test(presence_test diff_limiter_test.cpp tracker_test.cpp LIBS gossamer_tracking)
+gossamer_test(presence_test diff_limiter_test.cpp tracker_test.cpp LIBS gossamer_presence)

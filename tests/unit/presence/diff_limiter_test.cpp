@@ -1,4 +1,4 @@
-#include "runtime/tracking/diff_limiter.hpp"
+#include "runtime/presence/diff_limiter.hpp"
 
 #include "runtime/base/random.hpp"
 
@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-namespace gossamer::tracking {
+namespace gossamer::room_presence {
 namespace {
 
 using user_set = std::set<std::string>;
@@ -141,4 +141,4 @@ TEST(PresenceDiffLimiter, SendsUpdatesOnlyIfAskedAndOnlyForSmallRooms) {
 }
 
 }  // namespace
-}  // namespace gossamer::tracking
+}  // namespace gossamer::room_presence

@@ -1,4 +1,4 @@
-#include "runtime/tracking/tracker.hpp"
+#include "runtime/presence/tracker.hpp"
 
 #include "runtime/base/random.hpp"
 
@@ -8,7 +8,7 @@
 #include <deque>
 #include <fmt/format.h>
 
-namespace gossamer::tracking {
+namespace gossamer::room_presence {
 namespace {
 
 using namespace std::chrono_literals;
@@ -227,4 +227,4 @@ TEST(UserTable, NamesAUserThatHasJustMovedToAnotherNodeAsLingering) {
 }
 
 }  // namespace
-}  // namespace gossamer::tracking
+}  // namespace gossamer::room_presence

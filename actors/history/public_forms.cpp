@@ -1,0 +1,64 @@
+#include "actors/history/public_forms.hpp"
+
+#include "actors/socketio/image.hpp"
+
+#include <utility>
+
+namespace gossamer::detail {
+
+using room_history::reply_status;
+
+std::optional<decoded_entry> decode_entry(const room_history::entry& stored, std::string position) {
+  auto content = room_history::decode_event(stored.content.view());
+  if (!content) return std::nullopt;
+  const auto event = socketio::event_in(
+      {.nsp = "/", .json = content->json, .attachments = std::move(content->attachments)});
+  if (!event) return std::nullopt;
+  const std::chrono::sys_time<milliseconds> time(milliseconds(stored.time / 1000));
+  return decoded_entry{
+      {std::move(position), stored.number, time, std::string(event->name()), event->args.keep()},
+      std::move(content->except)};
+}
+
+std::optional<failure> failure_of(reply_status status) {
+  switch (status) {
+    case reply_status::ok:
+    case reply_status::repeated:
+    case reply_status::entries_removed:
+    case reply_status::unknown_position: return std::nullopt;
+    case reply_status::key_reused:
+      return failure{"key_reused", "this key belongs to another entry of the room"};
+    case reply_status::not_found:
+      return failure{"not_found", "the room has no entry with this key"};
+    case reply_status::overloaded:
+      return failure{"unavailable", "too many calls wait for the room's nodes"};
+    case reply_status::unavailable:
+      return failure{"unavailable", "the room's nodes do not answer, or this node stops"};
+    default:
+      return failure{"outcome_unknown",
+                     "the room's nodes have not confirmed it, but it may be applied"};
+  }
+}
+
+outcome<history_page> page_of(reply_status status, std::string position) {
+  if (auto failed = failure_of(status)) return std::move(*failed);
+  history_page made{{}, std::move(position), status == reply_status::ok};
+  if (!made.complete)
+    made.reason = status == reply_status::entries_removed ? "entries_removed" : "unknown_position";
+  return made;
+}
+
+outcome<history_page> page_of(const room_history::reply& answer, std::string_view room) {
+  const auto& [head, entries] = answer.found;
+  auto page = page_of(answer.status, text_of(head.position_at(head.end), room));
+  if (!page) return page;
+  std::uint64_t offset = answer.last - entries.size();
+  for (const auto& one : entries) {
+    auto read = decode_entry(one, text_of(head.position_at(++offset), room));
+    if (!read) return failure{"unavailable", "this node cannot read an entry of the room"};
+    page->entries.push_back(std::move(read->entry));
+  }
+  return page;
+}
+
+}  // namespace gossamer::detail

@@ -1,0 +1,41 @@
+// Keeps a list of revocations in the file of its name in `cluster_options::state_dir`, so
+// that it survives the stop of all nodes.
+//
+// A node shares the folder with its replacement during a roll. So it locks the folder, and merges
+// what the other process has written.
+//
+// Runs on: a thread of its own, which saves changes every second and at the end. Failures are
+// logged.
+#pragma once
+
+#include "actors/revocation/revocation_host.hpp"
+#include "gossamer/log.hpp"
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <thread>
+
+namespace gossamer::detail {
+
+class revocation_file {
+ public:
+  /// Loads the file, if there is one. Errors: throws std::invalid_argument if it cannot be read.
+  revocation_file(std::string folder, std::shared_ptr<revocation_host> list, logger log);
+
+ private:
+  /// Merges the file into the list, and returns its content. Errors: as the constructor.
+  std::string load();
+  void save();
+  void work(const std::stop_token& stop);
+
+  const std::string folder_;
+  const std::string path_;
+  const std::shared_ptr<revocation_host> list_;
+  const logger log_;
+  std::size_t stamp_ = 0;
+  revocation::entry_table::digest_list saved_{};
+  std::jthread thread_;
+};
+
+}  // namespace gossamer::detail

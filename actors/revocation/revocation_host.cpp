@@ -1,0 +1,204 @@
+#include "actors/revocation/revocation_host.hpp"
+
+#include "actors/table/callback_scope.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+namespace gossamer::detail {
+namespace {
+
+failure stopping_node() {
+  return {"unavailable", "this node stops"};
+}
+
+}  // namespace
+
+revocation_host::revocation_host(const revocation::list_kind& its_kind, std::size_t users_max,
+                                 lane_group& lanes, std::shared_ptr<cluster::service_channel> nodes,
+                                 member_source members, std::shared_ptr<const clock_service> clocks)
+    : service_driver(its_kind.name, lanes, std::move(nodes)),
+      kind(its_kind),
+      first_(lanes.at(std::size_t{0}).shared_from_this()),
+      members_(std::move(members)),
+      clocks_(std::move(clocks)),
+      lanes_(lanes),
+      core_(users_max, kind) {}
+
+void revocation_host::close() {
+  std::unique_lock lock(mutex_);
+  is_closed_ = true;
+  const auto handlers = std::exchange(handlers_, {});  // They are destroyed without the lock.
+  const auto calls = std::exchange(calls_, {});
+  const auto checks = std::exchange(checks_, {});
+  lock.unlock();
+  for (const auto& done : calls) done(stopping_node());
+  for (const auto& one : checks) one.done();
+  end_turns();
+}
+
+// Calls are confirmed in order, so the last one stands for all.
+void revocation_host::revoke(std::vector<std::string> keys, revocation::wall_time until,
+                             call_handler done) {
+  std::unique_lock lock(mutex_);
+  std::optional<failure> why;
+  for (auto key = keys.begin(); key != keys.end() && !why; ++key) {
+    if (is_closed_) {
+      why = stopping_node();
+    } else if (!core_.takes_calls()) {
+      why = {"unavailable", "too many revocations wait for other nodes"};
+    } else if (!core_.revoke(std::move(*key), until, lanes_.now(), wall_microseconds(),
+                             clocks_->read().agreed)) {
+      why = {"too_many_revocations", fmt::format("the list of {} is full", kind.content)};
+    } else {
+      calls_.emplace_back([](const auto&) {});
+      request_turn();
+    }
+  }
+  if (!why) return calls_.back().swap(done);
+  lock.unlock();
+  done(*why);
+}
+
+std::optional<std::vector<std::string>> revocation_host::covered(std::string_view user,
+                                                                 std::span<const std::string> keys,
+                                                                 std::optional<double> iat) {
+  // No clock or time zone is off by more, and such an `iat` must not block the user's later tokens.
+  const double iat_max = wall_seconds() + 86'400;
+  const bool is_cut_off = members_.is_cut_off();
+  const auto clocks = clocks_->read();
+  const std::lock_guard lock(mutex_);
+  if (is_closed_ || !core_.is_current()) return std::nullopt;
+  std::vector<std::string> found;
+  for (const std::string& key : keys) {
+    if (core_.table().covers(key, iat, wall_microseconds())) found.push_back(key);
+  }
+  if (iat > static_cast<double>(clocks.slowest) / 1e6 && iat < iat_max &&
+      user.size() <= revocation::user_bytes_max)
+    core_.note_early_token(user, static_cast<revocation::wall_time>(std::ceil(*iat * 1e6)) + 1,
+                           clocks.agreed);
+  if (is_cut_off && found.size() < keys.size()) return std::nullopt;
+  return found;
+}
+
+bool revocation_host::has(std::string_view key, std::optional<double> iat) const {
+  const std::lock_guard lock(mutex_);
+  return core_.table().size() != 0 && core_.table().covers(key, iat, wall_microseconds());
+}
+
+void revocation_host::await_list(std::function<void()> done) {
+  std::unique_lock lock(mutex_);
+  if (!is_closed_ && checks_.size() < waiting_max) {
+    checks_.push_back({lanes_.now() + wait_time_max, std::move(done)});
+    return request_turn();
+  }
+  lock.unlock();
+  done();
+}
+
+void revocation_host::add_handler(user_handler handler) {
+  const std::lock_guard lock(mutex_);
+  if (!is_closed_) handlers_.push_back(std::move(handler));
+}
+
+std::size_t revocation_host::size() const {
+  const std::lock_guard lock(mutex_);
+  return core_.table().active_count();
+}
+
+bool revocation_host::merge(const std::vector<revocation::entry>& all) {
+  for (const auto& one : all) {
+    const std::lock_guard lock(mutex_);
+    core_.merge({one}, wall_microseconds());
+  }
+  return std::ranges::all_of(all, [this](const revocation::entry& one) {
+    const std::lock_guard lock(mutex_);
+    return one.until <= wall_microseconds() || core_.table().has(one.user);
+  });
+}
+
+std::vector<revocation::entry> revocation_host::entries() const {
+  std::vector<revocation::entry> all;
+  for (std::size_t i = 0; i < revocation::entry_table::bucket_count; ++i) {
+    const std::lock_guard lock(mutex_);
+    core_.table().append_bucket(i, all);
+  }
+  return all;
+}
+
+revocation::entry_table::digest_list revocation_host::digests() const {
+  const std::lock_guard lock(mutex_);
+  return core_.table().digests();
+}
+
+bool revocation_host::is_handed_over() const {
+  const std::lock_guard lock(mutex_);
+  return core_.is_handed_over();
+}
+
+bool revocation_host::may_leave() const {
+  const std::lock_guard lock(mutex_);
+  return core_.may_leave();
+}
+
+void revocation_host::run_on_first_lane(callbacks all) {
+  if (all.empty()) return;
+  (void)first_->post([self = shared_from_this(), all = std::move(all)](lane& here) {
+    const callback_scope scope(here);
+    for (const auto& one : all) one();
+  });
+}
+
+// -- the service lane -----------------------------------------------------------------------------
+
+time_point revocation_host::turn(time_point now) {
+  std::unique_lock lock(mutex_);
+  if (is_closed_) return time_point::max();
+  auto todo = core_.tick(now, wall_microseconds());
+  callbacks due;
+  if (!todo.revoked.empty()) {
+    due.emplace_back([handlers = handlers_, users = std::move(todo.revoked)] {
+      for (const auto& handler : handlers) std::ranges::for_each(users, handler);
+    });
+  }
+  for (auto& missing : todo.ended_calls) {
+    due.emplace_back([this, done = std::move(calls_.front()), missing = std::move(missing)] {
+      done(members_.missing_names(missing));
+    });
+    calls_.pop_front();
+  }
+  for (; !checks_.empty() && (core_.is_current() || checks_.front().until <= now);
+       checks_.pop_front()) {
+    due.push_back(std::move(checks_.front().done));
+  }
+  const time_point wake =
+      checks_.empty() ? core_.wake() : std::min(core_.wake(), checks_.front().until);
+  lock.unlock();
+  run_on_first_lane(std::move(due));
+  for (const auto& [to, message] : todo.messages) send(to, encode(message));
+  return wake;
+}
+
+void revocation_host::on_roster(const cluster::roster& members) {
+  const std::lock_guard lock(mutex_);
+  core_.set_roster(members, service_lane().now());
+  request_turn();
+}
+
+void revocation_host::on_message(const node_id& from, bytes message) {
+  const auto read = revocation::decode(message.view());
+  const std::lock_guard lock(mutex_);
+  if (!read || is_closed_) return;
+  core_.receive(from, *read, service_lane().now(), wall_microseconds());
+  // One turn follows all messages that have come together, because it looks at each peer.
+  request_turn();
+}
+
+void revocation_host::on_lost(const node_id& who) {
+  const std::lock_guard lock(mutex_);
+  core_.lost(who);
+  request_turn();
+}
+
+}  // namespace gossamer::detail

@@ -1,0 +1,16 @@
+// The metrics of a server's histories, summed over its namespaces.
+#pragma once
+
+#include "actors/history/history_host.hpp"
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+namespace gossamer::detail {
+
+/// `read` is called for each scrape, on any thread.
+[[nodiscard]] std::shared_ptr<prometheus::Collectable> history_metrics(
+    std::function<std::vector<history_status>()> read);
+
+}  // namespace gossamer::detail

@@ -1,0 +1,175 @@
+#include "actors/history/history_host.hpp"
+#include "actors/history/public_forms.hpp"
+#include "actors/socketio/image.hpp"
+#include "actors/table/server_core.hpp"
+#include "gateway/cluster/early_result.hpp"
+#include "gossamer/history.hpp"
+#include "gossamer/waiting.hpp"
+#include "runtime/directory/key.hpp"
+
+#include <fmt/format.h>
+#include <mutex>
+#include <utility>
+
+namespace gossamer {
+namespace {
+
+using history_op = room_history::operation;
+
+using detail::early_result;
+
+template <class T>
+task<outcome<T>> refused_call(failure why) {
+  co_return why;
+}
+
+std::uint64_t nonzero_hash(std::string_view text) {
+  return directory::siphash({}, text) | 1U;
+}
+
+room_history::position checked_position(std::string_view text, std::string_view room) {
+  return std::get<room_history::position>(room_history::read_position(text, room));
+}
+
+task<outcome<history_receipt>> write_log(detail::history_host& host, room_history::request what) {
+  const bool has_key = what.added.id != 0;
+  if (has_key && what.added.digest == 0) what.added.digest = nonzero_hash("");
+  auto result = std::make_shared<early_result<history_receipt>>();
+  auto done = [result, has_key, room = what.room](const room_history::reply& answer) {
+    if (const auto failed = detail::failure_of(answer.status)) return result->set(*failed);
+    result->set(history_receipt{text_of(answer.found.head.position_at(answer.last), room),
+                                answer.found.entries.at(0).number,
+                                has_key && answer.status == room_history::reply_status::repeated});
+  };
+  host.call(std::move(what), std::move(done));
+  return early_result<history_receipt>::wait(std::move(result));
+}
+
+// A reply shares its entries with the log, and a page copies them. So the page is made only when
+// its reader runs.
+task<outcome<history_page>> page_from(task<outcome<room_history::reply>> reading,
+                                      std::string room) {
+  const auto answer = co_await reading;
+  co_return detail::page_of(*answer, room);
+}
+
+task<outcome<history_page>> read_log(detail::history_host& host,
+                                     const room_history::request& what) {
+  auto result = std::make_shared<early_result<room_history::reply>>();
+  host.call(what, [result](const room_history::reply& answer) { result->set(answer); });
+  return page_from(early_result<room_history::reply>::wait(std::move(result)), what.room);
+}
+
+task<outcome<history_page>> replay_log(const detail::history_host& host, const socket& who,
+                                       std::string_view room,
+                                       const room_history::reader_state& from) {
+  const auto* const member = detail::on_lane(who.ref());
+  auto* const readers = host.readers_of(member);
+  if (readers == nullptr) return refused_call<history_page>(detail::not_a_member());
+  auto result = std::make_shared<early_result<history_page>>();
+  readers->replay(*member, room, from,
+                  [result](outcome<history_page> page) { result->set(std::move(page)); });
+  return early_result<history_page>::wait(std::move(result));
+}
+
+}  // namespace
+
+history_room history_room::key(std::string_view unique) const {
+  history_room changed = *this;
+  changed.key_hash_ = nonzero_hash(unique);
+  return changed;
+}
+
+history_room history_room::except(const socket& who) const {
+  history_room changed = *this;
+  changed.except_ = who.ref().id.text();
+  return changed;
+}
+
+history_room history_room::number_from(std::uint64_t least) const {
+  history_room changed = *this;
+  changed.number_min_ = least;
+  return changed;
+}
+
+std::optional<failure> history_room::check(std::optional<std::string_view> position) const {
+  if (!detail::has_history(host_->options(), room_))
+    return failure{"no_history", "this room has no history"};
+  if (!position) return std::nullopt;
+  const auto read = room_history::read_position(*position, room_);
+  const auto* const fault = std::get_if<room_history::position_fault>(&read);
+  if (fault == nullptr) return std::nullopt;
+  return failure{"bad_position", *fault == room_history::position_fault::other_room
+                                     ? "the position belongs to another room"
+                                     : "the position is malformed"};
+}
+
+task<outcome<history_receipt>> history_room::append(std::string_view event,
+                                                    const args_view& items) const {
+  if (auto wrong = check()) return refused_call<history_receipt>(*wrong);
+  std::size_t size = event.size() + items.items().size();
+  cluster::event_image image = socketio::image_of("/", event, items);
+  for (const bytes& one : image.attachments) size += one.size();
+  if (const std::size_t most = host_->options().entry_bytes_max; size > most)
+    return refused_call<history_receipt>(
+        {"too_large", fmt::format("the entry has {} bytes, and the limit is {}", size, most)});
+  if (!socketio::event_in(image))
+    return refused_call<history_receipt>(
+        {"bad_arguments",
+         "the event's name is reserved or too long, or its arguments are nested too deeply"});
+  room_history::stored_event stored{image.json, std::move(image.attachments), {}};
+  // A client may repeat its request on another socket, so `except` is no part of the digest.
+  const std::uint64_t digest = key_hash_ == 0 ? 0 : nonzero_hash(encode(stored).view());
+  stored.except = except_;
+  return write_log(
+      *host_, {history_op::append, room_, {0, key_hash_, digest, number_min_, encode(stored)}});
+}
+
+task<outcome<history_receipt>> history_room::forget() const {
+  if (auto wrong = check()) return refused_call<history_receipt>(*wrong);
+  return write_log(*host_, {history_op::append, room_, {.id = key_hash_}});
+}
+
+task<outcome<history_receipt>> history_room::receipt() const {
+  if (auto wrong = check()) return refused_call<history_receipt>(*wrong);
+  return write_log(*host_, {history_op::find, room_, {.id = key_hash_}});
+}
+
+task<outcome<history_page>> history_room::last(std::size_t count) const {
+  if (auto wrong = check()) return refused_call<history_page>(*wrong);
+  return read_log(*host_, {.op = history_op::read_last, .room = room_, .count = count});
+}
+
+task<outcome<history_page>> history_room::since(std::string_view position,
+                                                std::size_t limit) const {
+  if (auto wrong = check(position)) return refused_call<history_page>(*wrong);
+  return read_log(*host_,
+                  {history_op::read_since, room_, {}, checked_position(position, room_), limit});
+}
+
+task<outcome<history_page>> history_room::before(std::string_view position,
+                                                 std::size_t limit) const {
+  if (auto wrong = check(position)) return refused_call<history_page>(*wrong);
+  return read_log(*host_,
+                  {history_op::read_before, room_, {}, checked_position(position, room_), limit});
+}
+
+task<outcome<history_page>> history_room::replay_since(const socket& who,
+                                                       std::string_view position) const {
+  if (auto wrong = check(position)) return refused_call<history_page>(*wrong);
+  return replay_log(*host_, who, room_, {.since = checked_position(position, room_)});
+}
+
+task<outcome<history_page>> history_room::replay_last(const socket& who, std::size_t count) const {
+  if (auto wrong = check()) return refused_call<history_page>(*wrong);
+  // Without a count the member keeps its start, which is its join or that of an earlier replay.
+  return replay_log(*host_, who, room_, {.last = count == 0 ? std::nullopt : std::optional(count)});
+}
+
+std::optional<std::string> history_room::position_of(const socket& who) const {
+  const auto* const member = detail::on_lane(who.ref());
+  auto* const readers = host_->readers_of(member);
+  return readers == nullptr ? std::nullopt : readers->position_of(*member, room_);
+}
+
+}  // namespace gossamer

@@ -1,0 +1,59 @@
+// The timers of one entity, and the text in which a store keeps them.
+//
+// Pure. Times are microseconds since 1970, because timers move between machines.
+#pragma once
+
+#include "gossamer/bytes.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace gossamer::entities {
+
+struct entity_timer {
+  std::string name;
+  std::uint64_t due = 0;
+  std::uint64_t period = 0;  // 0: it fires once
+  bytes request{};
+};
+
+template <class Io>
+void fields(Io& io, entity_timer& m) {
+  io(m.name, m.due, m.period, m.request);
+}
+
+class entity_timers {
+ public:
+  static constexpr std::size_t count_max = 1024;
+
+  /// Replaces the timer of that name. False if there would be more than `count_max`.
+  [[nodiscard]] bool set(entity_timer added);
+  bool cancel(std::string_view name);
+  /// Null if there is none.
+  [[nodiscard]] const entity_timer* find(std::string_view name) const;
+  [[nodiscard]] bool empty() const { return all_.empty(); }
+  [[nodiscard]] std::size_t size_bytes() const;
+  /// The earliest timer, which must exist.
+  [[nodiscard]] const entity_timer& next() const { return all_.front(); }
+  /// Removes `next`, which is due. A repeating timer moves to its first time after `now`.
+  void fire(std::uint64_t now);
+
+  /// ASCII, and empty without timers. Every later release must read it.
+  [[nodiscard]] std::string text() const;
+  /// Empty if the text is malformed.
+  [[nodiscard]] static std::optional<entity_timers> from_text(std::string_view text);
+
+  template <class Io>
+  friend void fields(Io& io, entity_timers& m) {
+    io(m.all_);
+  }
+
+ private:
+  std::vector<entity_timer> all_;  // by time, and then in the order in which they were set
+};
+
+}  // namespace gossamer::entities

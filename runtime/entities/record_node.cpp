@@ -1,0 +1,150 @@
+#include "runtime/entities/record_node.hpp"
+
+#include "runtime/base/field_codec.hpp"
+
+#include <algorithm>
+#include <type_traits>
+#include <utility>
+
+namespace gossamer::entities {
+
+template <class Io>
+void fields(Io& io, put& m) {
+  io(m.term, m.what.value, m.what.base, m.what.calls, m.what.time);
+}
+
+template <class Io>
+void fields(Io& io, put_reply& m) {
+  io(m.term, m.stamp, m.current);
+}
+
+void record_node::send(const node_id& to, const shards::message& what) {
+  enqueue(to, wire::write_message(what));
+}
+
+void record_node::enqueue(const node_id& to, const bytes& encoded) {
+  constexpr std::size_t batch_bytes = std::size_t{128} << 10U;
+  std::string& batch = batches_[to];
+  wire::put_text(batch, encoded.view());
+  if (batch.size() >= batch_bytes) host_.send(to, bytes(batches_.extract(to).mapped()));
+}
+
+void record_node::receive(const node_id& from, std::string_view encoded) {
+  for (wire::reader in(encoded); in.left() != 0 && !in.failed();)
+    dispatch(from, in.text(in.left()));
+}
+
+void record_node::dispatch(const node_id& from, std::string_view encoded) {
+  auto read = wire::read_message<record_message>(encoded);
+  // A node that becomes a host later is told that its messages were lost.
+  if (!read || !copies_.is_host(from)) return;
+  std::visit(
+      [&](auto& m) {
+        using kind = std::decay_t<decltype(m)>;
+        if constexpr (std::is_same_v<kind, put>) {
+          on(from, shards::shard_of(m.what.value.key), m.term, m.what);
+        } else if constexpr (std::is_same_v<kind, put_reply>) {
+          const shard_index shard = shards::shard_of(m.current.key);
+          on(shard, std::move(m));
+        } else {
+          copies_.receive(from, std::move(m));
+        }
+      },
+      *read);
+}
+
+time_point record_node::tick(time_point now) {
+  copies_.tick(now);
+  for (const shard_index shard : std::exchange(sendable_, {})) send_waiting(shard);
+  for (const auto& [to, batch] : std::exchange(batches_, {})) host_.send(to, bytes(batch));
+  const auto wanted = watched_ & unrestored_;
+  for (std::size_t i = 0; wanted.any() && i < shard_count; ++i) {
+    const auto shard = static_cast<shard_index>(i);
+    if (!wanted[i] || copies_.term_of(shard) == 0) continue;
+    unrestored_.reset(i);
+    host_.restore(shard, store_.values(shard));
+    return now;  // One shard in each turn keeps the turns short.
+  }
+  return sendable_.empty() ? copies_.wake() : now;
+}
+
+void record_node::set_watched(shard_index shard, bool is_watched) {
+  if (!watched_[shard]) unrestored_.set(shard);
+  watched_[shard] = is_watched;
+}
+
+// -- the writer -----------------------------------------------------------------------------------
+
+void record_node::write(shard_index shard, record_write what) {
+  shards_[shard].waiting.push_back({std::move(what)});
+  send_waiting(shard);
+}
+
+void record_node::send_waiting(shard_index shard) {
+  shard_writes& of = shards_[shard];
+  const auto [owner, term] = copies_.route_of(shard);
+  while (term != 0 && !of.waiting.empty() && of.sent.size() < window) {
+    of.sent.splice(of.sent.end(), of.waiting, of.waiting.begin());
+    if (owner == copies_.roster().self) {
+      on(owner, shard, term, of.sent.back().what);
+    } else {
+      enqueue(owner, wire::write_message(record_message(put{term, of.sent.back().what})));
+    }
+  }
+}
+
+void record_node::on_route(shard_index shard) {
+  shard_writes& of = shards_[shard];
+  for (open_write& one : of.sent) one.is_repeated = true;
+  of.waiting.splice(of.waiting.begin(), of.sent);
+  if (!of.waiting.empty()) sendable_.push_back(shard);
+}
+
+void record_node::on(shard_index shard, put_reply m) {
+  shard_writes& of = shards_[shard];
+  const auto found = std::ranges::find_if(
+      of.sent, [&m](const open_write& one) { return one.what.value.stamp == m.stamp; });
+  if (found == of.sent.end() || m.term != copies_.route_of(shard).term) return;
+  const auto refusal = found->is_repeated ? write_status::unknown : write_status::refused;
+  of.sent.erase(found);
+  if (!of.waiting.empty()) sendable_.push_back(shard);
+  host_.written(shard, {m.current.stamp == m.stamp ? write_status::stored : refusal, m.stamp,
+                        std::move(m.current)});
+}
+
+// -- the owner ------------------------------------------------------------------------------------
+
+void record_node::on(const node_id& from, shard_index shard, std::uint64_t term,
+                     const record_write& what) {
+  if (term == 0 || term != copies_.term_of(shard)) return;
+  put_reply reply{term, what.value.stamp, {what.value.key, what.value.stamp}};
+  if (const bytes encoded = store_.write(shard, what, term); !encoded.empty()) {
+    copies_.write(shard, encoded);
+  } else if (auto current = store_.find(shard, what.value.key); current.stamp != reply.stamp) {
+    reply.current = std::move(current);
+  }
+  shards_[shard].held.push_back({copies_.written(shard), from, std::move(reply)});
+  on_confirmed(shard);
+}
+
+void record_node::on_confirmed(shard_index shard) {
+  const std::uint64_t confirmed = copies_.confirmed(shard);
+  for (auto& held = shards_[shard].held; !held.empty() && held.front().write <= confirmed;
+       held.pop_front()) {
+    held_reply& one = held.front();
+    store_.set_answered(shard, one.what.current);
+    if (one.to == copies_.roster().self) {
+      on(shard, std::move(one.what));
+    } else {
+      unrestored_.set(shard);
+      enqueue(one.to, wire::write_message(record_message(std::move(one.what))));
+    }
+  }
+}
+
+void record_node::on_term(shard_index shard) {
+  shards_[shard].held.clear();
+  unrestored_.set(shard);
+}
+
+}  // namespace gossamer::entities

@@ -1,0 +1,131 @@
+// Records with copies on several nodes, as a service of the cluster. Entities keep their states in
+// it.
+//
+//     write ══ put ══> the shard's owner: compares, and stores ══ update ══> the replicas
+//     written <══ put_reply ══╝ <═══════════════════════════ confirmation ══╝
+//
+// The owner is the node that runs the shard's entities, except during a move. A write is repeated
+// at each new owner until one replies; its stamp keeps it from being applied twice.
+//
+// Pure. The host must not call it from its own functions.
+// Limits: `window` writes of a shard are on their way. The host bounds those that wait.
+#pragma once
+
+#include "runtime/entities/record_store.hpp"
+
+#include <array>
+#include <bitset>
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace gossamer::entities {
+
+struct put {
+  std::uint64_t term = 0;
+  record_write what;
+};
+
+struct put_reply {
+  std::uint64_t term = 0;
+  std::uint64_t stamp = 0;  // of the write
+  record_value current;     // without its content if it has that stamp
+};
+
+enum class write_status : std::uint8_t {
+  stored,
+  refused,
+  unknown,  // It was refused, but the current value may build on an earlier attempt.
+};
+
+struct write_result {
+  write_status status = write_status::stored;
+  std::uint64_t stamp = 0;
+  record_value current;
+};
+
+class record_node final : private shards::shard_replication::host {
+ public:
+  static constexpr std::size_t window = 32;
+  /// Of a key and its content.
+  static constexpr std::size_t bytes_max = cluster::service_bytes_max - (std::size_t{1} << 20U);
+
+  class host {
+   public:
+    /// Never called for this node. It has the messages of one turn, each after its length.
+    virtual void send(const node_id& to, bytes encoded) = 0;
+    /// Called once for each write. It is newer than the earlier calls of `restore`.
+    virtual void written(shard_index shard, write_result result) = 0;
+    /// All records of a watched shard: once this node has them, and whenever another node may have
+    /// changed them.
+    virtual void restore(shard_index shard, std::vector<record_value> all) = 0;
+
+   protected:
+    ~host() = default;
+  };
+
+  record_node(host& owner, std::size_t copies, std::uint64_t seed)
+      : host_(owner), random_(seed), copies_(*this, store_, random_, copies) {}
+  record_node(const record_node&) = delete;
+  record_node& operator=(const record_node&) = delete;
+  ~record_node() = default;
+
+  void set_roster(const cluster::roster& now) { copies_.set_roster(now); }
+  void lost(const node_id& who) { copies_.lost(who); }
+  void receive(const node_id& from, std::string_view encoded);
+  void write(shard_index shard, record_write what);
+  void set_watched(shard_index shard, bool is_watched);
+  /// Returns the time for the next call. Also call it soon after the other functions.
+  [[nodiscard]] time_point tick(time_point now);
+
+  /// See `shard_replication::leave`.
+  void leave() { copies_.leave(); }
+  [[nodiscard]] const shards::shard_replication& copies() const { return copies_; }
+  [[nodiscard]] auto take_losses() { return store_.take_losses(); }
+
+ private:
+  using record_message = shards::messages_with<put, put_reply>;
+  struct open_write {
+    record_write what;
+    bool is_repeated = false;
+  };
+  struct held_reply {
+    std::uint64_t write = 0;
+    node_id to;
+    put_reply what;
+  };
+  struct shard_writes {
+    std::list<open_write> sent;
+    std::list<open_write> waiting;
+    std::list<held_reply> held;  // by the owner, until the replicas have the write
+  };
+
+  void send(const node_id& to, const shards::message& what) override;
+  void on_confirmed(shard_index shard) override;
+  void on_term(shard_index shard) override;
+  void on_route(shard_index shard) override;
+  void on_loss(const node_id&) override {}
+  [[nodiscard]] bool is_awaited(shard_index shard) const override { return watched_[shard]; }
+
+  void enqueue(const node_id& to, const bytes& encoded);
+  void dispatch(const node_id& from, std::string_view encoded);
+  void send_waiting(shard_index shard);
+  void on(const node_id& from, shard_index shard, std::uint64_t term, const record_write& what);
+  void on(shard_index shard, put_reply m);
+
+  record_node::host& host_;
+  seeded_random random_;
+  record_store store_;
+  shards::shard_replication copies_;
+  std::array<shard_writes, shard_count> shards_;
+  std::map<node_id, std::string> batches_;
+  std::vector<shard_index> sendable_;
+  std::bitset<shard_count> watched_;
+  std::bitset<shard_count> unrestored_;
+};
+
+}  // namespace gossamer::entities

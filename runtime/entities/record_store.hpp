@@ -1,0 +1,89 @@
+// This node's copies of records: one value for each key, which a write replaces as a whole.
+//
+// Pure. Limits: a shard remembers its last `tombstones_max` deletions, so that an outdated copy
+// does not bring those records back.
+#pragma once
+
+#include "runtime/shards/shard_replication.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace gossamer::entities {
+
+using shards::shard_count;
+using shards::shard_index;
+
+struct record_value {
+  std::string key;
+  std::uint64_t stamp = 0;  // is unique to the write that has made this value
+  bytes content{};          // empty: the record is deleted
+};
+
+/// A compare-and-set.
+struct record_write {
+  static constexpr std::uint64_t any_base = ~std::uint64_t{0};
+
+  record_value value;
+  std::uint64_t base = 0;   // the stamp that it replaces; 0: the record is new
+  std::uint64_t calls = 0;  // whose answers wait for it
+  std::uint64_t time = 0;   // microseconds since 1970
+};
+
+struct record {
+  struct epoch {
+    std::uint64_t term = 0;
+    std::uint64_t calls_before = 0;
+  };
+  record_value value;
+  std::uint64_t born = 0;
+  std::uint64_t writes = 0;
+  std::uint64_t calls = 0;
+  std::uint64_t answered = 0;   // the calls that the replicas have too
+  std::vector<epoch> epochs{};  // The last terms with writes show where two copies have diverged.
+};
+
+template <class Io>
+void fields(Io& io, record_value& m) {
+  io(m.key, m.stamp, m.content);
+}
+
+class record_store final : public shards::shard_store {
+ public:
+  static constexpr std::size_t tombstones_max = 1024;
+
+  /// Makes the write if its base is current, and returns it for `apply`. Otherwise returns nothing.
+  [[nodiscard]] bytes write(shard_index shard, const record_write& what, std::uint64_t term);
+  void set_answered(shard_index shard, const record_value& of);
+  /// Its stamp is 0 if there is no record.
+  [[nodiscard]] record_value find(shard_index shard, const std::string& key) const;
+  /// Includes the deleted records.
+  [[nodiscard]] std::vector<record_value> values(shard_index shard) const;
+  /// The keys whose answered calls merges have discarded since the last call, with their numbers.
+  [[nodiscard]] auto take_losses() { return std::exchange(losses_, {}); }
+
+  [[nodiscard]] shards::shard_page page(shard_index shard, const std::string& cursor) override;
+  void merge(shard_index shard, const bytes& page) override;
+  [[nodiscard]] bytes open(shard_index) override { return {}; }
+  void apply(shard_index shard, const bytes& data) override;
+  void drop(shard_index shard) override { shards_[shard] = {}; }
+
+ private:
+  struct shard_records {
+    std::map<std::string, record> records;
+    std::list<record_value> tombstones;  // oldest first
+  };
+  void put(shard_index shard, record added);
+  void track_tombstone(shard_index shard, const record_value& written);
+
+  std::array<shard_records, shard_count> shards_;
+  std::map<std::string, std::uint64_t> losses_;
+};
+
+}  // namespace gossamer::entities

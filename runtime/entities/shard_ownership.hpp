@@ -1,0 +1,139 @@
+// Which shards of one entity type this node serves, and how they come and go.
+//
+// A shard's owner follows from the nodes that have the type and stay (rendezvous hashing). After
+// each change of these, every node claims its shards from all others:
+//
+//     owner ── shard_claim ──> all ── claim_answer: held, busy or neither ──> owner
+//     owner ── shard_pull ──> each holder: stops the shard ── shard_part, pull_end ──> owner
+//     owner: serves the shard in a new term ── shards_served ──> all
+//
+// A node answers `busy` if it knows other nodes than the claimant, or is claiming, pulling or
+// stopping that shard itself; the claim is then repeated. So two claims never succeed at once (as
+// in Ricart and Agrawala), and state that is on its way is never missed. There is no coordinator.
+//
+// A term is higher than all terms that any node of the round has heard of, and than the wall clock.
+//
+// After a merge (`roster::merges`), and when a shard has had two holders, another node may have
+// changed the store. The shard is then *doubted*: its entities load again, at once and in the next
+// term, and none of them moves on with its old state.
+//
+// Pure. The host must not call it from its own functions.
+// Limits: `pulls_max` shards are on their way to this node.
+#pragma once
+
+#include "runtime/base/time.hpp"
+#include "runtime/cluster/service.hpp"
+#include "runtime/entities/entity_codec.hpp"
+#include "runtime/shards/shard_placement.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+namespace gossamer::entities {
+
+class shard_ownership {
+ public:
+  static constexpr std::size_t pulls_max = 8;
+  static constexpr duration retry_pause = milliseconds(20);
+  static constexpr duration round_time_max = seconds(1);
+
+  class host {
+   public:
+    /// Sends a message to a node, which may be this node itself.
+    virtual void send(const node_id& to, const entity_message& message) = 0;
+    /// Ends the shard's entities when their calls are done, and then calls `stopped`.
+    virtual void stop_shard(shard_index shard) = 0;
+    /// Adds entities to a shard, before any later call.
+    virtual void import(shard_index shard, bytes entities) = 0;
+    /// If the type has a store, makes the shard's entities save what is unsaved and forget their
+    /// states, before any later call or stop.
+    virtual void reload(shard_index shard) = 0;
+    [[nodiscard]] virtual std::uint64_t wall_microseconds() = 0;
+
+   protected:
+    ~host() = default;
+  };
+  explicit shard_ownership(host& owner) : host_(owner) {}
+
+  void set_roster(const cluster::roster& now, time_point time);
+  void lost(const node_id& who, time_point now);
+  void on(const node_id& from, const shard_claim& m, time_point now);
+  void on(const node_id& from, const claim_answer& m, time_point now);
+  void on(const node_id& from, const shard_pull& m, time_point now);
+  void on(const node_id& from, const shard_part& m, time_point now);
+  void on(const node_id& from, const pull_end& m, time_point now);
+  void on(const node_id& from, const leave_notice& m, time_point now);
+  /// Records a term in which another node serves.
+  void heard_term(std::uint64_t term) { clock_ = std::max(clock_, term); }
+  /// The answer to `stop_shard`: all entities of the shard.
+  void stopped(shard_index shard, const std::vector<bytes>& parts, time_point now);
+  /// A store has refused this term, so the shard needs a higher one.
+  void renew(shard_index shard, std::uint64_t term, time_point now);
+
+  /// Begins to leave. Call it after the other nodes were told that this node's service is leaving.
+  void leave(time_point now);
+  /// True if no other node stays, or if this one has no shard and gets no call any more.
+  [[nodiscard]] bool has_left() const;
+  /// From now on this node claims, pulls and gives no shard. The moves that have begun continue.
+  void close(time_point now);
+  /// True while a shard is on its way from or to this node.
+  [[nodiscard]] bool is_moving() const;
+
+  /// The term in which this node serves the shard, or 0 while it accepts no calls for the shard.
+  [[nodiscard]] std::uint64_t term_of(shard_index shard) const { return shards_[shard].term; }
+  /// True from `stop_shard` until `stopped`.
+  [[nodiscard]] bool is_stopping(shard_index shard) const { return shards_[shard].is_stopping; }
+  [[nodiscard]] const node_id& owner_of(shard_index shard) const { return shards_[shard].owner; }
+  /// True for this node, and for others that have the type.
+  [[nodiscard]] bool is_host(const node_id& id) const;
+
+  void tick(time_point now);
+  [[nodiscard]] time_point wake() const { return claim_at_; }
+
+ private:
+  struct shard_state {
+    node_id owner;
+    std::uint64_t term = 0;
+    bool is_held = false;          // its entities are here
+    bool is_settled = false;       // no other node of the present roster holds it
+    bool is_claimed = false;       // in the open round
+    std::vector<node_id> holders;  // that must be pulled; the first one is, if `is_pulled`
+    bool is_pulled = false;
+    bool may_serve = false;  // after these pulls
+    bool is_stopping = false;
+    bool is_doubted = false;
+    std::optional<node_id> target;  // of a shard that stops; empty if it has gone
+    [[nodiscard]] bool is_busy() const { return is_claimed || !holders.empty() || is_stopping; }
+  };
+
+  void change_view(time_point now);
+  void start_again(time_point now);
+  void forget(const node_id& who);
+  void claim(time_point now);
+  void end_round(time_point now);
+  void advance(time_point now);
+  void tell_served(const node_id& to);
+  void send_leave_notices();
+  [[nodiscard]] std::vector<node_id> other_hosts() const;
+
+  host& host_;
+  cluster::roster roster_;
+  shards::shard_placement placement_{1};
+  std::array<shard_state, shard_count> shards_;
+  std::uint64_t clock_ = 0;
+  std::uint64_t round_ = 0;
+  bool is_round_open_ = false;
+  std::set<node_id> unanswered_;  // in the open round
+  time_point claim_at_ = time_point::max();
+  bool is_leaving_ = false;
+  bool is_closed_ = false;
+  std::map<node_id, bool> leave_notices_;  // whether each one is answered
+};
+
+}  // namespace gossamer::entities

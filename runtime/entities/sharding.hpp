@@ -1,0 +1,104 @@
+// One type of entities on one node: its shards, its calls, and the calls of others that it runs.
+//
+//     call ──> entity_calls ══> the owner's sharding ──> host: execute ──> executed ══> finished
+//
+// Pure. It knows shards and calls, but no entity: those are the host's. The host must not call it
+// from its own functions.
+// Limits: `call_limits` for this node's calls, and twice as much for those that it runs.
+#pragma once
+
+#include "runtime/entities/entity_calls.hpp"
+#include "runtime/entities/shard_ownership.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <vector>
+
+namespace gossamer::entities {
+
+/// Names a call while it runs.
+struct call_ticket {
+  node_id caller;
+  std::uint64_t number = 0;
+  std::size_t size_bytes = 0;
+  /// A nested call for a shard that stops. Once that has stopped, the host answers `wrong_term`.
+  bool is_late = false;
+};
+
+class sharding final : private shard_ownership::host, private entity_calls::host {
+ public:
+  class host {
+   public:
+    virtual void send(const node_id& to, const entity_message& message) = 0;
+    /// Runs the call after the earlier ones for its key, and then calls `executed`.
+    virtual void execute(const call_ticket& ticket, shard_index shard, entity_call call) = 0;
+    /// This node serves the shard in a new term.
+    virtual void on_served(shard_index /*shard*/, std::uint64_t /*term*/) {}
+    /// The shard has another owner, so `stop_shard` follows, or else `on_served`.
+    virtual void on_reassigned(shard_index /*shard*/) {}
+    // See shard_ownership::host and entity_calls::host.
+    virtual void stop_shard(shard_index shard) = 0;
+    virtual void import(shard_index shard, bytes entities) = 0;
+    virtual void reload(shard_index shard) = 0;
+    virtual void finished(std::uint64_t number, call_status status, bytes answer) = 0;
+    [[nodiscard]] virtual std::uint64_t wall_microseconds() = 0;
+
+   protected:
+    ~host() = default;
+  };
+  sharding(host& owner, const call_limits& limits);
+  sharding(const sharding&) = delete;
+  sharding& operator=(const sharding&) = delete;
+  ~sharding() = default;
+
+  void set_roster(const cluster::roster& now, time_point time);
+  void lost(const node_id& who, time_point now);
+  void receive(const node_id& from, entity_message message, time_point now);
+
+  /// See `entity_calls::call`.
+  void call(std::uint64_t number, std::string key, bytes request, time_point now,
+            std::vector<std::string> callers = {});
+  void executed(const call_ticket& ticket, call_status status, bytes answer, time_point now);
+  // See shard_ownership.
+  void stopped(shard_index shard, const std::vector<bytes>& parts, time_point now);
+  void renew(shard_index shard, std::uint64_t term, time_point now);
+  void leave(time_point now);
+  /// True if the other nodes no longer need this node, and no call from it or to it is open.
+  [[nodiscard]] bool has_left() const {
+    return owners_.has_left() && calls_.size() == 0 && running_ == 0;
+  }
+  /// Ends this node's open calls, and refuses all later ones. The host must still import entities
+  /// while `owners().is_moving()`.
+  void close(time_point now);
+
+  void tick(time_point now);
+  [[nodiscard]] time_point wake() const { return std::min(owners_.wake(), calls_.wake()); }
+  [[nodiscard]] const shard_ownership& owners() const { return owners_; }
+
+ private:
+  void send(const node_id& to, const entity_message& message) override;
+  void stop_shard(shard_index shard) override { host_.stop_shard(shard); }
+  void import(shard_index shard, bytes entities) override;
+  void reload(shard_index shard) override { host_.reload(shard); }
+  void finished(std::uint64_t number, call_status status, bytes answer) override;
+  [[nodiscard]] std::uint64_t wall_microseconds() override { return host_.wall_microseconds(); }
+
+  void dispatch(const node_id& from, entity_message& message, time_point now);
+  void run(const node_id& from, entity_call call);
+  void follow_owners();
+  void deliver_own(time_point now);
+
+  sharding::host& host_;
+  const call_limits limits_;
+  node_id self_;
+  shard_ownership owners_;
+  entity_calls calls_;
+  std::deque<entity_message> to_self_;
+  std::size_t running_ = 0;
+  std::size_t running_bytes_ = 0;
+  bool is_closed_ = false;
+};
+
+}  // namespace gossamer::entities

@@ -1,0 +1,56 @@
+#include "runtime/presence/diff_limiter.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace gossamer::room_presence {
+
+void diff_limiter::note(large_room& room, const presence_change& change) const {
+  room.count = change.count;
+  room.has_changed = true;
+  for (const present_user& one : change.joined) room.left.erase(one.user);
+  room.needs_list |= room.left.size() + change.left.size() > users_max_;
+  if (room.needs_list) return room.left.clear();
+  room.left.insert(change.left.begin(), change.left.end());
+}
+
+diff_limiter::for_subscribers diff_limiter::pass(std::span<const presence_change> changes,
+                                                 time_point now) {
+  for_subscribers made;
+  for (const presence_change& one : changes) {
+    const bool has_other_users = !one.joined.empty() || !one.left.empty();
+    if (one.count > users_max_ + users_max_ / 10 || rooms_.contains(one.room)) {
+      if (has_other_users) note(rooms_[one.room], one);
+    } else if (has_other_users || (sends_updates_ && !one.updated.empty())) {
+      made.diffs.push_back(one);
+      if (!sends_updates_) made.diffs.back().updated.clear();
+    }
+  }
+  wake_ = time_point::max();
+  for (auto at = rooms_.begin(); at != rooms_.end();) {
+    const auto here = at++;
+    auto& [name, room] = *here;
+    if (!room.has_changed) continue;
+    if (now < room.next_at) {
+      wake_ = std::min(wake_, room.next_at);
+      continue;
+    }
+    const bool is_small = room.count <= users_max_;
+    if (std::exchange(room.needs_list, false) || is_small) {
+      made.rooms_to_list.push_back(name);
+    } else {
+      presence_change& diff = made.diffs.emplace_back();
+      diff.room = name;
+      diff.count = room.count;
+      diff.left.assign(room.left.begin(), room.left.end());
+    }
+    const auto sizes = static_cast<duration::rep>(room.count / users_max_);
+    room.next_at = now + std::min<duration>(sizes * interval_per_size, interval_max);
+    room.has_changed = false;
+    room.left.clear();
+    if (is_small) rooms_.erase(here);
+  }
+  return made;
+}
+
+}  // namespace gossamer::room_presence

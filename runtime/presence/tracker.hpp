@@ -1,0 +1,104 @@
+// Presence on one node: it owns the entries of its sockets, sends them to each other node, and
+// merges theirs.
+//
+// A node sends all of its users when it meets another one and after any loss, and then only
+// changes. Updates are numbered, and the next one waits for the receipt. So a slow link holds one
+// update, and either side notices a loss by itself. The users of a node that is no member any more
+// count as having left.
+//
+// Pure. Call `tick` after each other call, and at `wake`.
+// Limits: an update has about `update_bytes_max`. The changes that wait for a node are keys; if
+// there are more of them than users, it gets all users instead.
+#pragma once
+
+#include "runtime/cluster/service.hpp"
+#include "runtime/presence/user_table.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+namespace gossamer::room_presence {
+
+class tracker {
+ public:
+  static constexpr std::size_t update_bytes_max = std::size_t{64} << 10U;
+  /// Changes within this time are published together.
+  static constexpr milliseconds publish_interval{50};
+  /// A missing receipt or update is asked for so often.
+  static constexpr milliseconds retry_interval{500};
+  /// A new node publishes nothing until it has the users of all others, so that these do not seem
+  /// to join. It waits so long for that, and `retry_interval` while it has found no node.
+  static constexpr seconds first_sync_max{5};
+
+  struct effects {
+    std::vector<std::pair<node_id, presence_message>> messages;
+    /// Set if the lists were published, also without a change.
+    std::optional<std::vector<presence_change>> published;
+  };
+
+  explicit tracker(duration linger) : users_(linger) {}
+
+  /// Room and user are not empty.
+  void add_socket(const user_key& key, bytes info);
+  void remove_socket(const user_key& key, time_point now);
+  void set_info(const user_key& key, bytes info);
+  /// Asks for a publication, even if nothing changes.
+  void want_publication() { is_wanted_ = true; }
+
+  void set_roster(const cluster::roster& members, time_point now);
+  void receive(const node_id& from, presence_message message, time_point now);
+  void lost(const node_id& who);
+
+  [[nodiscard]] effects tick(time_point now);
+  [[nodiscard]] time_point wake() const { return wake_; }
+  [[nodiscard]] const user_table& users() const { return users_; }
+
+ private:
+  struct outgoing_stream {
+    std::uint64_t number = 0;  // of the last update
+    bool with_others = false;
+    bool is_first = true;
+    std::optional<user_key> all_after = user_key{};  // while all users are sent
+    std::set<user_key> changed{};
+    std::optional<time_point> retry_at{};  // while a receipt is missing
+  };
+  struct incoming_stream {
+    source from{};
+    std::uint32_t round = 0;
+    std::uint64_t number = 0;            // of the last update
+    std::optional<time_point> ask_at{};  // while a first update is missing
+    bool is_complete = false;
+    bool owes_receipt = false;
+  };
+  struct peer {
+    outgoing_stream out;
+    incoming_stream in;
+  };
+
+  static void send_all(outgoing_stream& to) { to = {to.number, to.with_others}; }
+  void changed(const user_key& key);
+  void take(incoming_stream& in, update changes, time_point now);
+  [[nodiscard]] std::optional<update> next_update(outgoing_stream& out, time_point now) const;
+  [[nodiscard]] std::optional<receipt> next_receipt(incoming_stream& in, time_point now) const;
+  [[nodiscard]] bool awaits_users() const;
+  [[nodiscard]] time_point publication_due(time_point now);
+
+  user_table users_;
+  cluster::roster roster_;
+  std::map<node_id, peer> peers_;
+  std::uint32_t last_source_ = 0;
+  bool is_new_ = true;
+  bool wants_others_ = false;
+  bool is_wanted_ = false;
+  std::optional<time_point> met_at_;
+  std::optional<time_point> pending_since_;
+  time_point next_publication_{};
+  time_point wake_ = time_point::max();
+};
+
+}  // namespace gossamer::room_presence

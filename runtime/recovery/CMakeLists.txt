@@ -1,0 +1,3 @@
+add_library(gossamer_recovery STATIC cursor_table.cpp session_codec.cpp session_handover.cpp)
+gossamer_library(gossamer_recovery)
+target_link_libraries(gossamer_recovery PUBLIC gossamer_cluster gossamer_directory)

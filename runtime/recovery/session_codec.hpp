@@ -1,0 +1,181 @@
+// The messages of session_handover, and the sessions that they carry. Pure.
+//
+// Each of the two nodes has its own number for a transfer. `number` is that of the receiver.
+#pragma once
+
+#include "gossamer/bytes.hpp"
+#include "gossamer/ids.hpp"
+#include "runtime/base/time.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace gossamer::session_recovery {
+
+/// What a client needs to get its session back.
+struct session_claim {
+  std::string nsp;
+  session_id pid;
+  std::uint64_t offset = 0;
+  time_point presented_at{};  // when the client came with it
+  bool operator==(const session_claim&) const = default;
+};
+
+/// What a node must know to record the events of a session.
+struct offered_session {
+  session_id pid;
+  socket_id id;
+  std::vector<std::string> rooms;
+  std::uint32_t left_ms = 0;  // until it expires
+  bool operator==(const offered_session&) const = default;
+};
+
+/// Sessions of one namespace.
+struct session_batch {
+  std::string nsp;
+  std::vector<offered_session> sessions;
+  bool operator==(const session_batch&) const = default;
+};
+
+/// A session has all messages of `origin` up to the serial `after`, and takes none up to `through`.
+struct cursor_place {
+  node_id origin;
+  std::uint64_t after = 0;
+  std::uint64_t through = 0;
+  bool had_later = false;  // An earlier node has given it messages beyond `after`.
+  bool operator==(const cursor_place&) const = default;
+};
+
+/// The source has given the events of `origin` up to `serial`.
+struct origin_cut {
+  node_id origin;
+  std::uint64_t serial = 0;
+  bool has_barrier = false;
+  bool operator==(const origin_cut&) const = default;
+};
+
+/// The events and data of a batch's sessions, in the order of the batch. Each event appears once.
+struct session_states {
+  struct frame {
+    bool is_binary = false;
+    bytes payload;
+    bool operator==(const frame&) const = default;
+  };
+  struct event {
+    std::uint64_t offset = 0;
+    bool may_compress = true;
+    std::vector<frame> frames;  // empty if a `session_events` has brought them
+    bool operator==(const event&) const = default;
+  };
+  /// Consecutive items of `events`.
+  struct run {
+    std::uint32_t first = 0;
+    std::uint32_t count = 0;
+    bool operator==(const run&) const = default;
+  };
+  /// One value of a socket's data, as JSON. `type` is empty for the socket's untyped data.
+  struct value {
+    std::string type;
+    std::string json;
+    std::vector<bytes> attachments;
+    bool operator==(const value&) const = default;
+  };
+  struct session {
+    bool is_whole = false;  // false: it has ended, or has missed an event
+    bool has_base = false;
+    std::uint64_t base = 0;  // the offset of the event before its first one
+    std::vector<run> events{};
+    std::vector<value> data{};
+    // Release 0.3 knows none of the rest.
+    bool is_from_start = false;      // it has had no events before these
+    std::uint64_t unsent_count = 0;  // the last events, which its client cannot have
+    std::vector<cursor_place> cursors{};
+    bool operator==(const session&) const = default;
+  };
+  std::vector<event> events;
+  std::vector<session> sessions;
+  bool operator==(const session_states&) const = default;
+};
+
+/// The client of this session has come to the sender. Both times are of the sender's steady clock,
+/// and empty from release 0.3.
+struct find_session {
+  std::uint64_t target_number = 0;
+  session_claim claim;
+  time_point sent_at{};
+  bool operator==(const find_session&) const = default;
+};
+/// The answer of a node that cannot offer the session. With `try_later`, the session is on its way
+/// to another node.
+struct no_session {
+  std::uint64_t number = 0;
+  bool try_later = false;
+  bool operator==(const no_session&) const = default;
+};
+/// The source offers sessions. If it does so because it leaves, nobody has asked for them, and
+/// `number` only chooses a lane.
+struct session_offer {
+  std::uint64_t number = 0;
+  std::uint64_t source_number = 0;
+  bool is_asked_for = false;
+  session_batch batch;
+  bool operator==(const session_offer&) const = default;
+};
+/// The sender records events for the sessions, and has asked each of `origins` for a barrier.
+struct offer_accepted {
+  std::uint64_t number = 0;
+  std::uint64_t target_number = 0;
+  std::vector<node_id> origins;  // ascending
+  bool knows_cursors = false;    // and `session_events`; release 0.3 does not
+  bool operator==(const offer_accepted&) const = default;
+};
+/// The sessions stay with the source. Either side may send it. `try_later` is false if the target
+/// will refuse this namespace again.
+struct transfer_cancelled {
+  std::uint64_t number = 0;
+  bool try_later = false;
+  bool operator==(const transfer_cancelled&) const = default;
+};
+/// The sender no longer has the sessions.
+struct transfer_committed {
+  std::uint64_t number = 0;
+  session_states states;
+  /// Only if both nodes know cursors.
+  std::optional<std::vector<origin_cut>> cuts{};
+  bool operator==(const transfer_committed&) const = default;
+};
+/// The sender, which is the target, now has the sessions.
+struct transfer_done {
+  std::uint64_t number = 0;
+  bool operator==(const transfer_done&) const = default;
+};
+/// Events that later commits name by their offsets. It is for the whole node.
+struct session_events {
+  std::vector<session_states::event> events;
+  bool operator==(const session_events&) const = default;
+};
+
+/// The target has the barriers of these origins, so they live, and the source should wait for its
+/// own.
+struct barriers_seen {
+  std::uint64_t number = 0;
+  std::vector<node_id> origins;
+  bool operator==(const barriers_seen&) const = default;
+};
+
+using session_message =
+    std::variant<find_session, no_session, session_offer, offer_accepted, transfer_cancelled,
+                 transfer_committed, transfer_done, session_events, barriers_seen>;
+
+[[nodiscard]] bytes encode(const session_message& message);
+/// Empty if the message is malformed or of an unknown kind. The runs of a decoded
+/// `transfer_committed` lie within its events.
+[[nodiscard]] std::optional<session_message> decode_session_message(std::string_view input);
+/// The `number` of an encoded message, without reading the rest. Empty if it has none.
+[[nodiscard]] std::optional<std::uint64_t> number_in(std::string_view input);
+
+}  // namespace gossamer::session_recovery

@@ -1,0 +1,231 @@
+// Moves sessions whose clients are away from one node, the source, to another, the target: because
+// the client has come there, or because the source leaves.
+//
+//     target ── find_session ──> all            only if the client has come
+//     source ── session_offer ──> target         both record the sessions' events from here on
+//     target ── barrier_request ──> each origin of broadcasts; offer_accepted ──> source
+//     each origin ── barrier ──> source and target, at one point among its broadcasts
+//     source ── transfer_committed ──> target    the events before each origin's barrier
+//     target: appends its own events after each origin's barrier ── transfer_done ──> source
+//
+// An origin knows the target's rooms before its barrier, and the source's until then. So each event
+// counts at exactly one of the two (Chandy and Lamport's markers). Neither node waits long for the
+// barrier of a third member. Its events are then divided by their serials; see cursor_table.hpp.
+// That is impossible if one of the two runs release 0.3, so these need the same origins, and all
+// barriers.
+//
+// The source has the sessions until it commits. It cancels if the members change before that, and
+// the transfer is tried again. After the commit a failure of the target ends the sessions. So they
+// are never on two nodes.
+//
+// Pure: one for each lane. The host must not call it from its own functions.
+// Limits: `fetches_max` clients wait; a leaving lane has `batches_max` batches, or about
+// `given_sessions_max` sessions, under way.
+#pragma once
+
+#include "runtime/base/time.hpp"
+#include "runtime/base/timeouts.hpp"
+#include "runtime/cluster/message.hpp"
+#include "runtime/cluster/service.hpp"
+#include "runtime/recovery/cursor_table.hpp"
+#include "runtime/recovery/session_codec.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace gossamer::session_recovery {
+
+/// For each origin, the host's stamp of its first event after the barrier.
+using barrier_stamps = std::map<node_id, std::uint64_t>;
+
+enum class fetch_result : std::uint8_t {
+  arrived,
+  try_later,  // the session may be on its way
+  absent,
+  unanswered,  // some node has not answered, and no other has a sign of the session
+};
+
+class session_handover {
+ public:
+  /// The lowest bits of each number name the lane.
+  static constexpr unsigned lane_bits = 6;
+  static constexpr std::size_t fetches_max = 4096;
+  static constexpr std::size_t batch_sessions_max = 250;
+  static constexpr std::size_t batches_max = 64;
+  static constexpr std::size_t given_sessions_max = 8 * batch_sessions_max;
+  static constexpr duration retry_pause = milliseconds(20);
+
+  /// True for a search that a fault has delayed until its sender has long given up. Drop it, or it
+  /// would move a session that nobody waits for. Its times must be of this node's clock.
+  [[nodiscard]] static bool is_stale(const find_session& m, time_point now) {
+    return m.sent_at != time_point{} && now - m.sent_at > 2 * timeouts::node_answer();
+  }
+
+  /// Provides the lane's sessions, and sends messages to other nodes.
+  class host {
+   public:
+    /// Keeps the session from all other claims, and describes it.
+    [[nodiscard]] virtual std::variant<offered_session, fetch_result> reserve(
+        const session_claim& claim) = 0;
+    /// Reserves and describes at most `count` sessions that nobody has claimed. The batch is empty
+    /// if no such session is left.
+    [[nodiscard]] virtual session_batch reserve_batch(std::size_t count) = 0;
+    /// Ends the reservation. With `for_good` no node takes the sessions, and they end.
+    virtual void release(const session_batch& batch, bool for_good) = 0;
+    /// Removes the sessions, and returns them without the events after the barriers. Empty, and
+    /// removes nothing, if they cannot move yet. `knows_cursors` is that of the `target`.
+    [[nodiscard]] virtual std::optional<session_states> take(const session_batch& batch,
+                                                             const barrier_stamps& stamps,
+                                                             const node_id& target,
+                                                             bool knows_cursors) = 0;
+
+    /// Begins to record events for the sessions, and tells the other nodes their rooms. Returns
+    /// `arrived` on success.
+    [[nodiscard]] virtual fetch_result prepare(const session_batch& batch, bool is_asked_for) = 0;
+    /// Drops the events that were recorded before the barriers, and puts `states` in front of the
+    /// rest. The sessions get cursors for the origins without a barrier.
+    virtual void install(const session_batch& batch, session_states states,
+                         const barrier_stamps& stamps, const transfer_cuts& cuts) = 0;
+    virtual void discard(const session_batch& batch) = 0;
+    /// True if a client of this lane still waits for the session, even between two fetches.
+    [[nodiscard]] virtual bool is_awaited(const session_id& pid) const = 0;
+    /// Reports the result of one `fetch`.
+    virtual void fetched(std::uint64_t waiter, fetch_result how) = 0;
+
+    virtual void send(const node_id& to, const session_message& message) = 0;
+    virtual void request_barrier(const node_id& origin, const cluster::barrier_request& what) = 0;
+    /// Sends a barrier with `its_number` among this node's own broadcasts. Reports the barrier with
+    /// `own_number` when the lane has recorded all events before it.
+    virtual void send_barrier(const node_id& to, const std::string& nsp, std::uint64_t its_number,
+                              std::uint64_t own_number) = 0;
+
+   protected:
+    ~host() = default;
+  };
+
+  /// `first_number` is random, so that nodes which hear each other's barriers ignore them.
+  session_handover(host& owner, lane_index lane, std::uint64_t first_number);
+
+  /// The peers are all origins of broadcasts, whether they have the service or not.
+  void set_roster(const cluster::roster& now, time_point time);
+  /// This origin gives its events no serials, so each transfer needs its barrier.
+  void require_barriers_of(const node_id& origin) { uncounted_ = origin; }
+  void lost(const node_id& who, time_point now);
+  void receive(const node_id& from, session_message message, time_point now);
+  /// Reports that the lane has recorded all events that `origin` sent before its barrier. Their
+  /// stamps are below `stamp`. `heard` has the origin's serial at that point; for this node's own
+  /// barrier, those of all origins.
+  void barrier(const node_id& origin, std::uint64_t number, std::uint64_t stamp, time_point now,
+               const origin_serials& heard = {});
+
+  /// Looks for the session on the other nodes. The result goes to `host::fetched` with `waiter`,
+  /// perhaps at once.
+  void fetch(const session_claim& claim, std::uint64_t waiter, time_point now);
+  /// Takes no sessions of leaving nodes any more.
+  void stop_taking() { takes_ = false; }
+  /// Gives all sessions to nodes that stay, until `has_left`.
+  void leave(time_point now);
+  /// True when no session is left that another node would take.
+  [[nodiscard]] bool has_left() const { return is_leaving_ && is_exhausted_ && is_idle(); }
+  [[nodiscard]] bool is_idle() const {
+    return fetches_.empty() && given_.empty() && taken_.empty();
+  }
+
+  void tick(time_point now);
+  /// When to call `tick`.
+  [[nodiscard]] time_point wake() const;
+
+ private:
+  struct pending_fetch {
+    std::uint64_t waiter = 0;
+    std::set<node_id> unanswered;
+    fetch_result result = fetch_result::absent;  // if no offer comes
+    time_point until;
+    std::optional<session_claim> for_others{};  // while only the session's first node is asked
+    time_point ask_others_at = time_point::max();
+  };
+  struct transfer {
+    node_id peer;
+    session_batch batch;
+    time_point until;
+    bool is_asked_for = false;
+    std::optional<std::uint64_t> its_number{};
+    std::vector<node_id> origins{};  // empty until the target has named them
+    barrier_stamps stamps{};
+    bool is_committed = false;
+    std::uint64_t waiter = 0;  // of the target, if it has asked
+    session_states states{};   // of the target, once committed
+    origin_serials heard{};
+    bool knows_cursors = false;      // the peer
+    std::vector<origin_cut> cuts{};  // of the target, once committed
+    time_point accepted_at{};
+    time_point probe_at = time_point::max();
+  };
+  using transfers = std::map<std::uint64_t, transfer>;
+
+  void on(const node_id& from, const find_session& m, time_point now);
+  void on(const node_id& from, const no_session& m, time_point now);
+  void on(const node_id& from, session_offer& m, time_point now);
+  void on(const node_id& from, offer_accepted& m, time_point now);
+  void on(const node_id& from, const transfer_cancelled& m, time_point now);
+  void on(const node_id& from, transfer_committed& m, time_point now);
+  void on(const node_id& from, const transfer_done& m, time_point now);
+  void on(const node_id& from, const barriers_seen& m, time_point now);
+  void on(const node_id&, const session_events&, time_point) {}  // The host takes these.
+
+  [[nodiscard]] std::uint64_t next_number();
+  [[nodiscard]] std::vector<node_id> origins() const;
+  [[nodiscard]] static transfers::iterator find(transfers& in, std::uint64_t number,
+                                                const node_id& peer);
+  /// Asks the nodes that are not among `open.unanswered`.
+  void ask_others(std::uint64_t number, pending_fetch& open, time_point now);
+  void end_fetch(std::uint64_t number, fetch_result how);
+  void offer(const node_id& to, std::uint64_t number, bool is_asked_for, session_batch batch,
+             time_point now);
+  void accept(std::uint64_t number, transfer taken);
+  /// Makes `wake` no later than `due`, and returns `due`.
+  time_point wake_by(time_point due);
+  [[nodiscard]] bool needs_barrier(const transfer& one, const node_id& origin) const;
+  [[nodiscard]] bool awaits_barriers(const transfer& one, time_point now);
+  [[nodiscard]] bool may_begin(const transfer& one, time_point now);
+  void probe_origins(time_point now);
+  [[nodiscard]] std::vector<origin_cut> cut_at_source(transfer& one);
+  void commit_if_ready(transfers::iterator given, time_point now);
+  void install_if_ready(transfers::iterator taken, time_point now);
+  void cancel_given(transfers::iterator given, time_point now);
+  void cancel_taken(transfers::iterator taken);
+  [[nodiscard]] bool may_give_more() const;
+  void give_more(time_point now);
+  [[nodiscard]] std::optional<node_id> next_target(const std::string& nsp);
+
+  host& host_;
+  const std::uint64_t lane_;
+  std::uint64_t last_number_;
+  cluster::roster roster_;
+  std::map<std::uint64_t, pending_fetch> fetches_;
+  std::uint64_t repeat_below_ = 0;  // fetches that were open when an offer came too late
+  transfers given_;
+  transfers taken_;
+  std::optional<node_id> uncounted_;
+  std::set<node_id> silent_;  // peers that have let a timeout pass, until they are heard
+  std::map<node_id, time_point> alive_at_;
+  // By target: since when its origins have differed from this node's.
+  std::map<node_id, time_point> differs_since_;
+  time_point due_ = time_point::max();
+
+  bool takes_ = true;
+  bool is_leaving_ = false;
+  bool is_exhausted_ = false;
+  std::optional<time_point> give_at_;  // after a failure
+  std::size_t batches_given_ = 0;
+  std::map<node_id, std::size_t> batches_to_;           // so that each target's lanes take turns
+  std::set<std::pair<node_id, std::string>> refusals_;  // of namespaces
+};
+
+}  // namespace gossamer::session_recovery

@@ -1,3 +1,0 @@
-add_library(gossamer_replication STATIC record_node.cpp record_store.cpp shard_replication.cpp)
-gossamer_library(gossamer_replication)
-target_link_libraries(gossamer_replication PUBLIC gossamer_handover)

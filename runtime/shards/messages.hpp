@@ -1,0 +1,138 @@
+// The messages of shard_replication.hpp, with their fields for runtime/base/field_codec.hpp.
+#pragma once
+
+#include "gossamer/bytes.hpp"
+#include "runtime/shards/shard.hpp"
+
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+namespace gossamer::shards {
+
+/// Copies of the same term differ only in the number of writes that they have. A term is random,
+/// and 0 stands for no copy.
+struct copy_version {
+  std::uint64_t term = 0;
+  std::uint64_t writes = 0;
+  bool operator==(const copy_version&) const = default;
+};
+
+struct shard_version {
+  shard_index shard = 0;
+  copy_version version;
+};
+
+enum class survey_cause : std::uint8_t {
+  repeat,
+  change,  // The sender's roster has changed, so its earlier reports are void.
+  loss,    // The same, and messages between the two nodes may be lost.
+};
+
+/// Asks for the receiver's copies of the sender's shards.
+struct survey {
+  std::uint64_t number = 0;
+  std::uint64_t digest = 0;
+  survey_cause cause = survey_cause::repeat;
+};
+
+struct report {
+  std::uint64_t number = 0;
+  std::vector<shard_version> copies{};
+  bool has_joined = false;
+};
+
+/// A part of a shard. `next` is the cursor of the next part, and empty in the last one.
+struct shard_page {
+  bytes data{};
+  std::string next{};
+};
+
+// In the next four, `term` is the one in which the owner serves, or wants to.
+struct pull {
+  shard_index shard = 0;
+  std::uint64_t term = 0;
+  copy_version version;
+  std::string cursor;
+};
+
+struct pulled {
+  shard_index shard = 0;
+  std::uint64_t term = 0;
+  shard_page page;
+};
+
+/// Changes a copy that has the version `from`. Without a term in `to`, it removes the copy.
+struct update {
+  shard_index shard = 0;
+  std::uint64_t term = 0;
+  copy_version from;
+  copy_version to;
+  bytes data;
+};
+
+/// The version after an update. Without a term in it, the update or pull is refused.
+struct confirmation {
+  shard_index shard = 0;
+  std::uint64_t term = 0;
+  copy_version version;
+};
+
+/// Names shards that the sender serves.
+struct announcement {
+  std::vector<shard_version> shards;
+};
+
+/// The messages of a service that has these of its own.
+template <class... Own>
+using messages_with =
+    std::variant<survey, report, pull, pulled, update, confirmation, announcement, Own...>;
+using message = messages_with<>;
+
+template <class Io>
+void fields(Io& io, copy_version& m) {
+  io(m.term, m.writes);
+}
+
+template <class Io>
+void fields(Io& io, shard_version& m) {
+  io(m.shard, m.version);
+}
+
+template <class Io>
+void fields(Io& io, survey& m) {
+  io(m.number, m.digest, m.cause);
+}
+
+template <class Io>
+void fields(Io& io, report& m) {
+  io(m.number, m.copies, m.has_joined);
+}
+
+template <class Io>
+void fields(Io& io, pull& m) {
+  io(m.shard, m.term, m.version, m.cursor);
+}
+
+template <class Io>
+void fields(Io& io, pulled& m) {
+  io(m.shard, m.term, m.page.data, m.page.next);
+}
+
+template <class Io>
+void fields(Io& io, update& m) {
+  io(m.shard, m.term, m.from, m.to, m.data);
+}
+
+template <class Io>
+void fields(Io& io, confirmation& m) {
+  io(m.shard, m.term, m.version);
+}
+
+template <class Io>
+void fields(Io& io, announcement& m) {
+  io(m.shards);
+}
+
+}  // namespace gossamer::shards

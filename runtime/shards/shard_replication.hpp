@@ -1,0 +1,191 @@
+// Keeps each shard of a service on several nodes, of which the first one serves it.
+//
+//     owner ── survey ──> all ── report: the versions of their copies ──> owner
+//     owner ── pull ──> one holder of each version that it lacks ── pulled ──> owner: merges
+//     owner ── update ──> each replica, until it equals the owner's copy ── confirmation ──> owner
+//     owner: serves in a new term ── announcement ──> all; ── update ──> others drop their copies
+//
+// A node reports only to an owner with the same roster, and then refuses the updates of all other
+// nodes. So an earlier owner gets no further write confirmed, and the new one finds all that were.
+// Each change of the roster causes a survey. A shard whose holders stay is served meanwhile, and is
+// taken over again only if a report shows a copy of another term. Announcements wait for the
+// survey, so that a node which returns from a partition does not write to an outdated copy.
+//
+// Pure. Limits: this node takes over `takeovers_max` shards at a time, each page by page. The host
+// bounds its unconfirmed writes.
+#pragma once
+
+#include "runtime/base/random.hpp"
+#include "runtime/base/time.hpp"
+#include "runtime/shards/messages.hpp"
+#include "runtime/shards/shard_placement.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace gossamer::shards {
+
+/// The content of this node's copies.
+class shard_store {
+ public:
+  /// The first page has an empty cursor.
+  [[nodiscard]] virtual shard_page page(shard_index shard, const std::string& cursor) = 0;
+  /// Combines a page of another copy with this one. The two may have diverged.
+  virtual void merge(shard_index shard, const bytes& page) = 0;
+  /// Begins a term on the merged copy, and returns the first write of the term.
+  [[nodiscard]] virtual bytes open(shard_index shard) = 0;
+  /// Takes a page or a write of the owner, which replaces what differs.
+  virtual void apply(shard_index shard, const bytes& data) = 0;
+  virtual void drop(shard_index shard) = 0;
+
+ protected:
+  ~shard_store() = default;
+};
+
+class shard_replication {
+ public:
+  static constexpr std::size_t takeovers_max = 8;
+  static constexpr duration survey_interval = seconds(1);
+  /// When a partition ends, nodes believe for a moment what the other side has said of their own.
+  /// So after a node has returned, takeovers wait this long for the nodes that are still absent.
+  static constexpr duration reunion_time = seconds(5);
+
+  /// Its functions may call only the constant ones of `shard_replication`.
+  class host {
+   public:
+    /// Never called for this node.
+    virtual void send(const node_id& to, const message& what) = 0;
+    /// `confirmed` has grown.
+    virtual void on_confirmed(shard_index shard) = 0;
+    /// This node has begun or ended a term. Its unconfirmed writes may survive that, or not.
+    virtual void on_term(shard_index shard) = 0;
+    /// `route_of` has changed. Requests on the earlier route may get no answer.
+    virtual void on_route(shard_index shard) = 0;
+    /// Messages to or from this node may be lost, or it is no host any more.
+    virtual void on_loss(const node_id& who) = 0;
+    /// True if the shard should be taken over before those for which nobody waits.
+    [[nodiscard]] virtual bool is_awaited(shard_index /*shard*/) const { return false; }
+
+   protected:
+    ~host() = default;
+  };
+  /// Where a shard is served. The term is 0 while that is unknown.
+  struct route {
+    node_id owner;
+    std::uint64_t term = 0;
+    bool operator==(const route&) const = default;
+  };
+
+  shard_replication(host& owner, shard_store& store, random_source& random, std::size_t copies)
+      : host_(owner), store_(store), random_(random), copies_(copies), placement_(copies) {}
+
+  void set_roster(const cluster::roster& now);
+  void lost(const node_id& who);
+  /// Another node may have taken over. Ends all terms, so that reads and writes wait for a survey.
+  void doubt_terms();
+  /// `from` must be a host.
+  void receive(const node_id& from, const message& what);
+  /// Call it soon after the other functions, and at `wake`.
+  void tick(time_point now);
+  [[nodiscard]] time_point wake() const { return std::min(survey_at_, reunion_ends_at_); }
+
+  /// The term in which this node serves the shard, or 0. The next three need one.
+  [[nodiscard]] std::uint64_t term_of(shard_index shard) const {
+    return shards_[shard].stage == phase::serving ? shards_[shard].term : 0;
+  }
+  /// Sends the replicas a change that the host has made to this node's copy.
+  void write(shard_index shard, const bytes& data);
+  /// The number of writes in this term, and of those that all replicas have.
+  [[nodiscard]] std::uint64_t written(shard_index shard) const { return shards_[shard].own.writes; }
+  [[nodiscard]] std::uint64_t confirmed(shard_index shard) const;
+  [[nodiscard]] const route& route_of(shard_index shard) const { return shards_[shard].served_at; }
+
+  /// Call it after the other nodes were told that this node's service is leaving.
+  void leave();
+  /// True if no other node stays, or if no copy of this node is needed any more.
+  [[nodiscard]] bool has_left() const;
+
+  [[nodiscard]] const cluster::roster& roster() const { return roster_; }
+  /// True for other nodes that have the service.
+  [[nodiscard]] bool is_host(const node_id& id) const { return hosts_.contains(id); }
+  [[nodiscard]] std::size_t served_count() const;
+  /// This node's shards that it is taking over, or whose holders are too few since a node failed.
+  [[nodiscard]] std::size_t underreplicated_count() const;
+  /// How often this node has found no copy of a shard that had been served.
+  [[nodiscard]] std::uint64_t emptied_count() const { return emptied_count_; }
+
+ private:
+  enum class phase : std::uint8_t { foreign, waiting, pulling, copying, serving };
+  struct shard_state {
+    copy_version own;
+    node_id writer;  // Only this node may change the copy.
+    route served_at;
+    bool was_served = false;
+    phase stage = phase::foreign;
+    // Only the owner uses the rest.
+    std::uint64_t term = 0;
+    std::vector<node_id> replicas;
+    std::map<node_id, copy_version> copies;  // of the other nodes
+    std::vector<node_id> sources;            // The last one is being pulled.
+    copy_version merged;                     // what the own copy equals after the pulls
+    bytes opening;
+    std::string cursor;
+    bool has_sent_pages = false;
+  };
+
+  void change_view(const std::set<node_id>& after_loss);
+  void forget(const node_id& who);
+  void end_term(shard_index shard);
+  void set_route(shard_index shard, const route& to);
+  void start_survey(survey_cause cause, const std::set<node_id>& after_loss = {});
+  void ask(const node_id& who, survey_cause cause);
+  /// True if all nodes that may have copies have reported them.
+  [[nodiscard]] bool knows_all_copies() const;
+  void announce(const std::set<node_id>& to, std::span<const shard_index> shards);
+  void take_over(shard_index shard);
+  void pull_next(shard_index shard);
+  void copy_next(shard_index shard);
+  void serve(shard_index shard);
+  [[nodiscard]] std::uint64_t new_term() { return random_.next() | 1U; }
+
+  void on(const node_id& from, const survey& m);
+  void on(const node_id& from, const report& m);
+  void on(const node_id& from, const pull& m);
+  void on(const node_id& from, const pulled& m);
+  void on(const node_id& from, const update& m);
+  void on(const node_id& from, const confirmation& m);
+  void on(const node_id& from, const announcement& m);
+
+  host& host_;
+  shard_store& store_;
+  random_source& random_;
+  const std::size_t copies_;
+  shard_placement placement_;
+  cluster::roster roster_;
+  std::set<node_id> hosts_;
+  std::size_t failed_count_ = 0;  // hosts that have gone without leaving, and were not replaced
+  std::array<shard_state, shard_count> shards_;
+  std::map<node_id, std::uint64_t> unanswered_;  // the numbers of their surveys
+  std::uint64_t last_survey_ = 0;
+  time_point survey_at_ = time_point::max();
+  bool needs_survey_ = false;
+  /// A node that has joined has the same roster, so this one need not wait until it has joined too.
+  bool is_roster_confirmed_ = false;
+  std::vector<shard_index> waiting_;
+  std::size_t takeover_count_ = 0;
+  std::uint64_t emptied_count_ = 0;
+  std::vector<shard_index> unannounced_;
+  std::set<node_id> uninformed_;  // They have sent a survey, and get an announcement of all shards.
+  bool has_node_returned_ = false;
+  time_point reunion_ends_at_ = time_point::max();
+  bool is_leaving_ = false;
+};
+
+}  // namespace gossamer::shards
