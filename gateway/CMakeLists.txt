@@ -1,7 +1,7 @@
 add_library(gossamer_gateway STATIC
   control/control_socket.cpp control/inventory.cpp control/members_text.cpp control/server_inventory.cpp control/text_table.cpp
   cluster/cluster_actors_caf.cpp cluster/cluster_side.cpp cluster/gap_reporter.cpp cluster/key_owners.cpp
-  cluster/node_host.cpp cluster/node_loads.cpp
+  cluster/shared_node.cpp cluster/node_loads.cpp
   cluster/secret.cpp cluster/shared_tickets.cpp cluster/terms.cpp
   forwarding/chunked_bodies.cpp forwarding/forward_codec.cpp forwarding/forwarded_requests.cpp
   forwarding/relayed_websockets.cpp forwarding/session_forwarder.cpp

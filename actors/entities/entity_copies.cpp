@@ -1,12 +1,12 @@
 #include "actors/entities/entity_copies.hpp"
 
-#include "actors/entities/entity_host.hpp"
+#include "actors/entities/entity_driver.hpp"
 
 #include <utility>
 
 namespace gossamer::detail {
 
-entity_copies::entity_copies(entity_host& of, lane_group& lanes,
+entity_copies::entity_copies(entity_driver& of, lane_group& lanes,
                              std::shared_ptr<cluster::service_channel> nodes)
     : service_driver("copies " + of.definition().name, lanes, std::move(nodes)),
       type_(&of),

@@ -14,12 +14,12 @@
 
 namespace gossamer::detail {
 
-class entity_host;
+class entity_driver;
 
-class entity_copies final : public node::service_driver, private entities::record_node::host {
+class entity_copies final : public node::service_driver, private entities::record_node::driver {
  public:
   /// Any thread. `of` must live until `close`.
-  entity_copies(entity_host& of, lane_group& lanes,
+  entity_copies(entity_driver& of, lane_group& lanes,
                 std::shared_ptr<cluster::service_channel> nodes);
 
   /// The core, whose `tick` follows.
@@ -41,7 +41,7 @@ class entity_copies final : public node::service_driver, private entities::recor
   void written(shards::shard_index shard, entities::write_result result) override;
   void restore(shards::shard_index shard, std::vector<entities::record_value> all) override;
 
-  entity_host* type_;  // null after `close`
+  entity_driver* type_;  // null after `close`
   entities::record_node core_;
   log_limiter limiter_;
   bool is_leaving_ = false;

@@ -70,7 +70,7 @@ class entity_table {
   virtual ~entity_table() = default;
   virtual void execute(const entities::call_ticket& ticket, shards::shard_index shard,
                        entities::entity_call call) = 0;
-  // See `sharding::host` and `record_node::host`.
+  // See `sharding::driver` and `record_node::driver`.
   virtual void on_served(shards::shard_index shard, std::uint64_t term) = 0;
   virtual void on_reassigned(shards::shard_index shard) = 0;
   virtual void restore(shards::shard_index shard, std::vector<entities::record_value> all) = 0;
@@ -80,7 +80,7 @@ class entity_table {
   virtual void stop_shard(shards::shard_index shard) = 0;
   /// Of two entities with one key, one stays; see runtime/entities/entity_merge.hpp.
   virtual void import(shards::shard_index shard, const bytes& entities) = 0;
-  /// Only for a type with a store. See `shard_ownership::host`.
+  /// Only for a type with a store. See `shard_ownership::driver`.
   virtual void reload(shards::shard_index shard) = 0;
   /// Stops all entities, which saves them, and then calls `done`, unless `close` is called again.
   /// From now on an imported entity stops at once.

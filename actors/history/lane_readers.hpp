@@ -32,7 +32,7 @@ using page_handler = std::function<void(outcome<history_page>)>;
 [[nodiscard]] room_history::log_limits limits_of(const history_options& how);
 
 class lane_readers final : public member_observer,
-                           private room_history::reader_table::host,
+                           private room_history::reader_table::driver,
                            private timer,
                            public std::enable_shared_from_this<lane_readers> {
  public:

@@ -18,7 +18,8 @@
 namespace gossamer::detail {
 
 /// Runs on: its lane, in a callback scope.
-class recovery::node_side final : private session_recovery::session_handover::host, private timer {
+class recovery::node_side final : private session_recovery::session_handover::driver,
+                                  private timer {
  public:
   node_side(recovery& owner, lane_index here, std::uint64_t first_number);
   ~node_side() override = default;
@@ -64,7 +65,7 @@ class recovery::node_side final : private session_recovery::session_handover::ho
   void finish_turn();
   void on_timer(time_point now) override;
 
-  // session_handover::host
+  // session_handover::driver
   [[nodiscard]] std::variant<session_recovery::offered_session, session_recovery::fetch_result>
   reserve(const session_recovery::session_claim& claim) override;
   [[nodiscard]] session_recovery::session_batch reserve_batch(std::size_t count) override;

@@ -15,7 +15,7 @@
 
 namespace gossamer::detail {
 
-revocation_file::revocation_file(std::string folder, std::shared_ptr<revocation_host> list,
+revocation_file::revocation_file(std::string folder, std::shared_ptr<revocation_driver> list,
                                  logger log)
     : folder_(std::move(folder)),
       path_(folder_ + "/" + list->kind.name),

@@ -8,7 +8,7 @@
 // logged.
 #pragma once
 
-#include "actors/revocation/revocation_host.hpp"
+#include "actors/revocation/revocation_driver.hpp"
 #include "gossamer/log.hpp"
 
 #include <cstddef>
@@ -21,7 +21,7 @@ namespace gossamer::detail {
 class revocation_file {
  public:
   /// Loads the file, if there is one. Errors: throws std::invalid_argument if it cannot be read.
-  revocation_file(std::string folder, std::shared_ptr<revocation_host> list, logger log);
+  revocation_file(std::string folder, std::shared_ptr<revocation_driver> list, logger log);
 
  private:
   /// Merges the file into the list, and returns its content. Errors: as the constructor.
@@ -31,7 +31,7 @@ class revocation_file {
 
   const std::string folder_;
   const std::string path_;
-  const std::shared_ptr<revocation_host> list_;
+  const std::shared_ptr<revocation_driver> list_;
   const logger log_;
   std::size_t stamp_ = 0;
   revocation::entry_table::digest_list saved_{};

@@ -99,48 +99,48 @@ cluster_side::cluster_side(caller call, std::shared_ptr<remote_actors> actors)
 
 void cluster_side::enter(lane_group& lanes, const cluster_options& how, const std::string& scope,
                          const network_choice& network) {
-  const node_host::listener listener{[weak = weak_from_this()](const member& changed) {
-                                       if (const auto self = weak.lock()) self->tell(changed);
-                                     },
-                                     [weak = weak_from_this()] {
-                                       const auto self = weak.lock();
-                                       if (self != nullptr && self->is_entered_)
-                                         self->owners_->update(*self->view());
-                                     }};
-  auto host = node_host::enter(lanes, how, scope, network, actors_, listener);
-  if (!host) throw std::invalid_argument("option " + host.error().text);
-  host_ = std::move(*host);
-  if (actors_ != host_->actors()) actors_->close();
-  actors_ = host_->actors();
+  const shared_node::listener listener{[weak = weak_from_this()](const member& changed) {
+                                         if (const auto self = weak.lock()) self->tell(changed);
+                                       },
+                                       [weak = weak_from_this()] {
+                                         const auto self = weak.lock();
+                                         if (self != nullptr && self->is_entered_)
+                                           self->owners_->update(*self->view());
+                                       }};
+  auto entered = shared_node::enter(lanes, how, scope, network, actors_, listener);
+  if (!entered) throw std::invalid_argument("option " + entered.error().text);
+  node_ = std::move(*entered);
+  if (actors_ != node_->actors()) actors_->close();
+  actors_ = node_->actors();
   scope_ = scope;
-  port_ = std::make_shared<node::node_port>(lanes, scope, how.label, host_->signals());
+  port_ = std::make_shared<node::node_port>(lanes, scope, how.label, node_->signals());
   owners_->enter(port_);
   is_entered_ = true;
 }
 
 void cluster_side::show(const control::inventory& what) {
-  if (host_ != nullptr) host_->show(scope_, what);
+  if (node_ != nullptr) node_->show(scope_, what);
 }
 
 result<void> cluster_side::join() {
-  if (host_ == nullptr) return {};
-  const auto started = host_->start();
-  if (started) host_->connect(port_);
+  if (node_ == nullptr) return {};
+  const auto started = node_->start();
+  if (started) node_->connect(port_);
   return started;
 }
 
 void cluster_side::drain() {
-  if (host_ != nullptr) host_->drain(scope_);
+  if (node_ != nullptr) node_->drain(scope_);
 }
 
 bool cluster_side::has_joined() const {
-  if (host_ == nullptr) return true;
+  if (node_ == nullptr) return true;
   const auto now = view();
   return now != nullptr && now->has_joined;
 }
 
 bool cluster_side::others_stay() const {
-  if (host_ == nullptr) return true;
+  if (node_ == nullptr) return true;
   const auto now = view();
   if (now == nullptr) return false;
   return std::any_of(now->members.begin() + 1, now->members.end(), [](const auto& each) {
@@ -151,34 +151,34 @@ bool cluster_side::others_stay() const {
 }
 
 void cluster_side::hand_over_keys(lane_group& lanes, std::function<void()> done) {
-  if (host_ == nullptr || !owners_->is_watched()) return done();
+  if (node_ == nullptr || !owners_->is_watched()) return done();
   drain();
   (void)lanes.service().post([call = call_, done = std::move(done)] { call(done); });
 }
 
 void cluster_side::leave() {
   owners_->end();
-  if (!has_left_.exchange(true) && host_ != nullptr) host_->leave(scope_);
+  if (!has_left_.exchange(true) && node_ != nullptr) node_->leave(scope_);
 }
 
 void cluster_side::end(time_point until) {
-  if (host_ != nullptr) host_->end(until);
+  if (node_ != nullptr) node_->end(until);
 }
 
 void cluster_side::disconnect() {
-  if (host_ != nullptr) host_->disconnect(port_);
-  if (host_ == nullptr) actors_->close();
-  if (host_ == nullptr || host_->is_ending()) actors_->release_named();
+  if (node_ != nullptr) node_->disconnect(port_);
+  if (node_ == nullptr) actors_->close();
+  if (node_ == nullptr || node_->is_ending()) actors_->release_named();
 }
 
 std::shared_ptr<const node::cluster_view> cluster_side::view() const {
-  return host_ == nullptr ? nullptr : host_->latest();
+  return node_ == nullptr ? nullptr : node_->latest();
 }
 
 http::ticket_key_source cluster_side::ticket_keys() const {
-  if (host_ == nullptr) return {};
-  return [weak = std::weak_ptr(host_), tickets = std::make_shared<shared_tickets>()] {
-    const auto host = weak.lock();
+  if (node_ == nullptr) return {};
+  return [weak = std::weak_ptr(node_), tickets = std::make_shared<shared_tickets>()] {
+    const auto entered = weak.lock();
     const auto view = host == nullptr ? nullptr : host->latest();
     if (view == nullptr) return std::make_shared<const http::ticket_keys>();
     return tickets->keys(view->ticket_secrets, std::chrono::microseconds(wall_microseconds()));

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "gateway/cluster/key_owners.hpp"
-#include "gateway/cluster/node_host.hpp"
+#include "gateway/cluster/shared_node.hpp"
 #include "gateway/http/ticket_key.hpp"
 #include "gossamer/cluster.hpp"
 #include "gossamer/options.hpp"
@@ -66,7 +66,7 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   [[nodiscard]] std::shared_ptr<const node::cluster_view> view() const;
   /// True while too much waits for another node; see `node::backpressure`.
   [[nodiscard]] bool is_full() const {
-    return host_ != nullptr && host_->signals()->pressure.is_full();
+    return node_ != nullptr && node_->signals()->pressure.is_full();
   }
   /// The keys that all nodes use for TLS session tickets. Empty without a cluster.
   [[nodiscard]] http::ticket_key_source ticket_keys() const;
@@ -90,7 +90,7 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   const caller call_;  // in order
   const std::shared_ptr<key_owners> owners_;
   std::shared_ptr<remote_actors> actors_;
-  std::shared_ptr<node_host> host_;
+  std::shared_ptr<shared_node> node_;
   std::shared_ptr<node::node_port> port_;
   std::string scope_;
   std::atomic<bool> is_entered_{false};  // the node may run already, for another server

@@ -1,7 +1,7 @@
 // The metrics of a server's histories, summed over its namespaces.
 #pragma once
 
-#include "actors/history/history_host.hpp"
+#include "actors/history/history_driver.hpp"
 
 #include <functional>
 #include <memory>

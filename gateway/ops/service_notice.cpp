@@ -9,7 +9,7 @@
 
 namespace gossamer::ops {
 
-std::string service_notices::next(const service_state& now) {
+std::string service_notices::next(const process_state& now) {
   std::string text;
   if (now.stopping && !std::exchange(was_stopping_, true)) text += "STOPPING=1\n";
   if ((now.not_ready.empty() || now.awaits_members) && !std::exchange(was_ready_, true))

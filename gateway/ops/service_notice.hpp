@@ -13,7 +13,7 @@
 
 namespace gossamer::ops {
 
-struct service_state {
+struct process_state {
   std::string not_ready;  // the reason; empty if new clients may come
   bool stopping = false;
   bool hangs = false;  // a lane does not turn
@@ -27,7 +27,7 @@ struct service_state {
 /// The next notice. Pure.
 class service_notices {
  public:
-  [[nodiscard]] std::string next(const service_state& now);
+  [[nodiscard]] std::string next(const process_state& now);
 
  private:
   bool was_ready_ = false;

@@ -1,6 +1,6 @@
 #include "gossamer/history.hpp"
 
-#include "actors/history/history_host.hpp"
+#include "actors/history/history_driver.hpp"
 #include "gateway/server/server_parts.hpp"
 #include "runtime/base/room_pattern.hpp"
 
@@ -30,11 +30,11 @@ history::history(server& io, history_options how) {
   if (const char* const wrong = fault_of_history(how))
     throw std::invalid_argument(std::string("gossamer: history: ") + wrong);
   const detail::nsp_ref in = io.of(how.nsp).ref();
-  host_ = io.parts_->registry.add_history(in, std::move(how), *io.parts_->metrics);
+  driver_ = io.parts_->registry.add_history(in, std::move(how), *io.parts_->metrics);
 }
 
 std::size_t history::members_without() const {
-  return host_->status().members_without;
+  return driver_->status().members_without;
 }
 
 }  // namespace gossamer

@@ -1,4 +1,4 @@
-#include "actors/history/history_host.hpp"
+#include "actors/history/history_driver.hpp"
 #include "actors/history/public_forms.hpp"
 #include "actors/socketio/image.hpp"
 #include "actors/table/server_core.hpp"
@@ -31,7 +31,8 @@ room_history::position checked_position(std::string_view text, std::string_view 
   return std::get<room_history::position>(room_history::read_position(text, room));
 }
 
-task<outcome<history_receipt>> write_log(detail::history_host& host, room_history::request what) {
+task<outcome<history_receipt>> write_log(detail::history_driver& driver,
+                                         room_history::request what) {
   const bool has_key = what.added.id != 0;
   if (has_key && what.added.digest == 0) what.added.digest = nonzero_hash("");
   auto result = std::make_shared<early_result<history_receipt>>();
@@ -41,7 +42,7 @@ task<outcome<history_receipt>> write_log(detail::history_host& host, room_histor
                                 answer.found.entries.at(0).number,
                                 has_key && answer.status == room_history::reply_status::repeated});
   };
-  host.call(std::move(what), std::move(done));
+  driver.call(std::move(what), std::move(done));
   return early_result<history_receipt>::wait(std::move(result));
 }
 
@@ -53,18 +54,18 @@ task<outcome<history_page>> page_from(task<outcome<room_history::reply>> reading
   co_return detail::page_of(*answer, room);
 }
 
-task<outcome<history_page>> read_log(detail::history_host& host,
+task<outcome<history_page>> read_log(detail::history_driver& driver,
                                      const room_history::request& what) {
   auto result = std::make_shared<early_result<room_history::reply>>();
-  host.call(what, [result](const room_history::reply& answer) { result->set(answer); });
+  driver.call(what, [result](const room_history::reply& answer) { result->set(answer); });
   return page_from(early_result<room_history::reply>::wait(std::move(result)), what.room);
 }
 
-task<outcome<history_page>> replay_log(const detail::history_host& host, const socket& who,
+task<outcome<history_page>> replay_log(const detail::history_driver& driver, const socket& who,
                                        std::string_view room,
                                        const room_history::reader_state& from) {
   const auto* const member = detail::on_lane(who.ref());
-  auto* const readers = host.readers_of(member);
+  auto* const readers = driver.readers_of(member);
   if (readers == nullptr) return refused_call<history_page>(detail::not_a_member());
   auto result = std::make_shared<early_result<history_page>>();
   readers->replay(*member, room, from,
@@ -93,7 +94,7 @@ history_room history_room::number_from(std::uint64_t least) const {
 }
 
 std::optional<failure> history_room::check(std::optional<std::string_view> position) const {
-  if (!detail::has_history(host_->options(), room_))
+  if (!detail::has_history(driver_->options(), room_))
     return failure{"no_history", "this room has no history"};
   if (!position) return std::nullopt;
   const auto read = room_history::read_position(*position, room_);
@@ -110,7 +111,7 @@ task<outcome<history_receipt>> history_room::append(std::string_view event,
   std::size_t size = event.size() + items.items().size();
   cluster::event_image image = socketio::image_of("/", event, items);
   for (const bytes& one : image.attachments) size += one.size();
-  if (const std::size_t most = host_->options().entry_bytes_max; size > most)
+  if (const std::size_t most = driver_->options().entry_bytes_max; size > most)
     return refused_call<history_receipt>(
         {"too_large", fmt::format("the entry has {} bytes, and the limit is {}", size, most)});
   if (!socketio::event_in(image))
@@ -122,53 +123,54 @@ task<outcome<history_receipt>> history_room::append(std::string_view event,
   const std::uint64_t digest = key_hash_ == 0 ? 0 : nonzero_hash(encode(stored).view());
   stored.except = except_;
   return write_log(
-      *host_, {history_op::append, room_, {0, key_hash_, digest, number_min_, encode(stored)}});
+      *driver_, {history_op::append, room_, {0, key_hash_, digest, number_min_, encode(stored)}});
 }
 
 task<outcome<history_receipt>> history_room::forget() const {
   if (auto wrong = check()) return refused_call<history_receipt>(*wrong);
-  return write_log(*host_, {history_op::append, room_, {.id = key_hash_}});
+  return write_log(*driver_, {history_op::append, room_, {.id = key_hash_}});
 }
 
 task<outcome<history_receipt>> history_room::receipt() const {
   if (auto wrong = check()) return refused_call<history_receipt>(*wrong);
-  return write_log(*host_, {history_op::find, room_, {.id = key_hash_}});
+  return write_log(*driver_, {history_op::find, room_, {.id = key_hash_}});
 }
 
 task<outcome<history_page>> history_room::last(std::size_t count) const {
   if (auto wrong = check()) return refused_call<history_page>(*wrong);
-  return read_log(*host_, {.op = history_op::read_last, .room = room_, .count = count});
+  return read_log(*driver_, {.op = history_op::read_last, .room = room_, .count = count});
 }
 
 task<outcome<history_page>> history_room::since(std::string_view position,
                                                 std::size_t limit) const {
   if (auto wrong = check(position)) return refused_call<history_page>(*wrong);
-  return read_log(*host_,
+  return read_log(*driver_,
                   {history_op::read_since, room_, {}, checked_position(position, room_), limit});
 }
 
 task<outcome<history_page>> history_room::before(std::string_view position,
                                                  std::size_t limit) const {
   if (auto wrong = check(position)) return refused_call<history_page>(*wrong);
-  return read_log(*host_,
+  return read_log(*driver_,
                   {history_op::read_before, room_, {}, checked_position(position, room_), limit});
 }
 
 task<outcome<history_page>> history_room::replay_since(const socket& who,
                                                        std::string_view position) const {
   if (auto wrong = check(position)) return refused_call<history_page>(*wrong);
-  return replay_log(*host_, who, room_, {.since = checked_position(position, room_)});
+  return replay_log(*driver_, who, room_, {.since = checked_position(position, room_)});
 }
 
 task<outcome<history_page>> history_room::replay_last(const socket& who, std::size_t count) const {
   if (auto wrong = check()) return refused_call<history_page>(*wrong);
   // Without a count the member keeps its start, which is its join or that of an earlier replay.
-  return replay_log(*host_, who, room_, {.last = count == 0 ? std::nullopt : std::optional(count)});
+  return replay_log(*driver_, who, room_,
+                    {.last = count == 0 ? std::nullopt : std::optional(count)});
 }
 
 std::optional<std::string> history_room::position_of(const socket& who) const {
   const auto* const member = detail::on_lane(who.ref());
-  auto* const readers = host_->readers_of(member);
+  auto* const readers = driver_->readers_of(member);
   return readers == nullptr ? std::nullopt : readers->position_of(*member, room_);
 }
 

@@ -1,6 +1,6 @@
 #include "gossamer/revocations.hpp"
 
-#include "actors/revocation/revocation_host.hpp"
+#include "actors/revocation/revocation_driver.hpp"
 #include "gateway/cluster/early_result.hpp"
 #include "gateway/server/server_parts.hpp"
 #include "gossamer/waiting.hpp"
@@ -11,7 +11,7 @@
 namespace gossamer {
 namespace {
 
-using revocation_host_ptr = std::shared_ptr<detail::revocation_host>;
+using revocation_host_ptr = std::shared_ptr<detail::revocation_driver>;
 using unconfirmed_nodes = outcome<std::vector<std::string>>;
 
 using revocation_keys = std::vector<std::string>;
@@ -24,7 +24,8 @@ std::optional<failure> check_sizes(const char* what, const revocation_keys& all,
   return failure{"bad_arguments", fmt::format("the {} must have 1 to {} bytes", what, bytes_max)};
 }
 
-task<unconfirmed_nodes> begin_revoking(detail::revocation_host& host, outcome<revocation_keys> keys,
+task<unconfirmed_nodes> begin_revoking(detail::revocation_driver& driver,
+                                       outcome<revocation_keys> keys,
                                        revocations::wall_time until) {
   const auto end = static_cast<revocation::wall_time>(
       std::max(until, revocations::wall_time()).time_since_epoch().count());
@@ -32,32 +33,32 @@ task<unconfirmed_nodes> begin_revoking(detail::revocation_host& host, outcome<re
   if (!keys || keys->empty()) {
     result->set(std::move(keys));
   } else {
-    host.revoke(std::move(*keys), end,
-                [result](unconfirmed_nodes missing) { result->set(std::move(missing)); });
+    driver.revoke(std::move(*keys), end,
+                  [result](unconfirmed_nodes missing) { result->set(std::move(missing)); });
   }
   return detail::early_result<std::vector<std::string>>::wait(std::move(result));
 }
 
-task<unconfirmed_nodes> revoke_at(revocation_host_ptr host, std::string user,
+task<unconfirmed_nodes> revoke_at(revocation_host_ptr driver, std::string user,
                                   revocations::wall_time until) {
   const revocation_keys keys(1, user);
   if (const auto wrong = check_sizes("user", keys, revocation::user_bytes_max)) co_return *wrong;
-  auto revoking = begin_revoking(*host, keys, until);
+  auto revoking = begin_revoking(*driver, keys, until);
   co_return co_await revoking;
 }
 
 /// Returns `convert(keys)` for the keys that are revoked.
 template <class T, class Convert>
-task<outcome<T>> covered_at(revocation_host_ptr host, std::string user, revocation_keys keys,
+task<outcome<T>> covered_at(revocation_host_ptr driver, std::string user, revocation_keys keys,
                             std::optional<double> iat, Convert convert) {
-  auto known = host->covered(user, keys, iat);
+  auto known = driver->covered(user, keys, iat);
   if (!known) {
-    co_await completion<>([&](auto done) { host->await_list(std::move(done)); });
-    known = host->covered(user, keys, iat);
+    co_await completion<>([&](auto done) { driver->await_list(std::move(done)); });
+    known = driver->covered(user, keys, iat);
   }
   if (!known)
     co_return failure{"unavailable",
-                      fmt::format("this node does not have the list of {}", host->kind.content)};
+                      fmt::format("this node does not have the list of {}", driver->kind.content)};
   co_return outcome<T>(convert(std::move(*known)));
 }
 
@@ -66,26 +67,26 @@ task<outcome<T>> covered_at(revocation_host_ptr host, std::string user, revocati
 revocations::revocations(server& io, std::size_t users_max, const std::string& folder)
     : in_(io.sockets().ref()) {
   const std::string& state_dir = io.parts_->settings.cluster.state_dir;
-  host_ = io.parts_->registry.add_revocations(revocation::user_list, users_max, io.cluster(),
-                                              state_dir.empty() ? folder : state_dir);
+  driver_ = io.parts_->registry.add_revocations(revocation::user_list, users_max, io.cluster(),
+                                                state_dir.empty() ? folder : state_dir);
 }
 
 task<unconfirmed_nodes> revocations::set(std::string user, wall_time until) const {
-  return revoke_at(host_, std::move(user), until);
+  return revoke_at(driver_, std::move(user), until);
 }
 
 task<outcome<bool>> revocations::covers(std::string user, std::optional<double> iat) const {
   revocation_keys keys{user};
-  return covered_at<bool>(host_, std::move(user), std::move(keys), iat,
+  return covered_at<bool>(driver_, std::move(user), std::move(keys), iat,
                           [](const revocation_keys& found) { return !found.empty(); });
 }
 
 std::size_t revocations::size() const {
-  return host_->size();
+  return driver_->size();
 }
 
 void revocations::add_handler(std::function<void(const std::string&)> handler) const {
-  host_->add_handler(std::move(handler));
+  driver_->add_handler(std::move(handler));
 }
 
 // -- rooms ----------------------------------------------------------------------------------------
@@ -93,20 +94,20 @@ void revocations::add_handler(std::function<void(const std::string&)> handler) c
 room_revocations::room_revocations(server& io, std::size_t pairs_max, const std::string& folder)
     : in_(io.sockets().ref()) {
   const std::string& state_dir = io.parts_->settings.cluster.state_dir;
-  host_ = io.parts_->registry.add_revocations(revocation::room_list, pairs_max, io.cluster(),
-                                              state_dir.empty() ? folder : state_dir);
+  driver_ = io.parts_->registry.add_revocations(revocation::room_list, pairs_max, io.cluster(),
+                                                state_dir.empty() ? folder : state_dir);
 }
 
 task<unconfirmed_nodes> room_revocations::set(const names& users, const names& rooms,
                                               revocations::wall_time until) const {
   auto wrong = check_sizes("user", users, revocation::user_bytes_max);
   if (!wrong) wrong = check_sizes("room", rooms, revocation::room_bytes_max);
-  if (wrong) return begin_revoking(*host_, *wrong, until);
+  if (wrong) return begin_revoking(*driver_, *wrong, until);
   revocation_keys keys;
   for (const std::string& user : users) {
     for (const std::string& room : rooms) keys.push_back(revocation::room_key(user, room));
   }
-  return begin_revoking(*host_, std::move(keys), until);
+  return begin_revoking(*driver_, std::move(keys), until);
 }
 
 task<outcome<room_revocations::names>> room_revocations::covered(std::string user,
@@ -116,25 +117,27 @@ task<outcome<room_revocations::names>> room_revocations::covered(std::string use
   if (user.size() <= revocation::user_bytes_max) {
     for (const std::string& room : rooms) keys.push_back(revocation::room_key(user, room));
   }
-  return covered_at<names>(host_, std::move(user), std::move(keys), iat, [](revocation_keys found) {
-    for (std::string& key : found) key = std::string(revocation::split_room_key(key).second);
-    return found;
-  });
+  return covered_at<names>(driver_, std::move(user), std::move(keys), iat,
+                           [](revocation_keys found) {
+                             for (std::string& key : found)
+                               key = std::string(revocation::split_room_key(key).second);
+                             return found;
+                           });
 }
 
 bool room_revocations::has(std::string_view user, std::string_view room,
                            std::optional<double> iat) const {
   return user.size() <= revocation::user_bytes_max &&
-         host_->has(revocation::room_key(user, room), iat);
+         driver_->has(revocation::room_key(user, room), iat);
 }
 
 std::size_t room_revocations::size() const {
-  return host_->size();
+  return driver_->size();
 }
 
 void room_revocations::add_handler(
     std::function<void(const std::string&, const std::string&)> handler) const {
-  host_->add_handler([handler = std::move(handler)](const std::string& key) {
+  driver_->add_handler([handler = std::move(handler)](const std::string& key) {
     const auto [user, room] = revocation::split_room_key(key);
     handler(std::string(user), std::string(room));
   });

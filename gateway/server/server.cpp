@@ -1,6 +1,6 @@
 #include "gossamer/server.hpp"
 
-#include "actors/entities/entity_host.hpp"
+#include "actors/entities/entity_driver.hpp"
 #include "gateway/http/static_files.hpp"
 #include "gateway/ops/routes.hpp"
 #include "gateway/server/option_table.hpp"
@@ -181,7 +181,7 @@ std::optional<std::string> server::assign_url() const {
   return in ? parts_->assignment.assign_url() : std::nullopt;
 }
 
-std::shared_ptr<detail::entity_host> server::add_entities(detail::entity_definition type) {
+std::shared_ptr<detail::entity_driver> server::add_entities(detail::entity_definition type) {
   return parts_->registry.add_entities(std::move(type));
 }
 

@@ -1,6 +1,6 @@
 #include "gateway/server/server_parts.hpp"
 
-#include "actors/entities/entity_host.hpp"
+#include "actors/entities/entity_driver.hpp"
 #include "gateway/cluster/terms.hpp"
 #include "gateway/control/server_inventory.hpp"
 #include "gateway/http/cors.hpp"

@@ -1,5 +1,5 @@
 // The methods of the public class `presence`.
-#include "actors/presence/presence_host.hpp"
+#include "actors/presence/presence_driver.hpp"
 #include "gateway/server/server_parts.hpp"
 #include "gossamer/presence.hpp"
 
@@ -8,32 +8,32 @@
 namespace gossamer {
 
 presence::presence(server& io, std::string name, const presence_options& how)
-    : in_(io.sockets().ref()), host_(io.parts_->registry.add_presence(std::move(name), how)) {}
+    : in_(io.sockets().ref()), driver_(io.parts_->registry.add_presence(std::move(name), how)) {}
 
 error_code presence::track_json(const socket& who, std::string_view room, std::string_view user,
                                 std::string_view info) const {
-  return host_->track(who.ref(), room, user, info);
+  return driver_->track(who.ref(), room, user, info);
 }
 
 error_code presence::update_json(const socket& who, std::string_view room,
                                  std::string_view info) const {
-  return host_->update(who.ref(), room, info);
+  return driver_->update(who.ref(), room, info);
 }
 
 error_code presence::subscribe(const socket& who, std::string_view room) const {
-  return host_->subscribe(who.ref(), room);
+  return driver_->subscribe(who.ref(), room);
 }
 
 void presence::leave(const socket& who, std::string_view room) const {
-  host_->leave(who.ref(), room);
+  driver_->leave(who.ref(), room);
 }
 
 presence_list presence::list(std::string_view room, std::size_t limit) const {
-  return host_->list(room, limit);
+  return driver_->list(room, limit);
 }
 
 void presence::add_handler(std::function<void(const presence_change&)> handler) const {
-  host_->add_handler(std::move(handler));
+  driver_->add_handler(std::move(handler));
 }
 
 }  // namespace gossamer

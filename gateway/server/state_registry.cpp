@@ -1,7 +1,7 @@
 #include "gateway/server/state_registry.hpp"
 
-#include "actors/entities/entity_host.hpp"
-#include "actors/presence/presence_host.hpp"
+#include "actors/entities/entity_driver.hpp"
+#include "actors/presence/presence_driver.hpp"
 #include "actors/recovery/recovery.hpp"
 #include "actors/revocation/clock_service.hpp"
 #include "actors/revocation/revocation_file.hpp"
@@ -45,7 +45,7 @@ std::future<void> started(const Begin& begin) {
 
 }  // namespace
 
-std::shared_ptr<entity_host> state_registry::add_entities(entity_definition type) {
+std::shared_ptr<entity_driver> state_registry::add_entities(entity_definition type) {
   const std::lock_guard lock(mutex_);
   if (ready_.is_draining()) throw std::logic_error("gossamer: server::entities: the server stops");
   const auto has_name = [&](const auto& one) { return one->definition().name == type.name; };
@@ -55,15 +55,15 @@ std::shared_ptr<entity_host> state_registry::add_entities(entity_definition type
   if (entities_.size() >= entity_types_max) {
     throw std::invalid_argument("gossamer: a server has at most 1024 types of entities");
   }
-  auto made = std::make_shared<entity_host>(
+  auto made = std::make_shared<entity_driver>(
       std::move(type), table_.lanes(), cluster_.services(),
       [this](std::function<void()> what) { return blocking_.run(std::move(what)); });
   made->start();
   return entities_.emplace_back(std::move(made));
 }
 
-std::shared_ptr<presence_host> state_registry::add_presence(std::string name,
-                                                            const presence_options& how) {
+std::shared_ptr<presence_driver> state_registry::add_presence(std::string name,
+                                                              const presence_options& how) {
   constexpr std::size_t name_bytes_max = 256;
   constexpr std::size_t presences_max = 1024;
   const std::lock_guard lock(mutex_);
@@ -80,8 +80,8 @@ std::shared_ptr<presence_host> state_registry::add_presence(std::string name,
   }
   if (wrong != nullptr) throw std::invalid_argument("gossamer: presence '" + name + "': " + wrong);
   auto made =
-      std::make_shared<presence_host>(std::move(name), how.linger, how.snapshot_users_max,
-                                      how.sends_updates, table_.lanes(), cluster_.services());
+      std::make_shared<presence_driver>(std::move(name), how.linger, how.snapshot_users_max,
+                                        how.sends_updates, table_.lanes(), cluster_.services());
   made->start();
   return presences_.emplace_back(std::move(made));
 }
@@ -96,10 +96,9 @@ duration state_registry::clock_skew() const {
   return clocks_->read().skew;
 }
 
-std::shared_ptr<revocation_host> state_registry::add_revocations(const revocation::list_kind& kind,
-                                                                 std::size_t users_max,
-                                                                 cluster_handle members,
-                                                                 const std::string& state_dir) {
+std::shared_ptr<revocation_driver> state_registry::add_revocations(
+    const revocation::list_kind& kind, std::size_t users_max, cluster_handle members,
+    const std::string& state_dir) {
   const std::lock_guard lock(mutex_);
   if (ready_.is_draining()) throw std::logic_error("gossamer: revocations: the server stops");
   if (std::ranges::any_of(revocations_,
@@ -107,25 +106,25 @@ std::shared_ptr<revocation_host> state_registry::add_revocations(const revocatio
     throw std::logic_error("gossamer: revocations: a server has only one list");
   if (users_max == 0 || users_max > 1'000'000)
     throw std::invalid_argument("gossamer: revocations: users_max must be 1 to 1000000");
-  revocation_host::member_source source{[members] { return members.status().lacks_members; },
-                                        std::bind_front(missing_names, std::move(members))};
-  auto made = std::make_shared<revocation_host>(kind, users_max, table_.lanes(),
-                                                cluster_.services(), std::move(source), clocks_);
+  revocation_driver::member_source source{[members] { return members.status().lacks_members; },
+                                          std::bind_front(missing_names, std::move(members))};
+  auto made = std::make_shared<revocation_driver>(kind, users_max, table_.lanes(),
+                                                  cluster_.services(), std::move(source), clocks_);
   revocations_.emplace_back(
       made, state_dir.empty() ? nullptr : std::make_shared<revocation_file>(state_dir, made, log_));
   made->start();
   return made;
 }
 
-std::shared_ptr<history_host> state_registry::add_history(const nsp_ref& in, history_options how,
-                                                          ops::metrics& shown_in) {
+std::shared_ptr<history_driver> state_registry::add_history(const nsp_ref& in, history_options how,
+                                                            ops::metrics& shown_in) {
   const nsp_use use(in);
   std::unique_lock lock(mutex_);
   if (ready_.is_draining() || !use) throw std::logic_error("gossamer: history: the server stops");
   if (in.core->observer != nullptr)
     throw std::logic_error("gossamer: history: a namespace has only one");
   how.nsp = in.core->name();
-  auto made = std::make_shared<history_host>(std::move(how), table_.lanes(), cluster_.services());
+  auto made = std::make_shared<history_driver>(std::move(how), table_.lanes(), cluster_.services());
   made->start();
   in.core->observer = made.get();
   histories_.emplace_back(in, made);
@@ -141,7 +140,7 @@ std::shared_ptr<history_host> state_registry::add_history(const nsp_ref& in, his
   return made;
 }
 
-std::vector<std::shared_ptr<entity_host>> state_registry::entity_types() const {
+std::vector<std::shared_ptr<entity_driver>> state_registry::entity_types() const {
   const std::lock_guard lock(mutex_);
   return entities_;
 }

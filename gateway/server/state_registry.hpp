@@ -25,7 +25,7 @@
 namespace gossamer::detail {
 
 struct entity_definition;
-class entity_host;
+class entity_driver;
 class clock_service;
 class revocation_file;
 
@@ -42,23 +42,22 @@ class state_registry {
 
   /// Errors: throws std::invalid_argument if the name is taken or the limit is reached, and
   /// std::logic_error once the server drains.
-  [[nodiscard]] std::shared_ptr<entity_host> add_entities(entity_definition type);
+  [[nodiscard]] std::shared_ptr<entity_driver> add_entities(entity_definition type);
   /// Errors: as `add_entities`; also std::invalid_argument for a bad `name` or `linger`.
-  [[nodiscard]] std::shared_ptr<presence_host> add_presence(std::string name,
-                                                            const presence_options& how);
+  [[nodiscard]] std::shared_ptr<presence_driver> add_presence(std::string name,
+                                                              const presence_options& how);
   /// Call it once, when the server has its node, and before the other functions.
   void watch_clocks();
   /// How far the member that differs most is ahead of this node.
   [[nodiscard]] duration clock_skew() const;
   /// Errors: as the constructor of `revocations`.
-  [[nodiscard]] std::shared_ptr<revocation_host> add_revocations(const revocation::list_kind& kind,
-                                                                 std::size_t users_max,
-                                                                 cluster_handle members,
-                                                                 const std::string& state_dir);
+  [[nodiscard]] std::shared_ptr<revocation_driver> add_revocations(
+      const revocation::list_kind& kind, std::size_t users_max, cluster_handle members,
+      const std::string& state_dir);
   /// Errors: as the constructor of `history`. The options must be valid.
-  [[nodiscard]] std::shared_ptr<history_host> add_history(const nsp_ref& in, history_options how,
-                                                          ops::metrics& shown_in);
-  [[nodiscard]] std::vector<std::shared_ptr<entity_host>> entity_types() const;
+  [[nodiscard]] std::shared_ptr<history_driver> add_history(const nsp_ref& in, history_options how,
+                                                            ops::metrics& shown_in);
+  [[nodiscard]] std::vector<std::shared_ptr<entity_driver>> entity_types() const;
 
   /// Takes no more sessions from other nodes, and begins to move the entities and histories away.
   void begin_handover();
@@ -82,12 +81,12 @@ class state_registry {
   time_point handover_ends_at_;  // only for the thread that stops the server
   const logger& log_;
   mutable std::mutex mutex_;  // guards the members below
-  std::vector<std::shared_ptr<entity_host>> entities_;
-  std::vector<std::shared_ptr<presence_host>> presences_;
-  std::vector<std::pair<nsp_ref, std::shared_ptr<history_host>>> histories_;
+  std::vector<std::shared_ptr<entity_driver>> entities_;
+  std::vector<std::shared_ptr<presence_driver>> presences_;
+  std::vector<std::pair<nsp_ref, std::shared_ptr<history_driver>>> histories_;
   std::shared_ptr<clock_service> clocks_;
   // A list has no file without a state folder.
-  std::vector<std::pair<std::shared_ptr<revocation_host>, std::shared_ptr<revocation_file>>>
+  std::vector<std::pair<std::shared_ptr<revocation_driver>, std::shared_ptr<revocation_file>>>
       revocations_;
 };
 

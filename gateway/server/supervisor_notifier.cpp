@@ -19,8 +19,8 @@ supervisor_notifier::supervisor_notifier(const notify_options& settings, const s
       delayed_(delayed),
       session_count_(std::move(session_count)) {}
 
-ops::service_state supervisor_notifier::service_state() const {
-  ops::service_state now{ready_.not_ready(), ready_.is_stopping()};
+ops::process_state supervisor_notifier::process_state() const {
+  ops::process_state now{ready_.not_ready(), ready_.is_stopping()};
   const auto timeout = settings_.watchdog / 2;
   now.hangs = timeout.count() != 0 && !hanging_lanes(table_.lanes(), timeout).empty();
   now.clients = session_count_();
@@ -36,7 +36,7 @@ void supervisor_notifier::notify() {
   const std::lock_guard lock(mutex_);
   if (!has_started_) return;
   auto afterwards = notices_;
-  if (ops::send_notice(settings_.socket, afterwards.next(service_state()))) notices_ = afterwards;
+  if (ops::send_notice(settings_.socket, afterwards.next(process_state()))) notices_ = afterwards;
 }
 
 void supervisor_notifier::start() {

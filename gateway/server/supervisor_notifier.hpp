@@ -34,7 +34,7 @@ class supervisor_notifier {
 
  private:
   void notify_again();
-  [[nodiscard]] ops::service_state service_state() const;
+  [[nodiscard]] ops::process_state process_state() const;
 
   const notify_options& settings_;
   const server_core& table_;

@@ -8,7 +8,7 @@ void entity_calls::call(std::uint64_t number, std::string key, bytes request, ti
                         std::vector<std::string> callers) {
   const std::size_t size = key.size() + request.size();
   if (calls_.size() >= limits_.calls_max || bytes_ + size > limits_.bytes_max) {
-    return host_.finished(number, call_status::overloaded, {});
+    return driver_.finished(number, call_status::overloaded, {});
   }
   const shard_index shard = shard_of(key);
   bytes_ += size;
@@ -30,7 +30,7 @@ bool entity_calls::try_send(open_call& one) {
   one.used = target;
   one.what.term = target.term;
   to.sent.insert(one.what.number);
-  host_.send(target.node, one.what);
+  driver_.send(target.node, one.what);
   return true;
 }
 
@@ -62,7 +62,7 @@ void entity_calls::finish(std::uint64_t number, call_status status, bytes answer
   bytes_ -= one.what.key.size() + one.what.request.size();
   (void)take_back(one);
   routes_[one.shard].waiting.erase(number);
-  host_.finished(number, status, std::move(answer));
+  driver_.finished(number, status, std::move(answer));
 }
 
 void entity_calls::on(const node_id& from, const shards_served& m) {
@@ -103,11 +103,11 @@ void entity_calls::end_unreachable(const node_id* lost) {
   for (std::size_t i = 0; i < shard_count; ++i) {
     route& to = routes_[i];
     if (is_lost(to.served)) set_served(to, {});
-    if (is_lost(to.last) || !owners_.is_host(to.last.node)) to.last = {};
-    if (to.served.term != 0 && owners_.is_host(to.served.node)) to.last = to.served;
+    if (is_lost(to.last) || !owners_.is_provider(to.last.node)) to.last = {};
+    if (to.served.term != 0 && owners_.is_provider(to.served.node)) to.last = to.served;
     for (const std::uint64_t number : std::set(to.sent)) {
       const destination& used = calls_.at(number).used;
-      if (is_lost(used) || !owners_.is_host(used.node)) finish(number, call_status::unknown);
+      if (is_lost(used) || !owners_.is_provider(used.node)) finish(number, call_status::unknown);
     }
     send_waiting(static_cast<shard_index>(i));
   }

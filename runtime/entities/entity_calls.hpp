@@ -8,7 +8,7 @@
 // A move waits for running handlers, so the calls that these await must not wait for a move. Such a
 // nested call goes to the node that has served the shard last, and may overtake other calls.
 //
-// Pure. The host must not call it from its own functions.
+// Pure. The driver must not call it from its own functions.
 // Limits: `call_limits`.
 #pragma once
 
@@ -34,7 +34,7 @@ struct call_limits {
 
 class entity_calls {
  public:
-  class host {
+  class driver {
    public:
     /// Sends a message to a node, which may be this node itself.
     virtual void send(const node_id& to, const entity_message& message) = 0;
@@ -42,11 +42,11 @@ class entity_calls {
     virtual void finished(std::uint64_t number, call_status status, bytes answer) = 0;
 
    protected:
-    ~host() = default;
+    ~driver() = default;
   };
   /// `owners` must outlive this.
-  entity_calls(host& owner, const shard_ownership& owners, const call_limits& limits)
-      : host_(owner), owners_(owners), limits_(limits) {}
+  entity_calls(driver& owner, const shard_ownership& owners, const call_limits& limits)
+      : driver_(owner), owners_(owners), limits_(limits) {}
 
   /// Starts a call, which may finish at once. `number` must be higher than that of each earlier
   /// call.
@@ -96,11 +96,11 @@ class entity_calls {
   void send_waiting(shard_index shard);
   /// Takes a call out of `sent`. True if other calls have waited for that.
   [[nodiscard]] bool take_back(open_call& one);
-  /// Ends the sent calls whose node is no host any more, or is `lost`.
+  /// Ends the sent calls whose node is no provider any more, or is `lost`.
   void end_unreachable(const node_id* lost);
   void finish(std::uint64_t number, call_status status, bytes answer = {});
 
-  host& host_;
+  driver& driver_;
   const shard_ownership& owners_;
   const call_limits limits_;
   std::map<std::uint64_t, open_call> calls_;

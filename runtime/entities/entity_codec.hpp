@@ -39,7 +39,7 @@ struct shard_pull {
   shard_index shard = 0;
   bool operator==(const shard_pull&) const = default;
 };
-/// Some entities of a shard, as `sharding::host` has encoded them.
+/// Some entities of a shard, as `sharding::driver` has encoded them.
 struct shard_part {
   shard_index shard = 0;
   bytes entities;

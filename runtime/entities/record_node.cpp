@@ -26,7 +26,7 @@ void record_node::enqueue(const node_id& to, const bytes& encoded) {
   constexpr std::size_t batch_bytes = std::size_t{128} << 10U;
   std::string& batch = batches_[to];
   wire::put_text(batch, encoded.view());
-  if (batch.size() >= batch_bytes) host_.send(to, bytes(batches_.extract(to).mapped()));
+  if (batch.size() >= batch_bytes) driver_.send(to, bytes(batches_.extract(to).mapped()));
 }
 
 void record_node::receive(const node_id& from, std::string_view encoded) {
@@ -36,8 +36,8 @@ void record_node::receive(const node_id& from, std::string_view encoded) {
 
 void record_node::dispatch(const node_id& from, std::string_view encoded) {
   auto read = wire::read_message<record_message>(encoded);
-  // A node that becomes a host later is told that its messages were lost.
-  if (!read || !copies_.is_host(from)) return;
+  // A node that becomes a provider later is told that its messages were lost.
+  if (!read || !copies_.is_provider(from)) return;
   std::visit(
       [&](auto& m) {
         using kind = std::decay_t<decltype(m)>;
@@ -56,13 +56,13 @@ void record_node::dispatch(const node_id& from, std::string_view encoded) {
 time_point record_node::tick(time_point now) {
   copies_.tick(now);
   for (const shard_index shard : std::exchange(sendable_, {})) send_waiting(shard);
-  for (const auto& [to, batch] : std::exchange(batches_, {})) host_.send(to, bytes(batch));
+  for (const auto& [to, batch] : std::exchange(batches_, {})) driver_.send(to, bytes(batch));
   const auto wanted = watched_ & unrestored_;
   for (std::size_t i = 0; wanted.any() && i < shard_count; ++i) {
     const auto shard = static_cast<shard_index>(i);
     if (!wanted[i] || copies_.term_of(shard) == 0) continue;
     unrestored_.reset(i);
-    host_.restore(shard, store_.values(shard));
+    driver_.restore(shard, store_.values(shard));
     return now;  // One shard in each turn keeps the turns short.
   }
   return sendable_.empty() ? copies_.wake() : now;
@@ -108,8 +108,8 @@ void record_node::on(shard_index shard, put_reply m) {
   const auto refusal = found->is_repeated ? write_status::unknown : write_status::refused;
   of.sent.erase(found);
   if (!of.waiting.empty()) sendable_.push_back(shard);
-  host_.written(shard, {m.current.stamp == m.stamp ? write_status::stored : refusal, m.stamp,
-                        std::move(m.current)});
+  driver_.written(shard, {m.current.stamp == m.stamp ? write_status::stored : refusal, m.stamp,
+                          std::move(m.current)});
 }
 
 // -- the owner ------------------------------------------------------------------------------------

@@ -7,8 +7,8 @@
 // The owner is the node that runs the shard's entities, except during a move. A write is repeated
 // at each new owner until one replies; its stamp keeps it from being applied twice.
 //
-// Pure. The host must not call it from its own functions.
-// Limits: `window` writes of a shard are on their way. The host bounds those that wait.
+// Pure. The driver must not call it from its own functions.
+// Limits: `window` writes of a shard are on their way. The driver bounds those that wait.
 #pragma once
 
 #include "runtime/entities/record_store.hpp"
@@ -48,13 +48,13 @@ struct write_result {
   record_value current;
 };
 
-class record_node final : private shards::shard_replication::host {
+class record_node final : private shards::shard_replication::driver {
  public:
   static constexpr std::size_t window = 32;
   /// Of a key and its content.
   static constexpr std::size_t bytes_max = cluster::service_bytes_max - (std::size_t{1} << 20U);
 
-  class host {
+  class driver {
    public:
     /// Never called for this node. It has the messages of one turn, each after its length.
     virtual void send(const node_id& to, bytes encoded) = 0;
@@ -65,11 +65,11 @@ class record_node final : private shards::shard_replication::host {
     virtual void restore(shard_index shard, std::vector<record_value> all) = 0;
 
    protected:
-    ~host() = default;
+    ~driver() = default;
   };
 
-  record_node(host& owner, std::size_t copies, std::uint64_t seed)
-      : host_(owner), random_(seed), copies_(*this, store_, random_, copies) {}
+  record_node(driver& owner, std::size_t copies, std::uint64_t seed)
+      : driver_(owner), random_(seed), copies_(*this, store_, random_, copies) {}
   record_node(const record_node&) = delete;
   record_node& operator=(const record_node&) = delete;
   ~record_node() = default;
@@ -117,7 +117,7 @@ class record_node final : private shards::shard_replication::host {
   void on(const node_id& from, shard_index shard, std::uint64_t term, const record_write& what);
   void on(shard_index shard, put_reply m);
 
-  record_node::host& host_;
+  record_node::driver& driver_;
   seeded_random random_;
   record_store store_;
   shards::shard_replication copies_;

@@ -8,12 +8,12 @@ using cluster::service_state;
 
 // -- the nodes ------------------------------------------------------------------------------------
 
-bool shard_ownership::is_host(const node_id& id) const {
+bool shard_ownership::is_provider(const node_id& id) const {
   const auto* const peer = roster_.find(id);
   return id == roster_.self || (peer != nullptr && peer->serves());
 }
 
-std::vector<node_id> shard_ownership::other_hosts() const {
+std::vector<node_id> shard_ownership::other_providers() const {
   std::vector<node_id> all;
   for (const auto& one : roster_.peers) {
     if (one.serves()) all.push_back(one.id);
@@ -22,19 +22,19 @@ std::vector<node_id> shard_ownership::other_hosts() const {
 }
 
 void shard_ownership::set_roster(const cluster::roster& now, time_point time) {
-  const auto before = other_hosts();
+  const auto before = other_providers();
   for (std::size_t i = 0; i < shard_count && now.merges != roster_.merges; ++i) {
     shard_state& one = shards_[i];
     one.is_doubted = one.is_held || one.is_pulled;
-    if (one.is_held) host_.reload(static_cast<shard_index>(i));
+    if (one.is_held) driver_.reload(static_cast<shard_index>(i));
   }
   const bool has_merged = std::exchange(roster_, now).merges != now.merges;
   for (const node_id& id : before) {
-    if (!is_host(id)) forget(id);
+    if (!is_provider(id)) forget(id);
   }
   change_view(time);
   // A member that has only seemed to have ended does not know that this node took its shards.
-  for (const node_id& id : other_hosts()) {
+  for (const node_id& id : other_providers()) {
     if (has_merged && std::ranges::count(before, id) == 0) tell_served(id);
   }
 }
@@ -51,7 +51,7 @@ void shard_ownership::change_view(time_point now) {
 }
 
 void shard_ownership::lost(const node_id& who, time_point now) {
-  if (!is_host(who)) return;
+  if (!is_provider(who)) return;
   forget(who);
   start_again(now);
 }
@@ -101,9 +101,9 @@ void shard_ownership::claim(time_point now) {
     one.is_claimed = one.may_serve = true;
     made.shards.push_back(static_cast<shard_index>(i));
   }
-  const auto others = other_hosts();
+  const auto others = other_providers();
   unanswered_ = {others.begin(), others.end()};
-  for (const node_id& id : others) host_.send(id, made);
+  for (const node_id& id : others) driver_.send(id, made);
   is_round_open_ = true;
   claim_at_ = now + round_time_max;
   if (others.empty()) end_round(now);
@@ -111,7 +111,7 @@ void shard_ownership::claim(time_point now) {
 
 void shard_ownership::on(const node_id& from, const shard_claim& m, time_point) {
   if (is_closed_) return;  // the claimant must wait until this node has saved its entities and gone
-  clock_ = std::max(clock_ + 1, host_.wall_microseconds());
+  clock_ = std::max(clock_ + 1, driver_.wall_microseconds());
   claim_answer answer{m.round, clock_};
   for (const shard_index i : m.shards) {
     if (m.digest != placement_.digest() || shards_[i].is_busy()) {
@@ -120,7 +120,7 @@ void shard_ownership::on(const node_id& from, const shard_claim& m, time_point) 
       answer.held.push_back(i);
     }
   }
-  host_.send(from, answer);
+  driver_.send(from, answer);
   tell_served(from);
 }
 
@@ -157,10 +157,10 @@ void shard_ownership::advance(time_point now) {
       ++pulls;
       one.is_pulled = true;
       one.is_doubted |= one.is_held || one.holders.size() > 1;
-      host_.send(one.holders.front(), shard_pull{static_cast<shard_index>(i)});
+      driver_.send(one.holders.front(), shard_pull{static_cast<shard_index>(i)});
     } else if (std::exchange(one.may_serve, false)) {
-      if (served.shards.empty()) clock_ = std::max(clock_ + 1, host_.wall_microseconds());
-      if (std::exchange(one.is_doubted, false)) host_.reload(static_cast<shard_index>(i));
+      if (served.shards.empty()) clock_ = std::max(clock_ + 1, driver_.wall_microseconds());
+      if (std::exchange(one.is_doubted, false)) driver_.reload(static_cast<shard_index>(i));
       one.is_held = one.is_settled = true;
       one.term = clock_;
       served.shards.push_back({static_cast<shard_index>(i), one.term});
@@ -169,8 +169,8 @@ void shard_ownership::advance(time_point now) {
     }
   }
   if (served.shards.empty()) return;
-  host_.send(roster_.self, served);
-  for (const node_id& id : other_hosts()) host_.send(id, served);
+  driver_.send(roster_.self, served);
+  for (const node_id& id : other_providers()) driver_.send(id, served);
 }
 
 void shard_ownership::tell_served(const node_id& to) {
@@ -179,7 +179,7 @@ void shard_ownership::tell_served(const node_id& to) {
     if (shards_[i].term != 0)
       served.shards.push_back({static_cast<shard_index>(i), shards_[i].term});
   }
-  if (!served.shards.empty()) host_.send(to, served);
+  if (!served.shards.empty()) driver_.send(to, served);
 }
 
 void shard_ownership::renew(shard_index shard, std::uint64_t term, time_point now) {
@@ -195,13 +195,13 @@ void shard_ownership::renew(shard_index shard, std::uint64_t term, time_point no
 void shard_ownership::on(const node_id& from, const shard_pull& m, time_point) {
   shard_state& one = shards_[m.shard];
   if (is_closed_ || !one.is_held || one.owner != from || one.is_busy()) {
-    return host_.send(from, pull_end{m.shard, false});
+    return driver_.send(from, pull_end{m.shard, false});
   }
   one.term = 0;
   one.is_stopping = true;
   one.target = from;
-  if (std::exchange(one.is_doubted, false)) host_.reload(m.shard);
-  host_.stop_shard(m.shard);
+  if (std::exchange(one.is_doubted, false)) driver_.reload(m.shard);
+  driver_.stop_shard(m.shard);
 }
 
 void shard_ownership::stopped(shard_index shard, const std::vector<bytes>& parts, time_point now) {
@@ -211,12 +211,12 @@ void shard_ownership::stopped(shard_index shard, const std::vector<bytes>& parts
   one.is_held = !target;
   for (const bytes& part : parts) {
     if (target) {
-      host_.send(*target, shard_part{shard, part});
+      driver_.send(*target, shard_part{shard, part});
     } else {
-      host_.import(shard, part);
+      driver_.import(shard, part);
     }
   }
-  if (target) host_.send(*target, pull_end{shard, true});
+  if (target) driver_.send(*target, pull_end{shard, true});
   send_leave_notices();
   advance(now);
 }
@@ -225,7 +225,7 @@ void shard_ownership::on(const node_id& from, const shard_part& m, time_point) {
   shard_state& one = shards_[m.shard];
   if (!one.is_pulled || one.holders.front() != from) return;
   one.is_held = true;
-  host_.import(m.shard, m.entities);
+  driver_.import(m.shard, m.entities);
 }
 
 void shard_ownership::on(const node_id& from, const pull_end& m, time_point now) {
@@ -245,13 +245,13 @@ void shard_ownership::on(const node_id& from, const pull_end& m, time_point now)
 // Nested calls come for as long as this node has a shard.
 void shard_ownership::send_leave_notices() {
   if (!is_leaving_ || std::ranges::any_of(shards_, &shard_state::is_held)) return;
-  for (const node_id& id : other_hosts()) {
-    if (leave_notices_.try_emplace(id, false).second) host_.send(id, leave_notice{false});
+  for (const node_id& id : other_providers()) {
+    if (leave_notices_.try_emplace(id, false).second) driver_.send(id, leave_notice{false});
   }
 }
 
 void shard_ownership::on(const node_id& from, const leave_notice& m, time_point) {
-  if (!m.is_answer) return host_.send(from, leave_notice{true});
+  if (!m.is_answer) return driver_.send(from, leave_notice{true});
   if (const auto asked = leave_notices_.find(from); asked != leave_notices_.end())
     asked->second = true;
 }

@@ -17,7 +17,7 @@
 // changed the store. The shard is then *doubted*: its entities load again, at once and in the next
 // term, and none of them moves on with its old state.
 //
-// Pure. The host must not call it from its own functions.
+// Pure. The driver must not call it from its own functions.
 // Limits: `pulls_max` shards are on their way to this node.
 #pragma once
 
@@ -43,7 +43,7 @@ class shard_ownership {
   static constexpr duration retry_pause = milliseconds(20);
   static constexpr duration round_time_max = seconds(1);
 
-  class host {
+  class driver {
    public:
     /// Sends a message to a node, which may be this node itself.
     virtual void send(const node_id& to, const entity_message& message) = 0;
@@ -57,9 +57,9 @@ class shard_ownership {
     [[nodiscard]] virtual std::uint64_t wall_microseconds() = 0;
 
    protected:
-    ~host() = default;
+    ~driver() = default;
   };
-  explicit shard_ownership(host& owner) : host_(owner) {}
+  explicit shard_ownership(driver& owner) : driver_(owner) {}
 
   void set_roster(const cluster::roster& now, time_point time);
   void lost(const node_id& who, time_point now);
@@ -91,7 +91,7 @@ class shard_ownership {
   [[nodiscard]] bool is_stopping(shard_index shard) const { return shards_[shard].is_stopping; }
   [[nodiscard]] const node_id& owner_of(shard_index shard) const { return shards_[shard].owner; }
   /// True for this node, and for others that have the type.
-  [[nodiscard]] bool is_host(const node_id& id) const;
+  [[nodiscard]] bool is_provider(const node_id& id) const;
 
   void tick(time_point now);
   [[nodiscard]] time_point wake() const { return claim_at_; }
@@ -120,9 +120,9 @@ class shard_ownership {
   void advance(time_point now);
   void tell_served(const node_id& to);
   void send_leave_notices();
-  [[nodiscard]] std::vector<node_id> other_hosts() const;
+  [[nodiscard]] std::vector<node_id> other_providers() const;
 
-  host& host_;
+  driver& driver_;
   cluster::roster roster_;
   shards::shard_placement placement_{1};
   std::array<shard_state, shard_count> shards_;

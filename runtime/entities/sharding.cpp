@@ -5,20 +5,20 @@
 
 namespace gossamer::entities {
 
-sharding::sharding(sharding::host& owner, const call_limits& limits)
-    : host_(owner), limits_(limits), owners_(*this), calls_(*this, owners_, limits) {}
+sharding::sharding(sharding::driver& owner, const call_limits& limits)
+    : driver_(owner), limits_(limits), owners_(*this), calls_(*this, owners_, limits) {}
 
 void sharding::send(const node_id& to, const entity_message& message) {
   if (to == self_) return to_self_.push_back(message);
-  host_.send(to, message);
+  driver_.send(to, message);
 }
 
 void sharding::import(shard_index shard, bytes entities) {
-  host_.import(shard, std::move(entities));
+  driver_.import(shard, std::move(entities));
 }
 
 void sharding::finished(std::uint64_t number, call_status status, bytes answer) {
-  host_.finished(number, status, std::move(answer));
+  driver_.finished(number, status, std::move(answer));
 }
 
 void sharding::deliver_own(time_point now) {
@@ -42,7 +42,7 @@ void sharding::dispatch(const node_id& from, entity_message& message, time_point
             owners_.heard_term(one.term);
             // Another node serves it too, so a new round must fetch that copy.
             const std::uint64_t own = owners_.term_of(one.shard);
-            if (from == self_ && own == one.term) host_.on_served(one.shard, own);
+            if (from == self_ && own == one.term) driver_.on_served(one.shard, own);
             if (from != self_ && owners_.owner_of(one.shard) == self_)
               owners_.renew(one.shard, own, now);
           }
@@ -70,13 +70,14 @@ void sharding::run(const node_id& from, entity_call call) {
   }
   ++running_;
   running_bytes_ += ticket.size_bytes;
-  host_.execute(ticket, shard, std::move(call));
+  driver_.execute(ticket, shard, std::move(call));
 }
 
 void sharding::follow_owners() {
   for (std::size_t i = 0; i < shard_count; ++i) {
     const auto shard = static_cast<shard_index>(i);
-    if (owners_.term_of(shard) != 0 && owners_.owner_of(shard) != self_) host_.on_reassigned(shard);
+    if (owners_.term_of(shard) != 0 && owners_.owner_of(shard) != self_)
+      driver_.on_reassigned(shard);
   }
   calls_.reroute();
 }
@@ -101,7 +102,7 @@ void sharding::receive(const node_id& from, entity_message message, time_point n
 
 void sharding::call(std::uint64_t number, std::string key, bytes request, time_point now,
                     std::vector<std::string> callers) {
-  if (is_closed_) return host_.finished(number, call_status::unavailable, {});
+  if (is_closed_) return driver_.finished(number, call_status::unavailable, {});
   calls_.call(number, std::move(key), std::move(request), now, std::move(callers));
   deliver_own(now);
 }

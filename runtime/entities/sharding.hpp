@@ -1,10 +1,10 @@
 // One type of entities on one node: its shards, its calls, and the calls of others that it runs.
 //
-//     call ──> entity_calls ══> the owner's sharding ──> host: execute ──> executed ══> finished
+//     call ──> entity_calls ══> the owner's sharding ──> driver: execute ──> executed ══> finished
 //
-// Pure. It knows shards and calls, but no entity: those are the host's. The host must not call it
-// from its own functions.
-// Limits: `call_limits` for this node's calls, and twice as much for those that it runs.
+// Pure. It knows shards and calls, but no entity: those are the driver's. The driver must not call
+// it from its own functions. Limits: `call_limits` for this node's calls, and twice as much for
+// those that it runs.
 #pragma once
 
 #include "runtime/entities/entity_calls.hpp"
@@ -23,13 +23,13 @@ struct call_ticket {
   node_id caller;
   std::uint64_t number = 0;
   std::size_t size_bytes = 0;
-  /// A nested call for a shard that stops. Once that has stopped, the host answers `wrong_term`.
+  /// A nested call for a shard that stops. Once that has stopped, the driver answers `wrong_term`.
   bool is_late = false;
 };
 
-class sharding final : private shard_ownership::host, private entity_calls::host {
+class sharding final : private shard_ownership::driver, private entity_calls::driver {
  public:
-  class host {
+  class driver {
    public:
     virtual void send(const node_id& to, const entity_message& message) = 0;
     /// Runs the call after the earlier ones for its key, and then calls `executed`.
@@ -38,7 +38,7 @@ class sharding final : private shard_ownership::host, private entity_calls::host
     virtual void on_served(shard_index /*shard*/, std::uint64_t /*term*/) {}
     /// The shard has another owner, so `stop_shard` follows, or else `on_served`.
     virtual void on_reassigned(shard_index /*shard*/) {}
-    // See shard_ownership::host and entity_calls::host.
+    // See shard_ownership::driver and entity_calls::driver.
     virtual void stop_shard(shard_index shard) = 0;
     virtual void import(shard_index shard, bytes entities) = 0;
     virtual void reload(shard_index shard) = 0;
@@ -46,9 +46,9 @@ class sharding final : private shard_ownership::host, private entity_calls::host
     [[nodiscard]] virtual std::uint64_t wall_microseconds() = 0;
 
    protected:
-    ~host() = default;
+    ~driver() = default;
   };
-  sharding(host& owner, const call_limits& limits);
+  sharding(driver& owner, const call_limits& limits);
   sharding(const sharding&) = delete;
   sharding& operator=(const sharding&) = delete;
   ~sharding() = default;
@@ -69,7 +69,7 @@ class sharding final : private shard_ownership::host, private entity_calls::host
   [[nodiscard]] bool has_left() const {
     return owners_.has_left() && calls_.size() == 0 && running_ == 0;
   }
-  /// Ends this node's open calls, and refuses all later ones. The host must still import entities
+  /// Ends this node's open calls, and refuses all later ones. The driver must still import entities
   /// while `owners().is_moving()`.
   void close(time_point now);
 
@@ -79,18 +79,18 @@ class sharding final : private shard_ownership::host, private entity_calls::host
 
  private:
   void send(const node_id& to, const entity_message& message) override;
-  void stop_shard(shard_index shard) override { host_.stop_shard(shard); }
+  void stop_shard(shard_index shard) override { driver_.stop_shard(shard); }
   void import(shard_index shard, bytes entities) override;
-  void reload(shard_index shard) override { host_.reload(shard); }
+  void reload(shard_index shard) override { driver_.reload(shard); }
   void finished(std::uint64_t number, call_status status, bytes answer) override;
-  [[nodiscard]] std::uint64_t wall_microseconds() override { return host_.wall_microseconds(); }
+  [[nodiscard]] std::uint64_t wall_microseconds() override { return driver_.wall_microseconds(); }
 
   void dispatch(const node_id& from, entity_message& message, time_point now);
   void run(const node_id& from, entity_call call);
   void follow_owners();
   void deliver_own(time_point now);
 
-  sharding::host& host_;
+  sharding::driver& driver_;
   const call_limits limits_;
   node_id self_;
   shard_ownership owners_;

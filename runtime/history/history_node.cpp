@@ -7,8 +7,9 @@
 
 namespace gossamer::room_history {
 
-history_node::history_node(history_node::host& owner, const log_limits& limits, std::uint64_t seed)
-    : host_(owner),
+history_node::history_node(history_node::driver& owner, const log_limits& limits,
+                           std::uint64_t seed)
+    : driver_(owner),
       random_(seed),
       limits_{limits.size, limits.age, limits.bytes_max, limits.copies},
       store_(limits, random_),
@@ -25,7 +26,7 @@ void history_node::set_time(time_point now, wall_time wall) {
 
 void history_node::transmit(const node_id& to, message what) {
   if (to == copies_.roster().self) return to_self_.push_back(std::move(what));
-  host_.send(to, encode(what));
+  driver_.send(to, encode(what));
 }
 
 void history_node::send(const node_id& to, const shards::message& what) {
@@ -33,19 +34,19 @@ void history_node::send(const node_id& to, const shards::message& what) {
 }
 
 void history_node::on_route(shard_index shard) {
-  host_.interrupted(shard);
+  driver_.interrupted(shard);
   calls_.on_route(shard, now_);
 }
 
 void history_node::on_loss(const node_id& who) {
   owed_credit_.erase(who);
   server_.on_loss(who);
-  if (copies_.is_host(who)) transmit(who, limits_);
+  if (copies_.is_provider(who)) transmit(who, limits_);
 }
 
 void history_node::receive(const node_id& from, std::string_view encoded) {
-  // A node that becomes a host later is told that its messages were lost.
-  if (!copies_.is_host(from)) return;
+  // A node that becomes a provider later is told that its messages were lost.
+  if (!copies_.is_provider(from)) return;
   if (auto read = decode(encoded)) dispatch(from, *read);
 }
 
@@ -63,13 +64,13 @@ void history_node::dispatch(const node_id& from, message& what) {
           std::erase_if(m.shards, [this](const shard_progress& one) {
             return copies_.route_of(one.shard).term != one.term;
           });
-          host_.progressed(m);
+          driver_.progressed(m);
         } else if constexpr (std::is_same_v<kind, shared_limits>) {
-          if (m != limits_) host_.differs(m);
+          if (m != limits_) driver_.differs(m);
         } else if constexpr (std::is_same_v<kind, pushes_skipped>) {
           for (std::size_t i = 0; i < shard_count; ++i) {
             const auto shard = static_cast<shard_index>(i);
-            if (copies_.route_of(shard).owner == from) host_.interrupted(shard);
+            if (copies_.route_of(shard).owner == from) driver_.interrupted(shard);
           }
         } else {
           server_.on(from, std::move(m));
@@ -83,7 +84,7 @@ void history_node::take_push(const node_id& from, push news) {
   owed += news.cost_bytes();
   if (owed > log_server::pushed_bytes_max / 16) transmit(from, push_credit{std::exchange(owed, 0)});
   if (copies_.route_of(shards::shard_of(news.room)).term == news.term)
-    host_.deliver(std::move(news));
+    driver_.deliver(std::move(news));
 }
 
 void history_node::call(request what, reply_handler done) {

@@ -4,7 +4,7 @@
 //     done <── call_router <══ reply ════ log_server <══════════ confirmation ══╝
 //     each lane's reader_table <══ push ══╝
 //
-// Pure. The host and the handlers must not call it from their own functions.
+// Pure. The driver and the handlers must not call it from their own functions.
 #pragma once
 
 #include "runtime/history/call_router.hpp"
@@ -16,10 +16,10 @@
 
 namespace gossamer::room_history {
 
-class history_node final : private shards::shard_replication::host {
+class history_node final : private shards::shard_replication::driver {
  public:
   /// Each lane must get these calls and the replies to its fetches in their order.
-  class host {
+  class driver {
    public:
     /// Never called for this node.
     virtual void send(const node_id& to, bytes encoded) = 0;
@@ -33,10 +33,10 @@ class history_node final : private shards::shard_replication::host {
     virtual void differs(const shared_limits& other) = 0;
 
    protected:
-    ~host() = default;
+    ~driver() = default;
   };
 
-  history_node(host& owner, const log_limits& limits, std::uint64_t seed);
+  history_node(driver& owner, const log_limits& limits, std::uint64_t seed);
   history_node(const history_node&) = delete;
   history_node& operator=(const history_node&) = delete;
   ~history_node() = default;
@@ -73,7 +73,7 @@ class history_node final : private shards::shard_replication::host {
   void dispatch(const node_id& from, message& what);
   void take_push(const node_id& from, push news);
 
-  history_node::host& host_;
+  history_node::driver& driver_;
   seeded_random random_;
   time_point now_{};
   time_point progress_at_{};

@@ -155,7 +155,7 @@ void log_server::on_term(shard_index shard) {
 
 void log_server::on_loss(const node_id& who) {
   windows_.erase(who);
-  if (copies_.is_host(who)) return;
+  if (copies_.is_provider(who)) return;
   for (shard_state& one : shards_) {
     if (auto gone = one.watchers.extract(who)) ended_.push_back(std::move(gone.mapped()));
   }

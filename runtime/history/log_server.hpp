@@ -43,7 +43,7 @@ class log_server {
   void on(const node_id& from, request m);
   void on(const node_id& from, const unwatch& m);
   void on(const node_id& from, const push_credit& m);
-  // See shard_replication::host.
+  // See shard_replication::driver.
   void on_confirmed(shard_index shard);
   void on_term(shard_index shard);
   void on_loss(const node_id& who);

@@ -81,7 +81,7 @@ void reader_table::store(feed& in, const log_slice& news, std::uint64_t last) {
     ++offset;
     if (!in.cache.empty() && offset <= in.cache.back().at.offset) continue;
     in.cache.push_back({one, news.head.position_at(offset)});
-    const std::size_t size = 2 * one.content.size() + overhead;  // with the host's form of it
+    const std::size_t size = 2 * one.content.size() + overhead;  // with the driver's form of it
     in.cache_bytes += size;
     cache_bytes_ += size;
   }
@@ -103,7 +103,7 @@ void reader_table::clear_cache(feed& of) {
 
 void reader_table::pushed(const push& what, time_point now) {
   feed* const in = find(what.room);
-  if (in == nullptr) return host_.unwatch(what.room);
+  if (in == nullptr) return driver_.unwatch(what.room);
   if (!in->is_current()) return;  // The answer to its fetch comes later, and has the entry.
   const log_head& next = what.news.head;
   follow_new_log(*in, next);
@@ -118,7 +118,7 @@ void reader_table::pushed(const push& what, time_point now) {
   receivers_.clear();
   for (reader& one : in->live) receivers_.push_back(&one);
   if (!receivers_.empty())
-    host_.send(what.room, is_behind ? uncached : in->cache.back(), receivers_);
+    driver_.send(what.room, is_behind ? uncached : in->cache.back(), receivers_);
   if (in->hook<cached_entry>::is_linked()) return;
   receivers_.size() < in->reader_count ? keep_cache(*in, now + pause_time) : clear_cache(*in);
 }
@@ -131,7 +131,7 @@ void reader_table::fetched(const std::string& room, const reply& what, time_poin
     receivers_.clear();
     for (reader& one : in.blocked) receivers_.push_back(&one);
     for (reader* const one : receivers_) {
-      if (!one->is_removed()) host_.settled(room, *one, what.status);
+      if (!one->is_removed()) driver_.settled(room, *one, what.status);
     }
     return move_to(retrying_, in);
   }
@@ -191,19 +191,19 @@ void reader_table::fetch_or_end(feed& which, wall_time wall) {
   if (which.reader_count == 0) {
     // Otherwise a client that joins and leaves in a loop would cause a fetch each time.
     if (!which.cache.empty()) return;
-    host_.unwatch(*which.room);
+    driver_.unwatch(*which.room);
     auto& feeds = feeds_[shards::shard_of(*which.room)];
     feeds.erase(feeds.find(*which.room));
   } else if (const auto wanted = std::exchange(which.wanted, std::nullopt)) {
     which.is_fetching = true;
     ++which.fetch_count;
-    host_.fetch({operation::fetch,
-                 *which.room,
-                 {},
-                 {0, wanted->after},
-                 wanted->count,
-                 wanted->from_time,
-                 wall});
+    driver_.fetch({operation::fetch,
+                   *which.room,
+                   {},
+                   {0, wanted->after},
+                   wanted->count,
+                   wanted->from_time,
+                   wall});
   } else if (!which.blocked.empty()) {
     retrying_.push_back(which);
   }
@@ -213,7 +213,7 @@ void reader_table::fetch_or_end(feed& which, wall_time wall) {
 
 void reader_table::reset(reader& who, std::uint64_t offset, reply_status why) {
   who.state = placed_at(who.feed_->head, offset);
-  host_.reset(*who.feed_->room, who, why);
+  driver_.reset(*who.feed_->room, who, why);
 }
 
 // A position that the lane does not know may come from a node that is ahead of it. It may
@@ -284,7 +284,7 @@ bool reader_table::check_cursor(reader& who) {
   } else if (!head.has(cursor) && in.is_provisional) {
     move_to(in.blocked, who);
     move_to(due_, in);
-    host_.settled(*in.room, who, reply_status::ok);
+    driver_.settled(*in.room, who, reply_status::ok);
   } else if (!head.has(cursor)) {
     reset(who, in.has_seen_first && head.first == 1 ? 0 : head.end, reply_status::unknown_position);
   } else if (cursor.offset >= head.base && in.continues(cursor.offset)) {
@@ -302,20 +302,20 @@ void reader_table::advance(reader& who, time_point now) {
   feed& in = *who.feed_;
   if (in.cached_until < now) clear_cache(in);
   if (!in.is_current()) return block(who);
-  if (!host_.is_writable(who)) return move_to(paused_, who);
+  if (!driver_.is_writable(who)) return move_to(paused_, who);
   if ((who.state.has_start() && !resolve(who)) || !check_cursor(who)) return;
   who.fetch_ = who.state.quiet_until = 0;
   const std::array<reader*, 1> one{&who};
   for (std::uint64_t offset = who.state.cursor->offset; offset < in.head.end; ++offset) {
     if (!in.continues(offset)) return;
-    host_.send(*in.room, in.cache[offset - in.before_cache()], one);
+    driver_.send(*in.room, in.cache[offset - in.before_cache()], one);
     if (++steps_ >= steps_max || who.is_removed() || who.state.has_start() ||
-        !host_.is_writable(who))
+        !driver_.is_writable(who))
       return;
   }
   who.state.cursor = in.head.position_at(in.head.end);
   move_to(in.live, who);
-  host_.settled(*in.room, who, reply_status::ok);
+  driver_.settled(*in.room, who, reply_status::ok);
 }
 
 time_point reader_table::run(time_point now, wall_time wall) {

@@ -7,7 +7,7 @@
 // A room has one fetch under way, for all its readers. The fetched entries stay for `cache_time`,
 // so that the readers of a reconnect storm share them.
 //
-// Pure. The host may call `add`, `restart` and `remove` from its own functions.
+// Pure. The driver may call `add`, `restart` and `remove` from its own functions.
 // Limits: about `cache_bytes_max` of entries, and `steps_max` entries sent in one `run`.
 #pragma once
 
@@ -60,7 +60,7 @@ class reader_table {
   static constexpr std::size_t cache_bytes_max = std::size_t{16} << 20U;
   static constexpr std::size_t steps_max = 2000;
 
-  /// The host owns it. After `remove` it must live until the table's running function returns.
+  /// The driver owns it. After `remove` it must live until the table's running function returns.
   class reader : public hook<reader> {
    public:
     reader_state state;
@@ -74,10 +74,10 @@ class reader_table {
   struct cached_entry {
     entry value;
     position at;
-    std::shared_ptr<const void> encoded{};  // for the host
+    std::shared_ptr<const void> encoded{};  // for the driver
   };
 
-  class host {
+  class driver {
    public:
     /// Makes this call for its lane, and gives the reply to `fetched`.
     virtual void fetch(request what) = 0;
@@ -92,10 +92,10 @@ class reader_table {
     virtual void settled(const std::string& room, reader& who, reply_status how) = 0;
 
    protected:
-    ~host() = default;
+    ~driver() = default;
   };
 
-  reader_table(host& owner, const log_limits& limits) : host_(owner), limits_(limits) {}
+  reader_table(driver& owner, const log_limits& limits) : driver_(owner), limits_(limits) {}
 
   /// A reader with neither a start nor a cursor begins now.
   void add(reader& who, std::string_view room, wall_time now);
@@ -169,7 +169,7 @@ class reader_table {
   void reset(reader& who, std::uint64_t offset, reply_status why);
   void advance(reader& who, time_point now);
 
-  host& host_;
+  driver& driver_;
   const log_limits limits_;
   list_of<reader> ready_;
   list_of<reader> paused_;

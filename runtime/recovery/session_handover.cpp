@@ -18,8 +18,8 @@ void each_erasable(Map& all, Visit visit) {
 
 }  // namespace
 
-session_handover::session_handover(host& owner, lane_index lane, std::uint64_t first_number)
-    : host_(owner), lane_(static_cast<std::uint64_t>(lane)), last_number_(first_number) {}
+session_handover::session_handover(driver& owner, lane_index lane, std::uint64_t first_number)
+    : driver_(owner), lane_(static_cast<std::uint64_t>(lane)), last_number_(first_number) {}
 
 std::uint64_t session_handover::next_number() {
   return (++last_number_ << lane_bits) | lane_;
@@ -165,14 +165,14 @@ void session_handover::probe_origins(time_point now) {
     if (!is_due(one)) continue;
     for (const node_id& id : one.origins) {
       if (one.stamps.contains(id) || needs_barrier(one, id) || !asked.insert(id).second) continue;
-      host_.request_barrier(id, {one.batch.nsp, roster_.self, lane_, lane_});
+      driver_.request_barrier(id, {one.batch.nsp, roster_.self, lane_, lane_});
     }
   }
   for (auto& [number, one] : taken_) {
     if (!is_due(one) || now > one.accepted_at + timeouts::node_answer()) continue;
     barriers_seen seen{*one.its_number, {}};
     for (const auto& [id, stamp] : one.stamps) seen.origins.push_back(id);
-    host_.send(one.peer, seen);
+    driver_.send(one.peer, seen);
   }
 }
 
@@ -183,8 +183,8 @@ time_point session_handover::wake() const {
 // -- looking for a session ------------------------------------------------------------------------
 
 void session_handover::fetch(const session_claim& claim, std::uint64_t waiter, time_point now) {
-  if (roster_.any(service_state::unsupported)) return host_.fetched(waiter, fetch_result::absent);
-  if (fetches_.size() >= fetches_max) return host_.fetched(waiter, fetch_result::try_later);
+  if (roster_.any(service_state::unsupported)) return driver_.fetched(waiter, fetch_result::absent);
+  if (fetches_.size() >= fetches_max) return driver_.fetched(waiter, fetch_result::try_later);
   const auto number = next_number();
   auto& open = fetches_[number];
   open = {waiter, {}, fetch_result::absent, wake_by(now + timeouts::node_answer()), claim};
@@ -198,7 +198,7 @@ void session_handover::fetch(const session_claim& claim, std::uint64_t waiter, t
   } else {
     open.unanswered.insert(first->id);
     open.ask_others_at = wake_by(now + timeouts::first_node());
-    host_.send(first->id, find_session{number, claim, now});
+    driver_.send(first->id, find_session{number, claim, now});
   }
   if (open.unanswered.empty()) on({}, no_session{number, false}, now);
 }
@@ -211,12 +211,12 @@ void session_handover::ask_others(std::uint64_t number, pending_fetch& open, tim
     open.result = fetch_result::unanswered;
   for (const auto& one : roster_.peers) {
     if (one.serves() && open.unanswered.insert(one.id).second)
-      host_.send(one.id, find_session{number, *claim, now});
+      driver_.send(one.id, find_session{number, *claim, now});
   }
 }
 
 void session_handover::end_fetch(std::uint64_t number, fetch_result how) {
-  host_.fetched(fetches_.extract(number).mapped().waiter, how);
+  driver_.fetched(fetches_.extract(number).mapped().waiter, how);
 }
 
 void session_handover::on(const node_id& from, const no_session& m, time_point now) {
@@ -235,13 +235,13 @@ void session_handover::on(const node_id& from, const no_session& m, time_point n
 }
 
 void session_handover::on(const node_id& from, const find_session& m, time_point now) {
-  auto found = host_.reserve(m.claim);
+  auto found = driver_.reserve(m.claim);
   if (auto* const session = std::get_if<offered_session>(&found)) {
     return offer(from, m.target_number, true, {m.claim.nsp, {std::move(*session)}}, now);
   }
   // A leaving node may have given it to one that has answered already.
   const bool try_later = std::get<fetch_result>(found) == fetch_result::try_later || is_leaving_;
-  host_.send(from, no_session{m.target_number, try_later});
+  driver_.send(from, no_session{m.target_number, try_later});
 }
 
 // -- the source -----------------------------------------------------------------------------------
@@ -249,7 +249,7 @@ void session_handover::on(const node_id& from, const find_session& m, time_point
 void session_handover::offer(const node_id& to, std::uint64_t number, bool is_asked_for,
                              session_batch batch, time_point now) {
   const auto own = next_number();
-  host_.send(to, session_offer{number, own, is_asked_for, batch});
+  driver_.send(to, session_offer{number, own, is_asked_for, batch});
   given_.emplace(
       own, transfer{to, std::move(batch), wake_by(now + timeouts::transfer_step()), is_asked_for});
 }
@@ -276,7 +276,7 @@ void session_handover::on(const node_id&, const barriers_seen& m, time_point now
 
 void session_handover::on(const node_id& from, offer_accepted& m, time_point now) {
   const auto given = find(given_, m.number, from);
-  if (given == given_.end()) return host_.send(from, transfer_cancelled{m.target_number, true});
+  if (given == given_.end()) return driver_.send(from, transfer_cancelled{m.target_number, true});
   transfer& one = given->second;
   if (one.its_number) return;
   one.its_number = m.target_number;
@@ -289,7 +289,7 @@ void session_handover::on(const node_id& from, offer_accepted& m, time_point now
     one.until += timeouts::living_answer();
     one.probe_at = wake_by(now + timeouts::origin_probe());
   }
-  host_.send_barrier(from, one.batch.nsp, m.target_number, m.number);
+  driver_.send_barrier(from, one.batch.nsp, m.target_number, m.number);
 }
 
 // The events of an origin without a barrier are divided at this node's own barrier.
@@ -311,9 +311,9 @@ void session_handover::commit_if_ready(transfers::iterator given, time_point now
   transfer& one = given->second;
   if (one.is_committed || awaits_barriers(one, now)) return;
   auto cuts = one.knows_cursors ? std::optional(cut_at_source(one)) : std::nullopt;
-  auto states = host_.take(one.batch, one.stamps, one.peer, one.knows_cursors);
+  auto states = driver_.take(one.batch, one.stamps, one.peer, one.knows_cursors);
   if (!states) return cancel_given(given, now);
-  host_.send(one.peer, transfer_committed{*one.its_number, std::move(*states), std::move(cuts)});
+  driver_.send(one.peer, transfer_committed{*one.its_number, std::move(*states), std::move(cuts)});
   one.is_committed = true;
   one.until = now + timeouts::transfer();
 }
@@ -321,8 +321,8 @@ void session_handover::commit_if_ready(transfers::iterator given, time_point now
 void session_handover::cancel_given(transfers::iterator given, time_point now) {
   const transfer one = std::move(given_.extract(given).mapped());
   if (one.is_committed) return;
-  host_.release(one.batch, false);
-  if (one.its_number) host_.send(one.peer, transfer_cancelled{*one.its_number, true});
+  driver_.release(one.batch, false);
+  if (one.its_number) driver_.send(one.peer, transfer_cancelled{*one.its_number, true});
   is_exhausted_ = false;
   if (is_leaving_) give_at_ = now + retry_pause;
 }
@@ -376,7 +376,7 @@ void session_handover::give_more(time_point now) {
   if (give_at_ && now < *give_at_) return;
   give_at_.reset();
   while (may_give_more()) {
-    auto batch = host_.reserve_batch(batch_sessions_max);
+    auto batch = driver_.reserve_batch(batch_sessions_max);
     is_exhausted_ = batch.sessions.empty();
     if (is_exhausted_) return;
     if (const auto to = next_target(batch.nsp)) {
@@ -384,7 +384,7 @@ void session_handover::give_more(time_point now) {
       continue;
     }
     const bool may_find_target = roster_.any(service_state::unknown);
-    host_.release(batch, !may_find_target);
+    driver_.release(batch, !may_find_target);
     if (may_find_target) return;
   }
 }
@@ -402,16 +402,19 @@ void session_handover::on(const node_id& from, session_offer& m, time_point now)
     m.is_asked_for = false;
   }
   // A move during a fault can cause a gap, so no session comes for a client that has given up.
-  const auto is_awaited = [this](const offered_session& one) { return host_.is_awaited(one.pid); };
+  const auto is_awaited = [this](const offered_session& one) {
+    return driver_.is_awaited(one.pid);
+  };
   if (roster_.find(from) == nullptr ||
       (is_late && (!takes_ || std::ranges::none_of(m.batch.sessions, is_awaited)))) {
     answer = fetch_result::try_later;
   } else if (m.is_asked_for || takes_) {
-    answer = host_.prepare(m.batch, m.is_asked_for);
+    answer = driver_.prepare(m.batch, m.is_asked_for);
   }
   if (answer != fetch_result::arrived) {
     if (asked != fetches_.end()) end_fetch(m.number, answer);
-    return host_.send(from, transfer_cancelled{m.source_number, answer == fetch_result::try_later});
+    return driver_.send(from,
+                        transfer_cancelled{m.source_number, answer == fetch_result::try_later});
   }
   transfer taken{from,           std::move(m.batch), wake_by(now + timeouts::transfer()),
                  m.is_asked_for, m.source_number,    origins()};
@@ -424,10 +427,10 @@ void session_handover::on(const node_id& from, session_offer& m, time_point now)
 void session_handover::accept(std::uint64_t number, transfer taken) {
   const cluster::barrier_request request{taken.batch.nsp, taken.peer, *taken.its_number, number};
   for (const auto& one : roster_.peers) {
-    if (one.id != taken.peer) host_.request_barrier(one.id, request);
+    if (one.id != taken.peer) driver_.request_barrier(one.id, request);
   }
-  host_.send_barrier(taken.peer, request.nsp, request.source_number, number);
-  host_.send(taken.peer, offer_accepted{request.source_number, number, taken.origins, true});
+  driver_.send_barrier(taken.peer, request.nsp, request.source_number, number);
+  driver_.send(taken.peer, offer_accepted{request.source_number, number, taken.origins, true});
   taken_.emplace(number, std::move(taken));
 }
 
@@ -466,17 +469,17 @@ void session_handover::install_if_ready(transfers::iterator taken, time_point no
     cut.has_barrier = cut.has_barrier && has_come;
     if (!cut.has_barrier) one.stamps.erase(cut.origin);
   }
-  host_.install(one.batch, std::move(one.states), one.stamps,
-                {std::move(one.cuts), std::move(one.heard)});
-  host_.send(one.peer, transfer_done{*one.its_number});
-  if (one.is_asked_for) host_.fetched(one.waiter, fetch_result::arrived);
+  driver_.install(one.batch, std::move(one.states), one.stamps,
+                  {std::move(one.cuts), std::move(one.heard)});
+  driver_.send(one.peer, transfer_done{*one.its_number});
+  if (one.is_asked_for) driver_.fetched(one.waiter, fetch_result::arrived);
 }
 
 void session_handover::cancel_taken(transfers::iterator taken) {
   const transfer one = std::move(taken_.extract(taken).mapped());
-  host_.discard(one.batch);
-  if (one.its_number) host_.send(one.peer, transfer_cancelled{*one.its_number, true});
-  if (one.is_asked_for) host_.fetched(one.waiter, fetch_result::try_later);
+  driver_.discard(one.batch);
+  if (one.its_number) driver_.send(one.peer, transfer_cancelled{*one.its_number, true});
+  if (one.is_asked_for) driver_.fetched(one.waiter, fetch_result::try_later);
 }
 
 }  // namespace gossamer::session_recovery

@@ -18,7 +18,7 @@
 // the transfer is tried again. After the commit a failure of the target ends the sessions. So they
 // are never on two nodes.
 //
-// Pure: one for each lane. The host must not call it from its own functions.
+// Pure: one for each lane. The driver must not call it from its own functions.
 // Limits: `fetches_max` clients wait; a leaving lane has `batches_max` batches, or about
 // `given_sessions_max` sessions, under way.
 #pragma once
@@ -41,7 +41,7 @@
 
 namespace gossamer::session_recovery {
 
-/// For each origin, the host's stamp of its first event after the barrier.
+/// For each origin, the driver's stamp of its first event after the barrier.
 using barrier_stamps = std::map<node_id, std::uint64_t>;
 
 enum class fetch_result : std::uint8_t {
@@ -68,7 +68,7 @@ class session_handover {
   }
 
   /// Provides the lane's sessions, and sends messages to other nodes.
-  class host {
+  class driver {
    public:
     /// Keeps the session from all other claims, and describes it.
     [[nodiscard]] virtual std::variant<offered_session, fetch_result> reserve(
@@ -106,11 +106,11 @@ class session_handover {
                               std::uint64_t own_number) = 0;
 
    protected:
-    ~host() = default;
+    ~driver() = default;
   };
 
   /// `first_number` is random, so that nodes which hear each other's barriers ignore them.
-  session_handover(host& owner, lane_index lane, std::uint64_t first_number);
+  session_handover(driver& owner, lane_index lane, std::uint64_t first_number);
 
   /// The peers are all origins of broadcasts, whether they have the service or not.
   void set_roster(const cluster::roster& now, time_point time);
@@ -124,7 +124,7 @@ class session_handover {
   void barrier(const node_id& origin, std::uint64_t number, std::uint64_t stamp, time_point now,
                const origin_serials& heard = {});
 
-  /// Looks for the session on the other nodes. The result goes to `host::fetched` with `waiter`,
+  /// Looks for the session on the other nodes. The result goes to `driver::fetched` with `waiter`,
   /// perhaps at once.
   void fetch(const session_claim& claim, std::uint64_t waiter, time_point now);
   /// Takes no sessions of leaving nodes any more.
@@ -177,7 +177,7 @@ class session_handover {
   void on(const node_id& from, transfer_committed& m, time_point now);
   void on(const node_id& from, const transfer_done& m, time_point now);
   void on(const node_id& from, const barriers_seen& m, time_point now);
-  void on(const node_id&, const session_events&, time_point) {}  // The host takes these.
+  void on(const node_id&, const session_events&, time_point) {}  // The driver takes these.
 
   [[nodiscard]] std::uint64_t next_number();
   [[nodiscard]] std::vector<node_id> origins() const;
@@ -204,7 +204,7 @@ class session_handover {
   void give_more(time_point now);
   [[nodiscard]] std::optional<node_id> next_target(const std::string& nsp);
 
-  host& host_;
+  driver& driver_;
   const std::uint64_t lane_;
   std::uint64_t last_number_;
   cluster::roster roster_;

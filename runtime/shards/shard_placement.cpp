@@ -12,15 +12,15 @@
 namespace gossamer::shards {
 
 void shard_placement::update(const cluster::roster& now, bool is_leaving) {
-  std::map<node_id, bool> hosts{{now.self, is_leaving}};
+  std::map<node_id, bool> providers{{now.self, is_leaving}};
   for (const auto& one : now.peers) {
-    if (one.serves()) hosts[one.id] = one.state == cluster::service_state::leaving;
+    if (one.serves()) providers[one.id] = one.state == cluster::service_state::leaving;
   }
-  const bool all_leave = std::ranges::all_of(hosts, [](const auto& one) { return one.second; });
+  const bool all_leave = std::ranges::all_of(providers, [](const auto& one) { return one.second; });
   std::string described;
   std::vector<std::string> names;
   std::vector<node_id> ids;
-  for (const auto& [id, leaves] : hosts) {
+  for (const auto& [id, leaves] : providers) {
     described += id.text() + (leaves ? '-' : '+');
     if (leaves && !all_leave) continue;
     names.push_back(id.text());

@@ -20,17 +20,17 @@ constexpr auto all_shards = [] {
 
 void shard_replication::set_roster(const cluster::roster& now) {
   const cluster::roster before = std::exchange(roster_, now);
-  const std::set<node_id> earlier = std::exchange(hosts_, {});
+  const std::set<node_id> earlier = std::exchange(providers_, {});
   const bool is_renewed = before.self != now.self;
   std::set<node_id> met;
   for (const auto& one : now.peers) {
     has_node_returned_ |= std::ranges::binary_search(before.absent, one.id);
     if (!one.serves()) continue;
-    hosts_.insert(one.id);
+    providers_.insert(one.id);
     if (is_renewed || !earlier.contains(one.id)) met.insert(one.id);
   }
   for (const node_id& id : earlier) {
-    if (is_host(id) && !is_renewed) continue;
+    if (is_provider(id) && !is_renewed) continue;
     if (before.find(id)->state != service_state::leaving) ++failed_count_;
     forget(id);
   }
@@ -68,13 +68,13 @@ void shard_replication::change_view(const std::set<node_id>& after_loss) {
 }
 
 void shard_replication::lost(const node_id& who) {
-  if (!is_host(who)) return;
+  if (!is_provider(who)) return;
   forget(who);
   start_survey(survey_cause::repeat, {who});
 }
 
 void shard_replication::doubt_terms() {
-  if (hosts_.empty()) return;
+  if (providers_.empty()) return;
   for (const shard_index i : all_shards) end_term(i);
 }
 
@@ -83,8 +83,8 @@ void shard_replication::forget(const node_id& who) {
     if (std::ranges::count(shards_[i].replicas, who) != 0) end_term(i);
     if (shards_[i].served_at.owner == who) set_route(i, {who, 0});
   }
-  if (!is_host(who)) uninformed_.erase(who);
-  host_.on_loss(who);
+  if (!is_provider(who)) uninformed_.erase(who);
+  driver_.on_loss(who);
 }
 
 void shard_replication::end_term(shard_index shard) {
@@ -92,13 +92,13 @@ void shard_replication::end_term(shard_index shard) {
   if (one.stage != phase::serving) return;
   one.stage = phase::waiting;
   needs_survey_ = true;
-  host_.on_term(shard);
+  driver_.on_term(shard);
   set_route(shard, {one.served_at.owner, 0});
 }
 
 void shard_replication::set_route(shard_index shard, const route& to) {
   shards_[shard].was_served |= to.term != 0;
-  if (std::exchange(shards_[shard].served_at, to) != to) host_.on_route(shard);
+  if (std::exchange(shards_[shard].served_at, to) != to) driver_.on_route(shard);
 }
 
 void shard_replication::receive(const node_id& from, const message& what) {
@@ -119,12 +119,13 @@ void shard_replication::start_survey(survey_cause cause, const std::set<node_id>
     waiting_.push_back(i);
   }
   unanswered_.clear();
-  for (const node_id& id : hosts_) ask(id, after_loss.contains(id) ? survey_cause::loss : cause);
+  for (const node_id& id : providers_)
+    ask(id, after_loss.contains(id) ? survey_cause::loss : cause);
 }
 
 void shard_replication::ask(const node_id& who, survey_cause cause) {
   unanswered_[who] = ++last_survey_;
-  host_.send(who, survey{last_survey_, placement_.digest(), cause});
+  driver_.send(who, survey{last_survey_, placement_.digest(), cause});
 }
 
 void shard_replication::on(const node_id& from, const survey& m) {
@@ -141,7 +142,7 @@ void shard_replication::on(const node_id& from, const survey& m) {
     shards_[i].writer = from;
     if (shards_[i].own.term != 0) held.copies.push_back({i, shards_[i].own});
   }
-  host_.send(from, held);
+  driver_.send(from, held);
 }
 
 void shard_replication::on(const node_id& from, const report& m) {
@@ -168,7 +169,7 @@ void shard_replication::tick(time_point now) {
   if (needs_survey_) start_survey(survey_cause::repeat);
   if (now >= survey_at_) {
     for (const auto& [id, number] : unanswered_)
-      host_.send(id, survey{number, placement_.digest()});
+      driver_.send(id, survey{number, placement_.digest()});
   }
   if (unanswered_.empty() || now >= survey_at_) survey_at_ = time_point::max();
   if (!unanswered_.empty()) survey_at_ = std::min(survey_at_, now + survey_interval);
@@ -177,12 +178,12 @@ void shard_replication::tick(time_point now) {
   if (!knows_all_copies()) return;
   while (!waiting_.empty() && takeover_count_ < takeovers_max) {
     const auto awaited =
-        std::ranges::find_if(waiting_, [this](shard_index i) { return host_.is_awaited(i); });
+        std::ranges::find_if(waiting_, [this](shard_index i) { return driver_.is_awaited(i); });
     if (awaited != waiting_.end()) std::rotate(awaited, std::next(awaited), waiting_.end());
     take_over(waiting_.back());
     waiting_.pop_back();
   }
-  announce(hosts_, std::exchange(unannounced_, {}));
+  announce(providers_, std::exchange(unannounced_, {}));
   if (!uninformed_.empty()) announce(std::exchange(uninformed_, {}), all_shards);
 }
 
@@ -198,7 +199,7 @@ void shard_replication::announce(const std::set<node_id>& to, std::span<const sh
     if (term_of(i) != 0) served.shards.push_back({i, shards_[i].own});
   }
   if (served.shards.empty()) return;
-  for (const node_id& id : to) host_.send(id, served);
+  for (const node_id& id : to) driver_.send(id, served);
 }
 
 // -- the takeover ---------------------------------------------------------------------------------
@@ -229,7 +230,7 @@ void shard_replication::pull_next(shard_index shard) {
   shard_state& one = shards_[shard];
   if (!one.sources.empty()) {
     const node_id& source = one.sources.back();
-    return host_.send(source, pull{shard, one.term, one.copies[source], one.cursor});
+    return driver_.send(source, pull{shard, one.term, one.copies[source], one.cursor});
   }
   one.stage = phase::copying;
   one.opening = store_.open(shard);
@@ -241,8 +242,8 @@ void shard_replication::pull_next(shard_index shard) {
 void shard_replication::on(const node_id& from, const pull& m) {
   const shard_state& one = shards_[m.shard];
   if (one.writer != from || one.own != m.version)
-    return host_.send(from, confirmation{m.shard, m.term, {}});
-  host_.send(from, pulled{m.shard, m.term, store_.page(m.shard, m.cursor)});
+    return driver_.send(from, confirmation{m.shard, m.term, {}});
+  driver_.send(from, pulled{m.shard, m.term, store_.page(m.shard, m.cursor)});
 }
 
 void shard_replication::on(const node_id& from, const pulled& m) {
@@ -262,23 +263,23 @@ void shard_replication::copy_next(shard_index shard) {
   if (target == one.replicas.end()) return serve(shard);
   const copy_version has = one.copies[*target];
   if (std::exchange(one.has_sent_pages, false) || has == one.merged)
-    return host_.send(*target, update{shard, one.term, has, one.own, one.opening});
+    return driver_.send(*target, update{shard, one.term, has, one.own, one.opening});
   shard_page page = store_.page(shard, one.cursor);
   one.cursor = std::move(page.next);
   one.has_sent_pages = one.cursor.empty();
-  host_.send(*target, update{shard, one.term, has, {new_term(), 0}, std::move(page.data)});
+  driver_.send(*target, update{shard, one.term, has, {new_term(), 0}, std::move(page.data)});
 }
 
 void shard_replication::serve(shard_index shard) {
   shard_state& one = shards_[shard];
   for (const auto& [id, version] : one.copies) {
-    if (version != one.own) host_.send(id, update{shard, one.term, version, {}, {}});
+    if (version != one.own) driver_.send(id, update{shard, one.term, version, {}, {}});
   }
   std::erase_if(one.copies, [&one](const auto& copy) { return copy.second != one.own; });
   --takeover_count_;
   one.stage = phase::serving;
   unannounced_.push_back(shard);
-  host_.on_term(shard);
+  driver_.on_term(shard);
   set_route(shard, {roster_.self, one.term});
 }
 
@@ -288,17 +289,17 @@ void shard_replication::write(shard_index shard, const bytes& data) {
   shard_state& one = shards_[shard];
   const copy_version before{one.term, one.own.writes++};
   for (const node_id& id : one.replicas)
-    host_.send(id, update{shard, one.term, before, one.own, data});
+    driver_.send(id, update{shard, one.term, before, one.own, data});
 }
 
 void shard_replication::on(const node_id& from, const update& m) {
   shard_state& one = shards_[m.shard];
   if (one.writer != from || one.own != m.from)
-    return host_.send(from, confirmation{m.shard, m.term, {}});
+    return driver_.send(from, confirmation{m.shard, m.term, {}});
   one.own = m.to;
   if (m.to.term == 0) return store_.drop(m.shard);
   store_.apply(m.shard, m.data);
-  host_.send(from, confirmation{m.shard, m.term, m.to});
+  driver_.send(from, confirmation{m.shard, m.term, m.to});
 }
 
 void shard_replication::on(const node_id& from, const confirmation& m) {
@@ -310,7 +311,7 @@ void shard_replication::on(const node_id& from, const confirmation& m) {
   }
   if (one.stage == phase::pulling || !one.copies.contains(from)) return;
   one.copies[from] = m.version;
-  one.stage == phase::copying ? copy_next(m.shard) : host_.on_confirmed(m.shard);
+  one.stage == phase::copying ? copy_next(m.shard) : driver_.on_confirmed(m.shard);
 }
 
 std::uint64_t shard_replication::confirmed(shard_index shard) const {

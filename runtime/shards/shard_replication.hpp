@@ -11,8 +11,8 @@
 // taken over again only if a report shows a copy of another term. Announcements wait for the
 // survey, so that a node which returns from a partition does not write to an outdated copy.
 //
-// Pure. Limits: this node takes over `takeovers_max` shards at a time, each page by page. The host
-// bounds its unconfirmed writes.
+// Pure. Limits: this node takes over `takeovers_max` shards at a time, each page by page. The
+// driver bounds its unconfirmed writes.
 #pragma once
 
 #include "runtime/base/random.hpp"
@@ -58,7 +58,7 @@ class shard_replication {
   static constexpr duration reunion_time = seconds(5);
 
   /// Its functions may call only the constant ones of `shard_replication`.
-  class host {
+  class driver {
    public:
     /// Never called for this node.
     virtual void send(const node_id& to, const message& what) = 0;
@@ -68,13 +68,13 @@ class shard_replication {
     virtual void on_term(shard_index shard) = 0;
     /// `route_of` has changed. Requests on the earlier route may get no answer.
     virtual void on_route(shard_index shard) = 0;
-    /// Messages to or from this node may be lost, or it is no host any more.
+    /// Messages to or from this node may be lost, or it is no provider any more.
     virtual void on_loss(const node_id& who) = 0;
     /// True if the shard should be taken over before those for which nobody waits.
     [[nodiscard]] virtual bool is_awaited(shard_index /*shard*/) const { return false; }
 
    protected:
-    ~host() = default;
+    ~driver() = default;
   };
   /// Where a shard is served. The term is 0 while that is unknown.
   struct route {
@@ -83,14 +83,14 @@ class shard_replication {
     bool operator==(const route&) const = default;
   };
 
-  shard_replication(host& owner, shard_store& store, random_source& random, std::size_t copies)
-      : host_(owner), store_(store), random_(random), copies_(copies), placement_(copies) {}
+  shard_replication(driver& owner, shard_store& store, random_source& random, std::size_t copies)
+      : driver_(owner), store_(store), random_(random), copies_(copies), placement_(copies) {}
 
   void set_roster(const cluster::roster& now);
   void lost(const node_id& who);
   /// Another node may have taken over. Ends all terms, so that reads and writes wait for a survey.
   void doubt_terms();
-  /// `from` must be a host.
+  /// `from` must be a provider.
   void receive(const node_id& from, const message& what);
   /// Call it soon after the other functions, and at `wake`.
   void tick(time_point now);
@@ -100,7 +100,7 @@ class shard_replication {
   [[nodiscard]] std::uint64_t term_of(shard_index shard) const {
     return shards_[shard].stage == phase::serving ? shards_[shard].term : 0;
   }
-  /// Sends the replicas a change that the host has made to this node's copy.
+  /// Sends the replicas a change that the driver has made to this node's copy.
   void write(shard_index shard, const bytes& data);
   /// The number of writes in this term, and of those that all replicas have.
   [[nodiscard]] std::uint64_t written(shard_index shard) const { return shards_[shard].own.writes; }
@@ -114,7 +114,7 @@ class shard_replication {
 
   [[nodiscard]] const cluster::roster& roster() const { return roster_; }
   /// True for other nodes that have the service.
-  [[nodiscard]] bool is_host(const node_id& id) const { return hosts_.contains(id); }
+  [[nodiscard]] bool is_provider(const node_id& id) const { return providers_.contains(id); }
   [[nodiscard]] std::size_t served_count() const;
   /// This node's shards that it is taking over, or whose holders are too few since a node failed.
   [[nodiscard]] std::size_t underreplicated_count() const;
@@ -163,14 +163,14 @@ class shard_replication {
   void on(const node_id& from, const confirmation& m);
   void on(const node_id& from, const announcement& m);
 
-  host& host_;
+  driver& driver_;
   shard_store& store_;
   random_source& random_;
   const std::size_t copies_;
   shard_placement placement_;
   cluster::roster roster_;
-  std::set<node_id> hosts_;
-  std::size_t failed_count_ = 0;  // hosts that have gone without leaving, and were not replaced
+  std::set<node_id> providers_;
+  std::size_t failed_count_ = 0;  // providers that have gone without leaving, and were not replaced
   std::array<shard_state, shard_count> shards_;
   std::map<node_id, std::uint64_t> unanswered_;  // the numbers of their surveys
   std::uint64_t last_survey_ = 0;

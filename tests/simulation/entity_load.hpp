@@ -21,7 +21,7 @@
 
 namespace gossamer::simulation {
 
-class entity_load final : public cluster::service, private entities::sharding::host {
+class entity_load final : public cluster::service, private entities::sharding::driver {
  public:
   static constexpr const char* name = "entities";
   /// The state of this entity needs several parts of a service's message.

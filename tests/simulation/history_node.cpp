@@ -30,7 +30,7 @@ struct history_node::service final : cluster::service {
   history_node& of;
 };
 
-struct history_node::lane final : reader_table::host {
+struct history_node::lane final : reader_table::driver {
   using reader = reader_table::reader;
 
   lane(history_node& its_node, std::uint8_t its_index)

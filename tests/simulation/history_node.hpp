@@ -13,7 +13,7 @@
 
 namespace gossamer::simulation {
 
-class history_node final : public service_node, private room_history::history_node::host {
+class history_node final : public service_node, private room_history::history_node::driver {
  public:
   static constexpr seconds leave_time_max{20};
 

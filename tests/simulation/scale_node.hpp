@@ -25,7 +25,7 @@ struct scale_tally {
   duration longest_wait{};  // This is the longest time until a client was admitted to its room.
 };
 
-class scale_node final : public service_node, private session_recovery::session_handover::host {
+class scale_node final : public service_node, private session_recovery::session_handover::driver {
  public:
   static constexpr seconds linger{5};
   /// A presence room has one user on each of so many nodes.

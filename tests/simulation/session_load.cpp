@@ -34,7 +34,7 @@ std::size_t lane_in(std::uint64_t number) {
 session_load::session_load(wired_node& owner, gossamer::node::service_hub& hub,
                            session_ledger& clients)
     : node_(owner), hub_(hub), clients_(clients), lanes_(owner, 8) {
-  session_recovery::session_handover::host& host = *this;
+  session_recovery::session_handover::driver& host = *this;
   for (std::size_t i = 0; i < model_lanes::count; ++i)
     cores_.emplace_back(host, static_cast<lane_index>(i), owner.random().next() >> 8U);
 }

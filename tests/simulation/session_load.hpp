@@ -22,7 +22,7 @@
 namespace gossamer::simulation {
 
 class session_load final : public cluster::service,
-                           private session_recovery::session_handover::host {
+                           private session_recovery::session_handover::driver {
  public:
   static constexpr const char* name = "sessions";
   /// A client waits so long for its session. Each reset stalls a simulated link for up to a second.

@@ -108,7 +108,8 @@ class entity {
 template <class State>
 class entity_type {
  public:
-  explicit entity_type(std::shared_ptr<detail::entity_host> host) : host_(std::move(host)) {}
+  explicit entity_type(std::shared_ptr<detail::entity_driver> driver)
+      : driver_(std::move(driver)) {}
 
   /// Sets the handler of an event: `(State&, arguments...)` or `(State&, entity&, arguments...)`,
   /// which returns the event's answer. With `const State&` it only reads, and nothing is saved. It
@@ -127,7 +128,7 @@ class entity_type {
                     "that has none; a coroutine returns a gossamer::task of that");
     } else {
       detail::add_handler(
-          *host_, contract.name,
+          *driver_, contract.name,
           detail::make_entity_handler<State, Answer, Arguments...>(std::move(handler)));
     }
     return *this;
@@ -176,7 +177,7 @@ class entity_type {
       Ts&&... values) const {
     detail::check_values<std::remove_cvref_t<Ts>...>(contract);
     const socketio::lossless_scope lossless;
-    return answer_of<Answer>(detail::call_entity(host_, std::string(key),
+    return answer_of<Answer>(detail::call_entity(driver_, std::string(key),
                                                  std::string(contract.name), make_args(values...)));
   }
 
@@ -186,7 +187,7 @@ class entity_type {
   }
 
   /// The entities on this node.
-  [[nodiscard]] std::size_t count() const { return detail::entity_count(*host_); }
+  [[nodiscard]] std::size_t count() const { return detail::entity_count(*driver_); }
 
  private:
   friend class server;
@@ -208,7 +209,7 @@ class entity_type {
     }
   }
 
-  std::shared_ptr<detail::entity_host> host_;
+  std::shared_ptr<detail::entity_driver> driver_;
 };
 
 }  // namespace gossamer

@@ -26,7 +26,7 @@
 namespace gossamer {
 
 namespace detail {
-class history_host;
+class history_driver;
 }
 
 /// The history of one room. A cheap value, which may outlive the server. Any thread, but methods
@@ -84,12 +84,12 @@ class history_room {
 
  private:
   friend class history;
-  history_room(std::shared_ptr<detail::history_host> host, std::string room)
-      : host_(std::move(host)), room_(std::move(room)) {}
+  history_room(std::shared_ptr<detail::history_driver> driver, std::string room)
+      : driver_(std::move(driver)), room_(std::move(room)) {}
   [[nodiscard]] task<outcome<history_receipt>> append(std::string_view event,
                                                       const args_view& items) const;
 
-  std::shared_ptr<detail::history_host> host_;
+  std::shared_ptr<detail::history_driver> driver_;
   std::string room_;
   std::string except_;
   std::uint64_t key_hash_ = 0;
@@ -103,12 +103,12 @@ class history {
   /// std::logic_error if the namespace has a history already, or the server stops.
   history(server& io, history_options how);
 
-  [[nodiscard]] history_room of(std::string room) const { return {host_, std::move(room)}; }
+  [[nodiscard]] history_room of(std::string room) const { return {driver_, std::move(room)}; }
   /// The number of other nodes that lack this history, such as those of an older release.
   [[nodiscard]] std::size_t members_without() const;
 
  private:
-  std::shared_ptr<detail::history_host> host_;
+  std::shared_ptr<detail::history_driver> driver_;
 };
 
 }  // namespace gossamer

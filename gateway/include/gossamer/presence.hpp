@@ -82,7 +82,7 @@ class presence {
   void add_handler(std::function<void(const presence_change&)> handler) const;
 
   detail::nsp_ref in_;
-  std::shared_ptr<detail::presence_host> host_;
+  std::shared_ptr<detail::presence_driver> driver_;
 };
 
 }  // namespace gossamer

@@ -60,7 +60,7 @@ class revocations {
   void add_handler(std::function<void(const std::string&)> handler) const;
 
   detail::nsp_ref in_;
-  std::shared_ptr<detail::revocation_host> host_;
+  std::shared_ptr<detail::revocation_driver> driver_;
 };
 
 /// The rooms that the earlier tokens of users no longer give. It is a list of its own, and works as
@@ -103,7 +103,7 @@ class room_revocations {
   void add_handler(std::function<void(const std::string&, const std::string&)> handler) const;
 
   detail::nsp_ref in_;
-  std::shared_ptr<detail::revocation_host> host_;
+  std::shared_ptr<detail::revocation_driver> driver_;
 };
 
 }  // namespace gossamer

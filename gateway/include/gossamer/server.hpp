@@ -52,9 +52,9 @@ class entity_type;
 namespace detail {
 class delayed_call;
 struct entity_definition;
-class entity_host;
-class presence_host;
-class revocation_host;
+class entity_driver;
+class presence_driver;
+class revocation_driver;
 class runtime_side;
 struct server_inside;
 
@@ -341,7 +341,7 @@ class server : public detail::nsp_wide<server> {
     co_return call->result.take();
   }
   [[nodiscard]] task<> run_blocking(std::function<void()> what);
-  [[nodiscard]] std::shared_ptr<detail::entity_host> add_entities(detail::entity_definition type);
+  [[nodiscard]] std::shared_ptr<detail::entity_driver> add_entities(detail::entity_definition type);
   void wait_for_wake();
   std::shared_ptr<parts> parts_;
 };

@@ -35,7 +35,7 @@ auto checked(Decode decode, std::string_view input) {
   return message;
 }
 
-class session_host final : public session_handover::host {
+class session_host final : public session_handover::driver {
  public:
   std::variant<offered_session, fetch_result> reserve(const session_claim& claim) override {
     if (claim.offset != 0) return fetch_result::absent;
@@ -84,7 +84,7 @@ class session_host final : public session_handover::host {
   bool has_given_ = false;
 };
 
-class entity_host final : public sharding::host {
+class entity_driver final : public sharding::driver {
  public:
   void send(const node_id& to, const entity_message&) override { GOSSAMER_CHECK(to != self); }
   void execute(const call_ticket& ticket, shard_index shard, entity_call) override {
@@ -196,7 +196,7 @@ class driver {
   time_point now_{std::chrono::hours(1000)};
   std::uint64_t last_ = 0;
   session_host session_host_;
-  entity_host entity_host_;
+  entity_driver entity_host_;
   session_handover sessions_{session_host_, lane_index{0}, 0};
   sharding entities_{entity_host_, {.calls_max = 4, .bytes_max = 64}};
   view_agreement agreement_{[](const node_id&, const bytes&) {}};

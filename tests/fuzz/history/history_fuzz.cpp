@@ -8,7 +8,7 @@
 namespace gossamer::room_history {
 namespace {
 
-struct checking_host final : history_node::host {
+struct checking_host final : history_node::driver {
   void send(const node_id&, bytes encoded) override {
     GOSSAMER_CHECK(decode(encoded.view()).has_value());
   }

@@ -14,12 +14,12 @@ plant(shard_ownership.cpp "      one.term = clock_;" "      one.term = planted(3
 # 306: a call without an answer is sent again
 plant(entity_calls.cpp "    freed.insert(one.shard);\n"
   "    freed.insert(one.shard);
-    if (planted(306) && is_sent) host_.send(one.used.node, one.what);\n")
+    if (planted(306) && is_sent) driver_.send(one.used.node, one.what);\n")
 # 307: calls of a new term overtake those that will come back
 plant(entity_calls.cpp "if (to.earlier.contains(one.what.key))" "if (!planted(307) && to.earlier.contains(one.what.key))")
 # 308: a call that was sent ends as not applied
 plant(entity_calls.cpp "is_sent ? call_status::unknown" "is_sent && !planted(308) ? call_status::unknown")
 # 309: stored entities do not load again after a merge
-plant(shard_ownership.cpp "host_.reload(" "if (!planted(309)) host_.reload(")
+plant(shard_ownership.cpp "driver_.reload(" "if (!planted(309)) driver_.reload(")
 # 310: a copy that moves forgets when it was created
 plant(moved_entities.cpp "out(one.copy.created_in," "out(planted(310) ? 0 : one.copy.created_in,")

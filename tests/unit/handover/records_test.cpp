@@ -100,7 +100,7 @@ class record_cluster {
 
  private:
   static std::string mark_of(std::uint64_t stamp) { return "<" + std::to_string(stamp) + ">"; }
-  struct member final : record_node::host {
+  struct member final : record_node::driver {
     member(record_cluster& its_cluster, node_id its_id) : in(its_cluster), id(its_id) {}
     void append(const std::string& key) {
       if (open.contains(key)) return;
@@ -151,7 +151,7 @@ class record_cluster {
   std::uint64_t last_stamp_ = 0;
 };
 
-struct watching_node final : record_node::host {
+struct watching_node final : record_node::driver {
   void send(const node_id&, bytes encoded) override { sent.push_back(std::move(encoded)); }
   void written(shard_index, write_result) override { ADD_FAILURE(); }
   void restore(shard_index, std::vector<record_value>) override {

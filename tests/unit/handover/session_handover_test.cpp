@@ -13,7 +13,7 @@ namespace gossamer::handover {
 namespace {
 
 /// One node, whose host has one session or none, and writes down what it is told.
-class session_node : public ::testing::Test, public session_handover::host {
+class session_node : public ::testing::Test, public session_handover::driver {
  public:
   using results = std::vector<fetch_result>;
   using words = std::vector<std::string>;

@@ -14,7 +14,7 @@ namespace gossamer::handover {
 namespace {
 
 /// One of two nodes, whose host writes down what it is told.
-class sharding_node : public ::testing::Test, public sharding::host {
+class sharding_node : public ::testing::Test, public sharding::driver {
  public:
   using statuses = std::map<std::uint64_t, call_status>;
   static constexpr call_limits limits{.calls_max = 3, .bytes_max = 100, .timeout = seconds(5)};

@@ -5,7 +5,7 @@
 namespace gossamer::room_history {
 namespace {
 
-struct paired_node final : history_node::host {
+struct paired_node final : history_node::driver {
   paired_node(std::uint64_t number, const log_limits& limits)
       : id{1, number}, core(*this, limits, number) {
     core.set_time({}, wall_second);

@@ -19,7 +19,7 @@ class entity;
 
 namespace detail {
 
-class entity_host;
+class entity_driver;
 
 // The events that every type has.
 inline constexpr std::string_view entity_start_event = "gossamer:start";
@@ -52,10 +52,10 @@ struct entity_handler {
   std::function<task<std::optional<args>>(void* state, entity& self, const args& given)> start{};
 };
 
-void add_handler(entity_host& to, std::string_view event, entity_handler handler);
-[[nodiscard]] task<result<args>> call_entity(std::shared_ptr<entity_host> in, std::string key,
+void add_handler(entity_driver& to, std::string_view event, entity_handler handler);
+[[nodiscard]] task<result<args>> call_entity(std::shared_ptr<entity_driver> in, std::string key,
                                              std::string event, args values);
-[[nodiscard]] std::size_t entity_count(const entity_host& of);
+[[nodiscard]] std::size_t entity_count(const entity_driver& of);
 
 template <class State>
 void erase_store(entity_options<State>& how, entity_definition& into) {

@@ -25,14 +25,14 @@
 
 namespace gossamer::detail {
 
-class presence_host final : public node::service_driver {
+class presence_driver final : public node::service_driver {
  public:
   using change_handler = std::function<void(const presence_change&)>;
 
   /// `nodes` may be null.
-  presence_host(std::string name, milliseconds linger, std::size_t snapshot_users_max,
-                bool sends_updates, lane_group& lanes,
-                std::shared_ptr<cluster::service_channel> nodes);
+  presence_driver(std::string name, milliseconds linger, std::size_t snapshot_users_max,
+                  bool sends_updates, lane_group& lanes,
+                  std::shared_ptr<cluster::service_channel> nodes);
   /// Nothing is sent or published any more. Call it while the lanes run.
   void close();
   [[nodiscard]] const std::string& name() const { return name_; }

@@ -1,4 +1,4 @@
-#include "gateway/cluster/node_host.hpp"
+#include "gateway/cluster/shared_node.hpp"
 
 #include "gateway/cluster/terms.hpp"
 #include "gateway/control/members_text.hpp"
@@ -30,7 +30,7 @@ constexpr int unwell_exit_code = 70;  // EX_SOFTWARE
 
 struct all_hosts {
   std::mutex mutex;
-  std::map<const lane_group*, std::weak_ptr<node_host>> by_lanes;
+  std::map<const lane_group*, std::weak_ptr<shared_node>> by_lanes;
 };
 all_hosts& hosts() {
   static all_hosts all;
@@ -66,17 +66,17 @@ void log_reach(const logger& log, const node::cluster_view* before, const node::
 
 }  // namespace
 
-net::checked<std::shared_ptr<node_host>> node_host::enter(
+net::checked<std::shared_ptr<shared_node>> shared_node::enter(
     lane_group& lanes, const cluster_options& how, const std::string& scope,
     const network_choice& network, std::shared_ptr<remote_actors> actors, listener tell) {
   auto common = how;
   common.scope.clear();
-  std::shared_ptr<node_host> host;  // its destructor locks the mutex
+  std::shared_ptr<shared_node> host;  // its destructor locks the mutex
   const std::lock_guard lock(hosts().mutex);
   const bool is_shared = !network.make_network;
   if (is_shared) host = hosts().by_lanes[&lanes].lock();
   if (host == nullptr || host->is_ending()) {
-    host = std::make_shared<node_host>(lanes, common, network, std::move(actors));
+    host = std::make_shared<shared_node>(lanes, common, network, std::move(actors));
     if (is_shared) hosts().by_lanes[&lanes] = host;
   }
   if (host->options_ != common) {
@@ -94,15 +94,15 @@ net::checked<std::shared_ptr<node_host>> node_host::enter(
   return host;
 }
 
-node_host::node_host(lane_group& lanes, cluster_options how, network_choice network,
-                     std::shared_ptr<remote_actors> actors)
+shared_node::shared_node(lane_group& lanes, cluster_options how, network_choice network,
+                         std::shared_ptr<remote_actors> actors)
     : lanes_(lanes),
       options_(std::move(how)),
       network_(std::move(network)),
       actors_(std::move(actors)),
       signals_(std::make_shared<node::node_signals>(link_settings_of(options_))) {}
 
-node_host::~node_host() {
+shared_node::~shared_node() {
   const std::lock_guard lock(hosts().mutex);
   const auto known = hosts().by_lanes.find(&lanes_);
   // A new host may have taken the place.
@@ -111,7 +111,7 @@ node_host::~node_host() {
 
 // -- life -----------------------------------------------------------------------------------------
 
-result<void> node_host::start() {
+result<void> shared_node::start() {
   const std::lock_guard lock(starting_);
   if (is_ending()) return make_error_code(errc::server_stopped);
   if (started_) return {};
@@ -141,7 +141,7 @@ result<void> node_host::start() {
   return {};
 }
 
-void node_host::open(node::cluster_settings settings, outcome& done) {
+void shared_node::open(node::cluster_settings settings, outcome& done) {
   settings.version = GOSSAMER_VERSION;
   if (options_.exit_when_unwell) {
     settings.when_unfit = [] { std::quick_exit(unwell_exit_code); };
@@ -169,7 +169,7 @@ void node_host::open(node::cluster_settings settings, outcome& done) {
   done.set_value(std::nullopt);
 }
 
-node::cluster_node::listeners node_host::listeners() {
+node::cluster_node::listeners shared_node::listeners() {
   node::cluster_node::listeners tell;
   tell.member = [this](const auto& n) { on_notice(n); };
   tell.message = [this](const auto& of, cluster::message&& what) {
@@ -180,7 +180,7 @@ node::cluster_node::listeners node_host::listeners() {
   return tell;
 }
 
-remote_actors::node_side node_host::side_for_actors() {
+remote_actors::node_side shared_node::side_for_actors() {
   remote_actors::node_side side;
   side.send = [this](const node_id& to, bytes frame, cluster::priority how, bool is_envelope) {
     return node_->core().exchange().send(
@@ -198,7 +198,7 @@ remote_actors::node_side node_host::side_for_actors() {
   return side;
 }
 
-void node_host::connect(std::shared_ptr<node::node_port> port) {
+void shared_node::connect(std::shared_ptr<node::node_port> port) {
   port->set_alone(false);  // What the server sends from now on waits for the node's verdict.
   (void)lanes_.service().post([self = shared_from_this(), port = std::move(port)] {
     if (self->node_ == nullptr) return;
@@ -207,21 +207,21 @@ void node_host::connect(std::shared_ptr<node::node_port> port) {
   });
 }
 
-void node_host::disconnect(std::shared_ptr<node::node_port> port) {
+void shared_node::disconnect(std::shared_ptr<node::node_port> port) {
   (void)lanes_.service().post([self = shared_from_this(), port = std::move(port)] {
     if (self->node_ == nullptr) return port->close();
     self->node_->detach(port);
   });
 }
 
-void node_host::show(const std::string& scope, const control::inventory& what) {
+void shared_node::show(const std::string& scope, const control::inventory& what) {
   const std::lock_guard lock(mutex_);
   for (user& each : users_) {
     if (each.scope == scope) each.has = what;
   }
 }
 
-std::vector<control::control_socket::server> node_host::servers() const {
+std::vector<control::control_socket::server> shared_node::servers() const {
   const std::lock_guard lock(mutex_);
   std::vector<control::control_socket::server> all;
   if (node_ == nullptr) return all;
@@ -233,7 +233,7 @@ std::vector<control::control_socket::server> node_host::servers() const {
   return all;
 }
 
-void node_host::drain(const std::string& scope) {
+void shared_node::drain(const std::string& scope) {
   const std::lock_guard lock(mutex_);
   if (users_.size() != 1 || users_.front().scope != scope) return;
   (void)lanes_.service().post([self = shared_from_this()] {
@@ -243,7 +243,7 @@ void node_host::drain(const std::string& scope) {
   });
 }
 
-void node_host::leave(const std::string& scope) {
+void shared_node::leave(const std::string& scope) {
   const std::lock_guard lock(mutex_);
   std::erase_if(users_, [&](const user& each) { return each.scope == scope; });
   if (!users_.empty() || std::exchange(ending_, true)) return;
@@ -259,7 +259,7 @@ void node_host::leave(const std::string& scope) {
 
 /// The goodbye is a datagram. It would overtake what waits for the links, and the others would drop
 /// that.
-void node_host::say_goodbye_when_idle() {
+void shared_node::say_goodbye_when_idle() {
   // A node that is still joining gives its events to the members that it has, while there is time.
   if (lanes_.service().now() + seconds(1) >= goodbye_->at_last) {
     for (const auto& port : std::vector(node_->ports())) {
@@ -284,7 +284,7 @@ void node_host::say_goodbye_when_idle() {
   node_->state().swim().live().empty() ? done() : node_->leave(done);
 }
 
-void node_host::end(time_point until) {
+void shared_node::end(time_point until) {
   const std::lock_guard lock(starting_);
   std::optional<std::future<void>> left;
   {
@@ -312,7 +312,7 @@ void node_host::end(time_point until) {
 // -- what the node says ---------------------------------------------------------------------------
 
 /// Publishes once in a turn, however many members have changed.
-void node_host::flush() {
+void shared_node::flush() {
   if (node_ == nullptr) return;
   auto view = node_->view();
   view.is_member = is_member_ && view.name_holder.empty();
@@ -332,21 +332,21 @@ void node_host::flush() {
   if (goodbye_) say_goodbye_when_idle();
 }
 
-void node_host::on_timer(time_point) {
+void shared_node::on_timer(time_point) {
   flush();
 }
 
-bool node_host::is_ending() const {
+bool shared_node::is_ending() const {
   const std::lock_guard lock(mutex_);
   return ending_;
 }
 
-std::shared_ptr<const node::cluster_view> node_host::latest() const {
+std::shared_ptr<const node::cluster_view> shared_node::latest() const {
   const std::lock_guard lock(mutex_);
   return latest_;
 }
 
-void node_host::on_message(const cluster::receipt& of, cluster::message&& what) {
+void shared_node::on_message(const cluster::receipt& of, cluster::message&& what) {
   const auto* const frame = std::get_if<cluster::layer_message>(&what);
   if (frame == nullptr || frame->whose != cluster::layer::actors) {
     return node_->core().decline(lanes_.service().now(), of, what);
@@ -355,7 +355,7 @@ void node_host::on_message(const cluster::receipt& of, cluster::message&& what) 
   node_->handled(of);
 }
 
-void node_host::tell_actors(const membership::notice& n) {
+void shared_node::tell_actors(const membership::notice& n) {
   switch (n.kind) {
     case notice_kind::up: return actors_->met(n.about.id);
     case notice_kind::down:
@@ -367,7 +367,7 @@ void node_host::tell_actors(const membership::notice& n) {
   }
 }
 
-void node_host::on_notice(const membership::notice& n) {
+void shared_node::on_notice(const membership::notice& n) {
   if (node_ == nullptr) return;  // it says nothing about others before it has started
   tell_actors(n);
   lanes_.set_tag(node_->self().tag);

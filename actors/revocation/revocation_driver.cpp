@@ -1,4 +1,4 @@
-#include "actors/revocation/revocation_host.hpp"
+#include "actors/revocation/revocation_driver.hpp"
 
 #include "actors/table/callback_scope.hpp"
 
@@ -15,9 +15,11 @@ failure stopping_node() {
 
 }  // namespace
 
-revocation_host::revocation_host(const revocation::list_kind& its_kind, std::size_t users_max,
-                                 lane_group& lanes, std::shared_ptr<cluster::service_channel> nodes,
-                                 member_source members, std::shared_ptr<const clock_service> clocks)
+revocation_driver::revocation_driver(const revocation::list_kind& its_kind, std::size_t users_max,
+                                     lane_group& lanes,
+                                     std::shared_ptr<cluster::service_channel> nodes,
+                                     member_source members,
+                                     std::shared_ptr<const clock_service> clocks)
     : service_driver(its_kind.name, lanes, std::move(nodes)),
       kind(its_kind),
       first_(lanes.at(std::size_t{0}).shared_from_this()),
@@ -26,7 +28,7 @@ revocation_host::revocation_host(const revocation::list_kind& its_kind, std::siz
       lanes_(lanes),
       core_(users_max, kind) {}
 
-void revocation_host::close() {
+void revocation_driver::close() {
   std::unique_lock lock(mutex_);
   is_closed_ = true;
   const auto handlers = std::exchange(handlers_, {});  // They are destroyed without the lock.
@@ -39,8 +41,8 @@ void revocation_host::close() {
 }
 
 // Calls are confirmed in order, so the last one stands for all.
-void revocation_host::revoke(std::vector<std::string> keys, revocation::wall_time until,
-                             call_handler done) {
+void revocation_driver::revoke(std::vector<std::string> keys, revocation::wall_time until,
+                               call_handler done) {
   std::unique_lock lock(mutex_);
   std::optional<failure> why;
   for (auto key = keys.begin(); key != keys.end() && !why; ++key) {
@@ -61,9 +63,8 @@ void revocation_host::revoke(std::vector<std::string> keys, revocation::wall_tim
   done(*why);
 }
 
-std::optional<std::vector<std::string>> revocation_host::covered(std::string_view user,
-                                                                 std::span<const std::string> keys,
-                                                                 std::optional<double> iat) {
+std::optional<std::vector<std::string>> revocation_driver::covered(
+    std::string_view user, std::span<const std::string> keys, std::optional<double> iat) {
   // No clock or time zone is off by more, and such an `iat` must not block the user's later tokens.
   const double iat_max = wall_seconds() + 86'400;
   const bool is_cut_off = members_.is_cut_off();
@@ -82,12 +83,12 @@ std::optional<std::vector<std::string>> revocation_host::covered(std::string_vie
   return found;
 }
 
-bool revocation_host::has(std::string_view key, std::optional<double> iat) const {
+bool revocation_driver::has(std::string_view key, std::optional<double> iat) const {
   const std::lock_guard lock(mutex_);
   return core_.table().size() != 0 && core_.table().covers(key, iat, wall_microseconds());
 }
 
-void revocation_host::await_list(std::function<void()> done) {
+void revocation_driver::await_list(std::function<void()> done) {
   std::unique_lock lock(mutex_);
   if (!is_closed_ && checks_.size() < waiting_max) {
     checks_.push_back({lanes_.now() + wait_time_max, std::move(done)});
@@ -97,17 +98,17 @@ void revocation_host::await_list(std::function<void()> done) {
   done();
 }
 
-void revocation_host::add_handler(user_handler handler) {
+void revocation_driver::add_handler(user_handler handler) {
   const std::lock_guard lock(mutex_);
   if (!is_closed_) handlers_.push_back(std::move(handler));
 }
 
-std::size_t revocation_host::size() const {
+std::size_t revocation_driver::size() const {
   const std::lock_guard lock(mutex_);
   return core_.table().active_count();
 }
 
-bool revocation_host::merge(const std::vector<revocation::entry>& all) {
+bool revocation_driver::merge(const std::vector<revocation::entry>& all) {
   for (const auto& one : all) {
     const std::lock_guard lock(mutex_);
     core_.merge({one}, wall_microseconds());
@@ -118,7 +119,7 @@ bool revocation_host::merge(const std::vector<revocation::entry>& all) {
   });
 }
 
-std::vector<revocation::entry> revocation_host::entries() const {
+std::vector<revocation::entry> revocation_driver::entries() const {
   std::vector<revocation::entry> all;
   for (std::size_t i = 0; i < revocation::entry_table::bucket_count; ++i) {
     const std::lock_guard lock(mutex_);
@@ -127,22 +128,22 @@ std::vector<revocation::entry> revocation_host::entries() const {
   return all;
 }
 
-revocation::entry_table::digest_list revocation_host::digests() const {
+revocation::entry_table::digest_list revocation_driver::digests() const {
   const std::lock_guard lock(mutex_);
   return core_.table().digests();
 }
 
-bool revocation_host::is_handed_over() const {
+bool revocation_driver::is_handed_over() const {
   const std::lock_guard lock(mutex_);
   return core_.is_handed_over();
 }
 
-bool revocation_host::may_leave() const {
+bool revocation_driver::may_leave() const {
   const std::lock_guard lock(mutex_);
   return core_.may_leave();
 }
 
-void revocation_host::run_on_first_lane(callbacks all) {
+void revocation_driver::run_on_first_lane(callbacks all) {
   if (all.empty()) return;
   (void)first_->post([self = shared_from_this(), all = std::move(all)](lane& here) {
     const callback_scope scope(here);
@@ -152,7 +153,7 @@ void revocation_host::run_on_first_lane(callbacks all) {
 
 // -- the service lane -----------------------------------------------------------------------------
 
-time_point revocation_host::turn(time_point now) {
+time_point revocation_driver::turn(time_point now) {
   std::unique_lock lock(mutex_);
   if (is_closed_) return time_point::max();
   auto todo = core_.tick(now, wall_microseconds());
@@ -180,13 +181,13 @@ time_point revocation_host::turn(time_point now) {
   return wake;
 }
 
-void revocation_host::on_roster(const cluster::roster& members) {
+void revocation_driver::on_roster(const cluster::roster& members) {
   const std::lock_guard lock(mutex_);
   core_.set_roster(members, service_lane().now());
   request_turn();
 }
 
-void revocation_host::on_message(const node_id& from, bytes message) {
+void revocation_driver::on_message(const node_id& from, bytes message) {
   const auto read = revocation::decode(message.view());
   const std::lock_guard lock(mutex_);
   if (!read || is_closed_) return;
@@ -195,7 +196,7 @@ void revocation_host::on_message(const node_id& from, bytes message) {
   request_turn();
 }
 
-void revocation_host::on_lost(const node_id& who) {
+void revocation_driver::on_lost(const node_id& who) {
   const std::lock_guard lock(mutex_);
   core_.lost(who);
   request_turn();

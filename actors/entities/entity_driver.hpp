@@ -23,16 +23,17 @@
 
 namespace gossamer::detail {
 
-class entity_host final : public node::service_driver,
-                          public entity_table::owner,
-                          private entities::sharding::host {
+class entity_driver final : public node::service_driver,
+                            public entity_table::owner,
+                            private entities::sharding::driver {
  public:
   using blocking_runner = std::function<error_code(std::function<void()>)>;
 
   /// `nodes` may be null. Errors: throws std::invalid_argument for a bad name or option.
-  entity_host(entity_definition type, lane_group& lanes,
-              const std::shared_ptr<cluster::service_channel>& nodes, blocking_runner run_blocking);
-  ~entity_host() override = default;
+  entity_driver(entity_definition type, lane_group& lanes,
+                const std::shared_ptr<cluster::service_channel>& nodes,
+                blocking_runner run_blocking);
+  ~entity_driver() override = default;
   /// Call it once, before the rest.
   void start();
 

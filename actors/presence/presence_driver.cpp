@@ -1,4 +1,4 @@
-#include "actors/presence/presence_host.hpp"
+#include "actors/presence/presence_driver.hpp"
 
 #include "actors/table/callback_scope.hpp"
 #include "actors/table/server_core.hpp"
@@ -42,9 +42,9 @@ std::size_t cost_of(const presence_publication& publication) {
 
 }  // namespace
 
-presence_host::presence_host(std::string name, milliseconds linger, std::size_t snapshot_users_max,
-                             bool sends_updates, lane_group& lanes,
-                             std::shared_ptr<cluster::service_channel> nodes)
+presence_driver::presence_driver(std::string name, milliseconds linger,
+                                 std::size_t snapshot_users_max, bool sends_updates,
+                                 lane_group& lanes, std::shared_ptr<cluster::service_channel> nodes)
     : service_driver("presence " + name, lanes, std::move(nodes)),
       name_(std::move(name)),
       snapshot_users_max_(snapshot_users_max),
@@ -53,7 +53,7 @@ presence_host::presence_host(std::string name, milliseconds linger, std::size_t 
   for (std::size_t i = 0; i < lanes.size(); ++i) parts_.push_back({lanes.at(i).shared_from_this()});
 }
 
-void presence_host::close() {
+void presence_driver::close() {
   std::vector<change_handler> ended;  // after the lock
   const std::lock_guard lock(mutex_);
   is_closed_ = true;
@@ -61,12 +61,12 @@ void presence_host::close() {
   end_turns();
 }
 
-void presence_host::add_handler(change_handler handler) {
+void presence_driver::add_handler(change_handler handler) {
   const std::lock_guard lock(mutex_);
   if (!is_closed_) handlers_.push_back(std::move(handler));
 }
 
-presence_list presence_host::list(std::string_view room, std::size_t limit) const {
+presence_list presence_driver::list(std::string_view room, std::size_t limit) const {
   const std::lock_guard lock(mutex_);
   return core_.users().list(room, limit);
 }
@@ -74,17 +74,17 @@ presence_list presence_host::list(std::string_view room, std::size_t limit) cons
 // -- sockets --------------------------------------------------------------------------------------
 
 template <class Step>
-void presence_host::change(Step step) {
+void presence_driver::change(Step step) {
   const std::lock_guard lock(mutex_);
   step();
   if (!is_closed_) request_turn();
 }
 
-presence_host::lane_part& presence_host::part_of(const socket_ref& who) {
+presence_driver::lane_part& presence_driver::part_of(const socket_ref& who) {
   return parts_.at(static_cast<std::size_t>(who.home));
 }
 
-presence_host::socket_rooms* presence_host::enter(const socket_ref& who) {
+presence_driver::socket_rooms* presence_driver::enter(const socket_ref& who) {
   const auto* const socket = on_lane(who);
   if (socket == nullptr || socket->state != socket_state::connected) return nullptr;
   const auto [at, is_new] = part_of(who).sockets.try_emplace(who.slot);
@@ -96,15 +96,15 @@ presence_host::socket_rooms* presence_host::enter(const socket_ref& who) {
   return &at->second;
 }
 
-void presence_host::end_entry(const socket_ref& who, const std::string& room,
-                              const std::string& user) {
+void presence_driver::end_entry(const socket_ref& who, const std::string& room,
+                                const std::string& user) {
   auto& part = part_of(who);
   part.subscribers.remove(who, room);
   if (!user.empty()) change([&] { core_.remove_socket({room, user}, part.home->now()); });
 }
 
-error_code presence_host::track(const socket_ref& who, std::string_view room, std::string_view user,
-                                std::string_view info) {
+error_code presence_driver::track(const socket_ref& who, std::string_view room,
+                                  std::string_view user, std::string_view info) {
   if (!is_presence_name(room) || !is_presence_name(user)) return errc::bad_arguments;
   if (info.size() > presence_info_bytes_max) return errc::message_too_large;
   auto* const rooms = enter(who);
@@ -119,8 +119,8 @@ error_code presence_host::track(const socket_ref& who, std::string_view room, st
   return {};
 }
 
-error_code presence_host::update(const socket_ref& who, std::string_view room,
-                                 std::string_view info) {
+error_code presence_driver::update(const socket_ref& who, std::string_view room,
+                                   std::string_view info) {
   if (info.size() > presence_info_bytes_max) return errc::message_too_large;
   const auto* const rooms = enter(who);
   if (rooms == nullptr) return errc::disconnected;
@@ -130,7 +130,7 @@ error_code presence_host::update(const socket_ref& who, std::string_view room,
   return {};
 }
 
-presence_subscribers::list_request presence_host::list_request() {
+presence_subscribers::list_request presence_driver::list_request() {
   return [this](std::string_view room) {
     std::uint64_t number = 0;
     change([&] {
@@ -142,7 +142,7 @@ presence_subscribers::list_request presence_host::list_request() {
   };
 }
 
-error_code presence_host::subscribe(const socket_ref& who, std::string_view room) {
+error_code presence_driver::subscribe(const socket_ref& who, std::string_view room) {
   if (!is_presence_name(room)) return errc::bad_arguments;
   auto* const rooms = enter(who);
   if (rooms == nullptr) return errc::disconnected;
@@ -151,7 +151,7 @@ error_code presence_host::subscribe(const socket_ref& who, std::string_view room
   return {};
 }
 
-void presence_host::leave(const socket_ref& who, std::string_view room) {
+void presence_driver::leave(const socket_ref& who, std::string_view room) {
   if (on_lane(who) == nullptr) return;
   auto& sockets = part_of(who).sockets;
   const auto rooms = sockets.find(who.slot);
@@ -162,7 +162,7 @@ void presence_host::leave(const socket_ref& who, std::string_view room) {
 
 // -- the service lane -----------------------------------------------------------------------------
 
-time_point presence_host::turn(time_point now) {
+time_point presence_driver::turn(time_point now) {
   std::unique_lock lock(mutex_);
   if (is_closed_) return time_point::max();
   if (limiter_.wake() <= now) core_.want_publication();
@@ -180,7 +180,7 @@ time_point presence_host::turn(time_point now) {
   return due;
 }
 
-std::shared_ptr<const presence_publication> presence_host::publication_of(
+std::shared_ptr<const presence_publication> presence_driver::publication_of(
     const std::vector<presence_change>& changes, time_point now) {
   auto made = std::make_shared<presence_publication>();
   made->number = ++last_publication_;
@@ -195,7 +195,7 @@ std::shared_ptr<const presence_publication> presence_host::publication_of(
   return made;
 }
 
-void presence_host::publish(const std::shared_ptr<const presence_publication>& publication) {
+void presence_driver::publish(const std::shared_ptr<const presence_publication>& publication) {
   const std::size_t cost = cost_of(*publication);
   for (auto& part : parts_) {
     const auto posted = part.home->post(
@@ -209,7 +209,7 @@ void presence_host::publish(const std::shared_ptr<const presence_publication>& p
   }
 }
 
-void presence_host::call_handlers(std::vector<presence_change> changes) {
+void presence_driver::call_handlers(std::vector<presence_change> changes) {
   const auto handlers = [this] {
     const std::lock_guard lock(mutex_);
     return handlers_;
@@ -226,17 +226,17 @@ void presence_host::call_handlers(std::vector<presence_change> changes) {
       cost);
 }
 
-void presence_host::on_roster(const cluster::roster& members) {
+void presence_driver::on_roster(const cluster::roster& members) {
   change([&] { core_.set_roster(members, service_lane().now()); });
 }
 
-void presence_host::on_message(const node_id& from, bytes message) {
+void presence_driver::on_message(const node_id& from, bytes message) {
   auto read = room_presence::decode_presence_message(message.view());
   // One turn follows all messages that have come together, because it looks at each peer.
   if (read) change([&] { core_.receive(from, std::move(*read), service_lane().now()); });
 }
 
-void presence_host::on_lost(const node_id& who) {
+void presence_driver::on_lost(const node_id& who) {
   change([&] { core_.lost(who); });
 }
 

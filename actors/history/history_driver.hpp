@@ -27,14 +27,14 @@ struct history_status {
   bool has_left = false;
 };
 
-class history_host final : public node::service_driver,
-                           public member_observer,
-                           private room_history::history_node::host,
-                           private lane_readers::source {
+class history_driver final : public node::service_driver,
+                             public member_observer,
+                             private room_history::history_node::driver,
+                             private lane_readers::source {
  public:
   /// `nodes` may be null.
-  history_host(history_options how, lane_group& lanes,
-               std::shared_ptr<cluster::service_channel> nodes);
+  history_driver(history_options how, lane_group& lanes,
+                 std::shared_ptr<cluster::service_channel> nodes);
 
   [[nodiscard]] const history_options& options() const { return how_; }
   [[nodiscard]] history_status status() const;

@@ -1,4 +1,4 @@
-#include "actors/entities/entity_host.hpp"
+#include "actors/entities/entity_driver.hpp"
 
 #include "actors/entities/entity_run.hpp"
 #include "actors/handlers/user_call.hpp"
@@ -83,24 +83,24 @@ std::optional<entity_request> read_request(const bytes& request) {
 
 // -- the public side ------------------------------------------------------------------------------
 
-void add_handler(entity_host& to, std::string_view event, entity_handler handler) {
+void add_handler(entity_driver& to, std::string_view event, entity_handler handler) {
   to.add_handler(event, std::move(handler));
 }
 
-task<result<args>> call_entity(std::shared_ptr<entity_host> in, std::string key, std::string event,
-                               args values) {
+task<result<args>> call_entity(std::shared_ptr<entity_driver> in, std::string key,
+                               std::string event, args values) {
   return await_entity(std::move(in), std::move(key), std::move(event), std::move(values));
 }
 
-std::size_t entity_count(const entity_host& of) {
+std::size_t entity_count(const entity_driver& of) {
   return of.entities;
 }
 
 // -- life -----------------------------------------------------------------------------------------
 
-entity_host::entity_host(entity_definition type, lane_group& lanes,
-                         const std::shared_ptr<cluster::service_channel>& nodes,
-                         blocking_runner run_blocking)
+entity_driver::entity_driver(entity_definition type, lane_group& lanes,
+                             const std::shared_ptr<cluster::service_channel>& nodes,
+                             blocking_runner run_blocking)
     : service_driver("entities " + type.name, lanes, nodes),
       type_(checked_type(std::move(type))),
       run_blocking_(std::move(run_blocking)),
@@ -117,21 +117,21 @@ entity_host::entity_host(entity_definition type, lane_group& lanes,
 }
 
 template <class Step>
-void entity_host::on_service(Step step) {
+void entity_driver::on_service(Step step) {
   (void)service_lane().post([this, self = shared_from_this(), step = std::move(step)]() mutable {
     step(service_lane().now());
     request_turn();
   });
 }
 
-void entity_host::start() {
-  const auto self = std::static_pointer_cast<entity_host>(shared_from_this());
+void entity_driver::start() {
+  const auto self = std::static_pointer_cast<entity_driver>(shared_from_this());
   for (const auto& home : lanes_) tables_.push_back(make_entity_table(self, home));
   if (has_copies()) copies_->start();
   service_driver::start();
 }
 
-void entity_host::leave() {
+void entity_driver::leave() {
   is_leaving_ = true;
   on_service([this](time_point now) {
     if (has_copies()) copies_->leave();
@@ -140,13 +140,13 @@ void entity_host::leave() {
   });
 }
 
-void entity_host::when_left(std::function<void()> done) {
+void entity_driver::when_left(std::function<void()> done) {
   on_service([this, done = std::move(done)](time_point) mutable { when_left_ = std::move(done); });
 }
 
 // By way of the service lane, so that the tables have all calls that it has accepted. They begin to
 // save at once. Entities that are still on their way are saved when they arrive.
-void entity_host::close(std::function<void()> done) {
+void entity_driver::close(std::function<void()> done) {
   is_closed_ = true;
   on_service([this, done = std::move(done)](time_point now) {
     core_.close(now);
@@ -155,7 +155,7 @@ void entity_host::close(std::function<void()> done) {
   });
 }
 
-void entity_host::close_tables(std::function<void()> done) {
+void entity_driver::close_tables(std::function<void()> done) {
   const auto left = std::make_shared<std::atomic<std::size_t>>(lanes_.size());
   const auto table_done = [this, left, done = std::move(done)] {
     if (left->fetch_sub(1) == 1) on_service([done](time_point) { done(); });
@@ -166,7 +166,7 @@ void entity_host::close_tables(std::function<void()> done) {
   }
 }
 
-void entity_host::clear() {
+void entity_driver::clear() {
   is_cleared_ = true;
   for (std::size_t i = 0; i < lanes_.size(); ++i) {
     on_table(static_cast<shard_index>(i), 0, [](entity_table& table) { table.clear(); });
@@ -183,7 +183,7 @@ void entity_host::clear() {
 
 // -- calls ----------------------------------------------------------------------------------------
 
-void entity_host::add_handler(std::string_view event, entity_handler handler) {
+void entity_driver::add_handler(std::string_view event, entity_handler handler) {
   if (handler.start) has_coroutines = true;
   if (event == entity_start_event) has_start_hook = true;
   auto added = std::make_shared<const entity_handler>(std::move(handler));
@@ -191,13 +191,13 @@ void entity_host::add_handler(std::string_view event, entity_handler handler) {
   if (!is_cleared_) handlers_[std::string(event)].swap(added);
 }
 
-std::shared_ptr<const entity_handler> entity_host::handler(std::string_view event) const {
+std::shared_ptr<const entity_handler> entity_driver::handler(std::string_view event) const {
   const std::shared_lock lock(mutex_);
   const auto found = handlers_.find(event);
   return found == handlers_.end() ? nullptr : found->second;
 }
 
-error_code entity_host::call(entities::entity_call what, reply_handler done) {
+error_code entity_driver::call(entities::entity_call what, reply_handler done) {
   // The handlers of a type that is still leaving may call one that has left.
   if (what.callers.empty() ? is_closed_ : is_cleared_) return errc::server_stopped;
   lane* const own = acting_lane();
@@ -216,11 +216,11 @@ error_code entity_host::call(entities::entity_call what, reply_handler done) {
   return posted == post_result::full ? errc::lane_full : errc::server_stopped;
 }
 
-void entity_host::finished(std::uint64_t number, call_status status, bytes values) {
+void entity_driver::finished(std::uint64_t number, call_status status, bytes values) {
   answer(std::move(callers_.extract(number).mapped()), status, std::move(values));
 }
 
-void entity_host::answer(caller to, call_status status, bytes values) {
+void entity_driver::answer(caller to, call_status status, bytes values) {
   const std::size_t cost = post_cost + values.size();
   (void)to.home->post(
       [done = std::move(to.done), status, values = std::move(values)](lane& here) {
@@ -232,7 +232,7 @@ void entity_host::answer(caller to, call_status status, bytes values) {
 
 // -- the service lane -----------------------------------------------------------------------------
 
-time_point entity_host::turn(time_point now) {
+time_point entity_driver::turn(time_point now) {
   if (now >= stands_still_at_.load()) timers_held_until_ = now + hold_after_standstill;
   stands_still_at_ = has_peers_ ? now + standstill_min : time_point::max();
   if (now >= core_.wake()) core_.tick(now);
@@ -245,13 +245,13 @@ time_point entity_host::turn(time_point now) {
   return std::min({core_.wake(), find_due_at_, has_peers_ ? now + seconds(1) : time_point::max()});
 }
 
-bool entity_host::may_fire_timers(time_point now) const {
+bool entity_driver::may_fire_timers(time_point now) const {
   return now < stands_still_at_.load() && now >= timers_held_until_.load() &&
          !(is_leaving_ && type_.stores_timers);
 }
 
 // It looks ahead, so that the entities have loaded when their timers are due.
-void entity_host::find_due_keys() {
+void entity_driver::find_due_keys() {
   find_due_at_ = time_point::max();
   if (is_closed_) return;
   const auto until_ms = static_cast<std::int64_t>(service_lane().read_wall_clock() / 1000) +
@@ -276,68 +276,68 @@ void entity_host::find_due_keys() {
   if (refused) find_due_at_ = service_lane().now() + due_keys_interval;
 }
 
-void entity_host::on_roster(const cluster::roster& now) {
+void entity_driver::on_roster(const cluster::roster& now) {
   has_peers_ = !now.peers.empty();
   is_time_frozen = is_stepped_ && !has_peers_;
   core_.set_roster(now, service_lane().now());
   request_turn();
 }
 
-void entity_host::on_message(const node_id& from, bytes message) {
+void entity_driver::on_message(const node_id& from, bytes message) {
   auto read = entities::decode_entity_message(message.view());
   if (read) core_.receive(from, std::move(*read), service_lane().now());
   request_turn();
 }
 
-void entity_host::on_lost(const node_id& who) {
+void entity_driver::on_lost(const node_id& who) {
   core_.lost(who, service_lane().now());
   request_turn();
 }
 
-void entity_host::send(const node_id& to, const entities::entity_message& message) {
+void entity_driver::send(const node_id& to, const entities::entity_message& message) {
   service_driver::send(to, encode(message));
 }
 
-std::uint64_t entity_host::wall_microseconds() {
+std::uint64_t entity_driver::wall_microseconds() {
   return gossamer::wall_microseconds();
 }
 
-void entity_host::execute(const entities::call_ticket& ticket, shard_index shard,
-                          entities::entity_call call) {
+void entity_driver::execute(const entities::call_ticket& ticket, shard_index shard,
+                            entities::entity_call call) {
   on_table(shard, ticket.size_bytes,
            [ticket, shard, call = std::move(call)](entity_table& table) mutable {
              table.execute(ticket, shard, std::move(call));
            });
 }
 
-void entity_host::on_served(shard_index shard, std::uint64_t term) {
+void entity_driver::on_served(shard_index shard, std::uint64_t term) {
   if (has_copies()) copies_->core().set_watched(shard, true);
   on_table(shard, 0, [shard, term](entity_table& table) { table.on_served(shard, term); });
 }
 
-void entity_host::on_reassigned(shard_index shard) {
+void entity_driver::on_reassigned(shard_index shard) {
   if (has_coroutines)
     on_table(shard, 0, [shard](entity_table& table) { table.on_reassigned(shard); });
 }
 
-void entity_host::stop_shard(shard_index shard) {
+void entity_driver::stop_shard(shard_index shard) {
   if (has_copies()) copies_->core().set_watched(shard, false);
   on_table(shard, 0, [shard](entity_table& table) { table.stop_shard(shard); });
 }
 
-void entity_host::import(shard_index shard, bytes moved) {
+void entity_driver::import(shard_index shard, bytes moved) {
   const std::size_t cost = moved.size();
   on_table(shard, cost,
            [shard, moved = std::move(moved)](entity_table& table) { table.import(shard, moved); });
 }
 
-void entity_host::reload(shard_index shard) {
+void entity_driver::reload(shard_index shard) {
   if (type_.load) on_table(shard, 0, [shard](entity_table& table) { table.reload(shard); });
 }
 
 // -- for the tables -------------------------------------------------------------------------------
 
-error_code entity_host::run_blocking(std::function<void()> what) {
+error_code entity_driver::run_blocking(std::function<void()> what) {
   if (!is_stepped_) return run_blocking_(std::move(what));
   // A test's virtual time must not pass while its store works, unless the test holds the store.
   const auto work = std::make_shared<std::packaged_task<void()>>(std::move(what));
@@ -347,25 +347,26 @@ error_code entity_host::run_blocking(std::function<void()> what) {
   return refused;
 }
 
-void entity_host::executed(const entities::call_ticket& ticket, call_status status, bytes values) {
+void entity_driver::executed(const entities::call_ticket& ticket, call_status status,
+                             bytes values) {
   on_service([this, ticket, status, values = std::move(values)](time_point now) mutable {
     core_.executed(ticket, status, std::move(values), now);
   });
 }
 
-void entity_host::stopped(shard_index shard, std::vector<bytes> parts) {
+void entity_driver::stopped(shard_index shard, std::vector<bytes> parts) {
   on_service([this, shard, parts = std::move(parts)](time_point now) {
     core_.stopped(shard, parts, now);
   });
 }
 
-void entity_host::copy(shard_index shard, entities::record_write what) {
+void entity_driver::copy(shard_index shard, entities::record_write what) {
   (void)service_lane().post([copies = copies_, shard, what = std::move(what)]() mutable {
     copies->core().write(shard, std::move(what));
   });
 }
 
-void entity_host::renew(shard_index shard, std::uint64_t term) {
+void entity_driver::renew(shard_index shard, std::uint64_t term) {
   on_service([this, shard, term](time_point now) { core_.renew(shard, term, now); });
 }
 

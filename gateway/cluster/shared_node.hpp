@@ -1,7 +1,7 @@
 // The node of an actor system in a cluster. All servers on the system share it.
 //
 //     server -> cluster_side -+
-//                             +-> node_host -+-> cluster_node
+//                             +-> shared_node -+-> cluster_node
 //     server -> cluster_side -+              +-> control_socket, for `gossamer members`
 //
 // The first server that listens starts the node, and the last one that stops ends it.
@@ -37,9 +37,9 @@ struct network_choice {
   node::network_factory make_network;
 };
 
-class node_host final : private timer,
-                        private flushable,
-                        public std::enable_shared_from_this<node_host> {
+class shared_node final : private timer,
+                          private flushable,
+                          public std::enable_shared_from_this<shared_node> {
  public:
   static constexpr duration publish_interval = seconds(1);
   /// What a server wants to hear. Runs on: the service lane.
@@ -52,12 +52,12 @@ class node_host final : private timer,
   /// the server. The first server's `actors` become those of the node.
   /// A server with `make_network` shares its node with no other.
   /// Errors: another server has the scope, or other options for the cluster.
-  [[nodiscard]] static net::checked<std::shared_ptr<node_host>> enter(
+  [[nodiscard]] static net::checked<std::shared_ptr<shared_node>> enter(
       lane_group& lanes, const cluster_options& how, const std::string& scope,
       const network_choice& network, std::shared_ptr<remote_actors> actors, listener tell);
-  node_host(lane_group& lanes, cluster_options how, network_choice network,
-            std::shared_ptr<remote_actors> actors);
-  ~node_host() override;
+  shared_node(lane_group& lanes, cluster_options how, network_choice network,
+              std::shared_ptr<remote_actors> actors);
+  ~shared_node() override;
 
   /// Starts the node. Does nothing if it runs.
   [[nodiscard]] result<void> start();

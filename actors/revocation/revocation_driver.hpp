@@ -23,7 +23,7 @@
 
 namespace gossamer::detail {
 
-class revocation_host final : public node::service_driver {
+class revocation_driver final : public node::service_driver {
  public:
   static constexpr std::size_t waiting_max = 100'000;
   static constexpr seconds wait_time_max{5};
@@ -39,9 +39,9 @@ class revocation_host final : public node::service_driver {
   };
 
   /// `nodes` may be null.
-  revocation_host(const revocation::list_kind& its_kind, std::size_t users_max, lane_group& lanes,
-                  std::shared_ptr<cluster::service_channel> nodes, member_source members,
-                  std::shared_ptr<const clock_service> clocks);
+  revocation_driver(const revocation::list_kind& its_kind, std::size_t users_max, lane_group& lanes,
+                    std::shared_ptr<cluster::service_channel> nodes, member_source members,
+                    std::shared_ptr<const clock_service> clocks);
 
   const revocation::list_kind& kind;
   /// Ends all that waits. Call it while the lanes run.

@@ -1,4 +1,4 @@
-#include "actors/history/history_host.hpp"
+#include "actors/history/history_driver.hpp"
 
 #include "actors/table/callback_scope.hpp"
 #include "actors/table/nsp_core.hpp"
@@ -10,8 +10,8 @@ namespace gossamer::detail {
 
 using room_history::reader_table;
 
-history_host::history_host(history_options how, lane_group& lanes,
-                           std::shared_ptr<cluster::service_channel> nodes)
+history_driver::history_driver(history_options how, lane_group& lanes,
+                               std::shared_ptr<cluster::service_channel> nodes)
     : service_driver("history " + how.nsp, lanes, std::move(nodes)),
       how_(std::move(how)),
       lanes_(&lanes),
@@ -23,28 +23,28 @@ history_host::history_host(history_options how, lane_group& lanes,
     parts_.push_back({std::make_shared<lane_readers>(lanes.at(i), from, how_, replay_rates)});
 }
 
-history_status history_host::status() const {
+history_status history_driver::status() const {
   const std::lock_guard lock(mutex_);
   history_status now = status_;
   for (const auto& one : parts_) now.resets += one.readers->reset_count();
   return now;
 }
 
-lane_readers& history_host::here() const {
+lane_readers& history_driver::here() const {
   return *parts_[static_cast<std::size_t>(lane::current()->index())].readers;
 }
 
-lane_readers* history_host::readers_of(const socket_core* socket) const {
+lane_readers* history_driver::readers_of(const socket_core* socket) const {
   return socket != nullptr && socket->nsp.observer == this ? &here() : nullptr;
 }
 
 template <class Step>
-void history_host::post(Step step) {
+void history_driver::post(Step step) {
   (void)service_lane().post(
       [self = shared_from_this(), step = std::move(step)]() mutable { step(); });
 }
 
-void history_host::call(room_history::request what, room_history::reply_handler done) {
+void history_driver::call(room_history::request what, room_history::reply_handler done) {
   std::unique_lock lock(mutex_);
   if (is_closed_) {
     lock.unlock();
@@ -66,7 +66,7 @@ void history_host::call(room_history::request what, room_history::reply_handler 
   done({room_history::reply_status::overloaded});
 }
 
-void history_host::fetch(room_history::request what) {
+void history_driver::fetch(room_history::request what) {
   post([this, what = std::move(what)] {
     ++fetch_count_;
     core().call(what, [&part = parts_[what.lane], room = what.room](room_history::reply answer) {
@@ -78,16 +78,16 @@ void history_host::fetch(room_history::request what) {
   });
 }
 
-void history_host::end_watch(room_history::unwatch what) {
+void history_driver::end_watch(room_history::unwatch what) {
   post([this, what = std::move(what)] { core().end_watch(what); });
 }
 
-void history_host::leave() {
+void history_driver::leave() {
   set_leaving();
   post([this] { core().leave(); });
 }
 
-void history_host::close() {
+void history_driver::close() {
   const std::lock_guard lock(mutex_);
   is_closed_ = true;
   post([this] { core_.end_calls(); });
@@ -100,13 +100,13 @@ void history_host::close() {
 
 // -- the service lane -----------------------------------------------------------------------------
 
-room_history::history_node& history_host::core() {
+room_history::history_node& history_driver::core() {
   request_turn();
   core_.set_time(service_lane().now(), wall_microseconds());
   return core_;
 }
 
-time_point history_host::turn(time_point now) {
+time_point history_driver::turn(time_point now) {
   core_.set_time(now, wall_microseconds());
   time_point next = core_.tick();
   if (next <= now) request_turn();
@@ -122,7 +122,7 @@ time_point history_host::turn(time_point now) {
   return next;
 }
 
-bool history_host::log_losses(time_point now) {
+bool history_driver::log_losses(time_point now) {
   const logger& log = service_lane().log();
   if (core_.counts().evicted != 0 && !std::exchange(has_logged_eviction_, true))
     log.warn(
@@ -146,20 +146,20 @@ bool history_host::log_losses(time_point now) {
   return true;
 }
 
-void history_host::differs(const room_history::shared_limits& other) {
+void history_driver::differs(const room_history::shared_limits& other) {
   service_lane().log().warn(
       "history: another node has other options: size={} age={}ms bytes_max={} copies={}",
       other.size, other.age / 1000, other.bytes_max, other.copies);
 }
 
-void history_host::progressed(const room_history::progress& what) {
+void history_driver::progressed(const room_history::progress& what) {
   for (const auto& one : parts_) {
     (void)one.readers->post([what](reader_table& table) { table.progressed(what); },
                             what.shards.size() * sizeof(what.shards[0]), post_kind::data);
   }
 }
 
-void history_host::on_roster(const cluster::roster& now) {
+void history_driver::on_roster(const cluster::roster& now) {
   core().set_roster(now);
   have_shards_changed_ = true;
   const std::lock_guard lock(mutex_);
@@ -167,19 +167,19 @@ void history_host::on_roster(const cluster::roster& now) {
       std::ranges::count(now.peers, false, &cluster::roster::peer::serves));
 }
 
-void history_host::on_message(const node_id& from, bytes message) {
+void history_driver::on_message(const node_id& from, bytes message) {
   core().receive(from, message.view());
 }
 
-void history_host::on_lost(const node_id& who) {
+void history_driver::on_lost(const node_id& who) {
   core().lost(who);
 }
 
-void history_host::send(const node_id& to, bytes encoded) {
+void history_driver::send(const node_id& to, bytes encoded) {
   service_driver::send(to, std::move(encoded));
 }
 
-void history_host::deliver(room_history::push news) {
+void history_driver::deliver(room_history::push news) {
   const auto shared = std::make_shared<const room_history::push>(std::move(news));
   for (std::size_t i = 0; i < parts_.size(); ++i) {
     if (((shared->lanes >> i) & 1U) == 0) continue;
@@ -190,12 +190,12 @@ void history_host::deliver(room_history::push news) {
   }
 }
 
-void history_host::interrupted(room_history::shard_index shard) {
+void history_driver::interrupted(room_history::shard_index shard) {
   have_shards_changed_ = true;
   for (auto& one : parts_) interrupt(one, shard);
 }
 
-void history_host::interrupt(lane_part& part, room_history::shard_index shard) {
+void history_driver::interrupt(lane_part& part, room_history::shard_index shard) {
   if (!part.watched[shard]) return;
   part.watched.reset(shard);
   (void)part.readers->post([shard](reader_table& table) { table.interrupted(shard); });
