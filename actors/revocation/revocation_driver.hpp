@@ -6,7 +6,6 @@
 #pragma once
 
 #include "actors/revocation/clock_service.hpp"
-#include "gossamer/contract.hpp"
 #include "gossamer/errc.hpp"
 #include "runtime/node/service_driver.hpp"
 #include "runtime/revocation/replica.hpp"

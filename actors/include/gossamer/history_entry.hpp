@@ -2,8 +2,8 @@
 #pragma once
 
 #include "gossamer/args.hpp"
-#include "gossamer/await.hpp"
 #include "gossamer/contract.hpp"
+#include "gossamer/operators.hpp"
 
 #include <chrono>
 #include <cstdint>
