@@ -384,42 +384,30 @@ void node_core::flush_interest(time_point now) {
 }
 
 void node_core::when_published(time_point now, cluster::requester<std::vector<std::string>> by) {
-  publications_.push_back({std::nullopt, now + timeouts::publication(), std::move(by)});
-  exchange_.set_waiting(publications_.size(), now);
+  confirmations_.add(now, std::move(by));
+  exchange_.set_waiting(confirmations_.size(), now);
 }
 
-bool node_core::has_unasked_publications() const {
-  return !publications_.empty() && !publications_.back().head;
-}
-
-/// One request to each peer serves all publications that have waited for this round.
 void node_core::ask_for_confirmations(time_point now) {
-  if (!has_unasked_publications() || now < exchange_.next_round()) return;
+  if (!confirmations_.has_unasked() || now < exchange_.next_round()) return;
   interest_changed_ = false;
   execute(now, directory_.flush(now, true));
-  for (auto one = publications_.rbegin(); one != publications_.rend() && !one->head; ++one) {
-    one->head = directory_.head();
-  }
+  confirmations_.set_asked(directory_.head());
 }
 
 void node_core::finish_publications(time_point now) {
-  while (!publications_.empty() && publications_.front().head) {
-    const auto& first = publications_.front();
+  confirmations_.finish(now, [this](std::uint64_t head, bool is_late) {
     const auto is_awaited = [&](const membership::member* m) {
-      return !directory_.has(m->record.id, *first.head) && !exchange_.is_held(m->record.id);
+      return !directory_.has(m->record.id, head) && !exchange_.is_held(m->record.id);
     };
-    if (now < first.until && std::ranges::any_of(swim_.live(), is_awaited)) return;
-    auto names = missing();
+    std::optional<interest_confirmations::names> names;
+    if (!is_late && std::ranges::any_of(swim_.live(), is_awaited)) return names;
+    names = missing();
     for (const auto* m : swim_.live()) {
-      if (is_awaited(m)) names.push_back(m->record.name);
+      if (is_awaited(m)) names->push_back(m->record.name);
     }
-    const auto head = first.head;
-    do {
-      const auto done = std::move(publications_.front().by.done);
-      publications_.pop_front();
-      done(names);
-    } while (names.empty() && !publications_.empty() && publications_.front().head == head);
-  }
+    return names;
+  });
 }
 
 // -- messages to members --------------------------------------------------------------------------
@@ -500,7 +488,7 @@ void node_core::decline(time_point now, const cluster::receipt& of, const cluste
 
 void node_core::abandon(const void* owner) {
   exchange_.abandon(owner);
-  std::erase_if(publications_, [owner](const publication& one) { return one.by.owner == owner; });
+  confirmations_.abandon(owner);
 }
 
 // -- turns ----------------------------------------------------------------------------------------
@@ -579,10 +567,8 @@ void node_core::deliver(time_point now, cluster::exchange_effects::delivery d) {
 }
 
 time_point node_core::wake() const {
-  auto published = publications_.empty() ? time_point::max() : publications_.front().until;
-  if (has_unasked_publications()) published = std::min(published, exchange_.next_round());
   return std::min({swim_wake_, directory_wake_, exchange_.wake(), leave_at_, reconcile_at_,
-                   join_rule_.wake(), published});
+                   join_rule_.wake(), confirmations_.wake(exchange_.next_round())});
 }
 
 }  // namespace gossamer::node

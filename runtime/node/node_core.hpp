@@ -20,6 +20,7 @@
 #include "runtime/directory/room_directory.hpp"
 #include "runtime/membership/swim.hpp"
 #include "runtime/node/gap_detector.hpp"
+#include "runtime/node/interest_confirmations.hpp"
 #include "runtime/node/join_rule.hpp"
 #include "runtime/node/service_hub.hpp"
 
@@ -226,7 +227,6 @@ class node_core {
   void lose(const node_id& who);
   void settle_exchange(time_point now);
   void check_joined(time_point now);
-  [[nodiscard]] bool has_unasked_publications() const;
   void ask_for_confirmations(time_point now);
   void finish_publications(time_point now);
   void publish_metadata(time_point now);
@@ -245,12 +245,7 @@ class node_core {
   service_hub services_{*this};
   gap_detector gaps_{*this};
 
-  struct publication {
-    std::optional<std::uint64_t> head;  // of the directory, once the peers have been asked
-    time_point until;
-    cluster::requester<std::vector<std::string>> by;
-  };
-  std::deque<publication> publications_;
+  interest_confirmations confirmations_;
   time_point publishing_since_ = time_point::min();
   int publications_since_ = 0;
   bool interest_changed_ = false;  // since it was last published

@@ -1,0 +1,67 @@
+// The callers that wait until all members know this node's rooms. One request to each peer serves
+// all that have waited for the same round.
+//
+// Pure. Limits: a caller waits for at most `timeouts::publication`.
+#pragma once
+
+#include "runtime/base/timeouts.hpp"
+#include "runtime/cluster/exchange.hpp"
+
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace gossamer::node {
+
+class interest_confirmations {
+ public:
+  using names = std::vector<std::string>;
+
+  void add(time_point now, cluster::requester<names> by) {
+    waiting_.push_back({std::nullopt, now + timeouts::publication(), std::move(by)});
+  }
+  /// Destroys the requesters of this owner, without calling them.
+  void abandon(const void* owner) {
+    std::erase_if(waiting_, [owner](const caller& one) { return one.by.owner == owner; });
+  }
+  [[nodiscard]] bool has_unasked() const { return !waiting_.empty() && !waiting_.back().head; }
+  /// The peers have been asked to confirm the directory up to this change.
+  void set_asked(std::uint64_t head) {
+    for (auto one = waiting_.rbegin(); one != waiting_.rend() && !one->head; ++one)
+      one->head = head;
+  }
+
+  /// Calls the requesters that need not wait. `lacking(head, is_late)` returns the members that
+  /// have not confirmed that change, or no value to wait for them.
+  template <class Lacking>
+  void finish(time_point now, const Lacking& lacking) {
+    while (!waiting_.empty() && waiting_.front().head) {
+      const auto head = waiting_.front().head;
+      const std::optional<names> found = lacking(*head, now >= waiting_.front().until);
+      if (!found) return;
+      do {
+        const auto done = std::move(waiting_.front().by.done);
+        waiting_.pop_front();
+        done(*found);
+      } while (found->empty() && !waiting_.empty() && waiting_.front().head == head);
+    }
+  }
+
+  [[nodiscard]] std::size_t size() const { return waiting_.size(); }
+  [[nodiscard]] time_point wake(time_point next_round) const {
+    if (waiting_.empty()) return time_point::max();
+    return std::min(waiting_.front().until, has_unasked() ? next_round : time_point::max());
+  }
+
+ private:
+  struct caller {
+    std::optional<std::uint64_t> head;  // It is empty until the peers have been asked.
+    time_point until;
+    cluster::requester<names> by;
+  };
+
+  std::deque<caller> waiting_;
+};
+
+}  // namespace gossamer::node
