@@ -133,6 +133,8 @@ cluster_options memory_network::adapted(cluster_options wanted) {
   made.handover_time = wanted.handover_time;
   made.hold_time = wanted.hold_time;
   made.members_min = wanted.members_min;
+  made.zone = std::move(wanted.zone);
+  made.host = std::move(wanted.host);
   return made;
 }
 

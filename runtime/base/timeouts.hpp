@@ -65,8 +65,27 @@ static_assert(node_answer.ms < search.ms && search.ms < 2 * node_answer.ms,
 static_assert(2 * transfer_step.ms + living_answer.ms <= fetch.ms,
               "a client must outwait the move of its session");
 
+// -- shards ---------------------------------------------------------------------------------------
+
+/// A tunnel around a broken link probes its path so often.
+inline constexpr fixed relay_probe{500};
+/// It tries another relay after so long without an answer.
+inline constexpr fixed relay_answer{1'500};
+/// The services do without an unreachable member whose tunnel has been silent for so long.
+inline constexpr fixed relay_search{10'000};
+/// A starting node waits so long for the next progress of its copies, and so long for all of them.
+inline constexpr fixed copy_progress{15'000};
+inline constexpr fixed all_copies{600'000};
+/// Meanwhile it asks its supervisor for so much more time, again and again.
+inline constexpr fixed start_extension{30'000};
+static_assert(2 * relay_probe.ms < relay_answer.ms && 3 * relay_answer.ms < relay_search.ms);
+static_assert(copy_progress.ms < start_extension.ms && start_extension.ms < all_copies.ms);
+
 // -- stops ----------------------------------------------------------------------------------------
 
+/// A handover that makes progress may take so long, or `handover_time` if that is longer. The stop
+/// timeouts in deploy/ cover it, so it is never stretched.
+inline constexpr milliseconds handover_max{120'000};
 /// For the handlers of `on_owner_change`, which a busy first lane delays.
 inline constexpr fixed owner_handlers{1'000};
 /// For a node to send its last messages, and to tell the others that it leaves.

@@ -9,6 +9,7 @@
 #include "runtime/base/time.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -29,6 +30,14 @@ enum class service_state : std::uint8_t {
   leaving,  // present, but its server stops
 };
 
+/// Hashes of a node's zone and host. Nodes that share one of them may fail together.
+struct failure_domain {
+  std::uint32_t zone = 0;
+  std::uint32_t host = 0;
+  bool is_announced = false;  // Releases up to 0.4 announce none, so their host is their address.
+  bool operator==(const failure_domain&) const = default;
+};
+
 /// The other nodes, as one service sees them. Members whose process is known to have ended are not
 /// among them.
 struct roster {
@@ -40,6 +49,7 @@ struct roster {
     /// later message of that peer is delivered.
     std::uint64_t missed_removal = 0;
     std::optional<node_tag> tag{};  // in the ids that it makes
+    failure_domain domain{};
     [[nodiscard]] bool serves() const { return state >= service_state::present; }
     bool operator==(const peer&) const = default;
   };
@@ -54,6 +64,13 @@ struct roster {
   std::vector<node_id> ended_holding{};
   /// How many of the `merges` were pauses of this node.
   std::uint64_t pauses = 0;
+  failure_domain domain{};
+  /// False while this node hears from fewer than `members_min` members, including itself.
+  bool has_quorum = true;
+  /// True if an absent member is still held.
+  bool has_held = false;
+  /// True if such a member may be alive, and was not leaving.
+  bool has_silent = false;
 
   /// The peer with this id, or null if the roster does not have it.
   [[nodiscard]] const peer* find(const node_id& id) const {
@@ -62,6 +79,10 @@ struct roster {
   }
   [[nodiscard]] bool any(service_state state) const {
     return std::ranges::find(peers, state, &peer::state) != peers.end();
+  }
+  /// True if a member stays that has the service, or may have it.
+  [[nodiscard]] bool others_stay() const {
+    return has_silent || any(service_state::present) || any(service_state::unknown);
   }
   bool operator==(const roster&) const = default;
 };
@@ -75,6 +96,14 @@ class service {
   virtual void on_message(const node_id& from, bytes message) = 0;
   /// Called when messages to or from node `who` are lost.
   virtual void on_lost(const node_id& who) = 0;
+  /// This process has stood still, so other nodes may have served without it. The call comes before
+  /// any message that has waited.
+  virtual void on_pause() {}
+  /// A part of a large message of this service has been sent or received.
+  virtual void on_progress() {}
+  /// True if its messages may go through a third node while a link is broken. They then have no
+  /// order with the sender's events.
+  [[nodiscard]] virtual bool is_relayed() const { return false; }
   /// True if its messages may wait for a round, which suits a service that talks to all nodes. See
   /// round_pacer.hpp.
   [[nodiscard]] virtual bool is_paced() const { return false; }
@@ -95,6 +124,10 @@ class service_channel {
   /// Converts a time of that member's steady clock to this node's. The result is empty if the time
   /// or the clock is unknown. Runs on: the service lane.
   [[nodiscard]] virtual time_point to_local(const node_id& of, time_point remote) const = 0;
+  /// Calls `on_pause` of all services if that is due. Runs on: the service lane.
+  virtual void notice_pause() = 0;
+  /// The time after which this process has stood still, unless the service lane runs before.
+  [[nodiscard]] virtual std::shared_ptr<const std::atomic<time_point>> pause_deadline() const = 0;
 };
 
 }  // namespace gossamer::cluster

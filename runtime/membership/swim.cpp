@@ -124,10 +124,12 @@ time_point swim::next_wake() const {
   return wake;
 }
 
-/// If a tick is late by more than two intervals, this node was paused.
+time_point swim::pause_deadline() const {
+  return wake_ == never || !running_ ? never : wake_ + 2 * settings_.timing.probe_interval;
+}
+
 void swim::judge_pause(time_point now) {
-  const profile& p = settings_.timing;
-  if (wake_ == never || now <= wake_ || now - wake_ <= 2 * p.probe_interval) return;
+  if (now <= pause_deadline()) return;
   ++counters_.pauses;
   distrust_view(now);
   tell(notice_kind::paused, self_);

@@ -103,6 +103,8 @@ class swim {
   /// next one at once, so that dead seeds do not make it serve alone.
   [[nodiscard]] actions connection_refused(time_point now, const address& at);
 
+  /// If no `tick` comes until this time, this node was paused.
+  [[nodiscard]] time_point pause_deadline() const;
   /// Cuts `metadata` at `metadata_bytes_max` bytes.
   [[nodiscard]] actions set_metadata(time_point now, std::string metadata);
   /// Tells others not to choose this node as a relay. It stays a member.

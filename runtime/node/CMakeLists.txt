@@ -1,5 +1,6 @@
 add_library(gossamer_node_core STATIC
-  gap_detector.cpp join_rule.cpp membership_log.cpp node_core.cpp node_metadata.cpp partial_partition.cpp service_hub.cpp)
+  gap_detector.cpp join_rule.cpp membership_log.cpp node_core.cpp node_metadata.cpp partial_partition.cpp service_hub.cpp
+  service_hub_tunnels.cpp service_tunnel.cpp)
 gossamer_library(gossamer_node_core)
 target_link_libraries(gossamer_node_core PUBLIC gossamer_cluster gossamer_directory gossamer_links_pure)
 

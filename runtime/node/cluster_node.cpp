@@ -28,6 +28,8 @@ core_settings core_settings_of(const cluster_settings& from, node_network& netwo
   own.timing = from.timing;
   own.is_replacement = from.predecessor.has_value();
   own.metadata = own.is_replacement ? as_replacement(from.version) : from.version;
+  own.metadata += domain_metadata(from.zone, from.host);
+  made.members_min = from.members_min;
   own.versions = from.versions;
   made.rooms = from.rooms;
   made.messages.link = from.link;
@@ -63,6 +65,7 @@ cluster_node::~cluster_node() {
   for (const auto& port : std::exchange(ports_, {})) port->close();
   network_.reset();  // It may report to the core until it has ended.
   signals_->pressure.settle(0, home_.now());
+  signals_->pause_deadline = time_point::max();
 }
 
 void cluster_node::leave(std::function<void()> done) {
@@ -146,6 +149,7 @@ void cluster_node::flush() {
   }
   if (tags_changed_) publish_tags();
   signals_->pressure.settle(core_.exchange().pressure(), now);
+  signals_->pause_deadline = core_.swim().pause_deadline();
   for (const auto& port : ports_) port->follow_node();
   if (std::pair(core_.has_joined(), core_.is_joining()) != before) tell_.changed();
   if (!has_left_) home_.arm(*this, core_.wake());

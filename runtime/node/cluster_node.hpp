@@ -34,6 +34,8 @@ struct node_signals {
   explicit node_signals(const cluster::link_settings& limits) : pressure(limits) {}
 
   backpressure pressure;
+  /// See `service_channel::pause_deadline`.
+  std::atomic<time_point> pause_deadline{time_point::max()};
 };
 
 class cluster_node final : private node_core::listener, private flushable, private timer {

@@ -54,6 +54,9 @@ struct cluster_settings {
   duration join_time = seconds(5);
   /// A node that reaches fewer members, including itself, is unready.
   std::size_t members_min = 1;
+  /// See `cluster::failure_domain`. Without a host, the address counts.
+  std::string zone;
+  std::string host;
   cluster::link_settings link;
   directory::settings rooms;
 };

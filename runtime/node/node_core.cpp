@@ -71,7 +71,8 @@ node_core::node_core(transport& network, listener& owner, const core_settings& s
       apart_from_(now + settings.join_time),
       swim_(membership_settings(settings), random, now),
       directory_(directory_settings(settings), directory_member(swim_.self()), random, now),
-      exchange_(settings.messages) {}
+      exchange_(settings.messages),
+      services_(*this, settings.members_min, settings.messages.link.silence_max) {}
 
 // -- membership -----------------------------------------------------------------------------------
 
@@ -163,7 +164,6 @@ void node_core::on_member(time_point now, const membership::notice& n) {
     case notice_kind::down: on_down(now, r.id); break;
     case notice_kind::left:
     case notice_kind::replaced: on_gone(now, n); break;
-    case notice_kind::paused: services_.paused(); break;
     case notice_kind::renewed:
       own_updates_ = 0;
       exchange_.renewed(now);
@@ -504,7 +504,13 @@ void node_core::execute(time_point now, const directory::actions& todo) {
   listener_.on_directory(todo);
 }
 
+void node_core::notice_pause(time_point now) {
+  const time_point deadline = swim_.pause_deadline();
+  if (now > deadline && std::exchange(noticed_pause_, deadline) != deadline) services_.paused();
+}
+
 void node_core::tick(time_point now, std::uint64_t wall_microseconds, bool datagrams_read) {
+  notice_pause(now);
   if (now >= swim_wake_ && datagrams_read) execute(now, swim_.tick(now, wall_microseconds));
   say_goodbye_if_due(now);
   if (now >= directory_wake_) execute(now, directory_.tick(now));
@@ -518,6 +524,7 @@ void node_core::tick(time_point now, std::uint64_t wall_microseconds, bool datag
 
 // What arrives may make the services send, and what the links confirm lets them send more.
 void node_core::settle(time_point now) {
+  notice_pause(now);
   update_unsent(now);
   ask_for_confirmations(now);
   do {
@@ -568,7 +575,8 @@ void node_core::deliver(time_point now, cluster::exchange_effects::delivery d) {
 
 time_point node_core::wake() const {
   return std::min({swim_wake_, directory_wake_, exchange_.wake(), leave_at_, reconcile_at_,
-                   join_rule_.wake(), confirmations_.wake(exchange_.next_round())});
+                   join_rule_.wake(), services_.wake(),
+                   confirmations_.wake(exchange_.next_round())});
 }
 
 }  // namespace gossamer::node

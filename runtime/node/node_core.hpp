@@ -46,6 +46,8 @@ struct core_settings {
   bool filters_by_room = true;
   /// The longest search for the cluster; see join_rule.hpp.
   duration join_time = seconds(5);
+  /// See `roster::has_quorum`.
+  std::size_t members_min = 1;
 };
 
 class node_core {
@@ -162,6 +164,8 @@ class node_core {
   /// Membership only acts if `datagrams_read`: after a pause, the answers of others must count
   /// before any member is suspected.
   void tick(time_point now, std::uint64_t wall_microseconds, bool datagrams_read = true);
+  /// Tells the services once if this node was paused. `tick` and `settle` do that too.
+  void notice_pause(time_point now);
   /// Delivers what has arrived, and sends what waits.
   void settle(time_point now);
   [[nodiscard]] time_point wake() const;
@@ -195,6 +199,8 @@ class node_core {
   [[nodiscard]] std::vector<std::string> missing() const;
   /// The held members that the services do without, because they are down or seem to have ended.
   [[nodiscard]] const std::set<node_id>& taken_over() const { return taken_over_; }
+  /// The living members whose link is missing.
+  [[nodiscard]] const std::set<node_id>& unlinked() const { return unlinked_; }
   /// The unreachable member because of which this node must be unready, or null. See
   /// partial_partition.hpp.
   [[nodiscard]] const membership::member* yields() const;
@@ -242,7 +248,7 @@ class node_core {
   membership::swim swim_;
   directory::room_directory directory_;
   cluster::exchange exchange_;
-  service_hub services_{*this};
+  service_hub services_;
   gap_detector gaps_{*this};
 
   interest_confirmations confirmations_;
@@ -265,6 +271,7 @@ class node_core {
   time_point directory_wake_ = time_point::max();
   time_point leave_at_ = time_point::max();
   time_point reconcile_at_ = time_point::max();
+  time_point noticed_pause_ = time_point::max();  // the last pause deadline that has passed
 };
 
 }  // namespace gossamer::node

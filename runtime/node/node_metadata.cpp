@@ -1,5 +1,7 @@
 #include "runtime/node/node_metadata.hpp"
 
+#include "runtime/base/siphash.hpp"
+
 #include <charconv>
 #include <fmt/format.h>
 
@@ -9,7 +11,12 @@ namespace {
 constexpr std::string_view unlinked_key = " unlinked=";
 constexpr std::string_view unsent_key = " unsent=";
 constexpr std::string_view replacement_key = " replacement";
+constexpr std::string_view domain_key = " at=";
 constexpr std::string_view all_members = "*";
+
+std::uint32_t domain_hash(std::string_view name) {
+  return name.empty() ? 0 : static_cast<std::uint32_t>(siphash({}, name)) | 1U;
+}
 
 std::string short_id(const node_id& id) {
   return fmt::format("{:08x}", id.low & 0xffffffffU);
@@ -34,6 +41,21 @@ std::string metadata_of(std::string_view version, std::size_t unlinked,
   for (const node_id& id : unsent) made += short_id(id) + ',';
   made.pop_back();
   return made;
+}
+
+std::string domain_metadata(std::string_view zone, std::string_view host) {
+  return fmt::format("{}{:x}", domain_key,
+                     std::uint64_t{domain_hash(zone)} << 32U | domain_hash(host));
+}
+
+cluster::failure_domain domain_of(const membership::member_record& node) {
+  const std::string_view digits = value_in(node.metadata, domain_key);
+  std::uint64_t both = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), both, 16);
+  auto host = static_cast<std::uint32_t>(both);
+  if (host == 0)
+    host = domain_hash({reinterpret_cast<const char*>(node.at.ip.data()), node.at.ip.size()});
+  return {static_cast<std::uint32_t>(both >> 32U), host, !digits.empty()};
 }
 
 std::string as_replacement(std::string_view version) {

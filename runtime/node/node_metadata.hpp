@@ -5,6 +5,8 @@
 #pragma once
 
 #include "gossamer/ids.hpp"
+#include "runtime/cluster/service.hpp"
+#include "runtime/membership/record.hpp"
 
 #include <cstddef>
 #include <span>
@@ -19,6 +21,9 @@ inline constexpr std::size_t unsent_named_max = 32;
 /// node ends now; more than `unsent_named_max` are written as all members.
 [[nodiscard]] std::string metadata_of(std::string_view version, std::size_t unlinked,
                                       std::span<const node_id> unsent = {});
+/// What follows the `version` to announce a zone and a host. Both may be empty.
+[[nodiscard]] std::string domain_metadata(std::string_view zone, std::string_view host);
+[[nodiscard]] cluster::failure_domain domain_of(const membership::member_record& node);
 /// The `version` of a node that starts beside its predecessor.
 [[nodiscard]] std::string as_replacement(std::string_view version);
 [[nodiscard]] bool is_replacement(std::string_view metadata);

@@ -291,6 +291,15 @@ time_point node_port::to_local(const node_id& of, time_point remote) const {
   return node_->state().exchange().to_local(of, remote, service_->now());
 }
 
+void node_port::notice_pause() {
+  if (node_ != nullptr && service_->now() > signals_->pause_deadline.load())
+    node_->core().notice_pause(service_->now());
+}
+
+std::shared_ptr<const std::atomic<time_point>> node_port::pause_deadline() const {
+  return {signals_, &signals_->pause_deadline};
+}
+
 void node_port::collect_reports() {
   if (node_ == nullptr) return;
   reports_.collect(

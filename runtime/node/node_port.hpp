@@ -134,6 +134,8 @@ class node_port final : public cluster::adapter,
   void set_leaving(std::string_view name) override;
   void send(std::string_view name, const node_id& to, bytes payload) override;
   [[nodiscard]] time_point to_local(const node_id& of, time_point remote) const override;
+  void notice_pause() override;
+  [[nodiscard]] std::shared_ptr<const std::atomic<time_point>> pause_deadline() const override;
 
  private:
   struct socket_change {

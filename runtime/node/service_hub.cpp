@@ -2,6 +2,7 @@
 
 #include "runtime/base/release_memory.hpp"
 #include "runtime/node/node_core.hpp"
+#include "runtime/node/node_metadata.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -30,6 +31,17 @@ void service_hub::set_joined(bool has_joined) {
   is_stale_ |= std::exchange(has_joined_, has_joined) != has_joined;
 }
 
+void service_hub::paused() {
+  ++pauses_;
+  merged();
+  for (const auto& [name, one] : own_) one.what->on_pause();
+}
+
+cluster::service* service_hub::find(const std::string& name) const {
+  const auto found = own_.find(name);
+  return found == own_.end() ? nullptr : found->second.what.get();
+}
+
 void service_hub::ended_holding(const node_id& who) {
   constexpr std::size_t count_max = 64;
   if (std::ranges::count(ended_holding_, who) != 0) return;
@@ -51,12 +63,15 @@ void service_hub::met(const node_id& who, time_point now) {
 void service_hub::follow_members() {
   std::erase_if(peers_, [this](const auto& one) { return !core_.exchange().is_up(one.first); });
   const bool is_renewed = std::exchange(self_, core_.self().id) != core_.self().id;
+  std::erase_if(tunnels_,
+                [&](const auto& one) { return is_renewed || !peers_.contains(one.first); });
   awaits_lists_ = false;
   for (const auto* m : core_.swim().live()) {
     const auto* const link = core_.exchange().outgoing(m->record.id);
     if (link == nullptr) continue;
     const auto [at, is_new] = peers_.try_emplace(m->record.id);
     peer& one = at->second;
+    one.domain = domain_of(m->record);
     one.is_supported = link->version() >= cluster::version_services;
     if (is_new || is_renewed) announce(one, true);
     awaits_lists_ |= one.is_supported && !one.services;
@@ -74,23 +89,56 @@ void service_hub::follow_members() {
 
 cluster::roster service_hub::roster_for(const std::string& name) const {
   cluster::roster made{self_, has_joined_, {}, merges_, absent_, ended_holding_, pauses_};
+  made.domain = domain_of(core_.self());
+  made.has_quorum = has_quorum_;
+  const auto note_held = [&](const membership::member* m) {
+    made.has_held = true;
+    made.has_silent |= m != nullptr && !m->record.leaving && !core_.has_ended(*m);
+  };
+  for (const node_id& id : core_.taken_over()) note_held(core_.swim().find(id));
+  const cluster::service* const of = find(name);
   for (const auto& [id, one] : peers_) {
     const auto* const member = core_.swim().find(id);
     if (member == nullptr || core_.has_ended(*member)) continue;
-    auto state = one.is_supported ? service_state::unknown : service_state::unsupported;
-    if (one.services) {
-      const auto found = one.services->find(name);
-      state = found == one.services->end() ? service_state::absent
-              : found->second              ? service_state::leaving
-                                           : service_state::present;
+    if (of->is_relayed() && unreachable_.contains(id)) {
+      made.absent.insert(std::ranges::lower_bound(made.absent, id), id);
+      note_held(member);
+      continue;
     }
-    made.peers.push_back(
-        {id, state, one.first_serial, core_.exchange().missed_removal(id), member->record.tag});
+    auto state = one.is_supported ? service_state::unknown : service_state::unsupported;
+    const auto& services =
+        uses_tunnel(of, id) && tunnels_.at(id).services ? tunnels_.at(id).services : one.services;
+    if (services) {
+      const auto found = services->find(name);
+      state = found == services->end() ? service_state::absent
+              : found->second          ? service_state::leaving
+                                       : service_state::present;
+    }
+    made.peers.push_back({id, state, one.first_serial, core_.exchange().missed_removal(id),
+                          member->record.tag, one.domain});
   }
   return made;
 }
 
+void service_hub::update_quorum() {
+  constexpr milliseconds interval{100};
+  if (members_min_ <= 1 || (has_quorum_ && !is_stale_ && now_ < quorum_check_at_)) return;
+  quorum_check_at_ = now_ + interval;
+  const auto silent = core_.exchange().silent_since(now_ - silence_max_);
+  std::set<std::string_view> names{core_.self().name};  // A node and its replacement count once.
+  for (const auto* m : core_.swim().live()) {
+    const node_id& id = m->record.id;
+    const auto around = tunnels_.find(id);
+    if (is_linked(id) || (!core_.exchange().is_held(id) && std::ranges::count(silent, id) == 0) ||
+        (around != tunnels_.end() && around->second.stream.heard_at() > now_ - silence_max_))
+      names.insert(m->record.name);
+  }
+  const bool has_quorum = names.size() >= members_min_;
+  is_stale_ |= std::exchange(has_quorum_, has_quorum) != has_quorum;
+}
+
 void service_hub::refresh() {
+  update_quorum();
   if (!std::exchange(is_stale_, false) && !awaits_lists_) return;
   follow_members();
   for (auto& [name, one] : own_) {
@@ -106,31 +154,45 @@ void service_hub::lost(const node_id& who) {
   found->second.backlog = {};
   release_memory(found->second.unfinished);
   announce(found->second, true);
-  for (const auto& [name, one] : own_) one.what->on_lost(who);
+  if (!core_.exchange().is_up(who)) tunnels_.erase(who);
+  for (const auto& [name, one] : own_) {
+    if (!uses_tunnel(one.what.get(), who)) one.what->on_lost(who);
+  }
 }
 
 // -- sending --------------------------------------------------------------------------------------
 
-void service_hub::announce(peer& to, bool asks) {
-  if (!to.is_supported) return;
+cluster::service_list service_hub::own_list(bool asks) const {
   cluster::service_list list{asks, {}, core_.gaps().serial()};
   for (const auto& [name, one] : own_) list.services.push_back({name, one.leaving});
-  to.backlog.push(std::move(list));
+  return list;
+}
+
+void service_hub::announce(peer& to, bool asks) {
+  if (!to.is_supported) return;
+  to.backlog.push(own_list(asks));
   has_backlog_ = true;
 }
 
 void service_hub::announce_to_all() {
   for (auto& [id, one] : peers_) announce(one, false);
+  for (auto& [id, one] : tunnels_) announce(one);
 }
 
 void service_hub::send(const std::string& name, const node_id& to, const bytes& message) {
   const auto found = peers_.find(to);
   if (found == peers_.end() || message.size() > cluster::service_bytes_max) return;
   const auto total = static_cast<std::uint32_t>(message.size());
+  const bool is_tunnelled = !tunnels_.empty() && uses_tunnel(find(name), to);
   for (std::uint32_t at = 0; at < total; at += part_bytes_max) {
     auto part =
         total <= part_bytes_max ? message : bytes(message.view().substr(at, part_bytes_max));
-    found->second.backlog.push(cluster::service_data{name, total, at, std::move(part)});
+    cluster::service_data next{name, total, at, std::move(part)};
+    if (is_tunnelled) {
+      push(tunnels_.at(to), next);
+    } else {
+      found->second.backlog.push(std::move(next));
+    }
   }
   has_backlog_ = true;
 }
@@ -142,8 +204,16 @@ priority service_hub::priority_of(const cluster::message& what) const {
                                                                  : priority::control;
 }
 
+void service_hub::note_part(const cluster::service_data& part) const {
+  if (part.payload.size() == part.total_bytes) return;
+  if (cluster::service* const of = find(part.service)) of->on_progress();
+}
+
 void service_hub::settle(time_point now) {
+  now_ = now;
+  update_unreachable(now);
   refresh();
+  settle_tunnels(now);
   if (!std::exchange(has_backlog_, false)) return;
   for (auto& [id, one] : peers_) {
     const auto* const link =
@@ -151,6 +221,7 @@ void service_hub::settle(time_point now) {
     if (link == nullptr) continue;
     (void)one.backlog.drain(*link, [&, &to = id](const cluster::message& next) {
       (void)core_.exchange().send(to, next, priority_of(next), now);
+      if (const auto* const part = std::get_if<cluster::service_data>(&next)) note_part(*part);
     });
     has_backlog_ |= one.backlog.size_bytes() != 0;
   }
@@ -176,23 +247,32 @@ bool service_hub::receive(const node_id& from, const cluster::message& what, tim
   const auto* const list = std::get_if<cluster::service_list>(&what);
   const auto* const part = std::get_if<cluster::service_data>(&what);
   if (list == nullptr && part == nullptr) return false;
+  now_ = now;
+  update_unreachable(now);
   refresh();  // a service knows the sender's state before its message
   const auto found = peers_.find(from);
   if (found == peers_.end()) return true;
-  if (list != nullptr) hear(found->second, *list);
-  if (part != nullptr) hear(from, found->second, *part);
+  peer& sender = found->second;
+  if (list != nullptr) {
+    if (!sender.services) sender.first_serial = list->serial;
+    hear(sender, *list);
+    if (list->asks) announce(sender, false);
+  } else if (part->service == tunnel_service) {
+    hear_packet(from, part->payload, now);
+  } else if (tunnels_.empty() || !uses_tunnel(find(part->service), from)) {
+    hear(from, sender, *part);
+  }
   return true;
 }
 
-void service_hub::hear(peer& from, const cluster::service_list& list) {
-  if (!from.services) from.first_serial = list.serial;
+void service_hub::hear(inbox& from, const cluster::service_list& list) {
   auto& services = from.services.emplace();
   for (const auto& one : list.services) services[one.name] = one.leaving;
-  if (list.asks) announce(from, false);
   is_stale_ = true;
 }
 
-void service_hub::hear(const node_id& id, peer& from, const cluster::service_data& part) {
+void service_hub::hear(const node_id& id, inbox& from, const cluster::service_data& part) {
+  note_part(part);
   if (part.offset == 0) from.unfinished.clear();
   const std::size_t end = part.offset + part.payload.size();
   if (part.offset != from.unfinished.size() || end > part.total_bytes ||
@@ -205,8 +285,7 @@ void service_hub::hear(const node_id& id, peer& from, const cluster::service_dat
     if (end != part.total_bytes) return;
     whole = bytes(std::exchange(from.unfinished, {}));
   }
-  const auto to = own_.find(part.service);
-  if (to != own_.end()) to->second.what->on_message(id, std::move(whole));
+  if (cluster::service* const to = find(part.service)) to->on_message(id, std::move(whole));
 }
 
 }  // namespace gossamer::node

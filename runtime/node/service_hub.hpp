@@ -1,7 +1,8 @@
 // The services of one node, on its links; see runtime/cluster/service.hpp.
 //
 // It exchanges the lists of services with each member, tells each service its roster, cuts large
-// messages into parts and joins them, and answers requests for barriers.
+// messages into parts and joins them, and answers requests for barriers. It takes the messages of
+// relayed services around a broken link; see service_tunnel.hpp.
 //
 // Pure. `node_core` owns it, and reports the changes of members and links to it.
 // Limits: messages take only a share of a link (stream_backlog.hpp). The rest waits here without a
@@ -10,6 +11,7 @@
 
 #include "runtime/cluster/message.hpp"
 #include "runtime/cluster/service.hpp"
+#include "runtime/node/service_tunnel.hpp"
 #include "runtime/node/stream_backlog.hpp"
 
 #include <cstddef>
@@ -17,6 +19,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,8 +32,9 @@ class service_hub {
  public:
   static constexpr std::size_t part_bytes_max = std::size_t{256} << 10U;
 
-  /// `core` must outlive the hub.
-  explicit service_hub(node_core& core) : core_(core) {}
+  /// `core` must outlive the hub. A member does not count for the quorum after `silence_max`.
+  service_hub(node_core& core, std::size_t members_min, duration silence_max)
+      : core_(core), members_min_(members_min), silence_max_(silence_max) {}
 
   void add(const std::string& name, std::shared_ptr<cluster::service> what);
   void set_leaving(const std::string& name);
@@ -50,10 +54,7 @@ class service_hub {
     is_stale_ = true;
   }
   /// See `roster::pauses`.
-  void paused() {
-    ++pauses_;
-    merged();
-  }
+  void paused();
   /// See `roster::peer::missed_removal`.
   void missed_removals() {
     is_stale_ = true;
@@ -69,7 +70,9 @@ class service_hub {
   /// Tells the services what has changed, and gives the links what they take.
   void settle(time_point now);
   /// True if no message waits for a link.
-  [[nodiscard]] bool is_idle() const { return !has_backlog_; }
+  [[nodiscard]] bool is_idle() const { return !has_backlog_ && !has_tunnel_backlog_; }
+  /// When to call `settle` at the latest.
+  [[nodiscard]] time_point wake() const { return wake_; }
 
  private:
   struct own_service {
@@ -77,14 +80,23 @@ class service_hub {
     bool leaving = false;
     std::optional<cluster::roster> told{};
   };
-  struct peer {
+  /// What has arrived from a peer on one path.
+  struct inbox {
     std::optional<std::map<std::string, bool>> services;  // whether each one is leaving
+    std::string unfinished;                               // the parts of a message so far
+  };
+  struct peer : inbox {
     bool is_supported = true;
     std::uint64_t first_serial = 0;
     stream_backlog backlog;
-    std::string unfinished;  // the parts of a message so far
+    cluster::failure_domain domain;
+  };
+  struct tunnel : inbox {
+    service_tunnel stream;
   };
 
+  /// No server can have this service, because its name has no scope.
+  static constexpr std::string_view tunnel_service = "~";
   static constexpr std::size_t early_barriers_max = 4096;
 
   void refresh();
@@ -93,15 +105,42 @@ class service_hub {
   void announce(peer& to, bool asks);
   void announce_to_all();
   [[nodiscard]] cluster::priority priority_of(const cluster::message& what) const;
-  void hear(peer& from, const cluster::service_list& list);
-  void hear(const node_id& id, peer& from, const cluster::service_data& part);
+  void update_quorum();
+  [[nodiscard]] cluster::service_list own_list(bool asks) const;
+  [[nodiscard]] cluster::service* find(const std::string& name) const;
+  void note_part(const cluster::service_data& part) const;
+  void hear(inbox& from, const cluster::service_list& list);
+  void hear(const node_id& id, inbox& from, const cluster::service_data& part);
+
+  // service_hub_tunnels.cpp has these.
+  [[nodiscard]] bool is_linked(const node_id& who) const;
+  [[nodiscard]] bool uses_tunnel(const cluster::service* of, const node_id& with) const;
+  tunnel& tunnel_to(const node_id& who);
+  void push(tunnel& to, const cluster::service_data& part);
+  void announce(tunnel& to);
+  void send_packet(const node_id& hop, const bytes& packet);
+  void hear_packet(const node_id& hop, const bytes& packet, time_point now);
+  [[nodiscard]] std::vector<node_id> hops_to(const node_id& who) const;
+  void settle_tunnels(time_point now);
+  void update_unreachable(time_point now);
 
   node_core& core_;
+  const std::size_t members_min_;
+  const duration silence_max_;
   // The latest barriers for sources that this node, which may be new, has not met yet.
   std::deque<std::pair<node_id, cluster::barrier>> early_barriers_;
   node_id self_;
   std::map<std::string, own_service> own_;
   std::map<node_id, peer> peers_;
+  std::map<node_id, tunnel> tunnels_;
+  std::uint64_t last_epoch_ = 0;
+  std::set<node_id>
+      unreachable_;  // Relayed services do without these members, as if they were down.
+  time_point now_{};
+  time_point wake_ = time_point::max();
+  time_point quorum_check_at_ = time_point::min();
+  bool has_quorum_ = members_min_ <= 1;
+  bool has_tunnel_backlog_ = false;
   std::vector<node_id> absent_;
   std::vector<node_id> ended_holding_;
   std::uint64_t merges_ = 0;

@@ -105,7 +105,8 @@ struct cluster_options {
   std::string on_gap = "notify";
   /// If true, nodes of releases before TLS links can join, for a rolling upgrade.
   bool legacy_links = true;
-  /// The longest time that a stop waits for other nodes to take its sessions and entities.
+  /// A stop waits so long for the next progress of its handover. All of it may take two minutes, or
+  /// this time if that is longer.
   std::chrono::milliseconds handover_time{10'000};
   /// For a node that starts beside the one that it replaces; `gossamer cluster` sets it. Other
   /// nodes reach it at this address instead of `listen`. It shares its predecessor's name, and
@@ -119,6 +120,11 @@ struct cluster_options {
   /// A node with seeds waits at most so long for its cluster, and then serves with those it has
   /// found.
   std::chrono::milliseconds join_time{5'000};
+  /// Copies of history and entities go to different zones if they can, and else to different hosts.
+  /// Nodes without a zone count as one zone.
+  std::string zone{};
+  /// The name of this node's machine. Empty: the IP address at which the others reach the node.
+  std::string host{};
 
   friend bool operator==(const cluster_options&, const cluster_options&) = default;
 };

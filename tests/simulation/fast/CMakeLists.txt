@@ -11,7 +11,7 @@ foreach(folder base membership directory cluster links_crypto recovery shards en
   gossamer_sources_of(files gossamer_${folder})
   list(APPEND product_sources ${files})
 endforeach()
-foreach(file gap_detector join_rule node_core node_metadata partial_partition service_hub)
+foreach(file gap_detector join_rule node_core node_metadata partial_partition service_hub service_hub_tunnels service_tunnel)
   list(APPEND product_sources ${PROJECT_SOURCE_DIR}/runtime/node/${file}.cpp)
 endforeach()
 
