@@ -179,7 +179,7 @@ http::ticket_key_source cluster_side::ticket_keys() const {
   if (node_ == nullptr) return {};
   return [weak = std::weak_ptr(node_), tickets = std::make_shared<shared_tickets>()] {
     const auto entered = weak.lock();
-    const auto view = host == nullptr ? nullptr : host->latest();
+    const auto view = entered == nullptr ? nullptr : entered->latest();
     if (view == nullptr) return std::make_shared<const http::ticket_keys>();
     return tickets->keys(view->ticket_secrets, std::chrono::microseconds(wall_microseconds()));
   };

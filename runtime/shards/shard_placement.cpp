@@ -4,39 +4,80 @@
 #include "runtime/directory/key_owner.hpp"
 
 #include <algorithm>
+#include <fmt/format.h>
 #include <map>
 #include <span>
 #include <string>
 #include <utility>
 
 namespace gossamer::shards {
+namespace {
+
+using cluster::failure_domain;
+
+struct provider {
+  node_id id;
+  failure_domain domain;
+  bool is_leaving = false;
+};
+
+/// Moves the best of the nodes from `rank` on to that place. `names` are the ids of `nodes`.
+void choose_holder(const std::string& shard, std::size_t rank, bool spreads,
+                   std::vector<provider>& nodes, std::vector<std::string>& names) {
+  const auto exchange = [&](std::size_t a, std::size_t b) {
+    std::swap(nodes[a], nodes[b]);
+    std::swap(names[a], names[b]);
+  };
+  const auto uses_of = [&](const provider& one) {
+    std::pair<int, int> uses;
+    for (const provider& holder : std::span(nodes).first(rank)) {
+      uses.first += holder.domain.zone == one.domain.zone ? 1 : 0;
+      uses.second += holder.domain.host == one.domain.host ? 1 : 0;
+    }
+    return uses;
+  };
+  std::size_t end = spreads && rank != 0 ? rank + 1 : nodes.size();
+  for (std::size_t i = end; i < nodes.size(); ++i) {
+    if (uses_of(nodes[i]) < uses_of(nodes[rank])) end = rank;
+    if (uses_of(nodes[i]) <= uses_of(nodes[rank])) exchange(end++, i);
+  }
+  exchange(rank, static_cast<std::size_t>(
+                     directory::owner_of(shard, std::span(names).subspan(rank, end - rank)) -
+                     names.data()));
+}
+
+}  // namespace
 
 void shard_placement::update(const cluster::roster& now, bool is_leaving) {
-  std::map<node_id, bool> providers{{now.self, is_leaving}};
+  std::vector<provider> nodes{{now.self, now.domain, is_leaving}};
+  has_several_hosts_ = false;
   for (const auto& one : now.peers) {
-    if (one.serves()) providers[one.id] = one.state == cluster::service_state::leaving;
+    const bool leaves = one.state == cluster::service_state::leaving;
+    if (one.serves()) nodes.push_back({one.id, one.domain, leaves});
+    has_several_hosts_ |= !leaves && one.domain.host != now.domain.host;
   }
-  const bool all_leave = std::ranges::all_of(providers, [](const auto& one) { return one.second; });
+  std::ranges::sort(nodes, {}, &provider::id);
+  const bool spreads = std::ranges::all_of(nodes, &failure_domain::is_announced, &provider::domain);
   std::string described;
-  std::vector<std::string> names;
-  std::vector<node_id> ids;
-  for (const auto& [id, leaves] : providers) {
-    described += id.text() + (leaves ? '-' : '+');
-    if (leaves && !all_leave) continue;
-    names.push_back(id.text());
-    ids.push_back(id);
+  for (const provider& one : nodes) {
+    described += one.id.text() + (one.is_leaving ? '-' : '+');
+    if (spreads) described += fmt::format("{}/{} ", one.domain.zone, one.domain.host);
   }
   const auto digest = directory::siphash({}, described);
   if (std::exchange(digest_, digest) == digest) return;
+
+  if (!std::ranges::all_of(nodes, &provider::is_leaving))
+    std::erase_if(nodes, [](const provider& one) { return one.is_leaving; });
+  std::vector<std::string> names;
+  names.reserve(nodes.size());
+  for (const provider& one : nodes) names.push_back(one.id.text());
   for (std::size_t shard = 0; shard < shard_count; ++shard) {
     holders_[shard].clear();
-    for (std::size_t rank = 0; rank < std::min(copies_, ids.size()); ++rank) {
-      const auto best = static_cast<std::size_t>(
-          directory::owner_of(std::to_string(shard), std::span(names).subspan(rank)) -
-          names.data());
-      std::swap(names[rank], names[best]);
-      std::swap(ids[rank], ids[best]);
-      holders_[shard].push_back(ids[rank]);
+    is_on_one_host_[shard] = copies_ > 1;
+    for (std::size_t rank = 0; rank < std::min(copies_, nodes.size()); ++rank) {
+      choose_holder(std::to_string(shard), rank, spreads, nodes, names);
+      holders_[shard].push_back(nodes[rank].id);
+      if (nodes[rank].domain.host != nodes.front().domain.host) is_on_one_host_.reset(shard);
     }
   }
 }

@@ -1,13 +1,15 @@
 // Which nodes hold each shard of a service.
 //
 // Pure. Nodes with the same roster get the same result, by rendezvous hashing over the nodes that
-// have the service and stay. If all of them leave, all count.
+// have the service and stay. If all of them leave, all count. Once all announce their domains, each
+// further holder comes from the least used zone, and then from the least used host.
 #pragma once
 
 #include "runtime/cluster/service.hpp"
 #include "runtime/shards/shard.hpp"
 
 #include <array>
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -26,8 +28,15 @@ class shard_placement {
     return holders_[shard];
   }
 
+  /// True if the shard should have several copies, and they are all on one of several hosts.
+  [[nodiscard]] bool is_confined(std::size_t shard) const {
+    return has_several_hosts_ && is_on_one_host_[shard];
+  }
+
  private:
   std::size_t copies_;
+  bool has_several_hosts_ = false;
+  std::bitset<shard_count> is_on_one_host_;
   std::uint64_t digest_ = 0;
   std::array<std::vector<node_id>, shard_count> holders_;
 };
