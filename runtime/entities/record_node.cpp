@@ -76,38 +76,31 @@ void record_node::set_watched(shard_index shard, bool is_watched) {
 // -- the writer -----------------------------------------------------------------------------------
 
 void record_node::write(shard_index shard, record_write what) {
-  shards_[shard].waiting.push_back({std::move(what)});
+  shards_[shard].open.push(std::move(what));
   send_waiting(shard);
 }
 
 void record_node::send_waiting(shard_index shard) {
-  shard_writes& of = shards_[shard];
-  const auto [owner, term] = copies_.route_of(shard);
-  while (term != 0 && !of.waiting.empty() && of.sent.size() < window) {
-    of.sent.splice(of.sent.end(), of.waiting, of.waiting.begin());
-    if (owner == copies_.roster().self) {
-      on(owner, shard, term, of.sent.back().what);
-    } else {
-      enqueue(owner, wire::write_message(record_message(put{term, of.sent.back().what})));
-    }
-  }
+  const auto route = copies_.route_of(shard);
+  shards_[shard].open.send_waiting(route, [&](const auto& next) {
+    if (route.owner == copies_.roster().self) return on(route.owner, shard, route.term, next.call);
+    enqueue(route.owner, wire::write_message(record_message(put{route.term, next.call})));
+  });
 }
 
 void record_node::on_route(shard_index shard) {
-  shard_writes& of = shards_[shard];
-  for (open_write& one : of.sent) one.is_repeated = true;
-  of.waiting.splice(of.waiting.begin(), of.sent);
-  if (!of.waiting.empty()) sendable_.push_back(shard);
+  shards_[shard].open.reroute();
+  if (shards_[shard].open.has_waiting()) sendable_.push_back(shard);
 }
 
 void record_node::on(shard_index shard, put_reply m) {
-  shard_writes& of = shards_[shard];
-  const auto found = std::ranges::find_if(
-      of.sent, [&m](const open_write& one) { return one.what.value.stamp == m.stamp; });
-  if (found == of.sent.end() || m.term != copies_.route_of(shard).term) return;
-  const auto refusal = found->is_repeated ? write_status::unknown : write_status::refused;
-  of.sent.erase(found);
-  if (!of.waiting.empty()) sendable_.push_back(shard);
+  if (m.term != copies_.route_of(shard).term) return;
+  auto& open = shards_[shard].open;
+  const auto found =
+      open.take([&m](const record_write& one) { return one.value.stamp == m.stamp; });
+  if (!found) return;
+  const auto refusal = found->attempt_count > 1 ? write_status::unknown : write_status::refused;
+  if (open.has_waiting()) sendable_.push_back(shard);
   driver_.written(shard, {m.current.stamp == m.stamp ? write_status::stored : refusal, m.stamp,
                           std::move(m.current)});
 }
@@ -123,15 +116,12 @@ void record_node::on(const node_id& from, shard_index shard, std::uint64_t term,
   } else if (auto current = store_.find(shard, what.value.key); current.stamp != reply.stamp) {
     reply.current = std::move(current);
   }
-  shards_[shard].held.push_back({copies_.written(shard), from, std::move(reply)});
+  shards_[shard].held.push(copies_.written(shard), {from, std::move(reply)});
   on_confirmed(shard);
 }
 
 void record_node::on_confirmed(shard_index shard) {
-  const std::uint64_t confirmed = copies_.confirmed(shard);
-  for (auto& held = shards_[shard].held; !held.empty() && held.front().write <= confirmed;
-       held.pop_front()) {
-    held_reply& one = held.front();
+  shards_[shard].held.release(copies_.confirmed(shard), [&](held_reply& one) {
     store_.set_answered(shard, one.what.current);
     if (one.to == copies_.roster().self) {
       on(shard, std::move(one.what));
@@ -139,11 +129,11 @@ void record_node::on_confirmed(shard_index shard) {
       unrestored_.set(shard);
       enqueue(one.to, wire::write_message(record_message(std::move(one.what))));
     }
-  }
+  });
 }
 
 void record_node::on_term(shard_index shard) {
-  shards_[shard].held.clear();
+  shards_[shard].held = {};
   unrestored_.set(shard);
 }
 

@@ -12,6 +12,7 @@
 #pragma once
 
 #include "runtime/entities/record_store.hpp"
+#include "runtime/shards/shard_calls.hpp"
 
 #include <array>
 #include <bitset>
@@ -89,19 +90,13 @@ class record_node final : private shards::shard_replication::driver {
 
  private:
   using record_message = shards::messages_with<put, put_reply>;
-  struct open_write {
-    record_write what;
-    bool is_repeated = false;
-  };
   struct held_reply {
-    std::uint64_t write = 0;
     node_id to;
     put_reply what;
   };
   struct shard_writes {
-    std::list<open_write> sent;
-    std::list<open_write> waiting;
-    std::list<held_reply> held;  // by the owner, until the replicas have the write
+    shards::open_calls<record_write, window> open;
+    shards::held_replies<held_reply> held;
   };
 
   void send(const node_id& to, const shards::message& what) override;

@@ -29,28 +29,27 @@ void call_router::call(request what, reply_handler done, time_point now) {
   size_bytes_ += bytes_of(what);
   calls.size_bytes += bytes_of(what);
   if (what.op == operation::append) ++write_count_;
-  calls.waiting.push_back({std::move(what), std::move(done), now});
+  const std::size_t units = units_of(what);
+  calls.open.push({std::move(what), std::move(done), now}, units);
   check_at_ = std::min(check_at_, now + timeout_check_interval);
   send_waiting(shard, now);
 }
 
 void call_router::send_waiting(shard_index shard, time_point now) {
-  shard_calls& calls = shards_[shard];
-  const auto& [owner, term] = copies_.route_of(shard);
-  while (term != 0 && !calls.waiting.empty() && calls.units < window) {
-    open_call& next = calls.waiting.front();
-    if (std::exchange(next.what.term, term) != 0)
-      next.what.repeated_after =
-          1 + static_cast<std::uint64_t>((now - next.began) / std::chrono::microseconds(1));
-    next.what.number = ++last_number_;
-    calls.units += units_of(next.what);
-    send_(owner, next.what);
-    calls.sent.splice(calls.sent.end(), calls.waiting, calls.waiting.begin());
-  }
+  const auto& route = copies_.route_of(shard);
+  shards_[shard].open.send_waiting(route, [&](auto& next) {
+    request& what = next.call.what;
+    if (next.attempt_count > 1)
+      what.repeated_after =
+          1 + static_cast<std::uint64_t>((now - next.call.began) / std::chrono::microseconds(1));
+    what.term = route.term;
+    what.number = ++last_number_;
+    send_(route.owner, what);
+  });
 }
 
 void call_router::finish(shard_calls& in, open_call& one, reply answer) {
-  if (!one.done) return;
+  GOSSAMER_CHECK(in.size_bytes >= bytes_of(one.what));
   size_bytes_ -= bytes_of(one.what);
   in.size_bytes -= bytes_of(one.what);
   if (one.what.op == operation::append) --write_count_;
@@ -60,35 +59,28 @@ void call_router::finish(shard_calls& in, open_call& one, reply answer) {
 void call_router::on(const node_id& from, reply m, time_point now) {
   const shard_index shard = m.shard;
   shard_calls& calls = shards_[shard];
-  const auto found = std::ranges::find_if(
-      calls.sent, [&m](const open_call& one) { return one.what.number == m.number; });
-  if (found == calls.sent.end() || copies_.route_of(shard).owner != from) return;
-  calls.units -= units_of(found->what);
-  finish(calls, *found, std::move(m));
-  calls.sent.erase(found);
+  if (copies_.route_of(shard).owner != from) return;
+  auto found = calls.open.take([&m](const open_call& one) { return one.what.number == m.number; });
+  if (found) finish(calls, found->call, std::move(m));
   send_waiting(shard, now);
 }
 
 void call_router::on_route(shard_index shard, time_point now) {
-  shard_calls& calls = shards_[shard];
-  calls.sent.remove_if([](const open_call& one) { return !one.done; });
-  calls.waiting.splice(calls.waiting.begin(), calls.sent);
-  calls.units = 0;
+  shards_[shard].open.reroute();
   send_waiting(shard, now);
 }
 
 void call_router::tick(time_point now) {
   if (now < check_at_) return;
   for (shard_calls& calls : shards_) {
-    const auto expire = [&](open_call& one) {
+    calls.open.abandon_while([&](auto& oldest) {
+      open_call& one = oldest.call;
       if (one.began + timeout > now) return false;
       const bool may_be_applied = one.what.op == operation::append && one.what.term != 0;
       finish(calls, one,
              {may_be_applied ? reply_status::outcome_unknown : reply_status::unavailable});
       return true;
-    };
-    (void)std::ranges::find_if_not(calls.sent, expire);
-    while (!calls.waiting.empty() && expire(calls.waiting.front())) calls.waiting.pop_front();
+    });
   }
   check_at_ = size_bytes_ == 0 ? time_point::max() : now + timeout_check_interval;
 }

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "runtime/history/log_server.hpp"
+#include "runtime/shards/shard_calls.hpp"
 
 #include <array>
 #include <cstddef>
@@ -40,13 +41,11 @@ class call_router {
  private:
   struct open_call {
     request what;
-    reply_handler done;  // Empty after its timeout. A call that was sent still uses the window.
+    reply_handler done;
     time_point began;
   };
   struct shard_calls {
-    std::list<open_call> sent;
-    std::list<open_call> waiting;
-    std::size_t units = 0;
+    shards::open_calls<open_call, window> open;
     std::size_t size_bytes = 0;
   };
 

@@ -24,8 +24,8 @@ void log_server::on(const node_id& from, request m) {
                         made.found.entries.front().call == m.added.call;
   made.number = m.number;
   made.shard = shard;
-  shards_[shard].held.push_back(
-      {copies_.written(shard), from, std::move(m.room), m.op, std::move(made), is_retry});
+  shards_[shard].held.push(copies_.written(shard),
+                           {from, std::move(m.room), m.op, std::move(made), is_retry});
   on_confirmed(shard);
 }
 
@@ -93,10 +93,8 @@ reply log_server::fetch(shard_index shard, const request& m) {
 }
 
 void log_server::on_confirmed(shard_index shard) {
-  const std::uint64_t confirmed = copies_.confirmed(shard);
-  for (auto& held = shards_[shard].held; !held.empty() && held.front().write <= confirmed;
-       held.pop_front()) {
-    auto& [write, to, room, op, what, is_retry] = held.front();
+  shards_[shard].held.release(copies_.confirmed(shard), [&](held_reply& one) {
+    auto& [to, room, op, what, is_retry] = one;
     if (op <= operation::find && !what.found.entries.empty()) {
       store_.set_answered(shard, room, what.found.head.position_at(what.last));
       if (what.status == reply_status::ok) push_entry(shard, room, what.found);
@@ -104,7 +102,7 @@ void log_server::on_confirmed(shard_index shard) {
       if (is_retry) what.status = reply_status::ok;
     }
     send_(to, std::move(what));
-  }
+  });
 }
 
 // -- watchers -------------------------------------------------------------------------------------

@@ -10,6 +10,7 @@
 #pragma once
 
 #include "runtime/history/log_store.hpp"
+#include "runtime/shards/shard_calls.hpp"
 
 #include <array>
 #include <cstddef>
@@ -56,7 +57,6 @@ class log_server {
  private:
   using lanes_by_room = std::unordered_map<std::string, std::uint64_t>;
   struct held_reply {
-    std::uint64_t write = 0;
     node_id to;
     std::string room;
     operation op = operation::append;
@@ -64,7 +64,7 @@ class log_server {
     bool is_retry = false;  // An earlier attempt of the same call has stored the entry.
   };
   struct shard_state {
-    std::list<held_reply> held;
+    shards::held_replies<held_reply> held;
     std::map<node_id, lanes_by_room> watchers;
     wall_time began = 0;
     wall_time untold = 0;  // of the newest pushed entry, until `tell_progress`

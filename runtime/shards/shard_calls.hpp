@@ -1,0 +1,103 @@
+// The two ends of the calls to a replicated shard.
+//
+//     open_calls ══ request ══> the owner ══ update ══> the replicas
+//     open_calls <══ reply ══ held_replies <══ confirmation ══╝
+//
+// The end of a term discards its held replies. It also changes the shard's route, so the callers
+// send their open calls again, in their order. The owner must recognise a repeat.
+//
+// Pure. Limits: a window bounds the calls on their way, and thereby the held replies.
+#pragma once
+
+#include "runtime/base/check.hpp"
+#include "runtime/shards/shard_replication.hpp"
+
+#include <algorithm>
+#include <list>
+#include <optional>
+
+namespace gossamer::shards {
+
+template <class Call, std::size_t Window>
+class open_calls {
+ public:
+  struct entry {
+    Call call;
+    std::size_t units = 1;
+    std::size_t attempt_count = 0;
+    bool is_abandoned = false;
+  };
+
+  /// The call takes so many units of the window.
+  void push(Call call, std::size_t units = 1) { waiting_.push_back({std::move(call), units}); }
+
+  /// Calls `send(entry&)` for each call that the route and the window allow. `send` may call
+  /// `take`.
+  template <class Send>
+  void send_waiting(const shard_replication::route& to, const Send& send) {
+    while (to.term != 0 && !waiting_.empty() && units_ < Window) {
+      sent_.splice(sent_.end(), waiting_, waiting_.begin());
+      units_ += sent_.back().units;
+      ++sent_.back().attempt_count;
+      send(sent_.back());
+    }
+  }
+
+  /// Removes the sent call that a reply belongs to. Empty if there is none, or if it was abandoned.
+  template <class Matches>
+  [[nodiscard]] std::optional<entry> take(const Matches& matches) {
+    const auto found = std::ranges::find_if(sent_, matches, &entry::call);
+    if (found == sent_.end()) return std::nullopt;
+    GOSSAMER_CHECK(units_ >= found->units);
+    units_ -= found->units;
+    auto taken = found->is_abandoned ? std::nullopt : std::optional(std::move(*found));
+    sent_.erase(found);
+    return taken;
+  }
+
+  /// The route has changed, so the sent calls wait again.
+  void reroute() {
+    sent_.remove_if([](const entry& one) { return one.is_abandoned; });
+    waiting_.splice(waiting_.begin(), sent_);
+    units_ = 0;
+  }
+
+  /// Abandons the oldest calls for which `ends(entry&)` is true. A sent call keeps its units until
+  /// its reply.
+  template <class Ends>
+  void abandon_while(const Ends& ends) {
+    for (entry& one : sent_) {
+      if (!one.is_abandoned && !ends(one)) return;
+      one.is_abandoned = true;
+    }
+    while (!waiting_.empty() && ends(waiting_.front())) waiting_.pop_front();
+  }
+
+  [[nodiscard]] bool has_waiting() const { return !waiting_.empty(); }
+
+ private:
+  std::list<entry> sent_;
+  std::list<entry> waiting_;
+  std::size_t units_ = 0;
+};
+
+template <class Reply>
+class held_replies {
+ public:
+  /// Holds the reply until the replicas have so many writes.
+  void push(std::uint64_t written, Reply reply) {
+    GOSSAMER_CHECK(held_.empty() || held_.back().first <= written);
+    held_.emplace_back(written, std::move(reply));
+  }
+  /// Calls `send(Reply&)` for each reply that need not wait any longer.
+  template <class Send>
+  void release(std::uint64_t confirmed, const Send& send) {
+    for (; !held_.empty() && held_.front().first <= confirmed; held_.pop_front())
+      send(held_.front().second);
+  }
+
+ private:
+  std::list<std::pair<std::uint64_t, Reply>> held_;
+};
+
+}  // namespace gossamer::shards
