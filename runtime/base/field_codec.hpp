@@ -92,6 +92,15 @@ class field_reader {
   reader in_;
 };
 
+/// Reads or writes the last fields of a message, which an older release leaves out.
+template <class Io, class... Ts>
+void later_fields(Io& io, Ts&... values) {
+  if constexpr (std::same_as<Io, field_reader>) {
+    if (io.is_at_end()) return;
+  }
+  io(values...);
+}
+
 template <class T>
 [[nodiscard]] bytes write_fields(const T& value) {
   field_writer out;

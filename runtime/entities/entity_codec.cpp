@@ -47,11 +47,7 @@ void fields(Io& io, leave_notice& m) {
 template <class Io>
 void fields(Io& io, entity_call& m) {
   io(m.number, m.term, m.key, m.request);
-  // Release 0.3 ends the message here.
-  if constexpr (std::is_same_v<Io, wire::field_reader>) {
-    if (io.is_at_end()) return;
-  }
-  io(m.callers);
+  wire::later_fields(io, m.callers);
 }
 
 template <class Io>

@@ -57,7 +57,12 @@ time_point record_node::tick(time_point now) {
   copies_.tick(now);
   for (const shard_index shard : std::exchange(sendable_, {})) send_waiting(shard);
   for (const auto& [to, batch] : std::exchange(batches_, {})) driver_.send(to, bytes(batch));
-  const auto wanted = watched_ & unrestored_;
+  const auto blocked = watched_ & copies_.blocked();
+  const auto changed = std::exchange(blocked_, blocked) ^ blocked;
+  for (std::size_t i = 0; changed.any() && i < shard_count; ++i) {
+    if (changed[i]) doubt(static_cast<shard_index>(i));
+  }
+  const auto wanted = watched_ & unrestored_ & ~blocked_;
   for (std::size_t i = 0; wanted.any() && i < shard_count; ++i) {
     const auto shard = static_cast<shard_index>(i);
     if (!wanted[i] || copies_.term_of(shard) == 0) continue;
@@ -71,6 +76,17 @@ time_point record_node::tick(time_point now) {
 void record_node::set_watched(shard_index shard, bool is_watched) {
   if (!watched_[shard]) unrestored_.set(shard);
   watched_[shard] = is_watched;
+  if (!is_watched) blocked_.reset(shard);
+}
+
+void record_node::doubt(shard_index shard) {
+  unrestored_.set(shard);
+  if (watched_[shard]) driver_.suspend(shard, blocked_[shard]);
+}
+
+void record_node::on_pause() {
+  copies_.doubt_terms();
+  for (std::size_t i = 0; i < shard_count; ++i) doubt(static_cast<shard_index>(i));
 }
 
 // -- the writer -----------------------------------------------------------------------------------
@@ -135,6 +151,9 @@ void record_node::on_confirmed(shard_index shard) {
 void record_node::on_term(shard_index shard) {
   shards_[shard].held = {};
   unrestored_.set(shard);
+  // Entities that move away keep running, because the move waits for their handlers.
+  if (copies_.term_of(shard) == 0 && copies_.route_of(shard).owner == copies_.roster().self)
+    doubt(shard);
 }
 
 }  // namespace gossamer::entities

@@ -64,13 +64,16 @@ class record_node final : private shards::shard_replication::driver {
     /// All records of a watched shard: once this node has them, and whenever another node may have
     /// changed them.
     virtual void restore(shard_index shard, std::vector<record_value> all) = 0;
+    /// The entities of a watched shard may be outdated, and must not run until its next `restore`.
+    /// While it is blocked, their calls should fail instead of waiting.
+    virtual void suspend(shard_index shard, bool is_blocked) = 0;
 
    protected:
     ~driver() = default;
   };
 
-  record_node(driver& owner, std::size_t copies, std::uint64_t seed)
-      : driver_(owner), random_(seed), copies_(*this, store_, random_, copies) {}
+  record_node(driver& owner, std::size_t copies, std::uint64_t seed, bool needs_quorum = false)
+      : driver_(owner), random_(seed), copies_(*this, store_, random_, copies, needs_quorum) {}
   record_node(const record_node&) = delete;
   record_node& operator=(const record_node&) = delete;
   ~record_node() = default;
@@ -80,6 +83,12 @@ class record_node final : private shards::shard_replication::driver {
   void receive(const node_id& from, std::string_view encoded);
   void write(shard_index shard, record_write what);
   void set_watched(shard_index shard, bool is_watched);
+  /// Suspends and restores the shard, if it is watched. Call it before entities arrive from another
+  /// node.
+  void doubt(shard_index shard);
+  /// See `cluster::service`.
+  void on_pause();
+  void on_progress() { copies_.note_progress(); }
   /// Returns the time for the next call. Also call it soon after the other functions.
   [[nodiscard]] time_point tick(time_point now);
 
@@ -121,6 +130,7 @@ class record_node final : private shards::shard_replication::driver {
   std::vector<shard_index> sendable_;
   std::bitset<shard_count> watched_;
   std::bitset<shard_count> unrestored_;
+  std::bitset<shard_count> blocked_;  // as the driver knows it
 };
 
 }  // namespace gossamer::entities

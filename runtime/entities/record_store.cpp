@@ -22,8 +22,20 @@ namespace {
 constexpr std::size_t epochs_max = 6;
 constexpr std::size_t page_bytes = std::size_t{128} << 10U;
 
+std::uint64_t last_generation(const record& of) {
+  return of.epochs.empty() ? 0 : shards::generation_of(of.epochs.back().term);
+}
+
+/// With a quorum, a later generation has all answered calls of the earlier ones, even if a replica
+/// counts more.
+bool supersedes(const record& a, const record& b) {
+  return last_generation(b) != 0 && last_generation(a) > last_generation(b) &&
+         (a.born == b.born || b.writes == 1);
+}
+
 /// Of two records that were born apart, the later one has started empty, in a partition.
 bool beats(const record& a, const record& b) {
+  if (supersedes(a, b) || supersedes(b, a)) return supersedes(a, b);
   if (a.born == b.born)
     return std::tuple(a.answered, a.writes, a.value.stamp) >
            std::tuple(b.answered, b.writes, b.value.stamp);
@@ -32,6 +44,7 @@ bool beats(const record& a, const record& b) {
 }
 
 std::uint64_t calls_lost(const record& winner, const record& loser) {
+  if (winner.born == loser.born && supersedes(winner, loser)) return 0;
   if (winner.born != loser.born) return loser.value.content.empty() ? 0 : loser.answered;
   const auto end_of = [](const record& in, std::size_t epoch) {
     return epoch + 1 == in.epochs.size() ? in.calls : in.epochs[epoch + 1].calls_before;
@@ -139,6 +152,11 @@ void record_store::merge(shard_index shard, const bytes& page) {
 
 void record_store::apply(shard_index shard, const bytes& data) {
   each_record(data, [&](record& one) { put(shard, std::move(one)); });
+}
+
+std::size_t record_store::item_count(shard_index shard) const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      shards_[shard].records, [](const auto& one) { return !one.second.value.content.empty(); }));
 }
 
 }  // namespace gossamer::entities

@@ -70,9 +70,10 @@ class record_store final : public shards::shard_store {
 
   [[nodiscard]] shards::shard_page page(shard_index shard, const std::string& cursor) override;
   void merge(shard_index shard, const bytes& page) override;
-  [[nodiscard]] bytes open(shard_index) override { return {}; }
+  [[nodiscard]] bytes open(shard_index, bool) override { return {}; }
   void apply(shard_index shard, const bytes& data) override;
   void drop(shard_index shard) override { shards_[shard] = {}; }
+  [[nodiscard]] std::size_t item_count(shard_index shard) const override;
 
  private:
   struct shard_records {

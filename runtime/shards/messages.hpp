@@ -2,6 +2,7 @@
 #pragma once
 
 #include "gossamer/bytes.hpp"
+#include "runtime/base/field_codec.hpp"
 #include "runtime/shards/shard.hpp"
 
 #include <cstdint>
@@ -18,6 +19,15 @@ struct copy_version {
   std::uint64_t writes = 0;
   bool operator==(const copy_version&) const = default;
 };
+
+/// With a quorum, terms are even, and their upper half counts the takeovers that had the quorum.
+[[nodiscard]] constexpr std::uint64_t generation_of(std::uint64_t term) {
+  return term % 2 == 0 ? term >> 32U : 0;
+}
+/// False for no copy, and for one whose first transfer has not ended.
+[[nodiscard]] constexpr bool is_whole(std::uint64_t term) {
+  return term % 2 == 1 || generation_of(term) != 0;
+}
 
 struct shard_version {
   shard_index shard = 0;
@@ -41,6 +51,7 @@ struct report {
   std::uint64_t number = 0;
   std::vector<shard_version> copies{};
   bool has_joined = false;
+  std::vector<shard_index> served_before{};  // of the shards of which the sender has no copy
 };
 
 /// A part of a shard. `next` is the cursor of the next part, and empty in the last one.
@@ -108,6 +119,7 @@ void fields(Io& io, survey& m) {
 template <class Io>
 void fields(Io& io, report& m) {
   io(m.number, m.copies, m.has_joined);
+  wire::later_fields(io, m.served_before);
 }
 
 template <class Io>

@@ -1,5 +1,7 @@
 #include "runtime/shards/shard_replication.hpp"
 
+#include "runtime/base/check.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -43,6 +45,13 @@ void shard_replication::set_roster(const cluster::roster& now) {
   if (digest != placement_.digest() || before.merges != now.merges ||
       before.has_joined != now.has_joined)
     change_view(met);
+  if (!needs_quorum_ || (before.has_quorum == now.has_quorum && before.has_held == now.has_held))
+    return;
+  needs_survey_ |= blocked_.any();
+  if (!before.has_quorum || !now.has_held) blocked_.reset();
+  for (const shard_index i : all_shards) {
+    if (now.has_quorum && !before.has_quorum) end_term(i);  // That repeats the unconfirmed writes.
+  }
 }
 
 void shard_replication::leave() {
@@ -63,6 +72,7 @@ void shard_replication::change_view(const std::set<node_id>& after_loss) {
     one.replicas = std::move(replicas);
     one.stage = is_own ? phase::waiting : phase::foreign;
     if (is_own) one.writer = roster_.self;
+    if (!is_own || !after_loss.empty()) blocked_.reset(i);
   }
   start_survey(survey_cause::change, after_loss);
 }
@@ -98,6 +108,7 @@ void shard_replication::end_term(shard_index shard) {
 
 void shard_replication::set_route(shard_index shard, const route& to) {
   shards_[shard].was_served |= to.term != 0;
+  if (to.term != 0 && to != route_of(shard)) note_progress();
   if (std::exchange(shards_[shard].served_at, to) != to) driver_.on_route(shard);
 }
 
@@ -141,6 +152,7 @@ void shard_replication::on(const node_id& from, const survey& m) {
     if (placement_.holders_of(i).front() != from) continue;
     shards_[i].writer = from;
     if (shards_[i].own.term != 0) held.copies.push_back({i, shards_[i].own});
+    if (shards_[i].own.term == 0 && shards_[i].was_served) held.served_before.push_back(i);
   }
   driver_.send(from, held);
 }
@@ -150,6 +162,7 @@ void shard_replication::on(const node_id& from, const report& m) {
   if (asked == unanswered_.end() || asked->second != m.number) return;
   unanswered_.erase(asked);
   is_roster_confirmed_ |= m.has_joined;
+  for (const shard_index i : m.served_before) shards_[i].was_served = true;
   std::array<copy_version, shard_count> held{};
   for (const auto& one : m.copies) held[one.shard] = one.version;
   for (const shard_index i : all_shards) {
@@ -175,7 +188,13 @@ void shard_replication::tick(time_point now) {
   if (!unanswered_.empty()) survey_at_ = std::min(survey_at_, now + survey_interval);
   if (std::exchange(has_node_returned_, false)) reunion_ends_at_ = now + reunion_time;
   if (now >= reunion_ends_at_) reunion_ends_at_ = time_point::max();
-  if (!knows_all_copies()) return;
+  if (knows_all_copies()) take_over_waiting();
+  if (start_.is_over()) return;
+  if (!roster_.has_joined || !roster_.has_quorum) return start_.postpone();
+  start_.update(missing_count(), progress_count_, now);
+}
+
+void shard_replication::take_over_waiting() {
   while (!waiting_.empty() && takeover_count_ < takeovers_max) {
     const auto awaited =
         std::ranges::find_if(waiting_, [this](shard_index i) { return driver_.is_awaited(i); });
@@ -204,6 +223,14 @@ void shard_replication::announce(const std::set<node_id>& to, std::span<const sh
 
 // -- the takeover ---------------------------------------------------------------------------------
 
+std::uint64_t shard_replication::new_term(std::uint64_t generation) {
+  return generation << 32U | (random_.next() & 0xffff'fffcU) | 2U;
+}
+
+std::uint64_t shard_replication::transfer_term(std::uint64_t before) {
+  return before % 2 == 1 ? new_term() : new_term(generation_of(before));
+}
+
 void shard_replication::take_over(shard_index shard) {
   shard_state& one = shards_[shard];
   std::map<std::uint64_t, std::pair<std::uint64_t, node_id>> longest;  // by term
@@ -212,7 +239,16 @@ void shard_replication::take_over(shard_index shard) {
     auto& best = longest.try_emplace(version.term, version.writes, id).first->second;
     if (version.writes > best.first) best = {version.writes, id};
   }
-  if (longest.empty() && one.was_served) ++emptied_count_;
+  bool has_copy = false;
+  std::uint64_t generation = 1;
+  for (const auto& [term, best] : longest) {
+    has_copy |= is_whole(term);
+    generation = std::max(generation, generation_of(term));
+  }
+  const bool is_orderly = has_copy && (is_leaving_ || roster_.any(service_state::leaving));
+  blocked_[shard] = lacks_quorum() ? !is_orderly : needs_quorum_ && !has_copy && roster_.has_held;
+  if (blocked_[shard]) return;
+  one.is_lost = !has_copy && (one.was_served || !longest.empty());
   one.sources.clear();
   one.merged = {};
   for (const auto& [term, best] : longest) {
@@ -221,7 +257,7 @@ void shard_replication::take_over(shard_index shard) {
   }
   ++takeover_count_;
   one.stage = phase::pulling;
-  one.term = new_term();
+  one.term = needs_quorum_ ? new_term(generation + (lacks_quorum() ? 0 : 1)) : new_term();
   one.cursor.clear();
   pull_next(shard);
 }
@@ -233,7 +269,8 @@ void shard_replication::pull_next(shard_index shard) {
     return driver_.send(source, pull{shard, one.term, one.copies[source], one.cursor});
   }
   one.stage = phase::copying;
-  one.opening = store_.open(shard);
+  if (one.is_lost) ++emptied_count_;
+  one.opening = store_.open(shard, one.is_lost);
   one.own = {one.term, 0};
   one.has_sent_pages = false;
   copy_next(shard);
@@ -243,13 +280,15 @@ void shard_replication::on(const node_id& from, const pull& m) {
   const shard_state& one = shards_[m.shard];
   if (one.writer != from || one.own != m.version)
     return driver_.send(from, confirmation{m.shard, m.term, {}});
+  note_progress();
   driver_.send(from, pulled{m.shard, m.term, store_.page(m.shard, m.cursor)});
 }
 
 void shard_replication::on(const node_id& from, const pulled& m) {
   shard_state& one = shards_[m.shard];
   if (one.stage != phase::pulling || one.term != m.term || one.sources.back() != from) return;
-  one.own = {new_term(), 0};  // A copy in the middle of a transfer equals no other.
+  note_progress();
+  one.own = {transfer_term(one.own.term), 0};
   store_.merge(m.shard, m.page.data);
   one.cursor = m.page.next;
   if (one.cursor.empty()) one.sources.pop_back();
@@ -257,6 +296,7 @@ void shard_replication::on(const node_id& from, const pulled& m) {
 }
 
 void shard_replication::copy_next(shard_index shard) {
+  note_progress();
   shard_state& one = shards_[shard];
   const auto target = std::ranges::find_if(
       one.replicas, [&](const node_id& id) { return one.copies[id] != one.own; });
@@ -267,7 +307,8 @@ void shard_replication::copy_next(shard_index shard) {
   shard_page page = store_.page(shard, one.cursor);
   one.cursor = std::move(page.next);
   one.has_sent_pages = one.cursor.empty();
-  driver_.send(*target, update{shard, one.term, has, {new_term(), 0}, std::move(page.data)});
+  driver_.send(*target,
+               update{shard, one.term, has, {transfer_term(has.term), 0}, std::move(page.data)});
 }
 
 void shard_replication::serve(shard_index shard) {
@@ -276,7 +317,9 @@ void shard_replication::serve(shard_index shard) {
     if (version != one.own) driver_.send(id, update{shard, one.term, version, {}, {}});
   }
   std::erase_if(one.copies, [&one](const auto& copy) { return copy.second != one.own; });
+  GOSSAMER_CHECK(one.stage == phase::copying && takeover_count_ != 0);
   --takeover_count_;
+  one.partners = one.replicas;
   one.stage = phase::serving;
   unannounced_.push_back(shard);
   driver_.on_term(shard);
@@ -287,6 +330,7 @@ void shard_replication::serve(shard_index shard) {
 
 void shard_replication::write(shard_index shard, const bytes& data) {
   shard_state& one = shards_[shard];
+  GOSSAMER_CHECK(one.stage == phase::serving);
   const copy_version before{one.term, one.own.writes++};
   for (const node_id& id : one.replicas)
     driver_.send(id, update{shard, one.term, before, one.own, data});
@@ -297,6 +341,8 @@ void shard_replication::on(const node_id& from, const update& m) {
   if (one.writer != from || one.own != m.from)
     return driver_.send(from, confirmation{m.shard, m.term, {}});
   one.own = m.to;
+  if (m.to.term != m.from.term) note_progress();
+  if (m.to.term != m.from.term && m.to.term == m.term) one.partners = {from};
   if (m.to.term == 0) return store_.drop(m.shard);
   store_.apply(m.shard, m.data);
   driver_.send(from, confirmation{m.shard, m.term, m.to});
@@ -315,7 +361,8 @@ void shard_replication::on(const node_id& from, const confirmation& m) {
 }
 
 std::uint64_t shard_replication::confirmed(shard_index shard) const {
-  std::uint64_t least = written(shard);
+  GOSSAMER_CHECK(shards_[shard].stage == phase::serving);
+  std::uint64_t least = lacks_quorum() ? 0 : written(shard);
   for (const auto& [id, version] : shards_[shard].copies) least = std::min(least, version.writes);
   return least;
 }
@@ -338,6 +385,50 @@ std::size_t shard_replication::underreplicated_count() const {
     if (one.stage != phase::serving) return one.stage != phase::foreign;
     return failed_count_ != 0 && one.replicas.size() + 1 < copies_;
   }));
+}
+
+std::size_t shard_replication::confined_count() const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      all_shards, [this](shard_index i) { return term_of(i) != 0 && placement_.is_confined(i); }));
+}
+
+// A route shows that the shard's owner knows this node, and that all holders have their copies.
+std::size_t shard_replication::missing_count() const {
+  return static_cast<std::size_t>(std::ranges::count_if(all_shards, [this](shard_index i) {
+    const std::uint64_t term = route_of(i).term;
+    return term == 0 || (shards_[i].own.term != term &&
+                         std::ranges::count(placement_.holders_of(i), roster_.self) != 0);
+  }));
+}
+
+std::size_t shard_replication::last_item_count() const {
+  const auto stays = [this](const node_id& id) {
+    const auto* const peer = roster_.find(id);
+    return peer != nullptr && peer->state == service_state::present;
+  };
+  std::size_t count = 0;
+  for (const shard_index i : all_shards) {
+    if (is_whole(shards_[i].own.term) && std::ranges::none_of(shards_[i].partners, stays))
+      count += store_.item_count(i);
+  }
+  return count;
+}
+
+void shard_replication::audit() const {
+  std::size_t takeovers = 0;
+  for (const shard_state& one : shards_) {
+    if (one.stage == phase::foreign) continue;
+    GOSSAMER_CHECK(one.writer == roster_.self && one.replicas.size() < copies_);
+    GOSSAMER_CHECK(one.stage != phase::pulling || !one.sources.empty());
+    if (one.stage == phase::pulling || one.stage == phase::copying) ++takeovers;
+    if (one.stage != phase::serving) continue;
+    GOSSAMER_CHECK(is_whole(one.term) && one.own.term == one.term &&
+                   one.served_at.term == one.term);
+    GOSSAMER_CHECK(one.copies.size() == one.replicas.size());
+    for (const auto& [id, has] : one.copies)
+      GOSSAMER_CHECK(has.term == one.term && has.writes <= one.own.writes);
+  }
+  GOSSAMER_CHECK(takeovers == takeover_count_ && takeovers <= takeovers_max);
 }
 
 }  // namespace gossamer::shards

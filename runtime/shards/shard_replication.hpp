@@ -11,6 +11,10 @@
 // taken over again only if a report shows a copy of another term. Announcements wait for the
 // survey, so that a node which returns from a partition does not write to an outdated copy.
 //
+// A service may need a quorum (`roster::has_quorum`). Without it, this node confirms no write, and
+// takes over shards only while a node leaves. A shard without a reachable copy waits for the held
+// members.
+//
 // Pure. Limits: this node takes over `takeovers_max` shards at a time, each page by page. The
 // driver bounds its unconfirmed writes.
 #pragma once
@@ -19,9 +23,11 @@
 #include "runtime/base/time.hpp"
 #include "runtime/shards/messages.hpp"
 #include "runtime/shards/shard_placement.hpp"
+#include "runtime/shards/start_wait.hpp"
 
 #include <algorithm>
 #include <array>
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -39,11 +45,14 @@ class shard_store {
   [[nodiscard]] virtual shard_page page(shard_index shard, const std::string& cursor) = 0;
   /// Combines a page of another copy with this one. The two may have diverged.
   virtual void merge(shard_index shard, const bytes& page) = 0;
-  /// Begins a term on the merged copy, and returns the first write of the term.
-  [[nodiscard]] virtual bytes open(shard_index shard) = 0;
+  /// Begins a term on the merged copy, and returns the first write of the term. With `is_lost`, the
+  /// shard has been served before, but no whole copy was found.
+  [[nodiscard]] virtual bytes open(shard_index shard, bool is_lost) = 0;
   /// Takes a page or a write of the owner, which replaces what differs.
   virtual void apply(shard_index shard, const bytes& data) = 0;
   virtual void drop(shard_index shard) = 0;
+  /// The rooms or records with content in this copy.
+  [[nodiscard]] virtual std::size_t item_count(shard_index shard) const = 0;
 
  protected:
   ~shard_store() = default;
@@ -83,8 +92,14 @@ class shard_replication {
     bool operator==(const route&) const = default;
   };
 
-  shard_replication(driver& owner, shard_store& store, random_source& random, std::size_t copies)
-      : driver_(owner), store_(store), random_(random), copies_(copies), placement_(copies) {}
+  shard_replication(driver& owner, shard_store& store, random_source& random, std::size_t copies,
+                    bool needs_quorum = false)
+      : driver_(owner),
+        store_(store),
+        random_(random),
+        copies_(copies),
+        needs_quorum_(needs_quorum),
+        placement_(copies) {}
 
   void set_roster(const cluster::roster& now);
   void lost(const node_id& who);
@@ -94,7 +109,9 @@ class shard_replication {
   void receive(const node_id& from, const message& what);
   /// Call it soon after the other functions, and at `wake`.
   void tick(time_point now);
-  [[nodiscard]] time_point wake() const { return std::min(survey_at_, reunion_ends_at_); }
+  [[nodiscard]] time_point wake() const {
+    return std::min({survey_at_, reunion_ends_at_, start_.wake()});
+  }
 
   /// The term in which this node serves the shard, or 0. The next three need one.
   [[nodiscard]] std::uint64_t term_of(shard_index shard) const {
@@ -107,10 +124,22 @@ class shard_replication {
   [[nodiscard]] std::uint64_t confirmed(shard_index shard) const;
   [[nodiscard]] const route& route_of(shard_index shard) const { return shards_[shard].served_at; }
 
+  /// The shards whose calls should fail, because they lack the quorum or wait for a held member.
+  [[nodiscard]] std::bitset<shard_count> blocked() const {
+    return lacks_quorum() && roster_.has_joined ? ~std::bitset<shard_count>() : blocked_;
+  }
+
+  /// Grows while copies move.
+  [[nodiscard]] std::uint64_t progress_count() const { return progress_count_; }
+  void note_progress() { ++progress_count_; }
+  [[nodiscard]] const start_wait& start() const { return start_; }
+
   /// Call it after the other nodes were told that this node's service is leaving.
   void leave();
   /// True if no other node stays, or if no copy of this node is needed any more.
   [[nodiscard]] bool has_left() const;
+  /// The items of this node's copies that no node which stays is known to have.
+  [[nodiscard]] std::size_t last_item_count() const;
 
   [[nodiscard]] const cluster::roster& roster() const { return roster_; }
   /// True for other nodes that have the service.
@@ -120,6 +149,10 @@ class shard_replication {
   [[nodiscard]] std::size_t underreplicated_count() const;
   /// How often this node has found no copy of a shard that had been served.
   [[nodiscard]] std::uint64_t emptied_count() const { return emptied_count_; }
+  /// The served shards whose copies are all on one of several hosts.
+  [[nodiscard]] std::size_t confined_count() const;
+  /// Checks the invariants, and aborts if one is broken. O(shards).
+  void audit() const;
 
  private:
   enum class phase : std::uint8_t { foreign, waiting, pulling, copying, serving };
@@ -128,6 +161,7 @@ class shard_replication {
     node_id writer;  // Only this node may change the copy.
     route served_at;
     bool was_served = false;
+    std::vector<node_id> partners;  // the holders of the last term in which this copy was written
     phase stage = phase::foreign;
     // Only the owner uses the rest.
     std::uint64_t term = 0;
@@ -138,6 +172,7 @@ class shard_replication {
     bytes opening;
     std::string cursor;
     bool has_sent_pages = false;
+    bool is_lost = false;
   };
 
   void change_view(const std::set<node_id>& after_loss);
@@ -149,11 +184,18 @@ class shard_replication {
   /// True if all nodes that may have copies have reported them.
   [[nodiscard]] bool knows_all_copies() const;
   void announce(const std::set<node_id>& to, std::span<const shard_index> shards);
+  void take_over_waiting();
   void take_over(shard_index shard);
   void pull_next(shard_index shard);
   void copy_next(shard_index shard);
   void serve(shard_index shard);
   [[nodiscard]] std::uint64_t new_term() { return random_.next() | 1U; }
+  [[nodiscard]] std::uint64_t new_term(std::uint64_t generation);
+  /// A term for a copy in the middle of a transfer, which equals no other and is as whole as
+  /// before.
+  [[nodiscard]] std::uint64_t transfer_term(std::uint64_t before);
+  [[nodiscard]] bool lacks_quorum() const { return needs_quorum_ && !roster_.has_quorum; }
+  [[nodiscard]] std::size_t missing_count() const;
 
   void on(const node_id& from, const survey& m);
   void on(const node_id& from, const report& m);
@@ -167,6 +209,7 @@ class shard_replication {
   shard_store& store_;
   random_source& random_;
   const std::size_t copies_;
+  const bool needs_quorum_;
   shard_placement placement_;
   cluster::roster roster_;
   std::set<node_id> providers_;
@@ -179,6 +222,9 @@ class shard_replication {
   /// A node that has joined has the same roster, so this one need not wait until it has joined too.
   bool is_roster_confirmed_ = false;
   std::vector<shard_index> waiting_;
+  std::bitset<shard_count> blocked_;  // Their takeover was put off until the next survey.
+  std::uint64_t progress_count_ = 0;
+  start_wait start_;
   std::size_t takeover_count_ = 0;
   std::uint64_t emptied_count_ = 0;
   std::vector<shard_index> unannounced_;

@@ -116,6 +116,7 @@ class record_cluster {
       in.results_[result.stamp] = result.status;
     }
     void restore(shard_index, std::vector<record_value>) override { ADD_FAILURE(); }
+    void suspend(shard_index, bool) override { ADD_FAILURE(); }
 
     record_cluster& in;
     node_id id;
@@ -154,6 +155,7 @@ class record_cluster {
 struct watching_node final : record_node::driver {
   void send(const node_id&, bytes encoded) override { sent.push_back(std::move(encoded)); }
   void written(shard_index, write_result) override { ADD_FAILURE(); }
+  void suspend(shard_index, bool) override {}
   void restore(shard_index, std::vector<record_value>) override {
     served_at_restore = core.copies().served_count();
   }
