@@ -1,5 +1,7 @@
 #include "runtime/entities/entity_calls.hpp"
 
+#include "runtime/base/check.hpp"
+
 #include <utility>
 
 namespace gossamer::entities {
@@ -58,6 +60,7 @@ bool entity_calls::take_back(open_call& one) {
 }
 
 void entity_calls::finish(std::uint64_t number, call_status status, bytes answer) {
+  GOSSAMER_CHECK(calls_.contains(number) && status != call_status::wrong_term);
   open_call one = std::move(calls_.extract(number).mapped());
   bytes_ -= one.what.key.size() + one.what.request.size();
   (void)take_back(one);

@@ -1,5 +1,7 @@
 #include "runtime/entities/shard_ownership.hpp"
 
+#include "runtime/base/check.hpp"
+
 #include <utility>
 
 namespace gossamer::entities {
@@ -30,12 +32,17 @@ void shard_ownership::set_roster(const cluster::roster& now, time_point time) {
   }
   const bool has_merged = std::exchange(roster_, now).merges != now.merges;
   for (const node_id& id : before) {
-    if (!is_provider(id)) forget(id);
+    if (is_provider(id)) continue;
+    forget(id);
+    unchecked_.erase(id);
+  }
+  for (const node_id& id : other_providers()) {
+    if (!std::ranges::binary_search(before, id)) unchecked_.insert(id);
   }
   change_view(time);
   // A member that has only seemed to have ended does not know that this node took its shards.
   for (const node_id& id : other_providers()) {
-    if (has_merged && std::ranges::count(before, id) == 0) tell_served(id);
+    if (has_merged && std::ranges::count(before, id) == 0) tell_served(id, true);
   }
 }
 
@@ -139,8 +146,16 @@ void shard_ownership::on(const node_id& from, const claim_answer& m, time_point 
 void shard_ownership::end_round(time_point now) {
   is_round_open_ = false;
   claim_at_ = time_point::max();
+  bool may_be_held_twice = false;
   for (shard_state& one : shards_) {
-    if (std::exchange(one.is_claimed, false) && !one.may_serve) one.holders.clear();
+    const bool is_held_twice = one.is_held && !one.holders.empty();
+    if (is_held_twice) one.term = 0;  // Calls wait for the merge.
+    const bool is_refused = std::exchange(one.is_claimed, false) && !one.may_serve;
+    if (is_refused) one.holders.clear();
+    may_be_held_twice |= is_held_twice || (is_refused && one.is_held);
+  }
+  if (!may_be_held_twice) {
+    for (const node_id& id : std::exchange(unchecked_, {})) tell_served(id);
   }
   advance(now);
 }
@@ -173,10 +188,12 @@ void shard_ownership::advance(time_point now) {
   for (const node_id& id : other_providers()) driver_.send(id, served);
 }
 
-void shard_ownership::tell_served(const node_id& to) {
+void shard_ownership::tell_served(const node_id& to, bool names_its_own) {
+  const bool is_checked = !unchecked_.contains(to);
   shards_served served;
   for (std::size_t i = 0; i < shard_count; ++i) {
-    if (shards_[i].term != 0)
+    if (shards_[i].term != 0 &&
+        (is_checked || shards_[i].is_settled || (names_its_own && shards_[i].owner == to)))
       served.shards.push_back({static_cast<shard_index>(i), shards_[i].term});
   }
   if (!served.shards.empty()) driver_.send(to, served);
@@ -206,6 +223,7 @@ void shard_ownership::on(const node_id& from, const shard_pull& m, time_point) {
 
 void shard_ownership::stopped(shard_index shard, const std::vector<bytes>& parts, time_point now) {
   shard_state& one = shards_[shard];
+  GOSSAMER_CHECK(one.is_stopping);
   one.is_stopping = false;
   const auto target = std::exchange(one.target, std::nullopt);
   one.is_held = !target;
@@ -270,6 +288,18 @@ bool shard_ownership::has_left() const {
   if (!roster_.any(service_state::present) && !roster_.any(service_state::unknown)) return true;
   return std::ranges::none_of(shards_, [](const auto& s) { return s.is_held || s.is_busy(); }) &&
          std::ranges::all_of(leave_notices_, [](const auto& one) { return one.second; });
+}
+
+void shard_ownership::audit() const {
+  std::size_t pull_count = 0;
+  for (const shard_state& one : shards_) {
+    GOSSAMER_CHECK(one.term == 0 || (one.is_held && !one.is_stopping && one.term <= clock_));
+    GOSSAMER_CHECK(!one.is_settled || (one.is_held && one.owner == roster_.self));
+    GOSSAMER_CHECK(!one.is_pulled || !one.holders.empty());
+    GOSSAMER_CHECK(!one.target || one.is_stopping);
+    if (one.is_pulled) ++pull_count;
+  }
+  GOSSAMER_CHECK(pull_count <= pulls_max);
 }
 
 }  // namespace gossamer::entities

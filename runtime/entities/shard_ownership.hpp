@@ -17,6 +17,10 @@
 // changed the store. The shard is then *doubted*: its entities load again, at once and in the next
 // term, and none of them moves on with its old state.
 //
+// A node that has just been met may have served the same shards. So it learns a shard's term, and
+// can send calls for it, only when a round has settled that shard, or has found no shard held
+// twice.
+//
 // Pure. The driver must not call it from its own functions.
 // Limits: `pulls_max` shards are on their way to this node.
 #pragma once
@@ -95,6 +99,9 @@ class shard_ownership {
 
   void tick(time_point now);
   [[nodiscard]] time_point wake() const { return claim_at_; }
+  /// Checks the invariants, and aborts if one is broken. O(shards).
+  void audit() const;
+  [[nodiscard]] const cluster::roster& roster() const { return roster_; }
 
  private:
   struct shard_state {
@@ -118,7 +125,8 @@ class shard_ownership {
   void claim(time_point now);
   void end_round(time_point now);
   void advance(time_point now);
-  void tell_served(const node_id& to);
+  /// With `names_its_own`, an unchecked node also learns which of its own shards are served here.
+  void tell_served(const node_id& to, bool names_its_own = false);
   void send_leave_notices();
   [[nodiscard]] std::vector<node_id> other_providers() const;
 
@@ -130,6 +138,7 @@ class shard_ownership {
   std::uint64_t round_ = 0;
   bool is_round_open_ = false;
   std::set<node_id> unanswered_;  // in the open round
+  std::set<node_id> unchecked_;   // These nodes may hold shards that this one holds too.
   time_point claim_at_ = time_point::max();
   bool is_leaving_ = false;
   bool is_closed_ = false;

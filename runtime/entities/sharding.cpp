@@ -1,5 +1,7 @@
 #include "runtime/entities/sharding.hpp"
 
+#include "runtime/base/check.hpp"
+
 #include <type_traits>
 #include <utility>
 
@@ -109,6 +111,7 @@ void sharding::call(std::uint64_t number, std::string key, bytes request, time_p
 
 void sharding::executed(const call_ticket& ticket, call_status status, bytes answer,
                         time_point now) {
+  GOSSAMER_CHECK(running_ != 0 && running_bytes_ >= ticket.size_bytes);
   --running_;
   running_bytes_ -= ticket.size_bytes;
   send(ticket.caller, entity_reply{ticket.number, status, std::move(answer)});
