@@ -268,6 +268,7 @@ void lane_readers::settled(const std::string& room, table::reader& who, reply_st
   auto& own = static_cast<socket_reader&>(who);
   if (own.replays.empty()) return;
   charge_replay(own);
+  if (std::exchange(who.lacks_entries, false)) own.reset_cause = reply_status::entries_removed;
   const auto page = how == reply_status::ok
                         ? page_of(own.reset_cause, text_of(*who.state.cursor, room))
                         : page_of(how, {});

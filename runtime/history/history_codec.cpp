@@ -36,6 +36,7 @@ void fields(Io& io, request& m) {
 template <class Io>
 void fields(Io& io, reply& m) {
   io(m.status, m.found, m.last, m.lag, m.number, m.shard);
+  wire::later_fields(io, m.found.head.gap);
 }
 
 template <class Io>
@@ -108,16 +109,66 @@ std::optional<message> decode(std::string_view input) {
   return read;
 }
 
-bytes encode(const shard_data& what) {
-  return wire::write_fields(what);
+namespace {
+
+/// Calls `visit(steady, wall)` for each time that travels as an age.
+template <class Data, class Visit>
+void each_time(Data& in, const Visit& visit) {
+  visit(in.times.began_at, in.times.origin);
+  for (auto& [room, log] : in.rooms) {
+    visit(log.head.born_at, log.head.born);
+    visit(log.head.written_at, log.head.time);
+    visit(log.head.forgotten_at, log.head.forgotten);
+    visit(log.head.dropped_at, log.head.dropped);
+    for (auto& one : log.entries) visit(one.stored_at, one.time);
+  }
 }
 
-std::optional<shard_data> decode_shard_data(std::string_view input) {
-  auto read = wire::read_fields<shard_data>(input);
+duration bounded_microseconds(std::uint64_t count) {
+  return std::chrono::microseconds(std::min(count, std::uint64_t{1} << 50U));
+}
+
+void read_ages(wire::field_reader& in, shard_data& into, const local_clocks& at) {
+  if (in.is_at_end()) {
+    return each_time(into, [&at](time_point& steady, wall_time wall) {
+      if (wall != 0) steady = at.now - bounded_microseconds(at.wall - std::min(at.wall, wall));
+    });
+  }
+  std::uint64_t sent = 0;
+  in(sent, into.times.is_lost);
+  for (auto& one : into.rooms) in(one.log.head.gap);
+  time_point sent_at =
+      at.to_local ? at.to_local(time_point(bounded_microseconds(sent))) : time_point();
+  if (sent_at == time_point()) sent_at = at.now;
+  each_time(into, [&](time_point& steady, wall_time) {
+    std::uint64_t age = 0;
+    in(age);
+    if (age != 0) steady = sent_at - bounded_microseconds(age - 1);
+  });
+}
+
+}  // namespace
+
+bytes encode(const shard_data& what, time_point now) {
+  constexpr std::chrono::microseconds unit(1);
+  wire::field_writer out;
+  out(what, now.time_since_epoch() / unit, what.times.is_lost);
+  for (const auto& one : what.rooms) out(one.log.head.gap);
+  each_time(what, [&](time_point steady, wall_time) {
+    out(steady == no_time ? 0 : 1 + (now - std::min(now, steady)) / unit);
+  });
+  return bytes(out.text);
+}
+
+std::optional<shard_data> decode_shard_data(std::string_view input, const local_clocks& at) {
+  wire::field_reader in(input);
+  std::optional<shard_data> read = shard_data();
+  in(*read);
+  read_ages(in, *read, at);
   const auto is_log = [](const named_slice& one) {
     return !one.room.empty() && one.log.head.end != 0 && one.log.is_consistent();
   };
-  if (read && !std::ranges::all_of(read->rooms, is_log)) read.reset();
+  if (in.failed() || !std::ranges::all_of(read->rooms, is_log)) read.reset();
   return read;
 }
 

@@ -7,6 +7,7 @@
 #include "runtime/shards/messages.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -118,6 +119,8 @@ struct shard_times {
   wall_time origin = 0;   // 0 until the copy is complete
   wall_time evicted = 0;  // Logs that ended by this time are gone.
   wall_time newest = 0;
+  time_point began_at = no_time;  // the same moment as `origin`
+  bool is_lost = false;           // It began empty because its copies were lost.
 };
 
 struct named_slice {
@@ -132,8 +135,18 @@ struct shard_data {
   std::vector<named_slice> rooms{};
 };
 
-[[nodiscard]] bytes encode(const shard_data& what);
-[[nodiscard]] std::optional<shard_data> decode_shard_data(std::string_view input);
+/// The clocks of a node that receives `shard_data`.
+struct local_clocks {
+  time_point now{};
+  wall_time wall = 0;
+  /// Converts a time of the sender, as `service_channel::to_local` does. It may be empty.
+  std::function<time_point(time_point)> to_local{};
+};
+
+[[nodiscard]] bytes encode(const shard_data& what, time_point now = {});
+/// Release 0.4 sends no ages, so they follow from its wall times.
+[[nodiscard]] std::optional<shard_data> decode_shard_data(std::string_view input,
+                                                          const local_clocks& at = {});
 
 /// The content of an entry.
 struct stored_event {

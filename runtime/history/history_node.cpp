@@ -15,13 +15,13 @@ history_node::history_node(history_node::driver& owner, const log_limits& limits
       store_(limits, random_),
       copies_(*this, store_, random_, limits.copies),
       server_(copies_, store_, limits, std::bind_front(&history_node::transmit, this)),
-      calls_(copies_, std::bind_front(&history_node::transmit, this)) {}
+      calls_(copies_, std::bind_front(&history_node::transmit, this)) {
+  store_.set_sender_clock([this](time_point remote) { return driver_.to_local(sender_, remote); });
+}
 
 void history_node::set_time(time_point now, wall_time wall) {
-  // A node with peers ticks each second. After a pause, they may have taken its shards.
-  const bool was_paused = now - std::exchange(now_, now) > seconds(2);
-  store_.set_time(wall);
-  if (was_paused) copies_.doubt_terms();
+  now_ = now;
+  store_.set_time(now, wall);
 }
 
 void history_node::transmit(const node_id& to, message what) {
@@ -47,6 +47,7 @@ void history_node::on_loss(const node_id& who) {
 void history_node::receive(const node_id& from, std::string_view encoded) {
   // A node that becomes a provider later is told that its messages were lost.
   if (!copies_.is_provider(from)) return;
+  sender_ = from;
   if (auto read = decode(encoded)) dispatch(from, *read);
 }
 

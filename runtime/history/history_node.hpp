@@ -31,6 +31,10 @@ class history_node final : private shards::shard_replication::driver {
     virtual void progressed(const progress& what) = 0;
     /// Another node has these limits, which are not those of this one.
     virtual void differs(const shared_limits& other) = 0;
+    /// See `cluster::service_channel::to_local`.
+    [[nodiscard]] virtual time_point to_local(const node_id& /*of*/, time_point /*remote*/) const {
+      return {};
+    }
 
    protected:
     ~driver() = default;
@@ -45,6 +49,9 @@ class history_node final : private shards::shard_replication::driver {
   void set_time(time_point now, wall_time wall);
   void set_roster(const cluster::roster& now) { copies_.set_roster(now); }
   void lost(const node_id& who) { copies_.lost(who); }
+  /// See `cluster::service`.
+  void on_pause() { copies_.doubt_terms(); }
+  void on_progress() { copies_.note_progress(); }
   void receive(const node_id& from, std::string_view encoded);
   /// A write without an id gets one.
   void call(request what, reply_handler done);
@@ -61,6 +68,11 @@ class history_node final : private shards::shard_replication::driver {
 
   [[nodiscard]] const shards::shard_replication& copies() const { return copies_; }
   [[nodiscard]] const log_store::totals& counts() const { return store_.counts(); }
+  /// Checks the invariants, and aborts if one is broken.
+  void audit() const {
+    copies_.audit();
+    store_.audit();
+  }
 
  private:
   void send(const node_id& to, const shards::message& what) override;
@@ -76,6 +88,7 @@ class history_node final : private shards::shard_replication::driver {
   history_node::driver& driver_;
   seeded_random random_;
   time_point now_{};
+  node_id sender_;  // of the message that is being received
   time_point progress_at_{};
   const shared_limits limits_;
   log_store store_;

@@ -21,6 +21,9 @@ namespace gossamer::room_history {
 /// Microseconds since 1970. Within a shard, the times of entries grow.
 using wall_time = std::uint64_t;
 inline constexpr wall_time wall_second = 1'000'000;
+/// Merges compare times of this node's steady clock, which travel as ages. This one stands for
+/// none.
+inline constexpr time_point no_time = time_point::min();
 
 struct log_limits {
   std::size_t size = 100;
@@ -51,6 +54,7 @@ struct entry {
   std::uint64_t number = 0;  // for the application
   bytes content{};
   std::uint64_t call = 0;  // With a key, it tells a node's own retry from the publisher's repeat.
+  time_point stored_at = no_time;
 };
 
 struct epoch {
@@ -72,12 +76,27 @@ struct log_head {
   wall_time removed = 0;        // of the newest entry that has lost its content
   wall_time dropped = 0;        // of the newest entry whose id is gone too
   std::vector<epoch> epochs{};  // ascending; the oldest ones may be missing
+  std::uint64_t gap = 0;        // If not 0, answered entries are missing right before this offset.
+  // Only the copies of a log have these.
+  time_point born_at = no_time;
+  time_point written_at = no_time;
+  time_point forgotten_at = no_time;
+  time_point dropped_at = no_time;
 
   [[nodiscard]] position position_at(std::uint64_t offset) const;
   /// True if the position is on this branch, even if later entries are removed.
   [[nodiscard]] bool has(const position& at) const;
   /// The offset after which the last `count` entries begin.
   [[nodiscard]] std::uint64_t before_last(std::uint64_t count) const;
+  /// True if the `count` entries up to the offset `last` would include lost ones.
+  [[nodiscard]] bool spans_gap(std::uint64_t last, std::uint64_t count) const {
+    return gap > base && gap <= last + 1 && count > last + 1 - gap;
+  }
+  /// True if entries are lost that a reader at this offset has not had. A position at 0 is a time,
+  /// which `has` checks.
+  [[nodiscard]] bool precedes_gap(std::uint64_t offset) const {
+    return gap > 1 && offset < gap && offset < end;
+  }
   /// The last offset that both logs are known to share.
   [[nodiscard]] std::uint64_t fork_with(const log_head& other) const;
 };

@@ -18,8 +18,7 @@ void log_server::on(const node_id& from, request m) {
   reply made = m.op <= operation::find    ? append(shard, m)
                : m.op == operation::fetch ? fetch(shard, m)
                                           : read(shard, m);
-  // A merge may have shown that the shard is older than it was when this log began.
-  made.found.head.origin = store_.times_of(shard).origin;
+  complete(shard, made.found.head);
   const bool is_retry = made.status == reply_status::repeated && m.added.call != 0 &&
                         made.found.entries.front().call == m.added.call;
   made.number = m.number;
@@ -27,6 +26,12 @@ void log_server::on(const node_id& from, request m) {
   shards_[shard].held.push(copies_.written(shard),
                            {from, std::move(m.room), m.op, std::move(made), is_retry});
   on_confirmed(shard);
+}
+
+// A merge may have shown that the shard is older than it was when this log began.
+void log_server::complete(shard_index shard, log_head& head) const {
+  head.origin = store_.times_of(shard).origin;
+  if (head.gap == 0 && store_.has_lost(shard)) head.gap = 1;
 }
 
 reply log_server::append(shard_index shard, request& m) {
@@ -48,7 +53,7 @@ reply log_server::append(shard_index shard, request& m) {
   write.rooms.push_back({m.room, store_.append(shard, m.room, std::move(m.added), keeps_all)});
   log_slice& news = write.rooms.front().log;
   write.times.newest = news.head.time;
-  copies_.write(shard, encode(write));
+  copies_.write(shard, encode(write, store_.now()));
   const std::uint64_t offset = news.head.end;
   return {reply_status::ok, std::move(news), offset};
 }
@@ -56,19 +61,22 @@ reply log_server::append(shard_index shard, request& m) {
 reply log_server::read(shard_index shard, const request& m) {
   const room_log& log = store_.find(shard, m.room);
   log_head head = log.head();
-  head.origin = store_.times_of(shard).origin;
+  complete(shard, head);
   const bool is_known = m.op == operation::read_last || head.has(m.at);
   auto status = is_known ? reply_status::ok : reply_status::unknown_position;
   std::uint64_t after = head.before_last(limits_.size);
   std::uint64_t last = head.end;
   if (m.op == operation::read_since) {
-    if (is_known && m.at.offset < after) status = reply_status::entries_removed;
+    if (is_known && (m.at.offset < after || head.precedes_gap(m.at.offset)))
+      status = reply_status::entries_removed;
     if (is_known) after = std::max(after, m.at.offset);
     last = after + std::min(m.count, last - after);
   } else {
     if (m.op == operation::read_before) last = is_known && m.at.offset != 0 ? m.at.offset - 1 : 0;
     const std::uint64_t wanted = std::max(head.base, last - std::min(last, m.count));
     if (m.op == operation::read_before && wanted < std::min(after, last))
+      status = reply_status::entries_removed;
+    if (is_known && head.spans_gap(last, std::min<std::uint64_t>(m.count, limits_.size)))
       status = reply_status::entries_removed;
     after = std::max(after, wanted);
   }

@@ -74,6 +74,8 @@ class log_server {
     bool skips = false;
   };
 
+  /// Adds what only the shard knows.
+  void complete(shard_index shard, log_head& head) const;
   [[nodiscard]] reply append(shard_index shard, request& m);
   [[nodiscard]] reply read(shard_index shard, const request& m);
   [[nodiscard]] reply fetch(shard_index shard, const request& m);

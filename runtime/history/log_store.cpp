@@ -1,5 +1,7 @@
 #include "runtime/history/log_store.hpp"
 
+#include "runtime/base/check.hpp"
+
 #include <algorithm>
 #include <bit>
 #include <span>
@@ -32,7 +34,7 @@ log_store::record& log_store::obtain(shard_index shard, std::string_view room) {
 }
 
 room_log log_store::empty_log(shard_index shard) const {
-  const auto [origin, evicted, newest] = shards_[shard].times;
+  const auto [origin, evicted, newest, began_at, is_lost] = shards_[shard].times;
   return room_log({{.origin = origin,
                     .evicted = evicted,
                     .time = newest,
@@ -52,7 +54,8 @@ log_slice log_store::append(shard_index shard, std::string_view room, entry adde
   room_log& log = target.log;
   const log_head& head = log.head();
   wall_time& newest = shards_[shard].times.newest;
-  added.time = newest = std::max(now_, newest + 1);
+  added.time = newest = std::max(clocks_.wall, newest + 1);
+  added.stored_at = now();
   if (!added.content.empty()) ++counts_.published;
   // A room may be evicted and begin again within a term, and must have another epoch then.
   const std::uint64_t epoch_id = shards_[shard].epoch_seed ^ (head.end == 0 ? newest : head.born);
@@ -172,7 +175,7 @@ bool log_store::sweep() {
     } else if (!empty_logs.empty() && has_expired(empty_logs.begin()->oldest + empty_log_time)) {
       drop_oldest_of(*empty_logs.begin());
     } else if (!with_surplus_.empty() &&
-               with_surplus_.front().log.head().time + room_log::receipt_time <= now_) {
+               with_surplus_.front().log.head().time + room_log::receipt_time <= clocks_.wall) {
       record& quiet = with_surplus_.front();
       quiet.log.remove_before(quiet.log.head().before_last(limits_.size) + 1);
       account(quiet);
@@ -194,13 +197,18 @@ shards::shard_page log_store::page(shard_index shard, const std::string& cursor)
     data.rooms.push_back({next->first, log.slice(log.begin() - 1, log.head().end)});
     size += next->second.size_bytes;
   }
-  if (next == rooms.end()) return {encode(data)};
+  if (next == rooms.end()) return {encode(data, now())};
   data.times.origin = 0;
-  return {encode(data), next->first};
+  return {encode(data, now()), next->first};
 }
 
 void log_store::combine(shard_index shard, const shard_times& other) {
   shard_times& own = shards_[shard].times;
+  // A copy that began earlier has what the other one has lost.
+  if (other.origin != 0 && (own.origin == 0 || other.began_at < own.began_at)) {
+    own.began_at = other.began_at;
+    own.is_lost = other.is_lost;
+  }
   if (other.origin != 0 && (own.origin == 0 || other.origin < own.origin))
     own.origin = other.origin;
   own.evicted = std::max(own.evicted, other.evicted);
@@ -208,7 +216,7 @@ void log_store::combine(shard_index shard, const shard_times& other) {
 }
 
 void log_store::merge(shard_index shard, const bytes& page) {
-  auto data = decode_shard_data(page.view());
+  auto data = decode_shard_data(page.view(), clocks_);
   if (!data) return;
   combine(shard, data->times);
   for (auto& [room, slice] : data->rooms) {
@@ -218,21 +226,26 @@ void log_store::merge(shard_index shard, const bytes& page) {
       target.log = room_log(std::move(slice));
     } else {
       counts_.lost += target.log.merge(room_log(std::move(slice)), random_.next());
+      combine(shard, {.newest = target.log.head().time});
     }
     account(target);
     make_room();
   }
 }
 
-bytes log_store::open(shard_index shard) {
+bytes log_store::open(shard_index shard, bool is_lost) {
   auto& [rooms, times, seed] = shards_[shard];
   seed = random_.next();
-  if (times.origin == 0) times.origin = times.newest = std::max(now_, times.newest + 1);
-  return encode(shard_data{times});
+  if (times.origin == 0) {
+    times.origin = times.newest = std::max(clocks_.wall, times.newest + 1);
+    times.began_at = now();
+    times.is_lost = is_lost;
+  }
+  return encode(shard_data{times}, now());
 }
 
 void log_store::apply(shard_index shard, const bytes& data) {
-  auto read = decode_shard_data(data.view());
+  auto read = decode_shard_data(data.view(), clocks_);
   if (!read) return;
   combine(shard, read->times);
   for (auto& [room, slice] : read->rooms) {
@@ -246,6 +259,33 @@ void log_store::apply(shard_index shard, const bytes& data) {
 void log_store::drop(shard_index shard) {
   if (!shards_[shard].rooms.empty()) dropped_.push_back(std::move(shards_[shard].rooms));
   shards_[shard] = {};
+}
+
+bool log_store::has_lost(shard_index shard) const {
+  const shard_times& times = times_of(shard);
+  return times.is_lost && times.began_at > now() - std::chrono::microseconds(limits_.age);
+}
+
+std::size_t log_store::item_count(shard_index shard) const {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      shards_[shard].rooms, [](const auto& one) { return one.second.log.content_bytes() != 0; }));
+}
+
+void log_store::audit() const {
+  totals sum;
+  const auto add = [&sum](const record_map& rooms) {
+    for (const auto& [name, one] : rooms) {
+      const log_head& head = one.log.head();
+      GOSSAMER_CHECK(one.is_linked() && one.log.begin() <= head.first);
+      GOSSAMER_CHECK(head.base < head.first && head.first <= head.end + 1 &&
+                     head.answered <= head.end);
+      ++sum.rooms;
+      sum.size_bytes += one.size_bytes;
+    }
+  };
+  for (const shard_logs& one : shards_) add(one.rooms);
+  std::ranges::for_each(dropped_, add);
+  GOSSAMER_CHECK(sum.rooms == counts_.rooms && sum.size_bytes == counts_.size_bytes);
 }
 
 }  // namespace gossamer::room_history

@@ -43,8 +43,18 @@ class log_store final : public shards::shard_store {
   log_store(const log_limits& limits, random_source& random) : limits_(limits), random_(random) {}
 
   /// The other functions work at this time.
-  void set_time(wall_time now) { now_ = now; }
-  [[nodiscard]] wall_time time() const { return now_; }
+  void set_time(time_point now, wall_time wall) {
+    clocks_.now = now;
+    clocks_.wall = wall;
+  }
+  /// `convert` applies to the sender of what `merge` and `apply` get.
+  void set_sender_clock(std::function<time_point(time_point)> convert) {
+    clocks_.to_local = std::move(convert);
+  }
+  [[nodiscard]] time_point now() const { return clocks_.now; }
+  /// True if the shard has lost its copies, and their entries would not have expired yet.
+  [[nodiscard]] bool has_lost(shard_index shard) const;
+  [[nodiscard]] wall_time time() const { return clocks_.wall; }
   [[nodiscard]] const totals& counts() const { return counts_; }
   [[nodiscard]] const shard_times& times_of(shard_index shard) const {
     return shards_[shard].times;
@@ -62,9 +72,12 @@ class log_store final : public shards::shard_store {
 
   shards::shard_page page(shard_index shard, const std::string& cursor) override;
   void merge(shard_index shard, const bytes& page) override;
-  bytes open(shard_index shard) override;
+  bytes open(shard_index shard, bool is_lost) override;
   void apply(shard_index shard, const bytes& data) override;
   void drop(shard_index shard) override;
+  [[nodiscard]] std::size_t item_count(shard_index shard) const override;
+  /// Checks the invariants, and aborts if one is broken. O(shards + rooms).
+  void audit() const;
 
  private:
   using unlinks_itself = boost::intrusive::link_mode<boost::intrusive::auto_unlink>;
@@ -89,7 +102,9 @@ class log_store final : public shards::shard_store {
   [[nodiscard]] record* look_up(shard_index shard, std::string_view room);
   [[nodiscard]] record& obtain(shard_index shard, std::string_view room);
   [[nodiscard]] room_log empty_log(shard_index shard) const;
-  [[nodiscard]] bool has_expired(wall_time time) const { return time + limits_.age <= now_; }
+  [[nodiscard]] bool has_expired(wall_time time) const {
+    return time + limits_.age <= clocks_.wall;
+  }
   /// Call it after each change of a log.
   void account(record& changed);
   void erase(record_map& from, record_map::iterator which);
@@ -103,7 +118,7 @@ class log_store final : public shards::shard_store {
 
   const log_limits limits_;
   random_source& random_;
-  wall_time now_ = 0;
+  local_clocks clocks_;
   /// Class 0 has the logs without entries. The class of any other log is the bit width of its size.
   std::array<by_age, 32> by_size_;
   std::size_t empty_log_bytes_ = 0;

@@ -40,6 +40,7 @@ void reader_table::add(reader& who, std::string_view room, wall_time now) {
 }
 
 void reader_table::restart(reader& who, const reader_state& from) {
+  if (from.has_start()) who.lacks_entries = false;
   if (from.has_start())
     who.state = {from.since, from.last, from.from_time, who.state.cursor, who.state.began};
   who.fetch_ = who.feed_->fetch_count + 1;
@@ -107,6 +108,7 @@ void reader_table::pushed(const push& what, time_point now) {
   if (!in->is_current()) return;  // The answer to its fetch comes later, and has the entry.
   const log_head& next = what.news.head;
   follow_new_log(*in, next);
+  const std::uint64_t gap = in->head.gap;  // Only the reply to a fetch has it.
   if (next.end != in->head.end + 1 || next.base == next.end) ready_.splice(ready_.end(), in->live);
   if (std::exchange(in->is_provisional, false)) ready_.splice(ready_.end(), in->blocked);
   in->has_seen_first = in->has_seen_first || next.end == 1;
@@ -114,6 +116,7 @@ void reader_table::pushed(const push& what, time_point now) {
   const bool is_behind =
       in->before_cache() + in->cache.size() != in->head.end && next.base == in->head.base;
   is_behind ? void(in->head = next) : store(*in, what.news, next.end);
+  in->head.gap = gap;
   cached_entry uncached{what.news.entries.back(), next.position_at(next.end)};
   receivers_.clear();
   for (reader& one : in->live) receivers_.push_back(&one);
@@ -254,12 +257,14 @@ bool reader_table::resolve(reader& who) {
     return false;
   }
   const std::uint64_t oldest = head.before_last(limits_.size);
+  who.lacks_entries =
+      state.last && head.spans_gap(head.end, std::min<std::uint64_t>(*state.last, limits_.size));
   const std::uint64_t start =
       state.since ? state.since->offset : std::max(oldest, head.before_last(*state.last));
   if (state.cursor && head.has(*state.cursor) && start >= state.began &&
       (state.last || start <= state.cursor->offset)) {
     state = {.cursor = state.cursor, .began = state.began};
-  } else if (start < oldest) {
+  } else if (start < oldest || (state.since && head.precedes_gap(start))) {
     reset(who, head.end, reply_status::entries_removed);
     return false;
   } else if (!who.feed_->continues(start)) {

@@ -64,6 +64,8 @@ class reader_table {
   class reader : public hook<reader> {
    public:
     reader_state state;
+    bool lacks_entries =
+        false;  // The latest entries that it has asked for would include lost ones.
     [[nodiscard]] bool is_removed() const { return feed_ == nullptr; }
 
    private:
@@ -101,7 +103,7 @@ class reader_table {
   void add(reader& who, std::string_view room, wall_time now);
   /// Gives the reader the start in `from`, if that has one. `settled` follows.
   void restart(reader& who, const reader_state& from);
-  /// Completes the state of the reader.
+  /// Afterwards the reader's state has all that another lane needs to continue it.
   void remove(reader& who);
 
   void pushed(const push& what, time_point now);

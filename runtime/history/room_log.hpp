@@ -50,8 +50,10 @@ class room_log {
 
   /// Takes what the owner has sent: its whole log, or else its newest entry.
   void adopt(log_slice from, bool is_whole);
-  /// Keeps the better of two copies, by the rules of docs/history.md. `epoch_id` must be new.
-  /// Returns the number of answered entries that this discards.
+  /// One of the two copies keeps its positions, and gets the other's answered entries appended. A
+  /// `forget` of either removes what is older. `epoch_id` must be new. Returns the number of
+  /// answered entries that cannot be appended, because a limit has removed them or the receipts of
+  /// their time.
   [[nodiscard]] std::uint64_t merge(room_log other, std::uint64_t epoch_id);
 
  private:
@@ -60,9 +62,12 @@ class room_log {
   void push(entry added);
   void remove_first();
   [[nodiscard]] bool beats(const room_log& other) const;
-  [[nodiscard]] std::uint64_t take_from(const room_log& loser, std::uint64_t epoch_id);
-  /// Removes the entries from before `time`, and those of the `forgotten` calls.
-  void insert_forget(wall_time time, const call_set& forgotten, std::uint64_t epoch_id);
+  [[nodiscard]] bool has_forget_of(const room_log& other) const;
+  void take_forget(const room_log& loser, std::uint64_t fork, std::uint64_t epoch_id);
+  [[nodiscard]] std::uint64_t take_entries(const room_log& loser, std::uint64_t fork,
+                                           time_point forgotten_at, std::uint64_t epoch_id);
+  /// Adds the `forget` so that it removes the entries of the `forgotten` calls, and no others.
+  void insert_forget(entry forget, const call_set& forgotten, std::uint64_t epoch_id);
 
   log_head head_;
   boost::circular_buffer<entry> entries_;

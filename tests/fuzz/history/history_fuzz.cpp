@@ -41,7 +41,7 @@ void fuzz(std::string_view left) {
     if (const auto* const at = std::get_if<position>(&read))
       GOSSAMER_CHECK(text_of(*at, "room") == part);
     (void)decode_event(part);
-    store.set_time(now);
+    store.set_time(time_point(std::chrono::microseconds(now)), now);
     as_shard_data(store, bytes(part), now % 2 == 0);
     GOSSAMER_CHECK(store.counts().size_bytes <= limits.bytes_max);
     if (!decode(part)) continue;
