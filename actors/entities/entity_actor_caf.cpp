@@ -73,15 +73,15 @@ void entity_actor::on_timer(time_point) {
 
 void entity_actor::proceed() {
   return_calls();
-  if (!is_busy()) take_restored();
+  if (!is_busy() && state_.take_restored()) start_cause_ = entity_start::restored;
   if (!is_busy() && must_reload_) forget_state();
-  const std::uint64_t wall = timers_.empty() ? 0 : home().read_wall_clock();
+  const std::uint64_t wall = state_.timers.empty() ? 0 : home().read_wall_clock();
   while (!is_busy() && run_next(wall)) {
   }
   wants_stop_ = wants_stop_ || table_.is_closing();
   if (!is_busy()) persist();
   if (is_busy() || !wants_stop_ || !waiting_.empty()) return arm_timer();
-  if (is_unsaved() && type().save && table_.is_closing()) ++type_->unsaved;
+  if (state_.is_unsaved() && type().save && table_.is_closing()) ++type_->unsaved;
   run_stop_hook(table_.is_closing() ? entity_stop::server_stopped : entity_stop::idle);
   end();
 }
@@ -102,23 +102,24 @@ void entity_actor::return_calls() {
 
 // False if nothing more can run now. Timers and calls take turns, so that neither kind starves.
 bool entity_actor::run_next(std::uint64_t wall) {
-  if (is_erased_ || !is_ready()) return false;
+  if (state_.is_erased() || !is_ready()) return false;
   const auto next = std::ranges::find_if(
       waiting_, [this](const waiting_call& one) { return may_start(one.what, shard()); });
   const bool has_call = next != waiting_.end();
-  const bool has_due_timer = !timers_.empty() && timers_.next().due <= wall;
+  const bool has_due_timer = !state_.timers.empty() && state_.timers.next().due <= wall;
   if (has_due_timer && !type_->may_fire_timers(home().read_clock()))
     retry_at_ = home().now() + retry_pause;
   const bool acts = may_act() && home().now() >= retry_at_;
   const bool is_due = acts && has_due_timer;
   const bool must_start = type_->has_start_hook && !is_started_;
-  if (!has_call && !is_due && !(acts && (has_state() ? must_start : wants_load_))) return false;
+  if (!has_call && !is_due && !(acts && (state_.exists() ? must_start : state_.wants_load)))
+    return false;
   if (!make_state()) return false;
   if (must_start)
     return run(run_cause::start, write_request(entity_start_event, make_args(start_cause_)), {},
                wall);
   if (is_due && !(has_call && has_timer_run_last_))
-    return run(run_cause::timer, timers_.next().request, {}, wall);
+    return run(run_cause::timer, state_.timers.next().request, {}, wall);
   if (!has_call) return false;
   const waiting_call taken = std::move(*next);
   const auto place = waiting_.erase(next);
@@ -140,7 +141,7 @@ bool entity_actor::run(run_cause cause, const bytes& request, const call_ticket&
   made->ticket = ticket;
   made->request = std::move(read);
   made->handler = std::move(handler);
-  made->timers = is_coroutine ? timers_ : std::exchange(timers_, {});
+  made->timers = is_coroutine ? state_.timers : std::exchange(state_.timers, {});
   has_timer_run_last_ = made->has_changed_timers = cause == run_cause::timer;
   if (cause == run_cause::timer) made->timers.fire(wall);
   const callback_scope scope(home());
@@ -150,7 +151,7 @@ bool entity_actor::run(run_cause cause, const bytes& request, const call_ticket&
   try {
     if (is_coroutine) return start_coroutine(made), true;
     if (made->handler != nullptr)
-      answer = made->handler->run(state_.get(), *made, made->request.values);
+      answer = made->handler->run(value_.get(), *made, made->request.values);
   } catch (...) {
     thrown = std::current_exception();
   }
@@ -160,8 +161,8 @@ bool entity_actor::run(run_cause cause, const bytes& request, const call_ticket&
 
 void entity_actor::start_coroutine(const std::shared_ptr<handler_run>& made) {
   answer_held();
-  if (made->handler->changes_state) made->snapshot = written();
-  made->state = state_;
+  if (made->handler->changes_state) made->snapshot = state_.written();
+  made->state = value_;
   made->kept_type = type_;
   made->kept_actor = ctrl();
   coroutine_ = made;
@@ -174,7 +175,7 @@ void entity_actor::start_coroutine(const std::shared_ptr<handler_run>& made) {
     });
   };
   detail::start(
-      made, within(made.get(), made->handler->start(state_.get(), *made, made->request.values)),
+      made, within(made.get(), made->handler->start(value_.get(), *made, made->request.values)),
       [ended](std::optional<args> answer) { ended(std::move(answer), nullptr); },
       [ended](const std::exception_ptr& thrown) { ended(std::nullopt, thrown); });
 }
@@ -187,17 +188,15 @@ void entity_actor::finish(handler_run& ended, const std::optional<args>& answer,
   const auto status = answer ? call_status::done : thrown ? call_status::failed : refusal;
   if (thrown) warn("has a handler that threw", event + ": " + text_of(thrown));
   if (status == refusal) warn("has no handler for an event with these arguments", event);
-  timers_ = std::move(ended.timers);
+  state_.timers = std::move(ended.timers);
   const bool has_changed = ended.has_changed_timers || ended.wants_erase() ||
                            (status != refusal && ended.handler->changes_state);
   if (ended.cause == run_cause::call) {
     held_.push_back({ended.ticket, status, answer ? write_request({}, *answer) : bytes()});
-    if (has_changed) ++copy_.unsaved_calls;
-  } else {
-    has_changed_ |= has_changed;
   }
+  if (has_changed) state_.note_change(ended.cause == run_cause::call);
   if (ended.cause == run_cause::start && !answer) {
-    if (start_cause_ == entity_start::created) drop_state();
+    if (start_cause_ == entity_start::created) state_.drop();
     return refuse_waiting();
   }
   is_started_ = true;
@@ -215,30 +214,30 @@ void entity_actor::abandon() {
   if (ended->cause == run_cause::call) type_->executed(ended->ticket, call_status::unknown, {});
   if (ended->cause == run_cause::start && !is_ending) refuse_waiting();
   if (ended->cause == run_cause::start && start_cause_ == entity_start::created)
-    return drop_state();
+    return state_.drop();
   if (ended->cause == run_cause::timer) {
     // It fires again, but after the other timers that are due.
-    entities::entity_timer again = timers_.next();
+    entities::entity_timer again = state_.timers.next();
     again.due = home().read_wall_clock();
-    (void)timers_.set(std::move(again));
+    (void)state_.timers.set(std::move(again));
   }
-  moved_ =
-      std::make_unique<moved_entity>(ended->snapshot ? std::move(*ended->snapshot) : written());
-  state_.reset();
+  state_.roll_back(ended->snapshot ? std::move(*ended->snapshot) : state_.written());
+  value_.reset();
   start_cause_ = entity_start::restored;
   run_stop_hook(entity_stop::replaced);
 }
 
 void entity_actor::run_stop_hook(entity_stop why) {
-  const bool has_run = std::exchange(is_started_, false) || (has_state() && !type_->has_start_hook);
-  const auto hook = has_run && !is_erased_ ? type_->handler(entity_stop_event) : nullptr;
+  const bool has_run =
+      std::exchange(is_started_, false) || (state_.exists() && !type_->has_start_hook);
+  const auto hook = has_run && !state_.is_erased() ? type_->handler(entity_stop_event) : nullptr;
   if (hook == nullptr || !read_moved()) return;
   entity_run self(*this, key_, *type_, home());
-  self.timers = timers_;
+  self.timers = state_.timers;
   const callback_scope scope(home());
   const handler_scope named(home(), entity_stop_event);
   try {
-    (void)hook->run(state_.get(), self, make_args(why));
+    (void)hook->run(value_.get(), self, make_args(why));
   } catch (...) {
     warn("has a stop hook that threw", text_of(std::current_exception()));
   }
@@ -266,15 +265,15 @@ void entity_actor::arm_timer() {
     return;
   }
   if (!may_act()) return;
-  if (!has_state() && wants_load_) return home().arm(*this, retry_at_);
+  if (!state_.exists() && state_.wants_load) return home().arm(*this, retry_at_);
   // Without a state it only remembers the fence that has failed.
   const duration usual = type().save ? default_idle_time : duration::zero();
-  const duration idle = !has_state()        ? limits.timeout
+  const duration idle = !state_.exists()    ? limits.timeout
                         : limits.idle_after ? *limits.idle_after
                                             : usual;
-  if (!timers_.empty()) {
+  if (!state_.timers.empty()) {
     const std::uint64_t left =
-        timers_.next().due - std::min(timers_.next().due, home().read_wall_clock());
+        state_.timers.next().due - std::min(state_.timers.next().due, home().read_wall_clock());
     const bool may_sleep =
         limits.due_keys && idle != duration::zero() &&
         left > wall_check_microseconds +
@@ -323,8 +322,8 @@ void entity_actor::warn(std::string_view what, std::string_view why) const {
 void entity_actor::end() {
   const auto type = std::move(type_);
   set_busy(activity::none);
-  state_.reset();
-  moved_.reset();
+  value_.reset();
+  state_.set_read();
   coroutine_.reset();
   --type->entities;
   table_.remove(shard_, key_);

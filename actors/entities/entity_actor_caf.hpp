@@ -9,6 +9,7 @@
 #pragma once
 
 #include "actors/entities/entity_run.hpp"
+#include "runtime/entities/entity_state.hpp"
 #include "runtime/entities/moved_entities.hpp"
 #include "runtime/lanes/actors_caf.hpp"
 #include "runtime/lanes/log_limiter.hpp"
@@ -26,6 +27,7 @@ class entity_home {
   struct shard_status {
     std::uint64_t term = 0;      // 0: it is not served here
     bool is_restored = false;    // from its copies
+    bool is_blocked = false;     // Its copies cannot be had, so calls fail.
     bool is_reassigned = false;  // It will move, so only nested calls start.
     bool is_stopping = false;
     time_point ending_since = time_point::max();  // It stops, or the table closes.
@@ -44,7 +46,9 @@ class entity_home {
   ~entity_home() = default;
 };
 
-class entity_actor final : public lean_actor, private timer {
+class entity_actor final : public lean_actor,
+                           private timer,
+                           private entities::entity_state::driver {
  public:
   entity_actor(caf::actor_config& config, entity_home* table,
                std::shared_ptr<entity_table::owner> type, shards::shard_index shard,
@@ -53,10 +57,12 @@ class entity_actor final : public lean_actor, private timer {
         key_(std::move(key)),
         table_(*table),
         type_(std::move(type)),
-        shard_(shard) {}
+        shard_(shard),
+        state_(*this, {type_->has_copies(), static_cast<bool>(type_->definition().load),
+                       type_->definition().stores_timers}) {}
 
   [[nodiscard]] const char* name() const override { return "entity"; }
-  [[nodiscard]] const std::string& key() const { return key_; }
+  [[nodiscard]] const std::string& key() const override { return key_; }
   void call(const entities::call_ticket& ticket, entities::entity_call what);
   /// Answers whether this entity waits, perhaps through others, for the first one of `path`.
   void probe(const entities::call_ticket& ticket, std::vector<std::string> path);
@@ -67,6 +73,8 @@ class entity_actor final : public lean_actor, private timer {
   /// Takes the state that the copies have, unless it has that or is writing a newer one.
   void restore(entities::record_value value);
   void copied(entities::write_result result);
+  /// Fails its calls, because the shard is blocked.
+  void block();
   /// Saves what is unsaved, and forgets the state.
   void reload();
   /// Loads the state for its timers, if it has none.
@@ -108,9 +116,7 @@ class entity_actor final : public lean_actor, private timer {
 
   [[nodiscard]] const entity_definition& type() const { return type_->definition(); }
   [[nodiscard]] entity_home::shard_status& shard() const { return table_.status_of(shard_); }
-  [[nodiscard]] bool has_state() const { return state_ != nullptr || moved_ != nullptr; }
   [[nodiscard]] bool is_busy() const { return busy_with_ != activity::none; }
-  [[nodiscard]] bool is_unsaved() const { return has_changed_ || copy_.unsaved_calls != 0; }
   /// True if the shard is served here, and its copies have been read.
   [[nodiscard]] bool is_ready() const {
     return shard().term != 0 && (shard().is_restored || !type_->has_copies());
@@ -127,7 +133,7 @@ class entity_actor final : public lean_actor, private timer {
     const caf::strong_actor_ptr keeps_this(ctrl());
     set_busy(activity::none);
     step();
-    for (moved_entity& one : std::exchange(arrived_, {})) merge(std::move(one));
+    if (state_.merge_arrived()) on_moved_in();
     proceed();
     table_.settle(shard_);
   }
@@ -151,14 +157,13 @@ class entity_actor final : public lean_actor, private timer {
   // The state.
   [[nodiscard]] bool make_state();
   [[nodiscard]] bool read_moved();
-  [[nodiscard]] moved_entity written() const;
-  void set_state(moved_entity moved, entity_start cause);
-  void drop_state();
+  [[nodiscard]] bool has_value() const override { return value_ != nullptr; }
+  void write_value(moved_entity& into) const override;
+  void drop_value() override;
+  void count_lost(std::uint64_t calls) override;
   void erase_state(entity_stop why);
-  void merge(moved_entity moved);
-  void take_restored();
+  void on_moved_in();
   void forget_state();
-  void count_lost(std::uint64_t calls);
   [[nodiscard]] bool holds_answers() const;
   void persist();
   void load(std::uint64_t fence);
@@ -185,10 +190,7 @@ class entity_actor final : public lean_actor, private timer {
   activity busy_with_ = activity::none;
   entity_start start_cause_ = entity_start::created;
   bool is_started_ = false;
-  bool has_changed_ = false;  // without a call
-  bool is_erased_ = false;    // until the store or the copies know it
   bool wants_stop_ = false;
-  bool wants_load_ = false;  // The store may have timers.
   bool must_reload_ = false;
   bool has_timer_run_last_ = false;
   bool runs_uncalled_hook_ = false;
@@ -196,15 +198,9 @@ class entity_actor final : public lean_actor, private timer {
   time_point busy_since_;
   time_point retry_at_;                     // of what runs without a call
   time_point save_at_ = time_point::max();  // of answered changes, while timers prevent a stop
-  std::shared_ptr<void> state_;
-  std::unique_ptr<moved_entity> moved_;
-  entities::entity_timers timers_;
-  entities::entity_copy copy_;  // without a state, its fence is the one that has failed
-  std::uint64_t stamp_ = 0;     // of the record on which the state builds
-  std::uint64_t next_stamp_ = 0;
+  std::shared_ptr<void> value_;
+  entities::entity_state state_;
   std::shared_ptr<handler_run> coroutine_;
-  std::vector<moved_entity> arrived_;                 // while it was busy
-  std::unique_ptr<entities::record_value> restored_;  // the same
   std::list<waiting_call> waiting_;
   std::vector<held_answer> held_;  // until the state is saved or copied
 };

@@ -9,101 +9,76 @@
 namespace gossamer::detail {
 
 using entities::call_status;
-using entities::record_write;
 
 // False if no handler can run now.
 bool entity_actor::make_state() {
   if (!read_moved()) {
-    if (!type().load || is_unsaved()) return refuse_waiting(), false;
-    drop_state();
-    copy_.fence = 0;
+    if (!type().load || state_.is_unsaved()) return refuse_waiting(), false;
+    state_.forget();
   }
-  if (state_ != nullptr) return true;
+  if (value_ != nullptr) return true;
   const std::uint64_t term = shard().term;
   if (type().load) return load(term), false;
-  state_ = type().make();
+  value_ = type().make();
   start_cause_ = entity_start::created;
-  copy_ = {term, term};
+  state_.create(term);
   return true;
 }
 
 // A state that this program cannot read stays as it is, and moves on to one that can.
 bool entity_actor::read_moved() {
-  if (moved_ == nullptr) return true;
+  const moved_entity* const moved = state_.unread();
+  if (moved == nullptr) return true;
   const socketio::lossless_scope lossless;
-  auto read = type().read(moved_->json, moved_->attachments);
+  auto read = type().read(moved->json, moved->attachments);
   if (!read) {
     warn("cannot read the state of another node; new members must be std::optional",
          read.error().message());
     return false;
   }
-  state_ = std::move(*read);
-  moved_.reset();
+  value_ = std::move(*read);
+  state_.set_read();
   return true;
 }
 
-moved_entity entity_actor::written() const {
-  moved_entity made{key_, copy_, {}, {}, timers_, stamp_ == record_write::any_base ? 0 : stamp_};
-  if (moved_ != nullptr) {
-    made.json = moved_->json;
-    made.attachments = moved_->attachments;
-  } else {
-    const socketio::lossless_scope lossless;
-    made.json = type().write(state_.get(), made.attachments);
-  }
-  // That is how other nodes tell a changed state, also those without copies.
-  if (made.copy.unsaved_calls == 0 && (has_changed_ || stamp_ != 0)) made.copy.unsaved_calls = 1;
-  return made;
+void entity_actor::write_value(moved_entity& into) const {
+  const socketio::lossless_scope lossless;
+  into.json = type().write(value_.get(), into.attachments);
 }
 
-void entity_actor::set_state(moved_entity moved, entity_start cause) {
-  drop_state();
-  wants_load_ = false;
-  start_cause_ = cause;
-  copy_ = moved.copy;
-  timers_ = std::exchange(moved.timers, {});
-  moved_ = std::make_unique<moved_entity>(std::move(moved));
-}
-
-void entity_actor::drop_state() {
+void entity_actor::drop_value() {
   run_stop_hook(entity_stop::replaced);
-  wants_load_ = type().stores_timers && (!timers_.empty() || is_unsaved());
-  state_.reset();
-  moved_.reset();
-  timers_ = {};
-  copy_.unsaved_calls = 0;
-  has_changed_ = is_erased_ = false;
+  value_.reset();
 }
 
 void entity_actor::erase_state(entity_stop why) {
   run_stop_hook(why);
-  state_ = type().make();
-  moved_.reset();
-  timers_ = {};
-  has_changed_ = is_erased_ = true;
+  value_ = type().make();
+  state_.erase();
   if (!holds_answers()) end_write();
 }
 
 bool entity_actor::holds_answers() const {
-  return is_unsaved() && (type_->has_copies() ||
-                          (type().save && (type().limits.saves_before_answer || is_erased_)));
+  return state_.is_unsaved() &&
+         (type_->has_copies() ||
+          (type().save && (type().limits.saves_before_answer || state_.is_erased())));
 }
 
 void entity_actor::persist() {
   const bool stops = wants_stop_ && waiting_.empty();
   // Without a store, a stop ends the state, and so its copies.
-  if (stops && type_->has_copies() && !table_.is_closing() && !is_erased_ && has_state() &&
-      (stamp_ != 0 || is_unsaved()))
+  if (stops && type_->has_copies() && !table_.is_closing() && !state_.is_erased() &&
+      state_.exists() && (state_.has_record() || state_.is_unsaved()))
     erase_state(entity_stop::idle);
   const bool holds = holds_answers();
   if (!holds) answer_held();
   if (holds && type_->has_copies()) return copy();
-  if (!is_unsaved() || !type().save) return void(save_at_ = time_point::max());
+  if (!state_.is_unsaved() || !type().save) return void(save_at_ = time_point::max());
   const bool is_save_due = home().now() >= save_at_;
   if (is_save_due) save_at_ = time_point::max();
   if (holds || stops || is_save_due) {
     if (read_moved()) save();
-  } else if (!timers_.empty()) {
+  } else if (!state_.timers.empty()) {
     // Timers can keep the entity from ever stopping, so it saves as soon as an idle one would.
     const duration idle = type().limits.idle_after.value_or(milliseconds(0));
     save_at_ = std::min(save_at_, home().now() + (idle.count() != 0 ? idle : default_idle_time));
@@ -112,54 +87,30 @@ void entity_actor::persist() {
 
 // The state is saved or copied, or the entity cannot wait for its copy any longer.
 void entity_actor::end_write(std::optional<call_status> instead) {
-  if (!instead || stamp_ != record_write::any_base) stamp_ = next_stamp_;
-  copy_.unsaved_calls = 0;
-  has_changed_ = false;
   answer_held(instead);
-  if (!is_erased_) return;
-  drop_state();
-  copy_ = {};
-  wants_stop_ = waiting_.empty();
+  if (state_.end_write(!instead)) wants_stop_ = waiting_.empty();
 }
 
 // -- moves ----------------------------------------------------------------------------------------
 
 void entity_actor::count_lost(std::uint64_t calls) {
-  if (calls == 0) return;
   type_->lost_calls += calls;
   warn("has lost calls",
        "it ran on two nodes, and the copy that gives way had " + std::to_string(calls));
 }
 
-void entity_actor::merge(moved_entity moved) {
-  if (moved.json.empty()) return void(wants_load_ = !has_state() && type().stores_timers);
-  const std::uint64_t stamp = type_->has_copies() ? moved.stamp : 0;
-  if (stamp != 0) moved.copy.unsaved_calls = 0;
-  const bool has_store = static_cast<bool>(type().load);
-  // Between states with copies, `restore` decides.
-  if (has_state() &&
-      (stamp_ != 0 || stamp != 0 || !entities::replaces(moved.copy, copy_, has_store))) {
-    copy_.fence = std::max(copy_.fence, moved.copy.fence);
-    return count_lost(moved.copy.unsaved_calls);
-  }
-  if (is_busy()) return arrived_.push_back(std::move(moved));
-  if (has_state()) moved.copy.fence = std::max(copy_.fence, moved.copy.fence);
-  count_lost(copy_.unsaved_calls);
-  set_state(std::move(moved), entity_start::moved);
-  // A node without copies has changed it, so it is newer than any record.
-  stamp_ = type_->has_copies() && is_unsaved() ? record_write::any_base : stamp;
+void entity_actor::on_moved_in() {
+  start_cause_ = entity_start::moved;
   wants_stop_ = wants_stop_ || table_.is_closing();
 }
 
 void entity_actor::adopt(moved_entity moved) {
-  merge(std::move(moved));
+  if (state_.merge(std::move(moved), is_busy())) on_moved_in();
   proceed();
 }
 
 std::optional<moved_entity> entity_actor::leave() {
-  std::optional<moved_entity> made;
-  if (wants_load_) made = moved_entity{key_, {}, {}, {}};  // The next owner loads it.
-  if (has_state()) made = written();
+  auto made = state_.for_next_owner();
   run_stop_hook(entity_stop::moved);
   end();
   return made;
@@ -180,7 +131,8 @@ bool entity_actor::in_pool(Work work) {
 }
 
 void entity_actor::load(std::uint64_t fence) {
-  if (fence <= copy_.fence) return refuse_waiting();  // a write with the old one may still arrive
+  if (fence <= state_.fence())
+    return refuse_waiting();  // a write with the old one may still arrive
   const auto work = [this, type = type_, fence]() -> std::function<void()> {
     try {
       const socketio::lossless_scope lossless;  // `to_json` in `save` has written NaN as null
@@ -189,11 +141,9 @@ void entity_actor::load(std::uint64_t fence) {
       const auto timers = entities::entity_timers::from_text(text);
       if (!timers) throw std::runtime_error("its timers are not a text that save_with_timers got");
       return [this, fence, loaded, timers] {
-        state_ = loaded;
-        timers_ = *timers;
-        copy_.fence = fence;
+        value_ = loaded;
+        state_.set_loaded(fence, *timers);
         start_cause_ = entity_start::loaded;
-        wants_load_ = false;
       };
     } catch (...) {
       return [this, error = text_of(std::current_exception())] {
@@ -208,10 +158,12 @@ void entity_actor::load(std::uint64_t fence) {
 
 void entity_actor::save() {
   constexpr duration pool_retry_pause = milliseconds(200);
-  stored_timers timers{timers_.text(), {}};
-  if (!timers_.empty()) timers.due_ms = static_cast<std::int64_t>(timers_.next().due / 1000);
-  const auto work = [this, type = type_, state = state_, fence = copy_.fence, timers,
-                     erases = is_erased_ && type().limits.erase]() -> std::function<void()> {
+  stored_timers timers{state_.timers.text(), {}};
+  if (!state_.timers.empty())
+    timers.due_ms = static_cast<std::int64_t>(state_.timers.next().due / 1000);
+  const auto work = [this, type = type_, state = value_, fence = state_.fence(), timers,
+                     erases =
+                         state_.is_erased() && type().limits.erase]() -> std::function<void()> {
     try {
       const entity_definition& hooks = type->definition();
       const bool is_saved =
@@ -238,10 +190,11 @@ void entity_actor::saved(save_result how, const std::string& error) {
     return;
   }
   if (has_answered && table_.is_closing()) ++type_->unsaved;
-  if (how == save_result::refused && has_answered) count_lost(copy_.unsaved_calls);
-  drop_state();
+  if (how == save_result::refused && has_answered && state_.unsaved_calls() != 0)
+    count_lost(state_.unsaved_calls());
+  state_.drop();
   retry_at_ = home().now() + retry_pause;
-  type_->renew(shard_, copy_.fence);
+  type_->renew(shard_, state_.fence());
   answer_held(how == save_result::refused ? call_status::unavailable : call_status::unknown);
 }
 
@@ -251,71 +204,51 @@ void entity_actor::reload() {
 }
 
 void entity_actor::wake() {
-  if (has_state()) return;
-  wants_load_ = true;
+  if (state_.exists()) return;
+  state_.wants_load = true;
   proceed();
 }
 
 // No write of this entity is under way, so it may load with the same fence again.
 void entity_actor::forget_state() {
-  if (is_unsaved() && read_moved()) return save();
+  if (state_.is_unsaved() && read_moved()) return save();
   must_reload_ = false;
-  if (is_unsaved() || !has_state()) return;
-  drop_state();
-  copy_ = {};
+  if (state_.is_unsaved() || !state_.exists()) return;
+  state_.forget();
 }
 
 // -- the copies -----------------------------------------------------------------------------------
 
 void entity_actor::copy() {
-  next_stamp_ = home().random().next() / 2 + 1;
-  record_write made{{key_, next_stamp_}, stamp_, copy_.unsaved_calls, home().read_wall_clock()};
-  if (!is_erased_) {
-    std::vector<moved_entity> one;
-    one.push_back(written());
-    made.value.content = write_entities(one);
-  }
-  if (key_.size() + made.value.content.size() > entities::record_node::bytes_max) {
+  auto made = state_.begin_copy(home().random().next(), home().read_wall_clock());
+  if (made) {
+    type_->copy(shard_, std::move(*made));
+    if (!shard().is_blocked) return set_busy(activity::copy);
+  } else {
     warn("was not copied", "its state exceeds 255 MiB");
-    next_stamp_ = stamp_;
-    end_write(call_status::unknown);
-    return refuse_waiting();
   }
-  set_busy(activity::copy);
-  type_->copy(shard_, std::move(made));
+  end_write(call_status::unknown);
+  refuse_waiting();
 }
 
 void entity_actor::copied(entities::write_result result) {
-  using entities::write_status;
-  if (busy_with_ != activity::copy || result.stamp != next_stamp_) return;
+  if (busy_with_ != activity::copy || !state_.is_result_of_copy(result)) return;
+  const bool is_refused = result.status == entities::write_status::refused;
   resume([&] {
-    restored_.reset();
-    if (result.status == write_status::stored) return end_write();
+    if (state_.take_result(std::move(result))) return end_write();
     warn("was not copied", "another node has changed it");
-    answer_held(result.status == write_status::refused ? call_status::unavailable
-                                                       : call_status::unknown);
-    drop_state();
+    answer_held(is_refused ? call_status::unavailable : call_status::unknown);
     wants_stop_ = false;
-    restored_ = std::make_unique<entities::record_value>(std::move(result.current));
   });
 }
 
 void entity_actor::restore(entities::record_value value) {
-  restored_.reset();
-  if (value.stamp == stamp_) return;
-  restored_ = std::make_unique<entities::record_value>(std::move(value));
-  proceed();
+  if (state_.restore(std::move(value))) proceed();
 }
 
-// If the state has changes, their write shows whether it is outdated.
-void entity_actor::take_restored() {
-  const auto value = std::move(restored_);
-  if (value == nullptr || is_unsaved() || (value->content.empty() && stamp_ == 0)) return;
-  auto read = entities::read_entities(value->content.view());
-  read && read->size() == 1 ? set_state(std::move(read->front()), entity_start::restored)
-                            : drop_state();
-  copy_.unsaved_calls = 0;
-  stamp_ = value->stamp;
+void entity_actor::block() {
+  refuse_waiting();
+  if (busy_with_ == activity::copy) resume([this] { end_write(call_status::unknown); });
 }
 
 }  // namespace gossamer::detail

@@ -74,6 +74,7 @@ class entity_table {
   virtual void on_served(shards::shard_index shard, std::uint64_t term) = 0;
   virtual void on_reassigned(shards::shard_index shard) = 0;
   virtual void restore(shards::shard_index shard, std::vector<entities::record_value> all) = 0;
+  virtual void suspend(shards::shard_index shard, bool is_blocked) = 0;
   virtual void copied(shards::shard_index shard, entities::write_result result) = 0;
   /// Loads these entities for their timers, a few at a time. It replaces the shard's earlier list.
   virtual void wake(shards::shard_index shard, std::vector<std::string> keys) = 0;

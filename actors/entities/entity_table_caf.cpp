@@ -34,7 +34,7 @@ class lane_table final : public entity_table, public entity_home {
       return type->executed(ticket, call_status::wrong_term, {});
     const bool is_full = type->entities >= type->definition().limits.entities_max &&
                          !shards_[shard].entities.contains(call.key);
-    if (is_closing_ || is_full) {
+    if (is_closing_ || is_full || of.is_blocked) {
       return type->executed(ticket, is_full ? call_status::overloaded : call_status::unavailable,
                             {});
     }
@@ -61,6 +61,14 @@ class lane_table final : public entity_table, public entity_home {
     if (!all.empty()) home_->end_slice();
     if (!std::exchange(shards_[shard].is_restored, true))
       each_in(shards_[shard], [](entity_actor& one) { one.proceed(); });
+  }
+
+  void suspend(shard_index shard, bool is_blocked) override {
+    shard_entities& of = shards_[shard];
+    of.is_restored = false;
+    // A shard that stops is not watched, so no call of `block` can hand it over.
+    if (!std::exchange(of.is_blocked, is_blocked) && is_blocked)
+      each_in(of, [](entity_actor& one) { one.block(); });
   }
 
   void copied(shard_index shard, entities::write_result result) override {
