@@ -6,7 +6,7 @@ add_library(gossamer_gateway STATIC
   forwarding/chunked_bodies.cpp forwarding/forward_codec.cpp forwarding/forwarded_requests.cpp
   forwarding/relayed_websockets.cpp forwarding/session_forwarder.cpp
   forwarding/session_lookup.cpp forwarding/shared_frames.cpp
-  server/client_assignment.cpp server/delayed_calls.cpp server/environment.cpp
+  server/client_assignment.cpp server/delayed_calls.cpp server/environment.cpp server/handover_wait.cpp
   server/launched.cpp server/listen_address.cpp server/option_table.cpp server/option_table_texts.cpp
   server/readiness.cpp server/rebalancer.cpp server/server.cpp server/server_life.cpp server/server_listen.cpp
   server/server_parts.cpp server/server_polling.cpp server/server_presence.cpp server/shared_port.cpp

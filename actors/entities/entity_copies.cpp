@@ -10,14 +10,15 @@ entity_copies::entity_copies(entity_driver& of, lane_group& lanes,
                              std::shared_ptr<cluster::service_channel> nodes)
     : service_driver("copies " + of.definition().name, lanes, std::move(nodes)),
       type_(&of),
-      core_(*this, of.definition().limits.copies, kernel_random().next()) {}
+      core_(*this, of.definition().limits.copies, kernel_random().next(),
+            of.definition().limits.needs_quorum) {}
 
 entities::record_node& entity_copies::core() {
   request_turn();
   return core_;
 }
 
-void entity_copies::leave() {
+void entity_copies::on_begin_leave() {
   is_leaving_ = true;
   set_leaving();
   core().leave();
@@ -42,13 +43,16 @@ time_point entity_copies::turn(time_point now) {
         name, key, calls);
   }
   const std::uint64_t emptied = core_.copies().emptied_count();
-  if (std::exchange(emptied_count_, emptied) != emptied && !is_leaving_ &&
-      limiter_.lets("emptied", now)) {
+  if (emptied_count.exchange(emptied) != emptied && !is_leaving_ && limiter_.lets("emptied", now)) {
     service_lane().log().warn(
         "entities {}: shards begin empty, because all their holders have failed or are cut off",
         name);
   }
-  underreplicated_count_ = core_.copies().underreplicated_count();
+  const std::uint64_t progress = type_->progress_count();
+  type_->follow(core_.copies());
+  underreplicated_count = core_.copies().underreplicated_count();
+  if (std::exchange(has_roster_changed_, false) || progress != type_->progress_count())
+    confined_count = core_.copies().confined_count();
   if (is_leaving_) type_->request_turn();
   return next;
 }
@@ -68,6 +72,12 @@ void entity_copies::restore(shards::shard_index shard, std::vector<entities::rec
   type_->on_table(shard, 0, [shard, all = std::move(all)](entity_table& table) mutable {
     table.restore(shard, std::move(all));
   });
+}
+
+void entity_copies::suspend(shards::shard_index shard, bool is_blocked) {
+  if (type_ == nullptr) return;
+  type_->on_table(shard, 0,
+                  [shard, is_blocked](entity_table& table) { table.suspend(shard, is_blocked); });
 }
 
 }  // namespace gossamer::detail

@@ -24,19 +24,29 @@ class entity_copies final : public node::service_driver, private entities::recor
 
   /// The core, whose `tick` follows.
   [[nodiscard]] entities::record_node& core();
-  void leave();
-  [[nodiscard]] bool has_left() const { return core_.copies().has_left(); }
-  void close();
-  /// See `shard_replication`. Any thread.
-  [[nodiscard]] std::size_t underreplicated_count() const { return underreplicated_count_; }
+  void on_begin_leave() override;
+  [[nodiscard]] bool has_left() const override { return core_.copies().has_left(); }
+  [[nodiscard]] std::size_t last_item_count() const { return core_.copies().last_item_count(); }
+  void close() override;
+  // See `shard_replication`. Any thread.
+  std::atomic<std::size_t> underreplicated_count{0};
+  std::atomic<std::size_t> confined_count{0};
+  std::atomic<std::uint64_t> emptied_count{0};
 
  private:
   [[nodiscard]] time_point turn(time_point now) override;
-  void on_roster(const cluster::roster& now) override { core().set_roster(now); }
+  void on_roster(const cluster::roster& now) override {
+    core().set_roster(now);
+    has_roster_changed_ = true;
+  }
   void on_message(const node_id& from, bytes message) override {
     core().receive(from, message.view());
   }
   void on_lost(const node_id& who) override { core().lost(who); }
+  void on_pause() override { core().on_pause(); }
+  void on_progress() override { core().on_progress(); }
+  [[nodiscard]] bool is_relayed() const override { return true; }
+  void suspend(shards::shard_index shard, bool is_blocked) override;
   void send(const node_id& to, bytes encoded) override;
   void written(shards::shard_index shard, entities::write_result result) override;
   void restore(shards::shard_index shard, std::vector<entities::record_value> all) override;
@@ -45,8 +55,7 @@ class entity_copies final : public node::service_driver, private entities::recor
   entities::record_node core_;
   log_limiter limiter_;
   bool is_leaving_ = false;
-  std::uint64_t emptied_count_ = 0;
-  std::atomic<std::size_t> underreplicated_count_{0};
+  bool has_roster_changed_ = false;
 };
 
 }  // namespace gossamer::detail

@@ -20,9 +20,8 @@ namespace {
 
 constexpr std::size_t name_bytes_max = 256;
 constexpr milliseconds due_keys_interval{2'000};
-constexpr seconds standstill_min{3};
 /// A node needs this long to rejoin, and to read what the others have changed.
-constexpr seconds hold_after_standstill{6};
+constexpr seconds hold_after_pause{6};
 
 struct encoded_request {
   std::string event;
@@ -50,6 +49,8 @@ entity_definition checked_type(entity_definition type) {
     wrong = "erase needs load and save";
   } else if (limits.copies < 1 || limits.copies > (type.save ? 1U : 3U)) {
     wrong = "copies must be 1 to 3, and 1 with a store";
+  } else if (limits.needs_quorum && limits.copies < 2) {
+    wrong = "needs_quorum needs 2 or 3 copies";
   } else if (limits.move_timeout.count() <= 0 || limits.move_timeout > std::chrono::hours(24)) {
     wrong = "move_timeout must be from 1 ms to 24 hours";
   } else if (limits.timeout.count() <= 0 || limits.timeout > std::chrono::hours(24)) {
@@ -109,6 +110,7 @@ entity_driver::entity_driver(entity_definition type, lane_group& lanes,
   for (std::size_t i = 0; i < lanes.size(); ++i) lanes_.push_back(lanes.at(i).shared_from_this());
   if (nodes != nullptr && type_.limits.copies > 1)
     copies_ = std::make_shared<entity_copies>(*this, lanes, nodes);
+  if (copies_ != nullptr) set_awaited_count(shards::shard_count);
   if (type_.limits.due_keys) find_due_at_ = lanes.now() + due_keys_interval;
   add_handler(entity_erase_event, {true, [](void*, entity& self, const args&) {
                                      self.erase();
@@ -119,6 +121,7 @@ entity_driver::entity_driver(entity_definition type, lane_group& lanes,
 template <class Step>
 void entity_driver::on_service(Step step) {
   (void)service_lane().post([this, self = shared_from_this(), step = std::move(step)]() mutable {
+    notice_pause();
     step(service_lane().now());
     request_turn();
   });
@@ -131,22 +134,34 @@ void entity_driver::start() {
   service_driver::start();
 }
 
-void entity_driver::leave() {
+void entity_driver::on_begin_leave() {
   is_leaving_ = true;
-  on_service([this](time_point now) {
-    if (has_copies()) copies_->leave();
-    set_leaving();
-    core_.leave(now);
-  });
+  if (has_copies()) copies_->on_begin_leave();
+  set_leaving();
+  core_.leave(service_lane().now());
 }
 
-void entity_driver::when_left(std::function<void()> done) {
-  on_service([this, done = std::move(done)](time_point) mutable { when_left_ = std::move(done); });
+bool entity_driver::has_left() const {
+  return (core_.has_left() || (is_time_frozen && has_coroutines)) &&
+         (!has_copies() || copies_->has_left());
+}
+
+std::optional<node::leftover> entity_driver::left_over() const {
+  const std::string what = "entities of " + type_.name;
+  // Nodes that keep no copies take the entities nevertheless.
+  const bool has_given_all =
+      entities == 0 && has_left() && core_.owners().roster().any(cluster::service_state::present);
+  if (!type_.save && !has_given_all && core_.owners().roster().others_stay()) {
+    const std::size_t count = has_copies() ? copies_->last_item_count() : entities.load();
+    if (count != 0) return node::leftover{fmt::format("{} {}", count, what), true};
+  }
+  if (has_left()) return std::nullopt;
+  return node::leftover{what};
 }
 
 // By way of the service lane, so that the tables have all calls that it has accepted. They begin to
 // save at once. Entities that are still on their way are saved when they arrive.
-void entity_driver::close(std::function<void()> done) {
+void entity_driver::save_all(std::function<void()> done) {
   is_closed_ = true;
   on_service([this, done = std::move(done)](time_point now) {
     core_.close(now);
@@ -166,14 +181,14 @@ void entity_driver::close_tables(std::function<void()> done) {
   }
 }
 
-void entity_driver::clear() {
+void entity_driver::close() {
   is_cleared_ = true;
   for (std::size_t i = 0; i < lanes_.size(); ++i) {
     on_table(static_cast<shard_index>(i), 0, [](entity_table& table) { table.clear(); });
   }
   on_service([this](time_point) {
     if (has_copies()) copies_->close();
-    when_left_ = when_settled_ = nullptr;
+    when_settled_ = nullptr;
   });
   end_turns();
   decltype(handlers_) ended;  // after the lock
@@ -206,6 +221,10 @@ error_code entity_driver::call(entities::entity_call what, reply_handler done) {
       [this, self = shared_from_this(), what = std::move(what),
        from = caller{own == nullptr ? lanes_.front() : own->shared_from_this(),
                      std::move(done)}]() mutable {
+        notice_pause();
+        const cluster::roster& members = core_.owners().roster();
+        if (type_.limits.needs_quorum && members.has_joined && !members.has_quorum)
+          return answer(std::move(from), call_status::unavailable, {});
         callers_.emplace(++last_call_, std::move(from));
         core_.call(last_call_, std::move(what.key), std::move(what.request), service_lane().now(),
                    std::move(what.callers));
@@ -233,20 +252,19 @@ void entity_driver::answer(caller to, call_status status, bytes values) {
 // -- the service lane -----------------------------------------------------------------------------
 
 time_point entity_driver::turn(time_point now) {
-  if (now >= stands_still_at_.load()) timers_held_until_ = now + hold_after_standstill;
-  stands_still_at_ = has_peers_ ? now + standstill_min : time_point::max();
   if (now >= core_.wake()) core_.tick(now);
   if (now >= find_due_at_) find_due_keys();
-  if (when_left_ && core_.owners().has_left()) is_closed_ = true;
-  if (when_left_ && (core_.has_left() || (is_time_frozen && has_coroutines)) &&
-      (!has_copies() || copies_->has_left()))
-    std::exchange(when_left_, nullptr)();
+  if (closes_when_left_ && core_.owners().has_left()) is_closed_ = true;
   if (when_settled_ && !core_.owners().is_moving()) std::exchange(when_settled_, nullptr)();
-  return std::min({core_.wake(), find_due_at_, has_peers_ ? now + seconds(1) : time_point::max()});
+  return std::min(core_.wake(), find_due_at_);
+}
+
+void entity_driver::on_pause() {
+  if (has_peers_) timers_held_until_ = service_lane().now() + hold_after_pause;
 }
 
 bool entity_driver::may_fire_timers(time_point now) const {
-  return now < stands_still_at_.load() && now >= timers_held_until_.load() &&
+  return !may_have_paused(now) && now >= timers_held_until_.load() &&
          !(is_leaving_ && type_.stores_timers);
 }
 
@@ -326,6 +344,7 @@ void entity_driver::stop_shard(shard_index shard) {
 }
 
 void entity_driver::import(shard_index shard, bytes moved) {
+  if (has_copies()) copies_->core().doubt(shard);
   const std::size_t cost = moved.size();
   on_table(shard, cost,
            [shard, moved = std::move(moved)](entity_table& table) { table.import(shard, moved); });
@@ -356,6 +375,7 @@ void entity_driver::executed(const entities::call_ticket& ticket, call_status st
 
 void entity_driver::stopped(shard_index shard, std::vector<bytes> parts) {
   on_service([this, shard, parts = std::move(parts)](time_point now) {
+    on_progress();
     core_.stopped(shard, parts, now);
   });
 }

@@ -4,7 +4,7 @@
 //     entity_table
 //
 // Runs on: any thread, except where marked.
-// Owns: the tables. It lives until `clear`, and then as long as the application has a handle.
+// Owns: the tables. It lives until `close`, and then as long as the application has a handle.
 #pragma once
 
 #include "actors/entities/entity_copies.hpp"
@@ -40,21 +40,15 @@ class entity_driver final : public node::service_driver,
   void add_handler(std::string_view event, entity_handler handler);
   [[nodiscard]] error_code call(entities::entity_call what, reply_handler done) override;
 
-  /// Gives the shards to nodes that stay.
-  void leave();
-  /// After `leave`. Refuses new calls once the shards have gone, and calls `done` on the service
-  /// lane when the open ones have ended.
-  void when_left(std::function<void()> done);
   /// Refuses calls, stops the entities, also those that are on their way here, and then calls
   /// `done` on some lane.
-  void close(std::function<void()> done);
+  void save_all(std::function<void()> done);
   /// Ends what is left, and destroys the handlers. Call it while the lanes run.
-  void clear();
+  void close() override;
 
   [[nodiscard]] const entity_definition& definition() const override { return type_; }
-  [[nodiscard]] std::size_t underreplicated_count() const {
-    return has_copies() ? copies_->underreplicated_count() : 0;
-  }
+  /// Null with one copy, and without a cluster.
+  [[nodiscard]] const entity_copies* copies() const { return copies_.get(); }
 
  private:
   friend class entity_copies;
@@ -83,6 +77,12 @@ class entity_driver final : public node::service_driver,
   void on_roster(const cluster::roster& now) override;
   void on_message(const node_id& from, bytes message) override;
   void on_lost(const node_id& who) override;
+  void on_pause() override;
+  [[nodiscard]] bool is_relayed() const override { return true; }
+  void on_begin_leave() override;
+  void on_leave() override { closes_when_left_ = true; }
+  [[nodiscard]] bool has_left() const override;
+  [[nodiscard]] std::optional<node::leftover> left_over() const override;
   void send(const node_id& to, const entities::entity_message& message) override;
   void execute(const entities::call_ticket& ticket, shards::shard_index shard,
                entities::entity_call call) override;
@@ -112,7 +112,6 @@ class entity_driver final : public node::service_driver,
   std::vector<std::unique_ptr<entity_table>> tables_;  // by lane
   const blocking_runner run_blocking_;
   const bool is_stepped_;
-  std::atomic<time_point> stands_still_at_{time_point::max()};  // unless a turn comes before
   std::atomic<time_point> timers_held_until_{};
   std::atomic<bool> is_leaving_{false};
   std::atomic<bool> is_closed_{false};
@@ -127,7 +126,7 @@ class entity_driver final : public node::service_driver,
   entities::sharding core_;
   std::unordered_map<std::uint64_t, caller> callers_;
   std::uint64_t last_call_ = 0;
-  std::function<void()> when_left_;
+  bool closes_when_left_ = false;
   std::function<void()> when_settled_;  // once no shard moves from or to this node
 };
 

@@ -16,6 +16,7 @@ history_driver::history_driver(history_options how, lane_group& lanes,
       how_(std::move(how)),
       lanes_(&lanes),
       core_(*this, limits_of(how_), kernel_random().next()) {
+  set_awaited_count(shards::shard_count);
   lane_readers::source& from = *this;
   const auto replay_rates =
       std::make_shared<rate_table>((how_.replay_bytes_per_second_max + 1023) / 1024);
@@ -82,11 +83,6 @@ void history_driver::end_watch(room_history::unwatch what) {
   post([this, what = std::move(what)] { core().end_watch(what); });
 }
 
-void history_driver::leave() {
-  set_leaving();
-  post([this] { core().leave(); });
-}
-
 void history_driver::close() {
   const std::lock_guard lock(mutex_);
   is_closed_ = true;
@@ -102,6 +98,7 @@ void history_driver::close() {
 
 room_history::history_node& history_driver::core() {
   request_turn();
+  notice_pause();
   core_.set_time(service_lane().now(), wall_microseconds());
   return core_;
 }
@@ -109,16 +106,17 @@ room_history::history_node& history_driver::core() {
 time_point history_driver::turn(time_point now) {
   core_.set_time(now, wall_microseconds());
   time_point next = core_.tick();
+  follow(core_.copies());
   if (next <= now) request_turn();
   if (!log_losses(now)) next = std::min(next, logged_at_ + seconds(1));
   const std::lock_guard lock(mutex_);
   status_.stored = core_.counts();
   status_.fetches = fetch_count_;
   status_.emptied = core_.copies().emptied_count();
-  status_.has_left = core_.has_left();
   if (!std::exchange(have_shards_changed_, false)) return next;
   status_.shards = core_.copies().served_count();
   status_.underreplicated = core_.copies().underreplicated_count();
+  status_.confined = core_.copies().confined_count();
   return next;
 }
 
@@ -137,8 +135,8 @@ bool history_driver::log_losses(time_point now) {
   logged_emptied_ += emptied;
   if (lost != 0)
     log.warn(
-        "history: discarded {} answered entries, because both sides of a partition have published "
-        "to their rooms",
+        "history: discarded {} answered entries of a partition, because their rooms have passed "
+        "their limits meanwhile",
         lost);
   if (emptied != 0)
     log.warn("history: {} shards begin empty, because all their holders have failed or are cut off",
@@ -169,6 +167,25 @@ void history_driver::on_roster(const cluster::roster& now) {
 
 void history_driver::on_message(const node_id& from, bytes message) {
   core().receive(from, message.view());
+}
+
+void history_driver::on_pause() {
+  core().on_pause();
+}
+
+void history_driver::on_begin_leave() {
+  set_leaving();
+  core().leave();
+}
+
+std::optional<node::leftover> history_driver::left_over() const {
+  const std::size_t count = core_.copies().last_item_count();
+  if (count != 0 && core_.copies().roster().others_stay())
+    return node::leftover{fmt::format("{} rooms of the history of {}", count, how_.nsp), true};
+  if (count != 0)
+    service_lane().log().info("history: no other node stays to take its {} rooms", count);
+  if (has_left()) return std::nullopt;
+  return node::leftover{"copies of the history"};
 }
 
 void history_driver::on_lost(const node_id& who) {

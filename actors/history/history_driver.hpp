@@ -20,11 +20,11 @@ struct history_status {
   room_history::log_store::totals stored;
   std::size_t shards = 0;
   std::size_t underreplicated = 0;
+  std::size_t confined = 0;
   std::size_t members_without = 0;
   std::uint64_t fetches = 0;
   std::uint64_t emptied = 0;
   std::uint64_t resets = 0;
-  bool has_left = false;
 };
 
 class history_driver final : public node::service_driver,
@@ -43,10 +43,8 @@ class history_driver final : public node::service_driver,
   /// Null unless this history observes the socket's namespace.
   [[nodiscard]] lane_readers* readers_of(const socket_core* socket) const;
 
-  /// Begins to move the shards to the nodes that stay.
-  void leave();
   /// Ends all calls. Call it while the lanes run, and when it observes the namespace no more.
-  void close();
+  void close() override;
 
   void on_connected(socket_core& socket) override { here().on_connected(socket); }
   void on_joined(socket_core& socket, std::string_view room) override {
@@ -81,6 +79,15 @@ class history_driver final : public node::service_driver,
   void on_roster(const cluster::roster& now) override;
   void on_message(const node_id& from, bytes message) override;
   void on_lost(const node_id& who) override;
+  void on_pause() override;
+  void on_progress() override { core_.on_progress(); }
+  [[nodiscard]] bool is_relayed() const override { return true; }
+  void on_begin_leave() override;
+  [[nodiscard]] bool has_left() const override { return core_.has_left(); }
+  [[nodiscard]] std::optional<node::leftover> left_over() const override;
+  [[nodiscard]] time_point to_local(const node_id& of, time_point remote) const override {
+    return local_time(of, remote);
+  }
   void send(const node_id& to, bytes encoded) override;
   void deliver(room_history::push news) override;
   void interrupted(room_history::shard_index shard) override;

@@ -34,7 +34,7 @@ class presence_driver final : public node::service_driver {
                   bool sends_updates, lane_group& lanes,
                   std::shared_ptr<cluster::service_channel> nodes);
   /// Nothing is sent or published any more. Call it while the lanes run.
-  void close();
+  void close() override;
   [[nodiscard]] const std::string& name() const { return name_; }
 
   // <gossamer/presence.hpp> describes these.

@@ -87,7 +87,7 @@ void recovery::enter_cluster() {
     node_sides_.push_back(std::make_unique<node_side>(*this, one->index, random.next()));
   }
   service_ = std::make_shared<node_service>(*this);
-  server_.services->serve(node_service::name, service_);
+  service_->start();
 }
 
 recovery::~recovery() = default;

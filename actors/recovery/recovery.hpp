@@ -35,6 +35,7 @@
 #include "actors/recovery/away_sessions.hpp"
 #include "actors/sending/selection_job.hpp"
 #include "gossamer/session.hpp"
+#include "runtime/node/service_driver.hpp"
 
 #include <atomic>
 #include <deque>
@@ -96,10 +97,8 @@ class recovery {
   /// Lets sessions move between nodes, if the server has a service channel. Call it before clients
   /// come.
   void enter_cluster();
-  /// The server will stop: it takes no sessions of other leaving nodes.
-  void stop_taking();
-  /// Gives all sessions that are away to nodes that stay. Calls `done` on some lane.
-  void hand_over_all(std::function<void()> done);
+  /// The service that moves them, or null.
+  [[nodiscard]] std::shared_ptr<node::service_driver> service() const;
   /// Nothing reaches the lanes from other nodes when this has returned.
   void leave_cluster();
   /// Notes the serial of another node's message. Keep the lock until the lanes have the message, so

@@ -28,19 +28,8 @@ return_ticket ticket_in(const session_recovery::session_claim& claim) {
 
 // -- the server -----------------------------------------------------------------------------------
 
-void recovery::stop_taking() {
-  if (service_ == nullptr) return;
-  server_.services->set_leaving(node_service::name);
-  for (const auto& side : node_sides_) side->post([](auto& core, auto) { core.stop_taking(); });
-}
-
-void recovery::hand_over_all(std::function<void()> done) {
-  if (node_sides_.empty()) return done();
-  const auto left = std::make_shared<std::atomic<std::size_t>>(node_sides_.size());
-  const auto lane_done = [left, done = std::move(done)] {
-    if (left->fetch_sub(1) == 1) done();
-  };
-  for (const auto& side : node_sides_) side->post_leave(lane_done);
+std::shared_ptr<node::service_driver> recovery::service() const {
+  return service_;
 }
 
 void recovery::leave_cluster() {
@@ -82,7 +71,32 @@ void recovery::receive(const node_id& origin, const cluster::cursor_answer& what
 
 void recovery::node_service::close() {
   const std::lock_guard lock(mutex_);
-  owner_ = nullptr;
+  if (std::exchange(owner_, nullptr) != nullptr) end_turns();
+}
+
+void recovery::node_service::on_begin_leave() {
+  const std::lock_guard lock(mutex_);
+  if (owner_ == nullptr) return;
+  set_leaving();
+  for (const auto& side : owner_->node_sides_)
+    side->post([](auto& core, auto) { core.stop_taking(); });
+}
+
+void recovery::node_service::on_leave() {
+  const std::lock_guard lock(mutex_);
+  if (owner_ == nullptr) return;
+  leaving_lane_count_ = owner_->node_sides_.size();
+  for (const auto& side : owner_->node_sides_) {
+    side->post_leave([this, self = shared_from_this()] {
+      --leaving_lane_count_;
+      request_turn();
+    });
+  }
+}
+
+std::optional<node::leftover> recovery::node_service::left_over() const {
+  if (has_left()) return std::nullopt;
+  return node::leftover{"sessions"};
 }
 
 // Only calls on the service lane find losses. These concern no other sessions, so no lane counts
@@ -429,6 +443,7 @@ void recovery::node_side::release(const session_batch& batch, bool for_good) {
 std::optional<session_recovery::session_states> recovery::node_side::take(
     const session_batch& batch, const session_recovery::barrier_stamps& stamps,
     const node_id& target, bool knows_cursors) {
+  owner_.service_->on_progress();
   const auto awaits_notice = [this](const offered_session& one) {
     const auto* const session = part_.away.find(one.pid);
     return session != nullptr && away_state::of(*session).awaits_notice;

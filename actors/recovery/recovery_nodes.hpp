@@ -110,18 +110,22 @@ class recovery::node_side final : private session_recovery::session_handover::dr
   std::function<void()> when_left_;
 };
 
-class recovery::node_service final : public cluster::service {
+class recovery::node_service final : public node::service_driver {
  public:
   static constexpr std::string_view name = "sessions";
 
-  explicit node_service(recovery& owner) : received(owner.options_.bytes_max), owner_(&owner) {}
+  explicit node_service(recovery& owner)
+      : service_driver(std::string(name), owner.server_.lanes(), owner.server_.services),
+        received(owner.options_.bytes_max),
+        owner_(&owner) {}
   /// Detaches the service: no call reaches `recovery` after this has returned. Any thread.
-  void close();
+  void close() override;
 
   void on_roster(const cluster::roster& now) override;
   void on_message(const node_id& from, bytes message) override;
   void on_lost(const node_id& who) override;
   [[nodiscard]] bool is_paced() const override { return true; }
+  using service_driver::on_progress;
 
   /// Does what `cursors` asks for. Call it with `cursors_mutex`.
   void settle_cursors(recovery& owner);
@@ -135,6 +139,13 @@ class recovery::node_service final : public cluster::service {
   received_events received;
 
  private:
+  time_point turn(time_point) override { return time_point::max(); }
+  void on_begin_leave() override;
+  void on_leave() override;
+  [[nodiscard]] bool has_left() const override { return leaving_lane_count_ == 0; }
+  [[nodiscard]] std::optional<node::leftover> left_over() const override;
+
+  std::atomic<std::size_t> leaving_lane_count_{0};
   std::mutex mutex_;
   recovery* owner_;
 };

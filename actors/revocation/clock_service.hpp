@@ -24,9 +24,8 @@ class clock_service final : public node::service_driver {
   clock_service(lane_group& lanes, const std::shared_ptr<cluster::service_channel>& nodes,
                 const std::shared_ptr<cluster::adapter>& names, logger log);
 
+  /// It keeps working after `close`.
   [[nodiscard]] cluster::clock_reading read() const;
-  /// Call it while the lanes run. `read` keeps working.
-  void close() { end_turns(); }
 
  private:
   // Run on: the service lane.

@@ -133,12 +133,17 @@ revocation::entry_table::digest_list revocation_driver::digests() const {
   return core_.table().digests();
 }
 
-bool revocation_driver::is_handed_over() const {
+std::optional<node::leftover> revocation_driver::left_over() const {
   const std::lock_guard lock(mutex_);
-  return core_.is_handed_over();
+  const std::size_t count = core_.table().active_count();
+  if (is_saved_ || count == 0 || core_.is_handed_over()) return std::nullopt;
+  if (others_stay_) return node::leftover{fmt::format("{} {}", count, kind.content), true};
+  service_lane().log().warn("no other node has taken the {} {}; set cluster_state_dir to keep them",
+                            count, kind.content);
+  return std::nullopt;
 }
 
-bool revocation_driver::may_leave() const {
+bool revocation_driver::has_left() const {
   const std::lock_guard lock(mutex_);
   return core_.may_leave();
 }
@@ -183,6 +188,7 @@ time_point revocation_driver::turn(time_point now) {
 
 void revocation_driver::on_roster(const cluster::roster& members) {
   const std::lock_guard lock(mutex_);
+  others_stay_ = members.others_stay();
   core_.set_roster(members, service_lane().now());
   request_turn();
 }

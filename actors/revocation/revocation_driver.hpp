@@ -44,7 +44,7 @@ class revocation_driver final : public node::service_driver {
 
   const revocation::list_kind& kind;
   /// Ends all that waits. Call it while the lanes run.
-  void close();
+  void close() override;
 
   /// `keys` must not be empty. If the list is full, the earlier ones stay revoked.
   void revoke(std::vector<std::string> keys, revocation::wall_time until, call_handler done);
@@ -60,11 +60,8 @@ class revocation_driver final : public node::service_driver {
   void add_handler(user_handler handler);
   [[nodiscard]] std::size_t size() const;
 
-  /// Makes the peers pull once more. Call it before `close`.
-  void leave() const { set_leaving(); }
-  // `revocation::replica` describes these.
-  [[nodiscard]] bool may_leave() const;
-  [[nodiscard]] bool is_handed_over() const;
+  /// A file keeps the list, so a stop loses nothing. Call it before `start`.
+  void set_saved() { is_saved_ = true; }
 
   // These are for the file, and never hold the mutex for long.
   /// False if the list has had to drop a revoked user at its bound.
@@ -86,11 +83,17 @@ class revocation_driver final : public node::service_driver {
   void on_roster(const cluster::roster& now) override;
   void on_message(const node_id& from, bytes message) override;
   void on_lost(const node_id& who) override;
+  /// That makes the peers pull once more.
+  void on_begin_leave() override { set_leaving(); }
+  [[nodiscard]] bool has_left() const override;
+  [[nodiscard]] std::optional<node::leftover> left_over() const override;
 
   const std::shared_ptr<lane> first_;
   const member_source members_;
   const std::shared_ptr<const clock_service> clocks_;
   lane_group& lanes_;  // only until `close`
+  bool is_saved_ = false;
+  bool others_stay_ = false;  // only on the service lane
 
   mutable std::mutex mutex_;
   revocation::replica core_;

@@ -92,9 +92,9 @@ cluster_side::caller in_order(cluster_side::caller call) {
 
 }  // namespace
 
-cluster_side::cluster_side(caller call, std::shared_ptr<remote_actors> actors)
+cluster_side::cluster_side(lane_group& lanes, caller call, std::shared_ptr<remote_actors> actors)
     : call_(in_order(std::move(call))),
-      owners_(std::make_shared<key_owners>(call_, actors->view())),
+      owners_(std::make_shared<key_owners>(lanes, call_, actors->view())),
       actors_(std::move(actors)) {}
 
 void cluster_side::enter(lane_group& lanes, const cluster_options& how, const std::string& scope,
@@ -150,14 +150,8 @@ bool cluster_side::others_stay() const {
   });
 }
 
-void cluster_side::hand_over_keys(lane_group& lanes, std::function<void()> done) {
-  if (node_ == nullptr || !owners_->is_watched()) return done();
-  drain();
-  (void)lanes.service().post([call = call_, done = std::move(done)] { call(done); });
-}
-
 void cluster_side::leave() {
-  owners_->end();
+  owners_->close();
   if (!has_left_.exchange(true) && node_ != nullptr) node_->leave(scope_);
 }
 

@@ -25,7 +25,7 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   /// Calls a function once, on the first lane, or never if the server stops.
   using caller = std::function<void(std::function<void()>)>;
 
-  cluster_side(caller call, std::shared_ptr<remote_actors> actors);
+  cluster_side(lane_group& lanes, caller call, std::shared_ptr<remote_actors> actors);
   cluster_side(const cluster_side&) = delete;
   cluster_side& operator=(const cluster_side&) = delete;
   ~cluster_side() { leave(); }  // the server may not have come to life
@@ -54,8 +54,6 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   /// The named actors of the cluster, or of this server if it is in none.
   [[nodiscard]] remote_actors& actors() const { return *actors_; }
   [[nodiscard]] key_owners& owners() const { return *owners_; }
-  /// Drains, and calls `done` when the handlers of `on_owner_change` know the successors.
-  void hand_over_keys(lane_group& lanes, std::function<void()> done);
 
   /// See runtime/node/join_rule.hpp. True without a cluster.
   [[nodiscard]] bool has_joined() const;

@@ -1,5 +1,6 @@
 #include "gateway/cluster/key_owners.hpp"
 
+#include "runtime/base/timeouts.hpp"
 #include "runtime/directory/key.hpp"
 #include "runtime/directory/key_owner.hpp"
 #include "runtime/lanes/lane.hpp"
@@ -10,7 +11,6 @@
 namespace gossamer::detail {
 namespace {
 
-constexpr std::string_view owners_service = "owners";
 constexpr std::size_t earlier_views_max = 16;
 
 bool is_living(const node::member_view& one) {
@@ -19,21 +19,19 @@ bool is_living(const node::member_view& one) {
 
 }  // namespace
 
-key_owners::key_owners(caller call, std::uint64_t fence)
-    : call_(std::move(call)),
-      agreement_([this](const node_id& to, bytes message) {
-        const auto port = port_.lock();
-        if (port != nullptr) port->send(owners_service, to, std::move(message));
-      }),
+key_owners::key_owners(lane_group& lanes, caller call, std::uint64_t fence)
+    : service_driver("owners", lanes, nullptr),
+      call_(std::move(call)),
+      agreement_([this](const node_id& to, bytes message) { send(to, std::move(message)); }),
       latest_(std::make_shared<const state>(state{{{""}, {{}}, 0}, true, {}, fence})) {}
 
 void key_owners::enter(const std::shared_ptr<cluster::service_channel>& port) {
-  port_ = port;
+  set_channel(port);
   {
     const std::lock_guard lock(mutex_);
     latest_ = std::make_shared<const state>();
   }
-  port->serve(owners_service, shared_from_this());
+  start();
 }
 
 // -- who owns a key -------------------------------------------------------------------------------
@@ -116,7 +114,7 @@ void key_owners::publish(state next, std::uint64_t new_view) {
   const std::lock_guard lock(mutex_);
   const auto before = std::exchange(latest_, now);
   if (new_view == 0 && now->is_agreed == before->is_agreed && now->life == before->life) return;
-  const auto released = [self = shared_from_this(), new_view] {
+  const auto released = [self = shared(), new_view] {
     self->agreement_.released(new_view);
     self->check_agreement();
   };
@@ -125,10 +123,22 @@ void key_owners::publish(state next, std::uint64_t new_view) {
     if (new_view != 0) (void)service->post(released);
     return;
   }
-  call_([self = shared_from_this(), now, new_view, service, released] {
+  call_([self = shared(), now, new_view, service, released] {
     for (watched_key& each : self->keys_) compare(each, *now);
     if (new_view != 0) (void)service->post(released);
   });
+}
+
+void key_owners::on_leave() {
+  leaves_at_ = service_lane().now() + timeouts::owner_handlers();
+  call_([self = shared()] {
+    self->have_handlers_run_ = true;
+    self->request_turn();
+  });
+}
+
+bool key_owners::has_left() const {
+  return have_handlers_run_ || service_lane().now() >= leaves_at_;
 }
 
 void key_owners::on_roster(const cluster::roster& now) {
@@ -146,7 +156,7 @@ void key_owners::on_message(const node_id& from, bytes message) {
 void key_owners::watch(std::string key, handler tell) {
   const std::lock_guard lock(mutex_);
   is_watched_ = true;
-  call_([self = shared_from_this(), now = latest_,
+  call_([self = shared(), now = latest_,
          added = watched_key{std::move(key), std::move(tell)}]() mutable {
     compare(self->keys_.emplace_back(std::move(added)), *now);
   });

@@ -10,6 +10,7 @@
 #include "gossamer/cluster.hpp"
 #include "runtime/cluster/service.hpp"
 #include "runtime/node/cluster_view.hpp"
+#include "runtime/node/service_driver.hpp"
 #include "runtime/shards/view_agreement.hpp"
 
 #include <atomic>
@@ -23,20 +24,22 @@
 
 namespace gossamer::detail {
 
-class key_owners final : public cluster::service, public std::enable_shared_from_this<key_owners> {
+class key_owners final : public node::service_driver {
  public:
   /// Calls functions on the first lane, in order, or never if the server stops.
   using caller = std::function<void(std::function<void()>)>;
   using handler = std::function<void(const key_owner&)>;
 
   /// Without `enter` this node owns all keys, with this fence.
-  key_owners(caller call, std::uint64_t fence);
+  key_owners(lane_group& lanes, caller call, std::uint64_t fence);
   /// No key has an owner until `update`. Call it before the rest.
   void enter(const std::shared_ptr<cluster::service_channel>& port);
   /// Runs on: the service lane.
   void update(const node::cluster_view& view);
   /// No key has an owner any more.
-  void end() { has_ended_ = true; }
+  void close() override {
+    if (!has_ended_.exchange(true)) end_turns();
+  }
 
   [[nodiscard]] key_owner owner_of(const std::string& key) const;
   void watch(std::string key, handler tell);
@@ -79,9 +82,19 @@ class key_owners final : public cluster::service, public std::enable_shared_from
   void on_roster(const cluster::roster& now) override;
   void on_message(const node_id& from, bytes message) override;
   void on_lost(const node_id& who) override { agreement_.lost(who); }
+  time_point turn(time_point now) override {
+    return now < leaves_at_ ? leaves_at_ : time_point::max();
+  }
+  /// The node must drain by then, so that the handlers learn of the successors.
+  void on_leave() override;
+  [[nodiscard]] bool has_left() const override;
+  [[nodiscard]] std::shared_ptr<key_owners> shared() {
+    return std::static_pointer_cast<key_owners>(shared_from_this());
+  }
 
   const caller call_;
-  std::weak_ptr<cluster::service_channel> port_;
+  time_point leaves_at_ = time_point::max();  // only on the service lane
+  std::atomic<bool> have_handlers_run_{false};
   std::atomic<bool> has_ended_{false};
   std::atomic<bool> is_watched_{false};
   shards::view_agreement agreement_;  // only on the service lane

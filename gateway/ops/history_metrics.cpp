@@ -27,6 +27,8 @@ class history_collector final : public prometheus::Collectable {
       add("gossamer_history_shards", "Shards that this node serves.", one.shards);
       add("gossamer_history_shards_underreplicated", "Shards of this node that lack copies.",
           one.underreplicated);
+      add("gossamer_history_shards_confined",
+          "Shards of this node whose copies share one of several hosts.", one.confined);
       add("gossamer_history_rooms", "Rooms that this node holds, with copies.", one.stored.rooms);
       add("gossamer_history_bytes", "The memory of these rooms.", one.stored.size_bytes);
       add("gossamer_history_published_total", "Entries that this node has numbered.",

@@ -114,9 +114,16 @@ void collect_entities(scrape& to, const sources& from) {
       "Answered calls whose changes were lost because two nodes ran their entity, by type.");
   auto& lacking = to.gauge("gossamer_entity_shards_underreplicated",
                            "Shards of this node whose entities lack a copy, by type.");
+  auto& confined =
+      to.gauge("gossamer_entity_shards_confined",
+               "Shards of this node whose copies share one of several hosts, by type.");
+  auto& emptied = to.counter("gossamer_entity_shards_emptied_total",
+                             "Shards of which no copy was reachable, by type.");
   if (!from.entities) return;
   for (const auto& [type, counts] : from.entities()) {
     lacking.add(number(counts.underreplicated_shards), {{"type", type}});
+    confined.add(number(counts.confined_shards), {{"type", type}});
+    emptied.add(number(counts.emptied_shards), {{"type", type}});
     entities.add(number(counts.running), {{"type", type}});
     lost.add(number(counts.lost_calls), {{"type", type}});
   }

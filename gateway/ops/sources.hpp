@@ -29,6 +29,8 @@ struct entity_counts {
   std::size_t running = 0;
   std::uint64_t lost_calls = 0;
   std::size_t underreplicated_shards = 0;
+  std::size_t confined_shards = 0;
+  std::uint64_t emptied_shards = 0;
 };
 
 struct sources {

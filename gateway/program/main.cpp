@@ -55,6 +55,7 @@ namespace config = gossamer::config;
 
 constexpr int cannot_start = 1;
 constexpr int bad_configuration = 2;
+constexpr int lost_copies = 3;
 
 gossamer::options server_options(const config::settings& from, const gossamer::logger& log) {
   auto how = from.server;
@@ -164,10 +165,10 @@ void warn_of_ignored_address(const config::effective_settings& effective, int pa
 }
 
 // A handler that still runs may use what the end of `main` would destroy.
-[[noreturn]] void leave_at_once() {
+[[noreturn]] void leave_at_once(int exit_code) {
   config::flush_log();
   std::fflush(nullptr);
-  std::_Exit(0);
+  std::_Exit(exit_code);
 }
 
 int serve(const config::effective_settings& effective, const gossamer::logger& log,
@@ -220,7 +221,7 @@ int serve(const config::effective_settings& effective, const gossamer::logger& l
   const auto stopped = io.stop();
   if (backend) backend->finish();
   log.info("stopped clean={}", stopped.clean);
-  if (!stopped.clean) leave_at_once();
+  if (!stopped.clean) leave_at_once(stopped.lost.empty() ? 0 : lost_copies);
   return 0;
 }
 

@@ -45,6 +45,9 @@ constexpr allowed_values label{.words = "up to 64 characters without blanks",
                                .accepts = [](std::string_view text) {
                                  return is_label(text, membership::envelope::label_bytes_max);
                                }};
+constexpr allowed_values domain_name{
+    .words = "up to 255 characters without blanks",
+    .accepts = [](std::string_view text) { return is_label(text, 255); }};
 constexpr allowed_values scope{
     .words = "up to 100 characters without blanks",
     .accepts = [](std::string_view text) { return is_label(text, 100); }};

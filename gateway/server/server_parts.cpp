@@ -129,6 +129,7 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given)
       redis_settings(redis_settings_of(settings)),
       runtime(std::move(side)),
       cluster(std::make_shared<detail::cluster_side>(
+          runtime->lanes(),
           [calls = delayed, &lanes = runtime->lanes()](std::function<void()> what) {
             const detail::foreign_scope on_the_first_lane;
             (void)calls->add(lanes, milliseconds(0), std::move(what));
@@ -276,9 +277,13 @@ ops::sources server::parts::ops_sources() {
           settings.lane_hangs_after,
           [this] {
             std::map<std::string, ops::entity_counts> counts;
-            for (const auto& one : registry.entity_types())
-              counts[one->definition().name] = {one->entities, one->lost_calls,
-                                                one->underreplicated_count()};
+            for (const auto& one : registry.entity_types()) {
+              auto& of_type = counts[one->definition().name] = {one->entities, one->lost_calls};
+              if (one->copies() == nullptr) continue;
+              of_type.underreplicated_shards = one->copies()->underreplicated_count;
+              of_type.confined_shards = one->copies()->confined_count;
+              of_type.emptied_shards = one->copies()->emptied_count;
+            }
             return counts;
           },
           [this] { return registry.clock_skew(); }};

@@ -6,7 +6,6 @@
 #include "actors/revocation/clock_service.hpp"
 #include "actors/revocation/revocation_file.hpp"
 #include "gateway/ops/history_metrics.hpp"
-#include "runtime/base/timeouts.hpp"
 
 #include <algorithm>
 #include <future>
@@ -34,32 +33,33 @@ std::vector<std::string> missing_names(const cluster_handle& members,
   return names;
 }
 
-/// Calls `begin(done)`. The result is ready when `done` has been called or destroyed.
-template <class Begin>
-std::future<void> started(const Begin& begin) {
-  const auto done = std::make_shared<std::promise<void>>();
-  auto ended = done->get_future();
-  begin([done] { done->set_value(); });
-  return ended;
-}
-
 }  // namespace
+
+template <class Driver>
+std::vector<std::shared_ptr<Driver>> state_registry::all_of_kind() const {
+  std::vector<std::shared_ptr<Driver>> found;
+  for (const auto& one : services_) {
+    if (auto typed = std::dynamic_pointer_cast<Driver>(one)) found.push_back(std::move(typed));
+  }
+  return found;
+}
 
 std::shared_ptr<entity_driver> state_registry::add_entities(entity_definition type) {
   const std::lock_guard lock(mutex_);
   if (ready_.is_draining()) throw std::logic_error("gossamer: server::entities: the server stops");
   const auto has_name = [&](const auto& one) { return one->definition().name == type.name; };
-  if (std::ranges::any_of(entities_, has_name)) {
+  if (std::ranges::any_of(all_of_kind<entity_driver>(), has_name)) {
     throw std::invalid_argument("gossamer: entities '" + type.name + "': the name is taken");
   }
-  if (entities_.size() >= entity_types_max) {
+  if (all_of_kind<entity_driver>().size() >= entity_types_max) {
     throw std::invalid_argument("gossamer: a server has at most 1024 types of entities");
   }
   auto made = std::make_shared<entity_driver>(
       std::move(type), table_.lanes(), cluster_.services(),
       [this](std::function<void()> what) { return blocking_.run(std::move(what)); });
   made->start();
-  return entities_.emplace_back(std::move(made));
+  services_.push_back(made);
+  return made;
 }
 
 std::shared_ptr<presence_driver> state_registry::add_presence(std::string name,
@@ -73,9 +73,10 @@ std::shared_ptr<presence_driver> state_registry::add_presence(std::string name,
     wrong = "the name must have 1 to 256 bytes";
   } else if (how.linger.count() < 0 || how.linger > std::chrono::hours(24)) {
     wrong = "linger must be from 0 to 24 hours";
-  } else if (std::ranges::any_of(presences_, [&](auto& one) { return one->name() == name; })) {
+  } else if (std::ranges::any_of(all_of_kind<presence_driver>(),
+                                 [&](auto& one) { return one->name() == name; })) {
     wrong = "the name is taken";
-  } else if (presences_.size() >= presences_max) {
+  } else if (all_of_kind<presence_driver>().size() >= presences_max) {
     wrong = "a server has at most 1024 of them";
   }
   if (wrong != nullptr) throw std::invalid_argument("gossamer: presence '" + name + "': " + wrong);
@@ -83,13 +84,16 @@ std::shared_ptr<presence_driver> state_registry::add_presence(std::string name,
       std::make_shared<presence_driver>(std::move(name), how.linger, how.snapshot_users_max,
                                         how.sends_updates, table_.lanes(), cluster_.services());
   made->start();
-  return presences_.emplace_back(std::move(made));
+  services_.push_back(made);
+  return made;
 }
 
 void state_registry::watch_clocks() {
   clocks_ = std::make_shared<clock_service>(table_.lanes(), cluster_.services(), cluster_.adapter(),
                                             log_);
-  if (cluster_.services() != nullptr) clocks_->start();
+  if (cluster_.services() == nullptr) return;
+  clocks_->start();
+  services_.push_back(clocks_);
 }
 
 duration state_registry::clock_skew() const {
@@ -101,8 +105,8 @@ std::shared_ptr<revocation_driver> state_registry::add_revocations(
     const std::string& state_dir) {
   const std::lock_guard lock(mutex_);
   if (ready_.is_draining()) throw std::logic_error("gossamer: revocations: the server stops");
-  if (std::ranges::any_of(revocations_,
-                          [&kind](const auto& one) { return &one.first->kind == &kind; }))
+  if (std::ranges::any_of(all_of_kind<revocation_driver>(),
+                          [&kind](const auto& one) { return &one->kind == &kind; }))
     throw std::logic_error("gossamer: revocations: a server has only one list");
   if (users_max == 0 || users_max > 1'000'000)
     throw std::invalid_argument("gossamer: revocations: users_max must be 1 to 1000000");
@@ -110,8 +114,11 @@ std::shared_ptr<revocation_driver> state_registry::add_revocations(
                                           std::bind_front(missing_names, std::move(members))};
   auto made = std::make_shared<revocation_driver>(kind, users_max, table_.lanes(),
                                                   cluster_.services(), std::move(source), clocks_);
-  revocations_.emplace_back(
-      made, state_dir.empty() ? nullptr : std::make_shared<revocation_file>(state_dir, made, log_));
+  if (!state_dir.empty()) {
+    files_.push_back(std::make_shared<revocation_file>(state_dir, made, log_));
+    made->set_saved();
+  }
+  services_.push_back(made);
   made->start();
   return made;
 }
@@ -127,14 +134,15 @@ std::shared_ptr<history_driver> state_registry::add_history(const nsp_ref& in, h
   auto made = std::make_shared<history_driver>(std::move(how), table_.lanes(), cluster_.services());
   made->start();
   in.core->observer = made.get();
-  histories_.emplace_back(in, made);
-  if (histories_.size() > 1) return made;
+  services_.push_back(made);
+  observed_.push_back(in);
+  if (observed_.size() > 1) return made;
   lock.unlock();
   shown_in.add(history_metrics([this] {
     const std::lock_guard reading(mutex_);
     std::vector<history_status> all;
-    all.reserve(histories_.size());
-    for (const auto& [nsp, one] : histories_) all.push_back(one->status());
+    all.reserve(observed_.size());
+    for (const auto& one : all_of_kind<history_driver>()) all.push_back(one->status());
     return all;
   }));
   return made;
@@ -142,43 +150,69 @@ std::shared_ptr<history_driver> state_registry::add_history(const nsp_ref& in, h
 
 std::vector<std::shared_ptr<entity_driver>> state_registry::entity_types() const {
   const std::lock_guard lock(mutex_);
-  return entities_;
+  return all_of_kind<entity_driver>();
+}
+
+service_list state_registry::services() const {
+  const std::lock_guard lock(mutex_);
+  return services_;
+}
+
+std::size_t state_registry::awaited_count() const {
+  std::size_t sum = 0;
+  for (const auto& one : services()) sum += one->awaited_count();
+  return sum;
 }
 
 // Entities move while the clients drain. Sessions move when their clients come back, and the rest
 // at the end.
 void state_registry::begin_handover() {
-  if (auto* const sessions = table_.recovering) sessions->stop_taking();
-  for (const auto& one : entity_types()) one->leave();
-  const std::lock_guard lock(mutex_);
-  for (const auto& [list, file] : revocations_) list->leave();
-  for (const auto& [nsp, one] : histories_) one->leave();
+  if (table_.recovering != nullptr && table_.recovering->service() != nullptr)
+    table_.recovering->service()->begin_leave();
+  for (const auto& one : services()) one->begin_leave();
 }
 
-std::vector<std::string> state_registry::finish_handover(milliseconds at_most) {
-  auto& lanes = table_.lanes();
-  const auto began = clock::now();
-  const auto until = handover_ends_at_ = began + handover_time_;
-  const auto keys = started([&](auto done) { cluster_.hand_over_keys(lanes, done); });
-  auto* const sessions = table_.recovering;
-  const auto given = started([&](auto done) { sessions ? sessions->hand_over_all(done) : done(); });
-  const auto warn = [&](const std::string& what) {
-    log_.warn("not all {} were handed over within cluster_handover_time={}ms", what,
-              handover_time_.count());
-  };
-  const auto types = entity_types();
-  for (const auto& one : types) {
-    if (lanes.await(started([&](auto done) { one->when_left(done); }), until)) continue;
-    warn("entities of " + one->definition().name);
+// The hooks of entities and key owners may still use the other services, so those leave last. The
+// node closes the services of sessions and keys.
+state_registry::handover_report state_registry::finish_handover(milliseconds at_most) {
+  service_list all = services();
+  const auto others = std::stable_partition(all.begin(), all.end(), [](const auto& one) {
+    return dynamic_cast<entity_driver*>(one.get()) != nullptr;
+  });
+  const service_list last(others, all.end());
+  service_list first(all.begin(), others);
+  if (table_.recovering != nullptr && table_.recovering->service() != nullptr)
+    first.push_back(all.emplace_back(table_.recovering->service()));
+  if (cluster_.services() != nullptr && cluster_.owners().is_watched()) {
+    cluster_.drain();
+    first.push_back(cluster_.owners().shared_from_this());
   }
-  std::vector<std::future<void>> closed;
-  closed.reserve(types.size());
-  for (const auto& one : types) closed.push_back(started([&](auto done) { one->close(done); }));
-  const auto saved_by = std::max(until, clock::now() + at_most);
+
+  handover_wait wait(table_.lanes(), all, handover_time_, log_);
+  wait.leave(first);
+  auto unsaved = save_entities(std::max(wait.deadline(), clock::now() + at_most));
+  wait.leave(last);
+  // Nothing is added any more, so this needs no lock.
+  for (const nsp_ref& nsp : observed_) {
+    if (const nsp_use use(nsp); use) nsp.core->observer = nullptr;
+  }
+  for (const auto& one : last) one->close();
+  files_.clear();  // The end of a file saves the last changes.
+  return {std::move(unsaved), wait.lost()};
+}
+
+std::vector<std::string> state_registry::save_entities(time_point until) {
+  const auto types = entity_types();
+  std::vector<std::future<void>> saved;
+  for (const auto& one : types) {
+    const auto done = std::make_shared<std::promise<void>>();
+    saved.push_back(done->get_future());
+    one->save_all([done] { done->set_value(); });
+  }
   std::vector<std::string> unsaved_types;
   for (std::size_t i = 0; i < types.size(); ++i) {
     const std::string& name = types[i]->definition().name;
-    const bool has_closed = lanes.await(closed[i], saved_by);
+    const bool has_closed = table_.lanes().await(saved[i], until);
     if (!has_closed) {
       log_.error(
           "{} entities of {} are not saved, nor any that are still moving: the stop's time is over",
@@ -187,50 +221,9 @@ std::vector<std::string> state_registry::finish_handover(milliseconds at_most) {
     const std::size_t failed = types[i]->unsaved;
     if (failed != 0) log_.error("{} entities of {} could not be saved", failed, name);
     if (!has_closed || failed != 0) unsaved_types.push_back("entities " + name);
-    types[i]->clear();
+    types[i]->close();
   }
-  if (!lanes.await(given, until)) warn("sessions");
-  (void)lanes.await(keys, std::min(until, began + timeouts::owner_handlers()));
   return unsaved_types;
-}
-
-// No history is added any more, so this needs no lock.
-void state_registry::close_histories(time_point until) {
-  for (const auto& [nsp, one] : histories_) {
-    while (!one->status().has_left) {
-      if (clock::now() >= until) {
-        log_.warn(
-            "not all copies of the history were handed over within cluster_handover_time={}ms",
-            handover_time_.count());
-        break;
-      }
-      table_.lanes().wait_until(clock::now() + milliseconds(5));
-    }
-    if (const auto last = one->status(); last.shards != 0 && last.stored.rooms != 0)
-      log_.info("history: no other node stays to take its {} rooms", last.stored.rooms);
-    if (const nsp_use use(nsp); use) nsp.core->observer = nullptr;
-    one->close();
-  }
-}
-
-void state_registry::close_lists() {
-  const auto until =
-      std::max(handover_ends_at_, clock::now() + std::min(handover_time_, milliseconds(1000)));
-  close_histories(until);
-  clocks_->close();
-  std::unique_lock lock(mutex_);
-  for (const auto& one : presences_) one->close();
-  const auto lists = std::exchange(revocations_, {});  // The end of a file saves the last changes.
-  lock.unlock();
-  for (const auto& [revoked, file] : lists) {
-    while (!revoked->may_leave() && clock::now() < until)
-      table_.lanes().wait_until(clock::now() + milliseconds(5));
-    if (file == nullptr && revoked->size() != 0 && !revoked->is_handed_over()) {
-      log_.warn("no other node has taken the {} {}; set cluster_state_dir to keep them",
-                revoked->size(), revoked->kind.content);
-    }
-    revoked->close();
-  }
 }
 
 }  // namespace gossamer::detail

@@ -2,7 +2,7 @@
 // entities, sessions and keys to other nodes when it stops.
 //
 // Runs on: any thread, except where marked.
-// Owns: the hosts of the entity types and presences, together with the program's handles.
+// Owns: the drivers of these services, together with the program's handles.
 // Limits: 1024 entity types and 1024 presences. Neither can be added once the server drains.
 #pragma once
 
@@ -10,6 +10,7 @@
 #include "actors/table/server_core.hpp"
 #include "gateway/cluster/cluster_side.hpp"
 #include "gateway/ops/metrics.hpp"
+#include "gateway/server/handover_wait.hpp"
 #include "gateway/server/readiness.hpp"
 #include "gossamer/history.hpp"
 #include "gossamer/log.hpp"
@@ -58,36 +59,37 @@ class state_registry {
   [[nodiscard]] std::shared_ptr<history_driver> add_history(const nsp_ref& in, history_options how,
                                                             ops::metrics& shown_in);
   [[nodiscard]] std::vector<std::shared_ptr<entity_driver>> entity_types() const;
+  /// See `service_driver::awaited_count`.
+  [[nodiscard]] std::size_t awaited_count() const;
 
   /// Takes no more sessions from other nodes, and begins to move the entities and histories away.
   void begin_handover();
-  /// Waits up to `handover_time` for other nodes to take the sessions and entities. The remaining
-  /// entities then have the rest of that time, or `at_most` if that is longer, to be saved.
-  /// Returns `entities NAME` for each type whose entities were not all saved.
-  /// Runs on: a thread that is not a lane.
-  [[nodiscard]] std::vector<std::string> finish_handover(milliseconds at_most);
-  /// Ends the presences, histories and revocations. Waits for the rest of `handover_time`, or 1 s,
-  /// until other nodes have the last two. Runs on: a thread that is not a lane.
-  void close_lists();
+  struct handover_report {
+    std::vector<std::string> unsaved;  // `entities NAME` for each type that was not saved whole
+    std::vector<std::string> lost;     // See `handover_wait`.
+  };
+  /// Lets all services leave, and closes them. The entities that nobody has taken get at least
+  /// `at_most` to be saved. Runs on: a thread that is not a lane.
+  [[nodiscard]] handover_report finish_handover(milliseconds at_most);
 
  private:
-  void close_histories(time_point until);
+  /// Call it with the mutex.
+  template <class Driver>
+  [[nodiscard]] std::vector<std::shared_ptr<Driver>> all_of_kind() const;
+  [[nodiscard]] service_list services() const;
+  [[nodiscard]] std::vector<std::string> save_entities(time_point until);
 
   const server_core& table_;
   cluster_side& cluster_;
   const readiness& ready_;
   blocking_pool& blocking_;
   const milliseconds handover_time_;
-  time_point handover_ends_at_;  // only for the thread that stops the server
   const logger& log_;
   mutable std::mutex mutex_;  // guards the members below
-  std::vector<std::shared_ptr<entity_driver>> entities_;
-  std::vector<std::shared_ptr<presence_driver>> presences_;
-  std::vector<std::pair<nsp_ref, std::shared_ptr<history_driver>>> histories_;
+  service_list services_;
   std::shared_ptr<clock_service> clocks_;
-  // A list has no file without a state folder.
-  std::vector<std::pair<std::shared_ptr<revocation_driver>, std::shared_ptr<revocation_file>>>
-      revocations_;
+  std::vector<nsp_ref> observed_;  // by the histories
+  std::vector<std::shared_ptr<revocation_file>> files_;
 };
 
 }  // namespace gossamer::detail

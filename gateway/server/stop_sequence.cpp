@@ -39,12 +39,15 @@ stop_report server::parts::stop_sequence::run() {
   drain();
   const auto until = clock::now() + at_most_;
   close_sessions();
-  const auto unsaved = all_.registry.finish_handover(at_most_);
-  all_.registry.close_lists();
+  auto [unsaved, lost] = all_.registry.finish_handover(at_most_);
+  if (!lost.empty()) all_.notifier.notify_loss();
   close_ops();
   // The server leaves after the `disconnect` handlers have run, because they may tell other nodes.
   leave_cluster(until);
-  return end_lanes(unsaved);
+  stop_report report = end_lanes(unsaved);
+  report.clean &= lost.empty();
+  report.lost = std::move(lost);
+  return report;
 }
 
 void server::parts::stop_sequence::wait_for_balancers() {

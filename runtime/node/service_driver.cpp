@@ -6,7 +6,14 @@ namespace gossamer::node {
 
 service_driver::service_driver(std::string name, lane_group& lanes,
                                std::shared_ptr<cluster::service_channel> nodes)
-    : name_(std::move(name)), lane_(lanes.service().shared_from_this()), nodes_(std::move(nodes)) {}
+    : name_(std::move(name)), lane_(lanes.service().shared_from_this()) {
+  set_channel(std::move(nodes));
+}
+
+void service_driver::set_channel(std::shared_ptr<cluster::service_channel> nodes) {
+  nodes_ = std::move(nodes);
+  if (nodes_ != nullptr) pause_deadline_ = nodes_->pause_deadline();
+}
 
 void service_driver::start() {
   if (nodes_ != nullptr) return nodes_->serve(name_, shared_from_this());
@@ -23,8 +30,54 @@ void service_driver::request_turn() {
 
 void service_driver::run_turn() {
   if (has_ended_) return;
+  notice_pause();
   const time_point next = turn(lane_->now());
   next == time_point::max() ? cancel() : lane_->arm(*this, next);
+  if (!when_left_ || !has_left()) return;
+  // A silent member may still return and take the last copies.
+  if (auto rest = left_over(); !rest || !rest->is_lost)
+    std::exchange(when_left_, nullptr)(std::move(rest));
+}
+
+void service_driver::follow(const shards::shard_replication& copies) {
+  if (std::exchange(copy_progress_, copies.progress_count()) != copies.progress_count())
+    ++progress_count_;
+  if (awaited_count_ == 0) return;
+  const shards::start_wait& wait = copies.start();
+  awaited_count_ = wait.is_over() ? 0 : wait.missing_count();
+  if (wait.is_over() && wait.missing_count() != 0)
+    lane_->log().warn(
+        "{}: this node starts although {} shards lack copies, because these do not arrive", name_,
+        wait.missing_count());
+}
+
+void service_driver::notice_pause() const {
+  if (nodes_ != nullptr) nodes_->notice_pause();
+}
+
+time_point service_driver::local_time(const node_id& of, time_point remote) const {
+  return nodes_ == nullptr ? time_point() : nodes_->to_local(of, remote);
+}
+
+void service_driver::begin_leave() {
+  (void)lane_->post([self = shared_from_this()] {
+    self->on_begin_leave();
+    self->request_turn();
+  });
+}
+
+void service_driver::leave(leave_handler done) {
+  (void)lane_->post([self = shared_from_this(), done = std::move(done)]() mutable {
+    self->when_left_ = std::move(done);
+    self->on_leave();
+    self->request_turn();
+  });
+}
+
+void service_driver::give_up() {
+  (void)lane_->post([self = shared_from_this()] {
+    if (self->when_left_) std::exchange(self->when_left_, nullptr)(self->left_over());
+  });
 }
 
 void service_driver::send(const node_id& to, bytes message) const {
@@ -38,6 +91,7 @@ void service_driver::set_leaving() const {
 void service_driver::end_turns() {
   (void)lane_->post([self = shared_from_this()] {
     self->has_ended_ = true;
+    self->when_left_ = nullptr;
     self->cancel();
     self->nodes_.reset();
   });

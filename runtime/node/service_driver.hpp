@@ -1,16 +1,28 @@
-// The base of what drives a pure cluster service: its channel to other nodes, and its turns.
+// The base of what drives a pure cluster service: its channel to other nodes, its turns and its
+// life cycle.
+//
+//     start ── begin_leave ── leave ── done, perhaps after give_up ── close
 //
 // Runs on: any thread, except where marked. A std::shared_ptr must own it.
 #pragma once
 
 #include "runtime/cluster/service.hpp"
 #include "runtime/lanes/lane_group.hpp"
+#include "runtime/shards/shard_replication.hpp"
 
 #include <atomic>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace gossamer::node {
+
+/// What no other node has taken from a service that leaves.
+struct leftover {
+  std::string what;      // such as `3 entities of game`
+  bool is_lost = false;  // These are last copies, and other members stay.
+};
 
 class service_driver : public cluster::service,
                        private timer,
@@ -19,6 +31,19 @@ class service_driver : public cluster::service,
   ~service_driver() override = default;
   /// Offers the service. Call it once, before the rest.
   void start();
+  /// The shards whose copies a starting node still waits for. Once it is 0, it stays so.
+  [[nodiscard]] std::size_t awaited_count() const { return awaited_count_; }
+  /// The server will stop, so the service begins to give its state away.
+  void begin_leave();
+  using leave_handler = std::function<void(std::optional<leftover>)>;
+  /// The clients have gone. Calls `done` on the service lane when nothing is left to wait for.
+  void leave(leave_handler done);
+  /// Makes that call at once, unless it has been made.
+  void give_up();
+  /// Grows while state moves between nodes.
+  [[nodiscard]] std::uint64_t progress_count() const { return progress_count_; }
+  /// Ends the service. Call it while the lanes run.
+  virtual void close() { end_turns(); }
 
  protected:
   /// Without `nodes`, the service gets the roster of a lone node.
@@ -27,11 +52,32 @@ class service_driver : public cluster::service,
 
   /// Does what is due, and returns the time of the next turn. Runs on: the service lane.
   [[nodiscard]] virtual time_point turn(time_point now) = 0;
+  // The steps of a stop. They run on the service lane, and the last two after each turn.
+  virtual void on_begin_leave() {}
+  virtual void on_leave() {}
+  [[nodiscard]] virtual bool has_left() const { return true; }
+  [[nodiscard]] virtual std::optional<leftover> left_over() const { return std::nullopt; }
+  void on_progress() override { ++progress_count_; }
+  void set_awaited_count(std::size_t count) { awaited_count_ = count; }
+  /// Takes the progress and the start of replicated shards. Runs on: the service lane.
+  void follow(const shards::shard_replication& copies);
+
+  /// Makes `on_pause` precede work that no message or turn has caused. Runs on: the service lane.
+  void notice_pause() const;
+  /// True if `on_pause` is due.
+  [[nodiscard]] bool may_have_paused(time_point now) const {
+    return pause_deadline_ != nullptr && now > pause_deadline_->load();
+  }
+  /// See `service_channel`. Runs on: the service lane.
+  [[nodiscard]] time_point local_time(const node_id& of, time_point remote) const;
+  /// For a service that is made before its node. Call it before `start`.
+  void set_channel(std::shared_ptr<cluster::service_channel> nodes);
+
   /// One turn follows all requests that have come together.
   void request_turn();
   /// Runs on: the service lane.
   void send(const node_id& to, bytes message) const;
-  /// Tells the other nodes that this one stops. Call it before `end_turns`.
+  /// Tells the other nodes that this one stops. Runs on: the service lane.
   void set_leaving() const;
   /// Call it while the lanes run.
   void end_turns();
@@ -46,6 +92,11 @@ class service_driver : public cluster::service,
   std::shared_ptr<cluster::service_channel> nodes_;
   std::atomic<bool> is_turn_requested_{false};
   bool has_ended_ = false;
+  std::shared_ptr<const std::atomic<time_point>> pause_deadline_;
+  std::atomic<std::size_t> awaited_count_{0};
+  std::atomic<std::uint64_t> progress_count_{0};
+  std::uint64_t copy_progress_ = 0;
+  leave_handler when_left_;
 };
 
 }  // namespace gossamer::node

@@ -60,6 +60,10 @@ struct entity_options {
   /// Deletes the state and the timers, but keeps the fence. Otherwise it is like `save`, which
   /// stores a new `State` if this is empty.
   std::function<bool(const std::string& key, std::uint64_t fence)> erase{};
+  /// Only with copies. A node that hears from fewer than `cluster_options::members_min` members
+  /// runs no call and no timer, so with a majority as that minimum, a partition loses no answered
+  /// call.
+  bool needs_quorum = false;
 };
 
 }  // namespace gossamer

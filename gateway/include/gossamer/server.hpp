@@ -104,6 +104,9 @@ struct stop_report {
   std::size_t actors = 0;       // still alive
   /// Still running, by name. Also `entities NAME` for a type whose entities were not all saved.
   std::vector<std::string> handlers{};
+  /// The last copies that no other member has taken although some stay, such as `3 entities of
+  /// game`.
+  std::vector<std::string> lost{};
 };
 
 /// A call that `server::after` or `every` has scheduled. A cheap value that owns nothing:

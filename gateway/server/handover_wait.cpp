@@ -1,0 +1,57 @@
+#include "gateway/server/handover_wait.hpp"
+
+#include "runtime/base/timeouts.hpp"
+#include "runtime/lanes/lane_group.hpp"
+
+#include <algorithm>
+#include <future>
+
+namespace gossamer::detail {
+
+handover_wait::handover_wait(lane_group& lanes, service_list all, milliseconds patience, logger log)
+    : lanes_(lanes),
+      all_(std::move(all)),
+      patience_(patience),
+      log_(std::move(log)),
+      deadline_(clock::now() + patience),
+      deadline_max_(clock::now() + std::max(patience, timeouts::handover_max)) {}
+
+void handover_wait::note_progress() {
+  std::uint64_t sum = 0;
+  for (const auto& one : all_) sum += one->progress_count();
+  if (std::exchange(progress_count_, sum) != sum)
+    deadline_ = std::max(deadline_, std::min(clock::now() + patience_, deadline_max_));
+}
+
+void handover_wait::leave(const service_list& some) {
+  constexpr milliseconds step{50};
+  constexpr milliseconds grace{1000};
+  note_progress();
+  deadline_ = std::max(deadline_, clock::now() + std::min(patience_, grace));
+  using report = std::promise<std::optional<node::leftover>>;
+  std::vector<std::shared_ptr<report>> reports;  // They outlive a handler that is never called.
+  std::vector<std::future<std::optional<node::leftover>>> results;
+  for (const auto& one : some) {
+    results.push_back(reports.emplace_back(std::make_shared<report>())->get_future());
+    one->leave([to = reports.back()](auto rest) { to->set_value(std::move(rest)); });
+  }
+  for (const auto& one : results) {
+    while (clock::now() < deadline_ && !lanes_.await(one, std::min(deadline_, clock::now() + step)))
+      note_progress();
+  }
+  for (const auto& one : some) one->give_up();
+  const time_point reported_by = clock::now() + grace;
+  for (auto& one : results) {
+    const auto rest = lanes_.await(one, reported_by) ? one.get() : node::leftover{"services"};
+    if (rest && rest->is_lost) {
+      log_.error("this stop loses the last copies of {}, because no other member has taken them",
+                 rest->what);
+      lost_.push_back(rest->what);
+    } else if (rest) {
+      log_.warn("not all {} were handed over within cluster_handover_time={}ms", rest->what,
+                patience_.count());
+    }
+  }
+}
+
+}  // namespace gossamer::detail
