@@ -1,5 +1,7 @@
 #include "gateway/ops/service_notice.hpp"
 
+#include "runtime/base/timeouts.hpp"
+
 #include <cstddef>
 #include <fmt/format.h>
 #include <sys/socket.h>
@@ -14,12 +16,19 @@ std::string service_notices::next(const process_state& now) {
   if (now.stopping && !std::exchange(was_stopping_, true)) text += "STOPPING=1\n";
   if ((now.not_ready.empty() || now.awaits_members) && !std::exchange(was_ready_, true))
     text += "READY=1\n";
+  if (now.awaits_copies && !was_ready_) text += start_extension_notice();
+  if (now.has_lost_copies) text += "X_GOSSAMER_LOST=1\n";
   if (!now.hangs) text += "WATCHDOG=1\n";
   text += fmt::format("X_GOSSAMER={} {} {}\nSTATUS={} clients, {} rooms", now.clients, now.rooms,
                       now.members, now.clients, now.rooms);
   if (now.members != 0) text += fmt::format(", {} members", now.members);
   if (!now.not_ready.empty()) text += "; not ready: " + now.not_ready;
   return text + "\n";
+}
+
+std::string start_extension_notice() {
+  return fmt::format("EXTEND_TIMEOUT_USEC={}\n",
+                     std::chrono::microseconds(timeouts::start_extension()).count());
 }
 
 bool send_notice(const std::string& socket, const std::string& text) {

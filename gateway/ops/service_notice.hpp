@@ -6,6 +6,8 @@
 //     WATCHDOG=1                 the lanes turn
 //     STATUS=12 clients, ...     for people: `systemctl status` shows it
 //     X_GOSSAMER=12 4 3          the same for programs: clients, rooms, members of the cluster
+//     EXTEND_TIMEOUT_USEC=...    copies are arriving, so the start needs more time
+//     X_GOSSAMER_LOST=1          the stop has lost last copies
 #pragma once
 
 #include <cstddef>
@@ -22,6 +24,8 @@ struct process_state {
   std::size_t members = 0;  // of the cluster, with this node; 0 without one
   /// It is unready only until other nodes start, which may in turn wait for this one.
   bool awaits_members = false;
+  bool awaits_copies = false;
+  bool has_lost_copies = false;
 };
 
 /// The next notice. Pure.
@@ -33,6 +37,8 @@ class service_notices {
   bool was_ready_ = false;
   bool was_stopping_ = false;
 };
+
+[[nodiscard]] std::string start_extension_notice();
 
 /// Sends a datagram to that socket. False if that does not exist or has no room; what is said only
 /// once must then be sent again. Never blocks. Any thread.

@@ -11,7 +11,13 @@ namespace gossamer::detail {
 std::string readiness::not_ready() const {
   std::string reason = own_obstacle();
   const auto view = cluster_.view();
-  if (!reason.empty() || view == nullptr || !view->is_below_minimum()) return reason;
+  if (!reason.empty() || view == nullptr) return reason;
+  if (!view->is_below_minimum()) {
+    const std::size_t count = was_ready_ || view->members.size() == 1 ? 0 : awaited_count_();
+    if (count != 0) return fmt::format("{}: {} shards are left", copies_reason, count);
+    was_ready_ = true;
+    return {};
+  }
   return fmt::format("the node reaches {} of the {} members that cluster_members_min requires",
                      view->reached_count, view->members_min);
 }

@@ -12,6 +12,7 @@
 #include "runtime/lanes/lane_group.hpp"
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -21,8 +22,12 @@ class readiness {
  public:
   /// `bridge` is null without Redis. Its owner may set it until the server's constructor returns.
   readiness(lane_group& lanes, const cluster_side& cluster,
-            const std::shared_ptr<redis::bridged_adapter>& bridge)
-      : lanes_(lanes), cluster_(cluster), bridge_(bridge) {}
+            const std::shared_ptr<redis::bridged_adapter>& bridge,
+            std::function<std::size_t()> awaited_count)
+      : lanes_(lanes),
+        cluster_(cluster),
+        bridge_(bridge),
+        awaited_count_(std::move(awaited_count)) {}
 
   /// A port for clients is open.
   void mark_serving() { serves_ = true; }
@@ -41,18 +46,24 @@ class readiness {
   /// a roll must not go on with a node that stays unready.
   [[nodiscard]] bool awaits_members() const;
 
+  /// True if the only reason is that copies are still arriving.
+  [[nodiscard]] bool awaits_copies() const { return not_ready().starts_with(copies_reason); }
   /// Returns when the other nodes know this node, or when the server drains.
   /// Runs on: a thread that is not a lane.
   /// Limits: it waits at most 2 s longer than `cluster_options::join_time`.
   void await_others() const;
 
  private:
+  static constexpr std::string_view copies_reason = "the node receives its copies";
+
   /// `not_ready` without the minimum of members.
   [[nodiscard]] std::string own_obstacle() const;
 
   lane_group& lanes_;
   const cluster_side& cluster_;
   const std::shared_ptr<redis::bridged_adapter>& bridge_;
+  const std::function<std::size_t()> awaited_count_;  // See `service_driver`.
+  mutable std::atomic<bool> was_ready_{false};
   std::atomic<bool> will_drain_{false};
   std::atomic<bool> draining_{false};
   std::atomic<bool> serves_{false};

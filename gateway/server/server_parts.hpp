@@ -101,7 +101,8 @@ struct server::parts {
   // These refer to the members above. They exist as long as the parts do, also after `end`, because
   // a lane may still call them after an unclean stop.
   detail::lifetime_gate gate;
-  detail::readiness ready{runtime->lanes(), *cluster, bridge};
+  detail::readiness ready{runtime->lanes(), *cluster, bridge,
+                          [this] { return registry.awaited_count(); }};
   detail::shared_port port_share{core.table(), *cluster};
   detail::state_registry registry{
       core.table(), *cluster, ready, blocking, settings.cluster.handover_time, settings.log};

@@ -29,6 +29,8 @@ ops::process_state supervisor_notifier::process_state() const {
   now.rooms = all.rooms;
   if (const auto view = cluster_.view()) now.members = living_members(*view);
   now.awaits_members = ready_.awaits_members();
+  now.awaits_copies = ready_.awaits_copies();
+  now.has_lost_copies = has_lost_copies_;
   return now;
 }
 

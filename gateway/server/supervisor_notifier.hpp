@@ -14,6 +14,7 @@
 #include "gateway/server/readiness.hpp"
 #include "gossamer/options.hpp"
 
+#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <mutex>
@@ -31,6 +32,11 @@ class supervisor_notifier {
   void start();
   /// Sends a notice at once. Does nothing before `start`.
   void notify();
+  /// The same, and all notices from now on say that last copies are lost.
+  void notify_loss() {
+    has_lost_copies_ = true;
+    notify();
+  }
 
  private:
   void notify_again();
@@ -42,6 +48,7 @@ class supervisor_notifier {
   const readiness& ready_;
   delayed_calls& delayed_;
   const std::function<std::size_t()> session_count_;
+  std::atomic<bool> has_lost_copies_{false};
   std::mutex mutex_;  // guards the members below
   ops::service_notices notices_;
   bool has_started_ = false;

@@ -94,12 +94,17 @@ command_list supervision::heard(std::size_t number, std::string_view notice, tim
     const auto one = notice.substr(0, end);
     notice.remove_prefix(std::min(end + 1, notice.size()));
     constexpr std::string_view numbers = "X_GOSSAMER=";
+    constexpr std::string_view extension = "EXTEND_TIMEOUT_USEC=";
     if (one.starts_with(numbers)) {
       read_numbers(one.substr(numbers.size()), {&from.clients, &from.rooms, &from.members});
     } else if (one.starts_with("STATUS=")) {
       constexpr std::string_view mark = "; not ready: ";
       const auto at = one.find(mark);
       from.obstacle = at == std::string_view::npos ? "" : one.substr(at + mark.size());
+    } else if (one.starts_with(extension) && from.state == phase::starting) {
+      extend_start(from, one.substr(extension.size()), now);
+    } else if (one == "X_GOSSAMER_LOST=1") {
+      from.has_lost_copies = true;
     } else if (one == "WATCHDOG=1") {  // a node with a hanging lane still sends the rest
       from.heard_at = now;
     } else if (one == "READY=1" && from.state == phase::starting) {
@@ -116,6 +121,7 @@ command_list supervision::ended(std::size_t number, const exit_status& how, time
   supervised_node& which = process(number);
   const bool was_told = which.state == phase::leaving;
   const bool is_replaced = rolling_ == index_of(which) && was_told;
+  if (std::exchange(which.has_lost_copies, false)) note_loss(which);
   change(which, phase::ended, now);
   if (stopping_) {
     if (how.code != 0 || how.signal != 0) {
@@ -214,6 +220,23 @@ void supervision::ready(supervised_node& which, time_point now) {
   if (!was_whole_ && std::all_of(nodes_.begin(), nodes_.end(), is_up)) was_whole_ = true;
 }
 
+void supervision::extend_start(supervised_node& which, std::string_view microseconds,
+                               time_point now) {
+  constexpr std::size_t hour = 3'600'000'000;
+  std::size_t count = 0;
+  read_numbers(microseconds, {&count});
+  const time_point until = now + std::chrono::microseconds(std::min(count, hour));
+  which.act_at = std::max(which.act_at, until);
+  roll_until_ = std::max(roll_until_, until);
+}
+
+void supervision::note_loss(const supervised_node& which) {
+  has_lost_copies_ |= stopping_;
+  if (!rolling_ && surge_ != surge::draining) return;
+  stop_roll(which.name + " has lost last copies in its stop");
+  if (surge_ == surge::draining) surge_ = surge::stopped;
+}
+
 void supervision::died(supervised_node& which, const exit_status& how, time_point now) {
   say(log_level::warn, fmt::format("{} has ended ({})", which.name, text(how)));
   if (rolling_ == index_of(which)) stop_roll(which.name + " does not come back");
@@ -298,7 +321,7 @@ command_list supervision::finish(time_point now) {
   const bool any_runs =
       std::ranges::any_of(nodes_, is_left) || std::ranges::any_of(others_, is_left);
   if (stopping_ && !any_runs) {
-    out_.exit_code = failed_ ? 1 : 0;
+    out_.exit_code = failed_ ? 1 : has_lost_copies_ ? exit_status::lost_copies : 0;
   } else if (!any_runs && std::all_of(nodes_.begin(), nodes_.end(), is_given_up)) {
     out_.exit_code = 1;
   }

@@ -16,10 +16,10 @@
 // and the roll is done in place. If it could not run in place either, the roll stops.
 //
 // A roll in place replaces the nodes one by one. It goes on when the last one is ready and all
-// nodes see equally many members. It stops at the first node that does not come back, and begins
-// with those that do not run. So a broken program never costs the last of several nodes. An only
-// node stays if its replacement has failed. If it is the whole cluster and has no spare port, the
-// program is first tried beside it.
+// nodes see equally many members. It stops at the first node that loses last copies or does not
+// come back, and begins with those that do not run. So a broken program never costs the last of
+// several nodes. An only node stays if its replacement has failed. If it is the whole cluster and
+// has no spare port, the program is first tried beside it.
 //
 // If another roll is asked for meanwhile, it follows, because the program may have changed again.
 // Node i of N has the processes i and N + i, which take turns.
@@ -48,6 +48,7 @@ enum class phase : std::uint8_t { starting, up, leaving, waiting, given_up, ende
 /// How a process ended.
 struct exit_status {
   static constexpr int bad_configuration = 2;
+  static constexpr int lost_copies = 3;
   static constexpr int cannot_run = 127;
 
   int code = 0;
@@ -71,7 +72,7 @@ struct node {
 
 struct settings {
   std::vector<std::string> names;
-  /// A node that did not say READY in this time has failed.
+  /// A node that did not say READY in this time has failed, unless it asks for more.
   duration start_time = seconds(60);
   /// A node that was told to end is killed after this time.
   duration leave_time = seconds(30);
@@ -139,9 +140,10 @@ class supervision {
     duration pause = first_pause;
     std::deque<time_point> deaths;
     std::size_t starts = 0;
-    bool has_hung = false;  // until it is ready again
-    std::string obstacle;   // why it is not ready, in its own words
-    bool replaced = false;  // by the present roll
+    bool has_hung = false;         // until it is ready again
+    bool has_lost_copies = false;  // in its stop
+    std::string obstacle;          // why it is not ready, in its own words
+    bool replaced = false;         // by the present roll
     [[nodiscard]] bool runs() const {
       return state == phase::starting || state == phase::up || state == phase::leaving;
     }
@@ -172,6 +174,8 @@ class supervision {
   void terminate(supervised_node& which, time_point now);
   void kill(supervised_node& which);
   void ready(supervised_node& which, time_point now);
+  void extend_start(supervised_node& which, std::string_view microseconds, time_point now);
+  void note_loss(const supervised_node& which);
   void died(supervised_node& which, const exit_status& how, time_point now);
   void fail(std::string why, time_point now);
   void end_all(time_point now);
@@ -200,6 +204,7 @@ class supervision {
   bool stopping_ = false;
   time_point stop_began_{};
   bool failed_ = false;
+  bool has_lost_copies_ = false;        // in the stop of all nodes
   std::optional<std::size_t> rolling_;  // in place: the node whose turn it is
   bool checks_health_ = false;          // before a roll
   bool roll_again_ = false;             // asked for while one was under way

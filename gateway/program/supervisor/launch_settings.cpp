@@ -148,7 +148,8 @@ std::optional<problem> adopt_settings(launch_options& how, const effective_setti
   }
   const auto& backend = nodes.values().backend;
   const auto needed = server.drain_delay + milliseconds(how.drain_time) +
-                      server.cluster.handover_time + timeouts::leave_margin() +
+                      std::max(server.cluster.handover_time, timeouts::handover_max) +
+                      timeouts::leave_margin() +
                       (backend.hooks.empty() ? milliseconds(0) : backend.hook_timeout);
   if (!has_flag("--leave-time")) {
     how.leave_time =

@@ -352,6 +352,10 @@ void supervisor::tell_state(std::string notice) {
 void supervisor::tell_manager() {
   if (manager_.empty()) return;
   if (!unsent_state_.empty()) tell_state(unsent_state_);
+  // This process watches the deadlines of starting nodes, which the progress of their copies
+  // extends.
+  if (!core_.has_been_whole() && !core_.is_stopping())
+    (void)ops::send_notice(manager_, ops::start_extension_notice());
   const auto all = core_.nodes();
   std::size_t clients = 0;
   std::size_t up = 0;
