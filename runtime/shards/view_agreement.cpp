@@ -7,7 +7,7 @@
 namespace gossamer::shards {
 namespace {
 
-struct announcement {
+struct view_notice {
   std::uint64_t number = 0;
   std::uint64_t digest = 0;
   std::uint64_t heard = 0;  // the receiver's number
@@ -15,7 +15,7 @@ struct announcement {
 };
 
 template <class Io>
-void fields(Io& io, announcement& m) {
+void fields(Io& io, view_notice& m) {
   io(m.number, m.digest, m.heard, m.asks);
 }
 
@@ -35,7 +35,7 @@ void view_agreement::released(std::uint64_t number) {
 
 void view_agreement::announce(const node_id& to, bool asks) {
   send_(to, wire::write_fields(
-                announcement{announced_.number, announced_.digest, peers_[to].its.number, asks}));
+                view_notice{announced_.number, announced_.digest, peers_[to].its.number, asks}));
 }
 
 void view_agreement::set_roster(const cluster::roster& now) {
@@ -50,7 +50,7 @@ void view_agreement::set_roster(const cluster::roster& now) {
 }
 
 void view_agreement::receive(const node_id& from, std::string_view message) {
-  const auto m = wire::read_fields<announcement>(message);
+  const auto m = wire::read_fields<view_notice>(message);
   const auto found = peers_.find(from);
   if (!m || found == peers_.end()) return;
   found->second = {{m->number, m->digest}, m->heard};

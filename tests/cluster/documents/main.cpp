@@ -106,6 +106,7 @@ int main() {
 
   auto store = std::getenv("DATABASE") ? in_sqlite() : gossamer::entity_options<document>();
   if (const char* copies = std::getenv("COPIES")) store.copies = std::stoul(copies);
+  store.needs_quorum = std::getenv("QUORUM") != nullptr;
   if (const char* slowness = std::getenv("TEST_SLOWNESS")) {
     store.move_timeout *= std::stoi(slowness);
   }
