@@ -83,6 +83,10 @@ TEST(ApiCluster, Options) {
   how.cluster.handover_time = 30s;
   how.cluster.spare_listen = "";  // this node replaces none
   // end
+  // example: cluster_options::zone, cluster_options::host
+  how.cluster.zone = "eu-west-1a";
+  how.cluster.host = "machine-7";  // the same for all nodes of this machine
+  // end
   how.cluster.join.clear();
   const server io(how);
   // example: cluster_options::secret

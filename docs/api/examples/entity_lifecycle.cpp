@@ -72,6 +72,16 @@ TEST(ApiEntityLifecycle, Copies) {
   EXPECT_EQ(io.request("POST", "/bid/5").body, "false");
 }
 
+TEST(ApiEntityLifecycle, Quorum) {
+  gossamer::testing::server io;
+  // example: entity_options::needs_quorum
+  const auto auctions = io.entities<auction>("auction", {.copies = 2, .needs_quorum = true});
+  // end
+  serve_bids(io, auctions);
+  EXPECT_EQ(io.request("POST", "/bid/5").body, "true");
+  EXPECT_THROW((void)io.entities<auction>("single", {.needs_quorum = true}), std::invalid_argument);
+}
+
 struct account {
   int balance = 100;
 };

@@ -67,13 +67,14 @@ TEST_F(ApiServer, Stop) {
   const client ada(io);
   // example: server::stop, stop_options::at_most, stop_report::clean
   // example: stop_report::connections, stop_report::deliveries, stop_report::actors
-  // example: stop_report::handlers
+  // example: stop_report::handlers, stop_report::lost
   const gossamer::stop_report ended =
       io.stop({.at_most = 2s});  // sends what is queued, then closes
   if (!ended.clean) {
     std::printf("cut off: %zu clients, %zu events, %zu actors\n", ended.connections,
                 ended.deliveries, ended.actors);
     for (const auto& name : ended.handlers) std::printf("'%s' still runs\n", name.c_str());
+    for (const auto& what : ended.lost) std::printf("lost: %s\n", what.c_str());
   }
   // end
   EXPECT_TRUE(ended.clean);
