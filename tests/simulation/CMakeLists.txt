@@ -4,7 +4,7 @@ set(simulation_sources
   world.cpp entity_ledger.cpp entity_load.cpp handover_node.cpp handover_scenario.cpp session_ledger.cpp session_load.cpp
   gap_audit.cpp presence_node.cpp presence_scenario.cpp)
 list(TRANSFORM simulation_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
-set(history_sources history_ledger.cpp history_node.cpp history_scenario.cpp)
+set(history_sources history_ledger.cpp history_node.cpp history_scenario.cpp copies_node.cpp copies_scenario.cpp)
 list(TRANSFORM history_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 
 # gossamer_unity(TARGET): compiles several sources together, because their headers take most of the time.

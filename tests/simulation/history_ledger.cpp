@@ -10,6 +10,9 @@ namespace {
 using room_history::log_slice;
 using room_history::reply_status;
 
+/// Two nodes agree on the age of an entry only within the delay of their link.
+constexpr milliseconds age_tolerance{50};
+
 std::string short_text(const std::optional<room_history::position>& at) {
   return at ? fmt::format("{}@{}", at->offset, at->epoch % 1'000'000'000) : "no position";
 }
@@ -43,6 +46,7 @@ void history_ledger::answered(std::uint64_t id, const room_history::reply& answe
   if (answer.found.entries.at(0).id != id) wrong(fmt::format("#{} gets another's answer", id));
   one.answered_at = world_.now();
   one.born = answer.found.head.born;
+  one.first_offset = answer.last;
   world_.trace(fmt::format("{}: {} #{} of {:.3f} is at {}", one.room,
                            one.forgets ? "forget" : "publish", id, world_.at_seconds(one.called_at),
                            short_text(answer.found.head.position_at(answer.last))));
@@ -161,8 +165,8 @@ void history_ledger::check_end(const history_reader& who, const room_history::lo
 bool history_ledger::may_be_forgotten(const write& what) {
   return std::ranges::any_of(rooms_[what.room].ids, [&](std::uint64_t id) {
     const write& one = writes_.at(id);
-    return one.forgets && (!promised_.has_true_clocks ||
-                           one.answered_at.value_or(time_point::max()) >= what.called_at);
+    return one.forgets &&
+           one.answered_at.value_or(time_point::max()) >= what.called_at - age_tolerance;
   });
 }
 
@@ -196,8 +200,8 @@ std::size_t history_ledger::check_log(const std::string& room, const log_slice& 
     if (const write& one = writes_.at(id); one.forgets && one.answered_at)
       forgotten_at = one.called_at;
   }
-  const bool must_forget =
-      promised_.is_lossless || (promised_.keeps_processes && promised_.has_true_clocks);
+  const bool must_forget = promised_.is_lossless || promised_.keeps_processes;
+  if (!promised_.is_lossless) forgotten_at -= age_tolerance;
   std::size_t lost_count = 0;
   for (const std::uint64_t id : rooms_[room].ids) {
     const write& one = writes_.at(id);
@@ -214,36 +218,24 @@ std::size_t history_ledger::check_log(const std::string& room, const log_slice& 
 
 void history_ledger::check_branches(const std::string& room, const log_slice& log,
                                     time_point split_at) {
-  struct branch {
-    bool has_past = false;
-    std::size_t count = 0;
-    bool has_lost = false;
-  };
-  std::array<branch, 2> sides;
-  std::optional<wall_time> born;
-  const auto kept = ids_in(log);
-  for (const std::uint64_t id : rooms_[room].ids) {
-    const write& one = writes_.at(id);
-    const bool is_lost = !one.forgets && !kept.contains(id) && !may_be_forgotten(one);
+  std::array<std::uint64_t, 2> last_offsets{};
+  std::set<wall_time> births;
+  std::set<std::size_t> sides;
+  bool has_past = false;
+  for (const auto& kept : log.entries) {
+    const write& one = writes_.at(kept.id);
     if (!one.answered_at) continue;
-    if (!one.side && is_lost) wrong(fmt::format("{}: #{} from before is lost", room, id));
-    if (!born) born = one.side ? 0 : one.born;
-    if (!one.side) continue;
-    branch& own = sides.at(*one.side);
-    own = {one.born == born && (own.has_past || own.count == 0), own.count + 1,
-           own.has_lost || is_lost};
+    births.insert(one.born);
+    if (one.side) sides.insert(*one.side);
+    has_past |= !one.side;
+    if (!one.side || one.answered_at > healed_at || one.answered_at < apart_at) continue;
+    if (std::exchange(last_offsets.at(*one.side), one.first_offset) >= one.first_offset)
+      wrong(fmt::format("{}: #{} has left the order of its side", room, kept.id));
   }
-  for (std::size_t i = 0; i < sides.size(); ++i) {
-    const branch& own = sides[i];
-    const branch& other = sides[1 - i];
-    const bool wins = std::pair(own.has_past, own.count) > std::pair(other.has_past, other.count);
-    if (own.has_lost && (wins || other.has_lost))
-      wrong(fmt::format("{}: the branch with {} writes (past: {}) loses to that with {} (past: {})",
-                        room, own.count, own.has_past, other.count, other.has_past));
-    const bool has_only_grown = (own.has_past || own.count == 0) && other.count == 0;
-    if (has_only_grown && rooms_[room].base == 0 && rooms_[room].reset_live_since < split_at)
-      wrong(room + ": has one branch, but a connected reader got a reset");
-  }
+  const bool has_only_grown =
+      sides.empty() || (sides.size() == 1 && has_past && births.size() == 1);
+  if (has_only_grown && rooms_[room].base == 0 && rooms_[room].reset_live_since < split_at)
+    wrong(room + ": has one branch, but a connected reader got a reset");
 }
 
 }  // namespace gossamer::simulation

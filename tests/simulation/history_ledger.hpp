@@ -24,7 +24,7 @@ struct history_promises {
   room_history::log_limits limits;
   /// A room has one branch with all answered entries. No call fails, and each reset has a cause.
   bool is_lossless = false;
-  /// No process ends, so each lost entry is counted, and each `forget` holds.
+  /// No process ends, so no answered entry is lost, and each `forget` holds.
   bool keeps_processes = false;
   /// A reader without a start gets all that is published after its join.
   bool has_true_clocks = false;
@@ -61,6 +61,7 @@ class history_ledger {
     std::optional<time_point> answered_at{};
     std::optional<position> at{};
     room_history::wall_time born = 0;  // of the log that has answered it
+    std::uint64_t first_offset = 0;    // in that log
   };
 
   history_ledger(world& w, const history_promises& promised,
@@ -68,6 +69,9 @@ class history_ledger {
       : wrong(std::move(on_wrong)), world_(w), promised_(promised) {}
 
   const std::function<void(const std::string&)> wrong;
+  // Between these times, each side of a single partition has served all shards.
+  time_point apart_at;
+  time_point healed_at;
   [[nodiscard]] const history_promises& promised() const { return promised_; }
   [[nodiscard]] std::size_t delivered_count() const { return delivered_count_; }
 

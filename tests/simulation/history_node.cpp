@@ -26,6 +26,8 @@ struct history_node::service final : cluster::service {
     of.use_logs().receive(from, message.view());
   }
   void on_lost(const node_id& who) override { of.use_logs().lost(who); }
+  void on_pause() override { of.use_logs().on_pause(); }
+  [[nodiscard]] bool is_relayed() const override { return true; }
 
   history_node& of;
 };
@@ -177,6 +179,7 @@ void history_node::interrupted(room_history::shard_index shard) {
 }
 
 room_history::history_node& history_node::use_logs() {
+  own_core().notice_pause(now());
   tick_at_ = std::min(tick_at_, now() + std::chrono::microseconds(random().below(2) * 200));
   logs_.set_time(now(), machine_.wall_microseconds());
   return logs_;
@@ -189,8 +192,10 @@ void history_node::settle() {
     to_lanes_.run_due(one->index);
     from_lanes_.run_due(one->index);
   }
-  if (tick_at_ <= now())
+  if (tick_at_ <= now()) {
     tick_at_ = std::max(use_logs().tick(), now() + std::chrono::microseconds(20));
+    logs_.audit();
+  }
   if (logs_.counts().size_bytes > seen_.promised().limits.bytes_max)
     seen_.wrong("a node exceeds its bound of bytes");
   go_on_leaving();

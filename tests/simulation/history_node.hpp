@@ -43,6 +43,9 @@ class history_node final : public service_node, private room_history::history_no
   void progressed(const room_history::progress& what) override;
   void differs(const room_history::shared_limits&) override { seen_.wrong("equal limits differ"); }
   void interrupted(room_history::shard_index shard) override;
+  [[nodiscard]] time_point to_local(const node_id& of, time_point remote) const override {
+    return core().exchange().to_local(of, remote, now());
+  }
 
   /// Sets the time, and asks for a tick.
   room_history::history_node& use_logs();

@@ -65,6 +65,8 @@ history_promises history_scenario::draw_promises() {
   made.keeps_processes = !crashes && !has_fault(plan_, {crash, restart, leave, roll, mass_restart,
                                                         reinstall, wrong_clock});
   made.has_true_clocks = !has_fault(plan_, {clock_step, reinstall, wrong_clock});
+  made.has_true_clocks &=
+      plan_.script != fault_script::single_partition || made.evicts || plan_.seed % 3 == 0;
   made.evicts |= has_fault(plan_, {wrong_clock});
   world_->trace(fmt::format("copies={} size={} age={} bytes_max={}", made.limits.copies,
                             made.limits.size, made.limits.age, made.limits.bytes_max));
@@ -87,6 +89,7 @@ void history_scenario::begin(world& w, const plan& p) {
   while (is_orderly && seeds.size() < p.machines) seeds.push_back(world::address_of(seeds.size()));
   if (!is_orderly && random_.below(2) == 0) options_.link.unreachable_after = seconds(6);
   if (p.seed % 3 == 0) use_rounds(options_.link);
+  if (p.script == fault_script::single_crashes && p.machines > 4) options_.nodes_per_host = 2;
   rooms_ = history_rooms();
   for (std::size_t i = 0; i < readers_.size(); ++i) readers_[i].number = i;
   after(seconds(3), [this, is_orderly] {
@@ -159,6 +162,9 @@ void history_scenario::begin_load() {
     for (int i = 0; i < 6; ++i) visit_any([&](history_node& at) { publish(at, room); });
   }
   work();
+  if (plan_.script == fault_script::single_crashes && plan_.seed % 4 == 0) return break_link();
+  if (plan_.script == fault_script::single_partition && !seen_->promised().has_true_clocks)
+    set_clocks();
   if (plan_.script == fault_script::single_crashes) after(seconds(1), [this] { crash_one(); });
   if (plan_.script == fault_script::single_partition) after(seconds(3), [this] { split(); });
 }
@@ -245,23 +251,41 @@ void history_scenario::goes(history_reader& who) {
 
 // -- faults that wait for the copies --------------------------------------------------------------
 
+// The link stays broken until the faults end, and no call may fail.
+void history_scenario::break_link() {
+  world_->net().block_links(0, 1, true);
+}
+
+void history_scenario::set_clocks() {
+  constexpr std::int64_t error_max = 300'000'000;
+  for (std::size_t i = 0; i < world_->size(); ++i) {
+    world_->correct_clock(i);
+    world_->step_clock(i, static_cast<std::int64_t>(random_.below(2 * error_max)) - error_max);
+  }
+  if (world_->now() < faults_end_)
+    after(milliseconds(random_.below(20'000)), [this] { set_clocks(); });
+}
+
 // Many crashes come while shards move, because nodes have just booted or one is leaving.
 void history_scenario::crash_one() {
   if (world_->now() + seconds(1) > faults_end_) return;
   const auto nodes = all();
   const auto some_machine = [&] { return nodes[random_.below(nodes.size())]->boot().machine; };
   const std::size_t victim = some_machine();
-  if (nodes.size() > 2 && random_.below(4) == 0) {
+  const std::size_t per_host = options_.nodes_per_host;
+  if (nodes.size() > 2 * per_host && random_.below(4) == 0) {
     world_->leave(some_machine());
-  } else if (nodes.size() == 1 || random_.below(2) == 0) {
+  } else if (nodes.size() <= per_host || random_.below(2) == 0) {
     for (std::size_t i = 0; i < world_->size(); ++i) world_->boot(i);
   }
   const milliseconds pause(random_.below(random_.below(2) == 0 ? 30 : 600));
-  after(pause, [this, victim, is_alone = nodes.size() == 1] {
+  after(pause, [this, victim, is_alone = nodes.size() <= per_host] {
     for (std::size_t room = 0; room < busy_rooms_end; ++room)
       visit_any([&](history_node& at) { publish(at, room); });
     after(std::chrono::microseconds(random_.below(3000)), [this, victim, is_alone] {
-      if (!is_alone) world_->crash(victim);
+      for (std::size_t i = 0; i < world_->size() && !is_alone; ++i) {
+        if (i / options_.nodes_per_host == victim / options_.nodes_per_host) world_->crash(i);
+      }
       when([this] { return is_restored(); },
            [this] { after(milliseconds(random_.below(3) * 700), [this] { crash_one(); }); });
     });
@@ -277,12 +301,14 @@ void history_scenario::split() {
   after(seconds(1), [this] { world_->net().set_groups(sides_); });
   const auto heal = [this] {
     world_->trace("the partition ends");
+    seen_->healed_at = world_->now();
     world_->net().set_groups({});
     faults_end_ = std::min(faults_end_, world_->now() + seconds(12));
   };
   when([this] { return is_restored(2); },
        [this, heal] {
          publishes_ = has_split_ = true;
+         seen_->apart_at = world_->now();
          after(seconds(4), [this] { publishes_ = is_one_sided_; });
          after(seconds(5), heal);
        });
@@ -339,9 +365,8 @@ void history_scenario::check_logs() {
   }
   if (!promised.evicts && copies != copies_due)
     seen_->wrong(fmt::format("the rooms have {} copies, not {}", copies, copies_due));
-  if ((promised.is_lossless && lost + counted != 0) ||
-      (promised.keeps_processes && counted < lost) ||
-      (has_known_branches && !has_forgets_ && counted != lost))
+  if (((promised.is_lossless || has_known_branches) && lost + counted != 0) ||
+      (promised.keeps_processes && lost != 0))
     seen_->wrong(fmt::format("{} answered entries are lost, and {} are counted", lost, counted));
 }
 

@@ -2,7 +2,7 @@
 //
 // history_ledger.hpp has the checks of what they see. After the faults, each shard is served with
 // all its copies, each reader is at its room's end, and a further crash changes no room. After a
-// single partition, the rules of docs/history.md have chosen each room's branch.
+// single partition, each room has the entries of both sides.
 #pragma once
 
 #include "tests/simulation/history_node.hpp"
@@ -55,6 +55,8 @@ class history_scenario final : public scenario {
   void goes(history_reader& who);
 
   void crash_one();
+  void break_link();
+  void set_clocks();
   void split();
 
   void read_all(logs_by_room& into);

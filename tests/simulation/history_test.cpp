@@ -23,7 +23,7 @@ TEST(SimulatedHistory, LosesNothingInSingleCrashes) {
   expect_to_pass(p);
 }
 
-TEST(SimulatedHistory, KeepsTheRightBranchesAfterAPartition) {
+TEST(SimulatedHistory, KeepsBothBranchesAfterAPartition) {
   const plan p = draw_history_plan(367, 3, 0.1);
   ASSERT_EQ(p.script, fault_script::single_partition);
   expect_to_pass(p);

@@ -1,6 +1,7 @@
 // The simulator as a program: runs seeds, prints what failed, and measures the figures of
 // docs/internals/membership.md and docs/scaling.md.
 #include "tests/simulation/cluster_scenario.hpp"
+#include "tests/simulation/copies_scenario.hpp"
 #include "tests/simulation/figures.hpp"
 #include "tests/simulation/handover_scenario.hpp"
 #include "tests/simulation/history_scenario.hpp"
@@ -39,6 +40,7 @@ struct options {
 
 scenario_factory factory_of(const options& o) {
   if (o.of == "handover") return [] { return std::make_unique<handover_scenario>(); };
+  if (o.of == "copies") return [] { return std::make_unique<copies_scenario>(); };
   if (o.of == "history") return [] { return std::make_unique<history_scenario>(); };
   if (o.of == "presence") return [] { return std::make_unique<presence_scenario>(); };
   if (o.of == "membership") return [] { return std::make_unique<membership_scenario>(); };
@@ -47,6 +49,7 @@ scenario_factory factory_of(const options& o) {
 
 plan plan_of(const options& o, std::uint64_t seed) {
   if (o.of == "membership") return draw_plan(seed, o.nodes, o.minutes);
+  if (o.of == "copies") return draw_copies_plan(seed, o.minutes);
   if (o.of == "history") return draw_history_plan(seed, o.nodes, o.minutes);
   return (o.of == "node" ? draw_cluster_plan : draw_handover_plan)(seed, o.nodes, o.minutes);
 }
@@ -111,8 +114,9 @@ int main(int argc, char** argv) {
   app.add_option("--threads", o.threads, "runs at the same time; 0: as many as there are cores");
   app.add_option("--of", o.of,
                  "what runs on each machine: a whole node under a load, its membership only, a "
-                 "node that hands over sessions and entities, or one with presence or room history")
-      ->check(CLI::IsMember({"node", "membership", "handover", "presence", "history"}));
+                 "node that hands over sessions and entities, or one with presence, room history "
+                 "or copied entities")
+      ->check(CLI::IsMember({"node", "membership", "handover", "presence", "history", "copies"}));
   app.add_flag("--no-reduce", o.keeps_plans, "print failures without making them smaller");
   app.add_flag("--trace", o.trace, "print the transcript of every run");
   app.add_option("--figures", o.figures,

@@ -2,6 +2,7 @@
 
 #include "runtime/base/check.hpp"
 #include "runtime/base/wire.hpp"
+#include "runtime/node/node_metadata.hpp"
 
 #include <algorithm>
 
@@ -32,6 +33,9 @@ gossamer::node::core_settings core_settings_of(const environment& env, const boo
   gossamer::node::core_settings s{settings_of(env, boot, options.membership), options.timing, {}};
   s.messages.link = options.link;
   s.messages.versions = options.versions;
+  s.membership.metadata +=
+      gossamer::node::domain_metadata("", std::to_string(boot.machine / options.nodes_per_host));
+  s.members_min = options.members_min;
   return s;
 }
 

@@ -35,6 +35,9 @@ struct wired_options {
   cluster::known_versions versions;
   /// If false, the node does not note when it wrote frames, which only the checks need.
   bool is_audited = true;
+  /// So many consecutive machines share a host.
+  std::size_t nodes_per_host = 1;
+  std::size_t members_min = 1;
 };
 
 /// Gives a small cluster the rounds of a large one in a storm.

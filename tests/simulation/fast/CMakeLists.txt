@@ -48,5 +48,7 @@ gossamer_suite(simulation_presence COMMAND $<TARGET_FILE:simulation> --of presen
 gossamer_suite(simulation_history COMMAND $<TARGET_FILE:simulation> --of history --count 100 --minutes 0.25
   TIER full LABEL slow COST 15)
 
+gossamer_suite(simulation_copies COMMAND $<TARGET_FILE:simulation> --of copies --count 40 --minutes 1
+  TIER full LABEL slow COST 15)
 gossamer_test(simulation_figures_test ../figures_test.cpp LIBS simulation_scale LABEL slow TIER full COST 60)
 add_subdirectory(../planted planted)
