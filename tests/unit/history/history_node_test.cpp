@@ -77,7 +77,7 @@ TEST_F(HistoryNodes, ApplyNoRequestFromBeforeAPauseWithoutASurvey) {
   run();
   const std::uint64_t before = a.core.counts().published;
   publish_to_twenty_rooms();
-  a.core.set_time(time_point() + seconds(10), 11 * wall_second);
+  a.core.on_pause();
   for (const bytes& one : std::exchange(b.sent, {})) a.core.receive(b.id, one.view());
   EXPECT_EQ(a.core.counts().published, before);
   run();
@@ -99,7 +99,7 @@ TEST(PausedHistoryNode, AnswersNoReadBeforeItHasWhatTheOthersHaveWritten) {
   (void)b.core.tick();
 
   std::vector<std::uint64_t> ends;
-  a.core.set_time(time_point() + seconds(10), 11 * wall_second);
+  a.core.on_pause();
   for (std::size_t i = 0; i < room_count; ++i) {
     a.core.call({operation::read_last, std::to_string(i)},
                 [&](const reply& answer) { ends.push_back(answer.found.head.end); });
@@ -147,6 +147,66 @@ TEST_F(HistoryNodes, AnswerAFetchWithOnePage) {
   run();
   EXPECT_EQ(fetched.found.head.end, 10U);
   EXPECT_EQ(fetched.last, 3U);
+}
+
+TEST_F(HistoryNodes, ReadAsIncompleteWhereEntriesAreLostUntilThoseWouldHaveExpired) {
+  publish_to_twenty_rooms();
+  run();
+  a.core.set_roster({a.id, true});
+  const auto count_incomplete = [this] {
+    std::size_t count = 0;
+    for (int i = 0; i < 20; ++i) {
+      a.core.call({.op = operation::read_last, .room = std::to_string(i), .count = 5},
+                  [&](const reply& answer) {
+                    count += answer.status == reply_status::entries_removed ? 1 : 0;
+                  });
+    }
+    (void)a.core.tick();
+    return count;
+  };
+  EXPECT_NE(b.core.counts().rooms, 0U);
+  EXPECT_EQ(count_incomplete(), b.core.counts().rooms);
+  a.core.set_time(time_point() + std::chrono::hours(1), wall_second);
+  EXPECT_EQ(count_incomplete(), 0U);
+}
+
+TEST_F(HistoryNodes, TellANewOwnerThatItsShardsHadBeenServed) {
+  paired_node c{3, {.copies = 1}};
+  a.meet(c);
+  c.meet(a);
+  exchange_messages(a, c);
+  EXPECT_EQ(a.core.copies().emptied_count() + c.core.copies().emptied_count(),
+            b.core.copies().served_count());
+}
+
+TEST_F(HistoryNodes, KnowWhichRoomsOnlyALeavingNodeHas) {
+  publish_to_twenty_rooms();
+  run();
+  b.core.leave();
+  EXPECT_EQ(b.core.copies().last_item_count(), b.core.counts().rooms);
+  a.core.set_roster({a.id, true, {{b.id, cluster::service_state::leaving}}});
+  run();
+  EXPECT_EQ(b.core.copies().last_item_count(), 0U);
+  EXPECT_EQ(a.core.counts().rooms, 20U);
+}
+
+TEST(StartingHistoryNode, WaitsForItsCopiesWhileTheyMakeProgress) {
+  paired_node a{1, {}};
+  paired_node b{2, {}};
+  a.meet(b);
+  const auto is_over_at = [&a](seconds time) {
+    a.core.set_time(time_point(time), wall_second);
+    (void)a.core.tick();
+    return a.core.copies().start().is_over();
+  };
+  EXPECT_FALSE(is_over_at(seconds(0)));
+  a.core.on_progress();
+  EXPECT_FALSE(is_over_at(seconds(14)));
+  EXPECT_FALSE(is_over_at(seconds(28)));
+  EXPECT_TRUE(is_over_at(seconds(29)));
+  b.meet(a);
+  exchange_messages(a, b);
+  EXPECT_TRUE(b.core.copies().start().is_over());
 }
 
 }  // namespace

@@ -9,15 +9,20 @@ namespace {
 class two_stores : public testing::Test {
  protected:
   two_stores() { take_over(a); }
+  void set_time(wall_time time) {
+    const time_point steady{std::chrono::microseconds(time)};
+    a.set_time(steady, time + a_ahead);
+    b.set_time(steady, time + b_ahead);
+  }
   void take_over(log_store& at) {
-    at.set_time(now += 10);
-    (void)at.open(0);
+    set_time(now += 10);
+    (void)at.open(0, false);
   }
   position publish(log_store& at, std::string_view letters, bool is_answered = true,
                    const std::string& room = "r") {
     position last;
     for (const char& letter : letters) {
-      at.set_time(now += 10);
+      set_time(now += 10);
       const entry added{.id = static_cast<std::uint64_t>(letter),
                         .content = bytes(&letter, letter == '-' ? 0 : 1)};
       const log_head head = at.append(0, room, added, false).head;
@@ -48,21 +53,23 @@ class two_stores : public testing::Test {
 
   const log_limits limits{.size = 10, .bytes_max = 200'000};
   wall_time now = wall_second;
+  wall_time a_ahead = 0;
+  wall_time b_ahead = 0;
   seeded_random random{1};
   log_store a{limits, random};
   log_store b{limits, random};
 };
 using HistoryStore = two_stores;
 
-TEST_F(HistoryStore, KeepsTheBranchWithMoreAnsweredPublishes) {
+TEST_F(HistoryStore, AppendsTheAnsweredEntriesOfTheShorterBranch) {
   const position before = publish(a, "ab");
   split(true);
   publish(b, "xy");
-  const position discarded = publish(a, "c");
+  const position moved = publish(a, "c");
   publish(a, "def", false);
-  EXPECT_EQ(healed(), "abxy1");
+  EXPECT_EQ(healed(), "abxyc0");
   EXPECT_TRUE(a.find(0, "r").head().has(before));
-  EXPECT_FALSE(a.find(0, "r").head().has(discarded));
+  EXPECT_FALSE(a.find(0, "r").head().has(moved));
 }
 
 TEST_F(HistoryStore, DecidesForEachRoomOfAShard) {
@@ -73,12 +80,12 @@ TEST_F(HistoryStore, DecidesForEachRoomOfAShard) {
   EXPECT_TRUE(a.find(0, "other").head().has(other));
 }
 
-TEST_F(HistoryStore, PrefersTheBranchWithThePastToOneThatBeganEmpty) {
+TEST_F(HistoryStore, AppendsABranchThatBeganEmpty) {
   publish(a, "a");
   split(false);
   publish(b, "wxyz");
   publish(a, "b");
-  EXPECT_EQ(healed(), "ab4");
+  EXPECT_EQ(healed(), "abwxyz0");
 }
 
 TEST_F(HistoryStore, LosesNothingIfOnlyTheSideWithoutACopyHasPublished) {
@@ -88,7 +95,7 @@ TEST_F(HistoryStore, LosesNothingIfOnlyTheSideWithoutACopyHasPublished) {
   EXPECT_EQ(healed(), "abxy0");
 }
 
-TEST_F(HistoryStore, KeepsAForgetOfTheDiscardedBranch) {
+TEST_F(HistoryStore, KeepsAForgetOfTheOtherBranch) {
   publish(a, "ab");
   split(true);
   publish(b, "-");
@@ -115,7 +122,7 @@ TEST_F(HistoryStore, ForgetsALateEntryOfALogThatBeganAfterTheForget) {
   EXPECT_EQ(shown(a).substr(0, 2), "cd");
 }
 
-TEST_F(HistoryStore, LetsNoReaderContinuePastAForgetOfTheDiscardedBranch) {
+TEST_F(HistoryStore, LetsNoReaderContinuePastAForgetOfTheOtherBranch) {
   publish(a, "ab");
   split(true);
   const position before_forget = publish(a, "c");
@@ -137,7 +144,7 @@ TEST_F(HistoryStore, LetsNoReaderContinuePastAForgetOfTheDiscardedBranch) {
 TEST_F(HistoryStore, KeepsEntriesAndIdsBeyondTheSizeForAWhile) {
   publish(a, "abcdefghijklmn");
   EXPECT_EQ(shown(a), "abcdefghijklmn0");
-  a.set_time(now + room_log::receipt_time);
+  set_time(now + room_log::receipt_time);
   EXPECT_FALSE(a.sweep());
   EXPECT_EQ(shown(a), "efghijklmn0");
   EXPECT_EQ(a.find(0, "r").find('a'), 1U);
@@ -149,10 +156,10 @@ TEST_F(HistoryStore, KeepsEntriesAndIdsBeyondTheSizeForAWhile) {
 TEST_F(HistoryStore, KnowsTheEndOfAnExpiredRoomForADay) {
   const position empty = a.find(0, "r").head().position_at(0);
   const position last = publish(a, "ab");
-  a.set_time(now += limits.age);
+  set_time(now += limits.age);
   EXPECT_EQ(shown(a), "0");
   EXPECT_TRUE(a.find(0, "r").head().has(last));
-  a.set_time(now += log_store::empty_log_time);
+  set_time(now += log_store::empty_log_time);
   EXPECT_FALSE(a.sweep());
   EXPECT_EQ(a.counts().size_bytes, 0U);
   publish(a, "cd");
@@ -187,7 +194,7 @@ TEST(HistoryPosition, TellsAnotherRoomFromAMalformedText) {
 TEST_F(HistoryStore, EvictsFromLargeRoomsButSparesEachNewEntry) {
   publish(a, "abc");
   for (std::uint64_t i = 1; i <= 1000; ++i) {
-    a.set_time(now += 10);
+    set_time(now += 10);
     const std::string room = std::to_string(i % 100);
     (void)a.append(
         0, room, {.id = i, .content = bytes(std::string(i % 50 == 0 ? 20'000 : 4000, 'x'))}, false);
@@ -195,6 +202,59 @@ TEST_F(HistoryStore, EvictsFromLargeRoomsButSparesEachNewEntry) {
     ASSERT_LE(a.counts().size_bytes, limits.bytes_max);
   }
   EXPECT_EQ(shown(a), "abc0");
+}
+
+TEST_F(HistoryStore, AppendsEachEntryOnceHoweverOftenItsBranchReturns) {
+  publish(a, "a");
+  split(true);
+  publish(b, "xcy");
+  publish(a, "bcde");
+  const bytes unmerged = b.page(0, "").data;
+  EXPECT_EQ(healed(), "abcdexy0");
+  a.merge(0, unmerged);
+  EXPECT_EQ(shown(a), "abcdexy0");
+}
+
+TEST_F(HistoryStore, DecidesByAgeWhatTheForgetOfAFastClockRemoves) {
+  publish(a, "a");
+  split(true);
+  b_ahead = 600 * wall_second;
+  publish(a, "b");
+  publish(b, "x-y");
+  publish(a, "c");
+  EXPECT_EQ(healed(), "yc0");
+}
+
+TEST_F(HistoryStore, DecidesByAgeWhatTheForgetOfASlowClockRemoves) {
+  publish(a, "a");
+  split(true);
+  a_ahead = 600 * wall_second;
+  publish(a, "bcd");
+  publish(b, "-y");
+  publish(a, "e");
+  EXPECT_EQ(healed(), "ey0");
+}
+
+TEST_F(HistoryStore, CountsAndMarksEntriesThatTheOtherBranchHasTrimmed) {
+  publish(a, "a");
+  split(false);
+  publish(b, "0123456789xy");
+  publish(a, "b");
+  set_time(now += room_log::receipt_time);
+  EXPECT_FALSE(b.sweep());
+  EXPECT_EQ(healed(), "ab23456789xy2");
+  const log_head& head = a.find(0, "r").head();
+  EXPECT_TRUE(head.precedes_gap(2));
+  EXPECT_FALSE(head.spans_gap(head.end, 10));
+  EXPECT_TRUE(head.spans_gap(head.end, 11));
+}
+
+TEST_F(HistoryStore, HasLostNothingOnceTheEarlierCopyReturns) {
+  publish(a, "a");
+  (void)b.open(0, true);
+  EXPECT_TRUE(b.has_lost(0));
+  EXPECT_EQ(healed(), "a0");
+  EXPECT_FALSE(a.has_lost(0) || b.has_lost(0));
 }
 
 }  // namespace
