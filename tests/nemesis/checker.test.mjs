@@ -6,17 +6,17 @@ import { all, brokenLink, declareCases, fault, logs, longAgo, nothingLogged } fr
 import { linesOf, totalsOf } from './lib/report.mjs';
 
 const complete = { complete: true, missing: [], gone: [] };
-const without = (host) => ({ complete: false, missing: [host], gone: [] });
+const without = (slot) => ({ complete: false, missing: [slot], gone: [] });
 const at = (sentAt) => ({ boot: 'n0.1', sender: 1, sentAt, answeredAt: sentAt + 10 });
 
-/** In one round on three hosts, n0 sends three events to Ada on n2, counts her, and appends two lines to each document. */
+/** In one round on three slots, n0 sends three events to Ada on n2, counts her, and appends two lines to each document. */
 function flawless() {
   const copies = () => ({ 'n1.1': { doc: [] }, 'n2.1': { doc: [] } });
   const usage = { boot: 'n2.1', app: 'backend', descriptors: 20, memory_bytes: 1 << 20, queued_bytes: 0, sockets: 0 };
   const events = [10_000, 11_000, 12_000].map((time, id) => ({ id, room: 'team', ...at(time), answer: { ok: true } }));
   const history = {
     ...emptyHistory(),
-    boots: ['n0', 'n1', 'n2'].map((host) => ({ id: `${host}.1`, host, isSeed: host !== 'n2', startedAt: 0, readyAt: 100 })),
+    boots: ['n0', 'n1', 'n2'].map((slot) => ({ id: `${slot}.1`, slot, isSeed: slot !== 'n2', startedAt: 0, readyAt: 100 })),
     rounds: [{
       from: 1000, loadedAt: 2000, healedAt: 30_000, flushedAt: 31_000, entities: {}, lostBefore: {}, lostAfter: {},
       documents: { memory: copies(), store: copies() }, presence: { lists: { 'n1.1': ['ada'] }, at: 32_000 },
@@ -90,7 +90,7 @@ const refuses = (...ids) => (history) => ids.forEach((id) => { history.events[id
 const connection = (fields) => (history) => Object.assign(history.sessions.at(-1).connections[0], fields);
 const polls = (history) => { history.sessions[0].transport = 'polling'; };
 const starts = (id, startedAt) => (history) =>
-  history.boots.push({ id, host: id.slice(0, 2), startedAt, readyAt: startedAt + 100 });
+  history.boots.push({ id, slot: id.slice(0, 2), startedAt, readyAt: startedAt + 100 });
 const grows = (count) => all(starts('n3.1', 6000), round({ entitiesAfter: { 'n3.1': count } }));
 const secondLoss = (history) => history.calls.push({ app: 'memory', key: 'other', line: 'other', position: 1, ...at(1500) });
 const pause = fault('pause', ['n2'], ['n0', 'n1']);
@@ -125,10 +125,10 @@ const accepted = {
   'a join that its node cannot tell a third one': [brokenLink, command('join', 9000)],
   'an answer without a node that was never met': [cut, lateStart, answers({ count: 0 })],
   'an answer without a node whose hold has ended': [cut, shortHold, answers({ count: 0 })],
-  'a host that is gone just after its restart': [ends(true, 8000, 1), starts('n1.2', 9500), answers({ gone: ['n1'] })],
+  'a slot that is gone just after its restart': [ends(true, 8000, 1), starts('n1.2', 9500), answers({ gone: ['n1'] })],
   'a read without a call that a merge has dropped': [cut, keeps('memory', 1), counted, reads('memory', 35_000, 'memory 1')],
   'an old read after the other side has ended': [cut, crash, reads('store', 35_000, 'store 1')],
-  'the loss of the entities that move to a new host in a cut': [cut, grows(2), keeps('memory'), secondLoss],
+  'the loss of the entities that move to a new slot in a cut': [cut, grows(2), keeps('memory'), secondLoss],
   'an unclean stop beside a dead peer': [ends(true, 12_000, 1), uncleanStop],
   'an old read that a slow build has not settled': [cut, longAgo, readsNothing, (history) => { history.slowness = 2; }],
   'a hole after a move, with a notice': [silentSender, moves, gets(0, 2), gap({ boot: 'n1.1' })],
@@ -233,7 +233,7 @@ const refused = {
     'a leave that names a node which it reaches': [brokenLink, leavesOther()],
     'a missing node long after a cut': [cut, longAgo, answers(without('n2'))],
     'a node that is gone long after a rejecting firewall': [fault('reject'), longAgo, answers({ gone: ['n2'] })],
-    'a host that is gone long after its restart': [ends(true, 3000, 1), starts('n1.2', 4500), answers({ gone: ['n1'] })],
+    'a slot that is gone long after its restart': [ends(true, 3000, 1), starts('n1.2', 4500), answers({ gone: ['n1'] })],
     'a complete count without the silent node': [cut, answers({ count: 0 })],
     'a list without a connected user': [answers({ sockets: ['bob'] })],
     'a complete answer with a missing node': [cut, answers({ missing: ['n2'] })],
@@ -255,8 +255,8 @@ const refused = {
     'an old read in a cut in which no member was down': [cut, nothingLogged, readsNothing],
   },
   destroyedEntities: {
-    'that all entities vanish in a cut in which a host is added': [cut, grows(1), keeps('memory'), secondLoss],
-    'an entity that is lost to a host that is added after a cut': [cut, longAgo, grows(1), keeps('memory'),
+    'that all entities vanish in a cut in which a slot is added': [cut, grows(1), keeps('memory'), secondLoss],
+    'an entity that is lost to a slot that is added after a cut': [cut, longAgo, grows(1), keeps('memory'),
       (history) => Object.assign(history.boots[3], { startedAt: 15_000, readyAt: 15_100 })],
     'a call that is lost long after a cut': [cut, longAgo, keeps('memory', 1), counted],
     'a call that an orderly stop loses': [stop, keeps('memory', 1), round({ entities: { 'n0.1': 1 } })],

@@ -20,7 +20,7 @@ function owedUsers(timeline, { room, boot, sentAt, answeredAt, answer }) {
   return timeline.sessions.filter(({ rooms }) => rooms.includes(room)).flatMap(({ user, connections }) => {
     const open = connections.find((one) => timeline.knownAt(one) < sentAt && !(one.to < closedAfter));
     const home = open && timeline.boot(open.boot);
-    if (!home || home.endingAt < answeredAt || [...answer.missing, ...answer.gone].includes(home.host)) return [];
+    if (!home || home.endingAt < answeredAt || [...answer.missing, ...answer.gone].includes(home.slot)) return [];
     const excuses = {
       strangers: timeline.mayBeStrangers(asker, home, sentAt, answeredAt),
       holdEnded: timeline.holdMayHaveEnded(asker, home, sentAt, answeredAt),
@@ -29,12 +29,12 @@ function owedUsers(timeline, { room, boot, sentAt, answeredAt, answer }) {
   });
 }
 
-/** A host that does not run may be named. A living node looks gone only behind a firewall that rejects. */
+/** A slot that does not run may be named. A living node looks gone only behind a firewall that rejects. */
 function* wrongNames(timeline, call) {
   const { sentAt, answeredAt, answer: { missing = [], gone = [] } } = call;
   const asker = timeline.boot(call.boot);
-  for (const host of [...missing, ...gone]) {
-    const named = timeline.boots.find((one) => one.host === host && one.readyAt < sentAt && !(one.endingAt < answeredAt));
+  for (const slot of [...missing, ...gone]) {
+    const named = timeline.boots.find((one) => one.slot === slot && one.readyAt < sentAt && !(one.endingAt < answeredAt));
     if (!named) continue;
     const rejects = (outage) =>
       outage.kind === 'reject' && separates(outage, asker, named) && sentAt <= timeline.dueAt(outage.from);
@@ -43,12 +43,12 @@ function* wrongNames(timeline, call) {
     const lacksPeer = timeline.crashed('backend', sentAt, answeredAt).length > 0 ||
       timeline.boots.some((third) => timeline.mayBeCutOff(named, third, sentAt, answeredAt));
     yield unless({
-      silent: !gone.includes(host) && isCutOff,
-      unpublishedJoin: !gone.includes(host) && call.op === 'join' && lacksPeer,
+      silent: !gone.includes(slot) && isCutOff,
+      unpublishedJoin: !gone.includes(slot) && call.op === 'join' && lacksPeer,
       rejected: isCutOff && timeline.outages(0, answeredAt).some(rejects),
-      restarted: timeline.boots.some((one) => one.host === host && one.endingAt < sentAt) &&
+      restarted: timeline.boots.some((one) => one.slot === slot && one.endingAt < sentAt) &&
         (sentAt < named.readyAt + timeline.grace_ms || timeline.mayBeStrangers(asker, named, sentAt, answeredAt)),
-    }, `${describe(call)} calls the living ${host} ${gone.includes(host) ? 'gone' : 'missing'}`);
+    }, `${describe(call)} calls the living ${slot} ${gone.includes(slot) ? 'gone' : 'missing'}`);
   }
 }
 

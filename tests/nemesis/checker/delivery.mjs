@@ -155,7 +155,7 @@ function mayHaveDiscarded(timeline, sender, { boot, cause, at }) {
 /** A node reports a gap for clients only if something for it may have been discarded. */
 export function* falseGaps(timeline) {
   for (const gap of timeline.gaps) {
-    const senders = timeline.boots.filter(({ host }) => host === gap.peer);
+    const senders = timeline.boots.filter(({ slot }) => slot === gap.peer);
     yield unless(senders.map((sender) => mayHaveDiscarded(timeline, sender, gap)).findLast(anyApplies) ?? {},
       `${gap.boot} reported a gap (${gap.cause}) for ${gap.peer} at ${seconds(gap.at)}, but nothing had to be discarded`);
   }

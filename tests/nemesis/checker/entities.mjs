@@ -63,7 +63,7 @@ export function* staleCopies(timeline) {
 /** Whether a node has ended in a partition, and neither its next boot nor the end of its hold has told the other side yet. */
 function hasSideEnded(timeline, round, time) {
   return round.ended.some((boot) => {
-    const next = round.started.find(({ host, startedAt }) => host === boot.host && startedAt > boot.endingAt);
+    const next = round.started.find(({ slot, startedAt }) => slot === boot.slot && startedAt > boot.endingAt);
     const knownAt = next ? timeline.dueAt(next.readyAt) + timeline.reunion_ms : timeline.endKnownAt(boot);
     return timeline.maySplit('store', boot.endingAt) && boot.endingAt < time && time < knownAt;
   });
@@ -97,9 +97,9 @@ function allowancesOf(timeline, round) {
   const ends = round.ended.flatMap((boot) => {
     const causes = round.ended.filter((one) => timeline.endedAbruptly(one)).map((one) => timeline.takeoverOf('memory', one).to);
     const until = boot.killed ? timeline.takeoverOf('memory', boot).to : Math.max(...causes);
-    return until > boot.endingAt ? { excuse: 'ownerEnded', host: boot.host, count: round.entities[boot.id] ?? 0, until } : [];
+    return until > boot.endingAt ? { excuse: 'ownerEnded', slot: boot.slot, count: round.entities[boot.id] ?? 0, until } : [];
   });
-  const added = round.started.filter(({ host }) => !ends.some((end) => end.host === host));
+  const added = round.started.filter(({ slot }) => !ends.some((end) => end.slot === slot));
   const starts = added.flatMap(({ id, startedAt, readyAt }) => {
     if (!isDisturbed(timeline, 'memory', startedAt, readyAt + timeline.flight_ms)) return [];
     return { excuse: 'inTransit', count: round.entitiesAfter?.[id] ?? 0, until: timeline.dueAt(readyAt) + timeline.reunion_ms };

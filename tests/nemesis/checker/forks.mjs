@@ -46,8 +46,8 @@ export function mayBeStalled(timeline, { sentAt, answeredAt }) {
 export function cleanPartition(timeline, round, ids) {
   const fault = soleFault(round);
   if (!['cut', 'reject'].includes(fault?.kind)) return null;
-  if (!ids.every((id) => [...fault.side, ...fault.others].includes(timeline.boot(id).host))) return null;
-  const sideOf = ({ boot }) => fault.side.includes(timeline.boot(boot).host);
+  if (!ids.every((id) => [...fault.side, ...fault.others].includes(timeline.boot(id).slot))) return null;
+  const sideOf = ({ boot }) => fault.side.includes(timeline.boot(boot).slot);
   // A request that is on its way when the cut begins may be applied on either side.
   const mayReach = (side, request) =>
     !(request.answeredAt < fault.from) && (sideOf(request) === side || request.sentAt < fault.from);

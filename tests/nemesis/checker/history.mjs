@@ -17,7 +17,7 @@ export function emptyHistory(slowness = 1) {
     // For entities with copies, a round also has `changesLostBefore` and `changesLost`.
     // For rooms with history, a round also has `entriesLostBefore`, `logs: { copies, lost, at }` and perhaps `branches`.
     rounds: [], // { from, loadedAt, healedAt, flushedAt, entities, entitiesAfter, lostBefore, lostAfter, documents, presence }
-    boots: [], // { id, host, isSeed, startedAt, readyAt, endingAt, endedAt, killed, unplugged }
+    boots: [], // { id, slot, isSeed, startedAt, readyAt, endingAt, endedAt, killed, unplugged }
     faults: [], // { kind, side, others, from, to }
     floods: [], // { boot, bytes, at }
     // `notices` has the times of `gossamer:gap`. A connection is { boot, askedAt, from, to, reason, closedByClient, presence }.
@@ -45,5 +45,5 @@ export const seconds = (time) => `${(time / 1000).toFixed(3)} s`;
 
 /** Whether the fault is between these two boots. */
 export function separates({ side, others }, one, other) {
-  return (side.includes(one.host) && others.includes(other.host)) || (side.includes(other.host) && others.includes(one.host));
+  return (side.includes(one.slot) && others.includes(other.slot)) || (side.includes(other.slot) && others.includes(one.slot));
 }

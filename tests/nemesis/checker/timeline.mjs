@@ -81,8 +81,8 @@ export class Timeline {
   /** Whether something at `time` can be the report of what happened during this period. */
   follows(time, from, to = from) { return from <= time && time <= this.dueAt(to) + this.grace_ms; }
 
-  wasPaused({ host }, from, to) {
-    return this.outages(from, to).some(({ kind, side }) => kind === 'pause' && side.includes(host));
+  wasPaused({ slot }, from, to) {
+    return this.outages(from, to).some(({ kind, side }) => kind === 'pause' && side.includes(slot));
   }
 
   mayBeStrangers(one, other, from, to) {
@@ -91,8 +91,8 @@ export class Timeline {
 
   /** Whether the backends of two boots may have had no link. Gossip can make a node give up a member that it reaches itself. */
   mayBeCutOff(one, other, from, to = from) {
-    const gaveUp = (boot, { host }, outage) =>
-      this.logged('backend', new RegExp(`member ${host} .* is down`), outage.from, to).some((line) => line.boot === boot.id);
+    const gaveUp = (boot, { slot }, outage) =>
+      this.logged('backend', new RegExp(`member ${slot} .* is down`), outage.from, to).some((line) => line.boot === boot.id);
     return this.mayBeStrangers(one, other, from, to) || this.outages(from, to)
       .some((outage) => separates(outage, one, other) || gaveUp(one, other, outage) || gaveUp(other, one, outage));
   }
@@ -116,7 +116,7 @@ export class Timeline {
    */
   maySplit(app, from, to) {
     const isOfLiving = ({ text, at }) =>
-      this.boots.some(({ host, startedAt, endedAt }) => text.includes(`member ${host} `) && startedAt < at && !(endedAt < at));
+      this.boots.some(({ slot, startedAt, endedAt }) => text.includes(`member ${slot} `) && startedAt < at && !(endedAt < at));
     const splits = (stall) => stall.boot ||
       this.logged(app, stall.kind === 'reject' ? / is (down|suspect)/ : / is down/, stall.from, stall.to).some(isOfLiving);
     // The sides cannot merge while a further fault stalls the shards.
@@ -125,8 +125,8 @@ export class Timeline {
   }
 
   /** From the end of a boot until the others have taken over its shards. Only their logs can show a slow detection. */
-  takeoverOf(app, { host, endingAt, endedAt = Infinity }) {
-    const verdicts = this.logged(app, new RegExp(`member ${host} .* is down`), endingAt, endedAt + this.loneDetection_ms);
+  takeoverOf(app, { slot, endingAt, endedAt = Infinity }) {
+    const verdicts = this.logged(app, new RegExp(`member ${slot} .* is down`), endingAt, endedAt + this.loneDetection_ms);
     const noticedAt = Math.max(endedAt + this.detection_ms, ...verdicts.map(({ at }) => at));
     return this.#withReunion(this.#untilHealed(endingAt, endOf(this.#outages, noticedAt)));
   }
@@ -199,7 +199,7 @@ export class Timeline {
     if (!this.mayBeHeld(message, session)) return [];
     const [sender, dueAt] = [this.boot(message.boot), this.dueAt(message.answeredAt)];
     const until = (sender.endingAt < dueAt ? this.endKnownAt(sender) : dueAt) + this.grace_ms;
-    return this.gaps.filter(({ boot, peer, at }) => peer === sender.host && at > message.sentAt && at < until &&
+    return this.gaps.filter(({ boot, peer, at }) => peer === sender.slot && at > message.sentAt && at < until &&
       this.holdersOf(session, message.sentAt, at).includes(this.boot(boot)));
   }
 

@@ -4,7 +4,7 @@ const probe_ms = 1000; // profile::probe_interval and swim::absent_interval
 const suspicion_ms = 4 * probe_ms; // profile::suspicion_multiplier
 const silence_ms = 3000; // link_settings::silence_max
 const redial_ms = 3000 + 2000; // link_table::timeout and member_retry_max
-const hostCount = 5;
+const slotCount = 5;
 
 const timeouts = {
   /** A working link or connection delivers a message in this time: link_settings::stalled_after. */
@@ -20,9 +20,9 @@ const timeouts = {
   /** Once the links work, each shard gets one owner: view_agreement::timeout and shard_replication::reunion_time. */
   reunion_ms: 5000,
   /** A dead member is probed, and its suspicion ends. */
-  detection_ms: hostCount * probe_ms + suspicion_ms,
+  detection_ms: slotCount * probe_ms + suspicion_ms,
   /** The same if no other member confirms the suspicion: profile::suspicion_max_multiplier. */
-  loneDetection_ms: hostCount * probe_ms + 6 * suspicion_ms,
+  loneDetection_ms: slotCount * probe_ms + 6 * suspicion_ms,
   /** A starting node gives up its search: cluster_join_time. */
   join_ms: 5000,
 };

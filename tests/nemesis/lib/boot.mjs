@@ -1,4 +1,4 @@
-// One life of a host, from its start to its end. A host runs one node of each of four clusters, and a fault hits all four.
+// One life of a slot, from its start to its end. A slot runs one node of each of four clusters, and a fault hits all four.
 import { readFileSync, readdirSync } from 'node:fs';
 import { readlink } from 'node:fs/promises';
 import path from 'node:path';
@@ -13,8 +13,8 @@ export const seeds = ['n0', 'n1'];
 export const entriesMax = 10_000;
 
 const apps = ['backend', 'memory', 'store', 'copied'];
-const numberOf = (host) => Number(host.slice(1));
-export const addressOf = (host) => `127.0.0.${10 + numberOf(host)}`;
+const numberOf = (slot) => Number(slot.slice(1));
+export const addressOf = (slot) => `127.0.0.${10 + numberOf(slot)}`;
 
 /** Two of the CPUs that this process may use. The documents' server has no option for its lanes, and starts one for each CPU. */
 function twoCpus() {
@@ -39,7 +39,7 @@ class Node {
   constructor(app, boot, { history, folder, log }) {
     // The network namespace belongs to one trial, so fixed ports are free.
     const clusterPort = 7000 + apps.indexOf(app);
-    this.port = 3000 + 100 * apps.indexOf(app) + numberOf(boot.host);
+    this.port = 3000 + 100 * apps.indexOf(app) + numberOf(boot.slot);
     this.opsPort = this.port + 1000;
     this.app = app;
     this.name = `${boot.id} ${app}`;
@@ -48,8 +48,8 @@ class Node {
       ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:quarantine_size_mb=4:max_uar_stack_size_log=16`,
       PORT: this.port,
       GOSSAMER_OPS_LISTEN: `127.0.0.1:${this.opsPort}`,
-      GOSSAMER_CLUSTER_NAME: boot.host,
-      GOSSAMER_CLUSTER_LISTEN: `${addressOf(boot.host)}:${clusterPort}`,
+      GOSSAMER_CLUSTER_NAME: boot.slot,
+      GOSSAMER_CLUSTER_LISTEN: `${addressOf(boot.slot)}:${clusterPort}`,
       GOSSAMER_CLUSTER_JOIN: seeds.map((seed) => `${addressOf(seed)}:${clusterPort}`).join(','),
       GOSSAMER_CLUSTER_SECRET: secret,
       GOSSAMER_CLUSTER_CONTROL_DIR: path.join(folder, app),
@@ -117,11 +117,11 @@ class Node {
 export class Boot {
   paused = false;
 
-  constructor(host, trial) {
+  constructor(slot, trial) {
     const { boots, hasCopies } = trial.history;
-    this.host = host;
-    this.id = `${host}.${boots.filter((boot) => boot.host === host).length + 1}`;
-    this.record = { id: this.id, host, isSeed: seeds.includes(host), startedAt: performance.now() };
+    this.slot = slot;
+    this.id = `${slot}.${boots.filter((boot) => boot.slot === slot).length + 1}`;
+    this.record = { id: this.id, slot, isSeed: seeds.includes(slot), startedAt: performance.now() };
     boots.push(this.record);
     this.nodes = apps.filter((app) => hasCopies || app !== 'copied').map((app) => new Node(app, this, trial));
     [this.backend, this.memory, this.store, this.copied] = this.nodes;

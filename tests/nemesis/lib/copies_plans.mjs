@@ -4,25 +4,25 @@ import { waitFor } from '../../cluster/lib/wait.mjs';
 import { seeds } from './boot.mjs';
 import { allKeys, timerMax_ms } from './workload.mjs';
 
-const editorOf = (trial, host) => trial.workload.callers.get(trial.boot(host)).copied;
+const editorOf = (trial, slot) => trial.workload.callers.get(trial.boot(slot)).copied;
 
 /** Gives each document a timer, and begins the fault while a last append to each is on its way. */
 async function amidChanges(trial, fault) {
   const { random } = trial;
-  const anyEditor = () => editorOf(trial, random.pick(trial.living).host);
+  const anyEditor = () => editorOf(trial, random.pick(trial.living).slot);
   await Promise.all(allKeys.map((key) => anyEditor().schedule(key, random.between(0, timerMax_ms))));
   const appends = allKeys.map((key) => anyEditor().append(key));
   await Promise.race(appends);
   await Promise.all([fault(), ...appends]);
 }
 
-/** Kills each host as soon as the metrics show all copies again, and then starts them all. */
-async function killInTurn(trial, ...hosts) {
-  for (const host of hosts) {
-    await trial.kill(host);
+/** Kills each slot as soon as the metrics show all copies again, and then starts them all. */
+async function killInTurn(trial, ...slots) {
+  for (const slot of slots) {
+    await trial.kill(slot);
     await trial.entitiesRestored();
   }
-  await trial.start(...hosts);
+  await trial.start(...slots);
 }
 
 export const copiesPlans = {
@@ -40,7 +40,7 @@ export const copiesPlans = {
   async copies_partition(trial) {
     const counts = [[1, 0], [0, 1], [1, 2], [2, 1], [0, 0]];
     await trial.begin([...seeds, 'n2']);
-    const editors = ['n0', 'n2'].map((host) => editorOf(trial, host));
+    const editors = ['n0', 'n2'].map((slot) => editorOf(trial, slot));
     const change = (key, i) => editors.map(async (editor, side) => {
       for (let left = counts[i % counts.length][side]; left > 0; left--) {
         await waitFor(() => editor.append(key), `an append to ${key}`);

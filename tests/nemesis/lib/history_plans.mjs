@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { poll } from '../../clients/lib/poll.mjs';
 import { patience_ms } from '../../cluster/lib/wait.mjs';
 import { seeds } from './boot.mjs';
-import { allBut, allHosts } from './trial.mjs';
+import { allBut, allSlots } from './trial.mjs';
 
 const three = ['n0', 'n1', 'n2'];
 const quietRooms = 40;
@@ -33,11 +33,11 @@ const plans = {
 
   /** Only the metrics say when the next node may die. */
   async next_kill(trial, hasRecovery) {
-    await trial.begin(allHosts, { quietRooms, hasRecovery });
+    await trial.begin(allSlots, { quietRooms, hasRecovery });
     const victims = ['n0', 'n3', 'n4'];
     await trial.round(() => amidPublishes(trial, async () => {
-      for (const host of victims) {
-        await trial.kill(host);
+      for (const slot of victims) {
+        await trial.kill(slot);
         await trial.restored();
       }
     }));

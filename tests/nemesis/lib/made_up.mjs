@@ -5,7 +5,7 @@ import { judge } from '../checker/checker.mjs';
 import { excusesOfRules } from '../checker/excuses.mjs';
 
 export const fourBoots = () =>
-  ['n0', 'n1', 'n2', 'n3'].map((host) => ({ id: `${host}.1`, host, isSeed: host < 'n2', startedAt: 0, readyAt: 100 }));
+  ['n0', 'n1', 'n2', 'n3'].map((slot) => ({ id: `${slot}.1`, slot, isSeed: slot < 'n2', startedAt: 0, readyAt: 100 }));
 
 export const all = (...changes) => (history) => changes.forEach((change) => change(history));
 export const logs = (boot, text, at) => (history) =>

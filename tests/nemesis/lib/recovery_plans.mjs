@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { waitFor } from '../../cluster/lib/wait.mjs';
 import { seeds } from './boot.mjs';
-import { allBut, allHosts, firstHosts } from './trial.mjs';
+import { allBut, allSlots, firstSlots } from './trial.mjs';
 import { rooms } from './workload.mjs';
 
 const three = ['n0', 'n1', 'n2'];
-const publisherOf = (trial, host) => trial.workload.callers.get(trial.boot(host)).publisher;
+const publisherOf = (trial, slot) => trial.workload.callers.get(trial.boot(slot)).publisher;
 const goAway = (clients) => Promise.all(clients.map((client) => client.goAway()));
-const returnTo = (trial, clients, host) => Promise.all(clients.map((client) => client.returnTo(trial.boot(host))));
+const returnTo = (trial, clients, slot) => Promise.all(clients.map((client) => client.returnTo(trial.boot(slot))));
 const assertNoGap = ({ history }) => assert.deepEqual(history.gaps, []);
 const told = (clients) => waitFor(() => clients.every(({ session }) => session.notices.length > 0), 'the notices of the gap');
 
@@ -20,34 +20,34 @@ function assertNoNewSession({ history }) {
 
 /** Each node that serves sends an event to each client. */
 function notify(trial, clients) {
-  const publishers = trial.living.filter((boot) => boot.serves).map(({ host }) => publisherOf(trial, host));
+  const publishers = trial.living.filter((boot) => boot.serves).map(({ slot }) => publisherOf(trial, slot));
   return Promise.all(publishers.flatMap((publisher) => clients.map(({ user }) => publisher.emit(`user:${user}`))));
 }
 
-/** The clients miss events, and must recover on `host`. */
-async function move(trial, clients, host) {
-  assert.notEqual(clients.length, 0, `no client is there to move to ${host}`);
+/** The clients miss events, and must recover on `slot`. */
+async function move(trial, clients, slot) {
+  assert.notEqual(clients.length, 0, `no client is there to move to ${slot}`);
   await goAway(clients);
   await notify(trial, clients);
-  const outcomes = await returnTo(trial, clients, host);
+  const outcomes = await returnTo(trial, clients, slot);
   const failed = clients.filter((_, i) => !outcomes[i]).map(({ user }) => user);
-  assert.equal(failed.length, 0, `${failed} did not recover on ${host}`);
+  assert.equal(failed.length, 0, `${failed} did not recover on ${slot}`);
 }
 
-async function roll(trial, hosts) {
-  for (const host of hosts) {
-    await trial.stop(host);
-    await trial.start(host);
+async function roll(trial, slots) {
+  for (const slot of slots) {
+    await trial.stop(slot);
+    await trial.start(slot);
     await trial.together();
     await trial.workload.connected();
   }
 }
 
-/** A round whose load begins when `host` is cut off and knows it. So that host holds all its messages for all nodes. */
-function whileHeld(trial, kind, host, meanwhile) {
-  return trial.round(() => trial.disturb(kind, [host], allBut(host), async () => {
-    await trial.together(trial.living.map((boot) => boot.host).filter((other) => other !== host));
-    await trial.together([host]);
+/** A round whose load begins when `slot` is cut off and knows it. So that slot holds all its messages for all nodes. */
+function whileHeld(trial, kind, slot, meanwhile) {
+  return trial.round(() => trial.disturb(kind, [slot], allBut(slot), async () => {
+    await trial.together(trial.living.map((boot) => boot.slot).filter((other) => other !== slot));
+    await trial.together([slot]);
     trial.workload.start();
     await meanwhile();
   }), { idle: true });
@@ -76,7 +76,7 @@ const rolls = {
   /** n2 holds events for n0 and n1, and stops. It has never met n4, to which the sessions of n0 have moved meanwhile. */
   async holder_stops_after_move(trial) {
     const [near, far] = [seeds, ['n2', 'n3']];
-    await trial.begin(firstHosts);
+    await trial.begin(firstSlots);
     await trial.round(async () => {
       const clients = trial.workload.travellers('n0');
       await trial.disturb('cut', far, [...near, 'n4'], async () => {
@@ -93,7 +93,7 @@ const rolls = {
 
   /** n4 never gets the removal of n2, so it cannot tell that the removal selects none of the sessions that have come from n0. */
   async removal_before_meeting(trial) {
-    await trial.begin(firstHosts);
+    await trial.begin(firstSlots);
     await trial.round(() => trial.disturb('cut', ['n2', 'n3'], [...seeds, 'n4'], async () => {
       await trial.together(seeds);
       await publisherOf(trial, 'n2').command('leave', 'nobody', rooms.secret);
@@ -119,11 +119,11 @@ const rolls = {
 /** Each of these runs behind a firewall that drops, and behind one that rejects. `kind` is cut or reject. */
 const silences = {
   async dead_host(trial, kind) {
-    await trial.begin(allHosts);
+    await trial.begin(allSlots);
     await trial.round(async () => {
-      const [early, late] = seeds.map((host) => trial.workload.travellers(host));
+      const [early, late] = seeds.map((slot) => trial.workload.travellers(slot));
       await trial.unplug('n4', { rejects: kind === 'reject' });
-      for (const host of ['n1', 'n2', 'n3']) await move(trial, early, host);
+      for (const slot of ['n1', 'n2', 'n3']) await move(trial, early, slot);
       await trial.together();
       await move(trial, [...early, ...late], 'n0');
     });
@@ -163,9 +163,9 @@ const silences = {
   },
 
   async silent_publisher(trial, kind) {
-    await trial.begin(firstHosts);
+    await trial.begin(firstSlots);
     await whileHeld(trial, kind, 'n3', async () => {
-      const [once, twice, back] = three.map((host) => trial.workload.travellers(host));
+      const [once, twice, back] = three.map((slot) => trial.workload.travellers(slot));
       await move(trial, [...once, ...twice], 'n2');
       await move(trial, [...twice, ...back], 'n0');
       await move(trial, back, 'n2');
@@ -176,7 +176,7 @@ const silences = {
 
   // One of the two nodes of each move has had events of n3 that the other has not.
   async uneven_silence(trial, kind) {
-    await trial.begin(firstHosts);
+    await trial.begin(firstSlots);
     let behind;
     await trial.round(() => trial.disturb(kind, ['n3'], ['n0'], async () => {
       const ahead = trial.workload.travellers('n1');

@@ -5,7 +5,7 @@ import { request } from './http.mjs';
 
 const attemptsMax = 3;
 const roomsOf = (kind, length) => Array.from({ length }, (_, i) => `log:${kind}${i}`);
-const ownRoomOf = (host) => `log:${host}`;
+const ownRoomOf = (slot) => `log:${slot}`;
 
 /** Each call has a connection of its own, so that a shard without an owner does not hold up the others. */
 async function post(boot, route, body, headers) {
@@ -16,17 +16,17 @@ async function post(boot, route, body, headers) {
 }
 
 /**
- * All hosts publish to the busy rooms. Each also has a room of its own, to which only one side of a partition publishes. The
+ * All slots publish to the busy rooms. Each also has a room of its own, to which only one side of a partition publishes. The
  * quiet rooms get one entry as a fault begins, so no later one shows a reader what it has missed.
  */
 export class RoomLogs {
   busy = roomsOf('busy', 3);
   #count = 0;
 
-  constructor(trial, hosts, quietCount) {
+  constructor(trial, slots, quietCount) {
     Object.assign(this, { trial, history: trial.history, random: trial.random });
     this.quiet = roomsOf('quiet', quietCount);
-    this.rooms = [...this.busy, ...hosts.map(ownRoomOf), ...this.quiet];
+    this.rooms = [...this.busy, ...slots.map(ownRoomOf), ...this.quiet];
   }
 
   #anyBoot() { return this.random.pick(this.trial.living.filter((boot) => boot.serves)); }
@@ -53,7 +53,7 @@ export class RoomLogs {
 
   /** One publish of the steady load. */
   step(boot) {
-    if (this.random.between(0, 2) === 0) return this.publish(boot, ownRoomOf(boot.host));
+    if (this.random.between(0, 2) === 0) return this.publish(boot, ownRoomOf(boot.slot));
     return this.publish(boot, this.random.pick(this.busy), () => this.#anyBoot());
   }
 

@@ -20,11 +20,11 @@ function withoutThird(trial, kind, { least_ms = 0, atOnce = () => {}, meanwhile 
 }
 
 /** Whom a starting node meets first is a matter of chance, so the restart is repeated. */
-async function restarts(trial, hosts) {
+async function restarts(trial, slots) {
   for (let i = 0; i < 5; i++) {
     await trial.round(async () => {
-      await trial.stop(...hosts);
-      await trial.start(...hosts);
+      await trial.stop(...slots);
+      await trial.start(...slots);
     });
   }
 }
@@ -44,7 +44,7 @@ export const scripted = {
 
   async cut_off(trial) {
     await trial.begin(three);
-    const meanwhile = () => Promise.all(three.map((host) => trial.workload.command(host)));
+    const meanwhile = () => Promise.all(three.map((slot) => trial.workload.command(slot)));
     await withoutThird(trial, 'cut', { least_ms: 20_000, meanwhile });
     const { queries, grace_ms } = trial.history;
     const isPrompt = ({ answer, sentAt, answeredAt }) => answer?.missing.includes('n2') && answeredAt - sentAt < grace_ms;
@@ -71,7 +71,7 @@ export const scripted = {
   async hold_ends(trial) {
     await trial.begin(three, { hold_ms: 3000 });
     await withoutThird(trial, 'cut', {
-      atOnce: () => Promise.all(seeds.map((host) => trial.workload.command(host))),
+      atOnce: () => Promise.all(seeds.map((slot) => trial.workload.command(slot))),
       meanwhile: () => sleep(3 * trial.history.hold_ms).then(() => trial.workload.command('n2')),
     });
     assert.notEqual(trial.history.gaps.length, 0, 'the end of the hold has caused no gap');

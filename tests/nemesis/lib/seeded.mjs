@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { seeds } from './boot.mjs';
 import { Random } from './random.mjs';
-import { allBut, firstHosts } from './trial.mjs';
+import { allBut, firstSlots } from './trial.mjs';
 
-/** This host never ends. So the cluster always has a joined member, and one process shows the leaks of all rounds. */
+/** This slot never ends. So the cluster always has a joined member, and one process shows the leaks of all rounds. */
 const anchor = 'n2';
 
 // A crash excuses losses that a partition does not, and the other way round. If every round had all faults, the checker could
@@ -22,75 +22,75 @@ const themes = {
   ],
 };
 
-/** `present` is the set of running hosts, which the round changes if it scales. */
+/** `present` is the set of running slots, which the round changes if it scales. */
 function roundOf(theme, present, random) {
-  const hosts = [...present];
-  const free = new Set(hosts);
-  // Only one step of a round signals the processes of a host. A step that finds no host is left out.
-  const take = (wanted, count = 1) => random.shuffled(wanted.filter((host) => free.has(host))).slice(0, count)
-    .filter((host) => free.delete(host));
+  const slots = [...present];
+  const free = new Set(slots);
+  // Only one step of a round signals the processes of a slot. A step that finds no slot is left out.
+  const take = (wanted, count = 1) => random.shuffled(wanted.filter((slot) => free.has(slot))).slice(0, count)
+    .filter((slot) => free.delete(slot));
   const stepOf = (kind) => {
     if (cuts.includes(kind)) {
-      const [first, second] = random.shuffled(hosts);
+      const [first, second] = random.shuffled(slots);
       const alone = [[first], allBut(first)];
       const sides = random.pick([alone, alone, [[first, second], allBut(first, second)], [[first], [second]]]);
       const [side, others] = random.shuffled(sides);
-      return { kind, hosts: side, others, for_ms: random.between(1000, 15_000) };
+      return { kind, slots: side, others, for_ms: random.between(1000, 15_000) };
     }
     switch (kind) {
       // A node that reaches nobody doubts itself, and takes about 25 s to declare the others down.
       case 'long_cut': return { ...stepOf(random.pick(cuts)), for_ms: random.between(28_000, 38_000) };
-      case 'pause': return { kind, hosts: take(hosts), for_ms: random.between(1000, 13_000) };
-      case 'restart': return { kind, hosts: take(allBut(anchor)), for_ms: random.between(0, 1000) };
-      case 'restart_seeds': return { kind: 'restart', hosts: take(seeds, seeds.length), for_ms: random.between(0, 1000) };
-      case 'kill': case 'unplug': return { kind, hosts: take(allBut(anchor)), for_ms: random.between(0, 9000) };
-      case 'unplug_seed': return { kind: 'unplug', hosts: take(seeds), for_ms: random.between(8000, 14_000) };
+      case 'pause': return { kind, slots: take(slots), for_ms: random.between(1000, 13_000) };
+      case 'restart': return { kind, slots: take(allBut(anchor)), for_ms: random.between(0, 1000) };
+      case 'restart_seeds': return { kind: 'restart', slots: take(seeds, seeds.length), for_ms: random.between(0, 1000) };
+      case 'kill': case 'unplug': return { kind, slots: take(allBut(anchor)), for_ms: random.between(0, 9000) };
+      case 'unplug_seed': return { kind: 'unplug', slots: take(seeds), for_ms: random.between(8000, 14_000) };
       case 'scale': {
-        const host = random.pick(allBut(anchor, ...seeds));
-        if (present.has(host)) return { kind: 'remove', hosts: take([host]).filter((one) => present.delete(one)) };
-        present.add(host);
-        return { kind: 'add', hosts: [host] };
+        const slot = random.pick(allBut(anchor, ...seeds));
+        if (present.has(slot)) return { kind: 'remove', slots: take([slot]).filter((one) => present.delete(one)) };
+        present.add(slot);
+        return { kind: 'add', slots: [slot] };
       }
-      default: return { kind, hosts: [random.pick(hosts)] };
+      default: return { kind, slots: [random.pick(slots)] };
     }
   };
   const span_ms = theme === 'orderly' ? 3000 : 6000;
   const faults = themes[theme].map((kinds) => ({ at_ms: random.between(0, span_ms), ...stepOf(random.pick(kinds)) }));
   const end_ms = Math.max(...faults.map(({ at_ms, for_ms = 0 }) => at_ms + for_ms));
-  const commands = hosts.map((host) => ({ at_ms: random.between(0, end_ms), kind: 'command', hosts: [host] }));
-  return [...faults, ...commands].filter((step) => step.hosts.length > 0).sort((one, other) => one.at_ms - other.at_ms);
+  const commands = slots.map((slot) => ({ at_ms: random.between(0, end_ms), kind: 'command', slots: [slot] }));
+  return [...faults, ...commands].filter((step) => step.slots.length > 0).sort((one, other) => one.at_ms - other.at_ms);
 }
 
-/** Adds a step in which the clients of one host reconnect during each fault that lasts. */
+/** Adds a step in which the clients of one slot reconnect during each fault that lasts. */
 function withReconnects({ theme, steps }, random) {
   const reconnects = steps.filter(({ for_ms }) => for_ms > 1000).map(({ at_ms, for_ms }) =>
-    ({ at_ms: at_ms + random.between(0, for_ms), kind: 'scatter', hosts: [random.pick(firstHosts)] }));
+    ({ at_ms: at_ms + random.between(0, for_ms), kind: 'scatter', slots: [random.pick(firstSlots)] }));
   return { theme, steps: [...steps, ...reconnects] };
 }
 
 export function planOf(seed, roundCount) {
   const random = new Random(seed);
-  const present = new Set(firstHosts);
+  const present = new Set(firstSlots);
   const names = Object.keys(themes);
   const chosen = Array.from({ length: roundCount }, (_, i) => names[i % names.length]);
   const rounds = random.shuffled(chosen).map((theme) => ({ theme, steps: roundOf(theme, present, random) }));
   return rounds.map((round) => withReconnects(round, random));
 }
 
-async function perform(trial, { at_ms, kind, hosts, others = allBut(...hosts), for_ms }) {
-  const [host] = hosts;
+async function perform(trial, { at_ms, kind, slots, others = allBut(...slots), for_ms }) {
+  const [slot] = slots;
   await sleep(at_ms);
   switch (kind) {
-    case 'add': return trial.start(host);
-    case 'remove': return trial.stop(host);
-    case 'command': return trial.workload.command(host);
-    case 'scatter': return trial.workload.scatter(host);
-    case 'newcomer': return trial.workload.newcomer(trial.boot(trial.boot(host).serves ? host : anchor));
+    case 'add': return trial.start(slot);
+    case 'remove': return trial.stop(slot);
+    case 'command': return trial.workload.command(slot);
+    case 'scatter': return trial.workload.scatter(slot);
+    case 'newcomer': return trial.workload.newcomer(trial.boot(trial.boot(slot).serves ? slot : anchor));
     case 'restart': case 'kill': case 'unplug':
-      await (kind === 'restart' ? trial.stop(...hosts) : trial[kind](host));
+      await (kind === 'restart' ? trial.stop(...slots) : trial[kind](slot));
       await sleep(for_ms);
-      return trial.start(...hosts);
-    default: return trial.disturb(kind, hosts, others, () => sleep(for_ms));
+      return trial.start(...slots);
+    default: return trial.disturb(kind, slots, others, () => sleep(for_ms));
   }
 }
 

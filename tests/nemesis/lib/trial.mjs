@@ -1,4 +1,4 @@
-// One run of a plan: its hosts, the faults that a plan can cause, and the observations at the end of each round.
+// One run of a plan: its slots, the faults that a plan can cause, and the observations at the end of each round.
 import { appendFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -19,9 +19,9 @@ import { Random } from './random.mjs';
 import { RoomLogs } from './room_logs.mjs';
 import { Workload, allKeys, rooms } from './workload.mjs';
 
-export const allHosts = ['n0', 'n1', 'n2', 'n3', 'n4'];
-export const firstHosts = allHosts.slice(0, 4);
-export const allBut = (...hosts) => allHosts.filter((host) => !hosts.includes(host));
+export const allSlots = ['n0', 'n1', 'n2', 'n3', 'n4'];
+export const firstSlots = allSlots.slice(0, 4);
+export const allBut = (...slots) => allSlots.filter((slot) => !slots.includes(slot));
 
 const shardCount = 256;
 const pairsOf = (side, others) => side.flatMap((one) => others.map((other) => [one, other]));
@@ -30,7 +30,7 @@ const bothWays = (pairs) => pairs.flatMap(([one, other]) => [[one, other], [othe
 export class Trial {
   #firewall = new Firewall();
   #boots = new Map();
-  /** For each host that has lost power, the function that connects it again. */
+  /** For each slot that has lost power, the function that connects it again. */
   #unplugged = new Map();
 
   constructor(name, folder) {
@@ -54,54 +54,54 @@ export class Trial {
 
   get isSplit() { return this.history.faults.some((fault) => fault.to === undefined); }
 
-  boot(host) { return this.#boots.get(host); }
+  boot(slot) { return this.#boots.get(slot); }
 
-  #launch(host) {
-    this.#tell(`start ${host}`);
-    this.#unplugged.get(host)?.();
-    this.#unplugged.delete(host);
-    this.#boots.set(host, new Boot(host, this));
-    return this.boot(host);
+  #launch(slot) {
+    this.#tell(`start ${slot}`);
+    this.#unplugged.get(slot)?.();
+    this.#unplugged.delete(slot);
+    this.#boots.set(slot, new Boot(slot, this));
+    return this.boot(slot);
   }
 
-  async start(...hosts) {
-    const boots = hosts.map((host) => this.#launch(host));
+  async start(...slots) {
+    const boots = slots.map((slot) => this.#launch(slot));
     for (const boot of boots) this.workload.attach(boot);
     await Promise.all(boots.map((boot) => boot.ready()));
   }
 
-  async #end(host, signal) {
-    this.#tell(`${signal} ${host}`);
+  async #end(slot, signal) {
+    this.#tell(`${signal} ${slot}`);
     this.workload.faultBegins();
-    await this.boot(host).end(signal);
-    this.workload.detach(this.boot(host));
+    await this.boot(slot).end(signal);
+    this.workload.detach(this.boot(slot));
   }
 
-  stop(...hosts) { return Promise.all(hosts.map((host) => this.#end(host, 'SIGTERM'))); }
+  stop(...slots) { return Promise.all(slots.map((slot) => this.#end(slot, 'SIGTERM'))); }
 
-  kill(host) { return this.#end(host, 'SIGKILL'); }
+  kill(slot) { return this.#end(slot, 'SIGKILL'); }
 
   #block(routes, rejects) { return this.#firewall.block(routes.map((route) => route.map(addressOf)), rejects); }
 
-  /** Kills the host's nodes, and drops or rejects its packets until it starts again. */
-  unplug(host, { rejects = false } = {}) {
-    this.#tell(`unplug ${host}`);
-    this.boot(host).record.unplugged = true;
-    this.#unplugged.set(host, this.#block(bothWays(pairsOf([host], allBut(host))), rejects));
-    return this.kill(host);
+  /** Kills the slot's nodes, and drops or rejects its packets until it starts again. */
+  unplug(slot, { rejects = false } = {}) {
+    this.#tell(`unplug ${slot}`);
+    this.boot(slot).record.unplugged = true;
+    this.#unplugged.set(slot, this.#block(bothWays(pairsOf([slot], allBut(slot))), rejects));
+    return this.kill(slot);
   }
 
-  /** Keeps a fault between the hosts of `side` and `others` while `during` runs. `kind` is cut, one_way, reject or pause. */
+  /** Keeps a fault between the slots of `side` and `others` while `during` runs. `kind` is cut, one_way, reject or pause. */
   async disturb(kind, side, others, during) {
     const pairs = pairsOf(side, others);
     const fault = { kind, side, others, from: performance.now() };
     this.history.faults.push(fault);
     this.#tell(`${kind} ${side} | ${others}`);
     if (kind === 'pause') {
-      await Promise.all(side.map((host) => this.boot(host).pause()));
+      await Promise.all(side.map((slot) => this.boot(slot).pause()));
       this.workload.faultBegins();
       await during();
-      for (const host of side) this.boot(host).resume();
+      for (const slot of side) this.boot(slot).resume();
     } else {
       const heal = this.#block(kind === 'one_way' ? pairs : bothWays(pairs), kind === 'reject');
       this.workload.faultBegins();
@@ -113,9 +113,9 @@ export class Trial {
   }
 
   /** Sends large events to a room without members. Only the queues for silent members keep them. */
-  async flood(host, bytes) {
+  async flood(slot, bytes) {
     const ballast = 'x'.repeat(256 << 10);
-    const boot = this.boot(host);
+    const boot = this.boot(slot);
     this.history.floods.push({ boot: boot.id, bytes, at: performance.now() });
     const { publisher } = this.workload.callers.get(boot);
     for (let sent = 0; sent < bytes; sent += ballast.length) {
@@ -123,22 +123,22 @@ export class Trial {
     }
   }
 
-  /** Waits until the nodes of these hosts are ready and linked, and take no other node for alive. */
-  async together(hosts = this.living.map((boot) => boot.host)) {
-    const nodes = hosts.flatMap((host) => this.boot(host).nodes);
+  /** Waits until the nodes of these slots are ready and linked, and take no other node for alive. */
+  async together(slots = this.living.map((boot) => boot.slot)) {
+    const nodes = slots.flatMap((slot) => this.boot(slot).nodes);
     let laggard;
     const agrees = async (node) => {
       const [readiness, metric] = await Promise.all([node.readiness(), node.metrics()]);
       const [up, suspect] = ['"up"', '"suspect"'].map((label) => metric('cluster_members', label));
-      const links = hosts.filter((host) => metric('link_open', `"${host}"`) > 0);
-      if (readiness === 200 && up === hosts.length && suspect === 0 && links.length === hosts.length - 1) return true;
+      const links = slots.filter((slot) => metric('link_open', `"${slot}"`) > 0);
+      if (readiness === 200 && up === slots.length && suspect === 0 && links.length === slots.length - 1) return true;
       laggard = { node, state: `${up} up, ${suspect} suspect, links to ${links}, and /readyz ${readiness}` };
       return false;
     };
     // Metrics are expensive, so the other nodes are asked again only when the last laggard has caught up.
     const allAgree = async () =>
       (!laggard || await agrees(laggard.node)) && (await Promise.all(nodes.map(agrees))).every(Boolean);
-    await poll(allAgree, () => `${hosts} together: ${laggard.node.name} has ${laggard.state}`, { patience_ms, pause_ms: 300 });
+    await poll(allAgree, () => `${slots} together: ${laggard.node.name} has ${laggard.state}`, { patience_ms, pause_ms: 300 });
   }
 
   /** Waits until the metrics say that the rooms with history have all their copies. */
@@ -227,14 +227,14 @@ export class Trial {
     });
     for (const [boot, { inquirer }] of this.workload.callers) {
       const isWhole = async () =>
-        (await inquirer.query('sockets', rooms.team))?.missing.every((host) => this.#unplugged.has(host));
+        (await inquirer.query('sockets', rooms.team))?.missing.every((slot) => this.#unplugged.has(slot));
       await waitFor(isWhole, `a complete answer of ${boot.id}`);
     }
     await this.#converge(uncountedCalls, async () => { round.lostAfter = await this.#entityMetric('entity_calls_lost_total'); });
   }
 
   /**
-   * Runs `faults` under load, and waits until the cluster has healed. The hosts in `empty` get no clients of the backend. In a
+   * Runs `faults` under load, and waits until the cluster has healed. The slots in `empty` get no clients of the backend. In a
    * round that begins `idle`, `faults` starts the load. `keepsCopied` omits the first appends, which would renew the copies.
    */
   async round(faults, { empty = [], idle = false, keepsCopied = false } = {}) {
@@ -242,7 +242,7 @@ export class Trial {
     const round = { from: performance.now() };
     this.#tell(`round ${history.rounds.push(round)}`);
     await this.logs?.touch(this.living[0]);
-    await workload.populate(this.living.filter((boot) => !empty.includes(boot.host)));
+    await workload.populate(this.living.filter((boot) => !empty.includes(boot.slot)));
     await workload.touch(this.living[0], 'append', allKeys, keepsCopied ? ['memory', 'store'] : workload.apps);
     round.entities = await this.#entityMetric('entities');
     round.lostBefore = await this.#entityMetric('entity_calls_lost_total');
@@ -272,13 +272,13 @@ export class Trial {
   }
 
   /** Starts a new cluster, and measures what its nodes use without clients. */
-  async begin(hosts = firstHosts, { hold_ms = this.history.hold_ms, hasRecovery = true, quietRooms = 8 } = {}) {
+  async begin(slots = firstSlots, { hold_ms = this.history.hold_ms, hasRecovery = true, quietRooms = 8 } = {}) {
     Object.assign(this.history, { hold_ms, hasRecovery });
-    if (this.history.hasLogs) this.logs = new RoomLogs(this, allHosts, quietRooms);
+    if (this.history.hasLogs) this.logs = new RoomLogs(this, allSlots, quietRooms);
     // SQLite does not wait for a lock while another process creates the database.
-    const { store } = this.#launch(hosts[0]);
+    const { store } = this.#launch(slots[0]);
     await waitFor(() => store.readiness(), 'the database');
-    for (const host of hosts.slice(1)) this.#launch(host);
+    for (const slot of slots.slice(1)) this.#launch(slot);
     await Promise.all(this.living.map((boot) => boot.ready()));
     await this.together();
     if (this.logs) await this.restored();
@@ -293,6 +293,6 @@ export class Trial {
     this.workload.close();
     await this.#converge(leaks, async () => { this.history.usage = await this.#usage(); }, limit_ms);
     this.history.rounds.push({ from: performance.now() });
-    await this.stop(...this.living.map((boot) => boot.host));
+    await this.stop(...this.living.map((boot) => boot.slot));
   }
 }

@@ -13,12 +13,12 @@ export const rooms = { team: 'team:1', secret: 'secret:1', news: 'news:1' };
 const keysOf = (kind) => Array.from({ length: 16 }, (_, i) => `${kind}${i}`);
 export const keys = { still: keysOf('still'), split: keysOf('split'), busy: keysOf('busy') };
 export const allKeys = Object.values(keys).flat();
-/** With copies, each split document is edited by one host, and so on one side of a partition. That goes on during the merge. */
-const ownKeysOf = (host) => keys.split.filter((_, i) => host === `n${i % 5}`);
+/** With copies, each split document is edited by one slot, and so on one side of a partition. That goes on during the merge. */
+const ownKeysOf = (slot) => keys.split.filter((_, i) => slot === `n${i % 5}`);
 /** The audit of a round waits for its last timer. */
 export const timerMax_ms = 1500;
 
-/** Each host has one guest for each of these sequences of commands. */
+/** Each slot has one guest for each of these sequences of commands. */
 const fates = [['leave'], ['disconnect'], ['join'], ['join', 'leave']];
 
 export class Workload {
@@ -78,7 +78,7 @@ export class Workload {
     }
     if (!copied) return;
     this.#track(this.#repeat(boot, 300, () => {
-      const key = random.pick(random.pick([keys.busy, ownKeysOf(boot.host)]));
+      const key = random.pick(random.pick([keys.busy, ownKeysOf(boot.slot)]));
       this.#track(copied.read(random.pick([key, random.pick(allKeys)])));
       this.#track(random.pick([true, false]) ? copied.append(key) : copied.schedule(key, random.between(0, timerMax_ms)));
     }));
@@ -144,23 +144,23 @@ export class Workload {
   /** Connects the first member of a room on this node. */
   newcomer(boot) { this.#client(boot, 'newcomer', { rooms: [rooms.team, rooms.news] }); }
 
-  #reconnecting(host) { return this.clients.filter((one) => one.nextBoot && one.boot.host === host); }
+  #reconnecting(slot) { return this.clients.filter((one) => one.nextBoot && one.boot.slot === slot); }
 
-  /** The clients of `host` that reconnect with their sessions. */
-  travellers(host) { return this.#reconnecting(host).filter((one) => !one.startsAnew); }
+  /** The clients of `slot` that reconnect with their sessions. */
+  travellers(slot) { return this.#reconnecting(slot).filter((one) => !one.startsAnew); }
 
-  /** Makes the clients of `host` reconnect to any node. */
-  scatter(host) {
-    for (const client of this.#reconnecting(host)) client.drop();
+  /** Makes the clients of `slot` reconnect to any node. */
+  scatter(slot) {
+    for (const client of this.#reconnecting(slot)) client.drop();
   }
 
-  /** Sends the commands for the guests of `host`. A guest's first command comes from another host, and its second from any. */
-  async command(host) {
-    await Promise.all(this.#guests.filter(({ client }) => client.boot.host === host).map(async ({ client, fate }) => {
+  /** Sends the commands for the guests of `slot`. A guest's first command comes from another slot, and its second from any. */
+  async command(slot) {
+    await Promise.all(this.#guests.filter(({ client }) => client.boot.slot === slot).map(async ({ client, fate }) => {
       for (const [i, op] of fate.entries()) {
         // Nodes compare the times of commands by estimated clocks, so the second one keeps a distance.
         if (i > 0) await sleep(this.history.grace_ms);
-        const from = this.random.pick(this.trial.living.filter((boot) => boot.serves && (i > 0 || boot.host !== host)));
+        const from = this.random.pick(this.trial.living.filter((boot) => boot.serves && (i > 0 || boot.slot !== slot)));
         const room = op === 'disconnect' ? undefined : rooms.secret;
         if (!await this.callers.get(from)?.publisher.command(op, client.user, room)) return;
       }
