@@ -8,6 +8,7 @@
 #include "runtime/base/accounts.hpp"
 #include "runtime/base/random.hpp"
 #include "runtime/base/timeouts.hpp"
+#include "runtime/recovery/lane_move.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -456,18 +457,17 @@ bool recovery::finish_claim(lane_index here, const return_ticket& ticket) {
 }
 
 struct recovery::move {
+  move(lane_index from, lane_index to) : route(from, to) {}
+  session_recovery::lane_move route;
   return_ticket ticket;
   nsp_core* nsp = nullptr;
   std::string nsp_name;
-  lane_index from{};
-  lane_index to{};
   std::uint64_t number = 0;  // of the arrival that waits for it
   int looks = 0;
   // These fields hold the session while it moves.
   std::vector<rooms::room_ptr> rooms;
   socket_id id;
   time_point until;
-  std::uint64_t end = 0;
   account_id account{};
   session_recovery::cursor_list cursors;
   std::optional<carried_tail> tail;  // empty if the session is gone or incomplete
@@ -539,17 +539,15 @@ void recovery::claim_on_lanes(nsp_core& nsp, lane_index here, const return_ticke
     const bool has_gap = found == claim_result::yes && !finish_claim(here, ticket);
     return done(has_gap ? claim_result::no : found);
   }
-  auto moving = std::make_shared<move>();
+  auto moving = std::make_shared<move>(where, here);
   moving->ticket = ticket;
   moving->nsp = &nsp;
   moving->nsp_name = nsp.name();
-  moving->from = where;
-  moving->to = here;
   moving->number = ++mine.last_arrival;
   auto waiting = std::make_unique<arrival>(*this, here, moving->number, std::move(done));
   server_.lanes().at(here).arm(*waiting, timeouts::lane_answer());
   mine.arrivals.emplace(moving->number, std::move(waiting));
-  to_lane(where, moving, &recovery::look);
+  post_step(moving);
 }
 
 void recovery::answer(lane_index here, std::uint64_t number, claim_result found) {
@@ -557,13 +555,31 @@ void recovery::answer(lane_index here, std::uint64_t number, claim_result found)
   waiting->done(found);
 }
 
-void recovery::to_lane(lane_index lane, const std::shared_ptr<move>& moving,
-                       void (recovery::*step)(const std::shared_ptr<move>&)) {
-  auto& home = server_.lanes().at(lane);
-  (void)home.post([this, &home, moving, step] {
+void recovery::post_step(const std::shared_ptr<move>& moving) {
+  auto& home = server_.lanes().at(moving->route.next_lane());
+  (void)home.post([this, &home, moving] {
     const callback_scope scope(home);
-    (this->*step)(moving);
+    run_steps(moving);
   });
+}
+
+// Consecutive steps on one lane run in the same turn.
+void recovery::run_steps(const std::shared_ptr<move>& moving) {
+  using step = session_recovery::lane_move::step;
+  const lane_index here = moving->route.next_lane();
+  while (moving->route.next_lane() == here) {
+    switch (moving->route.next()) {
+      case step::look:
+        if (!look(*moving)) return post_step(moving);
+        break;
+      case step::receive: receive(*moving); break;
+      case step::hand_over: hand_over(*moving); break;
+      case step::complete: complete(*moving); break;
+      case step::settle: return settle(*moving);
+      case step::stay: return give_up(here, moving->ticket.pid);
+    }
+  }
+  post_step(moving);
 }
 
 bool recovery::end_connection(lane_index here, std::string_view nsp, const return_ticket& ticket,
@@ -578,93 +594,84 @@ bool recovery::end_connection(lane_index here, std::string_view nsp, const retur
 }
 
 // Runs on: the lane that has the session, or had it.
-void recovery::look(const std::shared_ptr<move>& moving) {
-  if (!end_connection(moving->from, moving->nsp_name, moving->ticket, moving->looks)) {
-    return to_lane(moving->from, moving, &recovery::look);
+bool recovery::look(move& moving) {
+  if (!end_connection(moving.route.source(), moving.nsp_name, moving.ticket, moving.looks)) {
+    return false;
   }
-  moving->result = reserve(moving->from, *moving->nsp, moving->ticket);
-  if (moving->from == moving->to) return settle(moving);
-  describe(moving);
-}
-
-// Runs on: the lane that the session leaves.
-void recovery::describe(const std::shared_ptr<move>& moving) {
-  if (moving->found()) {
-    const auto* session = part(moving->from).away.find(moving->ticket.pid);
+  moving.result = reserve(moving.route.source(), *moving.nsp, moving.ticket);
+  moving.route.looked(moving.found());
+  if (moving.route.next() == session_recovery::lane_move::step::receive) {
+    const auto* session = part(moving.route.source()).away.find(moving.ticket.pid);
     away_state::of(*session).is_offered = true;
-    moving->rooms = away_state::of(*session).rooms;
-    moving->id = session->id;
-    moving->cursors = session->cursors;
-    moving->until = session->until;
-    moving->account = session->tail.account;
+    moving.rooms = away_state::of(*session).rooms;
+    moving.id = session->id;
+    moving.cursors = session->cursors;
+    moving.until = session->until;
+    moving.account = session->tail.account;
   }
-  to_lane(moving->to, moving, &recovery::receive);
+  return true;
 }
 
 // Runs on: the lane to which the session goes.
-void recovery::receive(const std::shared_ptr<move>& moving) {
-  if (!moving->found()) return settle(moving);
-  if (!part(moving->to).arrivals.contains(moving->number)) {
-    return to_lane(moving->from, moving, &recovery::stay);
+void recovery::receive(move& moving) {
+  if (!part(moving.route.target()).arrivals.contains(moving.number)) {
+    return moving.route.abandoned();
   }
-  auto session =
-      std::make_unique<recovery_session>(part(moving->to).log(), moving->ticket.pid, moving->id);
-  session->until = moving->until;
-  session->tail.account = moving->account;
-  session->cursors = std::move(moving->cursors);
+  auto session = std::make_unique<recovery_session>(part(moving.route.target()).log(),
+                                                    moving.ticket.pid, moving.id);
+  session->until = moving.until;
+  session->tail.account = moving.account;
+  session->cursors = std::move(moving.cursors);
   {
     const std::lock_guard lock(mutex_);
-    auto held = std::make_shared<away_state>(*moving->nsp, moving->to, moving->id,
-                                             std::move(moving->rooms));
+    auto held = std::make_shared<away_state>(*moving.nsp, moving.route.target(), moving.id,
+                                             std::move(moving.rooms));
     held->claimed = true;
-    held->claimed_at = moving->ticket.presented_at;
+    held->claimed_at = moving.ticket.presented_at;
     session->holds = std::move(held);
-    moving->end = ++stamp_;
-    moved_[session->pid] = moved_[session->id] = moving->to;
+    moving.route.received(++stamp_);
+    moved_[session->pid] = moved_[session->id] = moving.route.target();
     any_moved_.store(true, std::memory_order_relaxed);
   }
-  put(moving->to, std::move(session));
-  evict_surplus(part(moving->to), moving->ticket.pid);
-  to_lane(moving->from, moving, &recovery::hand_over);
+  put(moving.route.target(), std::move(session));
+  evict_surplus(part(moving.route.target()), moving.ticket.pid);
 }
 
 // Runs on: the lane that the session leaves.
-void recovery::hand_over(const std::shared_ptr<move>& moving) {
-  auto& mine = part(moving->from);
-  const auto session = mine.take(moving->ticket.pid);
+void recovery::hand_over(move& moving) {
+  auto& mine = part(moving.route.source());
+  const auto session = mine.take(moving.ticket.pid);
   if (session != nullptr && !has_ended(*session) &&
-      mine.log().confirm(session->tail, moving->ticket.offset)) {
-    moving->tail = mine.log().carry(session->tail,
-                                    [&](const event_stamp& of) { return of.number < moving->end; });
-    moving->data = std::move(away_state::of(*session).data);
+      mine.log().confirm(session->tail, moving.ticket.offset)) {
+    moving.tail = mine.log().carry(session->tail, [&](const event_stamp& of) {
+      return moving.route.is_before_fence(of.number);
+    });
+    moving.data = std::move(away_state::of(*session).data);
   }
-  to_lane(moving->to, moving, &recovery::complete);
+  moving.route.handed_over();
 }
 
 // Runs on: the lane to which the session goes.
-void recovery::complete(const std::shared_ptr<move>& moving) {
-  auto& mine = part(moving->to);
-  if (auto* const session = mine.away.find(moving->ticket.pid)) {
-    away_state::of(*session).data = std::move(moving->data);
-    const auto is_later = [&](const event_stamp& of) { return of.number >= moving->end; };
-    mine.log().prepend(session->tail, std::move(moving->tail), is_later, mine.now());
+void recovery::complete(move& moving) {
+  auto& mine = part(moving.route.target());
+  if (auto* const session = mine.away.find(moving.ticket.pid)) {
+    away_state::of(*session).data = std::move(moving.data);
+    const auto is_later = [&](const event_stamp& of) {
+      return !moving.route.is_before_fence(of.number);
+    };
+    mine.log().prepend(session->tail, std::move(moving.tail), is_later, mine.now());
     make_room(mine);
   }
-  settle(moving);
-}
-
-// Runs on: the lane of the session, which stays there because the client has not waited.
-void recovery::stay(const std::shared_ptr<move>& moving) {
-  give_up(moving->from, moving->ticket.pid);
+  moving.route.completed();
 }
 
 // Runs on: the client's lane. The session is there now, if there is one.
-void recovery::settle(const std::shared_ptr<move>& moving) {
-  if (part(moving->to).arrivals.contains(moving->number)) {
-    const bool has_gap = moving->found() && !finish_claim(moving->to, moving->ticket);
-    answer(moving->to, moving->number, has_gap ? claim_result::no : moving->result);
-  } else if (moving->found()) {
-    give_up(moving->to, moving->ticket.pid);
+void recovery::settle(const move& moving) {
+  if (part(moving.route.target()).arrivals.contains(moving.number)) {
+    const bool has_gap = moving.found() && !finish_claim(moving.route.target(), moving.ticket);
+    answer(moving.route.target(), moving.number, has_gap ? claim_result::no : moving.result);
+  } else if (moving.found()) {
+    give_up(moving.route.target(), moving.ticket.pid);
   }
 }
 

@@ -245,16 +245,17 @@ class recovery {
                                     const return_ticket& ticket, int& looks);
   [[nodiscard]] bool is_whole(lane_index here, const return_ticket& ticket);
   [[nodiscard]] bool finish_claim(lane_index here, const return_ticket& ticket);
-  void look(const std::shared_ptr<move>& moving);
-  void describe(const std::shared_ptr<move>& moving);
-  void receive(const std::shared_ptr<move>& moving);
-  void hand_over(const std::shared_ptr<move>& moving);
-  void complete(const std::shared_ptr<move>& moving);
-  void stay(const std::shared_ptr<move>& moving);
-  void settle(const std::shared_ptr<move>& moving);
   void answer(lane_index here, std::uint64_t number, claim_result found);
-  void to_lane(lane_index lane, const std::shared_ptr<move>& moving,
-               void (recovery::*step)(const std::shared_ptr<move>&));
+
+  // These functions execute the steps of runtime/recovery/lane_move.hpp.
+  void post_step(const std::shared_ptr<move>& moving);
+  void run_steps(const std::shared_ptr<move>& moving);
+  /// False if the lane must run another turn first.
+  [[nodiscard]] bool look(move& moving);
+  void receive(move& moving);
+  void hand_over(move& moving);
+  void complete(move& moving);
+  void settle(const move& moving);
 
   server_core& server_;
   const connection_state_recovery_options options_;
