@@ -33,12 +33,12 @@ class encoded_once {
 
 exchange::peer* exchange::living(const node_id& id) {
   const auto at = peers_.find(id);
-  return at == peers_.end() || !at->second.health ? nullptr : &at->second;
+  return at == peers_.end() || !at->second.link.is_up() ? nullptr : &at->second;
 }
 
 const exchange::peer* exchange::living(const node_id& id) const {
   const auto at = peers_.find(id);
-  return at == peers_.end() || !at->second.health ? nullptr : &at->second;
+  return at == peers_.end() || !at->second.link.is_up() ? nullptr : &at->second;
 }
 
 void exchange::member_up(const member& who, time_point now, bool was_apart) {
@@ -52,30 +52,18 @@ void exchange::member_up(const member& who, time_point now, bool was_apart) {
   }
   peer& p = at->second;
   absent_.erase(who.id);
-  if (std::exchange(p.is_given_up, false)) {
-    p.hold_until = now + settings_.link.hold_time;
+  if (p.link.member_up(settings_.link, now)) {
     p.out.set_missed_removal(last_removal_);
     repeat_removals(p, now);
   }
-  // A member that has returned in time also gets the time to open its link.
-  if (p.hold_until) p.hold_until = std::max(*p.hold_until, now + settings_.link.reconnect_within);
-  p.health.emplace(settings_.link, now);
   ++living_count_;
-  p.greet_at = time_point::min();
   touch(p);
-}
-
-/// False if the peer's hello has no version that this node knows.
-bool exchange::can_read(const peer& p) const {
-  return !p.its_hello || common_version(settings_.versions, p.its_hello->versions).has_value();
 }
 
 error_code exchange::meet(peer& p, std::string_view hello_bytes) {
   const auto its = decode_hello(hello_bytes);
   if (!its) return its.error();
-  const bool is_first = !p.its_hello;
-  p.its_hello = *its;
-  if (its->asks) p.greet_at = time_point::min();
+  const bool is_first = p.link.meet(*its);
   const auto version = common_version(settings_.versions, its->versions);
   if (!version) return errc::no_common_version;
   p.out.open(*version, its->window_bytes);
@@ -87,14 +75,14 @@ error_code exchange::meet(peer& p, std::string_view hello_bytes) {
 
 std::string exchange::reason(const node_id& id, error_code why) const {
   const auto at = peers_.find(id);
-  if (why != errc::no_common_version || at == peers_.end() || !at->second.its_hello) {
+  if (why != errc::no_common_version || at == peers_.end() || !at->second.link.its_hello()) {
     return why.message();
   }
   const auto range = [](const known_versions& v) {
     return std::to_string(v.oldest) + " to " + std::to_string(v.newest);
   };
   return "no common version: this node knows " + range(settings_.versions) + ", and " +
-         at->second.who.name + " knows " + range(at->second.its_hello->versions);
+         at->second.who.name + " knows " + range(at->second.link.its_hello()->versions);
 }
 
 void exchange::member_down(const node_id& who, time_point since) {
@@ -102,7 +90,7 @@ void exchange::member_down(const node_id& who, time_point since) {
   if (p == nullptr) return;
   reset(*p, gap_cause::partition);
   p->out.connection_lost();
-  p->health.reset();
+  p->link.member_down();
   --living_count_;
   begin_hold(*p, since);
   absent_.insert(who);
@@ -117,13 +105,13 @@ void exchange::member_gone(const node_id& who) {
   set_ended(who, true);
   index(at->second, time_point::max(), 0, 0);
   absent_.erase(who);
-  if (at->second.health) --living_count_;
+  if (at->second.link.is_up()) --living_count_;
   peers_.erase(at);
 }
 
 void exchange::set_ended(const node_id& who, bool has_ended) {
   const auto at = peers_.find(who);
-  if (at == peers_.end() || std::exchange(at->second.has_ended, has_ended) || !has_ended) return;
+  if (at == peers_.end() || !at->second.link.set_ended(has_ended)) return;
   requests_.member_gone(who);
   acks_.member_gone(who);
 }
@@ -140,9 +128,9 @@ void exchange::forget_surplus() {
   std::size_t down = 0;
   const peer* oldest = nullptr;
   for (const auto& [id, p] : peers_) {
-    if (p.health) continue;
+    if (p.link.is_up()) continue;
     ++down;
-    if (oldest == nullptr || p.hold_until < oldest->hold_until) oldest = &p;
+    if (oldest == nullptr || p.link.hold_until() < oldest->link.hold_until()) oldest = &p;
   }
   if (down > remembered_max) member_gone(node_id(oldest->who.id));
 }
@@ -153,18 +141,16 @@ bool exchange::is_up(const node_id& who) const {
 
 bool exchange::is_held(const node_id& who) const {
   const auto at = peers_.find(who);
-  if (at == peers_.end()) return false;
-  const peer& p = at->second;
-  return p.health ? p.has_ended || p.health->state() >= link_state::missing : !p.is_given_up;
+  return at != peers_.end() && at->second.link.is_held();
 }
 
 std::vector<node_id> exchange::unreached(std::size_t count_wanted) const {
   std::vector<node_id> ids;
   std::set<std::pair<time_point, node_id>, std::greater<>> given_up;
   for (const auto& [id, p] : peers_) {
-    if (!p.hold_until || p.out.acknowledged() >= p.out.owed_end()) continue;
-    if (p.is_given_up) {
-      given_up.emplace(*p.hold_until, id);
+    if (!p.link.hold_until() || p.out.acknowledged() >= p.out.owed_end()) continue;
+    if (p.link.is_given_up()) {
+      given_up.emplace(*p.link.hold_until(), id);
     } else {
       ids.push_back(id);
     }
@@ -178,7 +164,8 @@ std::vector<node_id> exchange::unreached(std::size_t count_wanted) const {
 
 const hello* exchange::hello_of(const node_id& id) const {
   const auto at = peers_.find(id);
-  return at == peers_.end() || !at->second.its_hello ? nullptr : &*at->second.its_hello;
+  return at == peers_.end() || !at->second.link.its_hello() ? nullptr
+                                                            : &*at->second.link.its_hello();
 }
 
 time_point exchange::to_local(const node_id& id, time_point remote, time_point now) const {
@@ -189,7 +176,7 @@ time_point exchange::to_local(const node_id& id, time_point remote, time_point n
 std::vector<node_id> exchange::silent_since(time_point since) const {
   std::vector<node_id> ids;
   for (const auto& [id, p] : peers_) {
-    if (p.health && p.heard_at < since) ids.push_back(id);
+    if (p.link.is_up() && p.heard_at < since) ids.push_back(id);
   }
   return ids;
 }
@@ -206,7 +193,7 @@ const outgoing_link* exchange::outgoing(const node_id& id) const {
 
 std::optional<link_state> exchange::state_of(const node_id& id) const {
   const peer* const p = living(id);
-  return p == nullptr ? std::nullopt : std::optional(p->health->state());
+  return p == nullptr ? std::nullopt : p->link.state();
 }
 
 const outgoing_counters* exchange::sent_to(const node_id& id) const {
@@ -230,8 +217,7 @@ void exchange::connection_opened(const node_id& id, time_point now) {
   peer* const p = living(id);
   if (p == nullptr) return;
   touch(*p);
-  p->health->heard(now);
-  p->greet_at = time_point::min();
+  p->link.connection_opened(now);
   p->out.connection_opened();
 }
 
@@ -239,7 +225,7 @@ void exchange::connection_lost(const node_id& id, time_point now) {
   peer* const p = living(id);
   if (p == nullptr) return;
   touch(*p);
-  p->health->lost(now);
+  p->link.health().lost(now);
   p->out.connection_lost();
 }
 
@@ -247,7 +233,7 @@ void exchange::transferred(const node_id& id, bool incoming, bool outgoing, time
   peer* const p = living(id);
   if (p == nullptr) return;
   touch(*p);
-  if (incoming) p->health->heard(now);
+  if (incoming) p->link.health().heard(now);
   if (outgoing) p->out.progressed(now);
 }
 
@@ -271,15 +257,15 @@ std::vector<std::pair<node_id, error_code>> exchange::send(std::span<const node_
   last_removal_ = std::max(last_removal_, removal);
   for (const node_id& id : to) {
     const auto at = peers_.find(id);
-    if (at == peers_.end() || (!at->second.health && kind == retention::transient)) {
+    if (at == peers_.end() || (!at->second.link.is_up() && kind == retention::transient)) {
       failed.emplace_back(id, errc::unknown_peer);
       continue;
     }
     peer& p = at->second;
     const auto& record = once.as(p.out.version());
-    const error_code why = !can_read(p) ? errc::no_common_version
-                           : !record    ? record.error()
-                                        : push(p, *record, how, kind, removal, now);
+    const error_code why = !p.link.can_read(settings_.versions) ? errc::no_common_version
+                           : !record                            ? record.error()
+                                     : push(p, *record, how, kind, removal, now);
     if (why) failed.emplace_back(id, why);
   }
   return failed;
@@ -289,12 +275,12 @@ error_code exchange::push(peer& p, const bytes& record, priority how, retention 
                           std::uint64_t removal, time_point now) {
   touch(p);
   // A member that is down drops messages for actors when it returns, so one is enough for its gap.
-  const bool is_dropped = !p.health && kind == retention::actor;
+  const bool is_dropped = !p.link.is_up() && kind == retention::actor;
   if (is_dropped && p.out.has_unsent_for_actor()) return {};
   const error_code failed = p.out.push(record, head_, how, now, kind, removal);
   if (is_dropped) p.out.reset();
   // An older release cannot tell a late command from a new one.
-  if (!p.health && (p.is_given_up || p.out.version() < version_holding))
+  if (!p.link.is_up() && (p.link.is_given_up() || p.out.version() < version_holding))
     discard(p, gap_cause::partition);
   return failed;
 }
@@ -318,7 +304,7 @@ void exchange::send_request(Table& waiting, request_id id, std::span<const membe
   std::vector<node_id> to;
   for (const member& one : asked) {
     const auto at = peers_.find(one.id);
-    if (at == peers_.end() || at->second.has_ended || at->second.is_given_up) {
+    if (at == peers_.end() || at->second.link.has_ended() || at->second.link.is_given_up()) {
       waiting.member_gone(one.id, id);
     } else if (is_held(one.id)) {
       (void)waiting.refuse(id, one.id);
@@ -370,7 +356,7 @@ error_code exchange::receive(const node_id& from, std::string_view batch_bytes, 
     return errc::unknown_peer;
   }
   touch(*p);
-  p->health->heard(now);
+  p->link.health().heard(now);
   p->heard_at = now;
   error_code failed;
   if (is_hello(batch_bytes)) {
@@ -416,7 +402,8 @@ error_code exchange::take_batch(peer& p, batch b, time_point now) {
     missed(p, lost.value_or(unnamed), restarted ? retention::held : worst);
   }
   if (!arrived) return arrived.error();
-  if (p.out.is_working()) link_works(p);
+  if (p.out.is_working() && p.link.works())
+    effects_.notices.push_back({p.who.id, link_event::restored});
   for (numbered_message& m : arrived->messages) dispatch(p, std::move(m), now);
   return {};
 }
@@ -501,7 +488,7 @@ void exchange::consumed_through(const node_id& from, const message_place& place,
 // -- holds and gaps -------------------------------------------------------------------------------
 
 void exchange::begin_hold(peer& p, time_point since) {
-  if (!p.hold_until) p.hold_until = since + settings_.link.hold_time;
+  p.link.begin_hold(settings_.link, since);
   requests_.member_silent(p.who.id);
   acks_.member_silent(p.who.id);
 }
@@ -543,32 +530,21 @@ void exchange::report_gap(const peer& p, gap_cause why, bool affects_clients) {
   if (effects_.notices.empty() || effects_.notices.back() != gap) effects_.notices.push_back(gap);
 }
 
-void exchange::link_works(peer& p) {
-  if (p.health->state() == link_state::working) return;
-  if (p.health->state() != link_state::connecting) {
-    effects_.notices.push_back({p.who.id, link_event::restored});
-  }
-  p.health->works();
-  p.hold_until.reset();
-}
-
 bool exchange::overflows(const peer& p, time_point now) const {
-  if (p.health ? p.out.overflows(now) : p.out.is_full()) return true;
+  if (p.link.is_up() ? p.out.overflows(now) : p.out.is_full()) return true;
   const std::size_t all = settings_.link.all_links_bytes_max;
   return held_bytes_ > all && p.held_bytes > all / peers_.size() && p.out.is_stalled(now);
 }
 
 void exchange::watch(peer& p, time_point now) {
-  if (p.health->times_out(now)) effects_.notices.push_back({p.who.id, link_event::timed_out});
+  if (p.link.health().times_out(now)) effects_.notices.push_back({p.who.id, link_event::timed_out});
   if (overflows(p, now)) discard(p, gap_cause::overflow);
-  if (p.hold_until && now >= *p.hold_until) {
-    // Again and again, so that no event arrives much later than it was sent.
+  if (p.link.hold_expires(settings_.link, now)) {
     end_hold(p, gap_cause::unreachable);
     repeat_removals(p, now);
-    p.hold_until = now + std::max(settings_.link.hold_time, settings_.link.reconnect_within);
   }
-  if (!p.health->worsens(now)) return;
-  if (p.health->state() == link_state::unreachable) return reset(p, gap_cause::unreachable);
+  if (!p.link.health().worsens(now)) return;
+  if (p.link.state() == link_state::unreachable) return reset(p, gap_cause::unreachable);
   begin_hold(p, now);
   effects_.notices.push_back({p.who.id, link_event::missing});
 }
@@ -576,12 +552,9 @@ void exchange::watch(peer& p, time_point now) {
 /// The queue of a member that is down slows no source.
 void exchange::serve_absent(peer& p, time_point now) {
   if (overflows(p, now)) discard(p, gap_cause::overflow);
-  if (!p.is_given_up && now >= *p.hold_until) {
-    p.is_given_up = true;
-    end_hold(p, gap_cause::partition);
-  }
-  if (p.is_given_up && p.out.has_lost_held()) absent_.erase(p.who.id);
-  time_point due = p.is_given_up ? time_point::max() : *p.hold_until;
+  if (p.link.hold_expires(settings_.link, now)) end_hold(p, gap_cause::partition);
+  if (p.link.is_given_up() && p.out.has_lost_held()) absent_.erase(p.who.id);
+  time_point due = p.link.wake();
   // The limit of all links applies from the moment when this one counts as stalled.
   if (!p.out.is_stalled(now)) due = std::min(due, p.out.progress_deadline(now));
   index(p, due, p.out.queued_bytes(), 0);
@@ -615,12 +588,9 @@ std::size_t exchange::pressure() const {
   return highest;
 }
 
-/// Repeats this node's hello until it has the peer's. A hello can be lost, or arrive before the
-/// peer knows this node.
 void exchange::greet(peer& p, time_point now) {
-  if (now < p.greet_at) return;
-  const bool asks = !p.its_hello.has_value();
-  p.greet_at = asks ? now + settings_.link.heartbeat_interval : time_point::max();
+  if (!p.link.greets(settings_.link, now)) return;
+  const bool asks = !p.link.its_hello().has_value();
   effects_.batches.push_back(
       {p.who.id,
        {encode_hello({settings_.versions, settings_.link.window_bytes, asks, p.was_apart})}});
@@ -628,7 +598,7 @@ void exchange::greet(peer& p, time_point now) {
 
 void exchange::serve(peer& p, time_point now) {
   p.touched = false;
-  if (!p.health) return serve_absent(p, now);
+  if (!p.link.is_up()) return serve_absent(p, now);
   greet(p, now);
   if (const auto due = p.in.due(now)) p.out.attach(*due);
   p.in.handed_over();
@@ -643,8 +613,8 @@ void exchange::serve(peer& p, time_point now) {
   }
   const time_point send_at =
       awaits_round ? std::min(next_round(), p.out.heartbeat_at()) : p.out.wake();
-  const time_point due = std::min({p.greet_at, send_at, p.out.progress_deadline(now), p.in.wake(),
-                                   p.health->wake(), p.hold_until.value_or(time_point::max())});
+  const time_point due =
+      std::min({p.link.wake(), send_at, p.out.progress_deadline(now), p.in.wake()});
   index(p, due, p.out.queued_bytes() + p.out.flying_bytes(), p.out.pressure(now));
 }
 

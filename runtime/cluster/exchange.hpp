@@ -30,6 +30,7 @@
 #include "runtime/cluster/member.hpp"
 #include "runtime/cluster/outgoing_link.hpp"
 #include "runtime/cluster/peer_clock.hpp"
+#include "runtime/cluster/peer_link.hpp"
 #include "runtime/cluster/pending_requests.hpp"
 #include "runtime/cluster/round_pacer.hpp"
 #include "runtime/cluster/sent_removals.hpp"
@@ -221,18 +222,13 @@ class exchange {
     member who;
     outgoing_link out;
     incoming_link in;
-    std::optional<link_health> health{};  // only while the peer is a member
-    std::optional<hello> its_hello{};
-    time_point greet_at = time_point::min();  // when it gets our hello next
+    peer_link link{};
     bool was_apart = false;
     bool touched = false;
     time_point due = time_point::max();
     std::size_t held_bytes = 0;  // what waits for it, or is not confirmed by it
     peer_clock its_clock{};
     time_point heard_at{};
-    std::optional<time_point> hold_until{};  // from the begin of a hold until the link works
-    bool is_given_up = false;                // it is down, and its hold is over
-    bool has_ended = false;
     std::uint64_t last_removal = 0;  // the serial of the last one that has come from it
     std::uint64_t missed_removal = 0;
     std::uint64_t owed_removal = 0;  // the first serial that it lacked at the end of its hold
@@ -250,7 +246,6 @@ class exchange {
   void send_request(Table& waiting, request_id id, std::span<const member> asked, const message& m,
                     priority how, time_point now);
   [[nodiscard]] error_code meet(peer& p, std::string_view hello_bytes);
-  [[nodiscard]] bool can_read(const peer& p) const;
   [[nodiscard]] error_code take_batch(peer& p, batch b, time_point now);
   void dispatch(peer& p, numbered_message m, time_point now);
   [[nodiscard]] bool take_answer(const node_id& from, message& m, std::size_t size_bytes);
@@ -261,7 +256,6 @@ class exchange {
   void serve(peer& p, time_point now);
   void greet(peer& p, time_point now);
   void watch(peer& p, time_point now);
-  void link_works(peer& p);
   void missed(peer& p, gap_cause why, retention worst);
   void report_gap(const peer& p, gap_cause why, bool affects_clients);
   void begin_hold(peer& p, time_point since);
