@@ -73,7 +73,12 @@ node_port::node_port(lane_group& lanes, std::string scope, std::string_view labe
       virtual_time_(lanes.options().time),
       keys_(links::room_secret(label)),
       signals_(std::move(signals)),
-      reports_(lanes.size()) {}
+      reports_(lanes.size()),
+      backlogs_(
+          *service_, [this](const node_id& to) { return node_->state().exchange().outgoing(to); },
+          [this](const node_id& to, const message& m) {
+            return transmit({&to, 1}, m, priority::control);
+          }) {}
 
 std::string node_port::scoped(std::string_view nsp) const {
   std::string all;
@@ -175,11 +180,7 @@ void node_port::send_to(const node_id& to, message what) {
     for (const auto& room : query->rooms)
       query->room_keys.push_back(keys_.room(query->nsp, room).hash);
   }
-  if (is_for_sessions(what)) {
-    const std::size_t size = stream_backlog::bytes_of(what);
-    const std::lock_guard lock(backlog_mutex_);
-    backlog_bytes_[to] += size;
-  }
+  if (is_for_sessions(what)) backlogs_.count_as_waiting(to, stream_backlog::bytes_of(what));
   push(reply{to, std::move(what)});
 }
 
@@ -203,9 +204,7 @@ void node_port::set_sessions(session_channel::receiver* to) {
 }
 
 std::size_t node_port::backlog_for(const node_id& to) const {
-  const std::lock_guard lock(backlog_mutex_);
-  const auto found = backlog_bytes_.find(to);
-  return found == backlog_bytes_.end() ? 0 : found->second;
+  return backlogs_.session_bytes(to);
 }
 
 void node_port::session_changed(std::string_view group, std::string_view id, bool opened) {
@@ -261,7 +260,7 @@ void node_port::close() {
 }
 
 bool node_port::is_idle() const {
-  return queue_.is_idle() && !has_backlog_ && !awaits_join();
+  return queue_.is_idle() && !backlogs_.has_waiting() && !awaits_join();
 }
 
 void node_port::follow_node() {
@@ -272,7 +271,7 @@ void node_port::follow_node() {
 }
 
 void node_port::lose(const node_id& who) {
-  drop_backlog(who);
+  backlogs_.drop(who);
   const std::lock_guard lock(receiving_);
   if (sessions_ != nullptr) sessions_->lost(who);
 }
@@ -315,13 +314,13 @@ void node_port::collect_reports() {
 void node_port::deliver(const cluster::receipt& of, message&& what) {
   if (std::string* const nsp = scoped_name_of(what)) nsp->erase(0, scope_.size() + 1);
   if (const auto* const room = std::get_if<cluster::room_watched>(&what)) {
-    watched_.hear(*room, service_->now());
+    watching_.hear(*room, service_->now());
     arm_timer();
     if (node_ != nullptr) node_->handled(of);
     return;
   }
   if (const auto* const asked = std::get_if<cluster::broadcast_ack>(&what))
-    backlogs_[of.from].deadlines.add(asked->request, service_->now() + asked->timeout);
+    backlogs_.set_deadline(of.from, asked->request, service_->now() + asked->timeout);
   const std::lock_guard lock(receiving_);
   if (is_for_sessions(what)) {
     if (sessions_ != nullptr) {
@@ -395,8 +394,8 @@ void node_port::execute_until(std::size_t end) {
       execute_in_order(commands_[next_]);
     }
   }
-  send_backlogs();
-  if (has_backlog_) arm_timer();
+  backlogs_.send_all();
+  if (backlogs_.has_waiting()) arm_timer();
 }
 
 /// A part of the commands in each turn, because the node has other work.
@@ -502,8 +501,7 @@ void node_port::execute(const count_watch& r) {
   counts_.set(r.key, node_->state().directory().count_elsewhere(r.key));
   if (!r.room) return;
   transmit(node_->state().others(), *r.room, priority::control);
-  tell_watched_at_ =
-      std::min(tell_watched_at_, service_->now() + cluster::watched_rooms::repeated_every);
+  watching_.announced(service_->now());
   arm_timer();
 }
 
@@ -563,70 +561,21 @@ void node_port::execute(reply& r) {
   if (r.to == node_->self().id) {
     if (const auto* const query = std::get_if<cluster::cursor_query>(&r.what))
       r.what = node_->core().gaps().answer(r.to, *query);
-    if (is_for_sessions(r.what)) count_as_sent(r.to, stream_backlog::bytes_of(r.what));
+    if (is_for_sessions(r.what)) backlogs_.count_as_sent(r.to, stream_backlog::bytes_of(r.what));
     return deliver({r.to, {}}, std::move(r.what));
   }
-  if (is_for_sessions(r.what)) {
-    has_backlog_ = true;
-    return backlogs_[r.to].sessions.push(std::move(r.what));
-  }
-  if (is_answer_with_data(r.what)) return queue_answer(r);
+  if (is_for_sessions(r.what)) return backlogs_.queue_for_session(r.to, std::move(r.what));
+  if (is_answer_with_data(r.what)) return backlogs_.queue_answer(r.to, std::move(r.what));
   const bool is_paced = std::holds_alternative<cluster::barrier_request>(r.what) ||
                         std::holds_alternative<cluster::barrier>(r.what);
   if (!transmit({&r.to, 1}, r.what, is_paced ? priority::paced : priority::control))
-    refuse(r.to, r.what);
-}
-
-void node_port::refuse(const node_id& to, const message& answer) {
-  const auto instead = refusal_of(answer, "the answer is too large");
-  if (instead) transmit({&to, 1}, *instead, priority::control);
-}
-
-void node_port::queue_answer(reply& r) {
-  if (!node_->state().exchange().is_up(r.to)) return;
-  peer_backlog& rest = backlogs_[r.to];
-  if (rest.answers.size_bytes() >= cluster::request_limits{}.bytes_max) return refuse(r.to, r.what);
-  rest.answers.push(std::move(r.what));
-  send_backlog(r.to, rest);
-}
-
-void node_port::send_backlog(const node_id& to, peer_backlog& rest) {
-  const auto is_empty = [&] { return rest.answers.size_bytes() + rest.sessions.size_bytes() == 0; };
-  if (is_empty()) return;
-  const auto* const link = node_->state().exchange().outgoing(to);
-  if (link == nullptr) return drop_backlog(to);
-  (void)rest.answers.drain(*link, [&](const message& next) {
-    if (rest.deadlines.is_too_late(next, service_->now())) return;
-    if (!transmit({&to, 1}, next, priority::control)) refuse(to, next);
-  });
-  const auto send = [&](const message& next) { transmit({&to, 1}, next, priority::control); };
-  count_as_sent(to, rest.sessions.drain(*link, send));
-  has_backlog_ |= !is_empty();
-}
-
-void node_port::send_backlogs() {
-  if (!std::exchange(has_backlog_, false)) return;
-  for (auto at = backlogs_.begin(); at != backlogs_.end();) {
-    auto& [to, rest] = *at++;
-    send_backlog(node_id(to), rest);
-  }
-}
-
-void node_port::drop_backlog(const node_id& to) {
-  if (const auto rest = backlogs_.extract(to))
-    count_as_sent(to, rest.mapped().sessions.size_bytes());
-}
-
-void node_port::count_as_sent(const node_id& to, std::size_t size_bytes) {
-  const std::lock_guard lock(backlog_mutex_);
-  if ((backlog_bytes_[to] -= size_bytes) == 0) backlog_bytes_.erase(to);
+    backlogs_.refuse(r.to, r.what);
 }
 
 // -- watched rooms --------------------------------------------------------------------------------
 
 void node_port::tell_watched(std::span<const node_id> whom) {
-  if (tell_watched_at_ == time_point::max()) return;
-  for (const auto& room : counts_.rooms()) transmit(whom, room, priority::control);
+  for (const auto& room : watching_.own_rooms()) transmit(whom, room, priority::control);
 }
 
 std::size_t node_port::size_of(std::string_view nsp, std::string_view room) {
@@ -636,13 +585,12 @@ std::size_t node_port::size_of(std::string_view nsp, std::string_view room) {
 
 void node_port::poll(time_point now) {
   collect_reports();
-  send_backlogs();
-  if (now >= tell_watched_at_) {
+  backlogs_.send_all();
+  if (watching_.must_repeat(now)) {
     tell_watched(node_->state().others());
-    tell_watched_at_ =
-        counts_.rooms().empty() ? time_point::max() : now + cluster::watched_rooms::repeated_every;
+    watching_.repeated(now);
   }
-  const auto changes = watched_.compare(
+  const auto changes = watching_.compare(
       now, [this](const auto& nsp, const auto& room) { return size_of(nsp, room); });
   for (const auto& one : changes) {
     change_count(keys_.room(scoped(one.nsp), one.room).hash, one.by);
@@ -651,11 +599,9 @@ void node_port::poll(time_point now) {
 }
 
 void node_port::arm_timer() {
-  const auto next =
-      watched_.empty() ? time_point::max() : service_->now() + cluster::watched_rooms::interval;
-  const auto retry =
-      has_backlog_ || unhandled_ != 0 ? service_->now() + poll_interval : time_point::max();
-  const auto due = std::min({next, tell_watched_at_, retry});
+  const auto retry = backlogs_.has_waiting() || unhandled_ != 0 ? service_->now() + poll_interval
+                                                                : time_point::max();
+  const auto due = std::min(watching_.wake(service_->now()), retry);
   // A timer that is set again and again must not move away.
   if (due < (armed() ? due_ : time_point::max())) service_->arm(*this, due_ = due);
 }

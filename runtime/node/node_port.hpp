@@ -15,7 +15,6 @@
 #include "runtime/cluster/adapter.hpp"
 #include "runtime/cluster/service.hpp"
 #include "runtime/cluster/session_channel.hpp"
-#include "runtime/cluster/watched_rooms.hpp"
 #include "runtime/directory/key.hpp"
 #include "runtime/directory/room_directory.hpp"
 #include "runtime/lanes/handoff_queue.hpp"
@@ -23,15 +22,14 @@
 #include "runtime/lanes/log_limiter.hpp"
 #include "runtime/lanes/timer_wheel.hpp"
 #include "runtime/node/completion_reports.hpp"
+#include "runtime/node/port_backlogs.hpp"
 #include "runtime/node/remote_counts.hpp"
-#include "runtime/node/request_deadlines.hpp"
-#include "runtime/node/stream_backlog.hpp"
+#include "runtime/node/room_watching.hpp"
 
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -225,19 +223,6 @@ class node_port final : public cluster::adapter,
   bool transmit(std::span<const node_id> to, const cluster::message& m, cluster::priority how);
   void change_count(std::uint64_t key, std::int32_t by);
   void end_services();
-  void queue_answer(reply& r);
-  /// The messages that wait for space on the link to one node.
-  struct peer_backlog {
-    stream_backlog answers;
-    request_deadlines deadlines;  // of the requests that `answers` belong to
-    stream_backlog sessions;
-  };
-  /// Sends what fits on the link, and drops everything if there is none.
-  void send_backlog(const node_id& to, peer_backlog& rest);
-  void refuse(const node_id& to, const cluster::message& answer);
-  void send_backlogs();
-  void drop_backlog(const node_id& to);
-  void count_as_sent(const node_id& to, std::size_t size_bytes);
   void collect_reports();
 
   [[nodiscard]] count read(std::uint64_t key, std::optional<cluster::room_watched> room);
@@ -258,9 +243,7 @@ class node_port final : public cluster::adapter,
   const std::shared_ptr<node_signals> signals_;
   handoff_queue<command> queue_;
   completion_reports reports_;
-
-  mutable std::mutex backlog_mutex_;
-  std::map<node_id, std::size_t> backlog_bytes_;  // also of commands that are not executed yet
+  port_backlogs backlogs_;
 
   std::mutex receiving_;
   adapter::receiver* receiver_ = nullptr;
@@ -273,15 +256,12 @@ class node_port final : public cluster::adapter,
   std::size_t next_ = 0;
   std::vector<command> deferred_;  // until the node has joined
   std::vector<std::string> services_;
-  std::size_t unhandled_ = 0;                       // messages that the receiver has
-  bool has_ended_ = false;                          // the server
-  cluster::watched_rooms watched_;                  // by other nodes
-  time_point tell_watched_at_ = time_point::max();  // the rooms that this server watches
+  std::size_t unhandled_ = 0;  // messages that the receiver has
+  bool has_ended_ = false;     // the server
+  room_watching watching_{counts_};
 
   /// How often it looks at the reports and the backlogs, while there are some.
   static constexpr duration poll_interval = milliseconds(10);
-  std::map<node_id, peer_backlog> backlogs_;
-  bool has_backlog_ = false;
   log_limiter log_limiter_;
   time_point due_{};  // of the timer
 };
