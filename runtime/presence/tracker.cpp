@@ -1,5 +1,7 @@
 #include "runtime/presence/tracker.hpp"
 
+#include "runtime/base/check.hpp"
+
 #include <algorithm>
 
 namespace gossamer::room_presence {
@@ -174,6 +176,14 @@ tracker::effects tracker::tick(time_point now) {
     wake_ = std::min({wake_, one.in.ask_at.value_or(wake_), one.out.retry_at.value_or(wake_)});
   }
   return todo;
+}
+
+void tracker::audit() const {
+  users_.audit();
+  for (const auto& [id, one] : peers_) {
+    GOSSAMER_CHECK(roster_.find(id) != nullptr);
+    GOSSAMER_CHECK(one.in.from != source::self && one.in.from <= source{last_source_});
+  }
 }
 
 }  // namespace gossamer::room_presence

@@ -58,6 +58,9 @@ class tracker {
   [[nodiscard]] time_point wake() const { return wake_; }
   [[nodiscard]] const user_table& users() const { return users_; }
 
+  /// Checks the invariants of the whole state, and aborts if one is broken. Tests call it.
+  void audit() const;
+
  private:
   struct outgoing_stream {
     std::uint64_t number = 0;  // of the last update

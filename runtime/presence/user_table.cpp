@@ -1,5 +1,7 @@
 #include "runtime/presence/user_table.hpp"
 
+#include "runtime/base/check.hpp"
+
 #include <algorithm>
 
 namespace gossamer::room_presence {
@@ -25,6 +27,7 @@ void user_table::release(place at, const holder& gone, time_point now) {
 
 void user_table::choose_info(place at) {
   user& one = at->second;
+  GOSSAMER_CHECK(!one.holders.empty());
   const auto is_less = [](const holder& a, const holder& b) { return a.info < b.info; };
   one.info = std::max_element(one.holders.begin(), one.holders.end(), is_less)->info;
   if (one.listed != one.info.json) changed_.insert(at);
@@ -136,6 +139,7 @@ std::vector<presence_change> user_table::publish(time_point now) {
   });
   for (auto& one : changes) {
     auto& count = counts_[one.room];
+    GOSSAMER_CHECK(count >= one.left.size());
     one.count = count = count + one.joined.size() - one.left.size();
     if (one.count == 0) counts_.erase(one.room);
   }
@@ -162,10 +166,27 @@ presence_list user_table::list(std::string_view room, std::size_t limit) const {
   made.count = counted->second;
   const std::size_t wanted = std::min(limit, made.count);
   for (auto at = users_.lower_bound({made.room, ""}); made.users.size() < wanted; ++at) {
+    GOSSAMER_CHECK(at != users_.end());
     const auto& listed = at->second.listed;
     if (listed) made.users.push_back({at->first.user, std::string(listed->view())});
   }
   return made;
+}
+
+void user_table::audit() const {
+  decltype(counts_) listed;
+  std::size_t lingering_count = 0;
+  for (const auto& [key, one] : users_) {
+    if (one.listed) ++listed[key.room];
+    if (one.holders.empty()) ++lingering_count;
+    for (const holder& each : one.holders) {
+      GOSSAMER_CHECK(std::ranges::count(one.holders, each.from, &holder::from) == 1);
+      GOSSAMER_CHECK(each.from != source::self || each.round_or_sockets != 0);
+    }
+  }
+  GOSSAMER_CHECK(listed == counts_);
+  GOSSAMER_CHECK(lingering_count == lingering_.size());
+  for (const place at : lingering_) GOSSAMER_CHECK(at->second.holders.empty());
 }
 
 }  // namespace gossamer::room_presence

@@ -63,6 +63,9 @@ class user_table {
   /// Of all rooms, published or not.
   [[nodiscard]] std::size_t size() const { return users_.size(); }
 
+  /// Checks the invariants of the whole state, and aborts if one is broken. Tests call it.
+  void audit() const;
+
  private:
   struct holder {
     source from{};

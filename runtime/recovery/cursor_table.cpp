@@ -1,5 +1,6 @@
 #include "runtime/recovery/cursor_table.hpp"
 
+#include "runtime/base/check.hpp"
 #include "runtime/directory/key.hpp"
 
 #include <algorithm>
@@ -192,6 +193,7 @@ void cursor_table::receive(const node_id& from, const cluster::cursor_answer& an
 }
 
 void cursor_table::close(shared_cursor& cursor, cursor_state how) {
+  GOSSAMER_CHECK(cursor.state == cursor_state::open && how != cursor_state::open);
   cursor.state = how;
   cursor.rooms.clear();
   if (how == cursor_state::lacks_events) effects_.gaps.insert(cursor.place.origin);
@@ -212,6 +214,19 @@ cursor_table::effects cursor_table::take() {
     all.asked_through = last_number_;
   }
   return std::exchange(effects_, {});
+}
+
+void cursor_table::audit() const {
+  for (const auto& [origin, all] : open_) {
+    GOSSAMER_CHECK(!all.by_number.empty() && all.asked_through <= last_number_);
+    for (const auto& [number, weak] : all.by_number) {
+      const auto one = weak.lock();
+      if (one == nullptr) continue;
+      GOSSAMER_CHECK(one->state == cursor_state::open && one->place.origin == origin);
+      GOSSAMER_CHECK(one->query.number == 0 || one->query.number == number);
+    }
+  }
+  for (const auto& [id, since] : gone_since_) GOSSAMER_CHECK(heard_.contains(id));
 }
 
 }  // namespace gossamer::session_recovery

@@ -91,6 +91,9 @@ class cursor_table {
   /// What must be done after the calls so far.
   [[nodiscard]] effects take();
 
+  /// Checks the invariants of the whole state, and aborts if one is broken. Tests call it.
+  void audit() const;
+
  private:
   /// Other nodes may name an origin that has gone, until gossip has told them.
   static constexpr duration remember_gone_for = seconds(60);

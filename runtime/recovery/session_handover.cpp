@@ -1,5 +1,6 @@
 #include "runtime/recovery/session_handover.hpp"
 
+#include "runtime/base/check.hpp"
 #include "runtime/base/timeouts.hpp"
 
 #include <algorithm>
@@ -216,6 +217,7 @@ void session_handover::ask_others(std::uint64_t number, pending_fetch& open, tim
 }
 
 void session_handover::end_fetch(std::uint64_t number, fetch_result how) {
+  GOSSAMER_CHECK(fetches_.contains(number));
   driver_.fetched(fetches_.extract(number).mapped().waiter, how);
 }
 
@@ -310,6 +312,7 @@ std::vector<origin_cut> session_handover::cut_at_source(transfer& one) {
 void session_handover::commit_if_ready(transfers::iterator given, time_point now) {
   transfer& one = given->second;
   if (one.is_committed || awaits_barriers(one, now)) return;
+  GOSSAMER_CHECK(one.its_number.has_value());
   auto cuts = one.knows_cursors ? std::optional(cut_at_source(one)) : std::nullopt;
   auto states = driver_.take(one.batch, one.stamps, one.peer, one.knows_cursors);
   if (!states) return cancel_given(given, now);
@@ -425,6 +428,7 @@ void session_handover::on(const node_id& from, session_offer& m, time_point now)
 }
 
 void session_handover::accept(std::uint64_t number, transfer taken) {
+  GOSSAMER_CHECK(taken.its_number.has_value());
   const cluster::barrier_request request{taken.batch.nsp, taken.peer, *taken.its_number, number};
   for (const auto& one : roster_.peers) {
     if (one.id != taken.peer) driver_.request_barrier(one.id, request);
@@ -480,6 +484,19 @@ void session_handover::cancel_taken(transfers::iterator taken) {
   driver_.discard(one.batch);
   if (one.its_number) driver_.send(one.peer, transfer_cancelled{*one.its_number, true});
   if (one.is_asked_for) driver_.fetched(one.waiter, fetch_result::try_later);
+}
+
+void session_handover::audit() const {
+  GOSSAMER_CHECK(fetches_.size() <= fetches_max);
+  GOSSAMER_CHECK(is_leaving_ || (!give_at_ && refusals_.empty()));
+  for (const auto& [number, one] : given_) {
+    GOSSAMER_CHECK(!taken_.contains(number) && !fetches_.contains(number));
+    GOSSAMER_CHECK(one.its_number || (one.origins.empty() && !one.is_committed));
+  }
+  for (const auto& [number, one] : taken_) {
+    GOSSAMER_CHECK(one.its_number && !fetches_.contains(number));
+    GOSSAMER_CHECK(!one.is_committed || one.states.sessions.size() == one.batch.sessions.size());
+  }
 }
 
 }  // namespace gossamer::session_recovery

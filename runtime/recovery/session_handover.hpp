@@ -141,6 +141,9 @@ class session_handover {
   /// When to call `tick`.
   [[nodiscard]] time_point wake() const;
 
+  /// Checks the invariants of the whole state, and aborts if one is broken. Tests call it.
+  void audit() const;
+
  private:
   struct pending_fetch {
     std::uint64_t waiter = 0;

@@ -1,5 +1,6 @@
 #include "runtime/revocation/entry_table.hpp"
 
+#include "runtime/base/check.hpp"
 #include "runtime/directory/digest.hpp"
 #include "runtime/directory/key.hpp"
 
@@ -61,6 +62,7 @@ bool entry_table::merge(const entry& one, wall_time now) {
 void entry_table::erase(std::string_view user) {
   const std::size_t index = bucket_of(user);
   const auto found = buckets_.at(index).find(user);
+  GOSSAMER_CHECK(found != buckets_.at(index).end());
   const auto [at, until] = found->second;
   digests_.at(index) ^= digest_of(user, at, until);
   for (users_by_end* const list : {&active_, &ended_}) list->erase({std::max(at, until), user});
@@ -75,6 +77,21 @@ void entry_table::expire(wall_time now) {
 
 void entry_table::append_bucket(std::size_t index, std::vector<entry>& out) const {
   for (const auto& [user, known] : buckets_.at(index)) out.push_back({user, known.at, known.until});
+}
+
+void entry_table::audit() const {
+  std::size_t count = 0;
+  for (std::size_t index = 0; index < bucket_count; ++index) {
+    std::uint64_t digest = 0;
+    for (const auto& [user, known] : buckets_.at(index)) {
+      const users_by_end::value_type key(std::max(known.at, known.until), user);
+      GOSSAMER_CHECK(active_.contains(key) != ended_.contains(key));
+      digest ^= digest_of(user, known.at, known.until);
+      ++count;
+    }
+    GOSSAMER_CHECK(digest == digests_.at(index));
+  }
+  GOSSAMER_CHECK(count == size() && count <= 2 * active_max_);
 }
 
 }  // namespace gossamer::revocation

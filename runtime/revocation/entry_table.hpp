@@ -61,6 +61,9 @@ class entry_table {
   [[nodiscard]] const digest_list& digests() const { return digests_; }
   void append_bucket(std::size_t index, std::vector<entry>& out) const;
 
+  /// Checks the invariants of the whole state, and aborts if one is broken. Tests call it.
+  void audit() const;
+
  private:
   struct times {
     wall_time at;

@@ -85,6 +85,7 @@ void presence_node::settle() {
       hub().send(presence_service, to, encode(message));
     if (todo.published) {
       for (const auto& change : *todo.published) apply(change);
+      tracker_.audit();
       heard_.published(*this);
     }
     hub().settle(now());

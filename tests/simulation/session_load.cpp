@@ -131,6 +131,7 @@ void session_load::heard(const node_id& from, cluster::message& what) {
 
 void session_load::settle_cursors() {
   auto todo = cursors_.take();
+  if (!todo.queries.empty()) cursors_.audit();
   for (auto& [origin, query] : todo.queries) {
     for (const auto& room : query.rooms) query.room_keys.push_back(key_of_room(room).hash);
     if (origin == node_.self()) {
@@ -290,7 +291,11 @@ void session_load::close() {
 
 void session_load::on_roster(const cluster::roster& now) {
   cursors_.set_roster(now, node_.now());
-  post_to_all([this, now] { core().set_roster(now, node_.now()); });
+  cursors_.audit();
+  post_to_all([this, now] {
+    core().set_roster(now, node_.now());
+    core().audit();
+  });
 }
 
 void session_load::on_message(const node_id& from, bytes message) {
@@ -308,7 +313,10 @@ void session_load::on_message(const node_id& from, bytes message) {
 
 void session_load::on_lost(const node_id& who) {
   cursors_.lost(who);
-  post_to_all([this, who] { core().lost(who, node_.now()); });
+  post_to_all([this, who] {
+    core().lost(who, node_.now());
+    core().audit();
+  });
 }
 
 void session_load::flush_interest() {
@@ -332,6 +340,7 @@ void session_load::send_barrier(const node_id& to, const std::string& nsp, std::
   lanes_.post(lane_,
               [this, own_number, self = node_.self(), stamp = ++stamp_, heard = cursors_.heard()] {
                 core().barrier(self, own_number, stamp, node_.now(), heard);
+                core().audit();
               });
 }
 

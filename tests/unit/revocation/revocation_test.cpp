@@ -43,6 +43,7 @@ TEST(RevocationTable, RefusesAtItsBoundAndDropsNoRevokedUser) {
   EXPECT_EQ(table.size(), 4U);
   EXPECT_TRUE(table.covers("a", 0, 4) && table.covers("b", 0, 4));
   EXPECT_TRUE(table.set("c", far, second));
+  table.audit();
 }
 
 TEST(RevocationCodec, KeepsItsBytes) {
@@ -66,6 +67,9 @@ struct network {
   explicit network(std::uint64_t count) {
     while (nodes.size() < count) start(nodes.size());
     run(1s);
+  }
+  ~network() {
+    for (const auto& [index, node] : nodes) node.table().audit();
   }
   static node_id id_of(std::uint64_t index) { return {index, index * 77}; }
   void start(std::uint64_t index) {
