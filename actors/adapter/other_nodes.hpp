@@ -27,7 +27,8 @@ inline constexpr seconds node_answer_timeout{5};
 [[nodiscard]] std::optional<cluster::event_image> image_for_nodes(
     const nsp_core& nsp, const recipients& to, const socketio::frame_set& frames);
 [[nodiscard]] std::vector<std::string> names_of(const std::vector<cluster::member>& members);
-/// The error for the application. A node that ends is none.
+/// Turns a full link into `errc::lane_full` for the application. Every other failure to send, such
+/// as that of a node that is stopping, becomes success.
 [[nodiscard]] error_code as_lane_full(error_code why);
 
 }  // namespace gossamer::detail

@@ -275,11 +275,15 @@ class exchange {
   std::uint64_t last_removal_ = 0;  // the serial of this node's last one
   std::map<node_id, peer> peers_;
   std::set<node_id> absent_;
+
   // A turn costs nothing for peers that have nothing to do.
-  std::vector<node_id> touched_;                   // since the last `take`
-  std::set<std::pair<time_point, node_id>> dues_;  // of the others
-  std::map<node_id, std::size_t> pressures_;       // those above 0
-  std::size_t held_bytes_ = 0;                     // of all peers
+
+  /// These peers have changed since the last `take`.
+  std::vector<node_id> touched_;
+  /// `take` serves each peer at its deadline, even if the peer has not changed.
+  std::set<std::pair<time_point, node_id>> dues_;
+  std::map<node_id, std::size_t> pressures_;  // It omits the peers without pressure.
+  std::size_t held_bytes_ = 0;                // This is the sum over all peers.
   pending_requests requests_;
   ack_gatherer acks_;
   exchange_effects effects_;
