@@ -106,7 +106,7 @@ net::checked<node::cluster_settings> settings_of(const cluster_options& of) {
   made.join_time = of.join_time;
   made.members_min = of.members_min;
   made.zone = of.zone;
-  made.host = of.host;
+  made.host = of.machine;
   made.link = link_settings_of(of);
   made.legacy_links = of.legacy_links;
   return made;

@@ -296,7 +296,7 @@ rows cluster_rows(cluster_options& of) {
       {group + "label", &of.label, label, "nodes with another label never join"},
       {group + "zone", &of.zone, domain_name,
        "the zone of this node; copies prefer different zones"},
-      {group + "host", &of.host, domain_name,
+      {group + "machine", &of.machine, domain_name,
        "the machine of this node; copies prefer different ones; empty: its address"},
       {group + "profile", &of.profile, profile, "how fast deaths are noticed"},
       {group + "state_dir", &of.state_dir, folder,

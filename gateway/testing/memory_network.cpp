@@ -134,7 +134,7 @@ cluster_options memory_network::adapted(cluster_options wanted) {
   made.hold_time = wanted.hold_time;
   made.members_min = wanted.members_min;
   made.zone = std::move(wanted.zone);
-  made.host = std::move(wanted.host);
+  made.machine = std::move(wanted.machine);
   return made;
 }
 

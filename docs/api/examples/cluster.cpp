@@ -83,9 +83,9 @@ TEST(ApiCluster, Options) {
   how.cluster.handover_time = 30s;
   how.cluster.spare_listen = "";  // this node replaces none
   // end
-  // example: cluster_options::zone, cluster_options::host
+  // example: cluster_options::zone, cluster_options::machine
   how.cluster.zone = "eu-west-1a";
-  how.cluster.host = "machine-7";  // the same for all nodes of this machine
+  how.cluster.machine = "machine-7";  // the same for all nodes of this machine
   // end
   how.cluster.join.clear();
   const server io(how);

@@ -124,7 +124,7 @@ struct cluster_options {
   /// Nodes without a zone count as one zone.
   std::string zone{};
   /// The name of this node's machine. Empty: the IP address at which the others reach the node.
-  std::string host{};
+  std::string machine{};
 
   friend bool operator==(const cluster_options&, const cluster_options&) = default;
 };
