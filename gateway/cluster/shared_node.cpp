@@ -28,12 +28,12 @@ constexpr duration start_time_max = seconds(60);
 constexpr duration last_messages_take = cluster::link_settings{}.reconnect_within;
 constexpr int unwell_exit_code = 70;  // EX_SOFTWARE
 
-struct all_hosts {
+struct all_nodes {
   std::mutex mutex;
   std::map<const lane_group*, std::weak_ptr<shared_node>> by_lanes;
 };
-all_hosts& hosts() {
-  static all_hosts all;
+all_nodes& shared_nodes() {
+  static all_nodes all;
   return all;
 }
 
@@ -71,27 +71,27 @@ net::checked<std::shared_ptr<shared_node>> shared_node::enter(
     const network_choice& network, std::shared_ptr<remote_actors> actors, listener tell) {
   auto common = how;
   common.scope.clear();
-  std::shared_ptr<shared_node> host;  // its destructor locks the mutex
-  const std::lock_guard lock(hosts().mutex);
+  std::shared_ptr<shared_node> entered;  // its destructor locks the mutex
+  const std::lock_guard lock(shared_nodes().mutex);
   const bool is_shared = !network.make_network;
-  if (is_shared) host = hosts().by_lanes[&lanes].lock();
-  if (host == nullptr || host->is_ending()) {
-    host = std::make_shared<shared_node>(lanes, common, network, std::move(actors));
-    if (is_shared) hosts().by_lanes[&lanes] = host;
+  if (is_shared) entered = shared_nodes().by_lanes[&lanes].lock();
+  if (entered == nullptr || entered->is_ending()) {
+    entered = std::make_shared<shared_node>(lanes, common, network, std::move(actors));
+    if (is_shared) shared_nodes().by_lanes[&lanes] = entered;
   }
-  if (host->options_ != common) {
+  if (entered->options_ != common) {
     return setup_error{
         "cluster: another server on this actor system has other options, and they share a node"};
   }
-  const std::lock_guard users_lock(host->mutex_);
-  const auto taken = std::any_of(host->users_.begin(), host->users_.end(),
+  const std::lock_guard users_lock(entered->mutex_);
+  const auto taken = std::any_of(entered->users_.begin(), entered->users_.end(),
                                  [&](const user& each) { return each.scope == scope; });
   if (taken) {
     return setup_error{
         fmt::format("cluster.scope: another server on this actor system has the scope {}", scope)};
   }
-  host->users_.push_back({scope, std::move(tell)});
-  return host;
+  entered->users_.push_back({scope, std::move(tell)});
+  return entered;
 }
 
 shared_node::shared_node(lane_group& lanes, cluster_options how, network_choice network,
@@ -103,10 +103,11 @@ shared_node::shared_node(lane_group& lanes, cluster_options how, network_choice 
       signals_(std::make_shared<node::node_signals>(link_settings_of(options_))) {}
 
 shared_node::~shared_node() {
-  const std::lock_guard lock(hosts().mutex);
-  const auto known = hosts().by_lanes.find(&lanes_);
-  // A new host may have taken the place.
-  if (known != hosts().by_lanes.end() && known->second.expired()) hosts().by_lanes.erase(known);
+  const std::lock_guard lock(shared_nodes().mutex);
+  const auto known = shared_nodes().by_lanes.find(&lanes_);
+  // A new node may have taken the place.
+  if (known != shared_nodes().by_lanes.end() && known->second.expired())
+    shared_nodes().by_lanes.erase(known);
 }
 
 // -- life -----------------------------------------------------------------------------------------

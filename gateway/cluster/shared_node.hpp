@@ -48,7 +48,7 @@ class shared_node final : private timer,
     std::function<void()> viewed;                // there is a newer view, see `latest`
   };
 
-  /// Takes part in the host of these lanes, and makes it if there is none. `scope` is that of
+  /// Takes part in the node of these lanes, and makes it if there is none. `scope` is that of
   /// the server. The first server's `actors` become those of the node.
   /// A server with `make_network` shares its node with no other.
   /// Errors: another server has the scope, or other options for the cluster.

@@ -11,7 +11,7 @@
 namespace gossamer {
 namespace {
 
-using revocation_host_ptr = std::shared_ptr<detail::revocation_driver>;
+using revocation_driver_ptr = std::shared_ptr<detail::revocation_driver>;
 using unconfirmed_nodes = outcome<std::vector<std::string>>;
 
 using revocation_keys = std::vector<std::string>;
@@ -39,7 +39,7 @@ task<unconfirmed_nodes> begin_revoking(detail::revocation_driver& driver,
   return detail::early_result<std::vector<std::string>>::wait(std::move(result));
 }
 
-task<unconfirmed_nodes> revoke_at(revocation_host_ptr driver, std::string user,
+task<unconfirmed_nodes> revoke_at(revocation_driver_ptr driver, std::string user,
                                   revocations::wall_time until) {
   const revocation_keys keys(1, user);
   if (const auto wrong = check_sizes("user", keys, revocation::user_bytes_max)) co_return *wrong;
@@ -49,7 +49,7 @@ task<unconfirmed_nodes> revoke_at(revocation_host_ptr driver, std::string user,
 
 /// Returns `convert(keys)` for the keys that are revoked.
 template <class T, class Convert>
-task<outcome<T>> covered_at(revocation_host_ptr driver, std::string user, revocation_keys keys,
+task<outcome<T>> covered_at(revocation_driver_ptr driver, std::string user, revocation_keys keys,
                             std::optional<double> iat, Convert convert) {
   auto known = driver->covered(user, keys, iat);
   if (!known) {

@@ -246,9 +246,9 @@ void add_flags(CLI::App& app, launch_options& to) {
   app.add_option("--start-time", to.start_time,
                  "milliseconds in which a node must be ready (60000)")
       ->check(CLI::Range(1, INT_MAX));
-  app.add_option("--leave-time", to.leave_time,
-                 "milliseconds after which a node that was told to end is killed (30000, or its "
-                 "drain and 25000)")
+  app.add_option(
+         "--leave-time", to.leave_time,
+         "milliseconds after which a node that was told to end is killed (its drain and 135000)")
       ->check(times);
   app.add_option("--watchdog", to.watchdog,
                  "milliseconds after which a silent node is killed; 0: never (30000)")

@@ -71,6 +71,7 @@ constexpr auto exit_code_entries = std::to_array<help_entry>({
     {"0", "The server has stopped after SIGTERM or SIGINT, or the command has succeeded."},
     {"1", "The server cannot start, or the command has failed or has found a problem."},
     {"2", "The arguments or the configuration are wrong."},
+    {"3", "The stop has lost last copies that no other member took."},
     {"70", "The node has ended itself, as --cluster-exit-when-unwell allows."},
     {"130", "gossamer bench was interrupted."},
 });
