@@ -88,9 +88,10 @@ struct log_head {
   [[nodiscard]] bool has(const position& at) const;
   /// The offset after which the last `count` entries begin.
   [[nodiscard]] std::uint64_t before_last(std::uint64_t count) const;
-  /// True if the `count` entries up to the offset `last` would include lost ones.
+  /// True if the `count` entries up to the offset `last` may include lost ones. Only the latest gap
+  /// is known, so all before it is in doubt.
   [[nodiscard]] bool spans_gap(std::uint64_t last, std::uint64_t count) const {
-    return gap > base && gap <= last + 1 && count > last + 1 - gap;
+    return gap > base && count + gap > last + 1;
   }
   /// True if entries are lost that a reader at this offset has not had. A position at 0 is a time,
   /// which `has` checks.

@@ -343,6 +343,9 @@ void shard_replication::on(const node_id& from, const update& m) {
   one.own = m.to;
   if (m.to.term != m.from.term) note_progress();
   if (m.to.term != m.from.term && m.to.term == m.term) one.partners = {from};
+  // The first write of a term shows that all its holders have the copy.
+  const auto& holders = placement_.holders_of(m.shard);
+  if (m.to.writes == 1 && holders.front() == from && !is_leaving_) one.partners = holders;
   if (m.to.term == 0) return store_.drop(m.shard);
   store_.apply(m.shard, m.data);
   driver_.send(from, confirmation{m.shard, m.term, m.to});

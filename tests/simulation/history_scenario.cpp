@@ -318,8 +318,13 @@ void history_scenario::split() {
 
 void history_scenario::read_all(logs_by_room& into) {
   for (const std::string& room : rooms_) {
-    const auto done = [&into, room](room_history::reply answer) {
-      if (answer.status == room_history::reply_status::ok) into[room] = std::move(answer.found);
+    const auto done = [this, &into, room](room_history::reply answer) {
+      const history_promises& promised = seen_->promised();
+      const bool may_lack =
+          !promised.is_lossless && (!promised.keeps_processes || promised.trims || promised.evicts);
+      if (answer.status == room_history::reply_status::ok ||
+          (may_lack && answer.status == room_history::reply_status::entries_removed))
+        into[room] = std::move(answer.found);
     };
     world_->visit(all().front()->boot().machine, [&](node& n) {
       static_cast<history_node&>(n).call(

@@ -87,6 +87,29 @@ TEST_F(Fleet, StartsAllNodesAndSaysWhenTheyAreUp) {
   EXPECT_EQ(core.nodes()[1].members, 3U);
 }
 
+TEST_F(Fleet, WaitsForANodeForAsLongAsItsCopiesArrive) {
+  take(core.begin(now));
+  ready(0);
+  ready(1);
+  for (int i = 0; i < 10; ++i) {
+    take(core.heard(2, "EXTEND_TIMEOUT_USEC=30000000\n", now));
+    pass(seconds(20));
+  }
+  EXPECT_EQ(state(2), phase::starting);
+  pass(seconds(11));
+  EXPECT_THAT(said, HasSubstr("c is not ready"));
+}
+
+TEST_F(Fleet, EndsARollAtANodeThatLosesLastCopies) {
+  begin();
+  take(core.roll(now));
+  take(core.heard(0, "X_GOSSAMER_LOST=1\n", now));
+  end(0, {exit_status::lost_copies});
+  ready(0);
+  EXPECT_THAT(orders_so_far(), ElementsAre("terminate a", "start a"));
+  EXPECT_THAT(said, HasSubstr("the roll stops: a has lost last copies"));
+}
+
 TEST_F(Fleet, EndsAllIfOneCannotStart) {
   take(core.begin(now));
   ready(0);

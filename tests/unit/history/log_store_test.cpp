@@ -247,6 +247,7 @@ TEST_F(HistoryStore, CountsAndMarksEntriesThatTheOtherBranchHasTrimmed) {
   EXPECT_TRUE(head.precedes_gap(2));
   EXPECT_FALSE(head.spans_gap(head.end, 10));
   EXPECT_TRUE(head.spans_gap(head.end, 11));
+  EXPECT_TRUE(head.spans_gap(1, 1));
 }
 
 TEST_F(HistoryStore, HasLostNothingOnceTheEarlierCopyReturns) {
