@@ -29,7 +29,7 @@ fail() {
   exit 1
 }
 
-mode=${1:---default}
+mode=${1---default}
 arguments_max=1
 case $mode in
   --default | --list | --quick | --full | --deploy) ;;
@@ -128,6 +128,7 @@ run() {
 # Runs the failed suites once more, one at a time. Those with these labels use no sockets, so they do not fail by chance.
 repeat_failed() {
   local names
+  rm -rf "build/$preset/flaky"
   mapfile -t names < <(summary --repeatable "${reports[@]}" | grep -xFf <(suites -LE '^(unit|actor|slow|tidy|corpus)$'))
   # Many failures have a common cause.
   ((${#names[@]} >= 1 && ${#names[@]} <= 5)) || return 0

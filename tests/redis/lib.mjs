@@ -1,5 +1,4 @@
 // What the tests of connections and messages share. Everything that they start ends after each test.
-import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,11 +6,12 @@ import { fileURLToPath } from 'node:url';
 import { releases } from '../clients/lib/deps.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { event, startProgram, startServer, until } from '../clients/lib/server.mjs';
+import { spawnCommand } from '../cluster/lib/launcher.mjs';
 import { Redis } from './redis.mjs';
 
 /** Runs a program to its end. */
 export async function run(command, args, env = {}) {
-  const child = spawn(command, args, { env: { ...process.env, ...env }, stdio: ['ignore', 'ignore', 'pipe'], timeout: 60_000 });
+  const child = spawnCommand(command, args, { env: { ...process.env, ...env }, stdio: ['ignore', 'ignore', 'pipe'], timeout: 60_000 });
   let errors = '';
   child.stderr.on('data', (chunk) => { errors += chunk; });
   const code = await new Promise((resolve) => { child.once('close', resolve); });

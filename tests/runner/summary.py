@@ -37,7 +37,10 @@ CAUSES = [(re.compile(pattern), following) for pattern, following in (
 )]
 SANITIZER_SUMMARY = re.compile(r"SUMMARY: \w+Sanitizer")
 # A crash, a sanitizer's report or a checker's violation is a fault of the product, however rarely it shows.
-FINAL = re.compile(r"\b(crash|violation): |\w+Sanitizer|: runtime error: |terminate called|Segmentation fault|core dumped")
+FINAL = re.compile(r"\b(crash|violation): |\w+Sanitizer|: runtime error: |terminate called|Segmentation fault|core dumped"
+                   r"|\d+ (Aborted|Bus error|Illegal instruction)|exits with -(4|6|7|8|11)\b")
+# These lines fail a suite whatever its exit code is.
+FAULT_LINE = re.compile(r"^(# )?((crash|violation): |==\d+==ERROR: \w+Sanitizer)", re.MULTILINE)
 SLOWEST_COUNT = 10
 EXCERPT_LINES_MAX = 16
 LAST_LINES = 5
@@ -79,7 +82,7 @@ def outcomes_of(suite):
         return
     skips = skips_in(output)
     yield from (("skipped", case) for case in skips)
-    if suite.get("status") != "run":
+    if suite.get("status") != "run" or FAULT_LINE.search(output):
         yield "failed", "\n  | ".join(["see its output above", *excerpt_of(output)])
     elif not NO_CASE.search(output):
         yield "passed", ""

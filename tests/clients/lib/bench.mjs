@@ -1,14 +1,14 @@
 // `gossamer bench`, and a server of Node's socket.io for it, which may have planted faults.
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import http from 'node:http';
 import https from 'node:https';
 import { Server } from 'socket.io';
+import { spawnCommand } from '../../cluster/lib/launcher.mjs';
 
 /** Starts it. `done` gives { code, stdout, stderr }. `before` is a command that runs it. */
 export function startBench(args, before = []) {
   const [program, ...rest] = [...before, process.env.GOSSAMER_BIN, 'bench', ...args.map(String)];
-  const child = spawn(program, rest, { stdio: ['ignore', 'pipe', 'pipe'], timeout: 120_000, killSignal: 'SIGKILL' });
+  const child = spawnCommand(program, rest, { stdio: ['ignore', 'pipe', 'pipe'], timeout: 120_000, killSignal: 'SIGKILL' });
   const output = { stdout: '', stderr: '' };
   for (const name of Object.keys(output)) child[name].on('data', (part) => { output[name] += part; });
   return { child, output, done: once(child, 'close').then(([code]) => ({ code, ...output })) };

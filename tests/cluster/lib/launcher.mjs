@@ -107,6 +107,16 @@ function reportCrash(who, report) {
   console.error(`crash: ${who}: ${report}`);
 }
 
+/** As `spawn`, for a command of the program whose stderr is a pipe. Its crash fails the suite. */
+export function spawnCommand(file, args, options) {
+  const child = spawn(file, args, options);
+  let errors = '';
+  child.stderr.on('data', (part) => { errors += part; });
+  return child.on('close', (_, signal) => {
+    if (crash_signals.includes(signal) || crash_line.test(errors)) reportCrash(file, `${signal ?? ''} ${errors}`);
+  });
+}
+
 /** The number of the signal that has ended a child which Node.js has not reaped yet, or 0. */
 function fatalSignalOf(pid) {
   try {

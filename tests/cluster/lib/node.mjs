@@ -1,9 +1,8 @@
 // One conformance server as a cluster node: its process, its log, and what an operator can ask it.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
-import { Process, get, seriesIn } from './launcher.mjs';
+import { Process, get, seriesIn, spawnCommand } from './launcher.mjs';
 import { patience_ms, waitFor } from './wait.mjs';
 
 // The nodes are detached, so they do not get the signals of the terminal. The exit of this process kills them.
@@ -54,7 +53,7 @@ export class Node extends Process {
   /** Runs a command of the `gossamer` program for this node. Returns { code, output }. */
   async command(args, input = '') {
     const target = ['--node', this.name, '--dir', this.folder];
-    const child = spawn(process.env.GOSSAMER_PROGRAM, [...args, ...target], { timeout: patience_ms });
+    const child = spawnCommand(process.env.GOSSAMER_PROGRAM, [...args, ...target], { timeout: patience_ms });
     child.stdin.on('error', () => {}).end(input); // most commands do not read it
     const [out, errors, [code]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
     return { code, output: out + errors };
