@@ -52,7 +52,7 @@ list_needs() {
 system="this Linux"
 if [[ -r $root/etc/os-release ]]; then
   # shellcheck source=/dev/null
-  system=$(. "$root/etc/os-release" && echo "${ID:-linux}${VERSION_ID:+ $VERSION_ID}")
+  system=$(. "$root/etc/os-release" && echo "${ID:-linux}${VERSION_ID:+ $VERSION_ID}") || system=linux
 fi
 case $system in
   "debian 12") boost=1.81 clang=14 chromium=chromium ;;

@@ -95,8 +95,11 @@ cat > "$top/README" << END
 $version, a Socket.IO server and cluster
 
     bin/gossamer cluster --nodes 3    serves a chat at http://localhost:3000
+    bin/gossamer --app backend        is the gateway for your web application
+    man -l share/man/man1/gossamer.1
     bin/gossamer --help
 
+To upgrade, put the new folder at the same path, and send SIGHUP to the process of "gossamer cluster".
 You can move this folder anywhere, and make a symbolic link to bin/gossamer.
 The system must have glibc $(newest GLIBC) or later, and a libstdc++ with GLIBCXX_$(newest GLIBCXX).
 
