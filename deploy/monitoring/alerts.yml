@@ -46,7 +46,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has lost calls to entities of the type {{ $labels.type }}"
-          description: "Two nodes ran one entity, as in a partition. The log names the key; see docs/entities.md."
+          description: "Two nodes ran one entity, as in a partition. The log names the key; see needs_quorum in docs/entities.md."
       - alert: GossamerEntitiesUnderreplicated
         expr: gossamer_entity_shards_underreplicated > 0
         for: 5m
@@ -61,12 +61,37 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has shards of room history that lack copies"
           description: "A crash may lose their rooms. Run at least history_copies nodes, and check their links."
+      - alert: GossamerEntitiesConfined
+        expr: gossamer_entity_shards_confined > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has entities of the type {{ $labels.type }} whose copies are all on one host"
+          description: "The loss of that host loses them. Finish the upgrade, and check that nodes on other hosts have the type."
+      - alert: GossamerHistoryConfined
+        expr: gossamer_history_shards_confined > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has shards of room history whose copies are all on one host"
+          description: "The loss of that host loses them. Finish the upgrade, and check that nodes on other hosts have the history."
+      # A new node may count a loss before its first scrape, which shows no increase.
+      - alert: GossamerEntitiesLost
+        expr: >-
+          increase(gossamer_entity_shards_emptied_total[5m]) > 0
+          or (gossamer_entity_shards_emptied_total > 0 and on (job, instance) time() - process_start_time_seconds < 300)
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has lost entities of the type {{ $labels.type }}"
+          description: "No copy of a shard was reachable, so it began empty. Look for failed or cut-off nodes; see docs/entities.md."
       - alert: GossamerHistoryLost
-        expr: increase(gossamer_history_lost_total[5m]) > 0 or increase(gossamer_history_shards_emptied_total[5m]) > 0
+        expr: >-
+          increase(gossamer_history_lost_total[5m]) > 0 or increase(gossamer_history_shards_emptied_total[5m]) > 0
+          or (gossamer_history_shards_emptied_total > 0 and on (job, instance) time() - process_start_time_seconds < 300)
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has lost entries of room history"
-          description: "Both sides of a partition published to one room, or no copy was reachable; see docs/history.md."
+          description: "No copy of a shard was reachable, or entries were too old to merge after a partition; see docs/history.md."
       - alert: GossamerLinkMissing
         expr: gossamer_link_open == 0
         for: 1m

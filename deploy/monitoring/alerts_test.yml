@@ -92,7 +92,7 @@ tests:
           - exp_labels: {severity: warning, job: gossamer, instance: bad, type: doc}
             exp_annotations:
               summary: "bad has lost calls to entities of the type doc"
-              description: "Two nodes ran one entity, as in a partition. The log names the key; see docs/entities.md."
+              description: "Two nodes ran one entity, as in a partition. The log names the key; see needs_quorum in docs/entities.md."
   - interval: 1m
     input_series:
       - {series: 'gossamer_link_open{job="gossamer", instance="bad", peer="b"}', values: 1x5 0x15}
@@ -233,7 +233,63 @@ tests:
           - exp_labels: {severity: critical, job: gossamer, instance: bad}
             exp_annotations:
               summary: "bad has lost entries of room history"
-              description: "Both sides of a partition published to one room, or no copy was reachable; see docs/history.md."
+              description: "No copy of a shard was reachable, or entries were too old to merge after a partition; see docs/history.md."
+  # The good node's shards are confined only during an upgrade.
+  - interval: 1m
+    input_series:
+      - {series: 'gossamer_entity_shards_confined{job="gossamer", instance="bad", type="doc"}', values: 0x5 20x25}
+      - {series: 'gossamer_entity_shards_confined{job="gossamer", instance="good", type="doc"}', values: 0x15 20x10 0x4}
+      - {series: 'gossamer_history_shards_confined{job="gossamer", instance="bad"}', values: 0x5 20x25}
+      - {series: 'gossamer_history_shards_confined{job="gossamer", instance="good"}', values: 0x15 20x10 0x4}
+    alert_rule_test:
+      - eval_time: 25m
+        alertname: GossamerEntitiesConfined
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossamer, instance: bad, type: doc}
+            exp_annotations:
+              summary: "bad has entities of the type doc whose copies are all on one host"
+              description: "The loss of that host loses them. Finish the upgrade, and check that nodes on other hosts have the type."
+      - eval_time: 25m
+        alertname: GossamerHistoryConfined
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossamer, instance: bad}
+            exp_annotations:
+              summary: "bad has shards of room history whose copies are all on one host"
+              description: "The loss of that host loses them. Finish the upgrade, and check that nodes on other hosts have the history."
+  # The new node has counted its loss before its first scrape. The good node did so long ago.
+  - interval: 1m
+    input_series:
+      - {series: 'process_start_time_seconds{job="gossamer", instance="new"}', values: _x13 770x7}
+      - {series: 'process_start_time_seconds{job="gossamer", instance="good"}', values: 0x20}
+      - {series: 'gossamer_entity_shards_emptied_total{job="gossamer", instance="bad", type="doc"}', values: 0x12 3x8}
+      - {series: 'gossamer_entity_shards_emptied_total{job="gossamer", instance="new", type="doc"}', values: _x13 3x7}
+      - {series: 'gossamer_entity_shards_emptied_total{job="gossamer", instance="good", type="doc"}', values: 3x20}
+      - {series: 'gossamer_history_shards_emptied_total{job="gossamer", instance="bad"}', values: 0x12 3x8}
+      - {series: 'gossamer_history_shards_emptied_total{job="gossamer", instance="new"}', values: _x13 3x7}
+      - {series: 'gossamer_history_shards_emptied_total{job="gossamer", instance="good"}', values: 3x20}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerEntitiesLost
+        exp_alerts:
+          - exp_labels: {severity: critical, job: gossamer, instance: bad, type: doc}
+            exp_annotations:
+              summary: "bad has lost entities of the type doc"
+              description: "No copy of a shard was reachable, so it began empty. Look for failed or cut-off nodes; see docs/entities.md."
+          - exp_labels: {severity: critical, job: gossamer, instance: new, type: doc}
+            exp_annotations:
+              summary: "new has lost entities of the type doc"
+              description: "No copy of a shard was reachable, so it began empty. Look for failed or cut-off nodes; see docs/entities.md."
+      - eval_time: 15m
+        alertname: GossamerHistoryLost
+        exp_alerts:
+          - exp_labels: {severity: critical, job: gossamer, instance: bad}
+            exp_annotations:
+              summary: "bad has lost entries of room history"
+              description: "No copy of a shard was reachable, or entries were too old to merge after a partition; see docs/history.md."
+          - exp_labels: {severity: critical, job: gossamer, instance: new}
+            exp_annotations:
+              summary: "new has lost entries of room history"
+              description: "No copy of a shard was reachable, or entries were too old to merge after a partition; see docs/history.md."
   # The good node's clock is wrong only briefly, and its losses are long past.
   - interval: 1m
     input_series:
