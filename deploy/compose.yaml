@@ -21,7 +21,7 @@ x-node: &node
   secrets: [admin_ui_password]
   tmpfs: [/tmp]  # for the control socket of `gossamer members`
   ulimits: {nofile: 65536}
-  stop_grace_period: 20s  # the drain, and 15 s to leave the cluster
+  stop_grace_period: 145s  # This covers the drain, 120 s of handover, 15 s to leave the cluster, and a backend's last hooks.
 
 x-options: &options
   GOSSAMER_CLUSTER_JOIN: node1,node2,node3

@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
 # Runs on a host of the cluster; lib.sh sends it there.
 #
-#   agent.sh up PROGRAM FLAGS...   starts `PROGRAM cluster FLAGS...` and waits until its nodes are up
+#   agent.sh up PROGRAM FLAGS...   starts `PROGRAM cluster FLAGS...` and waits until its nodes are ready
 #   agent.sh status                the process, and what its nodes say
 #   agent.sh roll                  replaces the nodes one by one
 #   agent.sh down                  ends them
+#
+# roll and down exit with 3 if a node has lost last copies in its stop.
 #
 # All is in ~/.local/state/gossamer: the log, the pid, the secret, the revoked users and the nodes' control sockets.
 set -euo pipefail
@@ -14,7 +16,10 @@ state=${XDG_STATE_HOME:-$HOME/.local/state}/gossamer
 log=$state/log
 start_time=90
 roll_time=600
-end_time=165  # covers a drain_delay of 120 s
+end_time=275  # This covers a drain_delay of 120 s and the longest handover.
+step_time=720  # This covers a node that receives its copies for 10 minutes.
+# The supervisor logs these words at each step of a start or a roll. It gives up by itself on a node that makes no progress.
+steps='has not said yet that it is ready\| is up\|the old nodes drain'
 
 pid_of() {
   local pid
@@ -25,18 +30,27 @@ pid_of() {
 }
 
 # wait_for SECONDS OFFSET GOOD BAD RUNS...: 0 if the log has GOOD after the offset, 1 if it has BAD, or the time is over, or the
-# command RUNS fails because the process has ended
+# command RUNS fails because the process has ended. Each step of the supervisor extends the time.
 wait_for() {
-  local until=$((SECONDS + $1)) news
+  local until=$((SECONDS + $1)) news count seen=0
   while [[ $SECONDS -lt $until ]]; do
     news=$(tail -c "+$(($2 + 1))" "$log")
     if grep -q "$3" <<< "$news"; then return 0; fi
     if grep -q "$4" <<< "$news" || ! "${@:5}" &> /dev/null; then break; fi
+    count=$(grep -c "$steps" <<< "$news") || true
+    if ((count > seen)); then seen=$count until=$((SECONDS + step_time)); fi
     sleep 0.2
   done
   tail -n 5 "$log" >&2
   echo "the log is $log" >&2
   return 1
+}
+
+# exit_on_loss OFFSET: shows the losses that the log has after the offset, and exits with 3 if there are any. It reads the nodes' own
+# lines too, because a supervisor of 0.4 does not notice a loss.
+exit_on_loss() {
+  tail -c "+$(($1 + 1))" "$log" | grep -a 'this stop loses the last copies\|has lost last copies' >&2 || return 0
+  exit 3
 }
 
 case ${1:?} in
@@ -71,11 +85,15 @@ case ${1:?} in
     (umask 077 && printf '%s\n' "$secret" > "$state/secret")  # it may have changed
     before=$(stat -c %s "$log")
     kill -HUP "$pid"
-    wait_for "$roll_time" "$before" 'all nodes were replaced' 'the roll stops\|no roll' pid_of
+    code=0
+    ending=$(wait_for "$roll_time" "$before" 'all nodes were replaced' 'the roll stops\|no roll' pid_of 2>&1) || code=1
+    exit_on_loss "$before"
+    ((code == 0)) || { echo "$ending" >&2; exit 1; }
     tail -c "+$((before + 1))" "$log" | grep 'all nodes were replaced'
     ;;
   down)
     pid=$(pid_of) || { echo "was down already"; exit 0; }
+    before=$(stat -c %s "$log") || before=0  # A missing log must not prevent the stop.
     kill -TERM "$pid"
     for ((i = 0; i < end_time * 5; ++i)); do
       pid_of > /dev/null || break
@@ -88,5 +106,6 @@ case ${1:?} in
       echo "down"
     fi
     rm -f "$state/pid"
+    exit_on_loss "$before"
     ;;
 esac

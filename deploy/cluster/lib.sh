@@ -11,6 +11,8 @@ die() {
   exit 1
 }
 
+lost_copies=3  # The program, agent.sh and these scripts exit with this code after a stop that has lost last copies.
+
 # The columns of the inventory, one array for each.
 known="host address port nodes cluster-port spare-port ops-host ops-port role program flags"
 host=() address=() port=() nodes=() cluster_port=() spare_port=() ops_host=() ops_port=() role=() program=() flags=()

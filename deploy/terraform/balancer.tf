@@ -48,7 +48,7 @@ resource "aws_lb_target_group" "nodes" {
 
     content {
       enable_unhealthy_connection_termination = false
-      unhealthy_draining_interval             = local.stop_timeout
+      unhealthy_draining_interval             = local.drain_timeout
     }
   }
 

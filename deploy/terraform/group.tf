@@ -182,7 +182,8 @@ resource "aws_autoscaling_group" "nodes" {
     }
   }
 
-  # It must exist before the first instance. A change here replaces the group, so it depends on no variable.
+  # It must exist before the first instance. A change here replaces the group, so it depends on no variable. An instance
+  # extends the timeout while its node receives copies.
   initial_lifecycle_hook {
     name                 = local.launch_hook
     lifecycle_transition = "autoscaling:EC2_INSTANCE_LAUNCHING"

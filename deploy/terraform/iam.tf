@@ -47,7 +47,7 @@ resource "aws_iam_role_policy" "node" {
         {
           Sid      = "CompleteHooks"
           Effect   = "Allow"
-          Action   = ["autoscaling:CompleteLifecycleAction"]
+          Action   = ["autoscaling:CompleteLifecycleAction", "autoscaling:RecordLifecycleActionHeartbeat"]
           Resource = ["arn:${local.partition}:autoscaling:${local.scope}:autoScalingGroup:*:autoScalingGroupName/${var.name}"]
         },
         {

@@ -148,7 +148,7 @@ class Chart(Deployed):
             pod, config = self.render(values=values)
             self.assertNotIn('backend', json.dumps(pod) + config)
             self.assertIn('web_dir', config)
-            self.assertEqual(pod['terminationGracePeriodSeconds'], 45)
+            self.assertEqual(pod['terminationGracePeriodSeconds'], 165)
 
     def test_only_the_chats_page_is_dropped(self):
         config = self.render('--set', ANONYMOUS)[1]
@@ -156,8 +156,24 @@ class Chart(Deployed):
         self.assertIn('web_dir = "/srv"', self.render('--set', f'{ANONYMOUS},config.web_dir=/srv')[1])
 
     def test_the_grace_period_outwaits_the_hooks(self):
-        for values, seconds in (('', 50), ('config: {hook_timeout: 20001}', 66), ('config: {hook_timeout: 2000000}', 2045)):
+        for values, seconds in (('', 170), ('config: {hook_timeout: 20001}', 186), ('config: {hook_timeout: 2000000}', 2165)):
             self.assertEqual(self.render('--set', ANONYMOUS, values=values)[0]['terminationGracePeriodSeconds'], seconds)
+
+    def test_the_grace_period_outwaits_a_longer_handover(self):
+        variable = 'env: [{name: GOSSAMER_CLUSTER_HANDOVER_TIME, %s}]'
+        for values, seconds in (('config: {cluster_handover_time: 30000}', 165),
+                                ('config: {cluster_handover_time: 2000001}', 2046),
+                                (variable % 'value: "200000"', 245),
+                                (variable % 'valueFrom: {secretKeyRef: {name: a, key: b}}', 165)):
+            self.assertEqual(self.render(values=values)[0]['terminationGracePeriodSeconds'], seconds, values)
+
+    def test_the_machine_is_the_kubernetes_node_unless_the_user_names_it(self):
+        node = [{'fieldRef': {'fieldPath': 'spec.nodeName'}}]
+        for values, sources in (('', node), ('config: null', node), ('config: {cluster_machine: rack1}', []),
+                                ('env: [{name: GOSSAMER_CLUSTER_MACHINE, value: rack1}]', [None])):
+            variables = self.render(values=values)[0]['containers'][0]['env']
+            found = [one.get('valueFrom') for one in variables if one['name'] == 'GOSSAMER_CLUSTER_MACHINE']
+            self.assertEqual(found, sources, values)
 
     def test_secrets_may_come_by_other_ways(self):
         for setting in ('envFrom[0].secretRef.name=mine', 'config.auth_secret_file=/vault/auth',
@@ -220,7 +236,7 @@ class Module(Deployed):
         # Only the steps of boot.py that write files, in a temporary folder. boot_test.py runs all of them under systemd.
         fake, aws, boot = map(importlib.import_module, ('fake_aws', 'aws', 'boot'))
         (told,) = [json.loads(line) for line in self.user_data().splitlines() if line.startswith('{"command":')]
-        self.assertEqual(told['settings']['STOP_TIMEOUT_S'], '95')
+        self.assertEqual(told['settings']['STOP_TIMEOUT_S'], '215')
         cloud = fake.Cloud('127.0.0.1')
         self.addCleanup(cloud.close)
         cloud.instances['127.0.0.1'] = fake.Instance('i-1', '127.0.0.1')
@@ -234,7 +250,7 @@ class Module(Deployed):
         credentials.mkdir()
         with mock.patch.dict(os.environ, {'PATH': os.environ['PATH'], **cloud.environment}, clear=True), \
                 mock.patch.object(aws, 'SETTINGS', settings), \
-                mock.patch.multiple(boot, SETTINGS=settings, UNITS=units, run=mock.Mock()):
+                mock.patch.multiple(boot, SETTINGS=settings, UNITS=units, run=mock.Mock(return_value='')):
             boot.install_units(told['settings'])
             boot.configure_node(aws.Aws(10), told['command'], told['config'], told['environment'])
         self.assertEqual(cloud.mistakes, [])

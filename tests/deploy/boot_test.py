@@ -37,6 +37,12 @@ ODD = '''a "b" 'c' $HOME ${x} $(false) `false` %h %{y} \\n \\ <é> 😀'''
 CONFIG = f'\ufeffping_interval = 12345\r\n# {ODD}\ncookie_name = """\nio"""\nredis_key = """\\\nEND_OF_GOSSAMER_INPUT"""'
 LAUNCHED, TERMINATED = ('launch', 'CONTINUE', 200), ('terminate', 'CONTINUE', None)
 USER_DATA_UNIT = '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/var/lib/user-data\n'  # as cloud-final.service
+# This program treats the zone as release 0.4 does.
+OLD_PROGRAM = """#!/bin/sh
+[ "$1" != --help ] || exec echo --cluster-name
+[ -z "$GOSSAMER_CLUSTER_ZONE" ] || exit 2
+exec /usr/bin/gossamer
+"""
 cluster = []
 
 
@@ -88,7 +94,7 @@ class Machine(units.Host):
 
     def __init__(self):
         number = len(cloud.instances) + 1
-        self.instance = fake.Instance(f'i-{number:017x}', f'10.0.0.{number}')
+        self.instance = fake.Instance(f'i-{number:017x}', f'10.0.0.{number}', fake.REGION + 'abc'[number % 3])
         self.url = f'http://{self.instance.address}:{CLIENT_PORT}'
         cloud.instances[self.instance.address] = self.instance
         self.root, changes, work = (folder / f'{name}{number}' for name in ('host', 'changes', 'work'))
@@ -215,6 +221,10 @@ class Cluster(Case):
             self.assertTrue(cluster[0].curl(path, '--fail', port=CLIENT_PORT))
         self.assertNotIn('GOSSAMER_WEB_DIR', cluster[2].process('environ'))
 
+    def test_pass_the_availability_zone(self):
+        for one in cluster:
+            self.assertIn(f'GOSSAMER_CLUSTER_ZONE={one.instance.zone}', one.process('environ').split('\0'))
+
     def test_serve_no_admin_ui_without_a_password(self):
         self.assertEqual(ask(f'{cluster[0].address}:{fake.OPS_PORT}', '/admin/')[0], 404)
 
@@ -325,6 +335,35 @@ class Ends(Case):
         for machine in (first, second):
             self.assert_completes(machine)
 
+    def test_pass_no_zone_to_an_old_program_or_over_that_of_the_user(self):
+        for changes in ({'command': ['/opt/gossamer']}, {'config': '\ufeff"cluster_zone" = "mine"\n'}):
+            machine = self.machine()
+            machine.write('/opt/gossamer', OLD_PROGRAM, 0o755)
+            self.assertEqual(machine.run_user_data(render(LATE_ARRIVALS_S='0', **changes)), 0, machine.log())
+            self.assertNotIn('GOSSAMER_CLUSTER_ZONE', machine.process('environ'))
+            machine.instance.lifecycle = 'Terminated'
+            self.assert_completes(machine)
+            self.assertNotIn('lost last copies', machine.log())
+
+    def test_extend_the_boot_while_copies_arrive_and_report_their_loss(self):
+        machine, heartbeat = self.machine(), 'RecordLifecycleActionHeartbeat'
+        machine.write('/opt/node.py', (HERE / 'fake_node.py').read_text())
+        machine.instance.faults = {heartbeat: [fake.THROTTLED]}
+        text, ready_s = render(['python3', '/opt/node.py', '/opt/arrived', cluster[0].instance.id], LATE_ARRIVALS_S='0'), 15
+        for name, seconds in (('READY_S', ready_s), ('HEARTBEAT_S', 1)):
+            text, count = re.subn(rf'(?m)^{name} = \d+', f'{name} = {seconds}', text)
+            self.assertEqual(count, 1)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            boot = pool.submit(machine.run_user_data, text)
+            until(lambda: boot.done() or machine.instance.calls.count(heartbeat) > ready_s + 2, machine.log)
+            self.assertEqual(machine.instance.hooks, [], machine.log())
+            machine.write('/opt/arrived', '')
+            self.assertEqual(boot.result(), 0, machine.log())
+        machine.instance.lifecycle = 'Terminated'
+        self.assert_completes(machine)
+        self.assertIn('the node has stopped, and has lost last copies', machine.log())
+        self.assertEqual([machine.show(name, NODE) for name in ('ActiveState', 'NRestarts')], ['failed', '0'])
+
     def test_run_and_drain_a_program_of_the_user(self):
         cloud.objects['/bucket/game.deb'] = package = own_package()
         machine = self.machine()
@@ -332,6 +371,7 @@ class Ends(Case):
                       SERVE_CHAT='false', LATE_ARRIVALS_S='0')
         self.assertEqual(machine.run_user_data(text), 0, machine.log())
         self.assertFalse((machine.root / 'usr/bin/gossamer').exists())
+        self.assertIn('GOSSAMER_CLUSTER_ZONE=', machine.process('environ'))
         until(lambda: machine.instance.id in cluster[0].linked(), machine.log)
         clients = self.hold(machine, 20)
         machine.instance.lifecycle = 'Terminated'

@@ -1,4 +1,4 @@
-"""The metadata service and the six AWS calls that an instance may use. An instance is known by the address of its requests.
+"""The metadata service and the seven AWS calls that an instance may use. An instance is known by the address of its requests.
 
 Metadata needs a token, and each call a signature by the instance's own role, which botocore checks. Requests that AWS would
 refuse are also noted in `mistakes`.
@@ -23,7 +23,8 @@ REGION, GROUP, CLUSTER = 'eu-west-1', 'chat group', 'chat'
 TARGET_GROUPS = [f'arn:aws:elasticloadbalancing:{REGION}:123456789012:targetgroup/{name}/0123' for name in ('a', 'b')]
 OPS_PORT = 9500
 ACTIONS = {'DescribeInstances': ('ec2', '2016-11-15'), 'DescribeTargetHealth': ('elasticloadbalancing', '2015-12-01'),
-           'CompleteLifecycleAction': ('autoscaling', '2011-01-01'), 'PutMetricData': ('monitoring', '2010-08-01')}
+           'CompleteLifecycleAction': ('autoscaling', '2011-01-01'), 'PutMetricData': ('monitoring', '2010-08-01'),
+           'RecordLifecycleActionHeartbeat': ('autoscaling', '2011-01-01')}
 
 
 def error(status, code, message=''):
@@ -38,6 +39,7 @@ NO_HOOK_YET = error(400, 'ValidationError', 'No active Lifecycle Action found wi
 class Instance:
     id: str
     address: str
+    zone: str = f'{REGION}a'
     running: bool = True
     lifecycle: str = 'InService'
     spot_notice: bool = False
@@ -117,6 +119,7 @@ class Cloud:
         text = {
             'instance-id': instance.id,
             'local-ipv4': instance.address,
+            'placement/availability-zone': instance.zone,
             'iam/security-credentials/': 'node',
             'iam/security-credentials/node':
                 json.dumps({'AccessKeyId': role.access_key, 'SecretAccessKey': role.secret_key, 'Token': role.token}),
@@ -179,6 +182,11 @@ class Cloud:
     def complete_lifecycle_action(self, instance, form):
         assert (form['AutoScalingGroupName'], form['InstanceId']) == (GROUP, instance.id)
         instance.hooks.append((form['LifecycleHookName'], form['LifecycleActionResult'], instance.readiness()))
+        return ''
+
+    def record_lifecycle_action_heartbeat(self, instance, form):
+        assert form == {'AutoScalingGroupName': GROUP, 'InstanceId': instance.id, 'LifecycleHookName': 'launch'}
+        assert not instance.hooks, 'the hook is over'
         return ''
 
     def put_metric_data(self, instance, form):

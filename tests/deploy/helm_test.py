@@ -152,14 +152,14 @@ class Values(Case):
             text = tool("helm", "template", CHART, "--show-only=templates/deployment.yaml", "-f", "-", given=values)
             self.assertNotRegex(text, "initContainers|bash")
 
-    def test_the_grace_period_and_liveness_outwait_the_drain(self):
+    def test_the_grace_period_and_liveness_outwait_the_drain_and_the_handover(self):
         for delay, drain in ((0, 0), (10, 20), (7, 7200)):
             text = tool("helm", "template", CHART, "-f", "-", given={"drain": {"delaySeconds": delay, "timeSeconds": drain}})
             self.assertIn(f'GOSSAMER_DRAIN_DELAY, value: "{delay * 1000}"', text)
             self.assertIn(f'GOSSAMER_DRAIN_TIME, value: "{drain * 1000}"', text)
-            self.assertIn(f"terminationGracePeriodSeconds: {delay + drain + 15}\n", text)
+            self.assertIn(f"terminationGracePeriodSeconds: {delay + drain + 120 + 15}\n", text)
             period, failures = re.search(r"livenessProbe:.*?periodSeconds: (\d+).*?failureThreshold: (\d+)", text, re.S).groups()
-            self.assertGreaterEqual(int(period) * (int(failures) - 1), delay + drain + 15)
+            self.assertGreaterEqual(int(period) * (int(failures) - 1), delay + drain + 120 + 15)
 
 
 class Releases(Case):
@@ -333,7 +333,7 @@ class Releases(Case):
         """Pods that are not alone share the test's network, so they listen on their own address instead of on all."""
         add_address(address)
         spec, (container,) = pod["spec"], pod["spec"][kind]
-        fields = {"status.podIP": address, "metadata.name": pod["metadata"]["name"]}
+        fields = {"status.podIP": address, "metadata.name": pod["metadata"]["name"], "spec.nodeName": "machine1.example"}
         variables = {one["name"]: one.get("value") or self.value_from(one["valueFrom"], fields) for one in container["env"]}
         if not alone:
             variables = {name: value.replace("[::]", address) for name, value in variables.items()}

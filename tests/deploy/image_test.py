@@ -256,7 +256,8 @@ class Compose(Case):
             self.assertRegex(get(at[name], 9464, "/metrics")[1], r"\ngossamer_cluster_forwarded_requests_total\{.*\} [1-9]")
 
         nodes[0].terminate()
-        self.assertEqual(nodes[0].exit_code(int(services["node1"]["stop_grace_period"].removesuffix("s"))), 0)
+        minutes, seconds = map(int, services["node1"]["stop_grace_period"].removesuffix("s").split("m"))
+        self.assertEqual(nodes[0].exit_code(60 * minutes + seconds), 0)
         self.assertEqual(chat(url), 3)
 
 

@@ -26,6 +26,7 @@ def default_values():
 
 
 OPTIONS = dict(find(r"^\| `(\w+)` \| `(.*?)` \|", read("docs/reference/options.md")))
+HANDOVER_S = int(find(r"handover_max\{(\d+)'000\}", read("runtime/base/timeouts.hpp"))[0])
 DOCKERFILE = read("deploy/Dockerfile")
 COMPOSE = read("deploy/compose.yaml")
 DEPLOYMENT = read(f"{CHART}/templates/deployment.yaml")
@@ -81,9 +82,12 @@ class Containers(unittest.TestCase):
         self.assertEqual(find(rf'^  {secret}: \{{file: "\$\{{(\w+):-', COMPOSE), [variable])
         self.assertIn(f"| `{variable}` |", read("docs/containers.md"))
 
-    def test_compose_outwaits_the_drain(self):
+    def test_compose_outwaits_the_drain_and_the_handover(self):
         (drain,), (grace,) = find(r'GOSSAMER_DRAIN_TIME: "(\d+)"', COMPOSE), find(r"stop_grace_period: (\d+)s", COMPOSE)
-        self.assertGreaterEqual(int(grace), int(drain) / 1000 + 15)
+        self.assertGreaterEqual(int(grace), int(drain) / 1000 + HANDOVER_S + 15 + int(OPTIONS["hook_timeout"]) / 1000)
+
+    def test_the_chart_knows_the_longest_handover(self):
+        self.assertEqual(find(r"\{\{ max (\d+) ", read(f"{CHART}/templates/_helpers.tpl")), [str(HANDOVER_S)])
 
     def test_a_failing_update_of_the_package_lists_ends_no_script(self):
         scripts = [*(REPOSITORY / "deploy").rglob("*.sh"), *(REPOSITORY / "tests/deploy").glob("*.sh"), "deploy/Dockerfile"]
@@ -103,8 +107,8 @@ class Containers(unittest.TestCase):
 
     def test_the_schema_refuses_options_that_the_chart_sets(self):
         refused = {option for option, rule in SCHEMA["config"]["properties"].items() if rule is False}
-        self.assertEqual(SET_BY_CHART - refused, {"config"})
-        self.assertEqual(SCHEMA["env"]["items"]["properties"]["name"]["not"]["enum"], VARIABLES)
+        self.assertEqual(SET_BY_CHART - refused, {"config", "cluster_machine"})  # The chart gives way to the user's value.
+        self.assertEqual(SCHEMA["env"]["items"]["properties"]["name"]["not"]["enum"] + ["GOSSAMER_CLUSTER_MACHINE"], VARIABLES)
 
 
 if __name__ == "__main__":

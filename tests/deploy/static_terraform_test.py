@@ -91,6 +91,12 @@ class StaticTerraform(unittest.TestCase):
         times = [int(re.search(rf"\b{name} *= *(\d+)", files)[1]) for name in names]
         self.assertEqual(times, sorted(set(times)))
 
+    def test_the_module_knows_the_programs_longest_handover_and_its_reason_to_be_unready(self):
+        seconds = re.search(r"handover_max\{(\d+)'000\}", text(ROOT / "runtime/base", "timeouts.hpp"))[1]
+        self.assertRegex(text(MODULE, "timing.tf"), rf"handover_time = .*max\({seconds},")
+        for source in (text(MODULE / "instance", "boot.py"), text(ROOT / "gateway/server", "readiness.hpp")):
+            self.assertIn("receives its copies", source)
+
     def test_the_manual_lists_variables_that_exist(self):
         section = (ROOT / "docs/aws.md").read_text().split("## Settings")[1].split("\n## ")[0]
         listed = set(re.findall(r"`(\w+)`", " ".join(re.findall(r"(?m)^\| (.*?) \|", section))))

@@ -377,6 +377,7 @@ class Example:
     def test_role_has_least_privilege(self):
         allowed = {action: statement for statement in self.policy["Statement"] for action in statement["Action"]}
         self.assertEqual(set(allowed), {"s3:GetObject", "ssm:GetParameter", "autoscaling:CompleteLifecycleAction",
+                                        "autoscaling:RecordLifecycleActionHeartbeat",
                                         "ec2:DescribeInstances", "elasticloadbalancing:DescribeTargetHealth", *self.more_actions})
         self.assertEqual(allowed["ssm:GetParameter"]["Resource"], [self.secret["ARN"], *self.more_parameters])
         self.assertEqual(allowed["s3:GetObject"]["Resource"], [f"arn:aws:s3:::{self.bucket}/packages/*"])
@@ -412,7 +413,8 @@ class Example:
         self.assertLess(self.targets["HealthCheckIntervalSeconds"] * self.targets["UnhealthyThresholdCount"], 15)
         deregistration = int(self.target_attributes["deregistration_delay.timeout_seconds"])
         self.assertGreater(deregistration, 5 + self.late_arrivals + 15 + 60)
-        self.assertGreater(self.hooks["TERMINATING"]["HeartbeatTimeout"], deregistration)
+        self.assertGreater(self.hooks["TERMINATING"]["HeartbeatTimeout"], deregistration + 120)
+        self.assert_told("STOP_TIMEOUT_S", 15 + 60 + 120 + 15)
         self.assert_told("TERMINATE_HOOK", self.hooks["TERMINATING"]["LifecycleHookName"])
         self.assert_told("TARGET_GROUP_ARNS", self.targets["TargetGroupArn"])
 

@@ -21,7 +21,7 @@ import unittest
 TREE = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(TREE / 'tests/runner'))
 from commands import PATIENCE_S, sh, until  # noqa: E402
-from revoked import BACKEND, revoke, revoked_users  # noqa: E402
+from revoked import API_KEY, BACKEND, revoke, revoked_users  # noqa: E402
 
 SERVICE, SOCKET = 'gossamer@3000.service', 'gossamer@3000.socket'
 SETTINGS = '/etc/gossamer/3000.env'
@@ -217,7 +217,7 @@ class Units(unittest.TestCase):
         self.assertEqual(self.host.run('find', '/run', '-maxdepth', '1', '-name', 'gossamer*'), '')
 
     def test_serve_but_be_unready_during_the_drain_delay(self):
-        delay_s = 50  # longer than --leave-time and the watchdogs
+        delay_s = 50  # longer than the watchdogs
         self.host.write(SETTINGS, f'GOSSAMER_DRAIN_DELAY={delay_s * 1000}\n')
         self.host.start()
         begun = time.monotonic()
@@ -274,15 +274,34 @@ class Units(unittest.TestCase):
             if len(after) == 2:  # a range
                 self.assertLessEqual(after[0], before[key][0], key)
 
-    def test_form_one_cluster_on_several_hosts(self):
-        settings, secret = documented('--cluster-join'), os.urandom(32).hex() + '\n'
+    def start_both_hosts(self, more_settings=''):
+        """Returns the number of nodes on each."""
+        settings, secret = documented('--cluster-join') + more_settings, os.urandom(32).hex() + '\n'
         swapped = re.sub(r'10\.0\.0\.([12])', lambda found: f'10.0.0.{3 - int(found[1])}', settings)
         for host, text in zip(hosts, (settings, swapped)):
             host.write(SETTINGS, text)
             host.write('/etc/gossamer.secret', secret, 0o600)
             host.write(DROP_IN, documented('LoadCredential'))
             host.start()
-        count = int(re.search(r'--nodes=(\d+)', settings)[1])
+        return int(re.search(r'--nodes=(\d+)', settings)[1])
+
+    def test_show_a_stop_that_loses_last_copies_as_failed_and_start_again(self):
+        options = BACKEND | {'GOSSAMER_HISTORY_ROOMS': 'chat:*', 'GOSSAMER_HISTORY_COPIES': '1'}
+        count = self.start_both_hosts(''.join(f'{name}={value}\n' for name, value in options.items()))
+        until(lambda: len(self.host.members()) == 2 * count, self.host.members)
+        for room in range(40):
+            self.host.curl('/api/v1/publish', '--fail', '--oauth2-bearer', API_KEY,
+                           '--json', json.dumps({'room': f'chat:{room}', 'event': 'said'}))
+        self.addCleanup(hosts[1].in_network, 'ip', 'link', 'set', 'eth0', 'up')
+        hosts[1].in_network('ip', 'link', 'set', 'eth0', 'down')
+        self.host.run('systemctl', 'stop', SOCKET, SERVICE)
+        self.assertEqual([self.host.show(name) for name in ('ActiveState', 'ExecMainStatus', 'NRestarts')], ['failed', '3', '0'])
+        self.assertIn('this stop loses the last copies', self.host.log())
+        self.host.start()
+        self.host.handshake()
+
+    def test_form_one_cluster_on_several_hosts(self):
+        count = self.start_both_hosts()
 
         def views():
             return [host.members('--node', f'node{i + 1}') for host in hosts for i in range(count)]

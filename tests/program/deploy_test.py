@@ -3,6 +3,7 @@
 Their files are in a temporary folder. tests/long starts hosts and uses ssh.
 """
 import contextlib
+import json
 import os
 import pathlib
 import re
@@ -15,18 +16,20 @@ import time
 import unittest
 
 from ports import free_ports
-from program import PATIENCE_S, Case, Running, environment, path, run, use_own_network
+from program import PATIENCE_S, Case, Running, environment, get, path, run, use_own_network, wait_until
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / 'runner'))
-from revoked import API_KEY, revoke, revoked_users  # noqa: E402
+from revoked import API_KEY, BACKEND, revoke, revoked_users  # noqa: E402
 
 DEPLOY = pathlib.Path(__file__).resolve().parents[2] / 'deploy'
 
 
 class Scripts(Case):
+    scripts = DEPLOY / 'cluster'
+
     def call(self, name, *arguments, code=0, **variables):
         ended = subprocess.run(
-            [DEPLOY / 'cluster' / f'{name}.sh', *arguments], capture_output=True, text=True, timeout=4 * PATIENCE_S, check=False,
+            [self.scripts / f'{name}.sh', *arguments], capture_output=True, text=True, timeout=4 * PATIENCE_S, check=False,
             env=environment(HOME=str(self.folder), XDG_STATE_HOME='', XDG_CONFIG_HOME='', XDG_RUNTIME_DIR=str(self.folder),
                             **{'GOSSAMER_PROGRAM': path(), **variables}))
         self.assertEqual(ended.returncode, code, ended.stdout + ended.stderr)
@@ -75,6 +78,63 @@ class Scripts(Case):
                 revoke(f'127.0.0.1:{port}')
                 self.call('down')
                 self.assertTrue((folder / 'revocations').exists())
+
+    def supervisor(self, on_start, on_roll):
+        """Returns a stand-in for the program, which runs these commands."""
+        made = self.file('supervisor', f'#!/bin/bash\nroll() {{ {on_roll}; }}\ntrap roll HUP\n{on_start}\n'
+                                       f'while ((SECONDS < {PATIENCE_S})); do sleep 0.1; done\n')
+        os.chmod(made, 0o700)
+        self.addCleanup(self.call, 'down')
+        return made
+
+    def test_wait_beyond_their_deadlines_only_for_a_supervisor_that_waits_for_a_node(self):
+        self.scripts = shutil.copytree(self.scripts, self.folder / 'scripts')
+        agent = self.scripts / 'agent.sh'
+        agent.write_text(re.sub(r'(?m)^(start|roll)_time=\d+', r'\1_time=3', agent.read_text()))
+        words = 'has not said yet that it is ready'
+        self.assertTrue(words.encode() in pathlib.Path(path()).read_bytes(), 'the program logs other words')
+        slow = f'echo node1 {words}; sleep 4'
+        self.call('up', GOSSAMER_PROGRAM=self.supervisor(f'{slow}; echo all 3 nodes are up',
+                                                         f'{slow}; trap : HUP; echo all nodes were replaced'))
+        self.assertIn('all nodes were replaced', self.call('roll'))
+        self.assertIn('the roll has stopped there', self.call('roll', code=1))
+
+    def test_end_a_roll_at_a_loss_that_an_old_supervisor_overlooks(self):
+        loss = 'this stop loses the last copies of 87 rooms'
+        self.call('up', GOSSAMER_PROGRAM=self.supervisor('echo all 3 nodes are up', f'echo {loss}; echo all nodes were replaced'))
+        self.assertIn(loss, self.call('roll', code=3))
+
+    def hold_last_copies(self):
+        """Starts a node that has the only copies of some rooms, and pauses the only other member."""
+        self.addCleanup(self.call, 'down')
+        port = free_ports(8)
+        options = BACKEND | {'GOSSAMER_HISTORY_ROOMS': 'chat:*', 'GOSSAMER_HISTORY_COPIES': '1', 'GOSSAMER_LANES': '1',
+                             'GOSSAMER_CLUSTER_HANDOVER_TIME': '1000'}
+        # A replacement that starts beside the node would take the copies.
+        program = self.file('in-place', f'#!/bin/bash\nexec {path()!r} cluster --roll-in-place "${{@:2}}"\n')
+        os.chmod(program, 0o700)
+        hosts = self.file('hosts', f'host=local nodes=1 port={port} cluster-port={port + 1} ops-port={port + 2}\n')
+        self.call('up', '--inventory', hosts, GOSSAMER_PROGRAM=program, **options)
+        other = self.enterContext(Running(
+            '--listen=127.0.0.1:0', f'--cluster-listen=127.0.0.1:{port + 3}', f'--cluster-join=127.0.0.1:{port + 1}',
+            f'--ops-listen=127.0.0.1:{port + 4}', f'--cluster-secret-file={self.folder}/.config/gossamer/secret',
+            f'--cluster-control-dir={self.folder}', **options))
+        wait_until(lambda: get(port + 4, '/readyz')[0] == 200)
+        for room in range(40):
+            answer, content = other.ask('/api/v1/publish', 'POST', json.dumps({'room': f'chat:{room}', 'event': 'said'}),
+                                        Authorization=f'Bearer {API_KEY}')
+            self.assertEqual(answer.status, 200, content)
+        other.send(signal.SIGSTOP)
+
+    def test_end_a_roll_at_a_node_that_has_lost_last_copies(self):
+        self.hold_last_copies()
+        self.assertRegex(self.call('roll', code=3),
+                         r'(?s)last copies of \d+ rooms.*local: the roll has stopped there, because a node has lost last copies')
+
+    def test_report_a_stop_that_has_lost_last_copies(self):
+        self.hold_last_copies()
+        self.assertRegex(self.call('down', code=3), r'(?s)local: down, but a node has lost last copies.*last copies of \d+ rooms')
+        self.assertIn('local: down', self.call('status', code=1))
 
     def test_end_what_they_started_if_a_host_cannot_start(self):
         port = free_ports(8)
@@ -283,7 +343,11 @@ class Units(Case):
         self.assertFalse(filters[-1].startswith('~'))
 
     def test_wait_longer_than_a_stop_with_the_documented_delay_takes(self):
-        leave_s = int(re.search(r'--leave-time.*?\((\d+)\)', run('cluster', '--help').stdout, re.S)[1]) / 1000
+        timeouts = (DEPLOY.parent / 'runtime/base/timeouts.hpp').read_text(encoding='utf-8')
+        handover_s, margin_s = (int(re.search(rf"{name}{{(\d+)'000}}", timeouts)[1]) for name in ('handover_max', 'leave_margin'))
+        drain_s = hooks_s = 5
+        leave_s = drain_s + handover_s + margin_s + hooks_s
+        self.assertGreater(int(re.search(r'end_time=(\d+)', (DEPLOY / 'cluster/agent.sh').read_text())[1]), 120 + leave_s)
         self.assertGreater(int(dict(self.settings('gossamer@.service.in'))['TimeoutStopSec']), 120 + leave_s)
 
     def test_lower_no_default_of_the_kernel(self):

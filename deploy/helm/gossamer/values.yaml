@@ -52,7 +52,8 @@ persistence:
   accessMode: ReadWriteMany  # ReadWriteOnce works only if all pods are on one machine
   size: 1Gi
 
-# The grace period of a pod is the sum of these, plus 15 s, plus config.hook_timeout with `app: backend`.
+# The grace period of a pod is the sum of these, plus 120 s for the handover (or a longer config.cluster_handover_time), plus 15 s,
+# plus config.hook_timeout with `app: backend`.
 drain:
   delaySeconds: 10  # a stopping node is unready but accepts clients, until the balancers have noticed
   timeSeconds: 20  # then it closes its clients one after the other

@@ -104,7 +104,9 @@ def main() -> None:
     # The socket first: while systemd holds the port, clients would wait in its backlog instead of being refused.
     for unit in ('gossamer-node.socket', 'gossamer-node.service'):
         subprocess.run(['systemctl', 'stop', unit], check=True)
-    say('the node has stopped')
+    status = subprocess.run(['systemctl', 'show', '--property=ExecMainStatus', 'gossamer-node.service'],
+                            capture_output=True, check=False).stdout
+    say('the node has stopped' + (', and has lost last copies' if status == b'ExecMainStatus=3\n' else ''))
     # The state may change before the hook begins, which is only after the deregistration. The instance's end bounds this loop.
     while not (is_terminated() and tried(lambda: complete_hook(aws))):
         time.sleep(POLL_S)

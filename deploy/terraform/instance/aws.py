@@ -110,6 +110,11 @@ class Aws:
         options = [('header', f'X-Amz-Content-Sha256: {hashlib.sha256().hexdigest()}')]
         return self.request(f'cannot download s3://{bucket}/{key}', 's3', quote(f'/{bucket}/{key}'), options, timeout_s=120)
 
+    def extend(self, hook: str) -> None:
+        self.query('autoscaling', 'RecordLifecycleActionHeartbeat', {
+            'AutoScalingGroupName': self.settings['GROUP_NAME'], 'LifecycleHookName': self.settings[hook],
+            'InstanceId': metadata('instance-id')})
+
     def complete(self, hook: str, result: str) -> None:
         self.query('autoscaling', 'CompleteLifecycleAction', {
             'AutoScalingGroupName': self.settings['GROUP_NAME'], 'LifecycleHookName': self.settings[hook],

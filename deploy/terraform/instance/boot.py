@@ -15,6 +15,7 @@ from functools import partial
 from pathlib import Path
 from typing import Callable, NoReturn, TypeVar
 
+from agent import tried
 from aws import SETTINGS, Aws, Failure, fetch, metadata
 from seeds import seeds
 
@@ -24,6 +25,8 @@ NODE, SOCKET, AGENT = 'gossamer-node.service', 'gossamer-node.socket', 'gossamer
 RETRY_S = 90
 READY_S = 120
 MEMBERS_S = 420  # the other instances of a new group may launch late
+COPIES_S = 1200
+HEARTBEAT_S = 30
 T = TypeVar('T')
 
 
@@ -100,11 +103,20 @@ def install_package(aws: Aws) -> None:
     say(f'installed s3://{bucket}/{key}')
 
 
+def accepts_zone(command: list[str]) -> bool:
+    """The gossamer program before 0.5 refuses the variable. Other programs ignore unknown variables."""
+    programs = [word for word in (*command, 'gossamer') if Path(word).name == 'gossamer' and shutil.which(word)]
+    confined = ('unshare', '--net', '--setuid=65534', '--setgid=65534', 'timeout', '10')
+    return not programs or '--cluster-zone' in (tried(lambda: run(*confined, programs[0], '--help')) or '')
+
+
 def configure_node(aws: Aws, command: list[str], config: str, given: dict[str, str]) -> None:
     settings = aws.settings
     defaults = {'GOSSAMER_CLUSTER_LEGACY_LINKS': 'false'}
     if settings['SERVE_CHAT'] == 'true':
         defaults |= {'GOSSAMER_WEB_DIR': '/usr/share/gossamer/web', 'GOSSAMER_CLIENT_DIR': '/usr/share/gossamer/client'}
+    if accepts_zone(command) and not re.search(r'(?m)^[^#\w]*cluster_zone\b', config):
+        defaults['GOSSAMER_CLUSTER_ZONE'] = retried(lambda: metadata('placement/availability-zone'))
     fixed = {
         'GOSSAMER_PORT': settings['CLIENT_PORT'],
         'GOSSAMER_OPS_LISTEN': f'0.0.0.0:{settings["OPS_PORT"]}',
@@ -132,16 +144,22 @@ def give_up(reason: str) -> NoReturn:
     raise Failure(f'{reason}\n' + run('journalctl', '--unit', NODE, '--lines=20', '--output=cat'))
 
 
-def start_node(settings: dict[str, str]) -> None:
+def start_node(aws: Aws) -> None:
     run('systemctl', 'enable', '--now', '--no-block', NODE)
     began, limit_s, reason = time.monotonic(), READY_S, 'it has no /readyz'
+    heartbeat_at = began
     while time.monotonic() < began + limit_s:
         try:
-            if fetch(f'http://127.0.0.1:{settings["OPS_PORT"]}/readyz') is not None:
+            if fetch(f'http://127.0.0.1:{aws.settings["OPS_PORT"]}/readyz') is not None:
                 return
         except Failure as failure:
             if 'cluster_members_min' in str(failure):
-                limit_s = MEMBERS_S
+                limit_s = max(limit_s, MEMBERS_S)
+            # The node gives this reason only while its copies make progress.
+            if 'receives its copies' in str(failure) and time.monotonic() >= heartbeat_at:
+                heartbeat_at = time.monotonic() + HEARTBEAT_S
+                limit_s = min(max(limit_s, int(time.monotonic() - began) + READY_S), COPIES_S)
+                tried(lambda: aws.extend('LAUNCH_HOOK'))
             reason = f'it is not ready after {limit_s} s: {failure}'
         state = run('systemctl', 'show', '--property=Result,NRestarts', NODE).split()
         if set(state) != {'Result=success', 'NRestarts=0'}:
@@ -185,7 +203,7 @@ def main() -> int:
         install_package(aws)
         configure_node(aws, given['command'], given['config'], given['environment'])
         retried(lambda: seeds(aws))  # the node would only log a failure, and serve alone
-        start_node(aws.settings)
+        start_node(aws)
         await_cluster(aws)
         say('the node is ready')
     except Exception as error:  # whatever it is, the group must hear of it

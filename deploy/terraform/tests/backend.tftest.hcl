@@ -21,7 +21,7 @@ run "chat_by_default" {
   }
 
   assert {
-    condition     = !contains(keys(local.environment), "GOSSAMER_APP") && output.timeouts.stop_timeout == 90
+    condition     = !contains(keys(local.environment), "GOSSAMER_APP") && output.timeouts.stop_timeout == 210
     error_message = "The chat has settings of the backend."
   }
 }
@@ -51,7 +51,7 @@ run "all_secrets_and_the_longest_times" {
   }
 
   assert {
-    condition     = output.timeouts.stop_timeout == 3074 && aws_lb_target_group.nodes.deregistration_delay == "3384"
+    condition     = output.timeouts.stop_timeout == 3194 && aws_lb_target_group.nodes.deregistration_delay == "3384"
     error_message = "A stop leaves no time for the disconnect hooks."
   }
 }

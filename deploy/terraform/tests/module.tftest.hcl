@@ -16,7 +16,7 @@ run "defaults" {
   command = plan
 
   assert {
-    condition     = output.timeouts.deregistration_delay == 220 && output.timeouts.hook_timeout == 280
+    condition     = output.timeouts.deregistration_delay == 220 && output.timeouts.hook_timeout == 400
     error_message = "The times differ from those in docs/aws.md."
   }
 
@@ -60,6 +60,47 @@ run "defaults" {
   }
 }
 
+run "long_handover_in_the_file" {
+  command = plan
+
+  variables {
+    config = "# cluster_handover_time = 900000\ncluster_handover_time = 300_001"
+  }
+
+  assert {
+    condition     = output.timeouts.stop_timeout == 391 && output.timeouts.hook_timeout == 581
+    error_message = "The stop and the hook do not follow the handover."
+  }
+}
+
+run "long_handover_in_a_flag" {
+  command = plan
+
+  variables {
+    command = ["/usr/bin/gossamer", "--cluster-handover-time", "200000"]
+  }
+
+  assert {
+    condition     = output.timeouts.stop_timeout == 290 && output.timeouts.deregistration_delay == 220
+    error_message = "The stop must wait for the handover, and the balancer must not."
+  }
+}
+
+run "longest_handover_in_a_variable" {
+  command = plan
+
+  variables {
+    environment          = { GOSSAMER_CLUSTER_HANDOVER_TIME = "2147483647" }
+    drain_seconds        = 3000
+    late_arrival_seconds = 300
+  }
+
+  assert {
+    condition     = aws_autoscaling_lifecycle_hook.drain.heartbeat_timeout == 7000
+    error_message = "The hook must stay within AWS's 7200 s."
+  }
+}
+
 run "nlb_within_zones" {
   command = plan
 
@@ -97,7 +138,7 @@ run "own_program_with_a_long_drain_behind_an_alb" {
   }
 
   assert {
-    condition     = aws_lb_target_group.nodes.deregistration_delay == "3340" && aws_autoscaling_lifecycle_hook.drain.heartbeat_timeout == 3400
+    condition     = aws_lb_target_group.nodes.deregistration_delay == "3340" && aws_autoscaling_lifecycle_hook.drain.heartbeat_timeout == 3520
     error_message = "The deregistration and the hook do not follow the drain."
   }
 
@@ -152,7 +193,7 @@ run "spot_on_arm" {
   }
 
   assert {
-    condition     = local.agent_poll + output.timeouts.stop_timeout < 120
+    condition     = local.agent_poll + local.drain_timeout < 120
     error_message = "The longest drain does not fit into a spot notice."
   }
 

@@ -85,9 +85,19 @@ emptyDir: {}
 {{- end -}}
 {{- end }}
 
-{{/* After its drain, a node needs up to 11 s to close connections and to leave the cluster. Then come its last hooks. */}}
+{{/* A handover that makes progress takes up to 120 s, or cluster_handover_time if that is longer. */}}
+{{- define "gossamer.handoverSeconds" -}}
+{{- $time := get (.Values.config | default dict) "cluster_handover_time" -}}
+{{- range .Values.env -}}
+{{- if and (eq .name "GOSSAMER_CLUSTER_HANDOVER_TIME") .value }}{{ $time = .value }}{{ end -}}
+{{- end -}}
+{{ max 120 (div (add $time 999) 1000) }}
+{{- end }}
+
+{{/* Besides its drain and its handover, a node needs up to 15 s to leave the cluster. Then come its last hooks. */}}
 {{- define "gossamer.graceSeconds" -}}
-{{ add .Values.drain.delaySeconds .Values.drain.timeSeconds 15 (div (add (include "gossamer.hookTimeout" .) 999) 1000) }}
+{{- $hooks := div (add (include "gossamer.hookTimeout" .) 999) 1000 -}}
+{{ add .Values.drain.delaySeconds .Values.drain.timeSeconds (include "gossamer.handoverSeconds" .) 15 $hooks }}
 {{- end }}
 
 {{/* JSON values are valid TOML. toToml would write whole numbers as 1000.0, which the program refuses. */}}

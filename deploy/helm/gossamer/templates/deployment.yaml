@@ -24,7 +24,8 @@ spec:
     rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
   # A roll does not wait for stopping pods. This pace lets one finish its drain before the next begins.
   minReadySeconds: {{ max .Values.drain.timeSeconds 1 }}
-  progressDeadlineSeconds: {{ add $grace 600 }}
+  # A new pod gets 10 minutes to start, and 10 more to receive its copies.
+  progressDeadlineSeconds: {{ add $grace 1200 }}
   selector:
     matchLabels:
       {{- include "gossamer.selector" . | nindent 6 }}
@@ -79,6 +80,9 @@ spec:
             - {name: GOSSAMER_CLUSTER_SECRET_FILE, value: /run/secret/cluster}
             - {name: GOSSAMER_DRAIN_DELAY, value: "{{ mul .Values.drain.delaySeconds 1000 }}"}
             - {name: GOSSAMER_DRAIN_TIME, value: "{{ mul .Values.drain.timeSeconds 1000 }}"}
+            {{- if not (or (has "GOSSAMER_CLUSTER_MACHINE" $variables) (hasKey (.Values.config | default dict) "cluster_machine")) }}
+            - {name: GOSSAMER_CLUSTER_MACHINE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            {{- end }}
             {{- if not (has "STATE_DIRECTORY" $variables) }}
             - {name: STATE_DIRECTORY, value: /var/lib/gossamer}
             {{- end }}
@@ -94,6 +98,7 @@ spec:
             - {name: ops, containerPort: 9464, protocol: TCP}
             - {name: cluster-tcp, containerPort: 7946, protocol: TCP}
             - {name: cluster-udp, containerPort: 7946, protocol: UDP}
+          # /healthz passes while the node receives its copies, so only readiness waits for them.
           startupProbe:
             httpGet: {path: /healthz, port: ops}
             periodSeconds: 1
@@ -104,7 +109,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 2
-          # /healthz fails during a drain, so this outwaits one. A node with a hanging lane exits by itself sooner.
+          # /healthz fails during a stop, so this outwaits one. A node with a hanging lane exits by itself sooner.
           livenessProbe:
             httpGet: {path: /healthz, port: ops}
             periodSeconds: 10
