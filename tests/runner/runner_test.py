@@ -140,6 +140,10 @@ class Script(unittest.TestCase):
         self.assertIn("1 passed, 5 failed", self.run_script("--full", status=1))
         self.assertEqual([self.runs_of(name) for name in ways], [1] * 4)
 
+    def test_a_violation_fails_a_suite_that_exits_with_0(self):
+        self.project("gossamer_suite(a COMMAND echo violation: lost)")
+        self.assertIn("failed: a: ", self.run_script(status=1))
+
     def test_a_long_part_resumes_while_the_tree_is_unchanged(self):
         self.project("gossamer_long(a PART one COMMAND ./once a true)\ngossamer_long(b PART two COMMAND false)")
         for command in ("init", "add .", "-c user.name=test -c user.email=test@example.com commit -m test"):
