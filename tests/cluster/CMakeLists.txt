@@ -61,7 +61,12 @@ if(TARGET documents)
     ENVIRONMENT ${documents} ${several_nodes})
   gossamer_threads(cluster_documents cluster_documents_extended)
   gossamer_long(documents PART moves COMMAND node documents.mjs {filter} ENVIRONMENT ${documents})
+  gossamer_suite(cluster_copies COMMAND node copies.mjs --small history_broken_link entities_quorum history_host_dies
+    entities_late_join_one_copy history_merge history_last_copy entities_resumed_reads history_kill_when_ready
+    history_only_copy_dies ENVIRONMENT ${documents} TIER extended ${several_nodes})
+  gossamer_long(copies PART copies COMMAND node copies.mjs {filter} --jobs 2 ENVIRONMENT ${documents})
 else()
+  gossamer_skipped(cluster_copies "a library of tests/cluster/documents is missing" TIER extended)
   gossamer_skipped(cluster_documents "a library of tests/cluster/documents is missing")
 endif()
 gossamer_suite(cluster_backend COMMAND ${node_test} backend.test.mjs ENVIRONMENT ${program} TIER extended ${several_nodes})

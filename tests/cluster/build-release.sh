@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# build-release.sh COMMIT [conformance|gossamer]: builds that program of an earlier commit, by default the conformance server, and
-# prints its path, as the only line on stdout.
+# build-release.sh COMMIT [conformance|gossamer|documents]: builds that program of an earlier commit, by default the conformance
+# server, and prints its path, as the only line on stdout.
 #
-# Both programs are built together, because they share most of their code. They are cached in
+# The programs are built together, because they share most of their code. They are cached in
 # ${XDG_CACHE_HOME:-~/.cache}/gossamer. Exits with 77 if the history lacks the commit, as in a shallow clone or a tarball.
 set -euo pipefail
 
 say() { echo "build-release: $*" >&2; }
 name=${2:-conformance}
-if [[ $# -lt 1 || $# -gt 2 || ! $name =~ ^(conformance|gossamer)$ ]]; then
-  say "usage: build-release.sh COMMIT [conformance|gossamer]"
+if [[ $# -lt 1 || $# -gt 2 || ! $name =~ ^(conformance|gossamer|documents)$ ]]; then
+  say "usage: build-release.sh COMMIT [conformance|gossamer|documents]"
   exit 2
 fi
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
@@ -32,8 +32,16 @@ if [[ ! -x $program || $(ldd "$program" 2>&1) == *"not found"* ]]; then
   trap 'rm -rf "$work"' EXIT
   say "building $1, which takes several minutes"
   git -C "$root" archive "$commit" | tar -x -C "$work"
+  # The preset has no tests, so the server of the entity suites is added by itself.
+  documents=tests/cluster/documents
+  if [[ -d $work/$documents ]]; then echo "add_subdirectory($documents)" >> "$work/CMakeLists.txt"; fi
   cmake -S "$work" --preset release -DCMAKE_BUILD_TYPE=Release -DGOSSAMER_BENCH=OFF >&2
-  cmake --build "$work/build/release" --target conformance gossamer --parallel "${CMAKE_BUILD_PARALLEL_LEVEL:-2}" >&2
-  mv "$work/build/release/examples/conformance/conformance" "$work/build/release/gateway/gossamer" "${program%/*}/"
+  built=(examples/conformance/conformance gateway/gossamer)
+  # That target exists only with SQLiteCpp.
+  if [[ $name == documents || -d $work/build/release/$documents/CMakeFiles/documents.dir ]]; then
+    built+=("$documents/documents")
+  fi
+  cmake --build "$work/build/release" --target "${built[@]##*/}" --parallel "${CMAKE_BUILD_PARALLEL_LEVEL:-2}" >&2
+  for file in "${built[@]}"; do mv "$work/build/release/$file" "${program%/*}/"; done
 fi
 echo "$program"

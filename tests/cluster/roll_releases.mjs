@@ -7,10 +7,12 @@ import { releasedPrograms } from './lib/launcher.mjs';
 const releases = {
   '0.2': { commit: '994e7de', conformance: 'OLD_SERVER_BIN' },
   '0.3': { commit: 'be50522', conformance: 'OLD_SERVER_BIN_0_3', gossamer: 'OLD_PROGRAM_0_3' },
-  '0.4': { commit: '355c749', conformance: 'OLD_SERVER_BIN_0_4', gossamer: 'OLD_PROGRAM_0_4' },
+  '0.4': {
+    commit: '355c749', conformance: 'OLD_SERVER_BIN_0_4', gossamer: 'OLD_PROGRAM_0_4', documents: 'OLD_DOCUMENTS_BIN_0_4',
+  },
 };
 
-/** The path of the release's program `conformance` or `gossamer`. A failed build ends this process with its exit code. */
+/** The path of the release's `conformance`, `gossamer` or `documents`. A failed build ends this process with its exit code. */
 export function programOf(release, name) {
   const program = findOrBuild(release, name);
   releasedPrograms.add(program);

@@ -11,6 +11,8 @@ gossamer_long(roll_backend_0_3 PART upgrades COMMAND node ../cluster/roll_backen
 if(TARGET documents)
   gossamer_suite(compat_documents COMMAND ${python} documents_test.py -k{filter}
     ENVIRONMENT GOSSAMER_PROGRAM=$<TARGET_FILE:documents> ${python_path})
+  gossamer_long(roll_copies PART upgrades COMMAND node ../cluster/roll_copies.mjs {filter} --jobs 1
+    ENVIRONMENT ${program} DOCUMENTS_BIN=$<TARGET_FILE:documents>)
 else()
   gossamer_skipped(compat_documents "a library of tests/cluster/documents is missing")
 endif()

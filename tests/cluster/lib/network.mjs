@@ -63,14 +63,26 @@ export class Network {
 
   /** Limits TCP from `node` to each of `others` to a rate such as '16mbit'. A further call changes the rate. */
   limit(node, others, rate) {
+    this.#limitEach(others.map((other) => `ip saddr ${node.host} ip daddr ${other.host}`), rate);
+  }
+
+  /** The same for all TCP that each of `nodes` receives from its peers together. */
+  limitInto(nodes, rate) {
+    this.#limitEach(nodes.map(({ host }) => `ip daddr ${host}`), rate);
+  }
+
+  #limitEach(matches, rate) {
     if (!this.limited) run('tc', ['qdisc', 'add', 'dev', 'lo', 'root', 'handle', '1:', 'htb']);
     this.limited = true;
     const sizes = ['burst', '128k', 'cburst', '128k', 'quantum', '70000']; // a packet on loopback has up to 64 KiB
-    for (let id = 1; id <= others.length; id++) {
+    for (let id = 1; id <= matches.length; id++) {
       run('tc', ['class', 'replace', 'dev', 'lo', 'parent', '1:', 'classid', `1:${id}`, 'htb', 'rate', rate, ...sizes]);
     }
-    this.#setRules('output', others.map((other, i) =>
-      `ip saddr ${node.host} ip daddr ${other.host} meta l4proto tcp meta priority set "1:${i + 1}"`));
+    this.#setRules('output', matches.map((match, i) => `${match} meta l4proto tcp meta priority set "1:${i + 1}"`));
+  }
+
+  removeLimits() {
+    this.#setRules('output', []);
   }
 
   /** The established sockets of `node` whose other end is `peer`: { local, remote, bytesReceived }. */

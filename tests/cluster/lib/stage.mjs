@@ -7,7 +7,7 @@ import { Fleet, Process, formed, patience_ms, temporaryFolder } from './launcher
 import { select } from './select.mjs';
 
 const case_ms = 4 * patience_ms;
-const secret = { GOSSAMER_CLUSTER_SECRET: 'the secret of all nodes of a test' };
+export const secret = { GOSSAMER_CLUSTER_SECRET: 'the secret of all nodes of a test' };
 
 export class Stage {
   nodes = [];
@@ -51,10 +51,10 @@ export class Stage {
     return this.own(node);
   }
 
-  /** Stops a node or a fleet after the case, and adds its output to `logs`. Only a node may have ended earlier. */
-  own(one) {
+  /** Stops a node or a fleet after the case, and adds its output to `logs`. A fleet ends earlier only with `mayEnd`. */
+  own(one, { mayEnd = !(one instanceof Fleet) } = {}) {
     this.#processes.push(one);
-    this.after(() => (one.alive() || one instanceof Fleet) && one.stop(this.failed ? 'SIGKILL' : 'SIGTERM'));
+    this.after(() => (one.alive() || !mayEnd) && one.stop(this.failed ? 'SIGKILL' : 'SIGTERM'));
     return one;
   }
 
@@ -78,11 +78,29 @@ export class Stage {
     return fleet;
   }
 
-  logs() { return this.#processes.map((one) => `${one.name}: ${one.output}`).join('\n'); }
+  /** The output of each process, or so many of its last characters. */
+  logs(length = Infinity) { return this.#processes.map((one) => `${one.name}: ${one.output.slice(-length)}`).join('\n'); }
 
   async end() {
     while (this.#ends.length > 0) await this.#ends.shift()();
     fs.rmSync(this.folder, { recursive: true, force: true });
+  }
+}
+
+/** Runs `body(stage)`, ends the stage and prints the result, with the text that `body` returns. Returns whether it has passed. */
+export async function runOnStage(name, stage, body) {
+  const began = Date.now();
+  try {
+    const figures = await within(case_ms, body(stage), name);
+    await stage.end();
+    const seconds = ((Date.now() - began) / 1000).toFixed(1);
+    console.log(`ok   ${name} (${seconds} s)${typeof figures === 'string' ? `: ${figures}` : ''}`);
+    return true;
+  } catch (error) {
+    console.log(`FAIL ${name}: ${error.stack}\n${stage.logs(3000)}`);
+    stage.failed = true;
+    await stage.end();
+    return false;
   }
 }
 
@@ -96,18 +114,7 @@ export async function runCases(program, cases, numbers) {
   const options = Object.fromEntries(all.map(([name]) => [name, Number(values[name])]));
   let failures = 0;
   for (const name of Array(options.repeat).fill(select(cases, positionals)).flat()) {
-    const began = Date.now();
-    const stage = new Stage(program);
-    try {
-      await within(case_ms, cases[name](stage, options), name);
-      await stage.end();
-      console.log(`ok   ${name} (${((Date.now() - began) / 1000).toFixed(1)} s)`);
-    } catch (error) {
-      failures++;
-      console.log(`FAIL ${name}: ${error.stack}\n${stage.logs().slice(-8000)}`);
-      stage.failed = true;
-      await stage.end();
-    }
+    if (!await runOnStage(name, new Stage(program), (stage) => cases[name](stage, options))) failures++;
   }
   process.stdout.write('', () => process.exit(failures === 0 ? 0 : 1));
 }
