@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { emptyHistory } from './checker/history.mjs';
-import { all, brokenLink, declareCases, fault, logs, longAgo, nothingLogged } from './lib/made_up.mjs';
+import { all, brokenLink, declareCases, fault, linkBreaks, logs, logsLoss, longAgo, nothingLogged } from './lib/made_up.mjs';
 import { linesOf, totalsOf } from './lib/report.mjs';
 
 const complete = { complete: true, missing: [], gone: [] };
@@ -85,6 +85,12 @@ const difference = (count, joined, left) => (history) => connectionOf(history).p
 const flickers = [difference(0, [], ['ada']), difference(1, ['ada'], [])];
 const exit = (status, report) => (history) => history.exits.push({ boot: 'n0.1', app: 'store', status, report, at: 14_000 });
 const uncleanStop = all(stop, logs('n0.1', '2 entities of doc could not be saved', 13_900), exit(1));
+const backendExit = (status) => (history) => history.exits.push({ boot: 'n0.1', app: 'backend', status, at: 14_000 });
+const lossyStop = all(ends(false), logsLoss('n0.1', 13_900), backendExit(3));
+const stopsAsLast = all(stop, logs('n0.1', 'history: no other node stays to take its 10 rooms', 13_900), backendExit(0));
+const hostDies = all(ends(true, 12_000, 1), (history) => { history.boots[1].unplugged = true; });
+const lastNodesStop = (time) => all(ends(false, time), ends(false, time, 2), logsLoss('n0.1', time + 900),
+  (history) => history.exits.push({ boot: 'n0.1', app: 'backend', status: 3, at: time + 1000 }));
 const gaveUpMove = logs('n1.1', 'recovery: a session has not arrived in time, so its client starts anew', 23_100);
 const refuses = (...ids) => (history) => ids.forEach((id) => { history.events[id].answer = undefined; });
 const connection = (fields) => (history) => Object.assign(history.sessions.at(-1).connections[0], fields);
@@ -150,6 +156,14 @@ const accepted = {
   'an old read in a partition': [cut, readsNothing],
   'a user who leaves the list in a partition': [cut, ...flickers],
   'an unclean stop in a partition': [cut, uncleanStop],
+  'a reported loss of a node that stops while it is cut off': [silentSender, lossyStop],
+  'a loss that the documents report with status 1':
+    [silentSender, lossyStop, ({ exits }) => Object.assign(exits[0], { app: 'copied', status: 1 })],
+  'a clean stop of the last nodes':
+    [stopsAsLast, ends(false, 13_000, 1), ends(false, 13_000, 2)],
+  'a reported loss before a broken link is relayed': [linkBreaks(12_000, ['n0']), lossyStop],
+  'a reported loss beside a dead host': [hostDies, lossyStop],
+  'a reported loss of the last nodes, which hold a dead member': [hostDies, lastNodesStop(41_000)],
 };
 
 const refused = {
@@ -273,6 +287,20 @@ const refused = {
     'a user who joins twice': [difference(2, ['ada'], [])],
     'a connected user who leaves the list': flickers,
   },
+  lossyStops: {
+    'a reported loss without a fault': [lossyStop],
+    'a reported loss long after a cut': [silentSender, longAgo, lossyStop],
+    'a reported loss behind a link that is relayed': [linkBreaks(1900, ['n0']), lossyStop],
+    'a reported loss beside a killed node whose host answers': [ends(true, 12_000, 1), lossyStop],
+    'a reported loss when all nodes stop': [ends(false, 41_000, 1), lastNodesStop(41_000)],
+    'a reported loss of the last nodes after the hold': [hostDies, lastNodesStop(200_000)],
+    'a reported loss of entities with a store': [silentSender, stop, logsLoss('n0.1', 13_900), exit(3)],
+    'a node that stops as the last one, although others stay': [fault('reject', ['n0'], ['n1', 'n2']), stopsAsLast],
+    'status 3 without its line': [silentSender, stop, backendExit(3)],
+    'status 3 with the line of another node': [silentSender, stop, logsLoss('n1.1', 13_900), backendExit(3)],
+    'a logged loss with status 0': [silentSender, stop, logsLoss('n0.1', 13_900), backendExit(0)],
+  },
+  'crashes lossyStops': { 'a loss of the backend with status 1': [silentSender, lossyStop, backendExit(1)] },
   crashes: {
     'an unclean stop over 10 s after a brief cut': [cut, longAgo, uncleanStop],
     'an unclean stop before a crash': [uncleanStop, ends(true, 20_000, 1)],

@@ -1,8 +1,8 @@
 // Each case changes a made-up history of one document with copies, and names the rule that must then object.
 import { emptyHistory } from './checker/history.mjs';
 import {
-  all, brokenLink, crash, cut, declareCases, doubleCrash, fourBoots, grows, longAgo, nextCrash, nothingLogged,
-  pause, restartBetweenCrashes, stop, tangle,
+  all, brokenLink, crash, cut, declareCases, doubleCrash, ends, fourBoots, grows, linkBreaks, longAgo, nextCrash, nothingLogged,
+  oneHost, pause, readyAgain, stop, tangle,
 } from './lib/made_up.mjs';
 
 const callOf = (boot, sentAt, fields) => ({ app: 'copied', key: 'doc', boot, sentAt, answeredAt: sentAt + 10, ...fields });
@@ -32,10 +32,14 @@ const reads = (time, ...lines) => (history) => history.calls.push(callOf('n2.1',
 const rival = (history) => history.calls.push(callOf('n2.1', 12_000, { line: 'rival', position: 2 }));
 const rivalWins = all(cut, rival, keeps('old', 'rival'));
 const loneSideLoses = all(cut, changes(1, { boot: 'n2.1' }), changes(2, { boot: 'n2.1' }), keeps('old'), counts(2));
+const quorum = (history) => { history.quorum = 3; };
+const twoStop = all(stop, ends(3, 13_000, false));
 const noTimer = keeps('old', 'new');
 
 const harmless = {
   'a stop': stop, 'a join': grows, 'a crash': crash, 'a pause': pause, 'two crashes': all(doubleCrash, restored),
+  'the death of a host': all(doubleCrash, oneHost(0, 3)), 'a crash after a restart': all(doubleCrash, readyAgain(14_000)),
+  'a broken link': brokenLink, 'a partition with a quorum': all(cut, quorum), 'several cuts with a quorum': all(tangle, quorum),
 };
 const inEach = (what, change) =>
   Object.fromEntries(Object.entries(harmless).map(([name, fault]) => [`${what} in ${name}`, [fault, change]]));
@@ -43,20 +47,28 @@ const inEach = (what, change) =>
 declareCases(flawless, {
   ...inEach('no loss', all()),
   'a loss in a double crash': [doubleCrash, keeps(), reads(16_000)],
-  'a loss that a new node does not log': [restartBetweenCrashes, keeps(), counts(4)],
+  'a loss after a restart without the quorum': [quorum, doubleCrash, readyAgain(14_000, { lackedQuorum: true }), keeps()],
+  'the loss of the changes of a side that crashes': [loneSideLoses, counts(0), ends(2, 15_000, true)],
+  'a refusal on a side below the quorum': [quorum, cut, fails('entity_unavailable'), changes(2, { boot: 'n2.1' }), noTimer],
+  'a read before a node has noticed that it lacks the quorum': [quorum, cut, reads(6000, 'old')],
+  'a refusal after stops below the quorum': [quorum, twoStop, fails('entity_unavailable'), noTimer],
   'a count in a double crash': [doubleCrash, counts(1)],
   'a count of changes that were not answered': [rivalWins, counts(3)],
-  'a timeout behind a broken link': [brokenLink, fails('outcome_unknown')],
+  'a timeout before a broken link is relayed': [brokenLink, fails('outcome_unknown')],
   'no answer from a paused node': [pause, fails('no_answer'), changes(2, { boot: 'n2.1' })],
   'an error at a node that starts': [grows, fails('outcome_unknown'), changes(2, { boot: 'n3.1', sentAt: 6500 })],
   'counted changes that give way to a rival': [rivalWins, counts(2)],
   'counted changes of a side without a copy': [loneSideLoses, reads(9000), reads(30_000, 'old')],
-  'a loss among several cuts': [tangle, keeps('old')],
+  'a counted loss among several cuts': [tangle, keeps('old'), counts(1)],
   'an unknown outcome that was applied': [crash, fails('outcome_unknown')],
   'a refusal in a pause': [pause, fails('entity_unavailable'), noTimer],
   'no answer from a node that stops': [stop, fails('no_answer'), changes(2, { boot: 'n0.1' })],
 }, {
   lostChanges: {
+    'a loss among several cuts that no node counts': [tangle, keeps('old')],
+    'a loss that a new node does not log': [crash, nextCrash, readyAgain(16_000), keeps()],
+    'a loss without a rival, although only one host is cut off': [loneSideLoses, oneHost(0, 1, 3)],
+    'a rival that wins despite a quorum': [quorum, rivalWins, changes(3, { position: undefined, error: 'outcome_unknown' })],
     'a loss long after several cuts': [tangle, longAgo, keeps('old')],
     'a loss in cuts in which no member was down': [tangle, nothingLogged, keeps('old')],
     'a loss in a double crash that no node logs': [crash, nextCrash, keeps()],
@@ -71,7 +83,14 @@ declareCases(flawless, {
     'a loss of a lone holder without a rival': [loneSideLoses, reads(9000, 'old')],
   },
   miscountedChanges: { ...inEach('a false count', counts(1)), 'too low a count': [rivalWins, counts(1)] },
+  minorityAnswers: {
+    'a change that a minority confirms': [quorum, cut, changes(1, { boot: 'n2.1' })],
+    'a read that a minority answers': [quorum, cut, reads(9500, 'old')],
+  },
   failedCalls: {
+    'an error behind a link that is relayed': [linkBreaks(1900), fails('outcome_unknown'), changes(2, { sentAt: 13_000 })],
+    'an error in a stop that leaves the quorum': [quorum, stop, fails('outcome_unknown')],
+    'an error in two stops without a quorum': [twoStop, fails('outcome_unknown')],
     'an error long after a cut': [cut, longAgo, fails('outcome_unknown')],
     'an error before a crash': [nextCrash, fails('outcome_unknown')],
     'an error long after a crash': [crash, fails('outcome_unknown'), changes(2, { sentAt: 30_000, answeredAt: 30_010 })],

@@ -21,6 +21,7 @@ import { select } from '../cluster/lib/select.mjs';
 import { patience_ms } from '../cluster/lib/wait.mjs';
 import { judge } from './checker/checker.mjs';
 import { copiesPlans } from './lib/copies_plans.mjs';
+import { durabilityPlans } from './lib/durability_plans.mjs';
 import { historyPlans } from './lib/history_plans.mjs';
 import { recoveryPlans } from './lib/recovery_plans.mjs';
 import { linesOf, totalsOf } from './lib/report.mjs';
@@ -32,14 +33,17 @@ const number = (value) => ({ type: 'string', default: String(value) });
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
-    seeds: number(20), 'first-seed': number(1), minutes: number(Infinity), rounds: number(5), repeat: number(1), jobs: number(3),
+    seeds: number(20), 'first-seed': number(1), minutes: number(Infinity), rounds: number(7), repeat: number(1), jobs: number(3),
     keep: { type: 'boolean' }, check: { type: 'boolean' }, inside: { type: 'string' },
     'no-history': { type: 'boolean' }, 'no-copies': { type: 'boolean' },
   },
 });
 const hasLogs = !values['no-history'];
 const hasCopies = !values['no-copies'];
-const plans = { ...scripted, ...recoveryPlans, ...hasLogs && historyPlans, ...hasCopies && copiesPlans };
+const plans = {
+  ...scripted, ...recoveryPlans, ...hasLogs && historyPlans, ...hasCopies && copiesPlans,
+  ...hasLogs && hasCopies && durabilityPlans,
+};
 const firstSeed = Number(values['first-seed']);
 for (let seed = firstSeed; seed < firstSeed + Number(values.seeds); seed++) {
   plans[`seed_${seed}`] = (trial) => runPlan(trial, planOf(seed, Number(values.rounds)));

@@ -142,8 +142,12 @@ export function* failedCalls(timeline) {
     yield unless({
       ...timeline.unready(call),
       paused: error === 'no_answer' && timeline.wasPaused(timeline.boot(boot), sentAt, answeredAt),
-      ...['entity_unavailable', 'outcome_unknown'].includes(error) &&
-        { ...mayBeStalled(timeline, call), crash: timeline.crashed(app, sentAt, answeredAt).length > 0 },
+      ...['entity_unavailable', 'outcome_unknown'].includes(error) && {
+        ...mayBeStalled(timeline, app, sentAt, answeredAt),
+        crash: timeline.crashed(app, sentAt, answeredAt).length > 0,
+        belowQuorum: app === 'copied' && timeline.roundAt(sentAt).ended.length > 0 &&
+          timeline.serving(sentAt - timeline.quorum_ms, answeredAt).length < timeline.quorum,
+      },
     }, `the ${op} (${app} ${key}, from ${boot} at ${seconds(sentAt)}) failed with ${error}`);
   }
 }

@@ -1,8 +1,6 @@
 // A rule yields a finding for each observation that a cluster without faults would not allow. A finding is the sentence of a
 // violation, or { excuse }. README.md explains each excuse.
 
-const doubleCrashes = ['doubleCrash', 'unloggedDoubleCrash'];
-
 export const excusesOfRules = {
   refusedCalls: ['starting', 'ending'],
   losses: ['recentJoin', 'lateJoin', 'overtaken', 'diedInFlight', 'diedHeld', 'told', 'sessionEnded'],
@@ -14,16 +12,18 @@ export const excusesOfRules = {
   staleReads: ['split', 'lostCall', 'sideEnded'],
   destroyedEntities: ['split', 'ownerEnded', 'inTransit'],
   uncountedCalls: ['severalFaults'],
-  failedCalls: ['starting', 'ending', 'paused', 'crash', 'brokenLink', 'partition'],
-  lostChanges: ['rivalBranch', 'sideWithoutCopy', 'tangledFork', ...doubleCrashes],
-  miscountedChanges: ['unanswered', 'severalFaults', ...doubleCrashes],
+  failedCalls: ['starting', 'ending', 'paused', 'crash', 'beforeRelay', 'partition', 'belowQuorum'],
+  lostChanges: ['rivalBranch', 'sideWithoutCopy', 'sideEnded', 'tangledFork', 'doubleCrash'],
+  miscountedChanges: ['unanswered', 'severalFaults', 'doubleCrash'],
   wrongDifferences: ['split'],
-  misappliedPublishes: ['fork', ...doubleCrashes],
-  failedPublishes: ['starting', 'ending', 'paused', 'deadHost', 'brokenLink', 'partition'],
-  lostPublishes: ['rivalBranch', 'tangledFork', ...doubleCrashes],
-  miscountedEntries: ['unanswered', 'severalFaults', ...doubleCrashes],
-  brokenStreams: ['fork', ...doubleCrashes],
-  falseResets: ['lostBranch', 'reconnected', 'tangledFork', ...doubleCrashes],
+  misappliedPublishes: ['fork', 'doubleCrash'],
+  failedPublishes: ['starting', 'ending', 'paused', 'deadHost', 'partition'],
+  lostPublishes: ['sideEnded', 'doubleCrash'],
+  hiddenLosses: ['unseenBranch'],
+  falseLosses: ['split', 'doubleCrash'],
+  brokenStreams: ['fork', 'doubleCrash'],
+  falseResets: ['appendedBranch', 'reconnected', 'otherCopy', 'doubleCrash'],
+  lossyStops: ['takerCutOff', 'takerDead', 'takerHeld'],
   crashes: ['silentPeer', 'deadPeer'],
 };
 

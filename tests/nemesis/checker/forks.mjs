@@ -1,4 +1,5 @@
 // What the faults of a round may do to data with copies, which are the logs of rooms and the copied entities.
+import { lossLine } from './history.mjs';
 import { overlaps } from './timeline.mjs';
 
 /** The only fault of a round in which no node starts or ends. */
@@ -11,35 +12,60 @@ export const mayFork = (timeline, app, from, to) =>
 
 export const hasFork = (timeline, app, round) => mayFork(timeline, app, round.from, round.to);
 
-/**
- * The excuses for a round in which a node has ended abruptly before the copies of another such node were restored. `matters` gets
- * the period of the second takeover. A node must log the emptied shards, unless it is too new to know that they were served.
- */
-export function doubleCrashes(timeline, app, round, matters = () => true) {
-  const [restorations, loss] = app === 'copied'
-    ? [timeline.entityRestorations, /entities doc: shards begin empty/]
-    : [timeline.restorations, /history: \d+ shards begin empty/];
-  const ends = round.ended.filter((boot) => timeline.endedAbruptly(boot)).map((boot) => timeline.takeoverOf(app, boot));
-  const interrupts = (second, first) => first !== second && overlaps(first, second.from) &&
-    !restorations.some((at) => first.from < at && at < second.from);
-  const doubles = ends.filter((end) => ends.some((first) => interrupts(end, first)) && matters(end));
-  const hasNewOwner = (second) => round.started.some(({ startedAt, readyAt }) =>
-    ends.some((first) => interrupts(second, first) && first.from < readyAt && startedAt < second.to));
-  return {
-    doubleCrash: doubles.some(({ to }) => timeline.logged(app, loss, round.from, to).length > 0),
-    unloggedDoubleCrash: doubles.some(hasNewOwner),
-  };
+export const emptiedLine = /(history: \d+|entities doc:) shards begin empty/;
+
+/** The hosts of the other nodes that the boot has certainly reached between two times. */
+const hostsReached = (timeline, boot, from, to) => new Set(timeline.serving(from, to)
+  .filter((other) => other !== boot && !timeline.mayBeCutOff(boot, other, from, to)).map(({ host }) => host));
+
+/** Whether the end of the boot may have left a shard with one copy less. A stop must say so, or have had only one host to use. */
+function takesCopies(timeline, app, boot) {
+  const { killed, endingAt, endedAt } = boot;
+  return killed || [lossLine, /not all (?!sessions).* were handed over/].some((line) => timeline.hasLogged(boot, app, line)) ||
+    (timeline.isShaken(endingAt, endedAt) && hostsReached(timeline, boot, endingAt, endedAt).size < 2);
 }
 
-/** The excuses for a double crash that may have taken all copies of what the request has written. */
-export const mayLoseAllCopies = (timeline, app, round, { sentAt }) =>
-  doubleCrashes(timeline, app, round, ({ to }) => sentAt < to);
+/** Whether the metrics, or the readiness of the slot's next boot, have shown all copies between the boot's end and `time`. */
+function isRestored(timeline, app, { slot, endingAt }, time) {
+  const hasCopies = (next) => next.slot === slot && !timeline.isUnsettled(next.startedAt, next.readyAt) &&
+    !(app === 'copied' && next.lackedQuorum) && !timeline.hasLogged(next, app, /this node starts although/);
+  const measured = app === 'copied' ? timeline.entityRestorations : timeline.restorations;
+  return [...measured, ...timeline.boots.filter(hasCopies).map(({ readyAt }) => readyAt)]
+    .some((at) => endingAt < at && at < time);
+}
 
-/** The excuses for a request that has waited in vain for its shard. A broken link leaves both its ends in the cluster. */
-export function mayBeStalled(timeline, { sentAt, answeredAt }) {
-  const stalls = timeline.stalls(sentAt, answeredAt);
-  const isOneLink = ({ side, others }) => side?.length === 1 && others.length === 1;
-  return { partition: !stalls.every(isOneLink), brokenLink: stalls.some(isOneLink) };
+/**
+ * Whether a node has taken copies with it before those of such a node on another host were restored. Some node must log the
+ * emptied shards. `matters` gets the period of the second takeover.
+ */
+export function hasDoubleCrash(timeline, app, round, matters = () => true) {
+  const ends = round.ended.filter((boot) => takesCopies(timeline, app, boot));
+  const interrupts = (second, first) => first.host !== second.host &&
+    overlaps(timeline.takeoverOf(app, first), second.endingAt) && !isRestored(timeline, app, first, second.endingAt);
+  return timeline.logged(app, emptiedLine, round.from, round.to).length > 0 &&
+    ends.some((end) => ends.some((first) => interrupts(end, first)) && matters(timeline.takeoverOf(app, end)));
+}
+
+/** Whether a double crash may have taken all copies of what the request has written. */
+export const mayLoseAllCopies = (timeline, app, round, { sentAt }) =>
+  hasDoubleCrash(timeline, app, round, ({ to }) => sentAt < to);
+
+/** Whether a host may have answered the request alone, and its nodes have crashed or reported a loss before the merge. */
+export function mayEndWithItsSide(timeline, app, round, { sentAt, answeredAt }) {
+  const endsInSplit = (boot) => sentAt < boot.endedAt && timeline.maySplit(app, boot.endingAt, boot.endedAt);
+  return round.ended.some((boot) => endsInSplit(boot) && (boot.killed || timeline.hasLogged(boot, app, lossLine)) &&
+    hostsReached(timeline, boot, sentAt, Math.max(answeredAt, boot.endedAt)).size === 0);
+}
+
+/** The excuses for a wait in vain for other nodes. A single broken link stalls them only until a third node relays it. */
+export function mayBeStalled(timeline, app, from, to) {
+  const stalls = timeline.stalls(from, to);
+  if (stalls.length === 0) return {};
+  const [{ kind, side, others, from: brokenAt }] = stalls;
+  const isThird = ({ slot }) => !side.includes(slot) && !others.includes(slot);
+  const isOneLink = stalls.length === 1 && side && kind !== 'pause' && timeline.serving(brokenAt, to).some(isThird) &&
+    !timeline.maySplit(app, from, to) && timeline.crashed(app, from, to).length === 0;
+  return { partition: !isOneLink, beforeRelay: isOneLink && from < brokenAt + timeline.relay_ms };
 }
 
 /** The round's only fault, if it divides the boots `ids` into two sides. Otherwise a node may reach several owners in turn. */

@@ -14,10 +14,13 @@ export function emptyHistory(slowness = 1) {
     hasRecovery: true,
     hasLogs: true,
     hasCopies: true,
+    /** The `cluster_members_min` that the entities with copies need, or 0 if they need no quorum. */
+    quorum: 0,
     // For entities with copies, a round also has `changesLostBefore` and `changesLost`.
-    // For rooms with history, a round also has `entriesLostBefore`, `logs: { copies, lost, at }` and perhaps `branches`.
+    // For rooms with history, a round also has `entriesLostBefore`, `logs: { reads, lost, at }` and perhaps `branches`.
+    // `reads` has { logs, incomplete } for each boot, and `branches` has the same for each side of a partition.
     rounds: [], // { from, loadedAt, healedAt, flushedAt, entities, entitiesAfter, lostBefore, lostAfter, documents, presence }
-    boots: [], // { id, slot, isSeed, startedAt, readyAt, endingAt, endedAt, killed, unplugged }
+    boots: [], // { id, slot, host, isSeed, startedAt, readyAt, lackedQuorum, endingAt, endedAt, killed, unplugged }
     faults: [], // { kind, side, others, from, to }
     floods: [], // { boot, bytes, at }
     // `notices` has the times of `gossamer:gap`. A connection is { boot, askedAt, from, to, reason, closedByClient, presence }.
@@ -31,7 +34,6 @@ export function emptyHistory(slowness = 1) {
     publishes: [], // { id, room, hasKey, boot, sentAt, answeredAt, position, error }. A repeat has the same id.
     streams: [], // { user, room, got: [{ id, position, at } or { isReset, position, at }] }, across the user's sessions
     lines: [], // { boot, app, text, at }, for each line that a node has logged
-    discards: [], // { boot, at }
     restorations: [], // The times at which the metrics showed all copies of the logs in place.
     entityRestorations: [], // The same for the copies of entities.
     gaps: [], // { boot, peer, cause, at }
@@ -40,6 +42,8 @@ export function emptyHistory(slowness = 1) {
     usage: [], // The same is measured again when all clients have gone.
   };
 }
+
+export const lossLine = /this stop loses the last copies of/;
 
 export const seconds = (time) => `${(time / 1000).toFixed(3)} s`;
 

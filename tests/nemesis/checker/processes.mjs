@@ -1,6 +1,38 @@
 // Nodes end only when they are told to, and give back what the faults made them take.
-import { unless } from './excuses.mjs';
-import { seconds } from './history.mjs';
+import { anyApplies, unless } from './excuses.mjs';
+import { mayBeStalled } from './forks.mjs';
+import { lossLine, seconds } from './history.mjs';
+
+/** `gossamer` has status 3 for a loss. The documents' server has its own `main`, which may return 1 for any unclean stop. */
+const reportsLoss = (timeline, { boot, app, status }) =>
+  status === 3 || (status === 1 && app !== 'backend' && timeline.hasLogged(timeline.boot(boot), app, lossLine));
+
+/** The excuses for a stop that has found no taker for last copies. The last nodes cannot know that a held member has ended. */
+function mayFindNoTaker(timeline, app, { endingAt }, at) {
+  const mayBeHeld = (boot) => boot.endingAt < endingAt && timeline.endedAbruptly(boot) && endingAt < timeline.endKnownAt(boot) &&
+    !timeline.boots.some(({ slot, readyAt }) => slot === boot.slot && boot.endingAt < readyAt && readyAt < endingAt);
+  return {
+    takerCutOff: anyApplies(mayBeStalled(timeline, app, endingAt, at)),
+    takerDead: timeline.crashed(app, endingAt, at).some(({ unplugged }) => unplugged),
+    takerHeld: timeline.serving(endingAt, at).length === 0 && timeline.boots.some(mayBeHeld),
+  };
+}
+
+/** A stop loses last copies only in a fault, and says so in both its log and its status. With a store it has none. */
+export function* lossyStops(timeline) {
+  for (const exit of timeline.exits) {
+    const { boot: id, app, status, at } = exit;
+    const boot = timeline.boot(id);
+    const isLogged = timeline.hasLogged(boot, app, lossLine);
+    const subject = `${id} ${app} ended with ${status} at ${seconds(at)}`;
+    if (isLogged !== reportsLoss(timeline, exit)) yield `${subject}, and has logged ${isLogged ? 'a' : 'no'} loss of last copies`;
+    else if (isLogged) yield unless(app === 'store' ? {} : mayFindNoTaker(timeline, app, boot, at), `${subject} without a cause`);
+    const stays = (other) => !timeline.mayBeStrangers(boot, other, boot.endingAt, at);
+    if (timeline.hasLogged(boot, app, /no other node stays/) && timeline.serving(boot.endingAt, at).some(stays)) {
+      yield `${subject}, and has dropped its rooms as if it were the last node`;
+    }
+  }
+}
 
 /** Status 1 means that a stop was not clean, which a silent or dead peer can cause. The node must log what is not saved. */
 export function* crashes(timeline) {
@@ -8,6 +40,7 @@ export function* crashes(timeline) {
     const { endingAt, killed } = timeline.boot(boot);
     if (report) yield `${boot} ${app}: ${report}`;
     if (report || (endingAt < at && status === (killed ? 'SIGKILL' : 0))) continue;
+    if (endingAt < at && !killed && reportsLoss(timeline, { boot, app, status })) continue; // `lossyStops` judges that.
     const isUnclean = status === 1 && !killed &&
       timeline.logged(app, /entities of .* (are not|could not be) saved/, endingAt, at).some((line) => line.boot === boot);
     yield unless({

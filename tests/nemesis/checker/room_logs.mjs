@@ -1,6 +1,8 @@
 // The promises of docs/history.md. A room's history is called its log here: a list of { id, position }, which no limit trims.
 import { unless } from './excuses.mjs';
-import { cleanPartition, doubleCrashes, hasFork, mayBeStalled, mayFork, mayLoseAllCopies } from './forks.mjs';
+import {
+  cleanPartition, emptiedLine, hasDoubleCrash, mayBeStalled, mayEndWithItsSide, mayFork, mayLoseAllCopies,
+} from './forks.mjs';
 import { seconds } from './history.mjs';
 
 const describe = ({ id, room, boot, sentAt }) => `entry ${id} (${room}, from ${boot} at ${seconds(sentAt)})`;
@@ -11,7 +13,7 @@ const publishesOf = (timeline, round) => timeline.publishes.filter(({ sentAt }) 
 const connectionsOf = ({ sessions }, user) => sessions.filter((one) => one.user === user).flatMap((one) => one.connections);
 
 /** The logs at the end of the round, as the first node has read them. */
-const finalLogs = (round) => Object.values(round.logs.copies)[0];
+const finalLogs = (round) => Object.values(round.logs.reads)[0].logs;
 const finalLog = (round, room) => finalLogs(round)[room] ?? [];
 
 /** The publishes of each entry by its id. An entry with a key may have several. */
@@ -24,11 +26,11 @@ function attemptsOf({ publishes }) {
 /** The excuses for an entry that does not keep its place in this round. `publishes` are its attempts. */
 const mayBeDisplaced = (timeline, round, publishes) => ({
   fork: publishes.some(({ sentAt, answeredAt }) => round.has(sentAt) && mayFork(timeline, 'backend', sentAt, answeredAt)),
-  ...publishes[0] && mayLoseAllCopies(timeline, 'backend', round, publishes[0]),
+  doubleCrash: publishes.length > 0 && mayLoseAllCopies(timeline, 'backend', round, publishes[0]),
 });
 
 function partitionOf(timeline, round) {
-  const partition = cleanPartition(timeline, round, Object.keys(round.logs.copies));
+  const partition = cleanPartition(timeline, round, Object.keys(round.logs.reads));
   const publishesOn = (side, room) =>
     publishesOf(timeline, round).filter((one) => one.room === room && partition.mayReach(side, one));
   return partition && { ...partition, publishesOn };
@@ -45,11 +47,12 @@ function lostIn(timeline, round) {
 
 /** After a round all nodes read the same logs. */
 export function* divergedLogs(timeline) {
-  for (const { name, logs: { copies } } of audited(timeline)) {
-    for (const room of new Set(Object.values(copies).flatMap(Object.keys))) {
-      const versions = Object.values(copies).map((logs) => logs[room]);
+  for (const { name, logs: { reads } } of audited(timeline)) {
+    const copies = Object.values(reads).map(({ logs }) => logs);
+    for (const room of new Set(copies.flatMap(Object.keys))) {
+      const versions = copies.map((logs) => logs[room]);
       if (versions.every((log) => log && JSON.stringify(log) === JSON.stringify(versions[0]))) continue;
-      yield `after ${name}, ${Object.keys(copies)} differ in ${room}, with ${versions.map((log) => log?.length ?? 'no')} entries`;
+      yield `after ${name}, ${Object.keys(reads)} differ in ${room}, with ${versions.map((log) => log?.length ?? 'no')} entries`;
     }
   }
 }
@@ -80,77 +83,114 @@ export function* misappliedPublishes(timeline) {
   yield* found;
 }
 
-/** While no node is silent, a publish waits for its shard and succeeds. */
+/** A merge keeps the order of the entries that one side of a partition has answered. A repeat may have reached both sides. */
+export function* reorderedBranches(timeline) {
+  const attempts = attemptsOf(timeline);
+  for (const round of audited(timeline)) {
+    const partition = partitionOf(timeline, round);
+    if (!partition) continue;
+    for (const log of Object.values(finalLogs(round)).filter(Boolean)) {
+      const lastSentAt = new Map();
+      for (const [publish, repeat] of log.map(({ id }) => attempts.get(id) ?? [])) {
+        if (repeat || !publish?.position || publish.sentAt < partition.from || publish.answeredAt > partition.to) continue;
+        const side = partition.sideOf(publish);
+        if (publish.answeredAt < lastSentAt.get(side)) yield `${describe(publish)} is behind a later entry of its side`;
+        lastSentAt.set(side, Math.max(lastSentAt.get(side) ?? 0, publish.sentAt));
+      }
+    }
+  }
+}
+
+/** While no node is silent, a publish waits for its shard and succeeds. It outwaits the relay of a broken link. */
 export function* failedPublishes(timeline) {
   for (const publish of timeline.publishes.filter(({ error }) => error)) {
     const { boot, sentAt, answeredAt, error } = publish;
     const deadHost = timeline.crashed('backend', sentAt, answeredAt).some(({ unplugged }) => unplugged);
+    const { partition } = mayBeStalled(timeline, 'backend', sentAt, answeredAt);
     yield unless({
       ...timeline.unready(publish),
       paused: error === 'no_answer' && timeline.wasPaused(timeline.boot(boot), sentAt, answeredAt),
-      ...['unavailable', 'outcome_unknown'].includes(error) && { ...mayBeStalled(timeline, publish), deadHost },
+      ...['unavailable', 'outcome_unknown'].includes(error) && { partition, deadHost },
     }, `${describe(publish)} failed with ${error}`);
   }
 }
 
-/** An answered publish stays. A partition may discard only its own entries, and only if both sides have published. */
+/** An answered publish stays, in any partition whose nodes all return. */
 export function* lostPublishes(timeline) {
   for (const round of audited(timeline)) {
-    const partition = partitionOf(timeline, round);
     for (const publish of lostIn(timeline, round)) {
-      const { fork, ...crashes } = mayBeDisplaced(timeline, round, [publish]);
-      yield unless({
-        rivalBranch: fork && partition?.publishesOn(!partition.sideOf(publish), publish.room).length > 0,
-        tangledFork: fork && !partition,
-        ...crashes,
-      }, `${round.name} lost the answered ${describe(publish)}`);
+      const { fork, doubleCrash } = mayBeDisplaced(timeline, round, [publish]);
+      yield unless({ sideEnded: fork && mayEndWithItsSide(timeline, 'backend', round, publish), doubleCrash },
+        `${round.name} lost the answered ${describe(publish)}`);
     }
   }
 }
 
-/** The logs that may stay of two branches, as lists of ids. `isOld` says whether an entry is from before the partition. */
-function mergesOf(branches, isOld) {
-  const changed = branches.filter((ids) => !ids.every(isOld));
-  if (changed.length < 2) return [[...new Set(branches.flat().filter(isOld)), ...changed.flat().filter((id) => !isOld(id))]];
-  const rooted = branches.filter((ids) => ids.some(isOld));
-  return rooted.length === 1 ? rooted : branches.filter((ids) => branches.every((other) => ids.length >= other.length));
+/** The branches that may keep their positions: the one with the entries from before the partition, or else the longer one. */
+function winnersOf(branches, isOld) {
+  const rooted = branches.filter((log) => log.some(isOld));
+  return rooted.length === 1 ? rooted : branches.filter((log) => branches.every((other) => log.length >= other.length));
 }
 
-/** If a plan has read both sides after their last publishes, the documented branch stays. */
+/** If a plan has read both sides after their last publishes, the documented branch stays, and the other is appended. */
 export function* wrongBranches(timeline) {
   const attempts = attemptsOf(timeline);
   for (const round of audited(timeline).filter(({ branches }) => branches)) {
-    const isOld = (id) => attempts.get(id)[0].sentAt < round.faults[0].from;
+    const isOld = ({ id }) => attempts.get(id)[0].sentAt < round.faults[0].from;
     for (const [room, log = []] of Object.entries(finalLogs(round))) {
-      const branches = round.branches.map((logs) => idsOf(logs[room] ?? []));
-      if (mergesOf(branches, isOld).some((ids) => String(ids) === String(idsOf(log)))) continue;
-      yield `${round.name} merged [${branches.join('] and [')}] of ${room} into [${idsOf(log)}]`;
+      const branches = round.branches.map(({ logs }) => logs[room] ?? []);
+      const hasWon = (winner) => winner.every((entry) => holds(log, entry)) &&
+        String([...new Set([winner, ...branches].flatMap(idsOf))]) === String(idsOf(log));
+      if (winnersOf(branches, isOld).some(hasWon)) continue;
+      yield `${round.name} merged [${branches.map(idsOf).join('] and [')}] of ${room} into [${idsOf(log)}]`;
     }
   }
 }
 
-/** What a partition discards is counted and logged. Under load, an owner may also count an entry whose answer never arrived. */
-export function* miscountedEntries(timeline) {
+/** No node reads a room that has lost entries as complete, nor does a side of a partition that has no copy of the room. */
+export function* hiddenLosses(timeline) {
+  const isKnown = new Map();
   for (const round of audited(timeline)) {
-    const [forked, partition] = [hasFork(timeline, 'backend', round), partitionOf(timeline, round)];
-    const counted = Object.entries(round.logs.lost).reduce((sum, [id, now]) => sum + now - (round.entriesLostBefore[id] ?? 0), 0);
-    const lost = forked ? lostIn(timeline, round).length : 0;
-    if (counted !== lost) {
-      yield unless({
-        unanswered: forked && counted > lost && !round.branches,
-        severalFaults: forked && !partition,
-        ...doubleCrashes(timeline, 'backend', round),
-      }, `${round.name} discarded ${lost} answered entries, and the nodes counted ${counted}`);
+    // The nodes that remain cannot know what the other side of a fork has answered.
+    for (const publish of lostIn(timeline, round)) {
+      isKnown.set(publish.room, isKnown.get(publish.room) || !mayBeDisplaced(timeline, round, [publish]).fork);
     }
-    const isLogged = timeline.discards.some(({ at }) => round.has(at));
-    if (partition && lost > 0 && !isLogged) yield `no node logged what ${round.name} discarded`;
+    for (const [boot, { logs, incomplete }] of Object.entries(round.logs.reads)) {
+      for (const room of [...isKnown.keys()].filter((one) => logs[one] && !incomplete.includes(one))) {
+        yield unless({ unseenBranch: !isKnown.get(room) }, `after ${round.name}, ${boot} reads ${room} as complete`);
+      }
+    }
+    for (const { logs, incomplete } of round.branches ?? []) {
+      const isHidden = ({ id, room, position, answeredAt }) =>
+        position && answeredAt < round.faults[0].from && !idsOf(logs[room] ?? []).includes(id) && !incomplete.includes(room);
+      for (const one of publishesOf(timeline, round).filter(isHidden)) yield `a side is complete without ${describe(one)}`;
+    }
+  }
+}
+
+/** No log reaches a limit, so a merge discards nothing. No room or node reports a loss that the faults cannot have caused. */
+export function* falseLosses(timeline) {
+  let hadDoubleCrash = false;
+  for (const round of audited(timeline)) {
+    const { name, from, entriesLostBefore, logs: { reads, lost, at } } = round;
+    const doubleCrash = hasDoubleCrash(timeline, 'backend', round);
+    hadDoubleCrash ||= doubleCrash;
+    for (const [boot, count] of Object.entries(lost)) {
+      if (count > (entriesLostBefore[boot] ?? 0)) yield `${boot} counted discarded entries in ${name}`;
+    }
+    for (const room of new Set(Object.values(reads).flatMap(({ incomplete }) => incomplete))) {
+      yield unless({ doubleCrash: hadDoubleCrash }, `after ${name}, ${room} reads as incomplete`);
+    }
+    for (const line of timeline.logged('backend', emptiedLine, from + timeline.grace_ms, at).filter((one) => one.at < at)) {
+      yield unless({ doubleCrash, split: timeline.maySplit('backend', from, at) }, `${line.boot} emptied shards in ${name}`);
+    }
   }
 }
 
 /** Between resets, each entry of a reader is the one after its last, across all its connections. */
 export function* brokenStreams(timeline) {
   const [attempts, rounds] = [attemptsOf(timeline), audited(timeline)];
-  // No log shows a branch that was discarded, but its readers must agree with each other.
+  // No log shows the first positions of a branch that was appended, but its readers must agree with each other.
   const steps = new Map();
   const faultOf = (room, last, entry) => {
     const round = rounds.find(({ logs }) => entry.at < logs.at);
@@ -202,29 +242,39 @@ export function* laggingReaders(timeline) {
   }
 }
 
-/** In a partition, the reader must have been on a branch that has not stayed, or have asked a side that may lack its position. */
-function mayBeReset(timeline, round, { user, room }, at) {
+/** Whether the final log leads from the reader's position to that of the reset, so that the reader could have caught up. */
+function couldCatchUp(round, { room, got }, reset) {
+  const indexOf = (item) => finalLog(round, room).findIndex(({ position }) => position === item?.position);
+  const last = indexOf(got[got.indexOf(reset) - 1]);
+  return last >= 0 && last <= indexOf(reset);
+}
+
+/** In a fork, the reader must have been on a branch that was appended, or have asked a side that may lack its position. */
+function mayBeReset(timeline, round, stream, reset) {
+  const [{ user, room }, { at }] = [stream, reset];
+  // The readers of a room that has lost all copies get their reset only with the next entry, which may be that of the audit.
+  const doubleCrash = hasDoubleCrash(timeline, 'backend', round, ({ from }) => from < at);
+  if (!mayFork(timeline, 'backend', at)) return { doubleCrash };
   const partition = partitionOf(timeline, round);
-  const forked = mayFork(timeline, 'backend', at);
-  if (!partition || !forked) {
-    // The readers of a room that has lost all copies get their reset only with the next entry, which may be that of the audit.
-    return { tangledFork: forked, ...doubleCrashes(timeline, 'backend', round, ({ from }) => from < at) };
-  }
   const connection = connectionsOf(timeline, user).findLast(({ from }) => from <= at);
+  const publishes = partition?.publishesOn(partition.sideOf(connection), room) ??
+    publishesOf(timeline, round).filter((one) => one.room === room);
   return {
-    lostBranch: partition.publishesOn(partition.sideOf(connection), room)
-      .some((publish) => publish.sentAt < partition.from || !holds(finalLog(round, room), publish)),
-    reconnected: connection.from > partition.from,
+    appendedBranch: publishes.some((publish) => publish.sentAt < partition?.from || !holds(finalLog(round, room), publish)),
+    reconnected: connection.from > (partition?.from ?? round.loadedAt),
+    otherCopy: !partition && !couldCatchUp(round, stream, reset),
+    doubleCrash,
   };
 }
 
 /** A reader gets no reset in a roll, a scale-out, a pause or a single crash, nor because only the other side has published. */
 export function* falseResets(timeline) {
   for (const stream of timeline.streams) {
-    for (const { at } of stream.got.filter(({ isReset }) => isReset)) {
+    for (const reset of stream.got.filter(({ isReset }) => isReset)) {
+      const { at } = reset;
       const round = timeline.roundAt(at);
       if (!round.logs) continue;
-      yield unless(mayBeReset(timeline, round, stream, at), `${stream.user} got a reset of ${stream.room} at ${seconds(at)}`);
+      yield unless(mayBeReset(timeline, round, stream, reset), `${stream.user} got a reset of ${stream.room} at ${seconds(at)}`);
     }
   }
 }

@@ -67,6 +67,12 @@ export class Timeline {
     return this.#lines.get(key).filter(({ at }) => from <= at && at <= to + this.grace_ms);
   }
 
+  /** Whether the boot's node of `app` has ever logged such a line. */
+  hasLogged({ id }, app, pattern) { return this.logged(app, pattern, 0, Infinity).some(({ boot }) => boot === id); }
+
+  /** The boots that have served for the whole time between these two. */
+  serving(from, to) { return this.boots.filter(({ readyAt, endingAt }) => readyAt < from && !(endingAt < to)); }
+
   /** The cuts and pauses that were in effect, or had not settled, at some time between these two. */
   outages(from, to) { return this.#outages.filter((outage) => overlaps(outage, from, to)); }
 

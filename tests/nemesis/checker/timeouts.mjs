@@ -15,6 +15,10 @@ const timeouts = {
   catchUp_ms: silence_ms,
   /** After any other fault, a probe finds the member, gossip spreads that, and the dial after a failed one succeeds. */
   relink_ms: 2 * probe_ms + redial_ms,
+  /** A broken link counts as missing after link_settings::reconnect_within, and a relay answers within timeouts::relay_answer. */
+  relay_ms: silence_ms + 5000 + 2 * 1500,
+  /** A node notices that it has lost or regained its quorum. */
+  quorum_ms: silence_ms + probe_ms,
   /** Beyond the hold time, only the heal loop finds a member: 1.5 times profile::heal_interval. */
   heal_ms: 15_000,
   /** Once the links work, each shard gets one owner: view_agreement::timeout and shard_replication::reunion_time. */

@@ -11,10 +11,10 @@ export const secret = 'the-secret-of-the-tokens-the-api-and-the-cluster';
 export const seeds = ['n0', 'n1'];
 /** No room gets this many entries, so the checker sees whole logs. */
 export const entriesMax = 10_000;
+export const belowMinimum = 'below the minimum';
 
 const apps = ['backend', 'memory', 'store', 'copied'];
 const numberOf = (slot) => Number(slot.slice(1));
-export const addressOf = (slot) => `127.0.0.${10 + numberOf(slot)}`;
 
 /** Two of the CPUs that this process may use. The documents' server has no option for its lanes, and starts one for each CPU. */
 function twoCpus() {
@@ -36,9 +36,9 @@ function commandOf(app, port, { hasRecovery, hasLogs }) {
 }
 
 class Node {
-  constructor(app, boot, { history, folder, log }) {
+  constructor(app, boot, { history, folder, layout, log }) {
     // The network namespace belongs to one trial, so fixed ports are free.
-    const clusterPort = 7000 + apps.indexOf(app);
+    const addressOf = (slot) => `${layout[slot]}:${7000 + 100 * apps.indexOf(app) + numberOf(slot)}`;
     this.port = 3000 + 100 * apps.indexOf(app) + numberOf(boot.slot);
     this.opsPort = this.port + 1000;
     this.app = app;
@@ -49,8 +49,8 @@ class Node {
       PORT: this.port,
       GOSSAMER_OPS_LISTEN: `127.0.0.1:${this.opsPort}`,
       GOSSAMER_CLUSTER_NAME: boot.slot,
-      GOSSAMER_CLUSTER_LISTEN: `${addressOf(boot.slot)}:${clusterPort}`,
-      GOSSAMER_CLUSTER_JOIN: seeds.map((seed) => `${addressOf(seed)}:${clusterPort}`).join(','),
+      GOSSAMER_CLUSTER_LISTEN: addressOf(boot.slot),
+      GOSSAMER_CLUSTER_JOIN: seeds.map(addressOf).join(','),
       GOSSAMER_CLUSTER_SECRET: secret,
       GOSSAMER_CLUSTER_CONTROL_DIR: path.join(folder, app),
       GOSSAMER_CLUSTER_HOLD_TIME: history.hold_ms,
@@ -58,10 +58,10 @@ class Node {
       ...app === 'backend' && { GOSSAMER_AUTH_SECRET: secret, GOSSAMER_API_KEY: secret },
       ...app === 'store' && { DATABASE: path.join(folder, 'documents.sqlite') },
       ...app === 'copied' && { COPIES: 2 },
+      ...app === 'copied' && history.quorum > 0 && { QUORUM: 1, GOSSAMER_CLUSTER_MEMBERS_MIN: history.quorum },
     };
     const onLine = (line) => {
       log(`${this.name}: ${line}`);
-      if (line.includes('history: discarded')) history.discards.push({ boot: boot.id, at: performance.now() });
       const [, cause, peer] = /gap \((\w+)\): messages from (\S+) for clients/.exec(line) ?? [];
       if (cause && app === 'backend') history.gaps.push({ boot: boot.id, peer, cause, at: performance.now() });
     };
@@ -72,10 +72,11 @@ class Node {
     });
   }
 
-  /** The status of /readyz, or 0 if the node does not listen. */
+  /** The status of /readyz, 0 if the node does not listen, or `belowMinimum` if that is why it is unready. */
   async readiness() {
     if (this.process.exit) throw new Error(`${this.name} has ended`);
-    return (await request(this.opsPort, '/readyz')).status;
+    const { status, body } = await request(this.opsPort, '/readyz');
+    return body.includes('cluster_members_min') ? belowMinimum : status;
   }
 
   /** Returns a function that sums the series of `gossamer_NAME` whose labels contain a text. */
@@ -121,7 +122,7 @@ export class Boot {
     const { boots, hasCopies } = trial.history;
     this.slot = slot;
     this.id = `${slot}.${boots.filter((boot) => boot.slot === slot).length + 1}`;
-    this.record = { id: this.id, slot, isSeed: seeds.includes(slot), startedAt: performance.now() };
+    this.record = { id: this.id, slot, host: trial.layout[slot], isSeed: seeds.includes(slot), startedAt: performance.now() };
     boots.push(this.record);
     this.nodes = apps.filter((app) => hasCopies || app !== 'copied').map((app) => new Node(app, this, trial));
     [this.backend, this.memory, this.store, this.copied] = this.nodes;
@@ -132,8 +133,15 @@ export class Boot {
   /** Whether a load balancer would send clients here. */
   get serves() { return this.lives && !this.paused && this.record.readyAt !== undefined; }
 
+  /** A node without its quorum is not awaited, because the slot's other nodes serve meanwhile. */
   async ready() {
-    for (const node of this.nodes) await waitFor(async () => await node.readiness() === 200, `${node.name} to be ready`);
+    for (const node of this.nodes) {
+      await waitFor(async () => {
+        const readiness = await node.readiness();
+        if (readiness === belowMinimum) this.record.lackedQuorum = true;
+        return [200, belowMinimum].includes(readiness);
+      }, `${node.name} to be ready`);
+    }
     this.record.readyAt = performance.now();
   }
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { poll } from '../../clients/lib/poll.mjs';
 import { patience_ms } from '../../cluster/lib/wait.mjs';
 import { seeds } from './boot.mjs';
-import { allBut, allSlots } from './trial.mjs';
+import { allBut, allSlots } from './slots.mjs';
 
 const three = ['n0', 'n1', 'n2'];
 const quietRooms = 40;
@@ -69,7 +69,7 @@ const plans = {
     const sides = [trial.boot('n0'), trial.boot('n2')];
     await trial.round(() => trial.disturb('cut', ['n2'], seeds, async () => {
       await apart(trial);
-      const copies = await logs.read(trial.boot('n2'));
+      const { logs: copies } = await logs.read(trial.boot('n2'));
       for (const hasCopy of [true, false]) {
         const rooms = logs.rooms.filter((room) => (copies[room].length > 0) === hasCopy);
         assert.ok(rooms.length >= counts.length, `n2 has ${hasCopy ? 'a' : 'no'} copy of only ${rooms.length} rooms`);

@@ -4,8 +4,8 @@ import { it } from 'node:test';
 import { judge } from '../checker/checker.mjs';
 import { excusesOfRules } from '../checker/excuses.mjs';
 
-export const fourBoots = () =>
-  ['n0', 'n1', 'n2', 'n3'].map((slot) => ({ id: `${slot}.1`, slot, isSeed: slot < 'n2', startedAt: 0, readyAt: 100 }));
+export const fourBoots = () => ['n0', 'n1', 'n2', 'n3']
+  .map((slot) => ({ id: `${slot}.1`, slot, host: slot, isSeed: slot < 'n2', startedAt: 0, readyAt: 100 }));
 
 export const all = (...changes) => (history) => changes.forEach((change) => change(history));
 export const logs = (boot, text, at) => (history) =>
@@ -25,14 +25,19 @@ export const ends = (index, endingAt, killed) => (history) =>
 export const [stop, crash, nextCrash] = [ends(0, 13_000, false), ends(0, 13_000, true), ends(3, 15_000, true)];
 export const doubleCrash = all(crash, nextCrash,
   logs('n1.1', 'entities doc: shards begin empty', 16_000), logs('n1.1', 'history: 40 shards begin empty', 16_000));
-export const restartBetweenCrashes =
-  all(crash, nextCrash, (history) => history.boots.push({ ...fourBoots()[0], id: 'n0.2', startedAt: 14_000, readyAt: 16_000 }));
-export const brokenLink = fault('cut', ['n2'], ['n1']);
+/** n0 is ready again at this time. The second node of `doubleCrash` ends at 15 s. */
+export const readyAgain = (readyAt, more) => (history) =>
+  history.boots.push({ ...fourBoots()[0], id: 'n0.2', startedAt: 13_500, readyAt, ...more });
+export const oneHost = (...indexes) => (history) => indexes.forEach((index) => { history.boots[index].host = 'shared'; });
+export const logsLoss = (boot, at) => logs(boot, 'this stop loses the last copies of 87 rooms of the history of /', at);
+export const linkBreaks = (from, others = ['n1']) => (history) =>
+  history.faults.push({ kind: 'cut', side: ['n2'], others, from, to: 20_000 });
+export const brokenLink = linkBreaks(5000);
 export const grows = (history) => Object.assign(history.boots[3], { startedAt: 6000, readyAt: 7000 });
 
 /**
- * A case is a list of changes to `flawless()`. `refused` groups its cases by the only rule that must object. Each excuse of these
- * rules must apply to an accepted case, except for the rules that are tested `elsewhere`.
+ * A case is a list of changes to `flawless()`. `refused` groups its cases by the only rules that must object. Each excuse of
+ * these rules must apply to an accepted case, except for the rules that are tested `elsewhere`.
  */
 export function declareCases(flawless, accepted, refused, elsewhere = []) {
   function verdictOf(steps) {
@@ -42,12 +47,12 @@ export function declareCases(flawless, accepted, refused, elsewhere = []) {
   }
   const assertBroken = (steps, rules) => assert.deepEqual(Object.keys(verdictOf(steps).violations), rules);
   for (const [name, steps] of Object.entries(accepted)) it(`accepts ${name}`, () => assertBroken(steps, []));
-  for (const [rule, cases] of Object.entries(refused)) {
-    for (const [name, steps] of Object.entries(cases)) it(`finds ${name}`, () => assertBroken(steps, [rule]));
+  for (const [rules, cases] of Object.entries(refused)) {
+    for (const [name, steps] of Object.entries(cases)) it(`finds ${name}`, () => assertBroken(steps, rules.split(' ')));
   }
   it('counts each excuse in some accepted case', () => {
     const counted = Object.values(accepted).flatMap((steps) => Object.keys(verdictOf(steps).excuses));
-    const listed = Object.keys(refused).filter((rule) => !elsewhere.includes(rule))
+    const listed = Object.keys(refused).flatMap((rules) => rules.split(' ')).filter((rule) => !elsewhere.includes(rule))
       .flatMap((rule) => (excusesOfRules[rule] ?? []).map((name) => `${rule}.${name}`));
     assert.deepEqual(listed.filter((name) => !counted.includes(name)), []);
   });

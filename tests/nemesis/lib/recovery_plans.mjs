@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { waitFor } from '../../cluster/lib/wait.mjs';
 import { seeds } from './boot.mjs';
-import { allBut, allSlots, firstSlots } from './trial.mjs';
+import { allBut, allSlots, firstSlots } from './slots.mjs';
 import { rooms } from './workload.mjs';
 
 const three = ['n0', 'n1', 'n2'];

@@ -4,6 +4,7 @@ import { entriesMax, secret } from './boot.mjs';
 import { request } from './http.mjs';
 
 const attemptsMax = 3;
+const ballast = 'x'.repeat(32 << 10);
 const roomsOf = (kind, length) => Array.from({ length }, (_, i) => `log:${kind}${i}`);
 const ownRoomOf = (slot) => `log:${slot}`;
 
@@ -21,6 +22,7 @@ async function post(boot, route, body, headers) {
  */
 export class RoomLogs {
   busy = roomsOf('busy', 3);
+  #heavy = [];
   #count = 0;
 
   constructor(trial, slots, quietCount) {
@@ -35,7 +37,8 @@ export class RoomLogs {
     const record = { id, room, hasKey, boot: boot.id, sentAt: performance.now() };
     this.history.publishes.push(record);
     const headers = hasKey ? { 'idempotency-key': `entry ${id}` } : {};
-    const { position, error } = await post(boot, 'publish', { room, event: 'entry', args: [id] }, headers);
+    const args = this.#heavy.includes(room) ? [id, ballast] : [id];
+    const { position, error } = await post(boot, 'publish', { room, event: 'entry', args }, headers);
     Object.assign(record, { position, error: error?.code, answeredAt: performance.now() });
     return position;
   }
@@ -67,11 +70,24 @@ export class RoomLogs {
     return Promise.all(rooms.map((room) => waitFor(() => this.publish(boot, room), `a publish to ${room} at ${boot.id}`)));
   }
 
-  /** The log of each room, or undefined for one that this node cannot read. */
+  /** Adds rooms without readers, each with one large entry. A node may keep their memory, and that of their transfer. */
+  async addBallast(boot, bytes) {
+    this.#heavy = roomsOf('heavy', bytes / ballast.length);
+    this.history.growth_bytes += 3 * bytes;
+    for (const room of this.#heavy) await this.touch(boot, [room]);
+  }
+
+  /** `logs` has the log of each room, or undefined if this node cannot read it. `incomplete` lists the rooms that say so. */
   async read(boot) {
-    return Object.fromEntries(await Promise.all(this.rooms.map(async (room) => {
-      const { entries } = await post(boot, 'history', { room, last: entriesMax });
-      return [room, entries?.map(({ args: [id], position }) => ({ id, position }))];
-    })));
+    const logs = Object.fromEntries(this.rooms.map((room) => [room, undefined]));
+    const incomplete = [];
+    const readRoom = async (room) => {
+      const { entries, complete } = await post(boot, 'history', { room, last: entriesMax });
+      logs[room] = entries?.map(({ args: [id], position }) => ({ id, position }));
+      if (complete === false) incomplete.push(room);
+    };
+    await Promise.all(this.rooms.map(readRoom));
+    for (const room of this.#heavy) await readRoom(room);
+    return { logs, incomplete };
   }
 }

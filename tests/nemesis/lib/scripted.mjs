@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { seeds } from './boot.mjs';
-import { allBut } from './trial.mjs';
+import { allBut } from './slots.mjs';
 import { allKeys, keys } from './workload.mjs';
 
 const three = ['n0', 'n1', 'n2'];

@@ -1,8 +1,8 @@
-// Plans that a seed chooses. A plan is a list of rounds, and a round is a list of steps that run side by side.
+// Plans that a seed chooses. A plan has a list of rounds, and a round is a list of steps that run side by side.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { seeds } from './boot.mjs';
 import { Random } from './random.mjs';
-import { allBut, firstSlots } from './trial.mjs';
+import { allBut, allSlots, firstSlots, majority, onHostsOf, ownHosts, sharedHosts } from './slots.mjs';
 
 /** This slot never ends. So the cluster always has a joined member, and one process shows the leaks of all rounds. */
 const anchor = 'n2';
@@ -20,36 +20,59 @@ const themes = {
   visitors: [
     ['long_cut', 'long_cut', ...cuts], [...cuts, 'pause'], ['newcomer'], ['newcomer'], ['scatter'], ['scale', 'newcomer'],
   ],
+  hosts: [['unplug', 'cut_host']],
+  links: [['broken_link', 'slow_links'], ['restart', 'scale', 'scatter']],
 };
 
-/** `present` is the set of running slots, which the round changes if it scales. */
-function roundOf(theme, present, random) {
-  const slots = [...present];
-  const free = new Set(slots);
-  // Only one step of a round signals the processes of a slot. A step that finds no slot is left out.
-  const take = (wanted, count = 1) => random.shuffled(wanted.filter((slot) => free.has(slot))).slice(0, count)
-    .filter((slot) => free.delete(slot));
-  const stepOf = (kind) => {
-    if (cuts.includes(kind)) {
-      const [first, second] = random.shuffled(slots);
-      const alone = [[first], allBut(first)];
-      const sides = random.pick([alone, alone, [[first, second], allBut(first, second)], [[first], [second]]]);
-      const [side, others] = random.shuffled(sides);
-      return { kind, slots: side, others, for_ms: random.between(1000, 15_000) };
+const networkKinds = [...cuts, 'long_cut', 'cut_host', 'broken_link', 'slow_links'];
+
+/** A fault between the hosts of the running `slots`. */
+function networkStepOf(kind, slots, layout, random) {
+  // A node that reaches nobody doubts itself, and takes about 25 s to declare the others down.
+  if (kind === 'long_cut') {
+    return { ...networkStepOf(random.pick(cuts), slots, layout, random), for_ms: random.between(28_000, 38_000) };
+  }
+  const [first, ...rest] = random.shuffled(slots).map((slot) => onHostsOf(layout, slot));
+  const second = rest.find(([slot]) => !first.includes(slot));
+  const apart = (side) => [side, allBut(...side)];
+  const between = ([side, others], ...range_ms) => ({ slots: side, others, for_ms: random.between(...range_ms) });
+  switch (kind) {
+    case 'cut_host': return { kind: 'cut', ...between(apart(first), 10_000, 30_000) };
+    case 'broken_link': return { kind: random.pick(cuts), ...between([first, second], 16_000, 26_000) };
+    case 'slow_links': return { kind, at_ms: 0, rate_kbit: random.between(1000, 4000), ...between(apart(first), 8000, 12_000) };
+    default: {
+      const sides = random.pick([apart(first), apart(first), apart([...first, ...second]), [first, second]]);
+      return { kind, ...between(random.shuffled(sides), 1000, 15_000) };
     }
+  }
+}
+
+/** `present` is the set of running slots, which the round changes if it scales. */
+function roundOf(theme, present, layout, random) {
+  const slots = [...present];
+  const free = new Set(allSlots);
+  const runs = (slot) => slots.includes(slot);
+  // Only one step of a round starts or signals the processes of a slot. A step that finds no slot is left out.
+  const take = (wanted, count = 1) => random.shuffled(wanted.filter((slot) => runs(slot) && free.has(slot))).slice(0, count)
+    .filter((slot) => free.delete(slot));
+  const takeHost = (wanted) => {
+    const taken = onHostsOf(layout, ...take(wanted.filter((slot) => onHostsOf(layout, slot).every((one) => free.has(one)))));
+    for (const slot of taken) free.delete(slot);
+    return taken.filter(runs);
+  };
+  const stepOf = (kind) => {
+    if (networkKinds.includes(kind)) return networkStepOf(kind, slots, layout, random);
     switch (kind) {
-      // A node that reaches nobody doubts itself, and takes about 25 s to declare the others down.
-      case 'long_cut': return { ...stepOf(random.pick(cuts)), for_ms: random.between(28_000, 38_000) };
       case 'pause': return { kind, slots: take(slots), for_ms: random.between(1000, 13_000) };
       case 'restart': return { kind, slots: take(allBut(anchor)), for_ms: random.between(0, 1000) };
       case 'restart_seeds': return { kind: 'restart', slots: take(seeds, seeds.length), for_ms: random.between(0, 1000) };
-      case 'kill': case 'unplug': return { kind, slots: take(allBut(anchor)), for_ms: random.between(0, 9000) };
-      case 'unplug_seed': return { kind: 'unplug', slots: take(seeds), for_ms: random.between(8000, 14_000) };
+      case 'kill': return { kind, slots: take(allBut(anchor)), for_ms: random.between(0, 9000) };
+      case 'unplug': return { kind, slots: takeHost(allBut(anchor)), for_ms: random.between(0, 9000) };
+      case 'unplug_seed': return { kind: 'unplug', slots: takeHost(seeds), for_ms: random.between(8000, 14_000) };
       case 'scale': {
         const slot = random.pick(allBut(anchor, ...seeds));
         if (present.has(slot)) return { kind: 'remove', slots: take([slot]).filter((one) => present.delete(one)) };
-        present.add(slot);
-        return { kind: 'add', slots: [slot] };
+        return { kind: 'add', slots: [slot].filter((one) => free.delete(one) && present.add(one)) };
       }
       default: return { kind, slots: [random.pick(slots)] };
     }
@@ -68,16 +91,19 @@ function withReconnects({ theme, steps }, random) {
   return { theme, steps: [...steps, ...reconnects] };
 }
 
+/** Any four seeds in a row have both layouts, each with and without a quorum. */
 export function planOf(seed, roundCount) {
   const random = new Random(seed);
-  const present = new Set(firstSlots);
+  const [layout, slots] = seed % 2 === 0 ? [sharedHosts, allSlots] : [ownHosts, firstSlots];
+  const quorum = [1, 2].includes(seed % 4) ? majority : 0;
+  const present = new Set(slots);
   const names = Object.keys(themes);
   const chosen = Array.from({ length: roundCount }, (_, i) => names[i % names.length]);
-  const rounds = random.shuffled(chosen).map((theme) => ({ theme, steps: roundOf(theme, present, random) }));
-  return rounds.map((round) => withReconnects(round, random));
+  const rounds = random.shuffled(chosen).map((theme) => ({ theme, steps: roundOf(theme, present, layout, random) }));
+  return { slots, layout, quorum, rounds: rounds.map((round) => withReconnects(round, random)) };
 }
 
-async function perform(trial, { at_ms, kind, slots, others = allBut(...slots), for_ms }) {
+async function perform(trial, { at_ms, kind, slots, others = allBut(...slots), for_ms, rate_kbit }) {
   const [slot] = slots;
   await sleep(at_ms);
   switch (kind) {
@@ -90,11 +116,12 @@ async function perform(trial, { at_ms, kind, slots, others = allBut(...slots), f
       await (kind === 'restart' ? trial.stop(...slots) : trial[kind](slot));
       await sleep(for_ms);
       return trial.start(...slots);
+    case 'slow_links': return trial.throttle(slots, others, rate_kbit, () => sleep(for_ms));
     default: return trial.disturb(kind, slots, others, () => sleep(for_ms));
   }
 }
 
-export async function runPlan(trial, plan) {
-  await trial.begin();
-  for (const { steps } of plan) await trial.round(() => Promise.all(steps.map((step) => perform(trial, step))));
+export async function runPlan(trial, { slots, layout, quorum, rounds }) {
+  await trial.begin(slots, { layout, quorum });
+  for (const { steps } of rounds) await trial.round(() => Promise.all(steps.map((step) => perform(trial, step))));
 }

@@ -11,17 +11,14 @@ import { isViolation } from '../checker/excuses.mjs';
 import { emptyHistory } from '../checker/history.mjs';
 import { wrongLists } from '../checker/presence.mjs';
 import { leaks } from '../checker/processes.mjs';
-import { divergedLogs, laggingReaders, miscountedEntries } from '../checker/room_logs.mjs';
+import { divergedLogs, laggingReaders } from '../checker/room_logs.mjs';
 import { Timeline } from '../checker/timeline.mjs';
-import { Boot, addressOf } from './boot.mjs';
+import { Boot, belowMinimum } from './boot.mjs';
 import { Firewall } from './firewall.mjs';
 import { Random } from './random.mjs';
 import { RoomLogs } from './room_logs.mjs';
+import { allBut, allSlots, firstSlots, onHostsOf, ownHosts } from './slots.mjs';
 import { Workload, allKeys, rooms } from './workload.mjs';
-
-export const allSlots = ['n0', 'n1', 'n2', 'n3', 'n4'];
-export const firstSlots = allSlots.slice(0, 4);
-export const allBut = (...slots) => allSlots.filter((slot) => !slots.includes(slot));
 
 const shardCount = 256;
 const pairsOf = (side, others) => side.flatMap((one) => others.map((other) => [one, other]));
@@ -30,7 +27,7 @@ const bothWays = (pairs) => pairs.flatMap(([one, other]) => [[one, other], [othe
 export class Trial {
   #firewall = new Firewall();
   #boots = new Map();
-  /** For each slot that has lost power, the function that connects it again. */
+  /** For each host that has lost power, the function that connects it again. */
   #unplugged = new Map();
 
   constructor(name, folder) {
@@ -58,8 +55,8 @@ export class Trial {
 
   #launch(slot) {
     this.#tell(`start ${slot}`);
-    this.#unplugged.get(slot)?.();
-    this.#unplugged.delete(slot);
+    this.#unplugged.get(this.layout[slot])?.();
+    this.#unplugged.delete(this.layout[slot]);
     this.#boots.set(slot, new Boot(slot, this));
     return this.boot(slot);
   }
@@ -81,14 +78,31 @@ export class Trial {
 
   kill(slot) { return this.#end(slot, 'SIGKILL'); }
 
-  #block(routes, rejects) { return this.#firewall.block(routes.map((route) => route.map(addressOf)), rejects); }
+  #routesOf(pairs) {
+    const routes = pairs.map((pair) => pair.map((slot) => this.layout[slot]));
+    if (routes.some(([source, destination]) => source === destination)) throw new Error('the network cannot divide a host');
+    return routes;
+  }
 
-  /** Kills the slot's nodes, and drops or rejects its packets until it starts again. */
+  #block(pairs, rejects) { return this.#firewall.block(this.#routesOf(pairs), rejects); }
+
+  /** Kills all nodes on the slot's host, and drops or rejects the host's packets until one of its slots starts again. */
   unplug(slot, { rejects = false } = {}) {
-    this.#tell(`unplug ${slot}`);
-    this.boot(slot).record.unplugged = true;
-    this.#unplugged.set(slot, this.#block(bothWays(pairsOf([slot], allBut(slot))), rejects));
-    return this.kill(slot);
+    const slots = onHostsOf(this.layout, slot);
+    const boots = this.living.filter((boot) => slots.includes(boot.slot));
+    this.#tell(`unplug ${slots}`);
+    for (const boot of boots) boot.record.unplugged = true;
+    this.#unplugged.set(this.layout[slot], this.#block(bothWays(pairsOf([slot], allBut(...slots))), rejects));
+    return Promise.all(boots.map((boot) => this.kill(boot.slot)));
+  }
+
+  /** Slows the links between `side` and `others` while `during` runs. That excuses nothing, so the history omits it. */
+  async throttle(side, others, rate_kbit, during) {
+    this.#tell(`${rate_kbit} kbit/s ${side} | ${others}`);
+    this.#firewall.throttle(this.#routesOf(bothWays(pairsOf(side, others))), rate_kbit);
+    await during();
+    this.#firewall.throttle([]);
+    this.#tell(`end of ${rate_kbit} kbit/s ${side} | ${others}`);
   }
 
   /** Keeps a fault between the slots of `side` and `others` while `during` runs. `kind` is cut, one_way, reject or pause. */
@@ -131,7 +145,8 @@ export class Trial {
       const [readiness, metric] = await Promise.all([node.readiness(), node.metrics()]);
       const [up, suspect] = ['"up"', '"suspect"'].map((label) => metric('cluster_members', label));
       const links = slots.filter((slot) => metric('link_open', `"${slot}"`) > 0);
-      if (readiness === 200 && up === slots.length && suspect === 0 && links.length === slots.length - 1) return true;
+      const expected = node.app === 'copied' && slots.length < this.history.quorum ? belowMinimum : 200;
+      if (readiness === expected && up === slots.length && suspect === 0 && links.length === slots.length - 1) return true;
       laggard = { node, state: `${up} up, ${suspect} suspect, links to ${links}, and /readyz ${readiness}` };
       return false;
     };
@@ -188,14 +203,14 @@ export class Trial {
     const { logs, living: [first] } = this;
     await this.restored();
     // The readers of a room that has lost all copies get their reset only with the next entry.
-    const found = await logs.read(first);
+    const { logs: found } = await logs.read(first);
     await logs.touch(first, logs.rooms.filter((room) => found[room]?.length === 0));
     function* unsettledLogs(timeline) {
-      for (const rule of [divergedLogs, laggingReaders, miscountedEntries]) yield* rule(timeline);
+      for (const rule of [divergedLogs, laggingReaders]) yield* rule(timeline);
     }
     await this.#converge(unsettledLogs, async () => {
-      const copies = await this.#ofEach((boot) => logs.read(boot));
-      round.logs = { copies, lost: await this.#entriesLost(), at: performance.now() };
+      const reads = await this.#ofEach((boot) => logs.read(boot));
+      round.logs = { reads, lost: await this.#entriesLost(), at: performance.now() };
     });
   }
 
@@ -227,7 +242,7 @@ export class Trial {
     });
     for (const [boot, { inquirer }] of this.workload.callers) {
       const isWhole = async () =>
-        (await inquirer.query('sockets', rooms.team))?.missing.every((slot) => this.#unplugged.has(slot));
+        (await inquirer.query('sockets', rooms.team))?.missing.every((slot) => this.#unplugged.has(this.layout[slot]));
       await waitFor(isWhole, `a complete answer of ${boot.id}`);
     }
     await this.#converge(uncountedCalls, async () => { round.lostAfter = await this.#entityMetric('entity_calls_lost_total'); });
@@ -272,8 +287,10 @@ export class Trial {
   }
 
   /** Starts a new cluster, and measures what its nodes use without clients. */
-  async begin(slots = firstSlots, { hold_ms = this.history.hold_ms, hasRecovery = true, quietRooms = 8 } = {}) {
-    Object.assign(this.history, { hold_ms, hasRecovery });
+  async begin(slots = firstSlots, options = {}) {
+    const { hold_ms = this.history.hold_ms, hasRecovery = true, quietRooms = 8, layout = ownHosts, quorum = 0 } = options;
+    Object.assign(this.history, { hold_ms, hasRecovery, quorum });
+    this.layout = layout;
     if (this.history.hasLogs) this.logs = new RoomLogs(this, allSlots, quietRooms);
     // SQLite does not wait for a lock while another process creates the database.
     const { store } = this.#launch(slots[0]);

@@ -186,9 +186,9 @@ export class Workload {
     }, () => `events for ${lacking().join(', ')}`);
   }
 
-  start() {
+  start(boots = this.callers.keys()) {
     this.#runs = true;
-    for (const boot of this.callers.keys()) this.#load(boot);
+    for (const boot of boots) this.#load(boot);
   }
 
   async stop() {
