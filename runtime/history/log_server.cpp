@@ -94,8 +94,8 @@ reply log_server::fetch(shard_index shard, const request& m) {
   std::uint64_t last = std::min(after + 1, head.end);
   for (std::size_t size = 0; last < head.end && size < limits_.fetch_bytes;)
     size += log.at(++last).content.size();
-  const bool is_provisional =
-      head.end == 0 && head.evicted == 0 && store_.time() < head.origin + provisional_time;
+  const bool is_provisional = head.end == 0 && head.evicted == 0 &&
+                              store_.times_of(shard).began_at > store_.now() - provisional_time;
   return {is_provisional ? reply_status::provisional : reply_status::ok, log.slice(after, last),
           last, lag};
 }

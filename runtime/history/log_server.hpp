@@ -34,7 +34,7 @@ class log_server {
   /// For so long after a takeover, logs may exceed their size. The publishes that have waited would
   /// otherwise remove entries before the readers' lanes have fetched them.
   static constexpr wall_time catch_up_time = 5 * wall_second;
-  static constexpr wall_time provisional_time = 300 * wall_second;
+  static constexpr seconds provisional_time{300};
 
   log_server(shards::shard_replication& copies, log_store& store, const log_limits& limits,
              message_sender send)
