@@ -29,6 +29,7 @@ void call_router::call(request what, reply_handler done, time_point now) {
   size_bytes_ += bytes_of(what);
   calls.size_bytes += bytes_of(what);
   if (what.op == operation::append) ++write_count_;
+  what.began = static_cast<std::uint64_t>(now.time_since_epoch() / std::chrono::microseconds(1));
   const std::size_t units = units_of(what);
   calls.open.push({std::move(what), std::move(done), now}, units);
   check_at_ = std::min(check_at_, now + timeout_check_interval);

@@ -31,6 +31,7 @@ template <class Io>
 void fields(Io& io, request& m) {
   io(m.op, m.room, m.added, m.at.epoch, m.at.offset, m.count, m.from_time, m.asked_at, m.lane,
      m.number, m.term, m.repeated_after);
+  wire::later_fields(io, m.began);
 }
 
 template <class Io>
@@ -120,12 +121,8 @@ void each_time(Data& in, const Visit& visit) {
     visit(log.head.written_at, log.head.time);
     visit(log.head.forgotten_at, log.head.forgotten);
     visit(log.head.dropped_at, log.head.dropped);
-    for (auto& one : log.entries) visit(one.stored_at, one.time);
+    for (auto& one : log.entries) visit(one.called_at, one.time);
   }
-}
-
-duration bounded_microseconds(std::uint64_t count) {
-  return std::chrono::microseconds(std::min(count, std::uint64_t{1} << 50U));
 }
 
 void read_ages(wire::field_reader& in, shard_data& into, const local_clocks& at) {

@@ -43,6 +43,7 @@ struct request {
   std::uint64_t number = 0;
   std::uint64_t term = 0;
   std::uint64_t repeated_after = 0;  // microseconds since the call; 0 in the first attempt
+  std::uint64_t began = 0;  // microseconds of the caller's steady clock; 0 from release 0.4
 };
 
 enum class reply_status : std::uint8_t {

@@ -74,10 +74,17 @@ void history_node::dispatch(const node_id& from, message& what) {
             if (copies_.route_of(shard).owner == from) driver_.interrupted(shard);
           }
         } else {
+          if constexpr (std::is_same_v<kind, request>) m.added.called_at = time_of_call(from, m);
           server_.on(from, std::move(m));
         }
       },
       what);
+}
+
+time_point history_node::time_of_call(const node_id& from, const request& m) const {
+  const time_point began(bounded_microseconds(m.began));
+  const time_point here = from == copies_.roster().self ? began : driver_.to_local(from, began);
+  return here != time_point() ? here : now_ - bounded_microseconds(m.repeated_after);
 }
 
 void history_node::take_push(const node_id& from, push news) {

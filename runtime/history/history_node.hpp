@@ -83,6 +83,7 @@ class history_node final : private shards::shard_replication::driver {
 
   void transmit(const node_id& to, message what);
   void dispatch(const node_id& from, message& what);
+  [[nodiscard]] time_point time_of_call(const node_id& from, const request& m) const;
   void take_push(const node_id& from, push news);
 
   history_node::driver& driver_;

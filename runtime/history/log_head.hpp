@@ -9,6 +9,7 @@
 #include "gossamer/bytes.hpp"
 #include "runtime/base/time.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -24,6 +25,11 @@ inline constexpr wall_time wall_second = 1'000'000;
 /// Merges compare times of this node's steady clock, which travel as ages. This one stands for
 /// none.
 inline constexpr time_point no_time = time_point::min();
+
+/// A time from another node, within a bound that no sum of two can overflow.
+[[nodiscard]] inline duration bounded_microseconds(std::uint64_t count) {
+  return std::chrono::microseconds(std::min(count, std::uint64_t{1} << 50U));
+}
 
 struct log_limits {
   std::size_t size = 100;
@@ -54,7 +60,7 @@ struct entry {
   std::uint64_t number = 0;  // for the application
   bytes content{};
   std::uint64_t call = 0;  // With a key, it tells a node's own retry from the publisher's repeat.
-  time_point stored_at = no_time;
+  time_point called_at = no_time;  // It is the same for all attempts of a call.
 };
 
 struct epoch {

@@ -55,7 +55,7 @@ log_slice log_store::append(shard_index shard, std::string_view room, entry adde
   const log_head& head = log.head();
   wall_time& newest = shards_[shard].times.newest;
   added.time = newest = std::max(clocks_.wall, newest + 1);
-  added.stored_at = now();
+  if (added.called_at == no_time) added.called_at = now();
   if (!added.content.empty()) ++counts_.published;
   // A room may be evicted and begin again within a term, and must have another epoch then.
   const std::uint64_t epoch_id = shards_[shard].epoch_seed ^ (head.end == 0 ? newest : head.born);

@@ -63,8 +63,8 @@ void room_log::append(entry added, std::uint64_t epoch_id) {
   constexpr std::size_t past_epochs_max = 8;
   auto& epochs = head_.epochs;
   if (++head_.end == 1) head_.born = added.time;
-  if (head_.born_at == no_time) head_.born_at = added.stored_at;
-  head_.written_at = std::max(head_.written_at, added.stored_at);
+  if (head_.born_at == no_time) head_.born_at = added.called_at;
+  head_.written_at = std::max(head_.written_at, added.called_at);
   if (epochs.empty() || epochs.back().id != epoch_id) epochs.push_back({epoch_id, head_.end});
   while (epochs.size() > past_epochs_max && epochs[past_epochs_max].first < begin())
     epochs.erase(epochs.begin());
@@ -75,7 +75,7 @@ void room_log::append(entry added, std::uint64_t epoch_id) {
   if (!forgets) return;
   head_.base = head_.end;
   head_.forgotten = head_.time;
-  head_.forgotten_at = std::max(head_.forgotten_at, entries_.back().stored_at);
+  head_.forgotten_at = std::max(head_.forgotten_at, entries_.back().called_at);
   remove_before(head_.end + 1);
 }
 
@@ -103,7 +103,7 @@ void room_log::remove_before(std::uint64_t offset) {
 void room_log::drop_front() {
   if (begin() == head_.first) remove_first();
   head_.dropped = std::max(head_.dropped, entries_.front().time);
-  head_.dropped_at = std::max(head_.dropped_at, entries_.front().stored_at);
+  head_.dropped_at = std::max(head_.dropped_at, entries_.front().called_at);
   entries_.pop_front();
   if (entries_.size() <= entries_.capacity() / 3) entries_.set_capacity(entries_.size() * 3 / 2);
 }
@@ -178,14 +178,14 @@ void room_log::take_forget(const room_log& loser, std::uint64_t fork, std::uint6
   call_set forgotten;
   for (std::uint64_t i = head_.first; i <= head_.end; ++i) {
     const bool is_older =
-        i <= fork ? other.base != 0 : is_new && at(i).stored_at < other.forgotten_at;
+        i <= fork ? other.base != 0 : is_new && at(i).called_at < other.forgotten_at;
     if (is_older || before.contains(call_of(at(i)))) forgotten.insert(call_of(at(i)));
   }
   if (is_new) head_.forgotten_at = other.forgotten_at;
   if (forgotten.empty() && !(is_new && other.base != 0 && other.forgotten_at > head_.born_at))
     return;
   entry forget = is_new && other.base >= loser.begin() ? loser.at(other.base) : entry{};
-  forget.stored_at = head_.forgotten_at;
+  forget.called_at = head_.forgotten_at;
   insert_forget(std::move(forget), forgotten, epoch_id);
 }
 
@@ -195,8 +195,9 @@ std::uint64_t room_log::take_entries(const room_log& loser, std::uint64_t fork,
   // A caller repeats an unanswered request at the next owner, so both branches may have it.
   std::set<std::pair<std::uint64_t, std::uint64_t>> known;
   for (const entry& one : entries_) known.emplace(one.id, one.digest);
-  const time_point known_after =
-      head_.dropped_at > head_.forgotten_at ? head_.dropped_at + age_error : no_time;
+  const time_point known_after = begin() - 1 > fork && head_.dropped_at > head_.forgotten_at
+                                     ? head_.dropped_at + age_error
+                                     : no_time;
   const std::uint64_t end = head_.end;
   const std::uint64_t after = std::max(fork, other.base);
   std::uint64_t lost_count =
@@ -205,8 +206,8 @@ std::uint64_t room_log::take_entries(const room_log& loser, std::uint64_t fork,
           : std::max(std::min(loser.begin() - 1, other.answered), after) - after;
   for (std::uint64_t i = std::max(after + 1, loser.begin()); i <= other.answered; ++i) {
     entry one = loser.at(i);
-    if (known.contains({one.id, one.digest}) || one.stored_at < forgotten_at) continue;
-    if (one.content.empty() || one.stored_at < known_after) {
+    if (known.contains({one.id, one.digest}) || one.called_at < forgotten_at) continue;
+    if (one.content.empty() || one.called_at < known_after || one.time <= head_.evicted) {
       ++lost_count;
       continue;
     }

@@ -75,7 +75,25 @@ TEST_F(Sharding, TellsAMemberThatReturnsWhatItHasTakenOver) {
 
   core.set_roster(merged, t0);
 
-  EXPECT_EQ(all_of_kind<shards_served>(sent).at(0).shards.size(), shard_count);
+  const auto told = all_of_kind<shards_served>(sent).at(0).shards;
+  EXPECT_EQ(told.size(), shard_count - claim().shards.size());
+  for (const auto& one : told) EXPECT_EQ(core.owners().owner_of(one.shard), there);
+}
+
+TEST_F(Sharding, AnnouncesAShardThatItHasServedAloneOnlyAfterTheMerge) {
+  core.set_roster(roster_with({}), t0);
+  sent.clear();
+  core.set_roster(roster_with({{there, service_state::present}}), t0);
+  const shard_claim own = claim();
+
+  core.receive(there, shard_claim{1, own.digest, {}}, t0);
+  core.receive(there, claim_answer{own.round, 1, own.shards}, t0);
+  be_called(1);
+  EXPECT_TRUE(running.empty());
+  EXPECT_TRUE(all_of_kind<shards_served>(sent).empty());
+
+  core.receive(there, pull_end{own.shards[0], true}, t0);
+  EXPECT_EQ(all_of_kind<shards_served>(sent).at(0).shards.size(), 1U);
 }
 
 TEST_F(Sharding, ClaimsAgainWhatAnotherNodeServesToo) {

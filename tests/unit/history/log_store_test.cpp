@@ -258,5 +258,19 @@ TEST_F(HistoryStore, HasLostNothingOnceTheEarlierCopyReturns) {
   EXPECT_FALSE(a.has_lost(0) || b.has_lost(0));
 }
 
+TEST_F(HistoryStore, AppendsNoRetryWhoseFirstAttemptItNoLongerKnows) {
+  publish(a, "a");
+  split(true);
+  publish(a, "x");
+  const entry retry = a.find(0, "r").at(2);
+  set_time(now += 10 * wall_second);
+  (void)b.append(0, "r", retry, false);
+  publish(b, "y");
+  now += room_log::receipt_time;
+  publish(a, "0123456789z");
+  ASSERT_FALSE(a.find(0, "r").find('x'));
+  EXPECT_EQ(healed(), "0123456789zy1");
+}
+
 }  // namespace
 }  // namespace gossamer::room_history
