@@ -275,7 +275,15 @@ void shared_node::say_goodbye_when_idle() {
     }
     lanes_.options().log.warn("cluster: this node leaves before all its messages are confirmed");
   }
-  for (const node_id& id : node_->state().exchange().unreached(0)) {
+  auto unreached = node_->state().exchange().unreached(0);
+  // A member that seems to have ended may be behind a firewall.
+  for (const auto* const m : node_->state().swim().live()) {
+    const auto* const out = node_->state().exchange().outgoing(m->record.id);
+    if (node_->state().has_ended(*m) && !m->record.leaving && out != nullptr &&
+        out->acknowledged() < out->owed_end() && std::ranges::count(unreached, m->record.id) == 0)
+      unreached.push_back(m->record.id);
+  }
+  for (const node_id& id : unreached) {
     lanes_.options().log.warn(
         "cluster: this node leaves, and the messages that it holds for {} are lost",
         node_->state().name_of(id));

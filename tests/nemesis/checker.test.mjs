@@ -136,6 +136,8 @@ const accepted = {
   'an old read after the other side has ended': [cut, crash, reads('store', 35_000, 'store 1')],
   'the loss of the entities that move to a new slot in a cut': [cut, grows(2), keeps('memory'), secondLoss],
   'an unclean stop beside a dead peer': [ends(true, 12_000, 1), uncleanStop],
+  'a node that stops as the last one, because all others refuse it':
+    [fault('reject', ['n0'], ['n1', 'n2']), stopsAsLast, logs('n0.1', 'peer n1 cannot be reached: Connection refused', 13_000)],
   'an old read that a slow build has not settled': [cut, longAgo, readsNothing, (history) => { history.slowness = 2; }],
   'a hole after a move, with a notice': [silentSender, moves, gets(0, 2), gap({ boot: 'n1.1' })],
   'a gap for a move that ends after its client has started anew': [silentSender, cut, startsAnew, gaveUpMove, lateGap],

@@ -23,7 +23,7 @@ export const excusesOfRules = {
   falseLosses: ['split', 'doubleCrash'],
   brokenStreams: ['fork', 'doubleCrash'],
   falseResets: ['appendedBranch', 'reconnected', 'otherCopy', 'doubleCrash'],
-  lossyStops: ['takerCutOff', 'takerDead', 'takerHeld'],
+  lossyStops: ['takerCutOff', 'takerDead', 'takerHeld', 'rejected'],
   crashes: ['silentPeer', 'deadPeer'],
 };
 

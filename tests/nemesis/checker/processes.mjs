@@ -29,7 +29,9 @@ export function* lossyStops(timeline) {
     else if (isLogged) yield unless(app === 'store' ? {} : mayFindNoTaker(timeline, app, boot, at), `${subject} without a cause`);
     const stays = (other) => !timeline.mayBeStrangers(boot, other, boot.endingAt, at);
     if (timeline.hasLogged(boot, app, /no other node stays/) && timeline.serving(boot.endingAt, at).some(stays)) {
-      yield `${subject}, and has dropped its rooms as if it were the last node`;
+      const rejected = timeline.outages(boot.endingAt, at).some(({ kind }) => kind === 'reject') &&
+        timeline.hasLogged(boot, app, /cannot be reached: Connection refused/);
+      yield unless({ rejected }, `${subject}, and has dropped its rooms as if it were the last node`);
     }
   }
 }
