@@ -42,6 +42,9 @@ export async function seeDown(nodes, others) {
 }
 
 export class Hosts extends Stage {
+  // The kernel wakes the stopped processes of a process group that loses its shell.
+  detaches = true;
+
   /** `kind` is `Rooms` or `Documents`. With `isSmall`, a case has a fifth of its keys and the profile `fast`. */
   constructor(kind, network, isSmall) {
     super(kind.program);

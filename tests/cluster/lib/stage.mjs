@@ -11,6 +11,8 @@ export const secret = { GOSSAMER_CLUSTER_SECRET: 'the secret of all nodes of a t
 
 export class Stage {
   nodes = [];
+  /** Whether each node has a process group of its own. */
+  detaches = false;
   #ends = [];
   #processes = [];
   folder = temporaryFolder();
@@ -35,6 +37,7 @@ export class Stage {
     const node = new Process([this.program], {
       name,
       opsPort: port + 1,
+      detached: this.detaches,
       env: {
         ...secret,
         PORT: port,
