@@ -138,7 +138,6 @@ const accepted = {
   'an unclean stop beside a dead peer': [ends(true, 12_000, 1), uncleanStop],
   'a node that stops as the last one, because all others refuse it':
     [fault('reject', ['n0'], ['n1', 'n2']), stopsAsLast, logs('n0.1', 'peer n1 cannot be reached: Connection refused', 13_000)],
-  'an old read that a slow build has not settled': [cut, longAgo, readsNothing, (history) => { history.slowness = 2; }],
   'a hole after a move, with a notice': [silentSender, moves, gets(0, 2), gap({ boot: 'n1.1' })],
   'a gap for a move that ends after its client has started anew': [silentSender, cut, startsAnew, gaveUpMove, lateGap],
   'a gap for the rooms of sessions that a stop hands over': [cut, stop, gap({ boot: 'n1.1', peer: 'n2', cause: 'unreachable' })],
@@ -267,6 +266,7 @@ const refused = {
   staleReads: {
     'an old read in a whole cluster': [readsNothing],
     'an old read over 10 s after a brief cut': [cut, longAgo, readsNothing],
+    'the same in a slow build': [cut, longAgo, readsNothing, (history) => { history.slowness = 2; }],
     'an old read before a cut': [laterCut, reads('store', 11_000)],
     'an old read in a cut in which no member was down': [cut, nothingLogged, readsNothing],
   },

@@ -123,7 +123,10 @@ export class Timeline {
   maySplit(app, from, to) {
     const isOfLiving = ({ text, at }) =>
       this.boots.some(({ slot, startedAt, endedAt }) => text.includes(`member ${slot} `) && startedAt < at && !(endedAt < at));
-    const splits = (stall) => stall.boot ||
+    // No member goes down in a brief cut by itself.
+    const isBrief = (stall) => stall.kind === 'cut' && this.outages(stall.from, stall.to).length === 1 &&
+      this.faults.some((fault) => fault.from === stall.from && fault.to - fault.from < this.brief_ms);
+    const splits = (stall) => stall.boot || !isBrief(stall) &&
       this.logged(app, stall.kind === 'reject' ? / is (down|suspect)/ : / is down/, stall.from, stall.to).some(isOfLiving);
     // The sides cannot merge while a further fault stalls the shards.
     const stalls = this.stalls(0, Infinity);
