@@ -11,7 +11,8 @@ import { Redis } from './redis.mjs';
 
 /** Runs a program to its end. */
 export async function run(command, args, env = {}) {
-  const child = spawnCommand(command, args, { env: { ...process.env, ...env }, stdio: ['ignore', 'ignore', 'pipe'], timeout: 60_000 });
+  const options = { env: { ...process.env, ...env }, stdio: ['ignore', 'ignore', 'pipe'], timeout: 60_000 };
+  const child = spawnCommand(command, args, options);
   let errors = '';
   child.stderr.on('data', (chunk) => { errors += chunk; });
   const code = await new Promise((resolve) => { child.once('close', resolve); });
