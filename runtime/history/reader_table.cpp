@@ -51,6 +51,8 @@ void reader_table::note_quiet_time(reader& who) const {
   const feed& in = *who.feed_;
   if (who.state.cursor != in.head.position_at(in.head.end)) return;
   who.state.quiet_until = in.is_current() ? progress_[shards::shard_of(*in.room)] : in.quiet_until;
+  // An earlier time could fit the log of another branch, which a merge has given the same entries.
+  if (in.head.end != 0 && who.state.quiet_until < in.head.time) who.state.quiet_until = 0;
 }
 
 void reader_table::remove(reader& who) {
