@@ -26,11 +26,20 @@ std::uint64_t last_generation(const record& of) {
   return of.epochs.empty() ? 0 : shards::generation_of(of.epochs.back().term);
 }
 
+/// True if the first record was written in the last term of the second, and then in another one.
+bool continues(const record& a, const record& b) {
+  const auto shared = std::ranges::find(a.epochs, b.epochs.back().term, &record::epoch::term);
+  return a.born == b.born && a.epochs.end() - shared > 1;
+}
+
 /// With a quorum, a later generation has all answered calls of the earlier ones, even if a replica
 /// counts more.
 bool supersedes(const record& a, const record& b) {
-  return last_generation(b) != 0 && last_generation(a) > last_generation(b) &&
-         (a.born == b.born || b.writes == 1);
+  if (last_generation(a) == 0 || last_generation(b) == 0) return false;
+  if (continues(a, b) || continues(b, a)) return continues(a, b);
+  // A node without a quorum makes generations begin again, so they overrule only one write.
+  return last_generation(a) > last_generation(b) &&
+         b.writes <= (a.born == b.born ? a.writes + 1 : 1);
 }
 
 /// Of two records that were born apart, the later one has started empty, in a partition.

@@ -55,6 +55,19 @@ TEST(Records, AreMergedAlikeOnBothSides) {
   expect_merge(a, b, "", 0);
 }
 
+TEST(Records, OfALaterQuorumBeatTheUnconfirmedCallsOfAReplica) {
+  const auto term = [](std::uint64_t generation) { return generation << 32U; };
+  record_store a;
+  record_store b;
+  change(a, term(7), "first", 1);
+  expect_merge(a, b, "first", 0);
+  change(b, term(8), "unconfirmed", 50);
+  change(a, term(9), "majority", 1);
+  expect_merge(a, b, "majority", 0);
+  change(a, term(2), "after generations began again", 1);
+  expect_merge(a, b, "after generations began again", 0);
+}
+
 /// Each node appends to the same records, through links that deliver in a random order.
 class record_cluster {
  public:
