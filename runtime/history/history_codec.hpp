@@ -120,7 +120,7 @@ struct shard_times {
   wall_time origin = 0;   // 0 until the copy is complete
   wall_time evicted = 0;  // Logs that ended by this time are gone.
   wall_time newest = 0;
-  time_point began_at = no_time;  // the same moment as `origin`
+  time_point began_at = no_time;  // the moment of `origin`, or of the loss
   bool is_lost = false;           // It began empty because its copies were lost.
 };
 

@@ -236,11 +236,11 @@ void log_store::merge(shard_index shard, const bytes& page) {
 bytes log_store::open(shard_index shard, bool is_lost) {
   auto& [rooms, times, seed] = shards_[shard];
   seed = random_.next();
-  if (times.origin == 0) {
-    times.origin = times.newest = std::max(clocks_.wall, times.newest + 1);
+  if (times.origin == 0 || is_lost) {
     times.began_at = now();
     times.is_lost = is_lost;
   }
+  if (times.origin == 0) times.origin = times.newest = std::max(clocks_.wall, times.newest + 1);
   return encode(shard_data{times}, now());
 }
 
@@ -248,6 +248,10 @@ void log_store::apply(shard_index shard, const bytes& data) {
   auto read = decode_shard_data(data.view(), clocks_);
   if (!read) return;
   combine(shard, read->times);
+  if (read->times.is_lost) {
+    shards_[shard].times.began_at = read->times.began_at;
+    shards_[shard].times.is_lost = true;
+  }
   for (auto& [room, slice] : read->rooms) {
     record& target = obtain(shard, room);
     target.log.adopt(std::move(slice), read->has_whole_logs);

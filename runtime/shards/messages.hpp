@@ -24,7 +24,8 @@ struct copy_version {
 [[nodiscard]] constexpr std::uint64_t generation_of(std::uint64_t term) {
   return term % 2 == 0 ? term >> 32U : 0;
 }
-/// False for no copy, and for one whose first transfer has not ended.
+/// False for no copy, for one whose first transfer has not ended, and for one that a node has begun
+/// alone. None of these shows that an earlier copy has survived.
 [[nodiscard]] constexpr bool is_whole(std::uint64_t term) {
   return term % 2 == 1 || generation_of(term) != 0;
 }
@@ -51,7 +52,7 @@ struct report {
   std::uint64_t number = 0;
   std::vector<shard_version> copies{};
   bool has_joined = false;
-  std::vector<shard_index> served_before{};  // of the shards of which the sender has no copy
+  std::vector<shard_index> served_before{};  // of the shards of which the sender has no whole copy
 };
 
 /// A part of a shard. `next` is the cursor of the next part, and empty in the last one.

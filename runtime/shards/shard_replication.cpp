@@ -67,7 +67,9 @@ void shard_replication::change_view(const std::set<node_id>& after_loss) {
     const bool is_own = holders.front() == roster_.self;
     std::vector<node_id> replicas(holders.begin() + 1, holders.end());
     if (one.served_at.owner != holders.front()) set_route(i, {holders.front(), 0});
-    if (is_own && one.stage == phase::serving && one.replicas == replicas) continue;
+    if (is_own && one.stage == phase::serving && one.replicas == replicas &&
+        (is_whole(one.term) || providers_.empty()))
+      continue;
     end_term(i);
     one.replicas = std::move(replicas);
     one.stage = is_own ? phase::waiting : phase::foreign;
@@ -107,7 +109,7 @@ void shard_replication::end_term(shard_index shard) {
 }
 
 void shard_replication::set_route(shard_index shard, const route& to) {
-  shards_[shard].was_served |= to.term != 0;
+  shards_[shard].was_served |= is_whole(to.term);
   if (to.term != 0 && to != route_of(shard)) note_progress();
   if (std::exchange(shards_[shard].served_at, to) != to) driver_.on_route(shard);
 }
@@ -152,7 +154,7 @@ void shard_replication::on(const node_id& from, const survey& m) {
     if (placement_.holders_of(i).front() != from) continue;
     shards_[i].writer = from;
     if (shards_[i].own.term != 0) held.copies.push_back({i, shards_[i].own});
-    if (shards_[i].own.term == 0 && shards_[i].was_served) held.served_before.push_back(i);
+    if (!is_whole(shards_[i].own.term) && shards_[i].was_served) held.served_before.push_back(i);
   }
   driver_.send(from, held);
 }
@@ -246,9 +248,11 @@ void shard_replication::take_over(shard_index shard) {
     generation = std::max(generation, generation_of(term));
   }
   const bool is_orderly = has_copy && (is_leaving_ || roster_.any(service_state::leaving));
-  blocked_[shard] = lacks_quorum() ? !is_orderly : needs_quorum_ && !has_copy && roster_.has_held;
+  one.is_lost = !has_copy && one.was_served;
+  blocked_[shard] = lacks_quorum()
+                        ? !is_orderly
+                        : needs_quorum_ && roster_.has_held && (one.is_lost || longest.empty());
   if (blocked_[shard]) return;
-  one.is_lost = !has_copy && (one.was_served || !longest.empty());
   one.sources.clear();
   one.merged = {};
   for (const auto& [term, best] : longest) {
@@ -258,6 +262,7 @@ void shard_replication::take_over(shard_index shard) {
   ++takeover_count_;
   one.stage = phase::pulling;
   one.term = needs_quorum_ ? new_term(generation + (lacks_quorum() ? 0 : 1)) : new_term();
+  if (!has_copy && !one.is_lost && providers_.empty()) one.term = new_term(0);
   one.cursor.clear();
   pull_next(shard);
 }
@@ -288,6 +293,7 @@ void shard_replication::on(const node_id& from, const pulled& m) {
   shard_state& one = shards_[m.shard];
   if (one.stage != phase::pulling || one.term != m.term || one.sources.back() != from) return;
   note_progress();
+  one.was_served |= is_whole(one.copies[from].term);
   one.own = {transfer_term(one.own.term), 0};
   store_.merge(m.shard, m.page.data);
   one.cursor = m.page.next;
@@ -341,6 +347,7 @@ void shard_replication::on(const node_id& from, const update& m) {
   if (one.writer != from || one.own != m.from)
     return driver_.send(from, confirmation{m.shard, m.term, {}});
   one.own = m.to;
+  one.was_served = true;
   if (m.to.term != m.from.term) note_progress();
   if (m.to.term != m.from.term && m.to.term == m.term) one.partners = {from};
   // The first write of a term shows that all its holders have the copy.
@@ -411,7 +418,8 @@ std::size_t shard_replication::last_item_count() const {
   };
   std::size_t count = 0;
   for (const shard_index i : all_shards) {
-    if (is_whole(shards_[i].own.term) && std::ranges::none_of(shards_[i].partners, stays))
+    const bool is_partial = !is_whole(shards_[i].own.term) && shards_[i].was_served;
+    if (!is_partial && std::ranges::none_of(shards_[i].partners, stays))
       count += store_.item_count(i);
   }
   return count;
@@ -425,8 +433,8 @@ void shard_replication::audit() const {
     GOSSAMER_CHECK(one.stage != phase::pulling || !one.sources.empty());
     if (one.stage == phase::pulling || one.stage == phase::copying) ++takeovers;
     if (one.stage != phase::serving) continue;
-    GOSSAMER_CHECK(is_whole(one.term) && one.own.term == one.term &&
-                   one.served_at.term == one.term);
+    GOSSAMER_CHECK(is_whole(one.term) || providers_.empty());
+    GOSSAMER_CHECK(one.own.term == one.term && one.served_at.term == one.term);
     GOSSAMER_CHECK(one.copies.size() == one.replicas.size());
     for (const auto& [id, has] : one.copies)
       GOSSAMER_CHECK(has.term == one.term && has.writes <= one.own.writes);

@@ -172,6 +172,8 @@ TEST_F(HistoryNodes, ReadAsIncompleteWhereEntriesAreLostUntilThoseWouldHaveExpir
 
 TEST_F(HistoryNodes, TellANewOwnerThatItsShardsHadBeenServed) {
   paired_node c{3, {.copies = 1}};
+  c.core.set_roster({c.id, true});  // The shards that it begins alone must not hide the loss.
+  (void)c.core.tick();
   a.meet(c);
   c.meet(a);
   exchange_messages(a, c);
