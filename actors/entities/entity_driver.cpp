@@ -154,6 +154,8 @@ std::optional<node::leftover> entity_driver::left_over() const {
   if (!type_.save && !has_given_all && core_.owners().roster().others_stay()) {
     const std::size_t count = has_copies() ? copies_->last_item_count() : entities.load();
     if (count != 0) return node::leftover{fmt::format("{} {}", count, what), true};
+    const std::size_t sent = has_copies() ? 0 : core_.owners().in_transit_count();
+    if (sent != 0) return node::leftover{fmt::format("{} shards of {}", sent, what), true};
   }
   if (has_left()) return std::nullopt;
   return node::leftover{what};

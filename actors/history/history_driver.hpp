@@ -80,7 +80,7 @@ class history_driver final : public node::service_driver,
   void on_message(const node_id& from, bytes message) override;
   void on_lost(const node_id& who) override;
   void on_pause() override;
-  void on_progress() override { core_.on_progress(); }
+  void on_progress() override { core().on_progress(); }
   [[nodiscard]] bool is_relayed() const override { return true; }
   void on_begin_leave() override;
   [[nodiscard]] bool has_left() const override { return core_.has_left(); }

@@ -99,7 +99,7 @@ class service {
   /// This process has stood still, so other nodes may have served without it. The call comes before
   /// any message that has waited.
   virtual void on_pause() {}
-  /// A part of a large message of this service has been sent or received.
+  /// A part of a large message has arrived here, or at a peer while this service leaves.
   virtual void on_progress() {}
   /// True if its messages may go through a third node while a link is broken. They then have no
   /// order with the sender's events.

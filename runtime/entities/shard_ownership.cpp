@@ -227,6 +227,7 @@ void shard_ownership::stopped(shard_index shard, const std::vector<bytes>& parts
   one.is_stopping = false;
   const auto target = std::exchange(one.target, std::nullopt);
   one.is_held = !target;
+  one.is_in_transit = target && !parts.empty();
   for (const bytes& part : parts) {
     if (target) {
       driver_.send(*target, shard_part{shard, part});
@@ -281,6 +282,10 @@ void shard_ownership::close(time_point now) {
 
 bool shard_ownership::is_moving() const {
   return std::ranges::any_of(shards_, [](const auto& s) { return s.is_pulled || s.is_stopping; });
+}
+
+std::size_t shard_ownership::in_transit_count() const {
+  return static_cast<std::size_t>(std::ranges::count_if(shards_, &shard_state::is_in_transit));
 }
 
 bool shard_ownership::has_left() const {

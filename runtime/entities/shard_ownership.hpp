@@ -75,6 +75,10 @@ class shard_ownership {
   void on(const node_id& from, const leave_notice& m, time_point now);
   /// Records a term in which another node serves.
   void heard_term(std::uint64_t term) { clock_ = std::max(clock_, term); }
+  /// A node serves the shard, so its move has ended.
+  void heard_served(shard_index shard) { shards_[shard].is_in_transit = false; }
+  /// The shards whose entities were sent, and may not have arrived.
+  [[nodiscard]] std::size_t in_transit_count() const;
   /// The answer to `stop_shard`: all entities of the shard.
   void stopped(shard_index shard, const std::vector<bytes>& parts, time_point now);
   /// A store has refused this term, so the shard needs a higher one.
@@ -115,6 +119,7 @@ class shard_ownership {
     bool may_serve = false;  // after these pulls
     bool is_stopping = false;
     bool is_doubted = false;
+    bool is_in_transit = false;
     std::optional<node_id> target;  // of a shard that stops; empty if it has gone
     [[nodiscard]] bool is_busy() const { return is_claimed || !holders.empty() || is_stopping; }
   };

@@ -42,6 +42,7 @@ void sharding::dispatch(const node_id& from, entity_message& message, time_point
         } else if constexpr (std::is_same_v<kind, shards_served>) {
           for (const auto& one : m.shards) {
             owners_.heard_term(one.term);
+            owners_.heard_served(one.shard);
             // Another node serves it too, so a new round must fetch that copy.
             const std::uint64_t own = owners_.term_of(one.shard);
             if (from == self_ && own == one.term) driver_.on_served(one.shard, own);

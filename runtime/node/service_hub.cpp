@@ -152,6 +152,7 @@ void service_hub::lost(const node_id& who) {
   const auto found = peers_.find(who);
   if (found == peers_.end()) return;
   found->second.backlog = {};
+  transfers_.erase(who);
   release_memory(found->second.unfinished);
   announce(found->second, true);
   if (!core_.exchange().is_up(who)) tunnels_.erase(who);
@@ -204,9 +205,21 @@ priority service_hub::priority_of(const cluster::message& what) const {
                                                                  : priority::control;
 }
 
-void service_hub::note_part(const cluster::service_data& part) const {
-  if (part.payload.size() == part.total_bytes) return;
-  if (cluster::service* const of = find(part.service)) of->on_progress();
+void service_hub::note_handover() const {
+  for (const auto& [name, one] : own_) {
+    if (one.leaving) one.what->on_progress();
+  }
+}
+
+// On a slow link, the queues take more than the patience of a stop. So acknowledgements count.
+void service_hub::follow_transfers() {
+  for (auto at = transfers_.begin(); at != transfers_.end();) {
+    auto& ends = at->second;
+    const auto* const link = core_.exchange().outgoing(at->first);
+    if (link == nullptr) ends.clear();
+    for (; !ends.empty() && ends.front() <= link->acknowledged(); ends.pop_front()) note_handover();
+    at = ends.empty() ? transfers_.erase(at) : std::next(at);
+  }
 }
 
 void service_hub::settle(time_point now) {
@@ -214,6 +227,7 @@ void service_hub::settle(time_point now) {
   update_unreachable(now);
   refresh();
   settle_tunnels(now);
+  follow_transfers();
   if (!std::exchange(has_backlog_, false)) return;
   for (auto& [id, one] : peers_) {
     const auto* const link =
@@ -221,7 +235,7 @@ void service_hub::settle(time_point now) {
     if (link == nullptr) continue;
     (void)one.backlog.drain(*link, [&, &to = id](const cluster::message& next) {
       (void)core_.exchange().send(to, next, priority_of(next), now);
-      if (const auto* const part = std::get_if<cluster::service_data>(&next)) note_part(*part);
+      if (stream_backlog::bytes_of(next) >= large_bytes) transfers_[to].push_back(link->end());
     });
     has_backlog_ |= one.backlog.size_bytes() != 0;
   }
@@ -272,7 +286,8 @@ void service_hub::hear(inbox& from, const cluster::service_list& list) {
 }
 
 void service_hub::hear(const node_id& id, inbox& from, const cluster::service_data& part) {
-  note_part(part);
+  cluster::service* const to = find(part.service);
+  if (to != nullptr && part.payload.size() != part.total_bytes) to->on_progress();
   if (part.offset == 0) from.unfinished.clear();
   const std::size_t end = part.offset + part.payload.size();
   if (part.offset != from.unfinished.size() || end > part.total_bytes ||
@@ -285,7 +300,7 @@ void service_hub::hear(const node_id& id, inbox& from, const cluster::service_da
     if (end != part.total_bytes) return;
     whole = bytes(std::exchange(from.unfinished, {}));
   }
-  if (cluster::service* const to = find(part.service)) to->on_message(id, std::move(whole));
+  if (to != nullptr) to->on_message(id, std::move(whole));
 }
 
 }  // namespace gossamer::node

@@ -98,6 +98,7 @@ class service_hub {
   /// No server can have this service, because its name has no scope.
   static constexpr std::string_view tunnel_service = "~";
   static constexpr std::size_t early_barriers_max = 4096;
+  static constexpr std::size_t large_bytes = std::size_t{32} << 10U;
 
   void refresh();
   void follow_members();
@@ -108,7 +109,9 @@ class service_hub {
   void update_quorum();
   [[nodiscard]] cluster::service_list own_list(bool asks) const;
   [[nodiscard]] cluster::service* find(const std::string& name) const;
-  void note_part(const cluster::service_data& part) const;
+  /// Tells the services that leave of progress.
+  void note_handover() const;
+  void follow_transfers();
   void hear(inbox& from, const cluster::service_list& list);
   void hear(const node_id& id, inbox& from, const cluster::service_data& part);
 
@@ -133,6 +136,8 @@ class service_hub {
   std::map<std::string, own_service> own_;
   std::map<node_id, peer> peers_;
   std::map<node_id, tunnel> tunnels_;
+  /// The numbers on their links of the large parts that the peers have not acknowledged.
+  std::map<node_id, std::deque<std::uint64_t>> transfers_;
   std::uint64_t last_epoch_ = 0;
   std::set<node_id>
       unreachable_;  // Relayed services do without these members, as if they were down.

@@ -69,8 +69,9 @@ void service_hub::hear_packet(const node_id& hop, const bytes& packet, time_poin
     if (in->source == hop) send_packet(in->target, packet);
     return;
   }
-  const auto [has_restarted, is_next] =
+  const auto [has_restarted, is_next, acknowledged_bytes] =
       tunnel_to(in->source).stream.receive(hop, *in, is_linked(in->source), now);
+  if (acknowledged_bytes >= large_bytes) note_handover();
   if (has_restarted) {
     announce(tunnel_to(in->source));
     for (const auto& [name, one] : own_) {

@@ -21,13 +21,16 @@ void service_tunnel::rewind() {
   ++attempt_;
 }
 
-void service_tunnel::acknowledge(std::uint64_t end) {
+std::size_t service_tunnel::acknowledge(std::uint64_t end) {
+  std::size_t size_bytes = 0;
   for (; acknowledged_ < end && !queue_.empty(); ++acknowledged_, queue_.pop_front()) {
+    size_bytes += queue_.front().size();
     if (sent_count_ == 0) continue;
     --sent_count_;
     sent_bytes_ -= queue_.front().size();
   }
   GOSSAMER_CHECK(sent_count_ <= queue_.size() && (sent_count_ != 0 || sent_bytes_ == 0));
+  return size_bytes;
 }
 
 service_tunnel::arrival service_tunnel::receive(const node_id& hop, const tunnel_packet& in,
@@ -52,7 +55,7 @@ service_tunnel::arrival service_tunnel::receive(const node_id& hop, const tunnel
     answer_.emplace(hop, packet(in.number > expected_ ? nack : ack, expected_));
     answer_->second.attempt = in.attempt;
   } else if (is_current) {
-    acknowledge(in.number);
+    result.acknowledged_bytes = acknowledge(in.number);
     if (hop == hop_) next_hop_at_ = now + timeouts::relay_answer();
     if (in.type == nack && in.attempt == attempt_) rewind();
   }

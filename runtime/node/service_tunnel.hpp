@@ -47,6 +47,7 @@ class service_tunnel {
   struct arrival {
     bool has_restarted = false;  // Earlier messages in either direction may be lost.
     bool is_next = false;        // The payload is the peer's next message.
+    std::size_t acknowledged_bytes = 0;
   };
   /// A packet with its first hop.
   using routed_packet = std::pair<node_id, tunnel_packet>;
@@ -69,7 +70,7 @@ class service_tunnel {
 
  private:
   [[nodiscard]] tunnel_packet packet(tunnel_packet::kind type, std::uint64_t number) const;
-  void acknowledge(std::uint64_t end);
+  [[nodiscard]] std::size_t acknowledge(std::uint64_t end);
   void rewind();
 
   node_id self_;
