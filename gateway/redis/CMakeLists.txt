@@ -1,7 +1,7 @@
 # What travels through Redis, for servers and for programs that are none.
 add_library(gossamer_redis_wire STATIC dialect.cpp msgpack_js.cpp packed.cpp)
 gossamer_library(gossamer_redis_wire)
-target_link_libraries(gossamer_redis_wire PUBLIC gossamer_socketio gossamer_cluster)
+target_link_libraries(gossamer_redis_wire PUBLIC gossamer_socketio gossamer_cluster PRIVATE gossamer_msgpack)
 
 add_library(gossamer_redis_emitter STATIC ../server/redis_emitter.cpp)
 gossamer_library(gossamer_redis_emitter SEPARATE)
