@@ -108,8 +108,9 @@ class supervision {
  public:
   static constexpr duration first_pause = milliseconds(100);
   static constexpr duration longest_pause = seconds(10);
-  static constexpr std::size_t deaths_max = 10;       // in a minute
-  static constexpr duration slow_start = seconds(5);  // a longer one is mentioned
+  static constexpr std::size_t deaths_max = 10;  // in a minute
+  /// A longer start is mentioned. The search of a new cluster takes 5 s by default.
+  static constexpr duration slow_start = seconds(8);
   /// Replaces a longer `watchdog` before a roll. Nodes send a heartbeat every second.
   static constexpr duration watchdog_before_roll = seconds(5);
 

@@ -138,13 +138,13 @@ TEST_F(Fleet, EndsAllIfOneIsNeverReady) {
   take(core.begin(now));
   ready(0);
   ready(1);
-  pass(seconds(4));
+  pass(seconds(7));
   EXPECT_THAT(said, ::testing::Not(HasSubstr("launched")));
   pass(seconds(2));
   EXPECT_THAT(
       said,
       HasSubstr("c has not said yet that it is ready. If it is your own program: does it call"));
-  pass(seconds(53));
+  pass(seconds(50));
   EXPECT_THAT(said, testing::Not(HasSubstr("c is not ready")));
   pass(seconds(2));
   EXPECT_THAT(said, HasSubstr("c is not ready after 60 s. If it is your own program: does it call "
