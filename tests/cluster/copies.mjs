@@ -12,7 +12,8 @@ import {
 } from './lib/partition_cases.mjs';
 import { confined, hostDies, namedHostDies, onlyCopyDies, twoDie, zoneDies } from './lib/placement_cases.mjs';
 import {
-  allStop, killWhenReady, lastCopy, rollAcrossBrokenLink, rollEndsAtLoss, shrink, slowStart, stalledStart, stopsBesidePause,
+  allStop, killWhenReady, largeKey, lastCopy, rollAcrossBrokenLink, rollEndsAtLoss, shrink, slowStart, stalledStart,
+  stopsBesidePause,
 } from './lib/restart_cases.mjs';
 
 const ofBoth = {
@@ -26,6 +27,7 @@ const ofBoth = {
   broken_link: brokenLink,
   roll_broken_link: rollAcrossBrokenLink,
   shrink,
+  large_key: largeKey,
   last_copy: lastCopy,
   stops_beside_pause: stopsBesidePause,
   all_stop: allStop,

@@ -1,6 +1,6 @@
 // Cases of copies.mjs: how long starts and stops wait for copies, and what a stop says if it loses the last ones.
 import assert from 'node:assert/strict';
-import { fast, placeOf, seeDown } from './hosts.mjs';
+import { fast, placeOf, seeDown, total, totalReaches } from './hosts.mjs';
 import { isAlive } from './launcher.mjs';
 import { Loops } from './loops.mjs';
 import { emptiedAt } from './placement_cases.mjs';
@@ -46,6 +46,21 @@ export async function shrink(hosts) {
   assert.ok(performance.now() - began > default_handover_ms, `the stops took only ${took}`);
   hosts.network.removeLimits();
   return `the stops took ${took}; ${await hosts.checkWhole(ledger)}`;
+}
+
+/** The only copy of one key takes longer than `cluster_handover_time` to move. */
+export async function largeKey(hosts) {
+  const isHistory = hosts.kind.metrics === 'history';
+  const nodes = await hosts.start('a b', isHistory ? { GOSSAMER_HISTORY_COPIES: 1 } : { COPIES: '1' });
+  const ledger = hosts.ledger(1);
+  await ledger.fill(nodes[0], { rounds: 80, bytes: 50_000 });
+  const gauge = isHistory ? 'history_rooms' : 'entities';
+  await totalReaches(nodes, gauge, 1);
+  const [owner, other] = await total([nodes[0]], gauge) ? nodes : [nodes[1], nodes[0]];
+  hosts.network.limitInto([other], '1mbit');
+  await owner.stop();
+  hosts.network.removeLimits();
+  return ledger.check(other);
 }
 
 /** Whether the node has reported lost copies. Its exit code and its log must agree on that. */
