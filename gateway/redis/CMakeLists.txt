@@ -1,7 +1,8 @@
 # What travels through Redis, for servers and for programs that are none.
 add_library(gossamer_redis_wire STATIC dialect.cpp msgpack_js.cpp packed.cpp)
 gossamer_library(gossamer_redis_wire)
-target_link_libraries(gossamer_redis_wire PUBLIC gossamer_socketio gossamer_cluster PRIVATE gossamer_msgpack)
+target_link_libraries(gossamer_redis_wire PUBLIC gossamer_socketio gossamer_cluster)
+target_include_directories(gossamer_redis_wire SYSTEM PRIVATE $<TARGET_PROPERTY:gossamer_msgpack,INTERFACE_INCLUDE_DIRECTORIES>)
 
 add_library(gossamer_redis_emitter STATIC ../server/redis_emitter.cpp)
 gossamer_library(gossamer_redis_emitter SEPARATE)
