@@ -270,6 +270,7 @@ sharedScene('readers', cluster(3, { allow_eio3: true, history_size: 200 }), {
     for (const round of range(12)) {
       const [one, other] = [nodes[round % 3], nodes[(round + 1) % 3]];
       await publish(other, room, 'outside');
+      await read(nodes[0], room, { last: 1 }); // The reply follows the entry to the client's node.
       assert.ok((await api(one, 'join', body)).complete);
       await publish(other, room, round);
       await hears(client, range(round + 1));
