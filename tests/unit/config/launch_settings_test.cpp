@@ -48,7 +48,7 @@ TEST(LaunchSettings, HonourTheNodesConfiguration) {
   EXPECT_EQ(got["CLUSTER_STATE_DIR"], "/state/2");
   EXPECT_EQ(got["OPS_LISTEN"], "0.0.0.0:9001");
   EXPECT_EQ(got["DRAIN_TIME"], "60000");
-  EXPECT_EQ(got["leave"], "95000");
+  EXPECT_EQ(got["leave"], "205000");
   EXPECT_EQ(second_node("ops_listen = ''").at("OPS_LISTEN"), "");
 }
 
