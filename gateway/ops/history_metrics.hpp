@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <prometheus/collectable.h>
 #include <vector>
 
 namespace gossamer::detail {
