@@ -12,7 +12,6 @@ import threading
 import unittest
 
 try:
-    import engineio
     import requests
     import socketio
     import websocket  # noqa: F401 (the client's WebSocket)
@@ -40,6 +39,16 @@ class Server(Process):
     def finish(self, how=signal.SIGTERM, expected=0):
         if (code := self.stop(how)) != expected:
             raise RuntimeError(f'the server ended with {code}\n{self.output()}')
+
+
+def handle_in_order(engine):
+    """Lets an Engine.IO client call its handlers in the thread that reads.
+
+    By default it starts a thread for each packet. socketio.Client joins the packets of a binary event in those threads without a
+    lock, so it can corrupt such an event with any server.
+    """
+    trigger = engine._trigger_event
+    engine._trigger_event = lambda *args, **_: trigger(*args)
 
 
 class Client:
@@ -95,6 +104,11 @@ class Transport:
         self.addCleanup(made.close)
         return made
 
+    def binary_client(self):
+        made = self.client()
+        handle_in_order(made.sio.eio)
+        return made
+
     def test_knows_who_it_is(self):
         client = self.client(auth={'token': 'abc'})
         me = client.ask('whoami')
@@ -116,7 +130,7 @@ class Transport:
         self.assertEqual(sorted(answers.get(timeout=PATIENCE_S) for _ in range(100)), list(range(100)))
 
     def test_exchanges_binary(self):
-        client = self.client()
+        client = self.binary_client()
         data = bytes([0, 1, 30, 128, 255])
         client.sio.emit('message', (data, {'deep': [b'', data]}, 'text'))
         self.assertEqual(client.next(), ('message-back', '/', [data, {'deep': [b'', data]}, 'text']))
@@ -136,34 +150,21 @@ class Transport:
             self.assertEqual(client.take(100), [[i] for i in range(100)], options)
 
     def test_receives_a_burst_of_binary_events(self):
-        """Each event has three packets, so an answer of 16 packets ends within an event.
-
-        socketio.Client joins the packets of an event in several threads without a lock, so a burst can corrupt them with any
-        server. This test uses the Engine.IO client below it, which has the limit of 16 packets.
-        """
-        heard, client = queue.Queue(), engineio.Client()
-        client.on('message', heard.put)
-        client.connect(self.server.url, transports=self.transports, engineio_path='socket.io')
-        self.addCleanup(client.disconnect, abort=True)
-        client.send('0')
-        self.assertEqual(sorted(heard.get(timeout=PATIENCE_S)[0] for _ in range(2)), ['0', '2'], 'CONNECT and the event auth')
-        expected = []
-        for i in range(100):
-            text = f'52-["message",{i},{{"_placeholder":true,"num":0}},{{"_placeholder":true,"num":1}}]'
-            attachments = [bytes([i]), bytes([30, i])]
-            for packet in (text, *attachments):
-                client.send(packet)
-            expected += [text.replace('message', 'message-back'), *attachments]
-        self.assertCountEqual([heard.get(timeout=PATIENCE_S) for _ in expected], expected)
+        """Each event has three packets, so an answer of 16 packets ends within an event."""
+        client = self.binary_client()
+        expected = [[i, bytes([i]), bytes([30, i])] for i in range(100)]
+        for args in expected:
+            client.sio.emit('message', tuple(args))
+        self.assertEqual([client.next()[2] for _ in expected], expected)
 
     def test_acks_events_of_the_server(self):
-        client = self.client()
+        client = self.binary_client()
         self.assertEqual(client.ask('ask', 2000, 'sum', [2, 3]), {'ok': True, 'args': [5, b'\x05']})
         self.assertEqual(client.ask('ask-many', 50), 1225)
         self.assertEqual(client.ask('ask', 2000, 'nobody', []), {'ok': True, 'args': []}, 'it answers what nobody hears')
 
     def test_receives_events_for_its_rooms(self):
-        one, other = self.client(), self.client()
+        one, other = self.binary_client(), self.binary_client()
         self.assertEqual(one.ask('join', ['red', 'blue']), ['blue', 'red'])
         other.ask('join', ['blue'])
         one.ask('op-emit', {'to': ['red', 'blue']}, 'note', ['both', b'\x00'])
@@ -195,7 +196,7 @@ class Transport:
         self.assertEqual(admitted.ask('whoami', namespace='/auth')['nsp'], '/auth')
 
     def test_exchanges_large_messages(self):
-        client = self.client()
+        client = self.binary_client()
         self.assertEqual(client.ask('message-with-ack', 'ä' * 100_000), 'ä' * 100_000)
         self.assertEqual(client.ask('message-with-ack', bytes(300_000)), bytes(300_000))
 
