@@ -85,7 +85,7 @@ gossamer::options conformance_options() {
 gossamer::options matrix_options() {
   gossamer::options how;
   how.ping_interval = milliseconds(1500);
-  how.ping_timeout = milliseconds(5000);
+  how.ping_timeout = milliseconds(std::stoul(env("PING_TIMEOUT", "5000")));
   how.connect_timeout = milliseconds(std::stoul(env("CONNECT_TIMEOUT", "1500")));
   gossamer::http::cors_options cors;
   cors.origin = gossamer::http::origin_policy::fixed("http://allowed.example");

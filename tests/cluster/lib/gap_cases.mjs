@@ -146,7 +146,8 @@ export async function stoppedPeer({ cluster, traffic }) {
 
 /** A handler blocks one of the two lanes of c during a flood. The other lane and the other nodes get everything. */
 export async function blockedLane({ cluster, traffic }) {
-  const [a, b, c] = await cluster.start(3, { PROFILE: 'matrix', LANES: 2 });
+  // The sender's pong waits behind its 12 MB, so the nodes get the product's default ping timeout.
+  const [a, b, c] = await cluster.start(3, { PROFILE: 'matrix', LANES: 2, PING_TIMEOUT: 20_000 });
   const [sender] = await traffic.talkers([a, b]);
   const readers = [];
   for (let i = 0; i < 4; i++) readers.push(await traffic.listener(c)); // each goes to the lane with the fewest connections
