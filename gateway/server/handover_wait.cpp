@@ -41,8 +41,11 @@ void handover_wait::leave(const service_list& some) {
   }
   for (const auto& one : some) one->give_up();
   const time_point reported_by = clock::now() + grace;
-  for (auto& one : results) {
-    const auto rest = lanes_.await(one, reported_by) ? one.get() : node::leftover{"services"};
+  for (std::size_t i = 0; i < some.size(); ++i) {
+    const auto rest =
+        lanes_.await(results[i], reported_by)
+            ? results[i].get()
+            : node::leftover{"items of a service whose lane is blocked", some[i]->shares_copies()};
     if (rest && rest->is_lost) {
       log_.error("this stop loses the last copies of {}, because no other member has taken them",
                  rest->what);

@@ -42,6 +42,7 @@ void service_driver::run_turn() {
 void service_driver::follow(const shards::shard_replication& copies) {
   if (std::exchange(copy_progress_, copies.progress_count()) != copies.progress_count())
     ++progress_count_;
+  shares_copies_ = copies.roster().others_stay();
   if (awaited_count_ == 0) return;
   const shards::start_wait& wait = copies.start();
   awaited_count_ = wait.is_over() ? 0 : wait.missing_count();

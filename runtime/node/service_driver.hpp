@@ -42,6 +42,8 @@ class service_driver : public cluster::service,
   void give_up();
   /// Grows while state moves between nodes.
   [[nodiscard]] std::uint64_t progress_count() const { return progress_count_; }
+  /// True if the service has replicated shards, and other members stayed at its last turn.
+  [[nodiscard]] bool shares_copies() const { return shares_copies_; }
   /// Ends the service. Call it while the lanes run.
   virtual void close() { end_turns(); }
 
@@ -95,6 +97,7 @@ class service_driver : public cluster::service,
   std::shared_ptr<const std::atomic<time_point>> pause_deadline_;
   std::atomic<std::size_t> awaited_count_{0};
   std::atomic<std::uint64_t> progress_count_{0};
+  std::atomic<bool> shares_copies_{false};
   std::uint64_t copy_progress_ = 0;
   leave_handler when_left_;
 };
