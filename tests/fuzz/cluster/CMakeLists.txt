@@ -1,2 +1,3 @@
 gossamer_fuzz(cluster_codec_fuzz cluster_codec_fuzz.cpp LIBS gossamer_cluster)
 gossamer_fuzz(cluster_exchange_fuzz exchange_fuzz.cpp LIBS gossamer_cluster)
+gossamer_fuzz(tunnel_fuzz tunnel_fuzz.cpp LIBS gossamer_node_core)
