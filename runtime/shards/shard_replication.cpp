@@ -49,9 +49,8 @@ void shard_replication::set_roster(const cluster::roster& now) {
     return;
   needs_survey_ |= blocked_.any();
   if (!before.has_quorum || !now.has_held) blocked_.reset();
-  for (const shard_index i : all_shards) {
-    if (now.has_quorum && !before.has_quorum) end_term(i);  // That repeats the unconfirmed writes.
-  }
+  if (!now.has_quorum || before.has_quorum) return;
+  for (const shard_index i : all_shards) end_term(i);  // That repeats the unconfirmed writes.
 }
 
 void shard_replication::leave() {
@@ -338,6 +337,7 @@ void shard_replication::write(shard_index shard, const bytes& data) {
   shard_state& one = shards_[shard];
   GOSSAMER_CHECK(one.stage == phase::serving);
   const copy_version before{one.term, one.own.writes++};
+  one.has_lone_writes = !is_whole(one.term);
   for (const node_id& id : one.replicas)
     driver_.send(id, update{shard, one.term, before, one.own, data});
 }
@@ -353,6 +353,7 @@ void shard_replication::on(const node_id& from, const update& m) {
   // The first write of a term shows that all its holders have the copy.
   const auto& holders = placement_.holders_of(m.shard);
   if (m.to.writes == 1 && holders.front() == from && !is_leaving_) one.partners = holders;
+  if (m.to.term == 0) one.has_lone_writes = false;
   if (m.to.term == 0) return store_.drop(m.shard);
   store_.apply(m.shard, m.data);
   driver_.send(from, confirmation{m.shard, m.term, m.to});
@@ -418,9 +419,9 @@ std::size_t shard_replication::last_item_count() const {
   };
   std::size_t count = 0;
   for (const shard_index i : all_shards) {
-    const bool is_partial = !is_whole(shards_[i].own.term) && shards_[i].was_served;
-    if (!is_partial && std::ranges::none_of(shards_[i].partners, stays))
-      count += store_.item_count(i);
+    const shard_state& one = shards_[i];
+    const bool is_partial = !is_whole(one.own.term) && one.was_served && !one.has_lone_writes;
+    if (!is_partial && std::ranges::none_of(one.partners, stays)) count += store_.item_count(i);
   }
   return count;
 }

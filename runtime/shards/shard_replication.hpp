@@ -161,6 +161,7 @@ class shard_replication {
     node_id writer;  // Only this node may change the copy.
     route served_at;
     bool was_served = false;
+    bool has_lone_writes = false;   // This node has answered them before it met another one.
     std::vector<node_id> partners;  // the holders of the last term in which this copy was written
     phase stage = phase::foreign;
     // Only the owner uses the rest.

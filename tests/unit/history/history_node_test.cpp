@@ -192,6 +192,25 @@ TEST_F(HistoryNodes, KnowWhichRoomsOnlyALeavingNodeHas) {
   EXPECT_EQ(a.core.counts().rooms, 20U);
 }
 
+TEST_F(HistoryNodes, CountWhatANodeHasAnsweredAloneUntilItIsMerged) {
+  paired_node c{3, {.copies = 1}};
+  c.core.set_roster({c.id, true});
+  for (int i = 0; i < 20; ++i)
+    c.core.call({operation::append, std::to_string(i), {.content = bytes("x")}},
+                [](const reply&) {});
+  (void)c.core.tick();
+  ASSERT_EQ(c.core.counts().rooms, 20U);
+  a.meet(c);
+  c.meet(a);
+  for (int round = 0; round < 100; ++round) {
+    for (const auto& [from, to] : {std::pair(&a, &c), std::pair(&c, &a)}) {
+      (void)from->core.tick();
+      for (const bytes& one : std::exchange(from->sent, {})) to->core.receive(from->id, one.view());
+      ASSERT_GE(c.core.copies().last_item_count() + a.core.counts().rooms, 20U);
+    }
+  }
+}
+
 TEST(StartingHistoryNode, WaitsForItsCopiesWhileTheyMakeProgress) {
   paired_node a{1, {}};
   paired_node b{2, {}};
