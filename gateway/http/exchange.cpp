@@ -1,13 +1,18 @@
 #include "gateway/http/exchange.hpp"
 
-#include "gateway/http/connection.hpp"
-#include "gateway/http/http_protocol.hpp"
-
 #include <utility>
 
 namespace gossamer::http {
 
-exchange::exchange(http_protocol& owner, std::uint32_t place, std::uint64_t number,
+void exchange_owner::mark_complete(exchange& which) {
+  which.complete_ = true;
+}
+
+void exchange_owner::detach(exchange& which) {
+  which.owner_ = nullptr;
+}
+
+exchange::exchange(exchange_owner& owner, std::uint32_t place, std::uint64_t number,
                    std::unique_ptr<request> incoming)
     : owner_(&owner),
       request_(std::move(incoming)),
@@ -25,7 +30,7 @@ void exchange::respond(response&& answer) {
 }
 
 connection* exchange::connection_or_null() const {
-  return open() ? &owner_->connection_ : nullptr;
+  return open() ? owner_->own_connection() : nullptr;
 }
 
 connection* exchange::hijack() {

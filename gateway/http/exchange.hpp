@@ -17,11 +17,29 @@
 namespace gossamer::http {
 
 class connection;
-class http_protocol;
+class exchange;
+
+/// Sends the answers of exchanges: an HTTP connection, or the link of a process that relays
+/// requests.
+class exchange_owner {
+ protected:
+  ~exchange_owner() = default;
+  static void mark_complete(exchange& which);
+  /// The exchange is no longer open, and calls its owner no more.
+  static void detach(exchange& which);
+
+ private:
+  friend class exchange;
+  virtual void answer(std::uint32_t place, response&& with) = 0;
+  /// The last pointer was dropped without an answer.
+  virtual void dropped(std::uint32_t place) = 0;
+  [[nodiscard]] virtual connection* own_connection() { return nullptr; }
+  [[nodiscard]] virtual connection* hijack(std::uint32_t /*place*/) { return nullptr; }
+};
 
 class exchange {
  public:
-  exchange(http_protocol& owner, std::uint32_t place, std::uint64_t number,
+  exchange(exchange_owner& owner, std::uint32_t place, std::uint64_t number,
            std::unique_ptr<request> incoming);
   exchange(const exchange&) = delete;
   exchange& operator=(const exchange&) = delete;
@@ -47,7 +65,7 @@ class exchange {
   /// True until it is answered or hijacked, or the client has gone.
   [[nodiscard]] bool open() const { return owner_ != nullptr; }
   [[nodiscard]] bool is_upgrade() const { return upgrade_; }
-  /// Its connection, or nullptr if it is not open().
+  /// Its connection, or nullptr if it is not open() or was relayed.
   [[nodiscard]] connection* connection_or_null() const;
 
   /// Takes the connection from HTTP. The caller sends the 101 and whatever else it likes, and then
@@ -59,9 +77,10 @@ class exchange {
   [[nodiscard]] connection* release();
 
  private:
+  friend class exchange_owner;
   friend class http_protocol;
 
-  http_protocol* owner_;  // nullptr if not open()
+  exchange_owner* owner_;  // nullptr if not open()
   std::unique_ptr<request> request_;
   std::uint64_t number_;
   std::uint32_t place_;  // the position among the requests of its connection

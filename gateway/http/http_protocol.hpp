@@ -36,7 +36,7 @@ namespace gossamer::http {
 class connection;
 class lane_server;
 
-class http_protocol final : public protocol {
+class http_protocol final : public protocol, public exchange_owner {
  public:
   http_protocol(connection& on, lane_server& part);
   ~http_protocol() override;
@@ -54,8 +54,6 @@ class http_protocol final : public protocol {
   void refuse(refusal why);
 
  private:
-  friend class exchange;
-
   // A request whose answer is due.
   struct slot {
     exchange* open = nullptr;  // null once it is answered
@@ -84,10 +82,10 @@ class http_protocol final : public protocol {
     bool deferred = false;           // a complete upgrade that waits for earlier answers
   };
 
-  // For exchange.
-  void answer(std::uint32_t place, response&& with);
-  void dropped(std::uint32_t place);
-  [[nodiscard]] connection* hijack(std::uint32_t place);
+  void answer(std::uint32_t place, response&& with) override;
+  void dropped(std::uint32_t place) override;
+  [[nodiscard]] connection* own_connection() override { return &connection_; }
+  [[nodiscard]] connection* hijack(std::uint32_t place) override;
 
   [[nodiscard]] bool read_request(std::string_view& data);
   [[nodiscard]] request_reader::progress on_head(std::string_view& data);

@@ -68,6 +68,8 @@ class server {
   /// adopted.
   /// Runs on: that lane.
   [[nodiscard]] connection_registry& registry(lane_index of);
+  /// The part of a lane, which can adopt the connections of another process.
+  [[nodiscard]] lane_server& part_of(const lane& which);
 
   /// A handler for another server of this process, which moves each connection here together with
   /// its request. Those with TLS or with unsent answers get 503. It may outlive this server, if
@@ -86,7 +88,6 @@ class server {
   /// Makes the lanes close connections beyond `capacity`, by the rules of connection_audit.hpp.
   void audit_connections(std::size_t capacity);
   [[nodiscard]] connection_slot place_connection();
-  [[nodiscard]] lane_server& part_of(const lane& which);
 
   lane_group& lanes_;
   const route_table& routes_;

@@ -55,8 +55,13 @@ server::server(std::unique_ptr<detail::runtime_side> side, options settings) {
 detail::server_inside server::inside() {
   auto in = parts_->gate.enter();
   if (!in && !parts_->runtime->lanes_stay()) return {};
-  auto* engine = in ? parts_->engines.front().get() : nullptr;
-  return {std::move(in), &parts_->runtime->lanes(), engine};
+  if (!in) return {std::move(in), &parts_->runtime->lanes()};
+  return {std::move(in),
+          &parts_->runtime->lanes(),
+          parts_->engines.front().get(),
+          &*parts_->http_server,
+          &parts_->ready,
+          parts_->metrics.get()};
 }
 
 nsp server::of(std::string_view name) const {

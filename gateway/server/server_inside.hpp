@@ -1,4 +1,5 @@
-// Access to the inside of a server, for polling and for the in-memory clients of gossamer::testing.
+// Access to the inside of a server, for polling, the bridge to Node, and the in-memory clients of
+// gossamer::testing.
 #pragma once
 
 #include "runtime/lanes/lane_group.hpp"
@@ -7,17 +8,29 @@
 
 namespace gossamer {
 
+namespace http {
+class server;
+}
+namespace ops {
+class metrics;
+}
 namespace transport {
 class engine;
 }
 
 namespace detail {
 
+class readiness;
+
 /// Release it soon, because the end of the server waits for it.
 struct server_inside {
   std::shared_lock<std::shared_mutex> entered;  // keeps the rest alive
   lane_group* lanes = nullptr;                  // null after they have ended
   transport::engine* engine = nullptr;          // null after the server has ended
+  // These are null if `engine` is.
+  http::server* connections = nullptr;
+  readiness* ready = nullptr;
+  ops::metrics* metrics = nullptr;
 };
 
 }  // namespace detail

@@ -1,6 +1,7 @@
 #include "gateway/transport/session_driver.hpp"
 
 #include "actors/ports/heartbeat_listener.hpp"
+#include "actors/ports/upgrade_listener.hpp"
 #include "gateway/engineio/base64.hpp"
 #include "gateway/engineio/jsonp.hpp"
 #include "gateway/engineio/payload.hpp"
@@ -369,6 +370,7 @@ void session_driver::close_probe(websocket_stream& probe) const {
 
 void session_driver::adopt_probe() {
   owner_.session_upgraded(*this);
+  if (auto* const to = dynamic_cast<detail::upgrade_listener*>(client_.get())) to->on_upgrade();
   if (outbox_ == nullptr) return;
   for (const auto& frame : outbox_->waiting()) send_over_websocket(frame);
   give_outbox_back();
