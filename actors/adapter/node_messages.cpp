@@ -225,7 +225,7 @@ void node_messages::execute(const request& r, cluster::broadcast_ack& m) {
   const auto allowed = assign(r.of, lanes, priority::data);
   const auto unasked = static_cast<std::uint32_t>(std::popcount(lanes & ~allowed));
   if (allowed == 0) return adapter_->send_to(r.of.from, cluster::ack_expect{m.request, unasked});
-  const auto id = next_ack_id(r.nsp);
+  const auto id = server_.ack_id_in ? server_.ack_id_in(m.image) : next_ack_id(r.nsp);
   const auto cost = delivery_cost + m.image.size_bytes();
   const auto event =
       std::make_shared<const arrived_event>(std::move(m.image), std::move(m.from), id);

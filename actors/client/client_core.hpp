@@ -125,7 +125,7 @@ class client_core final : public gossamer::client, public socket_owner, public h
 
 /// Makes the actor of a socket; the lane holds a reference until `release`. Defined in
 /// socket_actor_caf.cpp.
-[[nodiscard]] socket_core& make_socket_actor(nsp_core& nsp, client_core& owner,
+[[nodiscard]] socket_core& make_socket_actor(nsp_core& nsp, socket_owner& owner,
                                              engine_session& session);
 
 }  // namespace gossamer::detail

@@ -26,7 +26,7 @@ std::size_t size_of(const std::vector<std::string>& names) {
 
 class socket_actor final : public lean_actor, public socket_core {
  public:
-  socket_actor(caf::actor_config& config, nsp_core* nsp, client_core* owner,
+  socket_actor(caf::actor_config& config, nsp_core* nsp, socket_owner* owner,
                engine_session* session)
       : lean_actor(config), socket_core(*nsp, *owner, *session) {}
 
@@ -74,7 +74,7 @@ class socket_actor final : public lean_actor, public socket_core {
 
 }  // namespace
 
-socket_core& make_socket_actor(nsp_core& nsp, client_core& owner, engine_session& session) {
+socket_core& make_socket_actor(nsp_core& nsp, socket_owner& owner, engine_session& session) {
   const auto handle = spawn_on<socket_actor>(session.home(), &nsp, &owner, &session);
   return *static_cast<socket_actor*>(caf::actor_cast<caf::abstract_actor*>(handle));
 }

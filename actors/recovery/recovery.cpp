@@ -299,8 +299,11 @@ void recovery::close_ended(lane_index here) {
 // -- sockets --------------------------------------------------------------------------------------
 
 void recovery::begin(socket_core& socket, recovery_offset start) {
+  begin(socket, start, {socket.home().random(), server_.lanes().tag(), socket.home_lane});
+}
+
+void recovery::begin(socket_core& socket, recovery_offset start, const session_id& pid) {
   auto& mine = part(socket.home_lane);
-  const session_id pid(mine.home().random(), server_.lanes().tag(), mine.index);
   mine.of(socket) = {pid, std::make_unique<recovery_session>(mine.log(), pid, socket.id, start)};
   mine.of(socket).session->connected_at = mine.now();
   update_account(socket);
@@ -486,11 +489,17 @@ bool recovery::is_outdated(const return_ticket& ticket, const recovery_session& 
   return ticket.presented_at != time_point{} && ticket.presented_at + clock_error < of.connected_at;
 }
 
+bool recovery::is_ending(lane_index here, const session_id& pid) const {
+  const auto found = part(here).connected.find(pid);
+  return found != part(here).connected.end() && found->second->ending != socket_ending::none;
+}
+
 // Claims the session for one client. Counts a claim that fails for good.
 recovery::claim_result recovery::reserve(lane_index here, const nsp_core& nsp,
                                          const return_ticket& ticket) {
   const auto* session = part(here).away.find(ticket.pid);
-  if (session == nullptr) return claim_result::elsewhere;
+  if (session == nullptr)
+    return is_ending(here, ticket.pid) ? claim_result::try_later : claim_result::elsewhere;
   auto& held = away_state::of(*session);
   if (held.delays(ticket)) return claim_result::try_later;
   if (&held.nsp == &nsp && !is_outdated(ticket, *session) && !std::exchange(held.claimed, true)) {
@@ -694,6 +703,11 @@ void recovery::prepare(socket_core& socket, const session_id& pid) {
   if (held.data.untyped.empty() && held.data.typed.empty()) return;
   socket.extra().data = held.data.untyped;
   socket.extra().typed_data = held.data.typed;
+}
+
+std::vector<rooms::room_ptr> recovery::rooms_of(lane_index here, const session_id& pid) const {
+  const auto* const session = part(here).away.find(pid);
+  return session == nullptr ? std::vector<rooms::room_ptr>() : away_state::of(*session).rooms;
 }
 
 std::optional<recovery::resumed_session> recovery::resume(socket_core& socket,

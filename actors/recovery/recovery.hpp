@@ -168,6 +168,8 @@ class recovery {
 
   /// Begins a session, with a private id. `start` is the offset that its CONNECT has presented.
   void begin(socket_core& socket, recovery_offset start);
+  /// The same with a private id that names this node and lane.
+  void begin(socket_core& socket, recovery_offset start, const session_id& pid);
   [[nodiscard]] const session_id& pid_of(const socket_core& socket) const;
   /// See heartbeat_listener.hpp.
   void pinged(const socket_core& socket);
@@ -200,6 +202,8 @@ class recovery {
   void give_up(lane_index here, const session_id& pid);
   /// Gives the socket the session's id and data.
   void prepare(socket_core& socket, const session_id& pid);
+  /// The rooms of a session that is away.
+  [[nodiscard]] std::vector<rooms::room_ptr> rooms_of(lane_index here, const session_id& pid) const;
   struct resumed_session {
     std::vector<event_ptr> missed;
     std::vector<rooms::room_ptr> rooms;
@@ -235,6 +239,8 @@ class recovery {
   /// True if the session's client has connected since it presented the ticket. It has given that
   /// attempt up, so the claim must neither close its connection nor end its session.
   [[nodiscard]] static bool is_outdated(const return_ticket& ticket, const recovery_session& of);
+  /// True if the session's socket has an `ending`, so that the session may soon be away.
+  [[nodiscard]] bool is_ending(lane_index here, const session_id& pid) const;
   [[nodiscard]] lane_index place_of(const session_id& pid) const;
   void claim_on_lanes(nsp_core& nsp, lane_index here, const return_ticket& ticket,
                       std::function<void(claim_result)> done);

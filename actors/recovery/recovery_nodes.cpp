@@ -390,7 +390,9 @@ void recovery::node_side::note_offered(const std::vector<offered_session>& sessi
 std::variant<offered_session, fetch_result> recovery::node_side::reserve(
     const session_recovery::session_claim& claim) {
   auto* const session = part_.away.find(claim.pid);
-  if (session == nullptr) return fetch_result::absent;
+  if (session == nullptr)
+    return owner_.is_ending(part_.index, claim.pid) ? fetch_result::try_later
+                                                    : fetch_result::absent;
   const auto& held = away_state::of(*session);
   const return_ticket ticket = ticket_in(claim);
   if (held.delays(ticket)) return fetch_result::try_later;

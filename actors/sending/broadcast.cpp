@@ -196,6 +196,10 @@ error_code broadcast(const nsp_ref& nsp, const recipients& to, std::string_view 
   return broadcast(*nsp.core, to, std::move(*frames)).error();
 }
 
+error_code broadcast_frames(nsp_core& nsp, const recipients& to, socketio::frame_set frames) {
+  return send_everywhere(nsp, to, std::move(frames)).error();
+}
+
 error_code broadcast_by_actor(nsp_core& nsp, std::string_view room, socketio::frame_set frames,
                               const void* actor) {
   const foreign_scope scope;

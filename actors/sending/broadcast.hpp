@@ -19,6 +19,9 @@ void fan_out(const selection_job& job, lane_index here, lane_event& event);
 /// Runs on: `here`.
 void tell_actors(const selection_job& job, lane_index here, const socketio::frame_set& frames);
 
+/// Broadcasts an event that the namespace's parser has encoded. Errors: those of `broadcast`.
+error_code broadcast_frames(nsp_core& nsp, const recipients& to, socketio::frame_set frames);
+
 /// The lanes that must get an event, and the selection of its sockets there.
 struct receivers {
   job_ptr job;

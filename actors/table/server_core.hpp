@@ -200,6 +200,9 @@ class server_core {
   /// Gives the size of each room named `report_nsp`, for nodes that watch the room.
   /// Runs on: the service lane.
   std::function<std::size_t()> own_count;
+  /// Reads the ack id of another node's event, for a parser that cannot write a new one into it.
+  /// Runs on: the service lane.
+  std::function<std::uint32_t(const cluster::event_image&)> ack_id_in;
 
  private:
   struct slot {

@@ -54,7 +54,7 @@ class socket_owner {
   virtual void disconnect(socket_core& socket, bool close) = 0;
   /// Closes this connection, because its client has come back on a new one. All its sockets end as
   /// if the connection had broken. The DISCONNECT that is sent keeps the old connection's client
-  /// from reconnecting.
+  /// from reconnecting. Sockets that end later must have an `ending` until then.
   virtual void replace() = 0;
 
  protected:

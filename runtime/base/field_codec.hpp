@@ -6,7 +6,8 @@
 // place in its variant. Bytes after the known fields are ignored, so later releases can add fields
 // at the end.
 //
-// Limits: a reader allocates only for items that it has read.
+// Limits: a reader allocates only for items that it has read. A std::string_view refers to its
+// input.
 #pragma once
 
 #include "gossamer/bytes.hpp"
@@ -39,7 +40,7 @@ class field_writer {
   void put(const T& value) {
     if constexpr (std::integral<T> || std::is_enum_v<T>) {
       put_varint(text, static_cast<std::uint64_t>(value));
-    } else if constexpr (std::same_as<T, std::string>) {
+    } else if constexpr (std::same_as<T, std::string> || std::same_as<T, std::string_view>) {
       put_text(text, value);
     } else if constexpr (std::same_as<T, bytes>) {
       put_text(text, value.view());
@@ -73,7 +74,8 @@ class field_reader {
       value = static_cast<T>(in_.varint(std::numeric_limits<std::underlying_type_t<T>>::max()));
     } else if constexpr (std::integral<T>) {
       value = static_cast<T>(in_.varint(std::numeric_limits<T>::max()));
-    } else if constexpr (std::same_as<T, std::string> || std::same_as<T, bytes>) {
+    } else if constexpr (std::same_as<T, std::string> || std::same_as<T, std::string_view> ||
+                         std::same_as<T, bytes>) {
       value = T(in_.text(in_.left()));
     } else if constexpr (std::derived_from<T, short_id>) {
       const auto parsed = T::parse(in_.take(short_id::length));
