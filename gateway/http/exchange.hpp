@@ -22,19 +22,18 @@ class exchange;
 /// Sends the answers of exchanges: an HTTP connection, or the link of a process that relays
 /// requests.
 class exchange_owner {
- protected:
-  ~exchange_owner() = default;
-  static void mark_complete(exchange& which);
-  /// The exchange is no longer open, and calls its owner no more.
-  static void detach(exchange& which);
-
- private:
-  friend class exchange;
+ public:
   virtual void answer(std::uint32_t place, response&& with) = 0;
   /// The last pointer was dropped without an answer.
   virtual void dropped(std::uint32_t place) = 0;
   [[nodiscard]] virtual connection* own_connection() { return nullptr; }
   [[nodiscard]] virtual connection* hijack(std::uint32_t /*place*/) { return nullptr; }
+
+ protected:
+  ~exchange_owner() = default;
+  static void mark_complete(exchange& which);
+  /// The exchange is no longer open, and calls its owner no more.
+  static void detach(exchange& which);
 };
 
 class exchange {

@@ -7,11 +7,13 @@
 //     gossamer emit                       sends an event through Redis, see emit_command.hpp
 //     gossamer compat-check               looks at a Node project, see compat_check.hpp
 //     gossamer doctor                     looks at the limits of the machine, see doctor.hpp
+//     gossamer bridge ...                 is the child of a Node application, see child.hpp
 //
 // Exit codes: 0 after SIGTERM or SIGINT, 1 if it cannot start, 2 if its configuration is wrong, 70
 // as the option cluster_exit_when_unwell says.
 #include "gateway/http/socket_address.hpp"
 #include "gateway/program/backend/application.hpp"
+#include "gateway/program/bridge/child.hpp"
 #include "gateway/program/chat/chat_app.hpp"
 #include "gateway/program/cli/bench_command.hpp"
 #include "gateway/program/cli/cluster_command.hpp"
@@ -232,14 +234,17 @@ int run(int argc, char** argv) {
   if (const auto done = cli::run_compat_check(argc, argv)) return *done;
   if (const auto done = cli::run_emit_command(argc, argv)) return *done;
   if (const auto done = cli::run_node_command(argc, argv)) return *done;
-  const auto line = cli::read_command_line(std::vector<std::string>(argv + 1, argv + argc));
+  std::vector<std::string> arguments(argv + 1, argv + argc);
+  const auto child = gossamer::bridge::take_arguments(arguments);
+  const auto line = cli::read_command_line(arguments);
   if (line.exit_code) return *line.exit_code;
   if (line.print_config) {
     fmt::print("{}", line.config.print());
     return 0;
   }
   const auto& from = line.config.values();
-  const gossamer::stop_signals signals;
+  std::optional<gossamer::stop_signals> signals;
+  if (!child) signals.emplace();
   (void)std::signal(SIGHUP, SIG_IGN);   // a terminal has closed, or `gossamer cluster` is meant
   (void)std::signal(SIGPIPE, SIG_IGN);  // Libraries write to stderr by themselves.
   const gossamer::logger log(
@@ -247,7 +252,8 @@ int run(int argc, char** argv) {
       config::stderr_log(from.log_format == "json" ? config::log_format::json
                                                    : config::log_format::text));
   std::at_quick_exit(config::flush_log);  // so that the log says why a node exits when unwell
-  const int code = serve(line.config, log, signals);
+  if (child) gossamer::bridge::serve(*child, server_options(from, log), from.ops_listen);
+  const int code = serve(line.config, log, *signals);
   config::flush_log();
   return code;
 }

@@ -70,6 +70,7 @@ TABLE = {
     "gateway/program/backend": ("...", ("json", "openssl", "prometheus", "thread")),
     "gateway/program/config": ("...", ("json", "programs", "thread")),
     "gateway/program/supervisor": ("...", ("json", "programs", "thread")),
+    "gateway/program/bridge": ("...", ("json", "thread")),
     "gateway/program/cli": ("...", ("json", "programs", "thread")),
     "gateway/program": ("...", ("json", "programs", "thread")),
 }

@@ -1,0 +1,116 @@
+#include "gateway/program/bridge/app_driver.hpp"
+
+#include "gateway/http/server.hpp"
+#include "gateway/ops/metrics.hpp"
+#include "gossamer/cluster.hpp"
+
+#include <cstdlib>
+#include <sysexits.h>
+
+namespace gossamer::bridge {
+namespace {
+
+/// Gives the message to the part that executes its kind.
+template <class Message, class Part, class... Others>
+void execute_in(Message& m, Part& part, Others&... others) {
+  if constexpr (requires { part.execute(m); }) {
+    part.execute(m);
+  } else {
+    execute_in(m, others...);
+  }
+}
+
+}  // namespace
+
+app_driver::app_driver(server& io, const detail::server_inside& inside, std::string folder,
+                       seconds silence_max)
+    : io_(io),
+      core_(io.sockets().ref().core->server()),
+      home_(inside.lanes->at(lane_index{})),
+      metrics_(*inside.metrics),
+      silence_max_(silence_max),
+      link_(home_, link_fd, *this),
+      requests_(link_, inside.connections->part_of(home_)),
+      websockets_(link_, inside.connections->part_of(home_), std::move(folder)),
+      sockets_(link_, core_),
+      cluster_(link_, core_, sockets_) {
+  io.mount_engine("/node", sockets_.sessions());
+  io.cluster().on_gap([this](const gap& found) {
+    untold_gaps_.emplace(found.cause, found.node, found.affects_clients);
+    link_.request_turn();
+  });
+  (void)home_.post([this] { on_timer(home_.now()); });
+}
+
+std::future<void> app_driver::start(bool is_first_worker) {
+  auto ended = ended_.get_future();
+  (void)home_.post([this, is_first_worker] {
+    websockets_.listen(core_.lanes().tag());
+    websockets_.add_source(unique_fd(upgrades_fd));
+    link_.send(to_app::ready{is_first_worker});
+    link_.start_reading();
+  });
+  return ended;
+}
+
+void app_driver::on_message(from_app::message& message) {
+  silence_ = {};
+  std::visit(
+      [this]<class Kind>(Kind& m) {
+        if constexpr (std::same_as<Kind, from_app::query>) {
+          answer(m);
+        } else if constexpr (!std::same_as<Kind, from_app::alive>) {
+          execute_in(m, sockets_.sessions(), sockets_, cluster_, requests_);
+        }
+      },
+      message);
+}
+
+void app_driver::answer(const from_app::query& m) {
+  if (m.what == query_kind::metrics)
+    return link_.send(to_app::outcome{m.number, true, {metrics_.text()}});
+  if (m.what == query_kind::members) {
+    const auto members = io_.cluster().members();
+    to_app::outcome list{m.number, true};
+    for (const member& one : members)
+      list.items.insert(list.items.end(), {one.name, one.address, text(one.state)});
+    return link_.send(std::move(list));
+  }
+  if (core_.nodes == nullptr) return link_.send(to_app::outcome{m.number, true});
+  core_.nodes->when_published([this, number = m.number](const name_list& missing) {
+    link_.send(to_app::outcome{number, missing.empty(), {}, missing});
+  });
+}
+
+void app_driver::on_writable() {
+  sockets_.report_rooms();
+  for (const auto& [cause, node, affects_clients] : std::exchange(untold_gaps_, {}))
+    link_.send(to_app::gap_found{text(cause), node, affects_clients});
+}
+
+// It counts its calls and not the time, so that a pause of the whole machine closes no client.
+void app_driver::on_timer(time_point) {
+  home_.arm(*this, seconds(1));
+  if (!link_.is_blocked()) link_.send(to_app::alive{});
+  if (!link_.is_reading()) return;
+  websockets_.listen(core_.lanes().tag());
+  if (++silence_ != silence_max_) return;
+  home_.log().warn(
+      "the application's event loop has been blocked for {} s, so its clients are closed",
+      silence_.count());
+  sockets_.sessions().close_all(disconnect_reason::ping_timeout);
+}
+
+void app_driver::on_end(bool is_malformed) {
+  if (is_malformed) {
+    home_.log().error("the application has sent a message that this program cannot execute");
+    std::quick_exit(EX_SOFTWARE);
+  }
+  cancel();
+  websockets_.stop_listening();
+  sockets_.end_all();
+  cluster_.end_all();
+  ended_.set_value();
+}
+
+}  // namespace gossamer::bridge

@@ -1,0 +1,56 @@
+// Connects the link with the parts of the bridge, and watches that the application answers.
+//
+// Runs on: the server's only lane, except where marked. It must outlive that lane.
+#pragma once
+
+#include "gateway/program/bridge/app_cluster.hpp"
+#include "gateway/program/bridge/passed_websockets.hpp"
+#include "gateway/program/bridge/relayed_requests.hpp"
+#include "gateway/server/server_inside.hpp"
+#include "gossamer/server.hpp"
+
+#include <future>
+#include <set>
+#include <tuple>
+
+namespace gossamer::bridge {
+
+/// The descriptors that the application gives its child.
+inline constexpr int link_fd = 3;
+inline constexpr int upgrades_fd = 4;
+
+class app_driver final : private app_link::receiver, private timer {
+ public:
+  /// The clients are closed if the application answers nothing for `silence_max`. Runs on: the main
+  /// thread, before the node joins its cluster.
+  app_driver(server& io, const detail::server_inside& inside, std::string folder,
+             seconds silence_max);
+
+  /// Begins to execute the application's messages. The result is ready after the last one. Runs on:
+  /// the main thread.
+  [[nodiscard]] std::future<void> start(bool is_first_worker);
+
+ private:
+  void on_message(from_app::message& message) override;
+  [[nodiscard]] bool has_space() const override { return !io_.wait_for_space({}); }
+  void on_writable() override;
+  void on_end(bool is_malformed) override;
+  void on_timer(time_point now) override;
+  void answer(const from_app::query& m);
+
+  server& io_;
+  detail::server_core& core_;
+  lane& home_;
+  const ops::metrics& metrics_;
+  const seconds silence_max_;
+  seconds silence_{};
+  app_link link_;
+  relayed_requests requests_;
+  passed_websockets websockets_;
+  app_sockets sockets_;
+  app_cluster cluster_;
+  std::set<std::tuple<gap_cause, std::string, bool>> untold_gaps_;
+  std::promise<void> ended_;
+};
+
+}  // namespace gossamer::bridge

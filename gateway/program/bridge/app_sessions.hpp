@@ -1,0 +1,56 @@
+// The Engine.IO sessions of the application. Their messages pass through unread.
+//
+// Runs on: its lane.
+#pragma once
+
+#include "actors/socketio/frame_set.hpp"
+#include "actors/table/counters.hpp"
+#include "gateway/program/bridge/app_link.hpp"
+#include "gossamer/engine_session.hpp"
+
+#include <unordered_map>
+#include <vector>
+
+namespace gossamer::bridge {
+
+struct app_session {
+  engine_session& engine;
+  time_point opened_at = engine.home().now();
+  std::vector<std::uint64_t> sockets{};
+  bool was_disconnected = false;  // The application has ended its latest socket.
+};
+
+class app_sessions final : public session_acceptor {
+ public:
+  class listener {
+   public:
+    virtual void on_heartbeat(const app_session& session, bool is_pong) = 0;
+    virtual void on_close(const app_session& session) = 0;
+
+   protected:
+    ~listener() = default;
+  };
+
+  app_sessions(app_link& link, detail::lane_counts& counts, listener& above)
+      : link_(link), counts_(counts), above_(above) {}
+
+  /// Refuses a session that the application has not asked for.
+  [[nodiscard]] std::unique_ptr<client> on_session(engine_session& session) override;
+  void execute(const from_app::send& m);
+  void execute(const from_app::close& m) const;
+
+  /// Null if the session has closed.
+  [[nodiscard]] app_session* find(std::uint64_t number) const;
+  void close_all(disconnect_reason reason) const;
+
+ private:
+  class relay;
+
+  app_link& link_;
+  detail::lane_counts& counts_;
+  listener& above_;
+  std::unordered_map<std::uint64_t, app_session*> open_;
+  socketio::frame_set last_sent_;
+};
+
+}  // namespace gossamer::bridge

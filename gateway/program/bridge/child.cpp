@@ -1,0 +1,110 @@
+#include "gateway/program/bridge/child.hpp"
+
+#include "gateway/program/bridge/app_driver.hpp"
+#include "gateway/program/bridge/opaque_events.hpp"
+#include "gateway/program/bridge/worker_group.hpp"
+#include "gateway/server/launched.hpp"
+#include "gateway/server/listen_address.hpp"
+#include "gateway/server/readiness.hpp"
+#include "gossamer/cluster.hpp"
+#include "runtime/net/node_address.hpp"
+
+#include <csignal>
+#include <cstdlib>
+#include <fcntl.h>
+#include <poll.h>
+#include <stdexcept>
+
+namespace gossamer::bridge {
+namespace {
+
+class child_server final : public server {
+ public:
+  using server::inside;
+  using server::server;
+};
+
+void adjust(options& how) {
+  if (!how.redis.empty())
+    throw std::invalid_argument("redis: a Node application sets Socket.IO's Redis adapter instead");
+  if (how.proxy_protocol)
+    throw std::invalid_argument("proxy_protocol: the Node application accepts the connections");
+  how.lanes = 1;
+  how.parser = opaque_parser();
+  how.headers = add_response_headers;
+  how.cookie.reset();
+  how.serve_client = false;
+  how.cleanup_empty_child_namespaces = true;
+  how.child_namespaces_max = 100'000'000;
+  how.drain_delay = how.drain_time = {};
+  how.cluster.exit_when_unwell = true;
+  how.cluster.scope.insert(0, "node:");  // Other servers could not read its events.
+}
+
+void listen_for_operators(server& io, const std::string& configured) {
+  auto at = detail::read_address(configured);
+  if (!at) return;
+  if (at->host == "localhost") at->host = "127.0.0.1";
+  if (at->port != 0) at->port = first_free_port(at->host, at->port);
+  if (const auto bound = io.listen_ops({at->host, at->port}); !bound)
+    throw std::runtime_error("cannot listen on " + configured +
+                             " for operators: " + bound.error().message());
+}
+
+// The lane may be paused or stuck, so the main thread watches the link by itself.
+void wait_for_end(const std::future<void>& last_message) {
+  constexpr seconds rest_time_max{5};
+  pollfd link{link_fd, POLLRDHUP, 0};
+  while (::poll(&link, 1, -1) < 0 && errno == EINTR) {
+  }
+  last_message.wait_for(rest_time_max);
+}
+
+}  // namespace
+
+std::optional<child_arguments> take_arguments(std::vector<std::string>& all) {
+  if (all.empty() || all.front() != "bridge") return std::nullopt;
+  if (all.size() < 4 || ::fcntl(link_fd, F_SETFD, FD_CLOEXEC) != 0 ||
+      ::fcntl(upgrades_fd, F_SETFD, FD_CLOEXEC) != 0)
+    throw std::invalid_argument("only the npm package socket.io-gossamer starts `gossamer bridge`");
+  if (all[1] != link_version)
+    throw std::invalid_argument(
+        "this program and the package socket.io-gossamer are of different releases");
+  // Process managers signal all processes of an application, which must be able to end first.
+  for (const int signal : {SIGTERM, SIGINT, SIGHUP, SIGUSR2, SIGPIPE})
+    (void)std::signal(signal, SIG_IGN);
+  child_arguments found{all[2], all[3]};
+  all.erase(all.begin(), all.begin() + 4);
+  return found;
+}
+
+void serve(const child_arguments& given, options how, const std::string& ops_listen) {
+  constexpr seconds silence_min{45};
+  detail::raise_fd_limit(how.log);
+  adjust(how);
+  std::optional<worker_group> group;
+  if (!given.folder.empty()) group.emplace(given.folder, given.application).configure(how.cluster);
+  child_server io(how);
+  listen_for_operators(io, ops_listen);
+  auto inside = io.inside();
+  inside.entered.unlock();
+  // Nothing throws from here on, because the lane uses the driver until the process ends.
+  app_driver driver(
+      io, inside, given.folder,
+      std::max(silence_min, std::chrono::ceil<seconds>(how.ping_interval + how.ping_timeout)));
+  if (!io.cluster().join()) std::quick_exit(EXIT_FAILURE);  // The log has the reason.
+  try {
+    if (group) group->announce(io.cluster().self().address);
+  } catch (const std::runtime_error& failed) {
+    how.log.error("{}", failed.what());
+    std::quick_exit(EXIT_FAILURE);
+  }
+  inside.ready->await_others();
+  inside.ready->mark_serving();
+  wait_for_end(driver.start(group && group->is_first()));
+  if (group) group->withdraw();
+  how.log.info("stopped clean={}", io.stop({seconds(1)}).clean);
+  std::quick_exit(EXIT_SUCCESS);
+}
+
+}  // namespace gossamer::bridge

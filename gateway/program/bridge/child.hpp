@@ -1,0 +1,31 @@
+// The life of a Node application's child: it joins the other workers, serves until the link closes,
+// and stops in order.
+//
+//     gossamer bridge VERSION FOLDER APPLICATION [options]
+//
+// Only the package in gateway/node starts it, with the descriptors of app_driver.hpp.
+#pragma once
+
+#include "gossamer/options.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace gossamer::bridge {
+
+struct child_arguments {
+  std::string folder;  // of the worker_group; empty for a process without a cluster
+  std::string application;
+};
+
+/// Removes the command and its arguments from the front. Empty if they are for something else.
+/// Errors: throws std::invalid_argument if no package of this version has started the program.
+[[nodiscard]] std::optional<child_arguments> take_arguments(std::vector<std::string>& all);
+
+/// Ends the process when the application has gone. `ops_listen` may be empty.
+/// Errors: throws std::invalid_argument for a bad option, and std::runtime_error if it cannot
+/// start.
+[[noreturn]] void serve(const child_arguments& given, options how, const std::string& ops_listen);
+
+}  // namespace gossamer::bridge

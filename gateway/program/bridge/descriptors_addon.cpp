@@ -1,0 +1,114 @@
+// A Node-API addon with the three calls for Unix sockets that Node lacks. Each returns a negative
+// errno if it fails, and none blocks.
+//
+//     pair(isPacket, fds)       writes two connected sockets into the Buffer, as 32-bit integers
+//     connect(path)             returns a packet socket; the path is a Buffer
+//     send(socket, fd, data)    sends a packet with a descriptor
+//
+// The declarations are those of version 1 of Node-API, whose ABI is stable. So the build needs no
+// headers of Node.
+#include <array>
+#include <cerrno>
+#include <cstdint>
+#include <cstring>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+extern "C" {
+using napi_env = struct napi_environment*;
+using napi_value = struct napi_any_value*;
+using napi_callback_info = struct napi_call*;
+using napi_callback = napi_value (*)(napi_env, napi_callback_info);
+
+int napi_get_cb_info(napi_env, napi_callback_info, std::size_t*, napi_value*, napi_value*, void**);
+int napi_get_value_int32(napi_env, napi_value, std::int32_t*);
+int napi_get_buffer_info(napi_env, napi_value, void**, std::size_t*);
+int napi_create_int32(napi_env, std::int32_t, napi_value*);
+int napi_create_function(napi_env, const char*, std::size_t, napi_callback, void*, napi_value*);
+int napi_set_named_property(napi_env, napi_value, const char*, napi_value);
+}
+
+namespace {
+
+constexpr int socket_flags = SOCK_NONBLOCK | SOCK_CLOEXEC;
+
+struct arguments {
+  napi_env env;
+  std::array<napi_value, 3> values{};
+
+  [[nodiscard]] int integer(std::size_t index) const {
+    std::int32_t found = -1;
+    napi_get_value_int32(env, values[index], &found);
+    return found;
+  }
+  [[nodiscard]] iovec buffer(std::size_t index) const {
+    iovec found{};
+    napi_get_buffer_info(env, values[index], &found.iov_base, &found.iov_len);
+    return found;
+  }
+};
+
+int make_pair(const arguments& given) {
+  std::array<int, 2> made{};
+  const iovec to = given.buffer(1);
+  if (to.iov_len != sizeof made) return -EINVAL;
+  const int type = given.integer(0) == 1 ? SOCK_SEQPACKET : SOCK_STREAM;
+  if (::socketpair(AF_UNIX, type | socket_flags, 0, made.data()) != 0) return -errno;
+  std::memcpy(to.iov_base, made.data(), sizeof made);
+  return 0;
+}
+
+int connect_to(const arguments& given) {
+  sockaddr_un address{AF_UNIX, {}};
+  const iovec path = given.buffer(0);
+  if (path.iov_len == 0 || path.iov_len >= sizeof address.sun_path) return -ENAMETOOLONG;
+  std::memcpy(address.sun_path, path.iov_base, path.iov_len);
+  const int fd = ::socket(AF_UNIX, SOCK_SEQPACKET | socket_flags, 0);
+  if (fd < 0) return -errno;
+  if (::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0) return fd;
+  const int failed = -errno;
+  ::close(fd);
+  return failed;
+}
+
+int send_descriptor(const arguments& given) {
+  const int fd = given.integer(1);
+  iovec data = given.buffer(2);
+  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof fd)> control{};
+  msghdr header{};
+  header.msg_iov = &data;
+  header.msg_iovlen = 1;
+  header.msg_control = control.data();
+  header.msg_controllen = control.size();
+  cmsghdr* const rights = CMSG_FIRSTHDR(&header);
+  rights->cmsg_level = SOL_SOCKET;
+  rights->cmsg_type = SCM_RIGHTS;
+  rights->cmsg_len = CMSG_LEN(sizeof fd);
+  std::memcpy(CMSG_DATA(rights), &fd, sizeof fd);
+  return ::sendmsg(given.integer(0), &header, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : 0;
+}
+
+template <int (*Function)(const arguments&)>
+void define(napi_env env, napi_value exports, const char* name) {
+  const auto call = [](napi_env in, napi_callback_info info) {
+    arguments given{in};
+    std::size_t count = given.values.size();
+    napi_get_cb_info(in, info, &count, given.values.data(), nullptr, nullptr);
+    napi_value result = nullptr;
+    napi_create_int32(in, Function(given), &result);
+    return result;
+  };
+  napi_value function = nullptr;
+  napi_create_function(env, name, std::strlen(name), call, nullptr, &function);
+  napi_set_named_property(env, exports, name, function);
+}
+
+}  // namespace
+
+extern "C" napi_value napi_register_module_v1(napi_env env, napi_value exports) {
+  define<make_pair>(env, exports, "pair");
+  define<connect_to>(env, exports, "connect");
+  define<send_descriptor>(env, exports, "send");
+  return exports;
+}

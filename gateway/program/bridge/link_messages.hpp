@@ -1,0 +1,344 @@
+// The messages between a Node application and its child. gateway/node/lib/messages.cjs has the same
+// lists, and docs/internals/wire/node.md the format.
+//
+// The application numbers its sessions, sockets and requests. A message for one that has ended is
+// ignored.
+//
+// Pure. Views refer to the batch from which a message was read.
+#pragma once
+
+#include "gossamer/session.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace gossamer::bridge {
+
+/// The package refuses a program with another version.
+inline constexpr std::string_view link_version = "1";
+
+using text_list = std::vector<std::string_view>;
+using name_list = std::vector<std::string>;
+
+/// An encoded Socket.IO packet. Each frame begins with `4` for text, or `b` for binary data.
+struct encoded_packet {
+  bool is_volatile = false;
+  bool compress = true;
+  text_list frames{};
+  friend void fields(auto& io, encoded_packet& m) { io(m.is_volatile, m.compress, m.frames); }
+};
+
+struct socket_selection {
+  std::string_view nsp{};
+  name_list rooms{};
+  name_list except{};
+  bool is_local = false;
+  friend void fields(auto& io, socket_selection& m) { io(m.nsp, m.rooms, m.except, m.is_local); }
+};
+
+/// Comes with the descriptor of a WebSocket, beside the link.
+struct passed_upgrade {
+  std::uint64_t session = 0;  // 0 if it joins an existing one
+  std::string_view address{};
+  std::string_view request{};
+  friend void fields(auto& io, passed_upgrade& m) { io(m.session, m.address, m.request); }
+};
+
+/// The header of a handshake that has the number of its session.
+inline constexpr std::string_view session_header = "x-gossamer-session";
+/// Each such header of an upgrade has one line for the response.
+inline constexpr std::string_view response_header = "x-gossamer-header";
+
+enum class command_kind : std::uint8_t { join, leave, disconnect, disconnect_and_close };
+enum class query_kind : std::uint8_t { metrics, members, synced };
+
+namespace from_app {
+
+/// A packet without frames repeats those of the last `send`.
+struct send {
+  std::uint64_t session = 0;
+  encoded_packet packet{};
+  friend void fields(auto& io, send& m) { io(m.session, m.packet); }
+};
+
+struct close {
+  std::uint64_t session = 0;
+  disconnect_reason reason{};
+  friend void fields(auto& io, close& m) { io(m.session, m.reason); }
+};
+
+/// The middleware has admitted a socket.
+struct attach {
+  std::uint64_t socket = 0;
+  std::uint64_t session = 0;
+  std::string_view nsp{};
+  std::string_view ticket{};  // the JSON of the pid and offset that the client has presented
+  std::string_view id{};
+  std::string_view pid{};  // empty without recovery
+  name_list rooms{};
+  friend void fields(auto& io, attach& m) {
+    io(m.socket, m.session, m.nsp, m.ticket, m.id, m.pid, m.rooms);
+  }
+};
+
+/// Asks for the session of a client that returns. `claimed` answers.
+struct claim {
+  std::uint64_t socket = 0;
+  std::uint64_t session = 0;
+  std::string_view nsp{};
+  std::string_view ticket{};
+  friend void fields(auto& io, claim& m) { io(m.socket, m.session, m.nsp, m.ticket); }
+};
+
+/// Only a socket whose data is saved can recover.
+struct save {
+  std::uint64_t socket = 0;
+  std::string_view data{};
+  friend void fields(auto& io, save& m) { io(m.socket, m.data); }
+};
+
+struct detach {
+  std::uint64_t socket = 0;
+  disconnect_reason reason{};
+  friend void fields(auto& io, detach& m) { io(m.socket, m.reason); }
+};
+
+struct change_rooms {
+  std::uint64_t socket = 0;
+  bool joins = false;
+  name_list rooms{};
+  friend void fields(auto& io, change_rooms& m) { io(m.socket, m.joins, m.rooms); }
+};
+
+struct ask_rooms {
+  std::uint64_t socket = 0;
+  friend void fields(auto& io, ask_rooms& m) { io(m.socket); }
+};
+
+/// Asks for `outgoing` messages.
+struct watch {
+  std::uint64_t socket = 0;
+  friend void fields(auto& io, watch& m) { io(m.socket); }
+};
+
+/// A client's answer to the `ask_clients` of another node.
+struct client_ack {
+  std::uint64_t socket = 0;
+  std::uint32_t ack_id = 0;
+  std::string_view payload{};
+  friend void fields(auto& io, client_ack& m) { io(m.socket, m.ack_id, m.payload); }
+};
+
+/// Makes a namespace that lasts. The others end with their last socket.
+struct declare {
+  std::string_view nsp{};
+  friend void fields(auto& io, declare& m) { io(m.nsp); }
+};
+
+struct broadcast {
+  socket_selection to{};
+  encoded_packet packet{};
+  friend void fields(auto& io, broadcast& m) { io(m.to, m.packet); }
+};
+
+struct command {
+  socket_selection to{};
+  command_kind what{};
+  name_list rooms{};
+  friend void fields(auto& io, command& m) { io(m.to, m.what, m.rooms); }
+};
+
+/// A broadcast with acks, for the sockets of other nodes.
+struct ask_clients {
+  std::uint64_t number = 0;
+  std::uint32_t timeout_ms = 0;
+  std::uint32_t ack_id = 0;
+  socket_selection to{};
+  encoded_packet packet{};
+  friend void fields(auto& io, ask_clients& m) {
+    io(m.number, m.timeout_ms, m.ack_id, m.to, m.packet);
+  }
+};
+
+/// A message for the applications of all other nodes.
+struct tell_peers {
+  std::uint64_t number = 0;  // 0 if it wants no answers
+  std::uint32_t timeout_ms = 0;
+  std::string_view payload{};
+  friend void fields(auto& io, tell_peers& m) { io(m.number, m.timeout_ms, m.payload); }
+};
+
+struct answer_peer {
+  std::uint64_t number = 0;
+  std::string_view payload{};
+  friend void fields(auto& io, answer_peer& m) { io(m.number, m.payload); }
+};
+
+struct query {
+  std::uint64_t number = 0;
+  query_kind what{};
+  friend void fields(auto& io, query& m) { io(m.number, m.what); }
+};
+
+struct request {
+  std::uint64_t number = 0;
+  std::string_view method{};
+  std::string_view target{};
+  text_list headers{};  // names and values in turn
+  std::string_view address{};
+  bool is_complete = false;  // If it is false, `request_body` follows.
+  std::string_view body{};
+  friend void fields(auto& io, request& m) {
+    io(m.number, m.method, m.target, m.headers, m.address, m.is_complete, m.body);
+  }
+};
+
+struct request_body {
+  std::uint64_t number = 0;
+  std::string_view body{};
+  friend void fields(auto& io, request_body& m) { io(m.number, m.body); }
+};
+
+struct request_aborted {
+  std::uint64_t number = 0;
+  friend void fields(auto& io, request_aborted& m) { io(m.number); }
+};
+
+/// Answers the child's `alive`.
+struct alive {
+  friend void fields(auto& /*io*/, alive& /*m*/) {}
+};
+
+using message =
+    std::variant<send, close, attach, claim, save, detach, change_rooms, ask_rooms, watch,
+                 client_ack, declare, broadcast, command, ask_clients, tell_peers, answer_peer,
+                 query, request, request_body, request_aborted, alive>;
+
+}  // namespace from_app
+
+namespace to_app {
+
+struct text {
+  std::uint64_t session = 0;
+  std::string_view data{};
+  friend void fields(auto& io, text& m) { io(m.session, m.data); }
+};
+
+struct binary {
+  std::uint64_t session = 0;
+  std::string_view data{};
+  friend void fields(auto& io, binary& m) { io(m.session, m.data); }
+};
+
+struct opened {
+  std::uint64_t session = 0;
+  std::string_view id{};
+  friend void fields(auto& io, opened& m) { io(m.session, m.id); }
+};
+
+/// The upgrade has been handled. If no `opened` came before, it was refused.
+struct settled {
+  std::uint64_t session = 0;
+  friend void fields(auto& io, settled& m) { io(m.session); }
+};
+
+struct upgraded {
+  std::uint64_t session = 0;
+  friend void fields(auto& io, upgraded& m) { io(m.session); }
+};
+
+struct heartbeat {
+  std::uint64_t session = 0;
+  bool is_pong = false;
+  friend void fields(auto& io, heartbeat& m) { io(m.session, m.is_pong); }
+};
+
+struct closed {
+  std::uint64_t session = 0;
+  disconnect_reason reason{};
+  friend void fields(auto& io, closed& m) { io(m.session, m.reason); }
+};
+
+struct response {
+  std::uint64_t number = 0;
+  std::uint32_t status = 0;
+  text_list headers{};
+  std::string_view body{};
+  friend void fields(auto& io, response& m) { io(m.number, m.status, m.headers, m.body); }
+};
+
+/// All rooms of a socket, after a command or as the answer to `ask_rooms`.
+struct socket_rooms {
+  std::uint64_t socket = 0;
+  std::uint64_t change_count = 0;  // the `change_rooms` that the list includes
+  bool is_answer = false;
+  text_list rooms{};
+  friend void fields(auto& io, socket_rooms& m) {
+    io(m.socket, m.change_count, m.is_answer, m.rooms);
+  }
+};
+
+/// A command has ended the socket.
+struct disconnect {
+  std::uint64_t socket = 0;
+  bool closes = false;
+  friend void fields(auto& io, disconnect& m) { io(m.socket, m.closes); }
+};
+
+/// Another node has sent the socket an event. Without frames, it is the last one again.
+struct outgoing {
+  std::uint64_t socket = 0;
+  text_list frames{};
+  friend void fields(auto& io, outgoing& m) { io(m.socket, m.frames); }
+};
+
+struct claimed {
+  std::uint64_t socket = 0;
+  std::string_view id{};  // empty if the session does not recover
+  text_list rooms{};
+  std::string_view data{};
+  friend void fields(auto& io, claimed& m) { io(m.socket, m.id, m.rooms, m.data); }
+};
+
+struct peer_message {
+  std::uint64_t number = 0;  // 0 if it wants no answer
+  std::string_view payload{};
+  friend void fields(auto& io, peer_message& m) { io(m.number, m.payload); }
+};
+
+/// Ends an `ask_clients`, `tell_peers` or `query`.
+struct outcome {
+  std::uint64_t number = 0;
+  bool is_complete = false;
+  text_list items{};
+  name_list missing{};  // the nodes that have not answered
+  friend void fields(auto& io, outcome& m) { io(m.number, m.is_complete, m.items, m.missing); }
+};
+
+struct gap_found {
+  std::string_view cause{};
+  std::string_view node{};
+  bool affects_clients = false;
+  friend void fields(auto& io, gap_found& m) { io(m.cause, m.node, m.affects_clients); }
+};
+
+struct ready {
+  bool is_first_worker = false;
+  friend void fields(auto& io, ready& m) { io(m.is_first_worker); }
+};
+
+/// Comes each second.
+struct alive {
+  friend void fields(auto& /*io*/, alive& /*m*/) {}
+};
+
+using message =
+    std::variant<text, binary, opened, settled, upgraded, heartbeat, closed, response, socket_rooms,
+                 disconnect, outgoing, claimed, peer_message, outcome, gap_found, ready, alive>;
+
+}  // namespace to_app
+
+}  // namespace gossamer::bridge

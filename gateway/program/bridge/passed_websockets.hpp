@@ -1,0 +1,55 @@
+// Adopts the WebSockets whose descriptors the application passes, or another worker of this host.
+//
+// The other workers find this node at a Unix socket in the group's folder. Its name is the end that
+// all session ids of this node share.
+//
+// Runs on: its lane.
+#pragma once
+
+#include "gateway/http/lane_server.hpp"
+#include "gateway/program/bridge/app_link.hpp"
+#include "runtime/base/unique_fd.hpp"
+
+#include <list>
+#include <string>
+
+namespace gossamer::bridge {
+
+class passed_websockets final : private pollable {
+ public:
+  /// `folder` is empty if there are no other workers.
+  passed_websockets(app_link& link, http::lane_server& server, std::string folder)
+      : link_(link), server_(server), folder_(std::move(folder)) {}
+
+  /// Receives from a socket of the type SOCK_SEQPACKET until it closes.
+  void add_source(unique_fd fd);
+  /// Listens for the sessions with this tag. Does nothing if it already does.
+  void listen(node_tag tag);
+  void stop_listening();
+
+ private:
+  struct source final : pollable {
+    source(passed_websockets& its_owner, unique_fd its_fd)
+        : owner(its_owner), fd(std::move(its_fd)) {}
+    void on_ready(std::uint32_t /*events*/) override { owner.receive(*this); }
+    passed_websockets& owner;
+    unique_fd fd;
+  };
+
+  void on_ready(std::uint32_t events) override;
+  void receive(source& from);
+  void adopt(const passed_upgrade& upgrade, unique_fd fd);
+
+  app_link& link_;
+  http::lane_server& server_;
+  const std::string folder_;
+  std::list<source> sources_;
+  unique_fd listener_;
+  std::optional<node_tag> tag_;
+  std::string path_;
+};
+
+/// Adds the headers that the application wants in the response to an upgrade.
+void add_response_headers(const http::request& upgrade, http::header_fields& to);
+
+}  // namespace gossamer::bridge

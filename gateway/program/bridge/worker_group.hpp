@@ -1,0 +1,51 @@
+// Lets the workers of an application on one host find each other, through a private folder.
+//
+//     PARENT/lock           is locked by the one child that is starting
+//     PARENT/KEY/           has a shared lock of each member; a start removes the folders without
+//     one PARENT/KEY/secret     is the cluster's secret, unless the operator has configured a
+//     cluster PARENT/KEY/member-N   has a member's address and application, and is locked while it
+//     runs
+//
+// The kernel drops the locks of a process that dies. They also keep systemd-tmpfiles from removing
+// the files.
+//
+// Runs on: the main thread.
+// Errors: throws std::runtime_error with a sentence for the operator.
+#pragma once
+
+#include "gossamer/options.hpp"
+#include "runtime/base/unique_fd.hpp"
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+namespace gossamer::bridge {
+
+class worker_group {
+ public:
+  /// Waits until no other child is starting. `application` is pm2's name for it, or empty.
+  worker_group(std::filesystem::path folder, std::string application);
+
+  /// Adds this worker's own name and port, and the other workers as seeds.
+  void configure(cluster_options& how) const;
+  /// Makes the node a seed for later workers, and lets the next one start.
+  void announce(const std::string& address);
+  void withdraw();
+  [[nodiscard]] bool is_first() const { return seeds_.empty(); }
+
+ private:
+  void read_members();
+
+  const std::filesystem::path folder_;
+  const std::string application_;
+  unique_fd start_lock_;
+  unique_fd folder_lock_;
+  unique_fd member_lock_;
+  std::vector<std::string> seeds_;
+};
+
+/// The first port from `first` on that is free on this address.
+[[nodiscard]] std::uint16_t first_free_port(const std::string& host, std::uint16_t first);
+
+}  // namespace gossamer::bridge
