@@ -1,0 +1,216 @@
+// The application's end of the link. It writes once in a turn of the event loop.
+//
+// Limits: while more than `pauseBytes` wait for the child, the link is not read, so the child pauses its clients. An application
+// that goes on to `blockBytes` is blocked in its emit until half of that is left, because an emit can neither fail nor wait.
+'use strict';
+const { writeSync } = require('node:fs');
+const { Socket } = require('node:net');
+const { clearInterval, setImmediate, setInterval, setTimeout } = require('node:timers');
+const { BatchSplitter, Writer, toChild } = require('./messages.cjs');
+const { warn } = require('./program.cjs');
+
+const batchBytes = 64 << 10;
+const pauseBytes = 1 << 20;
+const blockBytes = 32 << 20;
+const silentSecondsMax = 30;
+
+/** @type {unknown[]} */
+const repeatedFrames = [];
+const sleeper = new Int32Array(new SharedArrayBuffer(4));
+
+/**
+ * Blocks the thread until a condition holds.
+ * @param {() => boolean} holds
+ * @param {number} atMostMs
+ * @returns {boolean} false if the time ran out
+ */
+function blockUntil(holds, atMostMs) {
+  for (let left = atMostMs; !holds(); left--) {
+    if (left === 0) return false;
+    Atomics.wait(sleeper, 0, 0, 1);
+  }
+  return true;
+}
+
+class Link {
+  #writer = new Writer(2 * batchBytes);
+  /** @type {Buffer[]} */
+  #unsent = [];
+  #unsentBytes = 0;
+  /** @type {Socket | undefined} */
+  #socket;
+  #fd = -1;
+  #willFlush = false;
+  #willRetry = false;
+  #isEnding = false;
+  #hasDropped = false;
+  #holds = 0;
+  #silentSeconds = 0;
+  /** @type {unknown[] | undefined} */
+  #lastFrames;
+
+  /**
+   * Until this call, up to `pauseBytes` of messages wait.
+   * @param {number} fd
+   * @param {(batch: import('./messages.cjs').Reader) => void} receive
+   * @param {(failure?: Error) => void} ended
+   */
+  open(fd, receive, ended) {
+    const batches = new BatchSplitter();
+    const buffer = Buffer.allocUnsafe(batchBytes);
+    const callback = (/** @type {number} */ size) => {
+      this.#silentSeconds = 0;
+      try {
+        batches.add(buffer.subarray(0, size), receive);
+      } catch (failure) {
+        socket.destroy(/** @type {Error} */ (failure));
+      }
+      return true;
+    };
+    const options = { fd, readable: true, writable: true, onread: { buffer, callback } };
+    const socket = (this.#socket = new Socket(options).unref().resume());
+    this.#fd = fd;
+    // It counts its calls and not the time, so that a blocked event loop does not count against the child.
+    const watchdog = setInterval(() => ++this.#silentSeconds > silentSecondsMax && this.#giveUp(), 1000).unref();
+    /** @type {Error | undefined} */
+    let failure;
+    socket.on('error', (error) => (failure = 'syscall' in error ? undefined : error));
+    socket.on('close', () => {
+      clearInterval(watchdog);
+      ended(failure);
+    });
+    this.flush();
+  }
+
+  #giveUp() {
+    this.#socket?.destroy(new Error(`it has not answered for ${silentSecondsMax} s`));
+  }
+
+  /** @param {boolean} isNeeded true if the link must keep the process alive */
+  keepAlive(isNeeded) {
+    if (isNeeded) this.#socket?.ref();
+    else this.#socket?.unref();
+  }
+
+  /**
+   * Begins a message. Write its fields without calling the application in between.
+   * @param {number} kind
+   */
+  begin(kind) {
+    if (this.#writer.size > batchBytes && this.#holds === 0) this.flush();
+    if (!this.#willFlush) {
+      this.#willFlush = true;
+      setImmediate(this.#endTurn);
+    }
+    return this.#writer.number(kind);
+  }
+
+  /**
+   * An adapter passes the same array for each receiver of a broadcast, so its frames cross the link once.
+   * @param {number} session
+   * @param {unknown[]} frames
+   * @param {import('./messages.cjs').PacketFlags & { preEncoded?: boolean }} flags
+   */
+  send(session, frames, flags) {
+    if (frames.length === 0) return;
+    this.begin(toChild.send).number(session).packet(frames === this.#lastFrames ? repeatedFrames : frames, flags);
+    this.#lastFrames = flags.preEncoded ? frames : undefined;
+  }
+
+  /** @param {() => void} write makes messages between which the child must do nothing else */
+  atomically(write) {
+    this.#holds++;
+    try {
+      write();
+    } finally {
+      this.#holds--;
+    }
+  }
+
+  #endTurn = () => {
+    this.#willFlush = false;
+    this.#lastFrames = undefined;
+    this.flush();
+  };
+
+  flush() {
+    if (this.#writer.size > 0) this.#enqueue(this.#writer.take());
+    if (!this.#socket || this.#unsentBytes === 0) return;
+    if (this.#unsentBytes > blockBytes) this.drain(blockBytes / 2);
+    this.#writeUnsent();
+    if (this.#willRetry || this.#unsentBytes === 0) return;
+    this.#willRetry = true;
+    setTimeout(() => {
+      this.#willRetry = false;
+      this.flush();
+    }, 1);
+  }
+
+  /** @param {Buffer} batch */
+  #enqueue(batch) {
+    if (!this.#socket && this.#unsentBytes > pauseBytes) {
+      if (!this.#hasDropped) warn('the server does not listen yet, so further events for the cluster are dropped until it does');
+      this.#hasDropped = true;
+      return;
+    }
+    const written = this.#socket && this.#unsentBytes === 0 ? this.#write(batch) : 0;
+    if (written === batch.length) return;
+    this.#unsent.push(Buffer.from(batch.subarray(written)));
+    this.#unsentBytes += batch.length - written;
+  }
+
+  /**
+   * @param {Buffer} data
+   * @returns {number} the bytes that are written, or are dropped because the link has ended
+   */
+  #write(data) {
+    try {
+      return this.#socket?.writable ? writeSync(this.#fd, data) : data.length;
+    } catch (failure) {
+      const { code } = /** @type {NodeJS.ErrnoException} */ (failure);
+      return code === 'EPIPE' || code === 'ECONNRESET' ? data.length : 0;
+    }
+  }
+
+  /** @returns {boolean} true if the child has taken some bytes */
+  #writeUnsent() {
+    const before = this.#unsentBytes;
+    for (let first; (first = this.#unsent[0]); this.#unsent.shift()) {
+      const written = this.#write(first);
+      this.#unsentBytes -= written;
+      this.#unsent[0] = first.subarray(written);
+      if (written < first.length) break;
+    }
+    if (this.#unsentBytes < before) this.#silentSeconds = 0;
+    if (this.#unsentBytes > pauseBytes) this.#socket?.pause();
+    else this.#socket?.resume();
+    if (this.#unsentBytes === 0 && this.#isEnding) this.#socket?.end();
+    return this.#unsentBytes < before;
+  }
+
+  /**
+   * Blocks until so few bytes wait.
+   * @param {number} [restBytes]
+   */
+  drain(restBytes = 0) {
+    if (this.#writer.size > 0) this.#enqueue(this.#writer.take());
+    while (this.#socket && this.#unsentBytes > restBytes) {
+      if (!blockUntil(() => this.#writeUnsent(), 1000 * silentSecondsMax)) this.#giveUp();
+    }
+  }
+
+  /** Tells the child to stop after the messages so far. Its last responses are still read. */
+  end() {
+    this.flush();
+    this.#isEnding = true;
+    this.#writeUnsent();
+  }
+
+  /** Does the same for a process that is about to end. */
+  close() {
+    this.drain();
+    this.#socket?.destroy();
+  }
+}
+
+module.exports = { Link, blockUntil };

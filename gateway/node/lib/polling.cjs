@@ -1,0 +1,138 @@
+// Relays the requests of long polling over the link.
+'use strict';
+const { clearTimeout, setImmediate, setTimeout } = require('node:timers');
+const { toChild } = require('./messages.cjs');
+const { headersOf, pollingHeaders, targetOf } = require('./request_head.cjs');
+
+/** @typedef {import('./child.cjs').Response} Response */
+
+/**
+ * @param {Record<string, any>} cookie the option of Engine.IO
+ * @param {string} id
+ */
+function cookieOf({ name, maxAge, domain, path, expires, httpOnly, secure, partitioned, priority, sameSite }, id) {
+  /** @type {(word: string) => string} */
+  const capital = (word) => word[0].toUpperCase() + word.slice(1).toLowerCase();
+  return [`${name}=${id}`, maxAge != null && `Max-Age=${Math.floor(maxAge)}`, domain && `Domain=${domain}`,
+    path && `Path=${path}`, expires && `Expires=${expires.toUTCString()}`, httpOnly && 'HttpOnly', secure && 'Secure',
+    partitioned && 'Partitioned', priority && `Priority=${capital(priority)}`,
+    sameSite && `SameSite=${sameSite === true ? 'Strict' : capital(sameSite)}`].filter(Boolean).join('; ');
+}
+
+class RelayedRequest {
+  #child;
+  #handshake;
+  #refuse;
+  /** @type {import('node:http').ServerResponse} */
+  #response;
+  #number;
+  #session = 0;
+  #isSent = false;
+  #isDone = false;
+  /** @type {Response | undefined} the response to a handshake, until its session is known */
+  #held;
+  /** @type {NodeJS.Timeout | undefined} */
+  #bodyTimer;
+
+  /**
+   * @param {import('./child.cjs').Child} child
+   * @param {import('./connection.cjs').Handshake} handshake
+   * @param {(code: number, context: object) => void} refuse answers with an error of Engine.IO
+   */
+  constructor(child, handshake, refuse) {
+    const { request } = handshake;
+    this.#child = child;
+    this.#handshake = handshake;
+    this.#refuse = refuse;
+    this.#response = request.res;
+    request.res = null; // A session keeps its first request.
+    this.#number = child.expect((/** @type {Response | undefined} */ answer) => {
+      if (this.#session && answer?.status === 200) this.#held = answer;
+      else this.#respond(answer);
+    });
+    if (!request._query.sid) {
+      this.#session = child.expectSession(handshake, (_, id) => this.#respond(this.#held, id), () => this.#respond());
+    }
+  }
+
+  start() {
+    this.#response.on('close', () => this.#abort());
+    if (this.#handshake.request.method === 'POST') this.#readBody();
+    else this.#send('');
+  }
+
+  /** @param {Buffer | string} [body] is missing if it follows later */
+  #send(body) {
+    if (this.#isDone) return;
+    const { link } = this.#child;
+    const { request, address } = this.#handshake;
+    if (this.#isSent) return void link.begin(toChild.requestBody).number(this.#number).text(body ?? '');
+    this.#isSent = true;
+    const [target, headers] = [targetOf(request), headersOf(request, pollingHeaders, this.#session)];
+    link.begin(toChild.request).number(this.#number).text(String(request.method)).text(target).texts(headers).text(address)
+      .flag(body !== undefined).text(body ?? '');
+  }
+
+  #readBody() {
+    const { request, engine } = this.#handshake;
+    const { maxHttpBufferSize, maxBufferedChunks = 10_000, httpRequestBodyTimeout = 30_000 } = engine.opts;
+    /** @type {Buffer[]} */
+    const chunks = [];
+    let size = 0;
+    request.on('data', (chunk) => {
+      if (this.#isDone) return;
+      if ((size += chunk.length) > maxHttpBufferSize || chunks.push(chunk) > maxBufferedChunks) this.#abort(413);
+    });
+    request.on('end', () => {
+      clearTimeout(this.#bodyTimer);
+      this.#send(Buffer.concat(chunks.splice(0)));
+    });
+    // The session must learn of a slow POST before a WebSocket can overtake it.
+    setImmediate(() => {
+      if (this.#isSent) return;
+      this.#send();
+      this.#bodyTimer = setTimeout(() => this.#abort(408), httpRequestBodyTimeout).unref();
+    });
+  }
+
+  /** @returns {boolean} false if the request had already ended */
+  #finish() {
+    if (this.#isDone) return false;
+    this.#isDone = true;
+    clearTimeout(this.#bodyTimer);
+    this.#child.settle(this.#number);
+    if (this.#session) this.#child.settle(this.#session);
+    return true;
+  }
+
+  /** @param {number} [status] */
+  #abort(status) {
+    if (!this.#isSent) this.#send();
+    if (!this.#finish()) return;
+    this.#child.link.begin(toChild.requestAborted).number(this.#number);
+    if (status && !this.#response.headersSent) this.#response.writeHead(status, { Connection: 'close' }).end();
+  }
+
+  /**
+   * @param {Response} [answer] is missing if the child has ended
+   * @param {string} [id] that of a new session
+   */
+  #respond(answer, id) {
+    if (!this.#finish() || this.#response.headersSent) return;
+    if (!answer) return void this.#response.writeHead(503).end();
+    const { engine, request } = this.#handshake;
+    const code = answer.status === 400 && /^{"code":(\d)/.exec(answer.body.toString());
+    if (code) return this.#refuse(Number(code[1]), { sid: request._query.sid });
+    /** @type {import('node:http').OutgoingHttpHeaders} */
+    const headers = { 'Content-Length': answer.body.length };
+    for (let i = 0; i < answer.headers.length; i += 2) headers[answer.headers[i]] = answer.headers[i + 1];
+    delete headers.Vary; // It would replace that of CORS, and no cache stores these responses.
+    if (id && engine.opts.cookie) headers['Set-Cookie'] = [cookieOf(engine.opts.cookie, id)];
+    if (id) engine.emit('initial_headers', headers, request);
+    if (answer.status === 200) engine.emit('headers', headers, request);
+    this.#response.writeHead(answer.status, headers);
+    this.#response.end(answer.body);
+  }
+}
+
+module.exports = { RelayedRequest };

@@ -1,0 +1,62 @@
+// Finds the gossamer program, and loads the addon beside it.
+'use strict';
+const { realpathSync } = require('node:fs');
+const path = require('node:path');
+const { getSystemErrorName } = require('node:util');
+
+/**
+ * @typedef {object} Addon See gateway/program/bridge/descriptors_addon.cpp.
+ * @property {(isPacket: number, fds: Buffer) => number} pair
+ * @property {(path: Buffer) => number} connect
+ * @property {(socket: number, fd: number, data: Buffer) => number} send
+ * @typedef {{ path: string, addon: Addon }} Program
+ */
+
+/** @type {Program | undefined} */
+let found;
+
+function installedPath() {
+  const name = `socket.io-gossamer-linux-${process.arch}`;
+  try {
+    return path.join(require.resolve(`${name}/package.json`), '../bin/gossamer');
+  } catch (cause) {
+    throw new Error(`socket.io-gossamer: the package ${name}, which has the gossamer program, is not installed`, { cause });
+  }
+}
+
+/** @returns {Program} */
+function findProgram() {
+  if (found) return found;
+  const program = process.env.GOSSAMER_PROGRAM || installedPath();
+  const loaded = { exports: /** @type {Addon} */ ({}) };
+  try {
+    process.dlopen(loaded, path.join(realpathSync(program), '../gossamer-descriptors.node'));
+  } catch (cause) {
+    throw new Error(`socket.io-gossamer: cannot use the program ${program}: ${/** @type {Error} */ (cause).message}`, { cause });
+  }
+  return (found = { path: path.resolve(program), addon: loaded.exports });
+}
+
+/** @returns {NodeJS.ProcessEnv} the environment without the variables that only this package reads */
+function programEnvironment() {
+  return { ...process.env, GOSSAMER_PROGRAM: undefined, GOSSAMER_BROADCASTS: undefined };
+}
+
+/**
+ * @param {Addon} addon
+ * @param {'stream' | 'packet'} type
+ * @returns {Int32Array} the descriptors of two connected sockets
+ */
+function socketPair(addon, type) {
+  const fds = new Int32Array(2);
+  const failed = addon.pair(type === 'packet' ? 1 : 0, Buffer.from(fds.buffer));
+  if (failed) throw new Error(`socket.io-gossamer: cannot make a socket pair: ${getSystemErrorName(failed)}`);
+  return fds;
+}
+
+/** @param {string} text */
+function warn(text) {
+  process.stderr.write(`socket.io-gossamer: ${text}\n`);
+}
+
+module.exports = { findProgram, programEnvironment, socketPair, warn };

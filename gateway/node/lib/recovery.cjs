@@ -1,0 +1,97 @@
+// Connection state recovery. The child stores the sessions and their events, and moves them between nodes.
+'use strict';
+const { clearTimeout, setTimeout } = require('node:timers');
+const { asFrame, toChild } = require('./messages.cjs');
+const { mirrorOf } = require('./mirror.cjs');
+const { warn } = require('./program.cjs');
+const { within } = require('./settings.cjs');
+const { pack, roomOfName, unpack } = require('./values.cjs');
+
+/** The child replaces this last argument of an event by its offset, with leading zeros. */
+const offsetMarker = 'gossamer-offs';
+const keptMax = 10_000;
+
+class Recovery {
+  /** @type {Map<string, { data: unknown, saved: string, timer: NodeJS.Timeout }>} by private id */
+  #kept = new Map();
+
+  /** @param {unknown} durationMs */
+  constructor(durationMs) {
+    this.durationMs = within(durationMs);
+  }
+
+  /**
+   * @param {import('./releases.cjs').Server} io
+   * @returns {Recovery | undefined}
+   */
+  static of(io) {
+    const options = io.opts.connectionStateRecovery;
+    if (!options) return undefined;
+    const frames = [io.encoder.encode({ type: 2, nsp: '/', data: ['event', offsetMarker] })].flat();
+    if (frames.some((frame) => Buffer.from(asFrame(frame)).includes(offsetMarker))) {
+      return new Recovery(options.maxDisconnectionDuration);
+    }
+    warn('clients do not recover their sessions, because the parser compresses or encrypts the offsets of events');
+    return undefined;
+  }
+
+  /**
+   * @param {{ pid?: unknown, offset?: unknown }} auth
+   * @returns {string} what the client has presented, for the child
+   */
+  ticketOf({ pid, offset }) {
+    if (typeof pid !== 'string') return '';
+    const digits = typeof offset === 'string' ? offset.slice(0, 100).replace(/^0+/, '') : null;
+    return JSON.stringify({ pid: pid.slice(0, 100), offset: digits });
+  }
+
+  /**
+   * @param {import('./connection.cjs').Connection} conn
+   * @param {string} namespace
+   * @param {string} pid
+   * @param {string} ticket
+   * @returns {Promise<{ number: number, session: object } | undefined>}
+   */
+  claim({ child, number: sessionNumber }, namespace, pid, ticket) {
+    return new Promise((resolve) => {
+      const number = child.expect((/** @type {import('./child.cjs').Claim | undefined} */ found) => {
+        if (!found?.id) return resolve(undefined);
+        const saved = found.data.toString();
+        const kept = this.#forget(pid);
+        const { id, data } = unpack(Buffer.from(saved, 'base64'));
+        const rooms = [id, ...found.rooms.map(roomOfName)];
+        resolve({ number, session: { sid: id, pid, rooms, data: kept?.saved === saved ? kept.data : data, missedPackets: [] } });
+      });
+      child.link.begin(toChild.claim).number(number).number(sessionNumber).text(namespace).text(ticket);
+    });
+  }
+
+  /**
+   * A client that returns to this process gets the object itself as its data, as it does without gossamer.
+   * @param {import('./releases.cjs').Socket} socket
+   */
+  save(socket) {
+    const { id, pid, data } = socket;
+    if (!pid) return;
+    let saved;
+    try {
+      saved = pack({ id, data }).toString('base64');
+    } catch (failure) {
+      return warn(`a session will not recover, because its data cannot be copied: ${/** @type {Error} */ (failure).message}`);
+    }
+    mirrorOf(socket)?.save(saved);
+    this.#forget(pid);
+    if (this.#kept.size === keptMax) this.#forget(String(this.#kept.keys().next().value));
+    this.#kept.set(pid, { data, saved, timer: setTimeout(this.#forget.bind(this, pid), this.durationMs).unref() });
+  }
+
+  /** @param {string} pid */
+  #forget(pid) {
+    const kept = this.#kept.get(pid);
+    this.#kept.delete(pid);
+    clearTimeout(kept?.timer);
+    return kept;
+  }
+}
+
+module.exports = { Recovery, offsetMarker };

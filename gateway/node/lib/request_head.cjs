@@ -1,0 +1,33 @@
+// What the child learns of a request. A client can add nothing to it, so the child sees the parameters that Node has checked.
+'use strict';
+const { escape } = require('node:querystring');
+
+const parameters = new Set(['EIO', 'transport', 'sid', 'b64', 'j', 't']);
+const pollingHeaders = ['accept-encoding', 'content-type', 'user-agent', 'x-forwarded-for'];
+const upgradeHeaders = ['sec-websocket-key', 'sec-websocket-version', 'sec-websocket-protocol', 'sec-websocket-extensions',
+  'x-forwarded-for'];
+
+/** @param {import('./releases.cjs').Request} request */
+function targetOf({ _query: query }) {
+  const pairs = [];
+  for (const name in query) {
+    if (parameters.has(name) && (query[name] || name === 'j')) pairs.push(`${name}=${escape(query[name])}`);
+  }
+  return `/node/?${pairs.join('&')}`;
+}
+
+/**
+ * @param {import('./releases.cjs').Request} request
+ * @param {string[]} names
+ * @param {number} session the number of a new session, or 0
+ * @returns {string[]} names and values in turn
+ */
+function headersOf({ headers }, names, session) {
+  const all = session ? ['x-gossamer-session', String(session)] : [];
+  for (const name of names) {
+    if (headers[name] !== undefined) all.push(name, String(headers[name]));
+  }
+  return all;
+}
+
+module.exports = { headersOf, pollingHeaders, targetOf, upgradeHeaders };
