@@ -56,6 +56,7 @@ class Bridge {
   #io;
   #program;
   #onGap;
+  /** @type {Function} */
   #Adapter;
   /** @type {Recovery | undefined} */
   #recovery;
@@ -174,7 +175,7 @@ class Bridge {
     const child = new Child({
       ready: (isFirstWorker) => {
         if (!isFirstWorker || !this.owns(this.#io.sockets.adapter) || process.env.GOSSAMER_BROADCASTS) return;
-        warn('the workers are one server: io.emit() reaches the clients of all. If each worker relays the same feed, use io.local');
+        warn('the workers are one server: io.emit() reaches the clients of all. If each relays the same feed, use io.local');
       },
       gap: this.#onGap,
       peerMessage: (payload, answer) => this.#onPeerMessage(unpack(payload), answer),

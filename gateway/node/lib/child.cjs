@@ -43,6 +43,8 @@ class Child {
   #listener;
   #pid = 0;
   #isReady = false;
+  /** @type {{ session: number, packets: (string | Buffer)[] } | undefined} */
+  #lastDeferred;
   #deferredCount = 0;
   /** @type {import('./messages.cjs').Frame[]} */
   #lastOutgoing = [];
@@ -171,42 +173,37 @@ class Child {
 
   /**
    * Socket.IO takes several ticks to dispatch an event, and a later ack or close would overtake it. So only events are dispatched
-   * at once. Each other message, and all that follow it, get a callback of their own. The packets of one POST share theirs, as in
-   * Engine.IO.
+   * at once. Each other message, and all that follow it, get a callback of their own. Binary data shares its callback with its
+   * client's next packet if that is already there, as in Engine.IO.
    * @param {import('./messages.cjs').Reader} batch
    */
   #receive(batch) {
-    /** @type {{ session: number, packets: (string | Buffer)[] } | undefined} */
-    let post;
     while (batch.at < batch.end) {
       const kind = batch.number();
       if (kind > fromChild.binary) {
-        post = undefined;
         this.#defer(this.#read(kind, batch));
         continue;
       }
       const session = batch.number();
       const data = kind === fromChild.text ? batch.text() : batch.bytes();
-      if (this.#deferredCount === 0 && data[0] === eventPacket) {
-        this.#deliver(session, data);
-      } else if (post?.session === session) {
-        post.packets.push(data);
-      } else {
-        const packets = this.#deliverLater(session, data);
-        post = this.sessions.get(session)?.transport.name === 'polling' ? { session, packets } : undefined;
-      }
+      if (this.#deferredCount === 0 && data[0] === eventPacket) this.#deliver(session, data);
+      else this.#deliverLater(session, data);
     }
   }
 
-  /** @type {(session: number, ...packets: (string | Buffer)[]) => (string | Buffer)[]} */
-  #deliverLater(session, ...packets) {
-    this.#defer(() => packets.forEach((data) => this.#deliver(session, data)));
-    return packets;
+  /** @type {(session: number, data: string | Buffer) => void} */
+  #deliverLater(session, data) {
+    const last = this.#lastDeferred;
+    if (last?.session === session && Buffer.isBuffer(last.packets.at(-1))) return void last.packets.push(data);
+    const packets = [data];
+    this.#defer(() => packets.splice(0).forEach((one) => this.#deliver(session, one)));
+    this.#lastDeferred = { session, packets };
   }
 
   /** @param {() => void} action */
   #defer(action) {
     this.#deferredCount++;
+    this.#lastDeferred = undefined;
     setImmediate(() => {
       this.#deferredCount--;
       action();

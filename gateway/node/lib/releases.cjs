@@ -33,7 +33,7 @@ function checkServer(io) {
   if (typeof io?.attachServe !== 'function') throw new TypeError('socket.io-gossamer: attach() needs a Socket.IO server');
   for (const loaded of Object.values(require.cache ?? {})) {
     const version = versionOf(loaded);
-    if (version && io instanceof (loaded?.exports.Server ?? loaded?.exports)) checkVersion(version);
+    if (loaded && version && io instanceof (loaded.exports.Server ?? loaded.exports)) checkVersion(version);
   }
   // In a bundle, only its features show the release.
   if (!io.initEngine || !io.sockets._createSocket) throw new Error(`${supported}, but this application has another release`);

@@ -70,7 +70,7 @@ function privateFolder() {
 }
 
 /**
- * Workers belong together if they share a listening socket. A folder lasts only while a member runs, so a reused pid does no harm.
+ * Workers belong together if they share a listening socket. A folder ends with its members, so a reused pid does no harm.
  * @param {import('node:net').Server} server
  * @param {string} socketIoPath
  * @returns {string} the folder of the group, or an empty string without a cluster

@@ -5,7 +5,7 @@
 'use strict';
 const { closeSync } = require('node:fs');
 const { Socket } = require('node:net');
-const { EAGAIN } = require('node:os').constants.errno;
+const { constants } = require('node:os');
 const { setTimeout } = require('node:timers');
 const { Writer, lengthBytes } = require('./messages.cjs');
 const { socketPair, warn } = require('./program.cjs');
@@ -13,6 +13,7 @@ const { headersOf, targetOf, upgradeHeaders } = require('./request_head.cjs');
 
 /** @typedef {Socket & { _handle: any, encrypted?: boolean }} Accepted */
 
+const { EAGAIN } = constants.errno;
 const ETOOMANYREFS = 109; // Too many descriptors are on their way.
 const packetBytesMax = 64 << 10;
 const retryMs = 100;

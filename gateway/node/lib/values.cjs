@@ -80,7 +80,8 @@ function plainCopy(value, copies, depth) {
   const inner = (item) => plainCopy(item, copies, depth + 1);
   if (typeof source !== 'object' || source === null) return inner(source);
   /** @type {any} */
-  const copy = types.isMap(source) ? new Map() : types.isSet(source) ? new Set() : Array.isArray(source) ? [] : { __proto__: null };
+  const copy = types.isMap(source) ? new Map() : types.isSet(source) ? new Set()
+    : Array.isArray(source) ? [] : { __proto__: null };
   copies.set(value, copy);
   if (types.isMap(source)) for (const [key, item] of source) copy.set(inner(key), inner(item));
   else if (types.isSet(source)) for (const item of source) copy.add(inner(item));
