@@ -1,10 +1,9 @@
 // Lets the workers of an application on one host find each other, through a private folder.
 //
 //     PARENT/lock           is locked by the one child that is starting
-//     PARENT/KEY/           has a shared lock of each member; a start removes the folders without
-//     one PARENT/KEY/secret     is the cluster's secret, unless the operator has configured a
-//     cluster PARENT/KEY/member-N   has a member's address and application, and is locked while it
-//     runs
+//     PARENT/KEY/           has a shared lock of each member; a start removes it without one
+//     PARENT/KEY/secret     is the cluster's secret, unless the operator has configured one
+//     PARENT/KEY/member-N   has a member's address and application, and is locked while it runs
 //
 // The kernel drops the locks of a process that dies. They also keep systemd-tmpfiles from removing
 // the files.
