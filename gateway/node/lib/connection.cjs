@@ -162,8 +162,9 @@ class Connection extends EventEmitter {
     this.onClose(reason);
   }
 
-  /** @param {string | Buffer} data */
-  onMessage(data) {
+  /** @param {string | Buffer} message */
+  onMessage(message) {
+    const data = message || undefined; // Socket.IO would take an empty string for CONNECT.
     if (this.isWatched) this.emit('packet', { type: 'message', data });
     this.emit('data', data);
     if (this.isWatched) this.emit('message', data);
