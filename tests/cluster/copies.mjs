@@ -12,8 +12,8 @@ import {
 } from './lib/partition_cases.mjs';
 import { confined, hostDies, namedHostDies, onlyCopyDies, twoDie, zoneDies } from './lib/placement_cases.mjs';
 import {
-  allStop, killWhenReady, largeKey, lastCopy, rollAcrossBrokenLink, rollEndsAtLoss, shrink, slowStart, stalledStart,
-  stopsBesidePause,
+  allStop, killWhenReady, largeKey, lastCopy, lostInTransit, rollAcrossBrokenLink, rollEndsAtLoss, shrink, slowStart,
+  stalledStart, stopsBesidePause,
 } from './lib/restart_cases.mjs';
 
 const ofBoth = {
@@ -50,6 +50,7 @@ const ofEntities = {
   idle_host_quorum: idleHostCutOff({ hasQuorum: true }),
   quorum,
   held_copies: heldCopies,
+  lost_in_transit: lostInTransit,
   stops_below_quorum: stopsBelowQuorum,
   late_join_one_copy: lateJoin({ COPIES: '1' }),
 };

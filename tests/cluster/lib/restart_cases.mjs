@@ -48,8 +48,8 @@ export async function shrink(hosts) {
   return `the stops took ${took}; ${await hosts.checkWhole(ledger)}`;
 }
 
-/** The only copy of one key takes longer than `cluster_handover_time` to move. */
-export async function largeKey(hosts) {
+/** Starts two nodes with one key, whose only copy takes longer than `cluster_handover_time` to move. */
+async function startLargeKey(hosts) {
   const isHistory = hosts.kind.metrics === 'history';
   const nodes = await hosts.start('a b', isHistory ? { GOSSAMER_HISTORY_COPIES: 1 } : { COPIES: '1' });
   const ledger = hosts.ledger(1);
@@ -58,6 +58,11 @@ export async function largeKey(hosts) {
   await totalReaches(nodes, gauge, 1);
   const [owner, other] = await total([nodes[0]], gauge) ? nodes : [nodes[1], nodes[0]];
   hosts.network.limitInto([other], '1mbit');
+  return { owner, other, ledger };
+}
+
+export async function largeKey(hosts) {
+  const { owner, other, ledger } = await startLargeKey(hosts);
   await owner.stop();
   hosts.network.removeLimits();
   return ledger.check(other);
@@ -69,6 +74,18 @@ function hasReportedLoss(hosts, node) {
   assert.equal(node.exit.code, hasLost ? hosts.kind.lossExitCode : 0, `the exit code of ${node.name}`);
   if (hosts.kind.metrics === 'history') assert.match(node.output, new RegExp(`stopped clean=${!hasLost}`));
   return hasLost;
+}
+
+/** The link breaks after the entity has left its owner, and before it has arrived. */
+export async function lostInTransit(hosts) {
+  const { owner, other } = await startLargeKey(hosts);
+  const ended = owner.end();
+  await totalReaches([owner], 'entities', 0);
+  hosts.network.cut(owner, [other], { tcpOnly: true });
+  await ended;
+  assert.ok(hasReportedLoss(hosts, owner), 'the stop has reported no loss');
+  await hosts.kill([other]);
+  return lossLine.exec(owner.output)[0];
 }
 
 /** One of three nodes is paused and down. The first stop leaves a node for the copies, and the second does not. */
