@@ -3,6 +3,7 @@
 const { EventEmitter } = require('node:events');
 const { RelayedRequest } = require('./polling.cjs');
 const { wrap } = require('./releases.cjs');
+const { hasCluster } = require('./settings.cjs');
 
 /** @typedef {import('./releases.cjs').Request} Request */
 /** @typedef {(code?: number, context?: object) => void} Verdict */
@@ -42,11 +43,14 @@ function takeOver(engine, runningChild) {
 
   wrap(engine, 'verify', (_, verify, [request, isUpgrade, verdict]) => {
     const { sid, EIO } = request._query;
-    if (sid && !Object.hasOwn(engine.clients, sid)) return accept(request, isUpgrade, verdict); // Another node may have it.
+    const hasOwnIds = Object.hasOwn(engine, 'generateId');
+    // Another node may have the session, and a closed one may still have packets for a poll.
+    const asksChild = sid && !Object.hasOwn(engine.clients, sid) && (!isUpgrade || hasOwnIds || hasCluster());
+    if (asksChild) return accept(request, isUpgrade, verdict);
     return verify.call(engine, request, isUpgrade, /** @type {Verdict} */ (code, context) => {
       if (code !== undefined) return verdict(code, context);
       if (!sid && EIO !== '4' && !engine.opts.allowEIO3) return verdict(unsupportedVersion, { protocol: 3 });
-      if (sid || !Object.hasOwn(engine, 'generateId')) return accept(request, isUpgrade, verdict);
+      if (sid || !hasOwnIds) return accept(request, isUpgrade, verdict);
       new Promise((resolve) => resolve(engine.generateId(request))).then((id) => {
         ownIds.set(request, id);
         accept(request, isUpgrade, verdict);
