@@ -11,8 +11,8 @@ const { Mirror } = require('./mirror.cjs');
 const { warn } = require('./program.cjs');
 const { Recovery } = require('./recovery.cjs');
 const { extendClassOf, wrap } = require('./releases.cjs');
-const { flagsOf, groupFolder, hasCluster } = require('./settings.cjs');
-const { addChild, removeChild } = require('./shutdown.cjs');
+const { flagsOf, groupFolder, hasCluster, isWorker } = require('./settings.cjs');
+const { addChild, removeChild, returnConnections } = require('./shutdown.cjs');
 const { nameOfNamespace, pack, unpack } = require('./values.cjs');
 
 /** @typedef {import('./releases.cjs').Engine} Engine */
@@ -46,6 +46,16 @@ function takeServerName(path) {
  */
 function writeToEngine(frames, flags) {
   this.conn.sendFrames(asList(frames), flags);
+}
+
+/**
+ * Applications exit as soon as `io.close()` has finished.
+ * @type {(io: import('./releases.cjs').Server, close: Function, args: any[]) => Promise<void>}
+ */
+async function closeWorker(io, close, [done]) {
+  const failure = await new Promise((resolve, reject) => close.call(io, resolve)?.catch(reject));
+  await returnConnections();
+  done?.(failure);
 }
 
 class Bridge {
@@ -91,6 +101,7 @@ class Bridge {
       initEngine.apply(io, args);
       this.#serve(io.engine, io.httpServer);
     });
+    if (isWorker) wrap(io, 'close', closeWorker);
     if (io.engine) this.#serve(io.engine, io.httpServer);
   }
 

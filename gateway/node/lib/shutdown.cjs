@@ -1,11 +1,26 @@
 // Lets the children finish when the process ends, so that the last events arrive and the sessions move to other nodes.
 'use strict';
+const { createServer } = require('node:net');
+const { clearTimeout, setTimeout } = require('node:timers');
 const { isWorker } = require('./settings.cjs');
 
 /** @type {Map<import('./child.cjs').Child, import('./bridge.cjs').Bridge>} */
 const running = new Map();
 /** @type {NodeJS.Signals[]} */
 const signals = ['SIGTERM', 'SIGINT'];
+
+/**
+ * A connection that the primary has sent to a worker hangs if the worker ends without an answer. A worker that has stopped
+ * listening has returned all of them once the primary has replied to a later request. An impossible `listen` is such a request.
+ * @returns {Promise<void>}
+ */
+function returnConnections() {
+  if (!isWorker || !process.connected) return Promise.resolve();
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, 1000);
+    createServer().listen('/dev/null/socket.io-gossamer').on('error', () => resolve(clearTimeout(timer)));
+  });
+}
 
 function saveSessions() {
   for (const [child, bridge] of running) {
@@ -28,8 +43,10 @@ function finish() {
  * Without a listener, a signal would end the process before it has saved the data of its sockets.
  * @param {NodeJS.Signals} signal
  */
-function onSignal(signal) {
+async function onSignal(signal) {
   if (process.listenerCount(signal) > 0) return saveSessions();
+  if (isWorker) for (const bridge of running.values()) bridge.stopAccepting();
+  await returnConnections();
   finish();
   process.kill(process.pid, signal);
 }
@@ -53,4 +70,4 @@ function removeChild(child) {
   for (const signal of signals) process.off(signal, onSignal);
 }
 
-module.exports = { addChild, removeChild };
+module.exports = { addChild, removeChild, returnConnections };
