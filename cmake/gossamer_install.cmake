@@ -82,6 +82,8 @@ endforeach()
 # The server program, when this build has it.
 if(TARGET gossamer)
   install(TARGETS gossamer RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT program)
+  # deploy/make-archive.sh takes the addon for Node from this folder, which is the same on every architecture.
+  install(TARGETS gossamer_descriptors LIBRARY DESTINATION lib/gossamer COMPONENT program)
   get_target_property(man_page gossamer GOSSAMER_MAN_PAGE)
   if(man_page)
     install(FILES ${man_page} DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT program)

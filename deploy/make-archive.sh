@@ -3,7 +3,7 @@
 #
 #   deploy/make-archive.sh PREFIX FOLDER
 #
-# PREFIX has bin/gossamer and share/gossamer, with the browser client. The archive and its checksum are written to FOLDER.
+# PREFIX has bin/gossamer, lib/gossamer and share/gossamer, with the browser client. The archive and its checksum are written to FOLDER.
 # The libraries and their licences come from this machine's Debian packages. Needs patchelf.
 set -euo pipefail
 export LC_ALL=C
@@ -17,7 +17,9 @@ die() {
 [[ $# -eq 2 ]] || { sed -n '2,7s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2; exit 2; }
 prefix=$1
 folder=$(realpath -m "$2")
-for file in bin/gossamer share/doc/gossamer/LICENSE share/gossamer/{web/index.html,client/{socket.io.js,NOTICES,.admin-ui/index.html}}; do
+addon=gossamer-descriptors.node
+for file in bin/gossamer "lib/gossamer/$addon" share/doc/gossamer/LICENSE \
+  share/gossamer/{web/index.html,client/{socket.io.js,NOTICES,.admin-ui/index.html}}; do
   [[ -f $prefix/$file ]] || die "$prefix lacks $file"
 done
 for tool in patchelf strip objdump dpkg-query; do
@@ -65,13 +67,14 @@ add_license() {
 }
 
 # newest PREFIX: the highest version of the system's symbols that the archive needs.
-newest() { objdump -p "$top/bin/gossamer" "$top"/lib/* | sed -n "s/.* $1_\([0-9.]*\)$/\1/p" | sort -V | tail -1; }
+newest() { objdump -p "$top"/{bin,lib}/* | sed -n "s/.* $1_\([0-9.]*\)$/\1/p" | sort -V | tail -1; }
 
 mkdir -p "$top"/{bin,lib,share} "$licenses" "$folder"
 cp -RL "$prefix/share/gossamer" "$top/share/"
 if [[ -d $prefix/share/man ]]; then cp -RL "$prefix/share/man" "$top/share/"; fi
 echo "While this file exists, bin/gossamer serves the folders beside it by default." > "$top/share/gossamer/relocatable"
 strip -o "$top/bin/gossamer" "$prefix/bin/gossamer"
+strip -o "$top/bin/$addon" "$prefix/lib/gossamer/$addon"  # socket.io-gossamer loads it from the folder of the program.
 # Unlike DT_RUNPATH, DT_RPATH also applies to the libraries' own dependencies. Unlike LD_LIBRARY_PATH, no child inherits it.
 patchelf --force-rpath --set-rpath "\$ORIGIN/../lib" "$top/bin/gossamer"
 

@@ -3,14 +3,15 @@
 #
 #   deploy/package.sh             prints the path of the program's package, which fits the release of this machine
 #   deploy/package.sh --tarball   also makes a relocatable archive with the libraries, and prints its path instead
+#   deploy/package.sh --npm       also makes that archive and the two npm packages, and prints the paths of those two instead
 #
-# Both fit the architecture of this machine, and have the chat page, the browser client and the Admin UI.
+# All fit the architecture of this machine. The Debian package and the archive have the chat page, the browser client and the Admin UI.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-usage() { sed -n '2,7s/^# \{0,1\}//p' deploy/package.sh >&2; }
+usage() { sed -n '2,8s/^# \{0,1\}//p' deploy/package.sh >&2; }
 case $* in
-  "" | --tarball) ;;
+  "" | --tarball | --npm) ;;
   -h | --help) usage; exit 0 ;;
   *) usage; exit 2 ;;
 esac
@@ -33,10 +34,16 @@ cmake --preset package > "$log" 2>&1 || failed cmake
 deploy/watch-build.sh "$log" cmake --build --preset package -j "$job_count" >&2 || failed "the build"
 rm -f "$build"/*.deb
 (cd "$build" && cpack) >> "$log" 2>&1 || failed cpack
-if [[ $* == --tarball ]]; then
-  rm -rf "$build/installed" "$build"/gossamer-*.tar.gz{,.sha256}
-  dpkg-deb -x "$build"/gossamer_*.deb "$build/installed"
-  deploy/make-archive.sh "$build/installed/usr" "$build"
-else
+if [[ -z $* ]]; then
   realpath "$build"/gossamer_*.deb
+  exit 0
+fi
+rm -rf "$build/installed" "$build"/gossamer-*.tar.gz{,.sha256}
+dpkg-deb -x "$build"/gossamer_*.deb "$build/installed"
+archive=$(deploy/make-archive.sh "$build/installed/usr" "$build")
+if [[ $* == --npm ]]; then
+  rm -f "$build"/socket.io-gossamer-*.tgz
+  deploy/make-npm.sh "$archive" "$build"
+else
+  echo "$archive"
 fi

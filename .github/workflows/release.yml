@@ -52,15 +52,21 @@ jobs:
 
       - name: Build the packages and the archive
         run: |
-          archive=$(deploy/package.sh --tarball)
+          deploy/package.sh --npm
+          archive=$(realpath build/package/gossamer-*.tar.gz)
           echo "GOSSAMER_ARCHIVE=$archive" >> "$GITHUB_ENV"
           mkdir build/files
-          cp "$archive" build/package/*.deb build/files/
+          cp "$archive" build/package/*.deb build/package/socket.io-gossamer-linux-*.tgz build/files/
 
-      - name: Test the archive
+      - name: Add the npm package that is the same for all architectures
+        if: matrix.architecture == 'amd64'
+        run: cp build/package/socket.io-gossamer-[0-9]*.tgz build/files/
+
+      - name: Test the archive and the npm packages
         run: |
           npm ci --prefix tests/clients
           python3 -B tests/deploy/archive_test.py
+          GOSSAMER_NPM_FOLDER=build/package python3 -B tests/deploy/npm_test.py
 
       # Some bundled libraries are under the LGPL, which requires that their source is offered with them.
       - name: Collect the sources of the bundled libraries

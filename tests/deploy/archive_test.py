@@ -53,8 +53,8 @@ class Hook(http.server.BaseHTTPRequestHandler):
         self.wfile.write(b'HTTP/1.0 200 OK\r\nContent-Length: %d\r\n\r\n%s' % (len(body), body))
 
 
-class InRoot:
-    """The cases for each release."""
+class Root:
+    """Gives each case a copy of the root of `release`, with a user."""
 
     def setUp(self):
         super().setUp()
@@ -67,15 +67,9 @@ class InRoot:
         (self.root / 'bin/sh').symlink_to('busybox')
         (self.root / 'etc/hosts').write_text('127.0.0.1 backend.test\n')
         os.chown(self.home, USER, USER)
-        shutil.copyfile(archive(), self.home / 'download.tar.gz')
-        self.unpack()
-        (self.home / 'link').symlink_to('any folder/bin/gossamer')
 
     def inside(self, *command):
         return ['unshare', '--mount', 'sh', '-ec', ENTER, self.root, *command]
-
-    def unpack(self):
-        sh(*self.inside('sh', '-ec', 'cd; busybox tar -xzf download.tar.gz; busybox mv gossamer-* "any folder"'))
 
     @contextlib.contextmanager
     def running(self, command, ready='listening http'):
@@ -94,6 +88,19 @@ class InRoot:
     def wait_for(self, process, words):
         until(lambda: words in self.log.read_text() or process.poll() is not None, self.log.read_text)
         self.assertIn(words, self.log.read_text())
+
+
+class InRoot(Root):
+    """The cases for each release."""
+
+    def setUp(self):
+        super().setUp()
+        shutil.copyfile(archive(), self.home / 'download.tar.gz')
+        self.unpack()
+        (self.home / 'link').symlink_to('any folder/bin/gossamer')
+
+    def unpack(self):
+        sh(*self.inside('sh', '-ec', 'cd; busybox tar -xzf download.tar.gz; busybox mv gossamer-* "any folder"'))
 
     def certificate(self, name):
         """Returns the files of a new self-signed certificate and of its key."""
@@ -195,19 +202,23 @@ class Debian13(InRoot, Case):
     release = 'trixie'
 
 
+def assert_has_licences(case, top, *further):
+    licenses = top / 'licenses'
+    rows = [line.split() for line in (licenses / 'INDEX').read_text().splitlines()]
+    case.assertEqual({row[0] for row in rows}, {'headers', *(one.name for one in (top / 'lib').iterdir())})
+    for name in ('cereal', 'cli11', 'msgpack', 'boost', 'toml', 'fmt', 'actor-framework', 'openssl'):
+        case.assertIn(name, ' '.join(row[2] for row in rows))
+    for file in ('../LICENSE', *further, *(row[1] for row in rows)):
+        text = (licenses / file).read_text(errors='replace')
+        case.assertIn('copyright', text.lower(), file)
+        for common in re.findall(r'common-licenses/[\w.-]*\w', text):
+            case.assertTrue((licenses / common).is_file(), f'{file} refers to {common}')
+
+
 class Contents(Case):
     def test_each_library_has_its_licence(self):
         sh('tar', '-xf', archive(), '-C', self.folder, '--strip-components=1')
-        licenses = self.folder / 'licenses'
-        rows = [line.split() for line in (licenses / 'INDEX').read_text().splitlines()]
-        self.assertEqual({row[0] for row in rows}, {'headers', *(one.name for one in (self.folder / 'lib').iterdir())})
-        for name in ('cereal', 'cli11', 'msgpack', 'boost', 'toml', 'fmt', 'actor-framework', 'openssl'):
-            self.assertIn(name, ' '.join(row[2] for row in rows))
-        for file in ('../LICENSE', 'npm.txt', *(row[1] for row in rows)):
-            text = (licenses / file).read_text(errors='replace')
-            self.assertIn('copyright', text.lower(), file)
-            for common in re.findall(r'common-licenses/[\w.-]*\w', text):
-                self.assertTrue((licenses / common).is_file(), f'{file} refers to {common}')
+        assert_has_licences(self, self.folder, 'npm.txt')
 
     def test_the_checksum_matches(self):
         self.assertEqual(sh('sha256sum', '-c', f'{archive().name}.sha256', cwd=archive().parent), f'{archive().name}: OK')
@@ -218,18 +229,26 @@ class Contents(Case):
         self.assertIn('lacks bin/gossamer', ended.stderr)
 
 
+def make_archive(folder):
+    sh('dpkg-deb', '-x', os.environ['GOSSAMER_PACKAGE'], folder)
+    return sh(DEPLOY / 'make-archive.sh', f'{folder}/usr', folder, timeout=600)
+
+
+def run_without_network():
+    for case in (Debian12, Debian13):
+        minimal_root(case.release)
+    use_own_network()
+    unittest.main(verbosity=2)
+
+
 def main():
     os.umask(0o022)
     # The archive and the roots need the package mirror, so they are made before the network is left.
     if 'GOSSAMER_ARCHIVE' not in os.environ:
         with tempfile.TemporaryDirectory() as folder:
-            sh('dpkg-deb', '-x', os.environ['GOSSAMER_PACKAGE'], folder)
-            made = sh(DEPLOY / 'make-archive.sh', f'{folder}/usr', folder, timeout=600)
+            made = make_archive(folder)
             sys.exit(subprocess.call([sys.executable, '-B', *sys.argv], env=os.environ | {'GOSSAMER_ARCHIVE': made}))
-    for case in (Debian12, Debian13):
-        minimal_root(case.release)
-    use_own_network()
-    unittest.main(verbosity=2)
+    run_without_network()
 
 
 if __name__ == '__main__':

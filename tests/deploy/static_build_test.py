@@ -222,6 +222,17 @@ class CMakeFiles(System):
             gossamer_use_jemalloc(program)'''))
 
 
+class NpmPackage(unittest.TestCase):
+    manifest = json.loads((ROOT / 'gateway/node/package.json').read_text())
+
+    def test_has_the_version_of_the_program(self):
+        self.assertEqual([self.manifest['version']],
+                         re.findall(r'project\(gossamer VERSION (\S+)', (ROOT / 'CMakeLists.txt').read_text()))
+
+    def test_needs_no_registry_and_runs_no_script(self):
+        self.assertEqual([field for field in self.manifest if re.search('(?i)dependencies|scripts', field)], [])
+
+
 class BrowserFiles(System):
     def test_a_missing_npm_is_named(self):
         self.assertIn('npm, which is not installed', self.script('client/fetch.sh', self.folder / 'client', code=1))
