@@ -13,7 +13,7 @@ add_subdirectory(bench)
 
 # All but `main`, so that tests can link it, and CLI11 is compiled once.
 add_library(gossamer_config STATIC
-  cli/arguments.cpp cli/compat_check.cpp cli/compat_table.cpp cli/doctor.cpp cli/help.cpp cli/node_commands.cpp
+  cli/arguments.cpp cli/compat_check.cpp cli/compat_node.cpp cli/compat_table.cpp cli/doctor.cpp cli/help.cpp cli/node_commands.cpp
   cli/rebalance_command.cpp cli/rebalance_plan.cpp
   config/config.cpp config/config_backend.cpp config/config_names.cpp config/config_options.cpp
   config/option_topics.cpp config/program_log.cpp

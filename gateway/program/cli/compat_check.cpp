@@ -1,6 +1,7 @@
 #include "gateway/program/cli/compat_check.hpp"
 
 #include "gateway/program/cli/arguments.hpp"
+#include "gateway/program/cli/compat_node.hpp"
 #include "gateway/program/cli/compat_table.hpp"
 #include "gateway/server/environment.hpp"
 #include "gossamer/ascii.hpp"
@@ -48,6 +49,14 @@ boost::json::object read_object(const std::string& path) {
   return read.get_object();
 }
 
+/// The advice goes to the standard error, because scripts read the table from the standard output.
+void print_advice(const node_project& project) {
+  const auto advice = advise_on_node_package(project);
+  if (advice.empty()) return;
+  fmt::print(stderr, "{}\nThe table and the exit code apply only if you replace the Node server:\n",
+             advice);
+}
+
 }  // namespace
 
 std::vector<comparison> compare_packages(const boost::json::object& package) {
@@ -56,6 +65,7 @@ std::vector<comparison> compare_packages(const boost::json::object& package) {
     const auto* const packages = package.if_contains(group);
     if (packages == nullptr || !packages->is_object()) continue;
     for (const auto& [name, version] : packages->get_object()) {
+      if (name == "socket.io-gossamer" || name.starts_with("socket.io-gossamer-linux-")) continue;
       if (const auto* const row = row_of(package_rows(), name)) {
         all.push_back(as_compared(name, *row));
         if (is_too_old(version, *row)) all.back().state = "missing";
@@ -108,7 +118,7 @@ std::optional<comparison> compare_redis_parser(const boost::json::object& option
 
 std::optional<int> run_compat_check(int argc, char** argv) {
   if (argc < 2 || std::string_view(argv[1]) != "compat-check") return std::nullopt;
-  CLI::App app("Says what of a Node project is the same here, differs, or is missing.",
+  CLI::App app("Says whether a Node project runs unchanged, and what differs or is missing here.",
                "gossamer compat-check");
   std::vector<std::string> files;
   app.add_option("files", files, "package.json, and the options of `new Server(...)` as JSON")
@@ -125,6 +135,7 @@ std::optional<int> run_compat_check(int argc, char** argv) {
     return refuse(app, wrong);
   }
   std::vector<comparison> all;
+  node_project project;
   for (const auto& file : files) {
     const auto content = read_object(file);
     const bool is_package = content.contains("dependencies") ||
@@ -133,7 +144,10 @@ std::optional<int> run_compat_check(int argc, char** argv) {
       all.push_back(std::move(one));
     }
     if (auto one = compare_redis_parser(content, parser)) all.push_back(std::move(*one));
+    (is_package ? project.package : project.options) = content;
+    if (is_package) project.folder = std::filesystem::absolute(file).parent_path();
   }
+  print_advice(project);
   std::size_t widest = 0;
   for (const auto& one : all) widest = std::max(widest, one.name.size());
   bool is_complete = true;

@@ -1,6 +1,6 @@
 // `gossamer compat-check`: what of a Node project is the same here, differs, or is missing.
 //
-// Its data is in compat_table.hpp.
+// Its data is in compat_table.hpp. Before that comparison, it prints the advice of compat_node.hpp.
 #pragma once
 
 #include <boost/json/object.hpp>
