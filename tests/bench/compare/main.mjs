@@ -5,7 +5,7 @@ import path from 'node:path';
 import { parseArgs } from 'node:util';
 import { svgOf } from './plot.mjs';
 import { connectionsMax, count, sectionsOf } from './sections.mjs';
-import { outputOf, root, serversOf } from './servers.mjs';
+import { makeCertificate, root, serversOf } from './servers.mjs';
 import { kernelText, markdownOf, tablesOf } from './tables.mjs';
 import { trial } from './trial.mjs';
 
@@ -78,17 +78,6 @@ function checkFiles({ generator, conformance, plot, raw }) {
   }
   fs.accessSync(path.dirname(plot), fs.constants.W_OK);
   if (raw) fs.writeFileSync(raw, '');
-}
-
-function makeCertificate() {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'compare-'));
-  process.once('exit', () => fs.rmSync(folder, { recursive: true }));
-  const file = path.join(folder, 'tls.pem');
-  outputOf('openssl', [
-    'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '2', '-subj', '/CN=localhost',
-    '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', file, '-out', file,
-  ], { stdio: 'ignore' });
-  return file;
 }
 
 /** Gives each server its `version` or its `obstacle`, and returns the text that says what is compared. */

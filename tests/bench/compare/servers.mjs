@@ -4,6 +4,7 @@
 // starts its processes with `run(command, env)`, and returns the ports for clients.
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
+import os from 'node:os';
 import path from 'node:path';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { formed } from '../../cluster/lib/launcher.mjs';
@@ -23,20 +24,32 @@ export function outputOf(program, args, options = {}) {
   return done.stdout;
 }
 
-function versionOf(name) {
+/** Returns the path of a temporary PEM file with a certificate for 127.0.0.1 and its key. */
+export function makeCertificate() {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'compare-'));
+  process.once('exit', () => fs.rmSync(folder, { recursive: true }));
+  const file = path.join(folder, 'tls.pem');
+  outputOf('openssl', [
+    'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '2', '-subj', '/CN=localhost',
+    '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', file, '-out', file,
+  ], { stdio: 'ignore' });
+  return file;
+}
+
+export function versionOf(name) {
   const file = path.join(here, 'node_modules', name, 'package.json');
   if (!fs.existsSync(file)) throw new Error(`npm has not installed ${name}`);
   return JSON.parse(fs.readFileSync(file, 'utf8')).version;
 }
 
-const nodeVersions = () => `Node ${process.versions.node}, socket.io ${versionOf('socket.io')}`;
+export const nodeVersions = () => `Node ${process.versions.node}, socket.io ${versionOf('socket.io')}`;
 
-function wsVersion() {
+export function wsVersion() {
   const nested = 'engine.io/node_modules/ws';
   return versionOf(fs.existsSync(path.join(here, 'node_modules', nested)) ? nested : 'ws');
 }
 
-function prepareUws() {
+export function prepareUws() {
   const version = versionOf(uws_package);
   const binary = `binaries/uws_${process.platform}_${process.arch}_${process.versions.modules}.node`;
   if (!fs.existsSync(path.join(here, 'node_modules', uws_package, binary))) {
@@ -53,7 +66,7 @@ function prepareSocketioxide() {
   return `version ${version} on hyper and rustls, ${compiler}`;
 }
 
-function prepareNodeCluster() {
+export function prepareNodeCluster() {
   const [, redis] = /v=(\S+)/.exec(outputOf('redis-server', ['--version']));
   return `${nodeVersions()}, @socket.io/redis-adapter ${versionOf('@socket.io/redis-adapter')}, Redis ${redis}`;
 }
@@ -77,11 +90,17 @@ const gossamerCluster = (command, own_env) => async (run) => {
   return nodes.map((i) => first + i);
 };
 
-async function nodeCluster(run) {
+/** Returns the URL of a new Redis server. */
+export async function startRedis(run) {
   const redis_port = await freePorts(1);
   await run(['redis-server', '--port', String(redis_port), '--bind', '127.0.0.1', '--save', '', '--appendonly', 'no'], {});
+  return `redis://127.0.0.1:${redis_port}`;
+}
+
+async function nodeCluster(run) {
+  const url = await startRedis(run);
   const first = await freePorts(nodes.length);
-  for (const i of nodes) await run(node_peer, { PORT: String(first + i), REDIS_URL: `redis://127.0.0.1:${redis_port}` });
+  for (const i of nodes) await run(node_peer, { PORT: String(first + i), REDIS_URL: url });
   return nodes.map((i) => first + i);
 }
 

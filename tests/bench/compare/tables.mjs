@@ -2,7 +2,7 @@
 import { median } from '../median.mjs';
 
 const whole = (value) => Math.round(value).toLocaleString('en-US');
-const threeDigits = (value) => (value >= 99.95 ? whole(value) : value.toPrecision(3));
+export const threeDigits = (value) => (value >= 99.95 ? whole(value) : value.toPrecision(3));
 
 /** `value` is missing if no run has the figure. `flaw` says what went wrong in any run. */
 function cellOf(server, runs, figure) {

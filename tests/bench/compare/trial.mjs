@@ -23,7 +23,7 @@ function argumentsOf(load, server, ports, processes, certificate) {
 }
 
 /** Runs the generator and returns its result. Calls `onPhase` about once a second. */
-async function generate(program, args, seconds, onPhase) {
+export async function generate(program, args, seconds, onPhase) {
   const child = spawn(program, args, {
     stdio: ['ignore', 'pipe', 'pipe'], timeout: Math.ceil(seconds + patience_seconds) * 1000, killSignal: 'SIGKILL',
   });
@@ -57,7 +57,7 @@ async function generateIdle(program, args, load, [server]) {
   return { ...result, kernel_bytes: (slab - slab_before) / (2 * load.clients) };
 }
 
-function flawsOf(result) {
+export function flawsOf(result) {
   const counts = ['lost', 'doubled', 'reordered'].filter((what) => result[what] > 0).map((what) => `${result[what]} ${what}`);
   if (result.errors > 0) counts.push(`${result.errors} errors (${Object.keys(result.causes).join('; ')})`);
   return counts;

@@ -1,0 +1,53 @@
+// The three ways to run app.mjs.
+//
+// `prepare()` returns a version, or throws why the server cannot run. `start(run)` and `startWorkers(run, count)` start
+// processes with `run(command, env)`, the application last, and return the ports for clients.
+import path from 'node:path';
+import { freePorts } from '../../../clients/lib/ports.mjs';
+import { formed } from '../../../cluster/lib/launcher.mjs';
+import { outputOf, prepareUws, root, startRedis, wsVersion } from '../servers.mjs';
+
+const [app, setup, primary] = ['app.mjs', 'setup.mjs', 'primary.mjs'].map((name) => path.join(import.meta.dirname, name));
+
+async function portList(count) {
+  const first = await freePorts(count);
+  return Array.from({ length: count }, (_, i) => first + i);
+}
+
+const alone = (args, env) => async (run) => {
+  const port = await freePorts(1);
+  await run([process.execPath, ...args], { ...env, PORT: String(port) });
+  return [port];
+};
+
+const stickyWorkers = (args) => async (run, count) => {
+  const url = await startRedis(run);
+  const ports = await portList(count);
+  await run([process.execPath, primary, ...args], { PORTS: ports.join(), REDIS_URL: url });
+  return ports;
+};
+
+const gossamerWorkers = (args, env) => async (run, count) => {
+  const port = await freePorts(1);
+  const ops_ports = await portList(count);
+  await run([process.execPath, primary, ...args], {
+    ...env, PORTS: Array(count).fill(port).join(),
+    GOSSAMER_BROADCASTS: 'cluster', GOSSAMER_OPS_LISTEN: `127.0.0.1:${ops_ports[0]}`,
+  });
+  await formed(ops_ports.map((opsPort) => ({ opsPort })));
+  return [port];
+};
+
+/** `children` is the number of processes that each process of the application must have started. */
+export function serversOf({ program, node_flags }) {
+  const plain = [...node_flags, '--expose-gc', '--import', setup, app];
+  const ours = [['-r', path.join(root, 'gateway/node/register.cjs'), ...plain], { GOSSAMER_PROGRAM: program }];
+  return [
+    { key: 'ws', name: 'ws', children: 0, prepare: wsVersion, start: alone(plain), startWorkers: stickyWorkers(plain) },
+    { key: 'uws', name: 'uWebSockets.js', children: 0, prepare: prepareUws, start: alone(plain, { ENGINE: 'uws' }) },
+    {
+      key: 'gossamer', name: 'gossamer', children: 1, prepare: () => outputOf(program, ['--version']).split('\n')[0],
+      start: alone(...ours), startWorkers: gossamerWorkers(...ours),
+    },
+  ];
+}
