@@ -75,7 +75,7 @@ summary() { python3 -B tests/runner/summary.py "$@"; }
 # Installs the Node and Python packages of each folder, again only if their list has changed.
 install_packages() {
   local folder into
-  for folder in deploy/client tests/clients tests/redis tests/browser tests/tidy; do
+  for folder in deploy/client tests/clients tests/node tests/redis tests/browser tests/tidy; do
     into=$folder/node_modules
     if ! cmp -s "$folder/package-lock.json" "$into/.installed"; then
       say "npm ci in $folder"

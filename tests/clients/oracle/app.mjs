@@ -1,13 +1,9 @@
 // The application of examples/conformance on Socket.IO's own server, for comparison with gossamer. PORT, HOST, PROFILE, INSTANCE,
 // *_TIMEOUT and RECOVERY_* mean the same. Redis and clusters are missing. Prints READY, and ends at SIGTERM.
 import http from 'node:http';
-import { createRequire } from 'node:module';
 import { setTimeout as delay } from 'node:timers/promises';
 import msgpack from 'socket.io-msgpack-parser';
 import { Server } from 'socket.io';
-
-const require = createRequire(import.meta.url);
-const { Server: Engine } = createRequire(require.resolve('socket.io'))('engine.io');
 
 const { HOST: host = '127.0.0.1', PROFILE: profile = 'matrix', INSTANCE: instance = 'A' } = process.env;
 const first = Number(process.env.PORT ?? 3000);
@@ -147,10 +143,11 @@ function install(io, name) {
   open(parent, { 'parent-emit': ([event, values], ack) => { parent.emit(event, ...asList(values)); ack(true); } });
 }
 
+/** The engine comes from a Socket.IO server, because the preload of tests/node replaces only such engines. */
 function echo(server, options) {
-  const engine = new Engine({ ...options, cors: undefined });
+  const { engine } = new Server(server, { ...options, cors: undefined, path: '/engine.io', destroyUpgrade: false });
+  engine.removeAllListeners('connection');
   engine.on('connection', (session) => session.on('message', (message) => session.send(message)));
-  engine.attach(server, { path: '/engine.io', destroyUpgrade: false });
 }
 
 const listening = [];

@@ -1,0 +1,89 @@
+// Servers in the test's own process, clients, and the checks that gossamer serves them.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import http from 'node:http';
+import { Server } from 'socket.io';
+import { io as connectTo } from 'socket.io-client';
+import { attach } from '../../gateway/node/index.cjs';
+import { event, patience_ms, until, within } from '../clients/lib/server.mjs';
+import { isAlive, sumIn } from '../cluster/lib/launcher.mjs';
+import { childrenOf, readProc } from './project.mjs';
+
+export const transports = ['polling', 'websocket'];
+
+/** A client that records its events in `heard`. */
+export function client(t, url, options = {}) {
+  const socket = connectTo(url, { forceNew: true, reconnection: false, timeout: patience_ms, ...options });
+  socket.heard = [];
+  socket.onAny((...args) => socket.heard.push(args));
+  t.after(() => { socket.close(); });
+  return socket;
+}
+
+/** A client that has connected, and has finished its upgrade if it has the default transports. */
+export async function connected(t, url, options = {}) {
+  const socket = client(t, url, options);
+  const admitted = new Promise((resolve, reject) => socket.once('connect', resolve).once('connect_error', reject));
+  await within(patience_ms, admitted, `the connection to ${url}`);
+  if (!options.transports) await until(() => socket.io.engine.transport.name === 'websocket', 'the upgrade');
+  return socket;
+}
+
+export const ask = (socket, ...args) => socket.timeout(patience_ms).emitWithAck(...args);
+
+/** Takes all events that the server has sent to the client so far. The ack of `echo` follows them. */
+export async function heardBy(socket) {
+  await ask(socket, 'echo', 0);
+  return socket.heard.splice(0);
+}
+
+export const answerEcho = (socket) => socket.on('echo', (value, ack) => ack(value));
+
+/** Starts a server on gossamer. Its `connect` fails unless the child has counted the client's handshake. */
+export async function serve(t, options = {}, { Release = Server, server = http.createServer(), scheme = 'http' } = {}) {
+  const io = new Release(server, options);
+  io.on('connection', answerEcho);
+  const gaps = [];
+  const gossamer = attach(io).on('gap', (gap) => gaps.push(gap));
+  const others = childrenOf(process.pid);
+  await event(server.listen(0, '127.0.0.1'), 'listening');
+  const child = childrenOf(process.pid).find((pid) => !others.includes(pid));
+  t.after(async () => {
+    io.close();
+    server.closeAllConnections();
+    await until(() => !isAlive(child), 'the end of the child');
+    assert.deepEqual(gaps, []);
+  });
+  assert.ok(child, 'the server has a child');
+  const { port } = server.address();
+  const url = `${scheme}://127.0.0.1:${port}`;
+  const handshakes = async () => sumIn(await gossamer.metrics(), 'handshakes_total', '"ok"');
+  let count = 0;
+  async function connect(clientOptions, nsp = '') {
+    const socket = await connected(t, url + nsp, clientOptions);
+    const expected = ++count;
+    await until(async () => await handshakes() >= expected, 'the handshake in the metrics of the child');
+    return socket;
+  }
+  return { io, server, gossamer, child, port, url, connect, handshakes };
+}
+
+export const socketsOf = (pid) => fs.readdirSync(`/proc/${pid}/fd`).map((fd) => readProc(fs.readlinkSync, `${pid}/fd/${fd}`))
+  .filter((target) => target.startsWith('socket:'));
+
+/** Checks that the only child of an application has the client's WebSocket, and the application has not. Returns its pid. */
+export async function assertHeldByChild(app, socket) {
+  const { localPort, remotePort } = socket.io.engine.transport.ws._socket;
+  const portOf = (address) => parseInt(address?.split(':')[1], 16);
+  let row;
+  await until(() => {
+    const rows = fs.readFileSync('/proc/net/tcp', 'utf8').split('\n').map((line) => line.trim().split(/\s+/));
+    return (row = rows.find(([, local, remote]) => portOf(local) === remotePort && portOf(remote) === localPort));
+  }, 'the connection in the table of the kernel');
+  const name = `socket:[${row[9]}]`;
+  const children = childrenOf(app.pid);
+  assert.equal(children.length, 1);
+  assert.ok(socketsOf(children[0]).includes(name), 'the child has the WebSocket');
+  assert.ok(!socketsOf(app.pid).includes(name), 'Node has closed its descriptor');
+  return children[0];
+}

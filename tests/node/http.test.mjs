@@ -1,0 +1,180 @@
+// The application's port: the hooks of Engine.IO, other WebSockets, HTTPS, and upgrades that fail.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import https from 'node:https';
+import net from 'node:net';
+import { it } from 'node:test';
+import { promisify } from 'node:util';
+import { WebSocket, WebSocketServer } from 'ws';
+import { event, patience_ms, until } from '../clients/lib/server.mjs';
+import { Polling, Wire, exchange, refusal } from '../clients/lib/wire.mjs';
+import { ask, connected, heardBy, serve, socketsOf, transports } from './harness.mjs';
+
+const target = (transport) => `/socket.io/?EIO=4&transport=${transport}`;
+const upgrade = ({ query = '', version = 13 } = {}) => [`GET ${target('websocket')}${query} HTTP/1.1`, 'Host: localhost',
+  'Connection: keep-alive, Upgrade', 'Upgrade: websocket', 'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==',
+  `Sec-WebSocket-Version: ${version}`, '', ''].join('\r\n');
+const badUpgrades = {
+  'an unknown session': upgrade({ query: `&sid=${'a'.repeat(20)}` }),
+  'a wrong version': upgrade({ version: 1 }),
+  'no key': upgrade().replace('Sec-WebSocket-Key', 'Other'),
+};
+
+async function headersOfHandshake(url, transport) {
+  if (transport === 'polling') return Object.fromEntries((await fetch(url + target(transport))).headers);
+  return (await event(new WebSocket(url + target(transport)), 'upgrade'))[0].headers;
+}
+
+for (const transport of transports) {
+  const only = { transports: [transport] };
+
+  it(`engine middleware prepares socket.request, or refuses, over ${transport}`, async (t) => {
+    const { io, port, connect } = await serve(t);
+    const errors = [];
+    io.engine.on('connection_error', ({ code, context }) => errors.push([code, context.name]));
+    io.engine.use((request, response, next) => {
+      request.user = request.headers['x-user'];
+      setImmediate(next, request.user ? undefined : new Error('no user'));
+    });
+    await assert.rejects(connect(only), { type: 'TransportError' });
+    assert.deepEqual(errors, [[3, 'MIDDLEWARE_FAILURE']]);
+    const { id } = await connect({ ...only, extraHeaders: { 'x-user': 'ada' }, query: { a: 'b' } });
+    const { request, handshake: { address, query, secure }, conn } = io.sockets.sockets.get(id);
+    assert.deepEqual([request.user, address, query.a, secure, conn.transport.name], ['ada', '127.0.0.1', 'b', false, transport]);
+    assert.equal(request.socket.remoteAddress, '127.0.0.1');
+    if (transport === 'websocket') assert.equal(request.socket.localPort, port);
+  });
+
+  it(`allowRequest decides before the child opens a session over ${transport}`, async (t) => {
+    const allowRequest = (request, decide) => setImmediate(decide, 'no key', request.url.includes('key=right'));
+    const { io, connect, handshakes } = await serve(t, { allowRequest });
+    const errors = [];
+    io.engine.on('connection_error', ({ code, context }) => errors.push([code, context.message]));
+    await assert.rejects(connect(only), { type: 'TransportError' });
+    await connect({ ...only, query: { key: 'right' } });
+    assert.deepEqual([errors, await handshakes()], [[[4, 'no key']], 1]);
+  });
+
+  it(`the headers of events and middleware reach the client over ${transport}`, async (t) => {
+    const { io, url, handshakes } = await serve(t);
+    io.engine.on('initial_headers', (headers) => { headers['x-initial'] = 'a'; });
+    io.engine.on('headers', (headers) => { headers['x-each'] = 'b'; });
+    io.engine.use((request, response, next) => {
+      response.setHeader('x-middleware', 'c');
+      next();
+    });
+    const headers = await headersOfHandshake(url, transport);
+    assert.deepEqual([headers['x-initial'], headers['x-each'], headers['x-middleware']], ['a', 'b', 'c']);
+    await until(handshakes, 'the handshake in the metrics');
+  });
+
+  it(`connection_error reports an unknown session and an old protocol over ${transport}`, async (t) => {
+    const { io, url, connect } = await serve(t);
+    await connect(only);
+    const codes = [];
+    io.engine.on('connection_error', ({ code }) => codes.push(code));
+    const request = transport === 'polling' ? fetch : refusal;
+    assert.equal((await request(`${url}${target(transport)}&sid=${'a'.repeat(20)}`)).status, 400);
+    assert.equal((await request(url + target(transport).replace('EIO=4', 'EIO=3'))).status, 400);
+    await until(() => codes.length >= 2, () => `two errors, but the codes are ${codes}`);
+    assert.deepEqual(codes.sort(), [1, 5]);
+  });
+}
+
+it('only the handshake has the cookie and the initial headers', async (t) => {
+  const { io, url, handshakes } = await serve(t, { cookie: { name: 'route', maxAge: 60, sameSite: 'strict' } });
+  io.engine.on('initial_headers', (headers) => { headers['x-initial'] = 'a'; });
+  io.engine.on('headers', (headers) => { headers['x-each'] = 'b'; });
+  const session = await Polling.open(url, '/socket.io/');
+  assert.equal(session.headers.get('set-cookie'), `route=${session.open.sid}; Max-Age=60; Path=/; HttpOnly; SameSite=Strict`);
+  for (const { headers } of [await session.post('40'), await session.get()]) {
+    assert.deepEqual(['set-cookie', 'x-initial', 'x-each'].map((name) => headers.get(name)), [null, null, 'b']);
+  }
+  await until(handshakes, 'the handshake in the metrics');
+});
+
+it('CORS allows only the origins of the application', async (t) => {
+  const allowed = 'http://allowed.example';
+  const { url, handshakes } = await serve(t, { cors: { origin: [allowed], credentials: true } });
+  for (const [method, expected] of [['OPTIONS', 204], ['GET', 200]]) {
+    for (const origin of [allowed, 'http://other.example']) {
+      const { status, headers } = await fetch(url + target('polling'), { method, headers: { origin } });
+      assert.deepEqual([status, headers.get('access-control-allow-origin')], [expected, origin === allowed ? origin : null]);
+      assert.equal(headers.get('access-control-allow-credentials'), 'true');
+      assert.match(headers.get('vary'), /Origin/);
+    }
+  }
+  await until(handshakes, 'the handshakes in the metrics');
+});
+
+it('another WebSocket server shares the port', async (t) => {
+  const { server, url, connect } = await serve(t);
+  const other = new WebSocketServer({ noServer: true });
+  server.on('upgrade', (request, socket, head) => {
+    if (request.url !== '/feed') return;
+    other.handleUpgrade(request, socket, head, (ws) => ws.on('message', (data) => ws.send(`${data}!`)));
+  });
+  const wire = await Wire.open(`${url}/feed`);
+  t.after(() => wire.close());
+  const socket = await connect();
+  wire.send('hello');
+  assert.deepEqual([await wire.next(), await ask(socket, 'echo', 1)], ['hello!', 1]);
+});
+
+it('HTTPS in Node carries polling, WebSockets and upgrades', async (t) => {
+  const pem = execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes',
+    '-subj', '/CN=localhost', '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', '-'], { stdio: 'pipe', timeout: patience_ms });
+  const { io, connect } = await serve(t, {}, { server: https.createServer({ key: pem, cert: pem }), scheme: 'https' });
+  const large = Buffer.alloc(500_000, 'abcdefg');
+  for (const options of [{}, ...transports.map((transport) => ({ transports: [transport] }))]) {
+    const socket = await connect({ ...options, ca: pem });
+    const { secure, address } = io.sockets.sockets.get(socket.id).handshake;
+    assert.deepEqual([secure, address], [true, '127.0.0.1']);
+    assert.ok(large.equals(await ask(socket, 'echo', large)));
+    io.emit('news');
+    assert.deepEqual(await heardBy(socket), [['news']]);
+    socket.io.engine.close();
+    await until(() => io.engine.clientsCount === 0, 'the end of the session');
+  }
+});
+
+for (const [fault, request] of Object.entries(badUpgrades)) {
+  it(`the child takes no further request after an upgrade with ${fault}`, async (t) => {
+    const { io, port, connect, handshakes } = await serve(t);
+    const further = `GET ${target('polling')} HTTP/1.1\r\nHost: localhost\r\n\r\n`;
+    const pipelined = await exchange(port, request + further, { ms: patience_ms });
+    let afterwards = '';
+    const socket = net.connect(port, '127.0.0.1').on('error', () => {}).on('data', (part) => { afterwards += part; });
+    t.after(() => { socket.destroy(); });
+    socket.once('data', () => socket.write(further)).write(request);
+    await until(() => socket.destroyed, 'the close by the server');
+    for (const answer of [pipelined, afterwards]) assert.deepEqual(answer?.match(/HTTP\/1\.1 \d/g), ['HTTP/1.1 4']);
+    await connect();
+    assert.deepEqual([io.engine.clientsCount, await handshakes()], [1, 1]);
+  });
+}
+
+it('good, refused and reset upgrades leave no descriptor in either process', async (t) => {
+  const allowRequest = (request, decide) => setImmediate(decide, null, !request.url.includes('deny'));
+  const { io, server, child, port, url, connect } = await serve(t, { allowRequest });
+  const bystander = await connect({ transports: ['websocket'] });
+  const descriptors = () => [process.pid, child].flatMap(socketsOf);
+  const before = descriptors();
+  for (let round = 0; round < 20; round++) {
+    (await connected(t, url)).close();
+    for (const request of [...Object.values(badUpgrades), upgrade({ query: '&deny' })]) {
+      assert.match(await exchange(port, request, { ms: patience_ms }), /^HTTP\/1\.1 4/);
+    }
+    for (const step of [(socket) => event(socket, 'ready'), () => event(server, 'upgrade'), (socket) => event(socket, 'data')]) {
+      const socket = net.connect(port, '127.0.0.1');
+      socket.write(upgrade());
+      await step(socket);
+      await event(socket.resetAndDestroy(), 'close');
+    }
+  }
+  const added = () => descriptors().filter((name) => !before.includes(name));
+  const connections = promisify(server.getConnections).bind(server);
+  await until(() => added().length === 0, () => `the close of ${added()}`);
+  await until(async () => io.engine.clientsCount === 1 && await connections() === 1, 'the end of all other sessions');
+  assert.equal(await ask(bystander, 'echo', 1), 1);
+});
