@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Runs the gossamer program of this package, as in `npx gossamer members`.
+// Runs the gossamer program of this package, as in `npx --no -- gossamer members`.
 'use strict';
 const { spawn } = require('node:child_process');
 const { constants } = require('node:os');
