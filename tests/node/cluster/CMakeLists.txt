@@ -1,0 +1,12 @@
+# Node applications with several processes, and their faults.
+function(gossamer_node_cluster_test name)
+  gossamer_suite(node_cluster_${name} COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>
+    LABEL cluster TIER extended PROCESSORS 2 COST 30 ${ARGN})
+endfunction()
+
+gossamer_node_cluster_test(workers TIER default)
+gossamer_node_cluster_test(faults PROCESSORS 1)
+foreach(name setups discovery recovery flow)
+  gossamer_node_cluster_test(${name})
+endforeach()
+gossamer_threads(node_cluster_workers node_cluster_recovery)

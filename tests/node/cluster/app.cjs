@@ -1,0 +1,51 @@
+// An ordinary Express and Socket.IO application. APP_SETTINGS has its settings as JSON; README.md lists them.
+'use strict';
+const cluster = require('node:cluster');
+const { once } = require('node:events');
+
+const settings = JSON.parse(process.env.APP_SETTINGS);
+
+function onConnection(socket) {
+  if (!socket.recovered) socket.join(socket.handshake.auth.rooms ?? []);
+  socket.on('worker', (ack) => ack(process.pid));
+  socket.on('say', (room, ...event) => socket.to(room).emit(...event));
+  socket.on('meet', async (room, ack) => {
+    socket.join(room);
+    ack((await socket.nsp.in(room).fetchSockets()).map(({ id }) => id));
+  });
+}
+
+async function redisAdapter(url) {
+  const clients = [0, 1].map(() => require('redis').createClient({ url }));
+  await Promise.all(clients.map((client) => client.connect()));
+  return require('@socket.io/redis-adapter').createAdapter(...clients);
+}
+
+async function serve() {
+  const { Server } = require('socket.io');
+  const { pem, port, second, options } = settings;
+  const adapter = settings.redis && await redisAdapter(settings.redis);
+  const site = require('express')().get('/worker', (_, response) => response.json(process.pid));
+  const { createServer } = require(pem ? 'node:https' : 'node:http');
+  const listen = (at) => createServer({ key: pem, cert: pem }, site).listen(at, '127.0.0.1');
+  const server = listen(port);
+  const servers = [new Server(server, { ...options, parser: settings.msgpack && require('socket.io-msgpack-parser') })];
+  if (second) servers.push(new Server(second.port ? listen(second.port) : server, { path: second.path }));
+  const [io] = servers;
+  if (adapter) io.adapter(adapter);
+  for (const one of servers) one.on('connection', onConnection);
+  const teams = io.of(/^\/team-\w+$/).on('connection', onConnection);
+  if (settings.closesOnSignal) process.once('SIGTERM', () => io.close(() => process.exit(0)));
+  await Promise.all(servers.map(({ httpServer }) => once(httpServer, 'listening')));
+  require('./control.cjs').offer({ io, servers, teams }, settings);
+}
+
+if (cluster.isPrimary && settings.workers) {
+  for (let i = 0; i < settings.workers; i++) cluster.fork();
+  cluster.on('exit', (worker, code, signal) => {
+    console.log(`worker ${worker.process.pid} has ended with ${signal ?? code}`);
+    if (!code) cluster.fork();
+  });
+} else {
+  serve();
+}

@@ -1,0 +1,25 @@
+// Lets the test run functions in a process of the application, over a Unix socket in the test's private folder.
+'use strict';
+const v8 = require('node:v8');
+const vm = require('node:vm');
+const { WebSocket } = require('ws');
+const { attach } = require('../../../gateway/node/index.cjs');
+
+function offer(application, { control, isOrdinary }) {
+  const { io, servers } = application;
+  const handles = isOrdinary ? [] : servers.map((one) => attach(one));
+  const socketOf = (id) => io.sockets.sockets.get(id);
+  const scope = { ...application, handles, gaps: [], notes: [], fs: require('node:fs'), socketOf };
+  for (const handle of handles) handle.on('gap', (gap) => scope.gaps.push(gap));
+  const test = new WebSocket(`ws+unix://${control}:/${process.pid}`);
+  test.on('message', async (message) => {
+    const { number, source, args } = v8.deserialize(message);
+    try {
+      test.send(v8.serialize({ number, value: await vm.runInThisContext(source)(scope, ...args) }));
+    } catch (failure) {
+      test.send(v8.serialize({ number, failure: failure.stack }));
+    }
+  });
+}
+
+module.exports = { offer };

@@ -1,0 +1,106 @@
+// Which processes form a cluster: under pm2, and on several hosts.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { test } from 'node:test';
+import { within } from '../../clients/lib/poll.mjs';
+import { freePorts } from '../../clients/lib/ports.mjs';
+import { secret } from '../../cluster/lib/stage.mjs';
+import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { assertBroadcasts, assertRequests, barrier, each, ended, fileAt, linked, preload, script, staged } from './lib.mjs';
+
+// The first two variables turn off pm2's update checks, and the third one its monitoring agent.
+const offline = { PM2_DISCRETE_MODE: 'true', PM2_DISABLE_VERSION_CHECK: 'true', PM2_NO_INTERACTION: 'true' };
+
+/** Starts pm2's daemon as a child of the test, so that it cannot outlive the test. */
+async function startPm2(stage) {
+  const home = `${stage.folder}/pm2`;
+  const options = { name: 'pm2', cwd: stage.folder, env: { ...offline, PM2_HOME: home } };
+  fs.mkdirSync(home);
+  fs.writeFileSync(`${home}/module_conf.json`, '{}');
+  const daemon = stage.spawn([process.execPath, fileAt('../node_modules/pm2/lib/Daemon.js')], options, 'SIGTERM');
+  await daemon.waitFor(() => fs.existsSync(`${home}/rpc.sock`) && fs.existsSync(`${home}/pub.sock`), 'the sockets');
+  async function command(...args) {
+    const cli = stage.spawn([process.execPath, fileAt('../node_modules/pm2/bin/pm2'), ...args], options);
+    assert.equal((await within(patience_ms, cli.ended, `pm2 ${args[0]}`)).code, 0, cli.output);
+  }
+  async function start(name) {
+    const app = Object.assign(await stage.prepare({ workers: 2 }), { process: daemon });
+    const [file, log] = [`${home}/${name}.json`, `${home}/${name}.log`];
+    const entry = { name, script, env: app.env, node_args: preload, exec_mode: 'cluster', instances: 2 };
+    fs.writeFileSync(file, JSON.stringify({ apps: [{ ...entry, error_file: log, merge_logs: true, vizion: false }] }));
+    // The launcher looks for crashes in the output of its processes.
+    stage.spawn(['tail', '-n', '+1', '-F', log], { name });
+    await command('start', file);
+    await app.listening();
+    return app;
+  }
+  return { command, start };
+}
+
+test('two applications under one pm2 never merge, also through pm2 reload', staged(async (stage) => {
+  const pm2 = await startPm2(stage);
+  const apps = [await pm2.start('shop'), await pm2.start('chat')];
+  await each(apps, (app) => linked(app.workers));
+  const groups = await each(apps, (app) => app.spread());
+  async function assertApart() {
+    for (const [own, other] of [[0, 1], [1, 0]]) {
+      const name = await assertBroadcasts(apps[own].workers, groups[own]);
+      await assertRequests(apps[own].workers, groups[own], groups.flat().map(({ id }) => id));
+      await barrier(apps[other].workers, groups[other]);
+      assert.deepEqual(groups[other].flatMap((client) => client.got(name)), []);
+    }
+  }
+  const processesOf = (app) => app.workers.flatMap((worker) => [worker.pid, worker.child()]);
+  await assertApart();
+
+  const old = processesOf(apps[0]);
+  await pm2.command('reload', 'shop');
+  await ended(old);
+  await apps[0].listening();
+  await linked(apps[0].workers);
+  await each(groups[0], (client) => client.connected(2));
+  groups[0].push(...await apps[0].spread());
+  await assertApart();
+  assert.deepEqual(groups[1].flatMap(({ disconnects }) => disconnects), []);
+  assert.equal((await apps[1].workers[0].members()).length, 2);
+
+  const last = apps.flatMap(processesOf);
+  await pm2.command('delete', 'all');
+  await ended(last);
+}));
+
+test('two hosts need only GOSSAMER_CLUSTER_*, also after all workers of the seed were replaced', staged(async (stage) => {
+  const port = await freePorts(5);
+  async function startHost(number) {
+    const app = await stage.launchApp({ workers: 2 }, {
+      ...secret,
+      GOSSAMER_CLUSTER_NAME: `host${number}`, // Real hosts differ in their host names.
+      GOSSAMER_CLUSTER_LISTEN: `127.0.0.${number}:${port}`,
+      GOSSAMER_CLUSTER_JOIN: `127.0.0.1:${port}`,
+    });
+    await app.listening();
+    return app;
+  }
+  async function assertOneServer(hosts) {
+    const workers = hosts.flatMap((host) => host.workers);
+    await linked(workers);
+    const clients = (await each(hosts, (host) => host.spread())).flat();
+    await assertBroadcasts(workers, clients);
+    await assertRequests(workers, clients);
+    for (const { socket } of clients) socket.close();
+    await waitFor(async () => (await workers[0].fetchIds()).length === 0, 'the end of the clients');
+  }
+  const [seed, second] = await each([1, 2], startHost);
+  await assertOneServer([seed, second]);
+  assert.deepEqual((await seed.workers[0].members()).map(({ name, address }) => `${name} ${address}`).sort(),
+    [1, 2].flatMap((host) => [port + 1, port + 2].map((own) => `host${host}-${own} 127.0.0.${host}:${own}`)));
+
+  for (const [i, worker] of seed.workers.entries()) {
+    await seed.replace(worker, i === 0 ? 'SIGKILL' : 'SIGTERM');
+    await assertOneServer([seed, second]);
+  }
+
+  // No member remembers this host, so it can join only by the seed's configured port.
+  await second.process.end();
+  await assertOneServer([seed, await startHost(3)]);
+}));

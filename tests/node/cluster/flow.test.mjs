@@ -1,0 +1,69 @@
+// Flow control in both directions of the link. The cases bound the accepted bytes, because sanitizers inflate RSS.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { test } from 'node:test';
+import { poll } from '../../clients/lib/poll.mjs';
+import { freePorts } from '../../clients/lib/ports.mjs';
+import { metric } from '../../cluster/lib/launcher.mjs';
+import { patience_ms } from '../../cluster/lib/wait.mjs';
+import { each, range, staged } from './lib.mjs';
+
+const event_bytes = 64 << 10;
+const eventsIn = (mebibytes) => (mebibytes << 20) / event_bytes;
+
+/** Waits until a positive count has stopped growing, and returns it. */
+function stalled(read) {
+  const counts = [];
+  return poll(async () => counts.push(await read()) && counts.at(-1) === counts.at(-20) && counts.at(-1), 'a stalled sender',
+    { patience_ms, pause_ms: 50 });
+}
+
+test('a blocked event loop stalls flooding clients, and then gets all their events', staged(async (stage) => {
+  const opsPort = await freePorts(1);
+  const app = await stage.app({}, { GOSSAMER_OPS_LISTEN: `127.0.0.1:${opsPort}` });
+  const [worker] = app.workers;
+  const clients = await each(range(2), () => app.client());
+  const numbers = range(eventsIn(24));
+  const release = `${stage.folder}/release`;
+  const blocked = worker.run(({ io, fs }, release, ms) => {
+    for (const socket of io.sockets.sockets.values()) {
+      const seen = [];
+      socket.on('flood', (number, text) => seen.push([number, text.length])).on('seen', (ack) => ack(seen));
+    }
+    fs.writeSync(1, 'blocked\n');
+    const sleeper = new Int32Array(new SharedArrayBuffer(4));
+    for (let left = ms; left > 0 && !fs.existsSync(release); left -= 10) Atomics.wait(sleeper, 0, 0, 10);
+  }, release, patience_ms);
+  await app.process.says('blocked');
+  const earlier = await metric(opsPort, 'packets_received_total');
+  const text = 'x'.repeat(event_bytes);
+  for (const { socket } of clients) for (const number of numbers) socket.emit('flood', number, text);
+  const accepted = await stalled(async () => await metric(opsPort, 'packets_received_total') - earlier);
+  fs.writeFileSync(release, '');
+  await blocked;
+  assert.ok(accepted < eventsIn(20), `the child has read ${accepted} events`); // Its limit is 16 MiB.
+  for (const client of clients) assert.deepEqual(await client.ask('seen'), numbers.map((number) => [number, event_bytes]));
+}));
+
+test('a stopped child stalls a loop of emits, and then delivers all its events', staged(async (stage) => {
+  const app = await stage.app();
+  const [worker] = app.workers;
+  const client = await app.client();
+  const count = eventsIn(48);
+  const progress = `${stage.folder}/progress`;
+  fs.writeFileSync(progress, '');
+  const resume = stage.pause(worker.child());
+  const emitting = worker.run(({ io, fs }, count, text, progress) => {
+    for (let number = 0; number < count; number++) {
+      io.emit('flood', number, text);
+      fs.appendFileSync(progress, '.');
+    }
+  }, count, 'x'.repeat(event_bytes), progress);
+  const accepted = await stalled(() => fs.statSync(progress).size);
+  resume();
+  await emitting;
+  assert.ok(accepted < eventsIn(36), `the application has emitted ${accepted} events`); // Its limit is 32 MiB.
+  await client.gets('flood', range(count));
+  assert.ok(client.events.every(([, , text]) => text.length === event_bytes));
+  assert.deepEqual([client.disconnects, await worker.gaps()], [[], []]);
+}));

@@ -1,0 +1,142 @@
+// Connection state recovery across workers.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import net from 'node:net';
+import { test } from 'node:test';
+import { Loops } from '../../cluster/lib/loops.mjs';
+import { waitFor } from '../../cluster/lib/wait.mjs';
+import { assertNoGaps, barrier, each, linked, range, staged, websocket } from './lib.mjs';
+
+const options = { connectionStateRecovery: {} };
+const stateOf = ({ worker, id }) => worker.run(({ socketOf }, id) => {
+  const { data, rooms, recovered } = socketOf(id);
+  return { id, data, rooms, recovered };
+}, id);
+
+/** Gives the socket data and a room that only recovery can bring back. Returns the state that it must have then. */
+async function equip({ worker, id, socket }) {
+  const data = { user: `user of ${id}`, since: new Date(0), key: Buffer.from([1, 2]) };
+  await worker.run(({ socketOf }, id, data) => {
+    Object.assign(socketOf(id).data, data);
+    socketOf(id).join('feed');
+  }, id, data);
+  await worker.synced();
+  // Otherwise the client itself may repeat an event; see "Special cases" in docs/recovery.md.
+  socket.io.on('reconnect_attempt', () => { socket.receiveBuffer.length = 0; });
+  return { id, data, rooms: new Set([id, 'feed']), recovered: true };
+}
+
+/** A proxy whose `cut` closes its connections to the client, and with `isHalfOpen` leaves those to the server open. */
+async function startProxy(stage, port, isHalfOpen) {
+  const pairs = [];
+  const server = net.createServer((front) => {
+    const back = net.connect(port, '127.0.0.1');
+    for (const end of [front, back]) {
+      end.on('error', () => {});
+      stage.after(() => end.destroy());
+    }
+    front.pipe(back).pipe(front);
+    pairs.push([front, back]);
+  }).listen(0, '127.0.0.1');
+  stage.after(() => server.close());
+  await once(server, 'listening');
+  function cut() {
+    for (const [front, back] of pairs.splice(0)) {
+      front.unpipe().destroy();
+      if (!isHalfOpen) back.destroy();
+    }
+  }
+  return { port: server.address().port, cut };
+}
+
+for (const [name, { isHalfOpen, msgpack }] of Object.entries({
+  'after a closed connection': {},
+  'while its old connection is half-open': { isHalfOpen: true },
+  'with msgpack': { msgpack: true },
+})) {
+  test(`a client recovers on another worker ${name}`, staged(async (stage) => {
+    const app = await stage.app({ workers: 3, options, msgpack });
+    const proxy = await startProxy(stage, app.port, isHalfOpen);
+    const client = await app.client({ port: proxy.port, reconnection: false });
+    const state = await equip(client);
+    const sent = app.workers.map(() => []);
+    const send = () => each(app.workers, async (worker, i) => {
+      for (const [room, value] of [['feed', sent[i].length], [state.id, Buffer.from([sent[i].length])]]) {
+        sent[i].push(value);
+        await worker.emit(room, `from ${i}`, value);
+      }
+    });
+    const hasSocket = (worker) => worker.run(({ socketOf }, id) => Boolean(socketOf(id)), state.id);
+    await barrier(app.workers, [client]);
+    for (let round = 1, moves = 0; moves < 2; round++) {
+      assert.ok(round < 30, 'the client always returns to the same worker');
+      const old = client.worker;
+      state.data.round = await old.run(({ socketOf }, id, round) => (socketOf(id).data.round = round), state.id, round);
+      proxy.cut();
+      await waitFor(async () => client.socket.disconnected && (isHalfOpen || !await hasSocket(old)), 'the disconnect');
+      await send();
+      await app.shiftRoundRobin();
+      assert.equal(await hasSocket(old), Boolean(isHalfOpen));
+      client.socket.connect();
+      await client.connected(round + 1);
+      assert.deepEqual(await stateOf(client), state);
+      await send();
+      await barrier(app.workers, [client]);
+      assert.deepEqual(sent.map((_, i) => client.got(`from ${i}`)), sent);
+      assert.deepEqual(await old.fetchIds('feed'), [state.id]);
+      if (client.worker !== old) moves++;
+    }
+    await assertNoGaps(app.workers);
+  }));
+}
+
+for (const [name, closesOnSignal] of [['SIGTERM without a handler', false], ['io.close()', true]]) {
+  test(`clients lose nothing while each worker restarts by ${name}`, staged(async (stage) => {
+    const app = await stage.app({ workers: 3, options, closesOnSignal });
+    const clients = await app.audience();
+    const states = await each(clients, equip);
+    const problems = [];
+    for (const { socket } of clients) {
+      for (const event of ['disconnect', 'connect_error']) socket.on(event, (reason) => problems.push(String(reason)));
+    }
+    const counts = new Map();
+    const send = (worker) => {
+      const number = counts.get(worker.pid) ?? 0;
+      counts.set(worker.pid, number + 1);
+      return worker.emit('feed', `from ${worker.pid}`, number);
+    };
+    for (const worker of app.workers) {
+      const others = app.workers.filter((one) => one !== worker);
+      const traffic = new Loops(stage).repeat('broadcasts', () => each(others, send));
+      const connects = clients.map((client) => client.connects.length + Number(client.worker === worker));
+      await traffic.advances(3);
+      await send(worker);
+      await app.replace(worker, 'SIGTERM');
+      await app.process.says(`worker ${worker.pid} has ended with ${closesOnSignal ? 0 : 'SIGTERM'}`);
+      await linked(app.workers);
+      await each(clients, (client, i) => client.connected(connects[i]));
+      await traffic.advances(3);
+      await traffic.stop();
+      assert.doesNotMatch(problems.join(), /timeout/, 'a request has got no answer');
+      for (const { connects: recovered, socket } of clients) {
+        assert.ok(recovered.slice(1).every(Boolean), `a client on ${socket.io.engine.transport.name} has not recovered`);
+      }
+      await assertNoGaps(app.workers);
+    }
+    assert.deepEqual(await each(clients, stateOf), states);
+    await barrier(app.workers, clients);
+    for (const [pid, count] of counts) await each(clients, (client) => client.gets(`from ${pid}`, range(count)));
+  }));
+}
+
+test('after kill -9 of its worker, a client gets a new session', staged(async (stage) => {
+  const app = await stage.app({ workers: 2, options });
+  const [victim, bystander] = await app.spread(websocket);
+  const [{ id }] = await each([victim, bystander], equip);
+  await barrier(app.workers, [victim]);
+  await app.replace(victim.worker, 'SIGKILL');
+  await victim.connected(2);
+  assert.notEqual(victim.id, id);
+  assert.deepEqual(await stateOf(victim), { id: victim.id, data: {}, rooms: new Set([victim.id]), recovered: false });
+  assert.deepEqual([victim.connects, bystander.connects], [[false, false], [false]]);
+}));
