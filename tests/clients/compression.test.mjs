@@ -9,7 +9,8 @@ import { WebSocket, releases } from './lib/deps.mjs';
 import { event, patience_ms, startServer, stricter, within } from './lib/server.mjs';
 
 let server;
-before(async () => { server = await startServer('matrix'); });
+// A client's pong waits until it has compressed the bomb, which takes seconds on a busy machine.
+before(async () => { server = await startServer('matrix', { PING_TIMEOUT: '300000' }); });
 after(() => server?.stop());
 
 /** A WebSocket session in the main namespace. Counts the bytes that arrive over TCP. */

@@ -15,7 +15,8 @@ const denied = (request, decide) => {
 const profiles = {
   conformance: { pingInterval: 300, pingTimeout: Number(process.env.PING_TIMEOUT ?? 200), connectTimeout: 1000, cors: { origin: '*' } },
   matrix: {
-    pingInterval: 1500, pingTimeout: 5000, connectTimeout: Number(process.env.CONNECT_TIMEOUT ?? 1500), allowEIO3: true,
+    pingInterval: 1500, pingTimeout: Number(process.env.PING_TIMEOUT ?? 5000),
+    connectTimeout: Number(process.env.CONNECT_TIMEOUT ?? 1500), allowEIO3: true,
     cookie: { name: 'io', path: '/', httpOnly: true, sameSite: 'lax' },
     cors: { origin: 'http://allowed.example', credentials: true, methods: ['GET', 'POST'], allowedHeaders: ['x-custom', 'content-type'], maxAge: 600 },
     perMessageDeflate: { threshold: 1024 }, httpCompression: { threshold: 1024 }, allowRequest: denied,
