@@ -1,11 +1,17 @@
 # Clusters of real programs under overlapping faults.
 gossamer_suite(nemesis_checker COMMAND ${node_test} checker.test.mjs room_logs.test.mjs copied_entities.test.mjs)
 
+set(program GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)
+gossamer_suite(nemesis_node COMMAND node nemesis.mjs --node mixed_faults ENVIRONMENT ${program} TIER extended LABEL cluster)
+set_tests_properties(nemesis_node PROPERTIES RUN_SERIAL TRUE)
+gossamer_long(nemesis_node PART nemesis_node COMMAND node nemesis.mjs --node {filter} --minutes 30 --first-seed {seed}
+  ENVIRONMENT ${program})
+
 if(NOT TARGET documents)
   gossamer_skipped(nemesis "a library of tests/cluster/documents is missing" TIER extended)
   return()
 endif()
-set(programs GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer> DOCUMENTS_BIN=$<TARGET_FILE:documents>)
+set(programs ${program} DOCUMENTS_BIN=$<TARGET_FILE:documents>)
 # The three rounds of this seed have a pause, all kinds of cuts, a kill, a removed host and an orderly restart of both seeds.
 gossamer_suite(nemesis COMMAND node nemesis.mjs seed_3 --rounds 3 ENVIRONMENT ${programs}
   TIER extended LABEL cluster TIMEOUT 1500)

@@ -104,10 +104,14 @@ const laterCut = fault('cut', ['n2'], ['n0', 'n1'], 15_000);
 const leavesOther = (more) => command('leave', 9000, { room: 'other', ...more });
 const strangersLeave = all(silentSender, lateStart, leavesOther({ user: 'bob' }));
 const uses = (fields) => (history) => Object.assign(history.usage[0], fields);
+const onNode = (history) => { history.isNode = true; };
+const syncs = (time) => all(onNode, connection({ askedAt: 9400, from: 9500, sync: { isComplete: true, at: time } }));
 
 const accepted = {
   'a flawless history': [],
   'a partition that loses nothing': [cut],
+  'the loss of an event before a Node application has synced the join': [syncs(10_100), gets(1, 2)],
+  'a count of a Node application without a node that rejects': [onNode, fault('reject'), answers({ count: 0 })],
   'a loss with a gap after the hold': [cut, shortHold, gets(0, 2), gap()],
   'a loss with a gap after an overflow': [cut, flood(20 << 20), gets(2), gap({ cause: 'overflow' })],
   'a gap for a node that started in a partition': [cut, lateStart, gets(), gap()],
@@ -180,6 +184,7 @@ const refused = {
     'events of a foreign room': [outside],
   },
   losses: {
+    'the loss of an event just after a Node application has synced the join': [syncs(9900), gets(1, 2)],
     'the loss of all events of a sender that dies 17 s later': [ends(true, 29_000), gets()],
     'a loss with a sender that dies after the partition has settled': [cut, ends(true, 29_000), gets()],
     'a loss with a sender that held events only for another node': [fault('cut', ['n0'], ['n1']), ends(true, 19_000), gets()],
@@ -245,6 +250,8 @@ const refused = {
     'a client that a healthy node closes': [(history) => { connectionOf(history).to = 35_000; }],
   },
   dishonestAnswers: {
+    'a count of a Node application without the silent node': [onNode, cut, answers({ count: 0 })],
+    'a count that neither covers nor names a node that rejects': [fault('reject'), answers({ count: 0 })],
     'a leave that names a node which it reaches': [brokenLink, leavesOther()],
     'a missing node long after a cut': [cut, longAgo, answers(without('n2'))],
     'a node that is gone long after a rejecting firewall': [fault('reject'), longAgo, answers({ gone: ['n2'] })],

@@ -1,10 +1,10 @@
 // Disturbs clusters of real processes, each plan in a network namespace of its own, and checks what their clients have seen.
 //
 //   node nemesis.mjs [PLAN...] [--seeds N] [--first-seed N] [--minutes N] [--rounds N] [--repeat N] [--jobs N] [--keep]
-//                    [--no-history] [--no-copies]
+//                    [--no-history] [--no-copies] [--node]
 //   node nemesis.mjs --check FOLDER...
 //
-// GOSSAMER_PROGRAM is the `gossamer` program, and DOCUMENTS_BIN is tests/cluster/documents.
+// GOSSAMER_PROGRAM is the `gossamer` program, and DOCUMENTS_BIN is tests/cluster/documents, which --node does not need.
 // Exits with 77 if it can make no namespace.
 import { AssertionError } from 'node:assert';
 import { spawn } from 'node:child_process';
@@ -23,6 +23,7 @@ import { judge } from './checker/checker.mjs';
 import { copiesPlans } from './lib/copies_plans.mjs';
 import { durabilityPlans } from './lib/durability_plans.mjs';
 import { historyPlans } from './lib/history_plans.mjs';
+import { nodePlans } from './lib/node_plans.mjs';
 import { recoveryPlans } from './lib/recovery_plans.mjs';
 import { linesOf, totalsOf } from './lib/report.mjs';
 import { scripted } from './lib/scripted.mjs';
@@ -35,12 +36,13 @@ const { values, positionals } = parseArgs({
   options: {
     seeds: number(20), 'first-seed': number(1), minutes: number(Infinity), rounds: number(7), repeat: number(1), jobs: number(3),
     keep: { type: 'boolean' }, check: { type: 'boolean' }, inside: { type: 'string' },
-    'no-history': { type: 'boolean' }, 'no-copies': { type: 'boolean' },
+    'no-history': { type: 'boolean' }, 'no-copies': { type: 'boolean' }, node: { type: 'boolean' },
   },
 });
-const hasLogs = !values['no-history'];
-const hasCopies = !values['no-copies'];
-const plans = {
+const isNode = Boolean(values.node);
+const hasLogs = !isNode && !values['no-history'];
+const hasCopies = !isNode && !values['no-copies'];
+const plans = isNode ? { ...nodePlans } : {
   ...scripted, ...recoveryPlans, ...hasLogs && historyPlans, ...hasCopies && copiesPlans,
   ...hasLogs && hasCopies && durabilityPlans,
 };
@@ -65,7 +67,7 @@ function summaryOf({ faults, boots, sessions, commands, queries, calls, gaps, pu
 async function runHere(name) {
   const folder = mkdtempSync(path.join(tmpdir(), `gossamer-nemesis-${name}-`));
   const trial = new Trial(name, folder);
-  Object.assign(trial.history, { hasLogs, hasCopies });
+  Object.assign(trial.history, { isNode, hasLogs, hasCopies });
   const problems = [];
   await within(plan_ms, plans[name](trial).then(() => trial.finish()), name).catch((error) => {
     problems.push(error instanceof AssertionError ? `violation: ${name}: ${error.message}` : `  ${error.message}`);

@@ -12,6 +12,12 @@ export function* refusedCalls(timeline) {
   }
 }
 
+/** A living node looks gone only behind a firewall that rejects. */
+function mayLookGone(timeline, asker, other, from, to) {
+  const rejects = (outage) => outage.kind === 'reject' && separates(outage, asker, other) && from <= timeline.dueAt(outage.from);
+  return timeline.mayBeCutOff(asker, other, from, to) && timeline.outages(0, to).some(rejects);
+}
+
 /** The users in the query's room whose connections outlast the query, and whose nodes the answer does not name. */
 function owedUsers(timeline, { room, boot, sentAt, answeredAt, answer }) {
   const asker = timeline.boot(boot);
@@ -24,20 +30,20 @@ function owedUsers(timeline, { room, boot, sentAt, answeredAt, answer }) {
     const excuses = {
       strangers: timeline.mayBeStrangers(asker, home, sentAt, answeredAt),
       holdEnded: timeline.holdMayHaveEnded(asker, home, sentAt, answeredAt),
+      // The result of `fetchSockets` has no place for the names of nodes that are gone.
+      rejected: timeline.isNode && mayLookGone(timeline, asker, home, sentAt, answeredAt),
     };
     return { user, excuses };
   });
 }
 
-/** A slot that does not run may be named. A living node looks gone only behind a firewall that rejects. */
+/** A slot that does not run may be named. */
 function* wrongNames(timeline, call) {
   const { sentAt, answeredAt, answer: { missing = [], gone = [] } } = call;
   const asker = timeline.boot(call.boot);
   for (const slot of [...missing, ...gone]) {
     const named = timeline.boots.find((one) => one.slot === slot && one.readyAt < sentAt && !(one.endingAt < answeredAt));
     if (!named) continue;
-    const rejects = (outage) =>
-      outage.kind === 'reject' && separates(outage, asker, named) && sentAt <= timeline.dueAt(outage.from);
     const isCutOff = timeline.mayBeCutOff(asker, named, sentAt, answeredAt);
     // A join is complete only when its node has told all others, so that their emits reach the socket.
     const lacksPeer = timeline.crashed('backend', sentAt, answeredAt).length > 0 ||
@@ -45,7 +51,7 @@ function* wrongNames(timeline, call) {
     yield unless({
       silent: !gone.includes(slot) && isCutOff,
       unpublishedJoin: !gone.includes(slot) && call.op === 'join' && lacksPeer,
-      rejected: isCutOff && timeline.outages(0, answeredAt).some(rejects),
+      rejected: mayLookGone(timeline, asker, named, sentAt, answeredAt),
       restarted: timeline.boots.some((one) => one.slot === slot && one.endingAt < sentAt) &&
         (sentAt < named.readyAt + timeline.grace_ms || timeline.mayBeStrangers(asker, named, sentAt, answeredAt)),
     }, `${describe(call)} calls the living ${slot} ${gone.includes(slot) ? 'gone' : 'missing'}`);

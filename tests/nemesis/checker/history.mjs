@@ -11,6 +11,8 @@ export function emptyHistory(slowness = 1) {
     queue_bytes: 16 << 20,
     /** A node may keep this much more memory than it had before its first client. Sanitizers keep more than allocators do. */
     growth_bytes: (slowness > 1 ? 64 : 8) << 20,
+    /** The nodes are Node applications. Their `gaps` are those that the applications have heard. */
+    isNode: false,
     hasRecovery: true,
     hasLogs: true,
     hasCopies: true,
@@ -25,7 +27,7 @@ export function emptyHistory(slowness = 1) {
     floods: [], // { boot, bytes, at }
     // `notices` has the times of `gossamer:gap`. A connection is { boot, askedAt, from, to, reason, closedByClient, presence }.
     // Its `triedBefore` lists the boots at which the client has failed to connect since its last connection.
-    // Its `joinedAt` is the time of the last ack of a join.
+    // Its `joinedAt` is the time of the last ack of a join. With a Node application, its `sync` is { isComplete, at }.
     sessions: [], // { user, transport, isQuiet, startsAnew, rooms, received, notices, connections }
     events: [], // { id, room, boot, sender, sentAt, answeredAt, answer }
     commands: [], // { op, user, room, boot, sender, sentAt, answeredAt, answer }

@@ -152,11 +152,19 @@ export class Timeline {
     return { starting: !(readyAt < sentAt), ending: endingAt < answeredAt };
   }
 
-  /** Admission waits a second for the other nodes, so a quicker one in a calm cluster has reached them all. */
-  isConfirmed({ askedAt, from }) { return from - askedAt < 1000 && !this.isShaken(askedAt, from); }
+  /**
+   * Admission waits a second for the other nodes, so a quicker one in a calm cluster has reached them all. A Node application
+   * admits at once, and reports the result of `synced()` afterwards.
+   */
+  isConfirmed({ askedAt, from, sync }) {
+    return (this.isNode ? sync?.isComplete : from - askedAt < 1000) && !this.isShaken(askedAt, sync?.at ?? from);
+  }
 
   /** From when all nodes must know the rooms of this connection. */
-  knownAt(connection) { return connection.from + (this.isConfirmed(connection) ? 0 : this.grace_ms); }
+  knownAt(connection) {
+    const { from, sync } = connection;
+    return Math.min(from + this.grace_ms, this.isConfirmed(connection) ? sync?.at ?? from : Infinity);
+  }
 
   /** The boots that may have had the session between two times. A node that stops may hand the session to any other. */
   holdersOf({ connections }, from, to) {

@@ -12,9 +12,10 @@ export const seeds = ['n0', 'n1'];
 /** No room gets this many entries, so the checker sees whole logs. */
 export const entriesMax = 10_000;
 export const belowMinimum = 'below the minimum';
+export const pingTimeout_ms = 10 * patience_ms;
 
 const apps = ['backend', 'memory', 'store', 'copied'];
-const numberOf = (slot) => Number(slot.slice(1));
+export const numberOf = (slot) => Number(slot.slice(1));
 
 /** Two of the CPUs that this process may use. The documents' server has no option for its lanes, and starts one for each CPU. */
 function twoCpus() {
@@ -31,30 +32,100 @@ function commandOf(app, port, { hasRecovery, hasLogs }) {
     process.env.GOSSAMER_PROGRAM, '--app=backend', '--host=127.0.0.1', `--port=${port}`, '--lanes=2',
     ...hasRecovery ? ['--connection-state-recovery', '--connection-state-recovery-bytes-max=524288'] : [],
     ...hasLogs ? ['--history-rooms=log:*', '--join-rooms=log:*', `--history-size=${entriesMax}`] : [],
-    '--presence-rooms=team:*', '--presence-linger=500', `--ping-timeout=${10 * patience_ms}`,
+    '--presence-rooms=team:*', '--presence-linger=500', `--ping-timeout=${pingTimeout_ms}`,
   ];
 }
 
-class Node {
-  constructor(app, boot, { history, folder, layout, log }) {
+/** The variables that all kinds of nodes get. `addressOf` returns the cluster address of a slot. */
+export function environmentOf({ app, boot }, { history, folder }, addressOf) {
+  return {
+    // The sanitizer's quarantine and its stacks on the heap would look like a leak.
+    ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:quarantine_size_mb=4:max_uar_stack_size_log=16`,
+    GOSSAMER_CLUSTER_NAME: boot.slot,
+    GOSSAMER_CLUSTER_LISTEN: addressOf(boot.slot),
+    GOSSAMER_CLUSTER_JOIN: seeds.map(addressOf).join(','),
+    GOSSAMER_CLUSTER_SECRET: secret,
+    GOSSAMER_CLUSTER_CONTROL_DIR: path.join(folder, app),
+    GOSSAMER_CLUSTER_HOLD_TIME: history.hold_ms,
+    GOSSAMER_CLUSTER_JOIN_TIME: 5000 * slowness,
+  };
+}
+
+/** The files of the database are not counted, because each thread of the store opens them at its first call. */
+export async function descriptorsOf(pid) {
+  const folder = `/proc/${pid}/fd`;
+  const targets = await Promise.all(readdirSync(folder).map((fd) => readlink(path.join(folder, fd)).catch(() => null)));
+  return targets.filter((target) => target && !target.includes('.sqlite')).length;
+}
+
+/** A subclass starts the `process`, and sets `opsPort` and the promise `ended`. */
+export class Node {
+  constructor(app, boot) {
     // The network namespace belongs to one trial, so fixed ports are free.
+    Object.assign(this, { app, boot, port: 3000 + 100 * apps.indexOf(app) + numberOf(boot.slot) });
+  }
+
+  get name() { return `${this.boot.id} ${this.app}`; }
+
+  get pid() { return this.process.pid; }
+
+  signal(how) { this.process.signal(how); }
+
+  /** The status of /readyz, 0 if the node does not listen, or `belowMinimum` if that is why it is unready. */
+  async readiness() {
+    if (this.process.exit) throw new Error(`${this.name} has ended`);
+    const { status, body } = await request(this.opsPort, '/readyz');
+    return body.includes('cluster_members_min') ? belowMinimum : status;
+  }
+
+  async metricsText() {
+    const { status, body } = await request(this.opsPort, '/metrics');
+    if (status !== 200) throw new Error(`${this.name} serves no metrics`);
+    return body;
+  }
+
+  /** Returns a function that sums the series of `gossamer_NAME` whose labels contain a text. */
+  async metrics() {
+    const body = await this.metricsText();
+    return (name, label = '') => sumIn(body, name, label);
+  }
+
+  #read(file) { return readFileSync(`/proc/${this.pid}/${file}`, 'utf8'); }
+
+  async usage() {
+    const descriptors = await descriptorsOf(this.pid);
+    const metric = await this.metrics();
+    return {
+      descriptors: descriptors - metric('link_open'),
+      memory_bytes: 1024 * Number(/RssAnon:\s*(\d+)/.exec(this.#read('status'))[1]),
+      queued_bytes: metric('link_queued_bytes'),
+      sockets: metric('sockets'),
+    };
+  }
+
+  /** Stops the process at a moment when it does not lock the database, which stands for a store on another host. */
+  async pause() {
+    const { pid } = this;
+    const stands = () => readdirSync(`/proc/${pid}/task`).every((task) => /State:\s*T/.test(this.#read(`task/${task}/status`)));
+    await waitFor(async () => {
+      this.signal('SIGSTOP');
+      await waitFor(stands, `the pause of ${this.name}`);
+      const locks = readdirSync(`/proc/${pid}/fdinfo`).some((fd) => /POSIX +ADVISORY +WRITE/.test(this.#read(`fdinfo/${fd}`)));
+      if (locks) this.signal('SIGCONT');
+      return !locks;
+    }, `${this.name} to unlock the database`);
+  }
+}
+
+class Program extends Node {
+  constructor(app, boot, { history, folder, layout, log }) {
+    super(app, boot);
     const addressOf = (slot) => `${layout[slot]}:${7000 + 100 * apps.indexOf(app) + numberOf(slot)}`;
-    this.port = 3000 + 100 * apps.indexOf(app) + numberOf(boot.slot);
     this.opsPort = this.port + 1000;
-    this.app = app;
-    this.name = `${boot.id} ${app}`;
     const env = {
-      // The sanitizer's quarantine and its stacks on the heap would look like a leak.
-      ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:quarantine_size_mb=4:max_uar_stack_size_log=16`,
+      ...environmentOf(this, { history, folder }, addressOf),
       PORT: this.port,
       GOSSAMER_OPS_LISTEN: `127.0.0.1:${this.opsPort}`,
-      GOSSAMER_CLUSTER_NAME: boot.slot,
-      GOSSAMER_CLUSTER_LISTEN: addressOf(boot.slot),
-      GOSSAMER_CLUSTER_JOIN: seeds.map(addressOf).join(','),
-      GOSSAMER_CLUSTER_SECRET: secret,
-      GOSSAMER_CLUSTER_CONTROL_DIR: path.join(folder, app),
-      GOSSAMER_CLUSTER_HOLD_TIME: history.hold_ms,
-      GOSSAMER_CLUSTER_JOIN_TIME: 5000 * slowness,
       ...app === 'backend' && { GOSSAMER_AUTH_SECRET: secret, GOSSAMER_API_KEY: secret },
       ...app === 'store' && { DATABASE: path.join(folder, 'documents.sqlite') },
       ...app === 'copied' && { COPIES: 2 },
@@ -66,52 +137,9 @@ class Node {
       if (cause && app === 'backend') history.gaps.push({ boot: boot.id, peer, cause, at: performance.now() });
     };
     this.process = new Process(commandOf(app, this.port, history), { env, name: this.name, onLine });
-    this.child = this.process.child;
     this.ended = this.process.ended.then(({ code, signal }) => {
       history.exits.push({ boot: boot.id, app, status: code ?? signal, report: this.process.crash, at: performance.now() });
     });
-  }
-
-  /** The status of /readyz, 0 if the node does not listen, or `belowMinimum` if that is why it is unready. */
-  async readiness() {
-    if (this.process.exit) throw new Error(`${this.name} has ended`);
-    const { status, body } = await request(this.opsPort, '/readyz');
-    return body.includes('cluster_members_min') ? belowMinimum : status;
-  }
-
-  /** Returns a function that sums the series of `gossamer_NAME` whose labels contain a text. */
-  async metrics() {
-    const { status, body } = await request(this.opsPort, '/metrics');
-    if (status !== 200) throw new Error(`${this.name} serves no metrics`);
-    return (name, label = '') => sumIn(body, name, label);
-  }
-
-  #read(file) { return readFileSync(`/proc/${this.child.pid}/${file}`, 'utf8'); }
-
-  /** The files of the database are not counted, because each thread of the store opens them at its first call. */
-  async usage() {
-    const folder = `/proc/${this.child.pid}/fd`;
-    const targets = await Promise.all(readdirSync(folder).map((fd) => readlink(path.join(folder, fd)).catch(() => null)));
-    const metric = await this.metrics();
-    return {
-      descriptors: targets.filter((target) => target && !target.includes('.sqlite')).length - metric('link_open'),
-      memory_bytes: 1024 * Number(/RssAnon:\s*(\d+)/.exec(this.#read('status'))[1]),
-      queued_bytes: metric('link_queued_bytes'),
-      sockets: metric('sockets'),
-    };
-  }
-
-  /** Stops the process at a moment when it does not lock the database, which stands for a store on another host. */
-  async pause() {
-    const { pid } = this.child;
-    const stands = () => readdirSync(`/proc/${pid}/task`).every((task) => /State:\s*T/.test(this.#read(`task/${task}/status`)));
-    await waitFor(async () => {
-      this.child.kill('SIGSTOP');
-      await waitFor(stands, `the pause of ${this.name}`);
-      const locks = readdirSync(`/proc/${pid}/fdinfo`).some((fd) => /POSIX +ADVISORY +WRITE/.test(this.#read(`fdinfo/${fd}`)));
-      if (locks) this.child.kill('SIGCONT');
-      return !locks;
-    }, `${this.name} to unlock the database`);
   }
 }
 
@@ -119,13 +147,17 @@ export class Boot {
   paused = false;
 
   constructor(slot, trial) {
-    const { boots, hasCopies } = trial.history;
+    const { boots } = trial.history;
     this.slot = slot;
     this.id = `${slot}.${boots.filter((boot) => boot.slot === slot).length + 1}`;
     this.record = { id: this.id, slot, host: trial.layout[slot], isSeed: seeds.includes(slot), startedAt: performance.now() };
     boots.push(this.record);
-    this.nodes = apps.filter((app) => hasCopies || app !== 'copied').map((app) => new Node(app, this, trial));
+    this.nodes = this.startNodes(trial);
     [this.backend, this.memory, this.store, this.copied] = this.nodes;
+  }
+
+  startNodes(trial) {
+    return apps.filter((app) => trial.history.hasCopies || app !== 'copied').map((app) => new Program(app, this, trial));
   }
 
   get lives() { return this.record.endingAt === undefined; }
@@ -151,14 +183,18 @@ export class Boot {
   }
 
   resume() {
-    for (const node of this.nodes) node.child.kill('SIGCONT');
+    for (const node of this.nodes) node.signal('SIGCONT');
     this.paused = false;
   }
 
-  async end(signal) {
+  async endNodes(signal) {
+    for (const node of this.nodes) node.signal(signal);
+    await Promise.all(this.nodes.map((node) => node.ended));
+  }
+
+  async end(signal, victim) {
     Object.assign(this.record, { endingAt: performance.now(), killed: signal === 'SIGKILL' });
-    for (const node of this.nodes) node.child.kill(signal);
-    await within(patience_ms, Promise.all(this.nodes.map((node) => node.ended)), `the end of ${this.id}`);
+    await within(patience_ms, this.endNodes(signal, victim), `the end of ${this.id}`);
     this.record.endedAt = performance.now();
   }
 }

@@ -35,12 +35,13 @@ export class Client {
     const isGranted = reads && !startsAnew;
     const token = tokenOf({ sub: user, rooms: isGranted ? [...rooms, ...reads] : rooms });
     this.socket = releases[0].io(urlOf(boot), {
-      auth: (send) => send({ token, ...isGranted && { history: this.reader.starts } }),
+      auth: (send) => send(history.isNode ? { user, rooms } : { token, ...isGranted && { history: this.reader.starts } }),
       transports: [transport], forceNew: true, autoConnect: false, reconnection: false, timeout: patience_ms,
     });
     // The client hands out the events that it has recovered before it reports the connection.
     this.socket.onAny(() => this.#opened());
     this.socket.on('connect', () => this.#opened());
+    if (history.isNode) this.socket.on('connect', () => this.#sync(this.connection));
     if (reads) this.reader = new Reader(this, reads);
     if (startsAnew) this.socket.on('connect', () => this.reader.join(this.connection));
     this.socket.on('numbered', (id) => this.session.received.push({ id, at: performance.now() }));
@@ -56,6 +57,13 @@ export class Client {
     this.socket.on('disconnect', (reason) => this.#closed(reason));
     this.socket.on('connect_error', (error) => this.#closed(error.message));
     this.#connect(boot);
+  }
+
+  get isAdmitted() { return Boolean(this.history.isNode ? this.connection?.sync : this.connection); }
+
+  /** Asks for the result of `synced()`. An ack has no offset, so a quiet client stays without one. */
+  #sync(connection) {
+    this.socket.emit('sync', (isComplete) => { connection.sync = { isComplete, at: performance.now() }; });
   }
 
   #connect(boot) {

@@ -10,10 +10,10 @@ const three = ['n0', 'n1', 'n2'];
 const publisherOf = (trial, slot) => trial.workload.callers.get(trial.boot(slot)).publisher;
 const goAway = (clients) => Promise.all(clients.map((client) => client.goAway()));
 const returnTo = (trial, clients, slot) => Promise.all(clients.map((client) => client.returnTo(trial.boot(slot))));
-const assertNoGap = ({ history }) => assert.deepEqual(history.gaps, []);
+export const assertNoGap = ({ history }) => assert.deepEqual(history.gaps, []);
 const told = (clients) => waitFor(() => clients.every(({ session }) => session.notices.length > 0), 'the notices of the gap');
 
-function assertNoNewSession({ history }) {
+export function assertNoNewSession({ history }) {
   const users = history.sessions.filter(({ startsAnew }) => !startsAnew).map(({ user }) => user);
   assert.deepEqual(users.filter((user, i) => users.indexOf(user) < i), []);
 }
@@ -25,7 +25,7 @@ function notify(trial, clients) {
 }
 
 /** The clients miss events, and must recover on `slot`. */
-async function move(trial, clients, slot) {
+export async function move(trial, clients, slot) {
   assert.notEqual(clients.length, 0, `no client is there to move to ${slot}`);
   await goAway(clients);
   await notify(trial, clients);
@@ -34,7 +34,7 @@ async function move(trial, clients, slot) {
   assert.equal(failed.length, 0, `${failed} did not recover on ${slot}`);
 }
 
-async function roll(trial, slots) {
+export async function roll(trial, slots) {
   for (const slot of slots) {
     await trial.stop(slot);
     await trial.start(slot);

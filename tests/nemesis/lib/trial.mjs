@@ -15,6 +15,7 @@ import { divergedLogs, laggingReaders } from '../checker/room_logs.mjs';
 import { Timeline } from '../checker/timeline.mjs';
 import { Boot, belowMinimum } from './boot.mjs';
 import { Firewall } from './firewall.mjs';
+import { NodeBoot } from './node_boot.mjs';
 import { Random } from './random.mjs';
 import { RoomLogs } from './room_logs.mjs';
 import { allBut, allSlots, firstSlots, onHostsOf, ownHosts } from './slots.mjs';
@@ -57,7 +58,7 @@ export class Trial {
     this.#tell(`start ${slot}`);
     this.#unplugged.get(this.layout[slot])?.();
     this.#unplugged.delete(this.layout[slot]);
-    this.#boots.set(slot, new Boot(slot, this));
+    this.#boots.set(slot, this.history.isNode ? new NodeBoot(slot, this) : new Boot(slot, this));
     return this.boot(slot);
   }
 
@@ -67,16 +68,17 @@ export class Trial {
     await Promise.all(boots.map((boot) => boot.ready()));
   }
 
-  async #end(slot, signal) {
-    this.#tell(`${signal} ${slot}`);
+  async #end(slot, signal, victim) {
+    this.#tell(`${signal} ${slot}${victim ? `, only its ${victim}` : ''}`);
     this.workload.faultBegins();
-    await this.boot(slot).end(signal);
+    await this.boot(slot).end(signal, victim);
     this.workload.detach(this.boot(slot));
   }
 
   stop(...slots) { return Promise.all(slots.map((slot) => this.#end(slot, 'SIGTERM'))); }
 
-  kill(slot) { return this.#end(slot, 'SIGKILL'); }
+  /** With a `victim`, only the child or the application of a Node application's two processes is killed. */
+  kill(slot, victim) { return this.#end(slot, 'SIGKILL', victim); }
 
   #routesOf(pairs) {
     const routes = pairs.map((pair) => pair.map((slot) => this.layout[slot]));
@@ -230,6 +232,23 @@ export class Trial {
     });
   }
 
+  async #auditAnswers() {
+    for (const [boot, { inquirer }] of this.workload.callers) {
+      const isWhole = async () =>
+        (await inquirer.query('sockets', rooms.team))?.missing.every((slot) => this.#unplugged.has(this.layout[slot]));
+      await waitFor(isWhole, `a complete answer of ${boot.id}`);
+    }
+  }
+
+  async #prepareAudit(round, keepsCopied) {
+    const { workload, history } = this;
+    await workload.touch(this.living[0], 'append', allKeys, keepsCopied ? ['memory', 'store'] : workload.apps);
+    round.entities = await this.#entityMetric('entities');
+    round.lostBefore = await this.#entityMetric('entity_calls_lost_total');
+    round.entriesLostBefore = await this.#entriesLost();
+    if (history.hasCopies) round.changesLostBefore = await this.#entityMetric('entity_calls_lost_total', 'copied');
+  }
+
   async #audit(round) {
     await this.#converge(staleCopies, async () => {
       round.documents = { memory: await this.#documents('memory'), store: await this.#documents('store') };
@@ -240,11 +259,7 @@ export class Trial {
         (await inquirer.call('presence', { room: rooms.team }))?.users.map(({ user }) => user);
       round.presence = { lists: await this.#ofEach(list), at: performance.now() };
     });
-    for (const [boot, { inquirer }] of this.workload.callers) {
-      const isWhole = async () =>
-        (await inquirer.query('sockets', rooms.team))?.missing.every((slot) => this.#unplugged.has(this.layout[slot]));
-      await waitFor(isWhole, `a complete answer of ${boot.id}`);
-    }
+    await this.#auditAnswers();
     await this.#converge(uncountedCalls, async () => { round.lostAfter = await this.#entityMetric('entity_calls_lost_total'); });
   }
 
@@ -258,11 +273,7 @@ export class Trial {
     this.#tell(`round ${history.rounds.push(round)}`);
     await this.logs?.touch(this.living[0]);
     await workload.populate(this.living.filter((boot) => !empty.includes(boot.slot)));
-    await workload.touch(this.living[0], 'append', allKeys, keepsCopied ? ['memory', 'store'] : workload.apps);
-    round.entities = await this.#entityMetric('entities');
-    round.lostBefore = await this.#entityMetric('entity_calls_lost_total');
-    round.entriesLostBefore = await this.#entriesLost();
-    if (history.hasCopies) round.changesLostBefore = await this.#entityMetric('entity_calls_lost_total', 'copied');
+    if (!history.isNode) await this.#prepareAudit(round, keepsCopied);
     round.loadedAt = performance.now();
     if (!idle) workload.start();
     await faults();
@@ -276,7 +287,7 @@ export class Trial {
     await this.#ofEach((_, { publisher }) => Promise.all(Object.values(rooms).map((room) => publisher.emit(room))));
     await workload.barrier('flushed');
     round.flushedAt = performance.now();
-    await this.#audit(round);
+    await (history.isNode ? this.#auditAnswers() : this.#audit(round));
     if (this.logs) await this.#auditLogs(round);
     if (history.hasCopies) await this.#auditCopies(round);
   }
@@ -294,7 +305,7 @@ export class Trial {
     if (this.history.hasLogs) this.logs = new RoomLogs(this, allSlots, quietRooms);
     // SQLite does not wait for a lock while another process creates the database.
     const { store } = this.#launch(slots[0]);
-    await waitFor(() => store.readiness(), 'the database');
+    if (store) await waitFor(() => store.readiness(), 'the database');
     for (const slot of slots.slice(1)) this.#launch(slot);
     await Promise.all(this.living.map((boot) => boot.ready()));
     await this.together();

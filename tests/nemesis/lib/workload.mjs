@@ -32,7 +32,7 @@ export class Workload {
   constructor(trial) { Object.assign(this, { trial, history: trial.history, random: trial.random }); }
 
   /** The clusters with documents. */
-  get apps() { return ['memory', 'store', ...this.history.hasCopies ? ['copied'] : []]; }
+  get apps() { return this.history.isNode ? [] : ['memory', 'store', ...this.history.hasCopies ? ['copied'] : []]; }
 
   get clients() { return this.#clients.filter((client) => !client.ended); }
 
@@ -69,7 +69,7 @@ export class Workload {
     this.#track(this.#repeat(boot, 100, () => publisher.emit(anyRoom())));
     this.#track(this.#repeat(boot, 700, () => inquirer.query(random.pick(['count', 'sockets']), rooms.team)));
     if (trial.logs) this.#track(this.#repeat(boot, 200, () => this.#track(trial.logs.step(boot))));
-    for (const editor of [memory, store]) {
+    for (const editor of [memory, store].filter(Boolean)) {
       // The calls overlap, so that one shard without an owner does not hold up the others.
       this.#track(this.#repeat(boot, 300, () => {
         this.#track(editor.read(random.pick(allKeys)));
@@ -137,7 +137,7 @@ export class Workload {
   }
 
   connected() {
-    const absent = () => this.clients.filter((client) => !client.connection).map((client) => client.user);
+    const absent = () => this.clients.filter((client) => !client.isAdmitted).map((client) => client.user);
     return waitFor(() => absent().length === 0, () => `the connections of ${absent()}`);
   }
 

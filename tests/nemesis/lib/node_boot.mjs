@@ -1,0 +1,96 @@
+// A boot whose only node is a Node application with its child. The history calls it the `backend`, so the same rules judge it.
+import { mkdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { Process, isAlive } from '../../cluster/lib/launcher.mjs';
+import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { Boot, Node, descriptorsOf, environmentOf, numberOf, pingTimeout_ms } from './boot.mjs';
+import { request } from './http.mjs';
+
+const [preload, script] = ['../../../gateway/node/register.cjs', '../app.cjs']
+  .map((file) => fileURLToPath(new URL(file, import.meta.url)));
+
+/** A child appends its port to the name of its slot. */
+const withSlotNames = (text) => text.replaceAll(/\b(n\d)-\d+/g, '$1');
+
+// A paused child cannot notice the end of its parent.
+const pausedChildren = new Set();
+process.once('exit', () => [...pausedChildren].filter(isAlive).forEach((pid) => process.kill(pid, 'SIGKILL')));
+
+class Application extends Node {
+  #awaitsRestart = false;
+
+  constructor(boot, { history, folder, layout, log }) {
+    super('backend', boot);
+    this.opsPort = this.port;
+    const env = {
+      ...environmentOf(this, { history, folder }, (slot) => `${layout[slot]}:${7000 + 10 * numberOf(slot)}`),
+      GOSSAMER_PROGRAM: process.env.GOSSAMER_PROGRAM,
+      GOSSAMER_LOG_LEVEL: 'info', // The checker takes its evidence from the log.
+      TMPDIR: path.join(folder, layout[boot.slot]),
+    };
+    mkdirSync(env.TMPDIR, { recursive: true });
+    const noteExit = (status) =>
+      history.exits.push({ boot: this.boot.id, app: this.app, status, report: this.process.crash, at: performance.now() });
+    const onLine = (line) => {
+      log(`${this.name}: ${withSlotNames(line)}`);
+      const { cause, node: peer, affectsClients } = JSON.parse(/^heard (.*)/.exec(withSlotNames(line))?.[1] ?? '{}');
+      if (affectsClients) history.gaps.push({ boot: this.boot.id, peer, cause, at: performance.now() });
+      if (cause !== 'restart') return;
+      noteExit(this.#awaitsRestart ? 'SIGKILL' : 'a crash of its child');
+      this.#awaitsRestart = false;
+    };
+    const command = [process.execPath, '-r', preload, script, this.port, pingTimeout_ms];
+    this.process = new Process(command, { env, name: this.name, onLine });
+    // This also waits for the child, which shares the pipe. The application has no signal handler, so a stop ends it by SIGTERM.
+    this.ended = this.process.ended.then(({ code, signal }) => {
+      noteExit(signal === 'SIGTERM' && this.process.log.includes('stopped clean=') ? 0 : code ?? signal);
+    });
+  }
+
+  /** The pid of the child. */
+  get pid() {
+    const pid = Number(readFileSync(`/proc/${this.process.pid}/task/${this.process.pid}/children`, 'utf8'));
+    if (!pid) throw new Error(`${this.name} does not have exactly one child`);
+    return pid;
+  }
+
+  async metricsText() { return withSlotNames(await super.metricsText()); }
+
+  /** The memory is only that of the child, because the size of Node's heap depends on its garbage collector. */
+  async usage() {
+    const descriptors = await descriptorsOf(this.process.pid);
+    const ofChild = await super.usage();
+    const sockets = Number.parseInt((await request(this.port, '/sockets')).body);
+    return { ...ofChild, descriptors: ofChild.descriptors + descriptors, sockets: ofChild.sockets + sockets };
+  }
+
+  signal(how) {
+    const { pid } = this;
+    if (how === 'SIGSTOP') pausedChildren.add(pid);
+    else pausedChildren.delete(pid);
+    super.signal(how);
+    process.kill(pid, how);
+  }
+
+  async killChild() {
+    this.#awaitsRestart = true;
+    process.kill(this.pid, 'SIGKILL');
+    await waitFor(() => !this.#awaitsRestart, `the gap for the restart of ${this.name}`);
+  }
+}
+
+/** Each child is a boot. If only the child of the previous boot was killed, this one takes over the application. */
+export class NodeBoot extends Boot {
+  startNodes(trial) {
+    const previous = trial.boot(this.slot)?.backend;
+    return [previous?.process.alive() ? Object.assign(previous, { boot: this }) : new Application(this, trial)];
+  }
+
+  /** `victim` is child or application. Without it, both get the signal. */
+  async endNodes(signal, victim) {
+    if (victim === 'child') await this.backend.killChild();
+    else if (victim === 'application') await this.backend.process.end(signal, patience_ms);
+    else await super.endNodes(signal);
+  }
+}
