@@ -217,13 +217,15 @@ class Bridge {
   #onCrash(why, hasRefusedToStart) {
     const now = performance.now();
     this.#crashTimes = [...this.#crashTimes.filter((time) => time > now - crashWindowMs), now];
-    if (hasRefusedToStart || this.#crashTimes.length >= crashesMax) {
+    // A start is tried again too, because another worker may just have taken its port.
+    if (this.#crashTimes.length >= crashesMax) {
       this.#retryAt = now + retryAfterMs;
       const what = hasRefusedToStart ? 'cannot start' : `has crashed ${crashesMax} times in a minute`;
       throw new Error(`socket.io-gossamer: ${this.#program.path} ${what} (${why}); its log on stderr has the cause`);
     }
-    warn(`the gossamer process has ended (${why}), so its clients reconnect to a new one`);
     this.#start();
+    if (hasRefusedToStart) return;
+    warn(`the gossamer process has ended (${why}), so its clients reconnect to a new one`);
     setImmediate(() => this.#onGap({ cause: 'restart', node: '', affectsClients: false }));
   }
 

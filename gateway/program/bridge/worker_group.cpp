@@ -102,11 +102,11 @@ void worker_group::configure(cluster_options& how) const {
     how.state_dir.clear();
     return;
   }
-  // Each worker has a port above the configured one. Whichever finds that free also listens there,
-  // so the seeds of other hosts stay valid while workers come and go.
+  // A worker with a higher port also listens on the configured one once that is free, so the seeds
+  // of other hosts stay valid while workers come and go.
   const std::uint16_t shared_port = own.port;
-  own.port = first_free_port(net::parse_host_and_port(how.listen)->host, shared_port + 1);
-  how.spare_listen = own.text();
+  own.port = first_free_port(net::parse_host_and_port(how.listen)->host, shared_port);
+  if (own.port != shared_port) how.spare_listen = own.text();
   how.name = with_suffix(how.name, own.port);
   if (!how.state_dir.empty()) how.state_dir += fmt::format("/{}", own.port);
   if (auto told = net::parse_host_and_port(how.advertise, shared_port); told && told->at) {
