@@ -93,7 +93,7 @@ test('two hosts need only GOSSAMER_CLUSTER_*, also after all workers of the seed
   const [seed, second] = await each([1, 2], startHost);
   await assertOneServer([seed, second]);
   assert.deepEqual((await seed.workers[0].members()).map(({ name, address }) => `${name} ${address}`).sort(),
-    [1, 2].flatMap((host) => [port + 1, port + 2].map((own) => `host${host}-${own} 127.0.0.${host}:${own}`)));
+    [1, 2].flatMap((host) => [port, port + 1].map((own) => `host${host}-${own} 127.0.0.${host}:${own}`)));
 
   for (const [i, worker] of seed.workers.entries()) {
     await seed.replace(worker, i === 0 ? 'SIGKILL' : 'SIGTERM');
