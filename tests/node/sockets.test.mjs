@@ -55,6 +55,16 @@ for (const isAdmitted of [true, false]) {
   });
 }
 
+it('a room that the application deletes from the map has no members', async (t) => {
+  const { io, connect } = await serve(t);
+  const socket = await connect();
+  io.socketsJoin('room');
+  io.to('room').emit('before');
+  io.sockets.adapter.rooms.delete('room');
+  io.to('room').emit('after');
+  assert.deepEqual(await heardBy(socket), [['before']]);
+});
+
 it('the room 7 is not the room "7"', async (t) => {
   const { io, connect } = await serve(t);
   const [a, b] = await Promise.all([connect(), connect()]);

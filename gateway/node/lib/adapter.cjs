@@ -43,6 +43,15 @@ function adapterClass(InMemoryAdapter, bridge) {
 
   // Existing adapters get this class too, so it has no constructor and no fields.
   return class GossamerAdapter extends InMemoryAdapter {
+    /** Applications empty a room by deleting it from the map. */
+    init() {
+      const value = (/** @type {unknown} */ room) => {
+        for (const id of this.rooms.get(room) ?? []) mirrorOf(this.nsp.sockets.get(id))?.changeRooms(false, [room]);
+        return Map.prototype.delete.call(this.rooms, room);
+      };
+      Object.defineProperty(this.rooms, 'delete', { value, configurable: true });
+    }
+
     /** @type {(id: string, rooms: Set<unknown>) => void} */
     addAll(id, rooms) {
       mirrorOf(this.nsp.sockets.get(id))?.changeRooms(true, rooms);
@@ -262,7 +271,7 @@ function installAdapter(io, bridge) {
   const Adapter = adapterClass(defaults[0], bridge);
   if (!defaults.includes(io.adapter())) return Adapter;
   io._adapter = Adapter;
-  for (const { adapter } of io._nsps.values()) Object.setPrototypeOf(adapter, Adapter.prototype);
+  for (const { adapter } of io._nsps.values()) Object.setPrototypeOf(adapter, Adapter.prototype).init();
   extendClassOf(io.local, (prototype) => wrap(prototype, 'emit', (operator, emit, args) => {
     const hasAcks = typeof args[args.length - 1] === 'function' && operator.adapter.askRemoteClients;
     return hasAcks ? emitWithAcks(operator, emit, args) : emit.apply(operator, args);

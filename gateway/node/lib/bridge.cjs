@@ -166,6 +166,9 @@ class Bridge {
       if (!this.child.isRunning && performance.now() >= this.#retryAt) this.#start();
       return this.child.isRunning ? this.child : undefined;
     };
+    const [first = engine] = this.#engines.keys();
+    const ignored = flagsOf(engine.opts).filter((flag) => !flagsOf(first.opts).includes(flag));
+    if (ignored.length > 0) warn(`all ports of a server have the options of the first, and not ${ignored.join(' ')}`);
     if (this.#engines.size === 0 && this.#isChildUsed) this.child = this.#makeChild();
     open();
     takeOver(engine, runningChild);

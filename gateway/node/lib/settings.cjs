@@ -12,7 +12,7 @@ const within = (value, min = 1, max = 2 ** 31 - 1) => Math.min(Math.max(Math.cei
 
 /**
  * @param {Record<string, any>} options those of the engine
- * @param {number | undefined} recoveryMs
+ * @param {number} [recoveryMs]
  * @returns {string[]}
  */
 function flagsOf(options, recoveryMs) {
