@@ -159,7 +159,7 @@ property('a value survives pack and unpack', (random) => {
   assert.deepEqual(unpack(pack(value)), value);
 });
 
-it('pack keeps cycles, calls toJSON, drops functions, cuts deep values and compresses large ones', () => {
+it('pack keeps cycles, calls toJSON, drops functions and cuts deep values', () => {
   const value = { url: new URL('http://localhost/'), method() {}, list: [Symbol('a'), () => {}] };
   value.self = value;
   const copy = unpack(pack(value));
@@ -167,6 +167,4 @@ it('pack keeps cycles, calls toJSON, drops functions, cuts deep values and compr
   assert.equal(copy.self, copy);
   const deep = Array.from({ length: 50_000 }).reduce((inner) => [inner], 'bottom');
   assert.deepEqual(unpack(pack(['top', deep])).flat(Infinity), ['top', undefined]);
-  const large = 'x'.repeat(2 << 20);
-  assert.ok(pack(large).length < large.length / 10 && unpack(pack(large)) === large);
 });

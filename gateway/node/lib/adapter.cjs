@@ -1,6 +1,7 @@
 // Takes the place of Socket.IO's in-memory adapter. Its maps stay what the application reads, and the child does the fan-out.
 'use strict';
 const { randomInt } = require('node:crypto');
+const { wholeAnswer } = require('./large_answers.cjs');
 const { commandKinds, toChild } = require('./messages.cjs');
 const { firstClusterAckId, mirrorOf } = require('./mirror.cjs');
 const { offsetMarker } = require('./recovery.cjs');
@@ -152,9 +153,14 @@ function adapterClass(InMemoryAdapter, bridge) {
     /** @type {(message: object, timeoutMs?: number) => Promise<{ failure: Error | null, answers: any[] }>} */
     async askPeers(message, timeoutMs = answerTimeoutMs) {
       if (!bridge.reachesPeers) return { failure: null, answers: [] };
-      const payload = pack({ server: bridge.name, nsp: this.nsp.name, ...message });
-      const found = await bridge.child.ask(toChild.tellPeers, (fields) => fields.number(within(timeoutMs)).text(payload));
-      return { failure: found.isComplete ? null : timeoutOf(found.missing), answers: found.items.map(unpack) };
+      const ask = (/** @type {object} */ request) => {
+        const payload = pack({ server: bridge.name, nsp: this.nsp.name, ...request });
+        return bridge.child.ask(toChild.tellPeers, (fields) => fields.number(within(timeoutMs)).text(payload));
+      };
+      const { isComplete, missing, items } = await ask(message);
+      const answers = [];
+      for (const item of items) answers.push(unpack(await wholeAnswer(item, async (partOf) => (await ask({ partOf })).items[0])));
+      return { failure: isComplete ? null : timeoutOf(missing), answers };
     }
 
     /**

@@ -6,6 +6,7 @@ const { asList, installAdapter } = require('./adapter.cjs');
 const { Child } = require('./child.cjs');
 const { Connection } = require('./connection.cjs');
 const { takeOver } = require('./engine.cjs');
+const { nextPart, offer } = require('./large_answers.cjs');
 const { queryKinds, toChild } = require('./messages.cjs');
 const { Mirror } = require('./mirror.cjs');
 const { warn } = require('./program.cjs');
@@ -233,13 +234,15 @@ class Bridge {
   }
 
   /**
-   * @param {{ server: string, nsp: string }} message
+   * @param {{ server: string, nsp: string, partOf?: string }} message
    * @param {(payload: Buffer | string) => void} [answer]
    */
   #onPeerMessage(message, answer) {
+    if (message.server !== this.name) return answer?.('');
+    if (message.partOf) return answer?.(nextPart(message.partOf));
     const adapter = this.#io._nsps.get(message.nsp)?.adapter;
-    if (message.server !== this.name || !this.owns(adapter)) return answer?.('');
-    return adapter.onPeerMessage(message, answer && ((/** @type {unknown} */ value) => answer(pack(value))));
+    if (!this.owns(adapter)) return answer?.('');
+    return adapter.onPeerMessage(message, answer && ((/** @type {unknown} */ value) => answer(offer(pack(value)))));
   }
 
   /**

@@ -3,11 +3,9 @@
 const { createHash, randomUUID } = require('node:crypto');
 const { types } = require('node:util');
 const v8 = require('node:v8');
-const zlib = require('node:zlib');
 
 const roomLengthMax = 8192;
 const depthMax = 512;
-const compressedFromBytes = 1 << 20;
 const needsEscape = /^\0|\p{Surrogate}/u;
 
 /** @type {WeakMap<object, string>} */
@@ -90,22 +88,9 @@ function plainCopy(value, copies, depth) {
   return copy;
 }
 
-/**
- * A message between nodes has at most 16 MiB, and the handshakes of many sockets compress well.
- * @param {unknown} value
- */
-function pack(value) {
-  const bytes = v8.serialize(plainCopy(value, new Map(), 0));
-  return bytes.length < compressedFromBytes ? bytes : zlib.deflateSync(bytes, { level: 1 });
-}
-
-/**
- * @param {Buffer} bytes
- * @returns {any}
- */
-function unpack(bytes) {
-  const v8Header = 0xff;
-  return v8.deserialize(bytes[0] === v8Header ? bytes : zlib.inflateSync(bytes));
-}
+/** @type {(value: unknown) => Buffer} */
+const pack = (value) => v8.serialize(plainCopy(value, new Map(), 0));
+/** @type {(bytes: Buffer) => any} */
+const unpack = (bytes) => v8.deserialize(bytes);
 
 module.exports = { nameOfNamespace, nameOfRoom, namesOfRooms, pack, roomOfName, unpack };

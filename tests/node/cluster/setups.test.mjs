@@ -34,6 +34,14 @@ async function assertOneServer(stage, settings) {
 
 test('workers with the msgpack parser are one server', staged((stage) => assertOneServer(stage, { msgpack: true })));
 
+test('fetchSockets returns more than one message between nodes can hold', staged(async (stage) => {
+  const app = await stage.app({ workers: 2 });
+  const [{ id, worker }] = await app.audience();
+  await worker.run(({ io }, id) => void (io.sockets.sockets.get(id).data = Buffer.alloc(17 << 20, 'abc')), id);
+  const isWhole = async ({ io }, id) => (await io.in(id).fetchSockets())[0].data.equals(Buffer.alloc(17 << 20, 'abc'));
+  assert.ok(await app.workers.find((one) => one !== worker).run(isWhole, id));
+}));
+
 test('HTTPS workers are one server', staged((stage) => {
   const request = ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '2', '-keyout', '-',
     '-subj', '/CN=workers', '-addext', 'subjectAltName=IP:127.0.0.1'];

@@ -1,0 +1,63 @@
+// A message between nodes has at most 16 MiB. So a large answer stays with its process, and is fetched in parts.
+//
+// Limits: the answers wait for `keptMs` after each request, and take at most `keptBytesMax`. Beyond that their requests fail.
+'use strict';
+const { randomUUID } = require('node:crypto');
+const { clearTimeout, setTimeout } = require('node:timers');
+
+const partBytes = 2 << 20;
+const keptBytesMax = 512 << 20;
+const keptMs = 10_000;
+const referenceStart = '{'.charCodeAt(0); // No packed value begins with it.
+
+/** @type {Map<string, { rest: Buffer, size: number, timer: NodeJS.Timeout }>} */
+const kept = new Map();
+
+/**
+ * @param {Buffer} answer
+ * @returns {Buffer | string} the answer, or a reference to it
+ */
+function offer(answer) {
+  if (answer.length <= partBytes) return answer;
+  const key = randomUUID();
+  if ([...kept.values()].reduce((sum, { size }) => sum + size, answer.length) <= keptBytesMax) {
+    kept.set(key, { rest: answer, size: answer.length, timer: setTimeout(() => kept.delete(key), keptMs).unref() });
+  }
+  return JSON.stringify({ key, count: Math.ceil(answer.length / partBytes) });
+}
+
+/**
+ * @param {string} key
+ * @returns {Buffer | string} an empty string if the answer is not in this process
+ */
+function nextPart(key) {
+  const answer = kept.get(key);
+  if (!answer) return '';
+  const { rest, timer } = answer;
+  answer.rest = rest.subarray(partBytes);
+  timer.refresh();
+  if (answer.rest.length === 0) {
+    clearTimeout(timer);
+    kept.delete(key);
+  }
+  return rest.subarray(0, partBytes);
+}
+
+/**
+ * @param {Buffer} offered
+ * @param {(key: string) => Promise<Buffer | undefined>} fetchPart
+ * @returns {Promise<Buffer>}
+ */
+async function wholeAnswer(offered, fetchPart) {
+  if (offered[0] !== referenceStart) return offered;
+  const { key, count } = JSON.parse(offered.toString());
+  const parts = [];
+  while (parts.length < count) {
+    const part = await fetchPart(key);
+    if (!part) throw new Error(`timeout reached: a server has sent only ${parts.length} of the ${count} parts of its response`);
+    parts.push(part);
+  }
+  return Buffer.concat(parts);
+}
+
+module.exports = { nextPart, offer, wholeAnswer };
