@@ -178,3 +178,19 @@ it('good, refused and reset upgrades leave no descriptor in either process', asy
   await until(async () => io.engine.clientsCount === 1 && await connections() === 1, 'the end of all other sessions');
   assert.equal(await ask(bystander, 'echo', 1), 1);
 });
+
+it('a client that polls without reading leaves one response in Node', async (t) => {
+  const { io, server, port, url } = await serve(t);
+  const path = '/socket.io/?EIO=4&transport=polling';
+  const { sid } = JSON.parse((await (await fetch(url + path)).text()).slice(1));
+  const responses = [];
+  server.prependListener('request', (request, response) => responses.push(response));
+  for (let i = 0; i < 3; i++) {
+    const socket = net.connect(port, '127.0.0.1').on('error', () => {}).pause();
+    t.after(() => socket.destroy());
+    socket.write(`GET ${path}&sid=${sid} HTTP/1.1\r\nHost: localhost\r\n\r\n`);
+    io.engine.clients[sid].send('x'.repeat(16e6));
+    await until(() => responses[i]?.writableEnded, 'the response');
+  }
+  assert.deepEqual(responses.map(({ req }) => req.socket.destroyed), [true, true, false]);
+});

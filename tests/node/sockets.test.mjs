@@ -31,6 +31,22 @@ it('a dynamic namespace works again after its cleanup', async (t) => {
   }
 });
 
+it('a dynamic namespace that is cleaned up during an admission does not stay in the child', async (t) => {
+  const { io, gossamer, connect } = await serve(t, { cleanupEmptyChildNamespaces: true });
+  const decisions = [];
+  io.of(/^\/team$/).use((socket, next) => decisions.push(next));
+  const admitted = connect({}, '/team');
+  await until(() => decisions.length === 1, 'the first middleware');
+  const refused = assert.rejects(connect({}, '/team'), /no/);
+  await until(() => decisions.length === 2, 'the second middleware');
+  decisions[1](new Error('no'));
+  await refused;
+  assert.ok(!io._nsps.has('/team'));
+  decisions[0]();
+  await admitted;
+  assert.doesNotMatch(await gossamer.metrics(), /team/);
+});
+
 for (const isAdmitted of [true, false]) {
   it(`a socket that joins in a middleware gets nothing before it is ${isAdmitted ? 'admitted' : 'refused'}`, async (t) => {
     const { io, connect } = await serve(t);

@@ -59,7 +59,10 @@ class Mirror {
     const name = this.#bridge.nameOf(nsp);
     if (!namespaces.has(nsp)) {
       namespaces.add(nsp);
-      if (![...nsp.server.parentNsps.values()].some((parent) => parent.children.has(nsp))) link.begin(toChild.declare).text(name);
+      // A dynamic namespace may have been cleaned up while the middleware decided.
+      const { _nsps: existing, parentNsps: parents } = nsp.server;
+      const isStatic = existing.get(nsp.name) === nsp && ![...parents.values()].some((parent) => parent.children.has(nsp));
+      if (isStatic) link.begin(toChild.declare).text(name);
     }
     const isOwn = this.#bridge.owns(adapter);
     const rooms = namesOfRooms(isOwn ? adapter.socketRooms(id) : []);

@@ -19,6 +19,19 @@ function cookieOf({ name, maxAge, domain, path, expires, httpOnly, secure, parti
     sameSite && `SameSite=${sameSite === true ? 'Strict' : capital(sameSite)}`].filter(Boolean).join('; ');
 }
 
+/** @type {Map<string, import('node:http').ServerResponse>} the responses to polls that are being written, by session id */
+const unsent = new Map();
+
+/**
+ * A client polls again only when it has read the last response. Otherwise it would escape the limits for slow clients.
+ * @type {(sid: string, response: import('node:http').ServerResponse) => void}
+ */
+function replaceUnsent(sid, response) {
+  unsent.get(sid)?.req.socket.destroy();
+  unsent.set(sid, response);
+  response.on('close', () => unsent.get(sid) === response && unsent.delete(sid));
+}
+
 class RelayedRequest {
   #child;
   #handshake;
@@ -132,6 +145,7 @@ class RelayedRequest {
     if (answer.status === 200) engine.emit('headers', headers, request);
     this.#response.writeHead(answer.status, headers);
     this.#response.end(answer.body);
+    if (request.method === 'GET' && !id && this.#response.writableLength > 0) replaceUnsent(request._query.sid, this.#response);
   }
 }
 

@@ -51,6 +51,16 @@ function pipe(outer, fd) {
   outer.on('timeout', () => outer.writableLength > 0 && outer.destroy());
 }
 
+/** @type {ThisType<Socket> & Pick<Socket, 'address' | 'setTimeout'>} methods for a socket whose traffic Node does not see */
+const withoutDescriptor = {
+  address() {
+    return this.localAddress ? { address: this.localAddress, family: this.remoteFamily, port: this.localPort } : {};
+  },
+  setTimeout() {
+    return this;
+  },
+};
+
 class Upgrades {
   #addon;
   #own;
@@ -105,6 +115,7 @@ class Upgrades {
     if (session) {
       const { localAddress, localPort } = socket;
       Object.defineProperties(socket, { localAddress: { value: localAddress }, localPort: { value: localPort } });
+      Object.assign(socket, withoutDescriptor);
     }
     socket._handle.close();
     socket._handle = null;
