@@ -14,7 +14,7 @@ function prepare(loaded) {
   const { prototype } = loaded.exports.Server ?? loaded.exports;
   for (const name of ['attach', 'listen']) {
     wrap(prototype, name, (io, original, args) => {
-      checkVersion(version);
+      checkVersion(version, loaded);
       attach(io);
       return original.apply(io, args);
     });
@@ -25,6 +25,9 @@ function prepare(loaded) {
   });
 }
 
+if (/\bjest(\.js)?$/.test(process.argv[1] ?? '') || process.env.JEST_WORKER_ID) {
+  warn('Jest loads modules by itself, so a server within a test runs on gossamer only if it calls attach(io)');
+}
 Object.values(require.cache).forEach(prepare);
 wrap(Module.prototype, 'load', (loading, original, args) => {
   const result = original.apply(loading, args);

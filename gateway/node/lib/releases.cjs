@@ -22,10 +22,15 @@ function versionOf(loaded) {
   return JSON.parse(readFileSync(path.join(loaded.filename, '../../package.json'), 'utf8')).version;
 }
 
-/** @param {string} version */
-function checkVersion(version) {
+/**
+ * @param {string} version
+ * @param {NodeJS.Module} loaded
+ */
+function checkVersion(version, { filename }) {
   const [major, minor] = version.split('.').map(Number);
-  if (major !== 4 || minor < 6) throw new Error(`${supported}, but this application has ${version}`);
+  if (major === 4 && minor >= 6) return;
+  throw new Error(`${supported}, but this application has ${version} in ${path.join(filename, '../..')}. `
+    + 'If a framework brings that release, "overrides" in package.json can replace it');
 }
 
 /** @param {Server} io */
@@ -33,7 +38,7 @@ function checkServer(io) {
   if (typeof io?.attachServe !== 'function') throw new TypeError('socket.io-gossamer: attach() needs a Socket.IO server');
   for (const loaded of Object.values(require.cache ?? {})) {
     const version = versionOf(loaded);
-    if (loaded && version && io instanceof (loaded.exports.Server ?? loaded.exports)) checkVersion(version);
+    if (loaded && version && io instanceof (loaded.exports.Server ?? loaded.exports)) checkVersion(version, loaded);
   }
   // In a bundle, only its features show the release.
   if (!io.initEngine || !io.sockets._createSocket) throw new Error(`${supported}, but this application has another release`);

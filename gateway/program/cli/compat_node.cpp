@@ -51,6 +51,9 @@ const std::vector<package_note> package_notes{
     {{"engine.io"},
      fit::perhaps,
      "a server with io.bind(engine) does not run on gossamer; let Socket.IO make its engine"},
+    {{"@feathersjs/socketio", "boardgame.io", "y-socket.io"},
+     fit::yes,
+     "it keeps its state in the process, so run one worker unless you share that state"},
     {{"eiows"}, fit::yes, about_ws_engine},
     {{"@fails-components/webtransport"}, fit::perhaps, about_webtransport},
     {{"@socket.io/sticky", "sticky-session"},
@@ -147,7 +150,10 @@ std::vector<remark> judge_releases(const node_project& project) {
   }
   for (const auto* const name : frameworks) {
     if (!declared_range(project, name)) continue;
-    const auto folder = find_installed(project.folder, name);
+    auto folder = find_installed(project.folder, name);
+    // boardgame.io has a recent socket.io, but its server uses that of another package.
+    if (folder && std::string_view(name) == "boardgame.io")
+      folder = find_installed(*folder, "koa-socket-2").value_or(*folder);
     const auto version = folder ? installed_socket_io(*folder) : std::nullopt;
     all.push_back(about_release(name, version.value_or("*"),
                                 "its socket.io is " + version.value_or("not installed")));

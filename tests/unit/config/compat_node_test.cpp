@@ -75,6 +75,15 @@ TEST_F(CompatNode, FindsTheCopyOfAFrameworkBehindALink) {
   EXPECT_THAT(advice(packages), AllOf(needs_change, HasSubstr("its socket.io is 3.1.2")));
 }
 
+TEST_F(CompatNode, FindsTheCopyThatBoardgameServesWith) {
+  write_manifest("node_modules/boardgame.io", "{}");
+  write_manifest("node_modules/socket.io", R"({"version": "4.8.1"})");
+  write_manifest("node_modules/koa-socket-2", "{}");
+  write_manifest("node_modules/koa-socket-2/node_modules/socket.io", R"({"version": "3.1.2"})");
+  EXPECT_THAT(advice({{"boardgame.io", "*"}}),
+              AllOf(needs_change, HasSubstr("3.1.2"), HasSubstr("run one worker")));
+}
+
 TEST_F(CompatNode, NotesPackages) {
   const auto with = [this](const char* name) {
     return advice({{"socket.io", "4.8.1"}, {name, "*"}});
