@@ -181,7 +181,9 @@ class Child {
     while (batch.at < batch.end) {
       const kind = batch.number();
       if (kind > fromChild.binary) {
-        this.#defer(this.#read(kind, batch));
+        // The answer leaves at the end of this turn, when the earlier events have been dispatched.
+        if (kind === fromChild.alive) this.link.begin(toChild.alive);
+        else this.#defer(this.#read(kind, batch));
         continue;
       }
       const session = batch.number();
@@ -231,7 +233,6 @@ class Child {
    * @returns {() => void} what executes the message
    */
   #read(kind, from) {
-    if (kind === fromChild.alive) return () => this.link.begin(toChild.alive);
     if (kind === fromChild.ready) {
       this.#isReady = true;
       return this.#listener.ready.bind(null, from.flag());

@@ -59,7 +59,9 @@ void app_driver::on_message(from_app::message& message) {
       [this]<class Kind>(Kind& m) {
         if constexpr (std::same_as<Kind, from_app::query>) {
           answer(m);
-        } else if constexpr (!std::same_as<Kind, from_app::alive>) {
+        } else if constexpr (std::same_as<Kind, from_app::alive>) {
+          link_.confirm_input();
+        } else {
           execute_in(m, sockets_.sessions(), sockets_, cluster_, requests_);
         }
       },

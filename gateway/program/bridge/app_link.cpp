@@ -19,10 +19,18 @@ void app_link::send_input(const to_app::message& message) {
   constexpr std::size_t until_relief_bytes = std::size_t{1} << 30U;
   const std::size_t before = out_.size_bytes();
   send(message);
+  if (++unconfirmed_count_ == unconfirmed_max) send(to_app::alive{});
   source_scope* const source = source_scope::current();
   if (source == nullptr) return;
   if (before > input_bytes_max) return source->charge(until_relief_bytes, reliefs_);
-  if (is_blocked_) source->charge(out_.size_bytes() - before, reliefs_);
+  constexpr std::size_t message_cost = source_pause::bytes_per_second / unconfirmed_max;
+  if (is_blocked_) return source->charge(message_cost + out_.size_bytes() - before, reliefs_);
+  if (unconfirmed_count_ > unconfirmed_max) source->charge(message_cost, reliefs_);
+}
+
+void app_link::confirm_input() {
+  unconfirmed_count_ = 0;
+  if (!is_blocked_) ++*reliefs_;
 }
 
 void app_link::on_ready(std::uint32_t events) {
@@ -77,7 +85,7 @@ void app_link::write_some() {
     if (is_blocked_) return;
     out_.consume(size < 0 ? rest.size() : static_cast<std::size_t>(size));
   }
-  ++*reliefs_;
+  if (unconfirmed_count_ < unconfirmed_max) ++*reliefs_;
 }
 
 // Without any interest the fd is not watched, because epoll always reports a hang-up.

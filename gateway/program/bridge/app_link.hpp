@@ -16,6 +16,9 @@ namespace gossamer::bridge {
 class app_link final : private pollable, private flushable, private timer {
  public:
   static constexpr std::size_t input_bytes_max = 16U << 20U;
+  /// After so many messages of clients the application is asked to confirm them. Until it does,
+  /// each client may add about as many, so that no flood waits in front of the others.
+  static constexpr std::size_t unconfirmed_max = 512;
   static constexpr std::size_t queue_bytes_max = 64U << 20U;
 
   class receiver {
@@ -39,6 +42,8 @@ class app_link final : private pollable, private flushable, private timer {
   void send(const to_app::message& message);
   /// Sends a client's message, and pauses that client if necessary.
   void send_input(const to_app::message& message);
+  /// The application has answered an `alive`, so it has dispatched the input before that.
+  void confirm_input();
   /// Causes a call of `on_writable`.
   void request_turn() { home_.mark_dirty(*this); }
   /// True if the kernel has not taken all messages of earlier turns.
@@ -64,6 +69,7 @@ class app_link final : private pollable, private flushable, private timer {
   batch_reader in_;
   batch_writer out_;
   const std::shared_ptr<relief_count> reliefs_ = std::make_shared<relief_count>(0);
+  std::size_t unconfirmed_count_ = 0;
   std::uint32_t interest_ = 0;
   bool is_reading_ = false;
   bool is_blocked_ = false;

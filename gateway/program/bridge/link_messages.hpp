@@ -330,7 +330,7 @@ struct ready {
   friend void fields(auto& io, ready& m) { io(m.is_first_worker); }
 };
 
-/// Comes each second.
+/// Comes each second, and after many messages of clients.
 struct alive {
   friend void fields(auto& /*io*/, alive& /*m*/) {}
 };

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { poll } from '../../clients/lib/poll.mjs';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { metric } from '../../cluster/lib/launcher.mjs';
-import { patience_ms } from '../../cluster/lib/wait.mjs';
+import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
 import { each, range, staged } from './lib.mjs';
 
 const event_bytes = 64 << 10;
@@ -18,29 +18,60 @@ function stalled(read) {
     { patience_ms, pause_ms: 50 });
 }
 
+/** Blocks the event loop of the only worker until the result is called. */
+async function block(stage, app) {
+  const file = `${stage.folder}/release`;
+  const blocked = app.workers[0].run(({ fs }, file, ms) => {
+    fs.writeSync(1, 'blocked\n');
+    const sleeper = new Int32Array(new SharedArrayBuffer(4));
+    for (let left = ms; left > 0 && !fs.existsSync(file); left -= 10) Atomics.wait(sleeper, 0, 0, 10);
+  }, file, patience_ms);
+  await app.process.says('blocked');
+  return () => {
+    fs.writeFileSync(file, '');
+    return blocked;
+  };
+}
+
+test('the event of a quiet client overtakes most of a flood of small events', staged(async (stage) => {
+  const opsPort = await freePorts(1);
+  const app = await stage.app({}, { GOSSAMER_OPS_LISTEN: `127.0.0.1:${opsPort}` });
+  const [flooder, quiet] = await each(range(2), () => app.client());
+  await app.workers[0].run(({ io }) => {
+    let count = 0;
+    for (const socket of io.sockets.sockets.values()) socket.on('f', () => count++).on('count', (ack) => ack(count));
+  });
+  const release = await block(stage, app);
+  const total = 20_000;
+  const { engine } = flooder.socket.io;
+  engine.transport.ws._socket.cork(); // The events arrive together.
+  for (let i = 0; i < total; i++) flooder.socket.emit('f');
+  await waitFor(() => engine.writeBuffer.length === 0, 'the frames of the flood');
+  engine.transport.ws._socket.uncork();
+  await waitFor(async () => await metric(opsPort, 'packets_received_total') > 1200, 'the flood in the child');
+  const [earlier] = await Promise.all([quiet.ask('count'), release()]);
+  assert.ok(earlier < total / 2, `${earlier} events came first`);
+  assert.equal(await flooder.ask('count'), total);
+}));
+
 test('a blocked event loop stalls flooding clients, and then gets all their events', staged(async (stage) => {
   const opsPort = await freePorts(1);
   const app = await stage.app({}, { GOSSAMER_OPS_LISTEN: `127.0.0.1:${opsPort}` });
   const [worker] = app.workers;
   const clients = await each(range(2), () => app.client());
   const numbers = range(eventsIn(24));
-  const release = `${stage.folder}/release`;
-  const blocked = worker.run(({ io, fs }, release, ms) => {
+  await worker.run(({ io }) => {
     for (const socket of io.sockets.sockets.values()) {
       const seen = [];
       socket.on('flood', (number, text) => seen.push([number, text.length])).on('seen', (ack) => ack(seen));
     }
-    fs.writeSync(1, 'blocked\n');
-    const sleeper = new Int32Array(new SharedArrayBuffer(4));
-    for (let left = ms; left > 0 && !fs.existsSync(release); left -= 10) Atomics.wait(sleeper, 0, 0, 10);
-  }, release, patience_ms);
-  await app.process.says('blocked');
+  });
+  const release = await block(stage, app);
   const earlier = await metric(opsPort, 'packets_received_total');
   const text = 'x'.repeat(event_bytes);
   for (const { socket } of clients) for (const number of numbers) socket.emit('flood', number, text);
   const accepted = await stalled(async () => await metric(opsPort, 'packets_received_total') - earlier);
-  fs.writeFileSync(release, '');
-  await blocked;
+  await release();
   assert.ok(accepted < eventsIn(20), `the child has read ${accepted} events`); // Its limit is 16 MiB.
   for (const client of clients) assert.deepEqual(await client.ask('seen'), numbers.map((number) => [number, event_bytes]));
 }));
