@@ -43,11 +43,8 @@ test('the event of a quiet client overtakes most of a flood of small events', st
   });
   const release = await block(stage, app);
   const total = 20_000;
-  const { engine } = flooder.socket.io;
-  engine.transport.ws._socket.cork(); // The events arrive together.
-  for (let i = 0; i < total; i++) flooder.socket.emit('f');
-  await waitFor(() => engine.writeBuffer.length === 0, 'the frames of the flood');
-  engine.transport.ws._socket.uncork();
+  // The client itself is too slow for a flood, so these are its frames, with a mask of zeros.
+  flooder.socket.io.engine.transport.ws._socket.write('\x81\x87\0\0\0\x0042["f"]'.repeat(total), 'latin1');
   await waitFor(async () => await metric(opsPort, 'packets_received_total') > 1200, 'the flood in the child');
   const [earlier] = await Promise.all([quiet.ask('count'), release()]);
   assert.ok(earlier < total / 2, `${earlier} events came first`);
