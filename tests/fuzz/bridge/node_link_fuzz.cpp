@@ -48,6 +48,7 @@ std::vector<bytes> messages_in(std::string_view input, std::size_t piece_bytes) 
 
 }  // namespace
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer chooses the name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view input(reinterpret_cast<const char*>(data), size);
   GOSSAMER_CHECK(messages_in(input, size) == messages_in(input, 1 + size % 7));

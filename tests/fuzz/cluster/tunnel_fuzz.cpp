@@ -12,6 +12,7 @@
 
 using namespace gossamer;
 
+// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer chooses the name
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   std::string_view rest(reinterpret_cast<const char*>(data), size);
   constexpr std::array hops{node_id{0, 3}, node_id{0, 4}};

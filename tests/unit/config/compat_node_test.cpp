@@ -22,7 +22,7 @@ const auto runs = StartsWith("This project can run unchanged");
 const auto may_run = StartsWith("This project may be able");
 const auto needs_change = StartsWith("This project needs a change");
 
-class CompatNode : public testing::Test {
+class project_folder : public testing::Test {
  protected:
   void SetUp() override {
     auto name = testing::TempDir() + "compat-XXXXXX";
@@ -47,6 +47,7 @@ class CompatNode : public testing::Test {
 
   std::filesystem::path top_;
 };
+using CompatNode = project_folder;
 
 TEST_F(CompatNode, JudgesTheDeclaredRange) {
   for (const auto* const range : {"4.6.0", "^4.7.2", "~4.10", "=v4.8.1", "4.6.x"})
