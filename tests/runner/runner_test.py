@@ -94,7 +94,7 @@ class Script(unittest.TestCase):
     def project(self, suites):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(HERE, self.root / "tests/runner")
-        packages = ("deploy/client", "tests/clients", "tests/redis", "tests/browser", "tests/tidy")
+        packages = ("deploy/client", "tests/clients", "tests/node", "tests/redis", "tests/browser", "tests/tidy")
         copied = ("tests/run.sh", "CMakePresets.json", "deploy/watch-build.sh", "deploy/build-jobs.sh")
         files = {
             **{f"{folder}/{name}": "" for folder in packages for name in ("package-lock.json", "node_modules/.installed")},
