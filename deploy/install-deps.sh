@@ -41,11 +41,11 @@ list_needs() {
   say "knows no package names for $system, so it installs nothing. CMake will say if one of these is missing:"
   echo "  tools       g++ 12, CMake 3.25, pkg-config, and Ninja or make; later versions work too
   libraries   with their headers: Boost 1.81 with Boost.JSON, OpenSSL 3, libcurl 7.87, c-ares 1.18, zlib, brotli, fmt,
-              hiredis, prometheus-cpp, cereal 1.3, msgpack-cxx 4.1, CLI11 and toml++; later versions work too
+              hiredis, prometheus-cpp, cereal 1.3, msgpack-cxx 4.1, CLI11, toml++, libpq and SQLite; later versions work too
   CAF 0.17    and no later one. If there is no package of it, deploy/build-caf.sh builds it without root
   optional    jemalloc, ccache, mold, and Node.js 18 with npm for the chat page and the Admin UI"
   [[ $with_package == no ]] || echo "  packages    Ninja, npm, dpkg-dev, file and patchelf, on a system that uses dpkg"
-  [[ $with_tests == no ]] || echo "  tests       Ninja, npm, GoogleTest, Python 3, Redis, Chromium, and the other tools in docs/building.md"
+  [[ $with_tests == no ]] || echo "  tests       Ninja, npm, GoogleTest, Python 3, Redis, PostgreSQL, Chromium, and the other tools in docs/building.md"
   say "the relocatable archive (docs/building.md) and the container (docs/containers.md) need none of these"
 }
 
@@ -55,9 +55,9 @@ if [[ -r $root/etc/os-release ]]; then
   system=$(. "$root/etc/os-release" && echo "${ID:-linux}${VERSION_ID:+ $VERSION_ID}") || system=linux
 fi
 case $system in
-  "debian 12") boost=1.81 clang=14 chromium=chromium ;;
-  "debian 13") boost=1.83 clang=19 chromium=chromium ;;
-  "ubuntu 24.04") boost=1.83 clang=14 chromium= ;;
+  "debian 12") boost=1.81 clang=14 chromium=chromium postgres=15 icu=72 t64= ;;
+  "debian 13") boost=1.83 clang=19 chromium=chromium postgres=17 icu=76 t64=t64 ;;
+  "ubuntu 24.04") boost=1.83 clang=14 chromium='' postgres=16 icu=74 t64=t64 ;;
   *)
     [[ $action != libraries ]] || die "knows no package names for $system"
     list_needs
@@ -68,7 +68,7 @@ esac
 boost_packages=("libboost$boost-dev" "libboost-json$boost-dev")
 libraries=(
   libcaf-dev libcereal-dev libhiredis-dev libssl-dev libc-ares-dev zlib1g-dev libbrotli-dev
-  libfmt-dev libcli11-dev libtomlplusplus-dev prometheus-cpp-dev libcurl4-openssl-dev
+  libfmt-dev libcli11-dev libtomlplusplus-dev prometheus-cpp-dev libcurl4-openssl-dev libpq-dev libsqlite3-dev
 )
 [[ $system == "debian 12" ]] || libraries+=(libmsgpack-cxx-dev)
 if [[ $action == libraries ]]; then
@@ -132,7 +132,26 @@ if [[ $system == "debian 12" && ! -e $root/usr/$msgpack && ! -e $root/usr/local/
   to_unpack+=(libmsgpack-cxx-dev)
 fi
 
-missing=("${required[@]}" "${to_unpack[@]}")
+# Installing PostgreSQL or PgBouncer would add a service that starts at the next boot, so the tests' databases are only unpacked.
+# tests/store/lib/tools.mjs finds them. Root runs them as another user, who cannot enter root's home.
+shared_databases=$root/opt/gossamer-test-databases
+databases=$unpacked/databases
+[[ $(id -u) -ne 0 ]] || databases=$shared_databases
+database_packages=()
+need_unpacked() {
+  for package; do
+    [[ -e $databases/$package.unpacked || -e $shared_databases/$package.unpacked ]] || database_packages+=("$package")
+  done
+}
+if [[ $with_tests == yes ]]; then
+  # The server and its clients must be in one folder.
+  is_installed "postgresql-$postgres" || need_unpacked "postgresql-$postgres" "postgresql-client-$postgres"
+  for name in pgbouncer sqlite3 "libevent-2.1-7$t64" "libicu$icu" "libreadline8$t64"; do
+    is_installed "$name" || need_unpacked "$name"
+  done
+fi
+
+missing=("${required[@]}" "${to_unpack[@]}" "${database_packages[@]}")
 if [[ ${#missing[@]} -eq 0 && ${#optional[@]} -eq 0 ]]; then
   say "all there"
   exit 0
@@ -183,10 +202,22 @@ install_packages() {
   done
 }
 
+# extract PACKAGE: puts its files into $work/PACKAGE.
+extract() {
+  (cd "$work" && apt-get -qq download "$1" && dpkg-deb -x "$1"_*.deb "$1") > "$log" 2>&1 || failed "cannot unpack $1"
+}
+
+unpack_database() {
+  extract "$1"
+  (umask 022 && mkdir -p "$databases" && cp -RP "$work/$1"/* "$databases/")
+  touch "$databases/$1.unpacked"
+  say "$1 is unpacked in $databases"
+}
+
 # unpack PACKAGE: takes the files out of a package that cannot be installed.
 unpack() {
   local link library
-  (cd "$work" && apt-get -qq download "$1" && dpkg-deb -x "$1"_*.deb "$1") > "$log" 2>&1 || failed "cannot unpack $1"
+  extract "$1"
   if [[ $1 == libmsgpack-cxx-dev && $may_install == yes ]]; then
     "${as_root[@]}" mkdir -p "$root/usr/local/include"
     "${as_root[@]}" cp -R "$work/$1"/usr/include/msgpack{,.hpp} "$root/usr/local/include/"
@@ -213,4 +244,5 @@ elif [[ ${#optional[@]} -ne 0 ]]; then
   say "going on without these optional packages, which only root can install: ${optional[*]}"
 fi
 for package in "${to_unpack[@]}"; do unpack "$package"; done
+for package in "${database_packages[@]}"; do unpack_database "$package"; done
 say "done"

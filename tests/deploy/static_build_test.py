@@ -139,6 +139,34 @@ class InstallDeps(System):
         self.assertIn(f'unpacked in {self.folder}/.local/share/gossamer/usr', self.install())
         self.install('--check')
 
+    def test_the_libraries_of_the_store_are_required_and_its_servers_are_not(self):
+        self.debian(without=['libpq-dev', 'libsqlite3-dev'])
+        self.assertIn('missing: libpq-dev libsqlite3-dev\n', self.install('--check', code=1))
+
+    def debian_without_databases(self, user, further=()):
+        """Makes a system with all other packages that the tests need."""
+        self.debian(user=1000)
+        required = self.install('--tests', code=1).split('to install: ')[1].split()
+        self.debian(user=user, further=[*required, *further])
+
+    def test_the_databases_of_the_tests_need_no_root(self):
+        self.debian_without_databases(1000, further=['postgresql-client-17', 'sqlite3'])
+        self.assertIn('missing: postgresql-17 postgresql-client-17 pgbouncer libevent', self.install('--tests', '--check', code=1))
+        self.assertIn(f'pgbouncer is unpacked in {self.folder}/.local/share/gossamer/databases', self.install('--tests'))
+        self.install('--tests', '--check')
+        self.assertEqual(self.installations(), [])
+
+    def test_root_installs_no_database_service_and_unpacks_for_all_users(self):
+        self.debian_without_databases(0)
+        self.assertIn(f'postgresql-17 is unpacked in {self.folder}/opt/', self.install('--tests'))
+        self.assertNotRegex(' '.join(self.installations()), 'postgresql|pgbouncer')
+        self.fake('id', 'echo 1000')
+        self.install('--tests', '--check')
+
+    def test_an_installed_postgresql_is_used(self):
+        self.debian_without_databases(0, further=['postgresql-17'])
+        self.assertNotIn('postgresql', self.install('--tests'))
+
 
 class BuildCaf(System):
     def setUp(self):
