@@ -74,7 +74,7 @@ foreach(folder
     runtime/lanes runtime/net runtime/discovery runtime/links runtime/node runtime/redis
     actors/ports actors/socketio actors/rooms actors
     gateway/engineio gateway/websocket gateway/http gateway/transport gateway/routing gateway/redis gateway/ops gateway
-    gateway/outbound gateway/tokens gateway/testing gateway/program)
+    gateway/outbound gateway/tokens gateway/store gateway/testing gateway/program)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

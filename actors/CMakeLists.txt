@@ -1,13 +1,14 @@
 add_library(gossamer_actors STATIC
-  blocking_pool.cpp contract.cpp errc.cpp handshake.cpp runtime_side_caf.cpp socketio_server.cpp
+  contract.cpp errc.cpp handshake.cpp runtime_side_caf.cpp socketio_server.cpp
   adapter/arrived_event.cpp adapter/node_messages.cpp adapter/other_nodes.cpp
   client/acceptor.cpp client/client_core.cpp client/end_socket.cpp client/socket_actor_caf.cpp
   entities/entity_actor_caf.cpp entities/entity_actor_cycles_caf.cpp entities/entity_actor_state_caf.cpp
   entities/entity_copies.cpp entities/entity_driver.cpp entities/entity_run.cpp entities/entity_table_caf.cpp
   handlers/dispatch.cpp handlers/event_names.cpp handlers/failures.cpp handlers/in_order.cpp handlers/listeners.cpp
-  handlers/nsp_handlers.cpp handlers/room_events.cpp
+  handlers/blocking_pool.cpp handlers/nsp_handlers.cpp handlers/room_events.cpp
   history/history_driver.cpp history/lane_readers.cpp history/public_forms.cpp
-  revocation/clock_service.cpp revocation/revocation_file.cpp revocation/revocation_driver.cpp
+  history/copied_history.cpp history/stored_history.cpp store/entity_hooks.cpp store/session_pool.cpp store/store_service.cpp
+  revocation/clock_service.cpp revocation/revocation_file.cpp revocation/revocation_driver.cpp revocation/revocation_sync.cpp
   presence/presence_driver.cpp presence/subscribers.cpp
   recovery/moved_data.cpp recovery/recovery.cpp recovery/recovery_log.cpp recovery/recovery_nodes.cpp
   recovery/away_sessions.cpp recovery/return_ticket.cpp recovery/tail_transfer.cpp

@@ -48,6 +48,9 @@ gossamer_needs_module(cares libcares>=1.18)
 # Not by its own find_package, which wants the parts that we do without and what they need.
 gossamer_needs_module(hiredis hiredis>=0.14)
 gossamer_needs_module(prometheus_cpp prometheus-cpp-core)
+# Only gossamer::store and the program need these two.
+pkg_check_modules(sqlite QUIET IMPORTED_TARGET sqlite3>=3.35)
+pkg_check_modules(libpq QUIET IMPORTED_TARGET libpq>=14)
 
 # Header-only, and seen by gossamer's own sources alone: programs that use an installed gossamer need not have it.
 if(NOT CMAKE_FIND_PACKAGE_NAME AND NOT TARGET gossamer_msgpack)

@@ -7,6 +7,8 @@
 #include "gossamer/detail/data_types.hpp"
 #include "runtime/base/accounts.hpp"
 #include "runtime/base/room_pattern.hpp"
+#include "runtime/history/reader_table.hpp"
+#include "runtime/history/stored_readers.hpp"
 
 #include <boost/describe/class.hpp>
 
@@ -36,8 +38,9 @@ using room_history::session_readers;
 struct room_position {
   std::string room;
   std::string position;
+  std::optional<std::string> replaces{};
 };
-BOOST_DESCRIBE_STRUCT(room_position, (), (room, position))
+BOOST_DESCRIBE_STRUCT(room_position, (), (room, position, replaces))
 
 struct entry_frames {
   socketio::frame_set frames;  // empty if clients get no event
@@ -45,19 +48,26 @@ struct entry_frames {
 };
 
 entry_frames frames_of(const nsp_core& in, const history_options& how, const std::string& room,
-                       const room_history::reader_table::cached_entry& what) {
-  auto read = decode_entry(what.value, text_of(what.at, room));
+                       const room_history::reader_set::cached_entry& what) {
+  auto read = decode_entry(what.value, room, what.at, what.replaces);
   if (!read) return {};
   const history_entry& entry = read->entry;
   std::optional<args> shown;
   if (how.arguments_for_clients) {
     call_user(in, "arguments_for_clients", [&] { shown = how.arguments_for_clients(entry); });
   } else {
-    shown = make_args(entry.arguments, room_position{room, entry.position});
+    shown = make_args(entry.arguments, room_position{room, entry.position, entry.replaces});
   }
   if (!shown) return {};
   auto frames = encode_event(in.ref(), std::nullopt, entry.event, *shown);
   return {frames ? std::move(*frames) : socketio::frame_set(), std::move(read->except)};
+}
+
+std::unique_ptr<room_history::reader_set> make_reader_set(room_history::reader_set::driver& owner,
+                                                          const history_options& how,
+                                                          bool has_store) {
+  if (has_store) return std::make_unique<room_history::stored_readers>(owner);
+  return std::make_unique<room_history::reader_table>(owner, limits_of(how));
 }
 
 bool holds_readers(const member_observer::typed_data::value_type& one) {
@@ -78,17 +88,27 @@ bool has_history(const history_options& how, std::string_view room) {
 }
 
 room_history::log_limits limits_of(const history_options& how) {
-  return {how.size, static_cast<room_history::wall_time>(how.age.count()) * 1000, how.bytes_max,
-          how.copies};
+  const auto kept = [](std::size_t size, milliseconds age) {
+    return room_history::retention{size == 0 ? room_history::unlimited : size,
+                                   age.count() == 0
+                                       ? room_history::unlimited
+                                       : static_cast<std::uint64_t>(age.count()) * 1000};
+  };
+  const auto [size, age] = kept(how.size, how.age);
+  room_history::log_limits made{size, age, how.bytes_max, how.copies};
+  for (const history_rule& one : how.rules)
+    made.rules.push_back({one.rooms, kept(one.size.value_or(how.size), one.age.value_or(how.age))});
+  return made;
 }
 
-lane_readers::lane_readers(lane& home, source& from, const history_options& how,
+lane_readers::lane_readers(lane& home, source& from, const history_options& how, bool has_store,
                            std::shared_ptr<rate_table> replay_rates)
     : home_(home.shared_from_this()),
       source_(from),
       how_(how),
+      has_store_(has_store),
       replay_rates_(std::move(replay_rates)),
-      table_(*this, limits_of(how)) {}
+      table_(make_reader_set(*this, how, has_store)) {}
 
 void lane_readers::close() {
   is_closed_ = true;
@@ -101,16 +121,16 @@ void lane_readers::close() {
 
 void lane_readers::request_turn() {
   if (!std::exchange(is_turn_requested_, true))
-    (void)post([this](table&) { is_turn_requested_ = false; });
+    (void)post<table>([this](table&) { is_turn_requested_ = false; });
 }
 
 void lane_readers::turn(const std::function<void(table&)>& step) {
   if (is_closed_) return;
   const callback_scope scope(*home_);
   const time_point now = home_->now();
-  if (step) step(table_);
+  if (step) step(*table_);
   if (is_turn_requested_) return;
-  const time_point next = table_.run(now, wall_microseconds());
+  const time_point next = table_->run(now, wall_microseconds());
   for (const auto& one : std::exchange(removed_, {})) {
     for (const auto& done : one.mapped().replays) done(not_a_member());
   }
@@ -134,12 +154,12 @@ void lane_readers::add(socket_core& socket, std::string_view room, const reader_
   if (!is_new) return;
   at->second.socket = &socket;
   at->second.state = state;
-  table_.add(at->second, room, wall_microseconds());
+  table_->add(at->second, room, wall_microseconds());
   request_turn();
 }
 
 void lane_readers::remove(by_room::node_type gone) {
-  table_.remove(gone.mapped());
+  table_->remove(gone.mapped());
   removed_.push_back(std::move(gone));
   request_turn();
 }
@@ -193,7 +213,7 @@ void lane_readers::replay(const socket_core& socket, std::string_view room,
   if (who->replays.empty()) who->reset_cause = reply_status::ok;
   who->replays.push_back(std::move(done));
   if (from.has_start()) charge_replay(*who);
-  table_.restart(*who, from);
+  table_->restart(*who, from);
   request_turn();
 }
 
@@ -271,7 +291,8 @@ void lane_readers::settled(const std::string& room, table::reader& who, reply_st
   if (std::exchange(who.lacks_entries, false)) own.reset_cause = reply_status::entries_removed;
   const auto page = how == reply_status::ok
                         ? page_of(own.reset_cause, text_of(*who.state.cursor, room))
-                        : page_of(how, {});
+                        : outcome<history_page>(
+                              *failure_of(how, has_store_ ? "the store does not answer" : nullptr));
   for (const auto& done : std::exchange(own.replays, {})) done(page);
 }
 

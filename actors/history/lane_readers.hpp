@@ -1,4 +1,4 @@
-// Drives the `reader_table` of one lane, whose readers are the sockets in rooms with history.
+// Drives the `reader_set` of one lane, whose readers are the sockets in rooms with history.
 //
 // With recovery, an entry is stored for each socket as it is sent. A session that is away gets no
 // entries, but has its positions in its data, and continues from them on any node.
@@ -10,7 +10,7 @@
 #include "gossamer/history_entry.hpp"
 #include "gossamer/history_options.hpp"
 #include "gossamer/socket.hpp"
-#include "runtime/history/reader_table.hpp"
+#include "runtime/history/reader_set.hpp"
 #include "runtime/lanes/lane.hpp"
 #include "runtime/sync/rate_table.hpp"
 
@@ -32,7 +32,7 @@ using page_handler = std::function<void(outcome<history_page>)>;
 [[nodiscard]] room_history::log_limits limits_of(const history_options& how);
 
 class lane_readers final : public member_observer,
-                           private room_history::reader_table::driver,
+                           private room_history::reader_set::driver,
                            private timer,
                            public std::enable_shared_from_this<lane_readers> {
  public:
@@ -46,15 +46,18 @@ class lane_readers final : public member_observer,
     ~source() = default;
   };
   /// `how` lives until `close`. All lanes share `replay_rates`, which counts KiB.
-  lane_readers(lane& home, source& from, const history_options& how,
+  lane_readers(lane& home, source& from, const history_options& how, bool has_store,
                std::shared_ptr<rate_table> replay_rates);
   ~lane_readers() override = default;
 
-  /// Calls `step(table)` on the lane, unless that comes after `close`. Any thread.
-  template <class Step>
+  /// Calls `step(table)` on the lane, unless that comes after `close`. `Table` must be the kind
+  /// that it has. Any thread.
+  template <class Table, class Step>
   post_result post(Step step, std::size_t cost_bytes = 64, post_kind kind = post_kind::control) {
     return home_->post(
-        [self = shared_from_this(), step = std::move(step)] { self->turn(std::cref(step)); },
+        [self = shared_from_this(), step = std::move(step)] {
+          self->turn([&step](table& all) { step(static_cast<Table&>(all)); });
+        },
         cost_bytes, kind);
   }
   [[nodiscard]] lane& home() const { return *home_; }
@@ -75,7 +78,7 @@ class lane_readers final : public member_observer,
   void on_joined_away(typed_data& of_session, std::string_view room) override;
 
  private:
-  using table = room_history::reader_table;
+  using table = room_history::reader_set;
   struct socket_reader : table::reader {
     socket_core* socket = nullptr;
     std::vector<page_handler> replays;
@@ -106,8 +109,9 @@ class lane_readers final : public member_observer,
   const std::shared_ptr<lane> home_;
   source& source_;
   const history_options& how_;
+  const bool has_store_;
   const std::shared_ptr<rate_table> replay_rates_;
-  table table_;
+  const std::unique_ptr<table> table_;
   std::unordered_map<const socket_core*, by_room> sockets_;
   std::vector<by_room::node_type> removed_;  // until the end of the next turn
   std::atomic<std::uint64_t> reset_count_{0};

@@ -1,6 +1,7 @@
 #include "actors/history/public_forms.hpp"
 
 #include "actors/socketio/image.hpp"
+#include "runtime/history/stored_page.hpp"
 
 #include <utility>
 
@@ -8,7 +9,9 @@ namespace gossamer::detail {
 
 using room_history::reply_status;
 
-std::optional<decoded_entry> decode_entry(const room_history::entry& stored, std::string position) {
+std::optional<decoded_entry> decode_entry(const room_history::entry& stored, std::string_view room,
+                                          const room_history::position& at,
+                                          const room_history::position& replaces) {
   auto content = room_history::decode_event(stored.content.view());
   if (!content) return std::nullopt;
   const auto event = socketio::event_in(
@@ -16,11 +19,16 @@ std::optional<decoded_entry> decode_entry(const room_history::entry& stored, std
   if (!event) return std::nullopt;
   const std::chrono::sys_time<milliseconds> time(milliseconds(stored.time / 1000));
   return decoded_entry{
-      {std::move(position), stored.number, time, std::string(event->name()), event->args.keep()},
+      {text_of(at, room), stored.number, time, std::string(event->name()), event->args.keep(),
+       replaces.offset == 0 ? std::nullopt : std::optional(text_of(replaces, room))},
       std::move(content->except)};
 }
 
-std::optional<failure> failure_of(reply_status status) {
+std::optional<failure> failure_of(reply_status status, const char* cause) {
+  if (cause != nullptr && status == reply_status::outcome_unknown)
+    return failure{"outcome_unknown", std::string(cause) + ", but the call may be applied"};
+  if (cause != nullptr)
+    return failure{"unavailable", std::string(cause) + ", and nothing has been changed"};
   switch (status) {
     case reply_status::ok:
     case reply_status::repeated:
@@ -29,7 +37,9 @@ std::optional<failure> failure_of(reply_status status) {
     case reply_status::key_reused:
       return failure{"key_reused", "this key belongs to another entry of the room"};
     case reply_status::not_found:
-      return failure{"not_found", "the room has no entry with this key"};
+      return failure{"not_found", "the room has no entry with this key or position"};
+    case reply_status::already_replaced:
+      return failure{"already_replaced", "another entry has replaced the one at this position"};
     case reply_status::overloaded:
       return failure{"unavailable", "too many calls wait for the room's nodes"};
     case reply_status::unavailable:
@@ -49,15 +59,20 @@ outcome<history_page> page_of(reply_status status, std::string position) {
 }
 
 outcome<history_page> page_of(const room_history::reply& answer, std::string_view room) {
+  if (auto failed = failure_of(answer.status, answer.cause)) return std::move(*failed);
   const auto& [head, entries] = answer.found;
-  auto page = page_of(answer.status, text_of(head.position_at(head.end), room));
-  if (!page) return page;
+  auto page = page_of(
+      answer.status, text_of(answer.page ? answer.page->newest : head.position_at(head.end), room));
+  const auto add = [&page](std::optional<decoded_entry> read) {
+    if (!read) page = failure{"unavailable", "this node cannot read an entry of the room"};
+    if (page) page->entries.push_back(std::move(read->entry));
+  };
   std::uint64_t offset = answer.last - entries.size();
-  for (const auto& one : entries) {
-    auto read = decode_entry(one, text_of(head.position_at(++offset), room));
-    if (!read) return failure{"unavailable", "this node cannot read an entry of the room"};
-    page->entries.push_back(std::move(read->entry));
-  }
+  for (const auto& one : entries) add(decode_entry(one, room, head.position_at(++offset)));
+  if (answer.page == nullptr) return page;
+  for (const auto& one : answer.page->rows)
+    add(decode_entry(room_history::entry_of(one), room, room_history::position_of(one.id),
+                     room_history::position_of(one.replaces)));
   return page;
 }
 

@@ -18,10 +18,12 @@ struct decoded_entry {
 };
 
 /// Empty if the content is no valid event.
-[[nodiscard]] std::optional<decoded_entry> decode_entry(const room_history::entry& stored,
-                                                        std::string position);
-/// Empty if the status is no failure.
-[[nodiscard]] std::optional<failure> failure_of(room_history::reply_status status);
+[[nodiscard]] std::optional<decoded_entry> decode_entry(
+    const room_history::entry& stored, std::string_view room, const room_history::position& at,
+    const room_history::position& replaces = {});
+/// Empty if the status is no failure. `cause` is that of a store.
+[[nodiscard]] std::optional<failure> failure_of(room_history::reply_status status,
+                                                const char* cause = nullptr);
 /// A page without entries.
 [[nodiscard]] outcome<history_page> page_of(room_history::reply_status status,
                                             std::string position);

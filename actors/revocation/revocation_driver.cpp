@@ -33,8 +33,10 @@ void revocation_driver::close() {
   is_closed_ = true;
   const auto handlers = std::exchange(handlers_, {});  // They are destroyed without the lock.
   const auto calls = std::exchange(calls_, {});
+  const auto spread = std::exchange(spread_, {});
   const auto checks = std::exchange(checks_, {});
   lock.unlock();
+  for (const auto& one : spread) one.done(stopping_node());
   for (const auto& done : calls) done(stopping_node());
   for (const auto& one : checks) one.done();
   end_turns();
@@ -48,8 +50,8 @@ void revocation_driver::revoke(std::vector<std::string> keys, revocation::wall_t
   for (auto key = keys.begin(); key != keys.end() && !why; ++key) {
     if (is_closed_) {
       why = stopping_node();
-    } else if (!core_.takes_calls()) {
-      why = {"unavailable", "too many revocations wait for other nodes"};
+    } else if (!core_.takes_calls() || spread_.size() >= revocation::replica::calls_max) {
+      why = {"unavailable", "too many revocations wait for other nodes or the store"};
     } else if (!core_.revoke(std::move(*key), until, lanes_.now(), wall_microseconds(),
                              clocks_->read().agreed)) {
       why = {"too_many_revocations", fmt::format("the list of {} is full", kind.content)};
@@ -119,11 +121,28 @@ bool revocation_driver::merge(const std::vector<revocation::entry>& all) {
   });
 }
 
-std::vector<revocation::entry> revocation_driver::entries() const {
+void revocation_driver::set_store(std::shared_ptr<store_service> store, std::size_t users_max) {
+  const std::lock_guard lock(mutex_);
+  store_ = std::move(store);
+  sync_.emplace(*this, users_max);
+  sync_at_ = {};
+  core_.expect_stored_list();
+  set_saved();
+}
+
+void revocation_driver::set_has_stored_list() {
+  const std::lock_guard lock(mutex_);
+  core_.set_has_stored_list();
+  request_turn();
+}
+
+std::vector<revocation::entry> revocation_driver::entries(
+    const revocation::entry_table::digest_list* known) const {
   std::vector<revocation::entry> all;
   for (std::size_t i = 0; i < revocation::entry_table::bucket_count; ++i) {
     const std::lock_guard lock(mutex_);
-    core_.table().append_bucket(i, all);
+    if (known == nullptr || known->at(i) != core_.table().digests().at(i))
+      core_.table().append_bucket(i, all);
   }
   return all;
 }
@@ -145,7 +164,7 @@ std::optional<node::leftover> revocation_driver::left_over() const {
 
 bool revocation_driver::has_left() const {
   const std::lock_guard lock(mutex_);
-  return core_.may_leave();
+  return core_.may_leave() && spread_.empty();
 }
 
 void revocation_driver::run_on_first_lane(callbacks all) {
@@ -158,6 +177,37 @@ void revocation_driver::run_on_first_lane(callbacks all) {
 
 // -- the service lane -----------------------------------------------------------------------------
 
+void revocation_driver::answer_spread(std::size_t count, std::optional<storage::fault> failed,
+                                      callbacks& into) {
+  for (; count != 0; --count, spread_.pop_front()) {
+    into.emplace_back([this, one = std::move(spread_.front()), failed] {
+      if (!failed) return one.done(members_.missing_names(one.missing));
+      one.done(failure{"unavailable",
+                       fmt::format("{}; the revocation is applied, but may not survive a restart",
+                                   storage::text_of(*failed))});
+    });
+  }
+}
+
+// Peers may extend an entry before they confirm it, so the commit follows their confirmations.
+void revocation_driver::begin_sync() {
+  static constexpr milliseconds interval{2000};
+  static constexpr milliseconds retry_pause{250};
+  sync_at_ = time_point::max();
+  store_->run(
+      [this](storage::session& in) { sync_->run(in, store_->sessions.status().lost_sessions); },
+      [this, self = shared_from_this(),
+       count = spread_.size()](std::optional<storage::fault> failed) {
+        const std::lock_guard lock(mutex_);
+        if (is_closed_) return;
+        callbacks due;
+        answer_spread(count, failed, due);
+        run_on_first_lane(std::move(due));
+        sync_at_ = service_lane().now() + (failed ? retry_pause : interval);
+        request_turn();
+      });
+}
+
 time_point revocation_driver::turn(time_point now) {
   std::unique_lock lock(mutex_);
   if (is_closed_) return time_point::max();
@@ -169,11 +219,11 @@ time_point revocation_driver::turn(time_point now) {
     });
   }
   for (auto& missing : todo.ended_calls) {
-    due.emplace_back([this, done = std::move(calls_.front()), missing = std::move(missing)] {
-      done(members_.missing_names(missing));
-    });
+    spread_.push_back({std::move(calls_.front()), std::move(missing)});
     calls_.pop_front();
   }
+  if (store_ == nullptr) answer_spread(spread_.size(), std::nullopt, due);
+  if (sync_at_ != time_point::max() && (now >= sync_at_ || !spread_.empty())) begin_sync();
   for (; !checks_.empty() && (core_.is_current() || checks_.front().until <= now);
        checks_.pop_front()) {
     due.push_back(std::move(checks_.front().done));
@@ -183,7 +233,7 @@ time_point revocation_driver::turn(time_point now) {
   lock.unlock();
   run_on_first_lane(std::move(due));
   for (const auto& [to, message] : todo.messages) send(to, encode(message));
-  return wake;
+  return std::min(wake, sync_at_);
 }
 
 void revocation_driver::on_roster(const cluster::roster& members) {

@@ -6,6 +6,8 @@
 #pragma once
 
 #include "actors/revocation/clock_service.hpp"
+#include "actors/revocation/revocation_sync.hpp"
+#include "actors/store/store_service.hpp"
 #include "gossamer/errc.hpp"
 #include "runtime/node/service_driver.hpp"
 #include "runtime/revocation/replica.hpp"
@@ -62,15 +64,24 @@ class revocation_driver final : public node::service_driver {
 
   /// A file keeps the list, so a stop loses nothing. Call it before `start`.
   void set_saved() { is_saved_ = true; }
+  /// Calls are then answered after their commit. Call it before `start`.
+  void set_store(std::shared_ptr<store_service> store, std::size_t users_max);
 
-  // These are for the file, and never hold the mutex for long.
+  // These are for the file and the store, and never hold the mutex for long.
   /// False if the list has had to drop a revoked user at its bound.
   [[nodiscard]] bool merge(const std::vector<revocation::entry>& all);
-  [[nodiscard]] std::vector<revocation::entry> entries() const;
+  void set_has_stored_list();
+  /// With `known`, only those of the buckets whose digests differ from these.
+  [[nodiscard]] std::vector<revocation::entry> entries(
+      const revocation::entry_table::digest_list* known = nullptr) const;
   [[nodiscard]] revocation::entry_table::digest_list digests() const;
 
  private:
   using callbacks = std::vector<std::function<void()>>;
+  struct spread_call {
+    call_handler done;
+    std::vector<node_id> missing;
+  };
   struct waiting_check {
     time_point until;
     std::function<void()> done;
@@ -80,6 +91,9 @@ class revocation_driver final : public node::service_driver {
 
   // Run on: the service lane.
   time_point turn(time_point now) override;
+  /// Call these two with the mutex.
+  void begin_sync();
+  void answer_spread(std::size_t count, std::optional<storage::fault> failed, callbacks& into);
   void on_roster(const cluster::roster& now) override;
   void on_message(const node_id& from, bytes message) override;
   void on_lost(const node_id& who) override;
@@ -93,11 +107,15 @@ class revocation_driver final : public node::service_driver {
   const std::shared_ptr<const clock_service> clocks_;
   lane_group& lanes_;  // only until `close`
   bool is_saved_ = false;
-  bool others_stay_ = false;  // only on the service lane
+  bool others_stay_ = false;              // only on the service lane
+  std::shared_ptr<store_service> store_;  // may be null
+  std::optional<revocation_sync> sync_;
+  time_point sync_at_ = time_point::max();  // It is also this while a sync is under way.
 
   mutable std::mutex mutex_;
   revocation::replica core_;
   std::deque<call_handler> calls_;
+  std::deque<spread_call> spread_;  // They wait for their commit.
   std::deque<waiting_check> checks_;
   std::vector<user_handler> handlers_;
   bool is_closed_ = false;

@@ -6,6 +6,9 @@ if(NOT GOSSAMER_PROGRAM)
 endif()
 find_package(CLI11 REQUIRED)
 find_package(tomlplusplus REQUIRED)
+if(NOT TARGET gossamer_store)
+  message(FATAL_ERROR "The program needs SQLite and libpq (libsqlite3-dev, libpq-dev): deploy/install-deps.sh brings them")
+endif()
 
 add_subdirectory(backend)
 
@@ -16,11 +19,11 @@ add_library(gossamer_config STATIC
   cli/arguments.cpp cli/compat_check.cpp cli/compat_node.cpp cli/compat_table.cpp cli/doctor.cpp cli/help.cpp cli/node_commands.cpp
   cli/rebalance_command.cpp cli/rebalance_plan.cpp
   config/config.cpp config/config_backend.cpp config/config_names.cpp config/config_options.cpp
-  config/option_topics.cpp config/program_log.cpp
+  config/option_topics.cpp config/program_log.cpp config/secret_files.cpp
   supervisor/fleet.cpp supervisor/launch_plan.cpp supervisor/launch_settings.cpp
   supervisor/screen.cpp supervisor/supervisor.cpp
   cli/bench_command.cpp cli/bench_options.cpp cli/cluster_command.cpp cli/command_line.cpp cli/emit_command.cpp)
-target_link_libraries(gossamer_config PUBLIC gossamer_backend
+target_link_libraries(gossamer_config PUBLIC gossamer_backend gossamer_store
   PRIVATE gossamer_bench gossamer_redis_emitter CLI11::CLI11 tomlplusplus::tomlplusplus)
 
 add_subdirectory(bridge)

@@ -24,16 +24,18 @@
 #include "gateway/program/cli/node_commands.hpp"
 #include "gateway/program/config/config.hpp"
 #include "gateway/program/config/program_log.hpp"
+#include "gateway/program/config/secret_files.hpp"
 #include "gateway/server/environment.hpp"
 #include "gateway/server/launched.hpp"
 #include "gossamer/cluster.hpp"
 #include "gossamer/parser.hpp"
 #include "gossamer/server.hpp"
-#include "runtime/base/plain_text.hpp"
-#include "runtime/base/small_file.hpp"
+#include "gossamer/store.hpp"
+#include "runtime/store/database.hpp"
 #include "runtime/sync/line_output.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -42,6 +44,7 @@
 #include <optional>
 #include <stdexcept>
 #include <string>
+#include <unistd.h>
 #include <vector>
 
 namespace {
@@ -121,23 +124,23 @@ std::optional<std::string> listen_ops(const config::effective_settings& effectiv
   return std::nullopt;
 }
 
-std::string admin_password_in(const std::string& file) {
-  try {
-    std::string password(gossamer::stripped(gossamer::read_text_file(file)));
-    if (password.size() < 8 || password.find('\n') != std::string::npos)
-      throw std::runtime_error("must have one line of at least 8 bytes");
-    return password;
-  } catch (const std::runtime_error& failed) {
-    throw std::invalid_argument(fmt::format("admin_ui_password_file {}: {}", file, failed.what()));
-  }
+std::atomic<bool> has_other_store{false};
+
+std::shared_ptr<gossamer::detail::database> store_of(const config::settings& from) {
+  if (!from.has_store()) return nullptr;
+  auto opened = gossamer::open_store(config::store_url_of(from));
+  opened->on_other_store = [] {
+    has_other_store = true;
+    ::kill(::getpid(), SIGTERM);
+  };
+  return opened;
 }
 
 void serve_admin_ui(const config::settings& from, gossamer::server& io,
                     const std::optional<gossamer::backend::application>& backend,
                     const gossamer::logger& log) {
   gossamer::admin_ui_options how = from.admin_ui;
-  if (!from.admin_ui_password_file.empty())
-    how.password = admin_password_in(from.admin_ui_password_file);
+  how.password = config::admin_password_of(from);
   if (how.password.empty() && (how.write || how.events_max != 0 || !from.admin_ui_listen.empty()))
     log.warn("the Admin UI is off, because admin_ui_password is not set");
   if (how.password.empty()) return;
@@ -178,6 +181,7 @@ int serve(const config::effective_settings& effective, const gossamer::logger& l
   const auto& from = effective.values();
   gossamer::detail::raise_fd_limit(log);
   auto how = server_options(from, log);
+  how.store = store_of(from);
   std::optional<int> passed;  // a socket from systemd or `gossamer cluster`
   gossamer::detail::take_over(how.notify, passed);
   gossamer::server io(how);
@@ -223,6 +227,7 @@ int serve(const config::effective_settings& effective, const gossamer::logger& l
   const auto stopped = io.stop();
   if (backend) backend->finish();
   log.info("stopped clean={}", stopped.clean);
+  if (has_other_store) leave_at_once(bad_configuration);
   if (!stopped.clean) leave_at_once(stopped.lost.empty() ? 0 : lost_copies);
   return 0;
 }

@@ -1,6 +1,6 @@
 #include "gateway/routing/disk_files.hpp"
 
-#include "actors/blocking_pool.hpp"
+#include "actors/handlers/blocking_pool.hpp"
 #include "gateway/http/static_files.hpp"
 #include "runtime/base/time.hpp"
 #include "runtime/lanes/lane.hpp"

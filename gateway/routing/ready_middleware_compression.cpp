@@ -1,4 +1,4 @@
-#include "actors/blocking_pool.hpp"
+#include "actors/handlers/blocking_pool.hpp"
 #include "gateway/http/compression.hpp"
 #include "gateway/routing/dispatch.hpp"
 #include "gossamer/http/ready_middleware.hpp"

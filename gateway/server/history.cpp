@@ -11,12 +11,26 @@
 namespace gossamer {
 namespace {
 
-const char* fault_of_history(const history_options& how) {
+const char* fault_of_retention(std::size_t size, milliseconds age, bool has_store) {
+  constexpr std::chrono::days year{366};
+  if (has_store ? size > 1'000'000'000'000 : size == 0 || size > 10'000)
+    return "size must be 1 to 10000, or with a store 0 to 10^12";
+  if (age.count() < (has_store ? 0 : 1) || age > year * (has_store ? 100 : 1))
+    return "age must be from 1 ms to a year, or with a store from 0 to 100 years";
+  return nullptr;
+}
+
+const char* fault_of_history(const history_options& how, bool has_store) {
   if (how.rooms.empty() || !std::ranges::all_of(how.rooms, is_room_pattern))
     return "rooms must be names, or prefixes as chat:*";
-  if (how.size == 0 || how.size > 10'000) return "size must be 1 to 10000";
-  if (how.age.count() <= 0 || how.age > std::chrono::days(366))
-    return "age must be from 1 ms to a year";
+  if (const char* const wrong = fault_of_retention(how.size, how.age, has_store)) return wrong;
+  for (const history_rule& one : how.rules) {
+    if (const char* const wrong =
+            fault_of_retention(one.size.value_or(how.size), one.age.value_or(how.age), has_store))
+      return wrong;
+    if (std::ranges::count(how.rules, one.rooms, &history_rule::rooms) != 1)
+      return "two rules must not have the same pattern";
+  }
   if (how.entry_bytes_max == 0 || how.entry_bytes_max > std::size_t{1} << 20U)
     return "entry_bytes_max must be 1 to 1048576";
   if (how.bytes_max < how.entry_bytes_max) return "bytes_max must be at least entry_bytes_max";
@@ -27,7 +41,8 @@ const char* fault_of_history(const history_options& how) {
 }  // namespace
 
 history::history(server& io, history_options how) {
-  if (const char* const wrong = fault_of_history(how))
+  for (const history_rule& one : how.rules) how.rooms.push_back(one.rooms);
+  if (const char* const wrong = fault_of_history(how, io.has_store()))
     throw std::invalid_argument(std::string("gossamer: history: ") + wrong);
   const detail::nsp_ref in = io.of(how.nsp).ref();
   driver_ = io.parts_->registry.add_history(in, std::move(how), *io.parts_->metrics);

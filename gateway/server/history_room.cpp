@@ -6,6 +6,7 @@
 #include "gossamer/history.hpp"
 #include "gossamer/waiting.hpp"
 #include "runtime/directory/key.hpp"
+#include "runtime/history/stored_page.hpp"
 
 #include <fmt/format.h>
 #include <mutex>
@@ -37,9 +38,13 @@ task<outcome<history_receipt>> write_log(detail::history_driver& driver,
   if (has_key && what.added.digest == 0) what.added.digest = nonzero_hash("");
   auto result = std::make_shared<early_result<history_receipt>>();
   auto done = [result, has_key, room = what.room](const room_history::reply& answer) {
-    if (const auto failed = detail::failure_of(answer.status)) return result->set(*failed);
-    result->set(history_receipt{text_of(answer.found.head.position_at(answer.last), room),
-                                answer.found.entries.at(0).number,
+    if (const auto failed = detail::failure_of(answer.status, answer.cause))
+      return result->set(*failed);
+    const storage::log_row* const row = answer.page ? &answer.page->rows.front() : nullptr;
+    result->set(history_receipt{text_of(row != nullptr ? room_history::position_of(row->id)
+                                                       : answer.found.head.position_at(answer.last),
+                                        room),
+                                row != nullptr ? row->number : answer.found.entries.at(0).number,
                                 has_key && answer.status == room_history::reply_status::repeated});
   };
   driver.call(std::move(what), std::move(done));
@@ -93,9 +98,20 @@ history_room history_room::number_from(std::uint64_t least) const {
   return changed;
 }
 
+history_room history_room::replaces(std::string_view position) const {
+  history_room changed = *this;
+  changed.replaces_ = position;
+  return changed;
+}
+
 std::optional<failure> history_room::check(std::optional<std::string_view> position) const {
   if (!detail::has_history(driver_->options(), room_))
     return failure{"no_history", "this room has no history"};
+  if (driver_->has_store && room_.size() > storage::name_bytes_max)
+    return failure{"no_history", "the store takes names of at most 1024 bytes"};
+  if (replaces_ && !driver_->has_store)
+    return failure{"needs_store", "only a store can find or replace a single entry"};
+  if (!position) position = replaces_;
   if (!position) return std::nullopt;
   const auto read = room_history::read_position(*position, room_);
   const auto* const fault = std::get_if<room_history::position_fault>(&read);
@@ -120,10 +136,16 @@ task<outcome<history_receipt>> history_room::append(std::string_view event,
          "the event's name is reserved or too long, or its arguments are nested too deeply"});
   room_history::stored_event stored{image.json, std::move(image.attachments), {}};
   // A client may repeat its request on another socket, so `except` is no part of the digest.
-  const std::uint64_t digest = key_hash_ == 0 ? 0 : nonzero_hash(encode(stored).view());
+  const std::uint64_t digest =
+      key_hash_ == 0 ? 0 : nonzero_hash(replaces_.value_or("").append(encode(stored).view()));
   stored.except = except_;
+  const auto replaced = replaces_ ? checked_position(*replaces_, room_) : room_history::position();
+  if (replaces_ && replaced.offset == 0)
+    return refused_call<history_receipt>(
+        *detail::failure_of(room_history::reply_status::not_found));
   return write_log(
-      *driver_, {history_op::append, room_, {0, key_hash_, digest, number_min_, encode(stored)}});
+      *driver_,
+      {history_op::append, room_, {0, key_hash_, digest, number_min_, encode(stored)}, replaced});
 }
 
 task<outcome<history_receipt>> history_room::forget() const {
@@ -139,6 +161,11 @@ task<outcome<history_receipt>> history_room::receipt() const {
 task<outcome<history_page>> history_room::last(std::size_t count) const {
   if (auto wrong = check()) return refused_call<history_page>(*wrong);
   return read_log(*driver_, {.op = history_op::read_last, .room = room_, .count = count});
+}
+
+task<outcome<history_page>> history_room::at(std::string_view position) const {
+  if (auto wrong = replaces(position).check()) return refused_call<history_page>(*wrong);
+  return read_log(*driver_, {history_op::read_at, room_, {}, checked_position(position, room_), 1});
 }
 
 task<outcome<history_page>> history_room::since(std::string_view position,

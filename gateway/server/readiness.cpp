@@ -36,6 +36,7 @@ std::string readiness::own_obstacle() const {
     if (!view->yields_to.empty()) return "the node has no link to " + view->yields_to;
   }
   if (!cluster_.has_joined()) return "the node looks for others";
+  if (const char* const reason = store_obstacle_()) return reason;
   if (bridge_ != nullptr && !bridge_->counters().has_tried) return "the server connects to Redis";
   return {};
 }

@@ -23,11 +23,12 @@ class readiness {
   /// `bridge` is null without Redis. Its owner may set it until the server's constructor returns.
   readiness(lane_group& lanes, const cluster_side& cluster,
             const std::shared_ptr<redis::bridged_adapter>& bridge,
-            std::function<std::size_t()> awaited_count)
+            std::function<std::size_t()> awaited_count, std::function<const char*()> store_obstacle)
       : lanes_(lanes),
         cluster_(cluster),
         bridge_(bridge),
-        awaited_count_(std::move(awaited_count)) {}
+        awaited_count_(std::move(awaited_count)),
+        store_obstacle_(std::move(store_obstacle)) {}
 
   /// A port for clients is open.
   void mark_serving() { serves_ = true; }
@@ -63,6 +64,7 @@ class readiness {
   const cluster_side& cluster_;
   const std::shared_ptr<redis::bridged_adapter>& bridge_;
   const std::function<std::size_t()> awaited_count_;  // See `service_driver`.
+  const std::function<const char*()> store_obstacle_;
   mutable std::atomic<bool> was_ready_{false};
   std::atomic<bool> will_drain_{false};
   std::atomic<bool> draining_{false};

@@ -177,6 +177,10 @@ server_counts server::counts() const {
   return sum;
 }
 
+bool server::has_store() const {
+  return parts_->settings.store != nullptr;
+}
+
 cluster_handle server::cluster() const {
   return cluster_handle(parts_->cluster);
 }

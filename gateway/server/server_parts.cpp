@@ -7,6 +7,7 @@
 #include "gateway/http/static_files.hpp"
 #include "gateway/ops/routes.hpp"
 #include "gateway/server/option_table.hpp"
+#include "gateway/server/signal_wakes.hpp"
 #include "runtime/base/random.hpp"
 #include "runtime/lanes/cgroup.hpp"
 #include "runtime/lanes/lane.hpp"
@@ -171,7 +172,10 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given)
     };
   }
   add_engine(how, core.sessions());
-  registry.watch_clocks();  // This comes last, because only a stop ends the service.
+  // These come last, because only a stop ends a service.
+  registry.watch_clocks();
+  if (settings.store != nullptr)
+    registry.open_store(settings, *metrics, [this] { detail::wake(wake_fd); });
 }
 
 // Delayed calls end before the engines do.

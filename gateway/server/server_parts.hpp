@@ -9,7 +9,7 @@
 // server (`clear_lane`), and the rest is destroyed after that.
 #pragma once
 
-#include "actors/blocking_pool.hpp"
+#include "actors/handlers/blocking_pool.hpp"
 #include "actors/runtime_side.hpp"
 #include "actors/socketio_server.hpp"
 #include "gateway/cluster/cluster_side.hpp"
@@ -102,7 +102,8 @@ struct server::parts {
   // a lane may still call them after an unclean stop.
   detail::lifetime_gate gate;
   detail::readiness ready{runtime->lanes(), *cluster, bridge,
-                          [this] { return registry.awaited_count(); }};
+                          [this] { return registry.awaited_count(); },
+                          [this] { return registry.store_obstacle(); }};
   detail::shared_port port_share{core.table(), *cluster};
   detail::state_registry registry{
       core.table(), *cluster, ready, blocking, settings.cluster.handover_time, settings.log};

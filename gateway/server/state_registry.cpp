@@ -1,11 +1,15 @@
 #include "gateway/server/state_registry.hpp"
 
 #include "actors/entities/entity_driver.hpp"
+#include "actors/history/copied_history.hpp"
+#include "actors/history/stored_history.hpp"
 #include "actors/presence/presence_driver.hpp"
 #include "actors/recovery/recovery.hpp"
 #include "actors/revocation/clock_service.hpp"
 #include "actors/revocation/revocation_file.hpp"
+#include "actors/store/entity_hooks.hpp"
 #include "gateway/ops/history_metrics.hpp"
+#include "gateway/ops/store_metrics.hpp"
 
 #include <algorithm>
 #include <future>
@@ -54,9 +58,11 @@ std::shared_ptr<entity_driver> state_registry::add_entities(entity_definition ty
   if (all_of_kind<entity_driver>().size() >= entity_types_max) {
     throw std::invalid_argument("gossamer: a server has at most 1024 types of entities");
   }
+  if (type.limits.uses_store) add_store_hooks(type, store_);
+  blocking_pool& pool = type.limits.uses_store ? store_->entity_pool : blocking_;
   auto made = std::make_shared<entity_driver>(
       std::move(type), table_.lanes(), cluster_.services(),
-      [this](std::function<void()> what) { return blocking_.run(std::move(what)); });
+      [&pool](std::function<void()> what) { return pool.run(std::move(what)); });
   made->start();
   services_.push_back(made);
   return made;
@@ -96,6 +102,19 @@ void state_registry::watch_clocks() {
   services_.push_back(clocks_);
 }
 
+void state_registry::open_store(const options& settings, ops::metrics& shown_in,
+                                std::function<void()> stop_server) {
+  store_ = std::make_shared<store_service>(settings.store, table_.lanes(), cluster_.services(),
+                                           settings.blocking_threads, log_, std::move(stop_server));
+  store_->start();
+  services_.push_back(store_);
+  shown_in.add(store_metrics(store_));
+}
+
+const char* state_registry::store_obstacle() const {
+  return store_ == nullptr ? nullptr : store_->obstacle();
+}
+
 duration state_registry::clock_skew() const {
   return clocks_->read().skew;
 }
@@ -114,6 +133,7 @@ std::shared_ptr<revocation_driver> state_registry::add_revocations(
                                           std::bind_front(missing_names, std::move(members))};
   auto made = std::make_shared<revocation_driver>(kind, users_max, table_.lanes(),
                                                   cluster_.services(), std::move(source), clocks_);
+  if (store_ != nullptr) made->set_store(store_, users_max);
   if (!state_dir.empty()) {
     files_.push_back(std::make_shared<revocation_file>(state_dir, made, log_));
     made->set_saved();
@@ -131,7 +151,13 @@ std::shared_ptr<history_driver> state_registry::add_history(const nsp_ref& in, h
   if (in.core->observer != nullptr)
     throw std::logic_error("gossamer: history: a namespace has only one");
   how.nsp = in.core->name();
-  auto made = std::make_shared<history_driver>(std::move(how), table_.lanes(), cluster_.services());
+  std::shared_ptr<history_driver> made;
+  if (store_ != nullptr) {
+    made = std::make_shared<stored_history>(std::move(how), store_, table_.lanes(),
+                                            cluster_.services());
+  } else {
+    made = std::make_shared<copied_history>(std::move(how), table_.lanes(), cluster_.services());
+  }
   made->start();
   in.core->observer = made.get();
   services_.push_back(made);

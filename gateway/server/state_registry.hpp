@@ -6,7 +6,7 @@
 // Limits: 1024 entity types and 1024 presences. Neither can be added once the server drains.
 #pragma once
 
-#include "actors/blocking_pool.hpp"
+#include "actors/handlers/blocking_pool.hpp"
 #include "actors/table/server_core.hpp"
 #include "gateway/cluster/cluster_side.hpp"
 #include "gateway/ops/metrics.hpp"
@@ -29,6 +29,7 @@ struct entity_definition;
 class entity_driver;
 class clock_service;
 class revocation_file;
+class store_service;
 
 class state_registry {
  public:
@@ -49,6 +50,10 @@ class state_registry {
                                                               const presence_options& how);
   /// Call it once, when the server has its node, and before the other functions.
   void watch_clocks();
+  /// The same, if the options have a store. See `store_service`.
+  void open_store(const options& settings, ops::metrics& shown_in,
+                  std::function<void()> stop_server);
+  [[nodiscard]] const char* store_obstacle() const;
   /// How far the member that differs most is ahead of this node.
   [[nodiscard]] duration clock_skew() const;
   /// Errors: as the constructor of `revocations`.
@@ -85,7 +90,8 @@ class state_registry {
   blocking_pool& blocking_;
   const milliseconds handover_time_;
   const logger& log_;
-  mutable std::mutex mutex_;  // guards the members below
+  std::shared_ptr<store_service> store_;  // constant once the server is made
+  mutable std::mutex mutex_;              // guards the members below
   service_list services_;
   std::shared_ptr<clock_service> clocks_;
   std::vector<nsp_ref> observed_;  // by the histories

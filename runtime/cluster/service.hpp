@@ -50,6 +50,7 @@ struct roster {
     std::uint64_t missed_removal = 0;
     std::optional<node_tag> tag{};  // in the ids that it makes
     failure_domain domain{};
+    bool has_original = false;  // See `service::variant_suffix`.
     [[nodiscard]] bool serves() const { return state >= service_state::present; }
     bool operator==(const peer&) const = default;
   };
@@ -107,6 +108,9 @@ class service {
   /// True if its messages may wait for a round, which suits a service that talks to all nodes. See
   /// round_pacer.hpp.
   [[nodiscard]] virtual bool is_paced() const { return false; }
+  /// If not empty, this service replaces the one whose name lacks this suffix. The roster then
+  /// shows which peers have that original.
+  [[nodiscard]] virtual std::string_view variant_suffix() const { return {}; }
 };
 
 /// Connects the services of one server with those of the same name on other nodes. Calls take
@@ -121,6 +125,9 @@ class service_channel {
   virtual void set_leaving(std::string_view name) = 0;
   /// Does nothing if `to` is no other member. `message` has at most `service_bytes_max` bytes.
   virtual void send(std::string_view name, const node_id& to, bytes message) = 0;
+  /// The members that may have sockets in the room. Runs on: the service lane.
+  [[nodiscard]] virtual std::vector<node_id> nodes_with(std::string_view nsp,
+                                                        std::string_view room) = 0;
   /// Converts a time of that member's steady clock to this node's. The result is empty if the time
   /// or the clock is unknown. Runs on: the service lane.
   [[nodiscard]] virtual time_point to_local(const node_id& of, time_point remote) const = 0;

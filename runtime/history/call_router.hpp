@@ -18,9 +18,6 @@
 
 namespace gossamer::room_history {
 
-/// It must not call the router.
-using reply_handler = std::function<void(reply)>;
-
 class call_router {
  public:
   static constexpr seconds timeout{15};

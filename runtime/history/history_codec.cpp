@@ -86,6 +86,7 @@ void fields(Io& io, progress& m) {
 template <class Io>
 void fields(Io& io, shared_limits& m) {
   io(m.size, m.age, m.bytes_max, m.copies);
+  wire::later_fields(io, m.rules);
 }
 
 std::size_t push::cost_bytes() const {

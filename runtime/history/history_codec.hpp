@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -25,6 +26,10 @@ enum class operation : std::uint8_t {
   read_since,
   read_before,
   fetch,  // reads for a lane, which then watches the room
+  // Only a store has the rest, so no node sends them.
+  read_at,
+  resume,    // fetches for readers that have had the entries up to `at`
+  catch_up,  // does the same without delay, because they have just had an entry or missed one
 };
 
 struct request {
@@ -33,7 +38,9 @@ struct request {
   operation op = operation::append;
   std::string room{};
   entry added{};
-  // A fetch gets the entries after `at.offset`, the last `count`, and those since `from_time`.
+  // A fetch gets the entries after `at.offset`, the last `count`, and those since `from_time`. With
+  // a store it has only one of these, and an append replaces the entry `at`, unless its offset is
+  // 0.
   position at{};
   std::uint64_t count = 0;
   wall_time from_time = 0;
@@ -57,7 +64,10 @@ enum class reply_status : std::uint8_t {
   overloaded,
   unavailable,
   outcome_unknown,
+  already_replaced,
 };
+
+struct stored_page;
 
 struct reply {
   reply_status status = reply_status::ok;
@@ -66,7 +76,13 @@ struct reply {
   wall_time lag = 0;       // The owner's clock is at least so far behind `asked_at`.
   std::uint64_t number = 0;
   shard_index shard = 0;
+  // With a store, a reply stays in its node, and has these in place of `found`.
+  std::shared_ptr<const stored_page> page{};
+  const char* cause = nullptr;  // of a failure; a constant text
 };
+
+/// It must not call what has taken the request.
+using reply_handler = std::function<void(reply)>;
 
 /// The newest entry of a room, for the lanes that watch it.
 struct push {
@@ -106,6 +122,7 @@ struct shared_limits {
   wall_time age = 0;
   std::uint64_t bytes_max = 0;
   std::uint64_t copies = 0;
+  std::uint64_t rules = 0;  // a digest
   bool operator==(const shared_limits&) const = default;
 };
 

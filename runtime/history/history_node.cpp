@@ -11,7 +11,7 @@ history_node::history_node(history_node::driver& owner, const log_limits& limits
                            std::uint64_t seed)
     : driver_(owner),
       random_(seed),
-      limits_{limits.size, limits.age, limits.bytes_max, limits.copies},
+      limits_{limits.size, limits.age, limits.bytes_max, limits.copies, limits.digest_of_rules()},
       store_(limits, random_),
       copies_(*this, store_, random_, limits.copies),
       server_(copies_, store_, limits, std::bind_front(&history_node::transmit, this)),

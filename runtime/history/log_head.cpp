@@ -19,6 +19,19 @@ std::uint64_t last_of_epoch(const log_head& in, std::size_t index) {
 
 }  // namespace
 
+wall_time log_limits::longest_age() const {
+  wall_time longest = age;
+  for (const retention_rule& one : rules) longest = std::max(longest, one.kept.age);
+  return longest;
+}
+
+std::uint64_t log_limits::digest_of_rules() const {
+  std::uint64_t digest = 0;
+  for (const auto& [pattern, kept] : rules)
+    digest += directory::siphash({}, fmt::format("{} {} {}", kept.size, kept.age, pattern));
+  return digest;
+}
+
 std::string text_of(const position& at, std::string_view room) {
   return position_text(at, directory::siphash({}, room) >> 32U);
 }

@@ -8,6 +8,7 @@
 
 #include "gossamer/bytes.hpp"
 #include "runtime/base/time.hpp"
+#include "runtime/history/retention.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -38,6 +39,15 @@ struct log_limits {
   std::size_t copies = 2;
   /// A fetch ends after so much content, so that a large replay does not hold up a link.
   std::size_t fetch_bytes = std::size_t{256} << 10U;
+  std::vector<retention_rule> rules{};  // They replace `size` and `age` for their rooms.
+
+  [[nodiscard]] retention of(std::string_view room) const {
+    const retention_rule* const rule = rule_for(rules, room);
+    return rule == nullptr ? retention{size, age} : rule->kept;
+  }
+  [[nodiscard]] wall_time longest_age() const;
+  /// 0 without rules. Their order does not count.
+  [[nodiscard]] std::uint64_t digest_of_rules() const;
 };
 
 /// With the offset 0, `epoch` is a time up to which the room had no entry. So an empty room needs

@@ -64,7 +64,8 @@ reply log_server::read(shard_index shard, const request& m) {
   complete(shard, head);
   const bool is_known = m.op == operation::read_last || head.has(m.at);
   auto status = is_known ? reply_status::ok : reply_status::unknown_position;
-  std::uint64_t after = head.before_last(limits_.size);
+  const std::uint64_t size = limits_.of(m.room).size;
+  std::uint64_t after = head.before_last(size);
   std::uint64_t last = head.end;
   if (m.op == operation::read_since) {
     if (is_known && (m.at.offset < after || head.precedes_gap(m.at.offset)))
@@ -76,7 +77,7 @@ reply log_server::read(shard_index shard, const request& m) {
     const std::uint64_t wanted = std::max(head.base, last - std::min(last, m.count));
     if (m.op == operation::read_before && wanted < std::min(after, last))
       status = reply_status::entries_removed;
-    if (is_known && head.spans_gap(last, std::min<std::uint64_t>(m.count, limits_.size)))
+    if (is_known && head.spans_gap(last, std::min<std::uint64_t>(m.count, size)))
       status = reply_status::entries_removed;
     after = std::max(after, wanted);
   }

@@ -18,7 +18,8 @@ log_store::record* log_store::look_up(shard_index shard, std::string_view room) 
   const log_head& head = found->second.log.head();
   if (head.time > times.evicted) return &found->second;
   // Another copy has evicted the logs of that time, and may have had more of this one.
-  if (!has_expired(head.time)) counts_.evicted += head.end - head.before_last(limits_.size);
+  if (!has_expired(found->second, head.time))
+    counts_.evicted += head.end - head.before_last(found->second.kept.size);
   erase(rooms, found);
   return nullptr;
 }
@@ -28,6 +29,7 @@ log_store::record& log_store::obtain(shard_index shard, std::string_view room) {
   auto& [name, made] = *shards_[shard].rooms.try_emplace(std::string(room)).first;
   made.log = empty_log(shard);
   made.room = &name;
+  made.kept = limits_.of(room);
   made.shard = shard;
   ++counts_.rooms;
   return made;
@@ -45,7 +47,7 @@ room_log log_store::empty_log(shard_index shard) const {
 const room_log& log_store::find(shard_index shard, std::string_view room) {
   record* const found = look_up(shard, room);
   if (found == nullptr) return missing_ = empty_log(shard);
-  while (!found->log.empty() && has_expired(found->oldest)) drop_oldest_of(*found);
+  while (!found->log.empty() && has_expired(*found, found->oldest)) drop_oldest_of(*found);
   return found->log;
 }
 
@@ -62,12 +64,12 @@ log_slice log_store::append(shard_index shard, std::string_view room, entry adde
   log.append(std::move(added), epoch_id);
   // No reader has the entries that are not answered yet, so they do not count.
   const std::uint64_t surplus_end =
-      keeps_all ? 0 : head.before_last(limits_.size + head.end - head.answered);
+      keeps_all ? 0 : head.before_last(target.kept.size + head.end - head.answered);
   std::uint64_t first = head.first;
   while (first <= surplus_end && log.at(first).time + surplus_time <= newest) ++first;
   log.remove_before(first);
   while (log.content_bytes() > room_log::content_bytes_max && head.first < head.end) {
-    if (head.first > head.before_last(limits_.size)) ++counts_.evicted;
+    if (head.first > head.before_last(target.kept.size)) ++counts_.evicted;
     log.remove_before(head.first + 1);
   }
   log_slice news = log.slice(head.end - 1, head.end);
@@ -97,15 +99,18 @@ void log_store::account(record& changed) {
   }
   newest_ = std::max(newest_, log.head().time);
   changed.surplus.unlink();
-  if (log.head().first <= log.head().before_last(limits_.size)) with_surplus_.push_back(changed);
+  if (log.head().first <= log.head().before_last(changed.kept.size))
+    with_surplus_.push_back(changed);
   const wall_time oldest = log.empty() ? log.head().time : log.at(log.begin()).time;
   const auto size_class = static_cast<std::uint8_t>(
       log.empty() ? 0 : std::min<std::size_t>(std::bit_width(size), by_size_.size() - 1));
   if (changed.is_linked() && changed.oldest == oldest && changed.size_class == size_class) return;
   changed.unlink();
+  changed.expiry.unlink();
   changed.oldest = oldest;
   changed.size_class = size_class;
   by_size_.at(size_class).insert(changed);
+  if (!limits_.rules.empty() && !log.empty()) by_expiry_.insert(changed);
 }
 
 void log_store::erase(record_map& from, record_map::iterator which) {
@@ -121,7 +126,7 @@ void log_store::drop_oldest_of(record& one) {
     times.evicted = std::max(times.evicted, one.oldest);
     return erase(rooms, rooms.find(*one.room));
   }
-  if (!has_expired(one.oldest) && one.log.begin() > one.log.head().before_last(limits_.size))
+  if (!has_expired(one, one.oldest) && one.log.begin() > one.log.head().before_last(one.kept.size))
     ++counts_.evicted;
   one.log.drop_front();
   account(one);
@@ -142,6 +147,11 @@ log_store::record* log_store::oldest_with_entries() {
   return oldest;
 }
 
+log_store::record* log_store::next_expired() {
+  record* const first = by_expiry_.empty() ? oldest_with_entries() : &*by_expiry_.begin();
+  return first != nullptr && has_expired(*first, first->oldest) ? first : nullptr;
+}
+
 // A log without entries takes all older logs of its shard with it, so it can go only when it is the
 // oldest of all. If such logs fill half of the bound, the entries go by age until that is so.
 log_store::record& log_store::next_to_evict() {
@@ -150,7 +160,8 @@ log_store::record& log_store::next_to_evict() {
   if (oldest == nullptr ||
       (empty_log_bytes_ > limits_.bytes_max / 16 && *empty_logs.begin() < *oldest))
     return *empty_logs.begin();
-  if (empty_log_bytes_ > limits_.bytes_max / 2 || has_expired(oldest->oldest)) return *oldest;
+  if (record* const expired = next_expired()) return *expired;
+  if (empty_log_bytes_ > limits_.bytes_max / 2) return *oldest;
   for (std::size_t i = by_size_.size() - 1; i != 0; --i) {
     by_age& logs = by_size_.at(i);
     if (!logs.empty() && logs.begin()->oldest <= spared_after_) return *logs.begin();
@@ -169,15 +180,16 @@ bool log_store::sweep() {
   for (int step = 0; step < steps_max; ++step) {
     if (free_dropped()) continue;
     by_age& empty_logs = by_size_.front();
-    if (record* const oldest = oldest_with_entries();
-        oldest != nullptr && has_expired(oldest->oldest)) {
-      drop_oldest_of(*oldest);
-    } else if (!empty_logs.empty() && has_expired(empty_logs.begin()->oldest + empty_log_time)) {
+    if (record* const expired = next_expired()) {
+      drop_oldest_of(*expired);
+    } else if (!empty_logs.empty() &&
+               empty_logs.begin()->oldest + limits_.longest_age() + empty_log_time <=
+                   clocks_.wall) {
       drop_oldest_of(*empty_logs.begin());
     } else if (!with_surplus_.empty() &&
                with_surplus_.front().log.head().time + room_log::receipt_time <= clocks_.wall) {
       record& quiet = with_surplus_.front();
-      quiet.log.remove_before(quiet.log.head().before_last(limits_.size) + 1);
+      quiet.log.remove_before(quiet.log.head().before_last(quiet.kept.size) + 1);
       account(quiet);
     } else {
       return false;
@@ -267,7 +279,7 @@ void log_store::drop(shard_index shard) {
 
 bool log_store::has_lost(shard_index shard) const {
   const shard_times& times = times_of(shard);
-  return times.is_lost && times.began_at > now() - std::chrono::microseconds(limits_.age);
+  return times.is_lost && times.began_at > now() - std::chrono::microseconds(limits_.longest_age());
 }
 
 std::size_t log_store::item_count(shard_index shard) const {

@@ -83,9 +83,11 @@ class log_store final : public shards::shard_store {
   using unlinks_itself = boost::intrusive::link_mode<boost::intrusive::auto_unlink>;
   struct record : boost::intrusive::set_base_hook<unlinks_itself> {
     boost::intrusive::list_member_hook<unlinks_itself> surplus;
+    boost::intrusive::set_member_hook<unlinks_itself> expiry;
     room_log log;
     const std::string* room = nullptr;
     wall_time oldest = 0;
+    retention kept;
     std::size_t size_bytes = 0;
     shard_index shard = 0;
     std::uint8_t size_class = 0;
@@ -93,6 +95,11 @@ class log_store final : public shards::shard_store {
   };
   using record_map = std::map<std::string, record, std::less<>>;
   using by_age = boost::intrusive::multiset<record, boost::intrusive::constant_time_size<false>>;
+  struct expires_first {
+    bool operator()(const record& a, const record& b) const {
+      return a.oldest + a.kept.age < b.oldest + b.kept.age;
+    }
+  };
   struct shard_logs {
     record_map rooms;
     shard_times times;
@@ -102,9 +109,11 @@ class log_store final : public shards::shard_store {
   [[nodiscard]] record* look_up(shard_index shard, std::string_view room);
   [[nodiscard]] record& obtain(shard_index shard, std::string_view room);
   [[nodiscard]] room_log empty_log(shard_index shard) const;
-  [[nodiscard]] bool has_expired(wall_time time) const {
-    return time + limits_.age <= clocks_.wall;
+  [[nodiscard]] bool has_expired(const record& in, wall_time time) const {
+    return time + in.kept.age <= clocks_.wall;
   }
+  /// A log whose oldest entry has expired, or null.
+  [[nodiscard]] record* next_expired();
   /// Call it after each change of a log.
   void account(record& changed);
   void erase(record_map& from, record_map::iterator which);
@@ -121,6 +130,11 @@ class log_store final : public shards::shard_store {
   local_clocks clocks_;
   /// Class 0 has the logs without entries. The class of any other log is the bit width of its size.
   std::array<by_age, 32> by_size_;
+  /// The logs with entries. It is empty without rules, because the oldest entry then expires first.
+  boost::intrusive::multiset<
+      record, boost::intrusive::member_hook<record, decltype(record::expiry), &record::expiry>,
+      boost::intrusive::compare<expires_first>, boost::intrusive::constant_time_size<false>>
+      by_expiry_;
   std::size_t empty_log_bytes_ = 0;
   // Entries after `spared_after_` are still on their way to readers, so they go last. It follows
   // `newest_` in two steps of a sixteenth of the bound each.

@@ -31,6 +31,7 @@ reader_table::feed* reader_table::find(const std::string& room) {
 void reader_table::add(reader& who, std::string_view room, wall_time now) {
   auto& [name, in] = *feeds_[shards::shard_of(room)].try_emplace(std::string(room)).first;
   in.room = &name;
+  in.kept = limits_.of(room);
   ++in.reader_count;
   who.feed_ = &in;
   if (!who.state.has_start() && !who.state.cursor) {
@@ -43,12 +44,12 @@ void reader_table::restart(reader& who, const reader_state& from) {
   if (from.has_start()) who.lacks_entries = false;
   if (from.has_start())
     who.state = {from.since, from.last, from.from_time, who.state.cursor, who.state.began};
-  who.fetch_ = who.feed_->fetch_count + 1;
+  who.fetch_ = feed_of(who).fetch_count + 1;
   move_to(ready_, who);
 }
 
 void reader_table::note_quiet_time(reader& who) const {
-  const feed& in = *who.feed_;
+  const feed& in = feed_of(who);
   if (who.state.cursor != in.head.position_at(in.head.end)) return;
   who.state.quiet_until = in.is_current() ? progress_[shards::shard_of(*in.room)] : in.quiet_until;
   // An earlier time could fit the log of another branch, which a merge has given the same entries.
@@ -58,7 +59,8 @@ void reader_table::note_quiet_time(reader& who) const {
 void reader_table::remove(reader& who) {
   note_quiet_time(who);
   who.unlink();
-  feed& in = *std::exchange(who.feed_, nullptr);
+  feed& in = feed_of(who);
+  who.feed_ = nullptr;
   if (--in.reader_count == 0) move_to(due_, in);
 }
 
@@ -146,7 +148,7 @@ void reader_table::fetched(const std::string& room, const reply& what, time_poin
   ready_.splice(ready_.begin(), in.blocked);
   store(in, what.found, what.last);
   // The owner decides about the age of entries, so the cache ends when its oldest one may expire.
-  const wall_time expiry = in.cache.empty() ? wall : in.cache.front().value.time + limits_.age;
+  const wall_time expiry = in.cache.empty() ? wall : in.cache.front().value.time + in.kept.age;
   const milliseconds left(
       std::min<wall_time>((expiry - std::min(expiry, wall)) / 1000, cache_time.count()));
   keep_cache(in, now + std::max(left, pause_time));
@@ -180,13 +182,13 @@ reader_table::wanted_entries& reader_table::want(feed& of) {
 }
 
 void reader_table::block(reader& who) {
-  feed& in = *who.feed_;
+  feed& in = feed_of(who);
   move_to(in.blocked, who);
   auto& [after, count, from_time] = want(in);
   const reader_state& state = who.state;
   if (state.since) after = std::min(after, state.since->offset);
   if (state.cursor && !state.has_start()) after = std::min(after, state.cursor->offset);
-  count = std::max(count, std::min<std::uint64_t>(state.last.value_or(0), limits_.size));
+  count = std::max(count, std::min<std::uint64_t>(state.last.value_or(0), feed_of(who).kept.size));
   from_time = std::min(from_time, state.from_time.value_or(request::none));
 }
 
@@ -217,21 +219,21 @@ void reader_table::fetch_or_end(feed& which, wall_time wall) {
 // -- one reader -----------------------------------------------------------------------------------
 
 void reader_table::reset(reader& who, std::uint64_t offset, reply_status why) {
-  who.state = placed_at(who.feed_->head, offset);
-  driver_.reset(*who.feed_->room, who, why);
+  who.state = placed_at(feed_of(who).head, offset);
+  driver_.reset(*feed_of(who).room, who, why);
 }
 
 // A position that the lane does not know may come from a node that is ahead of it. It may
 // also be made up, so the lane asks only for the head.
 bool reader_table::is_decided(reader& who, const position& at) {
-  if (who.feed_->head.has(at) || who.feed_->answered >= who.fetch_) return true;
-  move_to(who.feed_->blocked, who);
-  want(*who.feed_);
+  if (feed_of(who).head.has(at) || feed_of(who).answered >= who.fetch_) return true;
+  move_to(feed_of(who).blocked, who);
+  want(feed_of(who));
   return false;
 }
 
 bool reader_table::resolve_time(reader& who) {
-  const feed& in = *who.feed_;
+  const feed& in = feed_of(who);
   const wall_time from = *who.state.from_time - in.lag;
   const auto older = std::ranges::count_if(
       in.cache, [from](const cached_entry& one) { return one.value.time < from; });
@@ -250,7 +252,7 @@ bool reader_table::resolve_time(reader& who) {
 
 bool reader_table::resolve(reader& who) {
   reader_state& state = who.state;
-  const log_head& head = who.feed_->head;
+  const log_head& head = feed_of(who).head;
   if (state.from_time) return resolve_time(who);
   if (state.since && !is_decided(who, *state.since)) return false;
   if (state.cursor && !is_decided(who, *state.cursor)) return false;
@@ -258,9 +260,10 @@ bool reader_table::resolve(reader& who) {
     reset(who, head.end, reply_status::unknown_position);
     return false;
   }
-  const std::uint64_t oldest = head.before_last(limits_.size);
+  const std::uint64_t oldest = head.before_last(feed_of(who).kept.size);
   who.lacks_entries =
-      state.last && head.spans_gap(head.end, std::min<std::uint64_t>(*state.last, limits_.size));
+      state.last &&
+      head.spans_gap(head.end, std::min<std::uint64_t>(*state.last, feed_of(who).kept.size));
   const std::uint64_t start =
       state.since ? state.since->offset : std::max(oldest, head.before_last(*state.last));
   if (state.cursor && head.has(*state.cursor) && start >= state.began &&
@@ -269,7 +272,7 @@ bool reader_table::resolve(reader& who) {
   } else if (start < oldest || (state.since && head.precedes_gap(start))) {
     reset(who, head.end, reply_status::entries_removed);
     return false;
-  } else if (!who.feed_->continues(start)) {
+  } else if (!feed_of(who).continues(start)) {
     block(who);  // Entries may have expired, which changes the start.
     return false;
   } else if (state.cursor && start < state.began && state.cursor->offset > state.began) {
@@ -282,7 +285,7 @@ bool reader_table::resolve(reader& who) {
 }
 
 bool reader_table::check_cursor(reader& who) {
-  feed& in = *who.feed_;
+  feed& in = feed_of(who);
   const log_head& head = in.head;
   const position cursor = *who.state.cursor;
   if (!is_decided(who, cursor)) return false;
@@ -306,7 +309,7 @@ bool reader_table::check_cursor(reader& who) {
 
 // The reader stays the first of `ready_` until this moves it.
 void reader_table::advance(reader& who, time_point now) {
-  feed& in = *who.feed_;
+  feed& in = feed_of(who);
   if (in.cached_until < now) clear_cache(in);
   if (!in.is_current()) return block(who);
   if (!driver_.is_writable(who)) return move_to(paused_, who);

@@ -1,4 +1,4 @@
-// The readers of one lane. Each gets the entries after its start once and in order, or a reset.
+// The readers of one lane, whose entries come from the owners of their rooms.
 //
 //     add, restart ──> ready ──┬──> live: gets each push ── a hole, another branch ──> ready
 //                              ├──> blocked: until the room's next fetch is answered
@@ -7,13 +7,10 @@
 // A room has one fetch under way, for all its readers. The fetched entries stay for `cache_time`,
 // so that the readers of a reconnect storm share them.
 //
-// Pure. The driver may call `add`, `restart` and `remove` from its own functions.
-// Limits: about `cache_bytes_max` of entries, and `steps_max` entries sent in one `run`.
+// Pure. Limits: about `cache_bytes_max` of entries.
 #pragma once
 
-#include "runtime/history/history_codec.hpp"
-
-#include <boost/intrusive/list.hpp>
+#include "runtime/history/reader_set.hpp"
 
 #include <array>
 #include <cstddef>
@@ -28,92 +25,23 @@
 
 namespace gossamer::room_history {
 
-/// Where a reader stands. It is all that must follow a session to another lane or node.
-struct reader_state {
-  /// The start that is not resolved yet: at most one of the three.
-  std::optional<position> since{};
-  std::optional<std::uint64_t> last{};
-  std::optional<wall_time> from_time{};
-  /// The reader has got the entries after the offset `began`, up to `cursor`.
-  std::optional<position> cursor{};
-  std::uint64_t began = 0;
-  /// If not 0, the room had no entry after the cursor up to this time.
-  wall_time quiet_until = 0;
-
-  [[nodiscard]] bool has_start() const { return since || last || from_time; }
-};
-
-class reader_table {
-  template <class Tag>
-  using hook =
-      boost::intrusive::list_base_hook<boost::intrusive::tag<Tag>,
-                                       boost::intrusive::link_mode<boost::intrusive::auto_unlink>>;
-  template <class T, class Tag = T>
-  using list_of = boost::intrusive::list<T, boost::intrusive::base_hook<hook<Tag>>,
-                                         boost::intrusive::constant_time_size<false>>;
-  struct feed;
-
+class reader_table final : public reader_set {
  public:
   static constexpr milliseconds cache_time{2000};
-  static constexpr milliseconds pause_time{20};
-  static constexpr milliseconds retry_time{2000};
   static constexpr std::size_t cache_bytes_max = std::size_t{16} << 20U;
-  static constexpr std::size_t steps_max = 2000;
 
-  /// The driver owns it. After `remove` it must live until the table's running function returns.
-  class reader : public hook<reader> {
-   public:
-    reader_state state;
-    bool lacks_entries =
-        false;  // The latest entries that it has asked for would include lost ones.
-    [[nodiscard]] bool is_removed() const { return feed_ == nullptr; }
+  reader_table(driver& owner, log_limits limits) : driver_(owner), limits_(std::move(limits)) {}
 
-   private:
-    friend class reader_table;
-    feed* feed_ = nullptr;
-    std::uint64_t fetch_ = 0;  // the first one that began after the reader gave its position
-  };
-  struct cached_entry {
-    entry value;
-    position at;
-    std::shared_ptr<const void> encoded{};  // for the driver
-  };
-
-  class driver {
-   public:
-    /// Makes this call for its lane, and gives the reply to `fetched`.
-    virtual void fetch(request what) = 0;
-    virtual void unwatch(const std::string& room) = 0;
-    /// Sends the entry to each reader that is not removed, and sets its cursor as it does.
-    virtual void send(const std::string& room, cached_entry& what, std::span<reader* const> to) = 0;
-    /// False while a replay should wait for the reader's client.
-    [[nodiscard]] virtual bool is_writable(const reader& who) = 0;
-    /// The reader continues from its new cursor. With `ok`, it has asked for entries again.
-    virtual void reset(const std::string& room, reader& who, reply_status why) = 0;
-    /// The reader has all entries, or must wait because a fetch has failed.
-    virtual void settled(const std::string& room, reader& who, reply_status how) = 0;
-
-   protected:
-    ~driver() = default;
-  };
-
-  reader_table(driver& owner, const log_limits& limits) : driver_(owner), limits_(limits) {}
-
-  /// A reader with neither a start nor a cursor begins now.
-  void add(reader& who, std::string_view room, wall_time now);
-  /// Gives the reader the start in `from`, if that has one. `settled` follows.
-  void restart(reader& who, const reader_state& from);
-  /// Afterwards the reader's state has all that another lane needs to continue it.
-  void remove(reader& who);
+  void add(reader& who, std::string_view room, wall_time now) override;
+  void restart(reader& who, const reader_state& from) override;
+  void remove(reader& who) override;
+  [[nodiscard]] time_point run(time_point now, wall_time wall) override;
 
   void pushed(const push& what, time_point now);
   void fetched(const std::string& room, const reply& what, time_point now, wall_time wall);
   /// The lane may have missed pushes of this shard.
   void interrupted(shard_index shard);
   void progressed(const progress& what);
-  /// Does a bounded part of what is due, and returns the time for the next call. Also call it soon
-  /// after the other functions.
-  [[nodiscard]] time_point run(time_point now, wall_time wall);
 
  private:
   struct wanted_entries {
@@ -122,8 +50,9 @@ class reader_table {
     wall_time from_time = request::none;
   };
   /// What the lane knows of one room.
-  struct feed : hook<feed>, hook<cached_entry> {
+  struct feed : any_feed, hook<feed>, hook<cached_entry> {
     const std::string* room = nullptr;
+    retention kept;
     log_head head;
     std::vector<cached_entry> cache;  // consecutive
     std::size_t cache_bytes = 0;
@@ -151,6 +80,7 @@ class reader_table {
     }
   };
 
+  [[nodiscard]] static feed& feed_of(const reader& who) { return *static_cast<feed*>(who.feed_); }
   [[nodiscard]] feed* find(const std::string& room);
   static void move_to(list_of<reader>& list, reader& who);
   static void move_to(list_of<feed>& list, feed& which);

@@ -285,6 +285,12 @@ std::string node_port::name_of(const node_id& who) const {
   return node_ == nullptr ? who.text() : node_->state().name_of(who);
 }
 
+std::vector<node_id> node_port::nodes_with(std::string_view nsp, std::string_view room) {
+  if (node_ == nullptr) return {};
+  const room_key key = keys_.room(scoped(nsp), room);
+  return node_->core().interested(service_->now(), {&key, 1});
+}
+
 time_point node_port::to_local(const node_id& of, time_point remote) const {
   if (node_ == nullptr) return {};
   return node_->state().exchange().to_local(of, remote, service_->now());

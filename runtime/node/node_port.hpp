@@ -131,6 +131,8 @@ class node_port final : public cluster::adapter,
   void serve(std::string_view name, const std::shared_ptr<cluster::service>& what) override;
   void set_leaving(std::string_view name) override;
   void send(std::string_view name, const node_id& to, bytes payload) override;
+  [[nodiscard]] std::vector<node_id> nodes_with(std::string_view nsp,
+                                                std::string_view room) override;
   [[nodiscard]] time_point to_local(const node_id& of, time_point remote) const override;
   void notice_pause() override;
   [[nodiscard]] std::shared_ptr<const std::atomic<time_point>> pause_deadline() const override;

@@ -60,6 +60,11 @@ time_point service_driver::local_time(const node_id& of, time_point remote) cons
   return nodes_ == nullptr ? time_point() : nodes_->to_local(of, remote);
 }
 
+std::vector<node_id> service_driver::nodes_with_room(std::string_view nsp,
+                                                     std::string_view room) const {
+  return nodes_ == nullptr ? std::vector<node_id>() : nodes_->nodes_with(nsp, room);
+}
+
 void service_driver::begin_leave() {
   (void)lane_->post([self = shared_from_this()] {
     self->on_begin_leave();

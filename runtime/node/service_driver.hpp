@@ -72,6 +72,8 @@ class service_driver : public cluster::service,
   }
   /// See `service_channel`. Runs on: the service lane.
   [[nodiscard]] time_point local_time(const node_id& of, time_point remote) const;
+  [[nodiscard]] std::vector<node_id> nodes_with_room(std::string_view nsp,
+                                                     std::string_view room) const;
   /// For a service that is made before its node. Call it before `start`.
   void set_channel(std::shared_ptr<cluster::service_channel> nodes);
 

@@ -116,6 +116,8 @@ cluster::roster service_hub::roster_for(const std::string& name) const {
     }
     made.peers.push_back({id, state, one.first_serial, core_.exchange().missed_removal(id),
                           member->record.tag, one.domain});
+    if (const std::size_t suffix = of->variant_suffix().size(); suffix != 0 && services)
+      made.peers.back().has_original = services->contains(name.substr(0, name.size() - suffix));
   }
   return made;
 }

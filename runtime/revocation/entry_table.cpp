@@ -45,6 +45,11 @@ std::optional<entry> entry_table::set(std::string user, wall_time until, wall_ti
   return made;
 }
 
+bool entry_table::lacks(const entry& one) const {
+  const times* const known = find(one.user);
+  return known == nullptr || *known < times{one.at, one.until};
+}
+
 bool entry_table::merge(const entry& one, wall_time now) {
   const times told{one.at, one.until};
   const times* const known = find(one.user);

@@ -55,6 +55,8 @@ class entry_table {
   /// True if a token of the user with this `iat`, in seconds, is revoked.
   [[nodiscard]] bool covers(std::string_view user, std::optional<double> iat, wall_time now) const;
   [[nodiscard]] bool has(std::string_view user) const { return find(user) != nullptr; }
+  /// True unless it has this entry or a later one for its user.
+  [[nodiscard]] bool lacks(const entry& one) const;
   /// The revoked users, as of the last `expire`.
   [[nodiscard]] std::size_t active_count() const { return active_.size(); }
   [[nodiscard]] std::size_t size() const { return active_.size() + ended_.size(); }

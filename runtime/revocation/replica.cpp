@@ -187,7 +187,7 @@ void replica::end_calls(time_point now) {
 // A new node has nothing to go by, so it waits for silent peers as long as they are members, unless
 // another member has answered for the cluster.
 void replica::check_current(time_point now) {
-  if (is_current_ || !roster_.has_joined) return;
+  if (is_current_ || !roster_.has_joined || lacks_stored_list()) return;
   for (const auto& [id, one] : peers_) {
     if (one.buckets_left == 0) continue;
     if (!has_list_ && !roster_.any(service_state::absent)) return;
@@ -206,7 +206,7 @@ replica::effects replica::tick(time_point now, wall_time date) {
     next_pull_ = now + pull_interval;
     auto next = peers_.upper_bound(last_pulled_);
     if (next == peers_.end()) next = peers_.begin();
-    if (next != peers_.end() && is_current_) {
+    if (next != peers_.end() && (is_current_ || lacks_stored_list())) {
       last_pulled_ = next->first;
       if (next->second.buckets_left == 0) begin_pull(next->second);
     }

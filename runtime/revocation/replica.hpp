@@ -71,6 +71,10 @@ class replica {
   /// Takes entries of another node or of a file.
   void merge(const std::vector<entry>& entries, wall_time date) { merge(entries, false, date); }
 
+  /// A store has the list, so this node is not current before it has that or a peer's.
+  void expect_stored_list() { expects_stored_list_ = true; }
+  void set_has_stored_list() { has_list_ = true; }
+
   [[nodiscard]] effects tick(time_point now, wall_time date);
   [[nodiscard]] time_point wake() const { return wake_; }
 
@@ -120,6 +124,7 @@ class replica {
   [[nodiscard]] pull_answer answer(const pull& asked) const;
   void send_requests(const node_id& id, peer& to, time_point now);
   void end_calls(time_point now);
+  [[nodiscard]] bool lacks_stored_list() const { return expects_stored_list_ && !has_list_; }
   void check_current(time_point now);
 
   const list_kind& kind_;
@@ -134,6 +139,7 @@ class replica {
   node_id last_pulled_;
   time_point next_pull_{};
   bool has_list_ = false;
+  bool expects_stored_list_ = false;
   bool is_current_ = false;
   bool was_paused_ = false;  // since it was last current
   effects todo_;

@@ -64,6 +64,9 @@ struct entity_options {
   /// runs no call and no timer, so with a majority as that minimum, a partition loses no answered
   /// call.
   bool needs_quorum = false;
+  /// Keeps the states and timers in the server's `options::store`, in place of all hooks above. A
+  /// key then has at most 1,024 bytes.
+  bool uses_store = false;
 };
 
 }  // namespace gossamer

@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,7 @@ struct history_entry {
   std::chrono::sys_time<std::chrono::milliseconds> time{};
   std::string event{};
   args arguments{};
+  std::optional<std::string> replaces{};  // the position of the entry that this one has erased
 
   /// The argument of a typed event, or `values` of several. Empty for another event or other types.
   template <class... Ts>

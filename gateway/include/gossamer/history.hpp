@@ -1,4 +1,4 @@
-// Rooms that keep their latest events, in one order and on several nodes.
+// Rooms that keep their latest events, in one order and on several nodes or in a store.
 //
 //     const gossamer::history past(io, {.rooms = {"chat:*"}});
 //     const auto stored = co_await past.of("chat:1").publish("message", text);
@@ -32,9 +32,10 @@ class history_driver;
 /// The history of one room. A cheap value, which may outlive the server. Any thread, but methods
 /// marked *lane* work only in a callback of that socket.
 ///
-/// A call begins at once, also if its task is dropped. The calls of one thread keep their order.
-/// Errors: no_history; bad_position; unavailable after 15 s, at a bound, or if the server stops;
-/// outcome_unknown instead for a change that may be applied.
+/// A call begins at once, also if its task is dropped. The calls of one thread keep their order,
+/// but with a store a read may also see later publishes. Errors: no_history; bad_position;
+/// unavailable after 15 s (8 s with a store), at a bound, or if the server stops; outcome_unknown
+/// instead for a change that may be applied.
 class history_room {
  public:
   /// A `publish` or `forget` with the key of an earlier one returns that one's receipt.
@@ -43,9 +44,12 @@ class history_room {
   [[nodiscard]] history_room except(const socket& who) const;
   /// The entry gets at least this number, to continue a numbering from elsewhere.
   [[nodiscard]] history_room number_from(std::uint64_t least) const;
+  /// `publish` also erases the entry at this position. Errors: needs_store; not_found;
+  /// already_replaced.
+  [[nodiscard]] history_room replaces(std::string_view position) const;
 
-  /// Adds an entry, and ends when all copies have it. Errors: too_large; key_reused for a key of
-  /// another entry; bad_arguments for an event that clients could not get.
+  /// Adds an entry, and ends when all copies or the store have it. Errors: too_large; key_reused
+  /// for a key of another entry; bad_arguments for an event that clients could not get.
   template <class... Ts>
   [[nodiscard]] task<outcome<history_receipt>> publish(std::string_view event,
                                                        const Ts&... values) const {
@@ -63,6 +67,8 @@ class history_room {
   [[nodiscard]] task<outcome<history_receipt>> receipt() const;
 
   [[nodiscard]] task<outcome<history_page>> last(std::size_t count) const;
+  /// The entry at the position, or none if it is gone. Errors: needs_store.
+  [[nodiscard]] task<outcome<history_page>> at(std::string_view position) const;
   /// The first entries after the position. If they are gone, the oldest ones that are left.
   [[nodiscard]] task<outcome<history_page>> since(std::string_view position,
                                                   std::size_t limit = 100) const;
@@ -79,7 +85,7 @@ class history_room {
   [[nodiscard]] task<outcome<history_page>> replay_last(const socket& who, std::size_t count) const;
   /// *Lane*. The position up to which the member has got the entries, once it has one.
   [[nodiscard]] std::optional<std::string> position_of(const socket& who) const;
-  /// no_history or bad_position, if a call with this position would fail so.
+  /// no_history, needs_store or bad_position, if a call with this position would fail so.
   [[nodiscard]] std::optional<failure> check(std::optional<std::string_view> position = {}) const;
 
  private:
@@ -92,6 +98,7 @@ class history_room {
   std::shared_ptr<detail::history_driver> driver_;
   std::string room_;
   std::string except_;
+  std::optional<std::string> replaces_;
   std::uint64_t key_hash_ = 0;
   std::uint64_t number_min_ = 0;
 };

@@ -34,6 +34,9 @@ namespace gossamer {
 
 class parser;
 class session_id;
+namespace detail {
+class database;
+}
 
 /// Accepts or refuses a handshake. A refused client gets code 4 with the text, or `Forbidden` if it
 /// is empty. Any thread; the first call counts.
@@ -301,6 +304,12 @@ struct options {
 
   /// If true, the clients' addresses also answer `/healthz` and `/readyz`, with the status alone.
   bool public_probes = false;
+
+  // -- a database; see docs/store.md --------------------------------------------------------------
+
+  /// The result of `open_store` in <gossamer/store.hpp>. It keeps all histories and revocations,
+  /// and the entities with `uses_store`. If the cluster has another store, `run` stops the server.
+  std::shared_ptr<detail::database> store{};
 };
 
 struct listen_options {

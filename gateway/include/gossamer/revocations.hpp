@@ -4,8 +4,8 @@
 //     co_await revoked.revoke("ada", std::chrono::system_clock::now() + std::chrono::hours(24));
 //     const auto is_refused = co_await revoked.covers(token.user, token.iat);  // on any node
 //
-// Each node keeps the whole list in memory, and in `cluster_options::state_dir` if that is set.
-// docs/api/tokens.md has the guarantees.
+// Each node keeps the whole list in memory, and in `cluster_options::state_dir` and
+// `options::store` if they are set. docs/api/tokens.md has the guarantees.
 #pragma once
 
 #include "gossamer/server.hpp"
@@ -34,7 +34,8 @@ class revocations {
   /// Revokes, until that time, the tokens that the user has now. The later of two calls wins, so a
   /// time in the past lifts a revocation. Waits up to 5 s for the other nodes, and returns the
   /// names of those that have not confirmed it. Errors: too_many_revocations; bad_arguments unless
-  /// the user has 1 to 128 bytes; unavailable if the server stops or 65,536 calls wait.
+  /// the user has 1 to 128 bytes; unavailable if the server stops, 65,536 calls wait, or the store
+  /// has not committed it.
   template <class Duration>
   [[nodiscard]] task<outcome<std::vector<std::string>>> revoke(
       const std::string& user, std::chrono::sys_time<Duration> until) const {

@@ -258,6 +258,8 @@ class server : public detail::nsp_wide<server> {
   /// The members of the cluster. Without the option `cluster` there are none. Include
   /// <gossamer/cluster.hpp>.
   [[nodiscard]] cluster_handle cluster() const;
+  /// True if the server has the option `store`.
+  [[nodiscard]] bool has_store() const;
   /// The `public_url` of a ready node with few clients, as `GET /assign` gives it. Empty if there
   /// is none. Also for a node without that option.
   [[nodiscard]] std::optional<std::string> assign_url() const;

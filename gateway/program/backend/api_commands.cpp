@@ -43,7 +43,8 @@ class command_reader {
  private:
   [[nodiscard]] bool has_field(std::string_view name) const {
     const route op = into_.op;
-    if (op == route::publish && (name == "event" || name == "args")) return true;
+    if (op == route::publish && (name == "event" || name == "args" || name == "replaces"))
+      return true;
     if (op >= route::presence) return name == "room";
     if (op == route::revoke) return name == "user" || name == "until";
     if (name == "event" || name == "args") return op == route::emit || op == route::ask;
@@ -65,6 +66,7 @@ class command_reader {
       return in_.string(into_.room) &&
              (is_room_name(into_.room) || in_.fail("must have 1 to 255 bytes"));
     }
+    if (name == "replaces") return in_.string(into_.replaces.emplace());
     if (name == "user") return tokens::read_user(in_, into_.user);
     if (name == "until") return read_until(in_, into_.until.emplace());
     if (name == "to") return (has_to_ = read_rooms(in_, into_.to, true));

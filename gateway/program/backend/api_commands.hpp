@@ -56,6 +56,7 @@ struct command {
   std::string user{};
   std::optional<double> until{};  // seconds since 1970
   history_range range{};
+  std::optional<std::string> replaces{};
 
   [[nodiscard]] bool selects_nobody() const { return !all && to.empty(); }
   [[nodiscard]] bool bars_rooms() const { return op == route::leave && until; }

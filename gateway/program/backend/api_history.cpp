@@ -8,9 +8,15 @@
 namespace gossamer::backend {
 namespace {
 
+history_room room_for(const context& app, const command& one) {
+  return one.replaces ? app.past->of(one.room).replaces(*one.replaces) : app.past->of(one.room);
+}
+
 http::error error_of_history(const failure& why) {
   if (why.code == "unavailable" || why.code == "outcome_unknown")
     return {503, why.code, why.message};
+  if (why.code == "not_found") return {404, why.code, why.message};
+  if (why.code == "already_replaced") return {409, why.code, why.message};
   if (why.code == "key_reused") return {422, why.code, why.message};
   if (why.code == "too_large") return {413, why.code, why.message};
   return {400, why.code == "bad_arguments" ? "bad_request" : why.code, why.message};
@@ -22,6 +28,7 @@ void check_history_commands(const context& app, route of, const std::vector<comm
   for (const command& one : all) {
     if (one.op < route::publish) continue;
     auto wrong = check_history(app, one.room, one.range);
+    if (!wrong && one.replaces) wrong = room_for(app, one).check();
     const std::size_t size = one.event.size() + one.arguments.items().size();
     if (const std::size_t most = app.how.history.entry_bytes_max; !wrong && size > most)
       wrong = {"too_large", fmt::format("the entry has {} bytes, and history_entry_bytes_max is {}",
@@ -42,7 +49,7 @@ task<> answer_history_route(const context& app, const command& asked,
     co_return response.json(
         finish_page(object_writer().add("entries", raw_json{entries_json(*page)}), *page));
   }
-  history_room log = app.past->of(asked.room);
+  history_room log = room_for(app, asked);
   if (key) log = log.key(*key);
   auto writing =
       asked.op == route::forget ? log.forget() : log.publish(asked.event, asked.arguments);
@@ -56,7 +63,8 @@ task<> answer_history_route(const context& app, const command& asked,
 }
 
 void batch_publishes::begin(const command& one, bool is_repeat) {
-  history_room log = app_.past->of(one.room);
+  history_room log = room_for(app_, one);
+  is_repeat_ = is_repeat;
   // No header has a line break.
   if (key_) log = log.key(fmt::format("{}\n{}", *key_, positions_.size() + begun_.size()));
   begun_.push_back(is_repeat ? log.receipt() : log.publish(one.event, one.arguments));
@@ -66,7 +74,7 @@ task<std::optional<http::error>> batch_publishes::finish() {
   auto begun = std::exchange(begun_, {});
   for (auto& one : begun) {
     const outcome<history_receipt> stored = co_await one;
-    if (!stored && stored.error().code != "not_found") {
+    if (!stored && !(is_repeat_ && stored.error().code == "not_found")) {
       const auto& [code, message] = stored.error();
       co_return error_of_history({code, "the batch may be partly applied: " + message});
     }

@@ -37,6 +37,7 @@ class batch_publishes {
   const std::optional<std::string>& key_;
   std::vector<task<outcome<history_receipt>>> begun_;
   std::vector<std::optional<std::string>> positions_;
+  bool is_repeat_ = false;
 };
 
 }  // namespace gossamer::backend

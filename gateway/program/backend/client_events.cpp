@@ -95,7 +95,7 @@ args ack_of(const std::optional<denial>& denied) {
 // The next two end their turn before they wait for a history, whose nodes may be silent.
 task<args> join_room(context& app, const socket& who, const std::string& room,
                      std::string_view start_json, turn& current) {
-  const bool has_history = matches_room(app.how.history.rooms, room);
+  const bool has_history = app.has_history(room);
   const auto start = read_range(app.past ? start_json : "", true);
   if (!start && has_history) co_return ack_of(start.error());
   if (start && (start->last || start->since)) {

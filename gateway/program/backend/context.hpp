@@ -41,11 +41,16 @@ struct context {
     }
     if (!how.hooks.empty())
       hooks.emplace(how, all, facts.body_bytes_max, queue_bytes, metrics, facts.log);
-    if (!how.history.rooms.empty()) past.emplace(io, how.history_rules());
+    if (!how.history.rooms.empty() || !how.history_rules.empty())
+      past.emplace(io, how.full_history());
     if (!how.presence_rooms.empty()) {
       online.emplace(io, "backend",
                      presence_options{.linger = how.presence_linger, .sends_updates = true});
     }
+  }
+
+  [[nodiscard]] bool has_history(const std::string& room) const {
+    return past && !past->of(room).check();
   }
 
   /// Not sent if the socket ends first. Runs on: its lane.

@@ -1,7 +1,6 @@
 #include "gateway/program/backend/room_history.hpp"
 
 #include "gateway/program/backend/grant.hpp"
-#include "runtime/base/room_pattern.hpp"
 
 namespace gossamer::backend {
 namespace {
@@ -15,8 +14,7 @@ outcome<std::map<std::string, history_range>> starts_of(const context& app, cons
 
 std::optional<failure> check_history(const context& app, const std::string& room,
                                      const history_range& range) {
-  if (!matches_room(app.how.history.rooms, room))
-    return failure{"no_history", "this room is not among history_rooms"};
+  if (!app.has_history(room)) return failure{"no_history", "this room is not among history_rooms"};
   return app.past->of(room).check(range.since ? range.since : range.before);
 }
 
@@ -44,12 +42,13 @@ std::string entries_json(const history_page& page) {
   std::string text = "[";
   for (const history_entry& one : page.entries) {
     if (text.size() > 1) text += ',';
-    text += object_writer()
-                .add("position", one.position)
-                .add("event", one.event)
-                .add("args", raw_json{array_of(one.arguments)})
-                .add("time", one.time.time_since_epoch().count())
-                .finish();
+    object_writer out;
+    out.add("position", one.position)
+        .add("event", one.event)
+        .add("args", raw_json{array_of(one.arguments)})
+        .add("time", one.time.time_since_epoch().count());
+    if (one.replaces) out.add("replaces", *one.replaces);
+    text += out.finish();
   }
   return text += ']';
 }
@@ -58,7 +57,7 @@ std::optional<failure> check_auth_history(const context& app, const socket& who)
   const auto starts = starts_of(app, who);
   if (!starts) return starts.error();
   for (const auto& [room, start] : *starts) {
-    if (!matches_room(app.how.history.rooms, room)) continue;
+    if (!app.has_history(room)) continue;
     if (const auto wrong = check_history(app, room, start))
       return failure{wrong->code, "auth.history: " + wrong->message};
   }

@@ -4,7 +4,9 @@
 #include "gateway/program/backend/crypto.hpp"
 #include "gossamer/ascii.hpp"
 #include "runtime/base/plain_text.hpp"
+#include "runtime/base/room_pattern.hpp"
 #include "runtime/base/small_file.hpp"
+#include "runtime/base/units.hpp"
 
 #include <algorithm>
 #include <array>
@@ -91,9 +93,11 @@ bool settings::has_hook(hook_type type) const {
   return std::ranges::find(hooks, text(type)) != hooks.end();
 }
 
-history_options settings::history_rules() const {
+history_options settings::full_history() const {
   constexpr std::size_t read_bytes = std::size_t{4} << 20U;
   history_options rules = history;
+  for (const std::string& one : history_rules)
+    rules.rules.push_back(read_history_rule(one).value());
   rules.replay_bytes_per_second_max = user_history_reads_max * read_bytes;
   return rules;
 }
@@ -114,6 +118,31 @@ token_options settings::token_rules(std::vector<std::string> token_secrets, logg
           .needs_user = !has_hook(hook_type::connect),
           .timeout = hook_timeout,
           .log = std::move(log)};
+}
+
+// A room's name may have blanks, so the rule is read from its end.
+std::optional<history_rule> read_history_rule(std::string_view text) {
+  history_rule rule;
+  for (text = stripped(text); text.find(' ') != std::string_view::npos;
+       text = stripped(text.substr(0, text.rfind(' ')))) {
+    const std::string_view word = text.substr(text.rfind(' ') + 1);
+    if (word.find('=') == std::string_view::npos) break;
+    const std::string_view value =
+        word.ends_with("=unlimited") ? "0" : word.substr(word.find('=') + 1);
+    if (const auto size = read_plain_count(value);
+        size && word.starts_with("size=") && !rule.size) {
+      rule.size = *size;
+    } else if (const auto age = read_milliseconds(value);
+               age && word.starts_with("age=") && !rule.age) {
+      rule.age.emplace(*age);
+    } else {
+      return std::nullopt;
+    }
+  }
+  rule.rooms = text;
+  const bool lacks_pattern = text.starts_with("size=") || text.starts_with("age=");
+  return (rule.size || rule.age) && is_room_pattern(text) && !lacks_pattern ? std::optional(rule)
+                                                                            : std::nullopt;
 }
 
 bool is_static_header(std::string_view line) {

@@ -35,6 +35,7 @@ struct settings {
   std::vector<std::string> presence_rooms{};
   std::chrono::milliseconds presence_linger{5'000};
   history_options history{};
+  std::vector<std::string> history_rules{};
   std::vector<std::string> hooks{};
   std::string hook_url{};
   std::string hook_secret{};
@@ -62,8 +63,8 @@ struct settings {
   [[nodiscard]] bool has_hook(hook_type type) const;
   /// What `user_joins_max` amounts to. 0: no limit.
   [[nodiscard]] std::size_t joins_per_second() const;
-  /// `history`, with the rate of replays that `user_history_reads_max` amounts to.
-  [[nodiscard]] history_options history_rules() const;
+  /// `history`, with its rules and the rate of replays that `user_history_reads_max` amounts to.
+  [[nodiscard]] history_options full_history() const;
   [[nodiscard]] token_options token_rules(std::vector<std::string> token_secrets, logger log) const;
 };
 
@@ -76,6 +77,8 @@ struct server_facts {
   bool allows_eio3 = false;
 };
 
+/// Reads `PATTERN size=COUNT age=DURATION`, with at least one of the two.
+[[nodiscard]] std::optional<history_rule> read_history_rule(std::string_view text);
 /// True for `Name: value`, unless gossamer or HTTP itself sets that field.
 [[nodiscard]] bool is_static_header(std::string_view line);
 /// The key in `whsec_…`. Empty unless it has 24 to 64 bytes.

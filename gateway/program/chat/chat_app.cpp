@@ -43,7 +43,11 @@ struct chat_app::visitor {
   std::map<std::string, gossamer::pending_call> typing;  // room -> the call that ends it
   std::deque<steady_clock::time_point> messages;         // the last ones' times
   std::int64_t said_at = 0;
-  BOOST_DESCRIBE_CLASS(visitor, (), (me, rooms, version), (), ())
+  std::deque<steady_clock::time_point> reads{};  // the same for `earlier`
+  std::optional<std::string> key{};              // It proves who has written a message.
+                                     /// Everybody knows a socket's id, so no key may equal it.
+  [[nodiscard]] std::string author() const { return key ? "key " + *key : me.id; }
+  BOOST_DESCRIBE_CLASS(visitor, (), (me, rooms, version, key), (), ())
 };
 
 chat_app::visitor& chat_app::state_of(const gossamer::socket& who) {
@@ -60,6 +64,9 @@ chat_app::chat_app(gossamer::server& io)
   nsp.on("join", [this](socket who, const args& given) { return join(who, given); });
   nsp.on("leave", [this](socket who, const args& given) { return leave(who, given); });
   nsp.on("message", [this](socket who, const args& given) { return say(who, given); });
+  nsp.on("earlier", [this](socket who, const args& given) { return earlier(who, given); });
+  nsp.on("edit", [this](socket who, const args& given) { return change(who, given, false); });
+  nsp.on("delete", [this](socket who, const args& given) { return change(who, given, true); });
   nsp.on("typing", [this](socket who, const args& given) { return typing(who, given); });
   nsp.on_connection([this](socket who) {
     if (who.recovered()) returned(who);
@@ -71,6 +78,10 @@ chat_app::chat_app(gossamer::server& io)
 chat_app::outcome<hello_answer> chat_app::hello(const socket& who, const args& given) {
   const auto text = given.get<std::string>(0);
   if (!text) return bad_request();
+  const auto key = given.get<std::string>(1);
+  const bool has_key = io_.has_store() && given.size() > 1;
+  if (has_key && (!key || key->size() < key_bytes_min || key->size() > key_bytes_max))
+    return bad_request();
   const auto name = cleaned(*text, name_max);
   if (!name) return bad_name();
 
@@ -87,6 +98,8 @@ chat_app::outcome<hello_answer> chat_app::hello(const socket& who, const args& g
   if (!is_free) return name_taken();
   const bool renamed = state.me.name != me.name;
   state.me = me;
+  if (has_key) state.key = *key;
+  if (io_.has_store()) answer.stored = true;
   tell_nodes(who, state);
   if (renamed) {
     for (const auto& room : rooms) who.to(members_of(room)).emit("person-renamed", room, me);
@@ -113,7 +126,8 @@ gossamer::task<chat_app::outcome<join_answer>> chat_app::join(socket who, args g
   auto said = co_await following;
   if (!said) co_return said.error();
   join_answer answer = hall_.with([&](const hall& all) { return all.about(*room); });
-  answer.history = std::move(*said);
+  answer.history = std::move(said->history);
+  answer.earlier = said->earlier;
   co_return answer;
 }
 
@@ -154,10 +168,44 @@ gossamer::task<chat_app::outcome<message_answer>> chat_app::say(socket who, args
   end_typing(who, *room);
   // The time is part of a message's key, so it must differ even if the text does not.
   state.said_at = std::max(state.said_at + 1, wall_clock());
-  auto saying = messages_.say(who, {0, *room, state.me, *clean, state.said_at});
+  auto saying = messages_.say(who, {0, *room, state.me, *clean, state.said_at}, state.author());
   const auto said = co_await saying;
   if (!said) co_return said.error();
   co_return message_answer{true, *said};
+}
+
+gossamer::task<chat_app::outcome<page_answer>> chat_app::earlier(socket who, args given) {
+  auto& state = state_of(who);
+  if (state.me.name.empty()) co_return no_name();
+  const auto position = given.get<std::string>(1);
+  const auto room = room_of(given);
+  if (!position) co_return bad_request();
+  if (!room) co_return room.error();
+  if (!state.rooms.contains(*room)) co_return not_in_room();
+  if (said_too_much(state.reads, steady_clock::now())) co_return too_fast();
+  state.reads.push_back(steady_clock::now());
+  auto reading = messages_.earlier(*room, *position);
+  co_return co_await reading;
+}
+
+gossamer::task<chat_app::outcome<message_answer>> chat_app::change(socket who, args given,
+                                                                   bool deletes) {
+  auto& state = state_of(who);
+  if (state.me.name.empty()) co_return no_name();
+  const auto position = given.get<std::string>(1);
+  const auto text = given.get<std::string>(2);
+  const auto room = room_of(given);
+  if (!position || (!text && !deletes)) co_return bad_request();
+  if (!room) co_return room.error();
+  const auto clean = deletes ? std::string() : cleaned(*text, text_max, text_kind::with_lines);
+  if (!clean) co_return bad_text();
+  if (!state.rooms.contains(*room)) co_return not_in_room();
+  if (said_too_much(state.messages, steady_clock::now())) co_return too_fast();
+  state.messages.push_back(steady_clock::now());
+  auto changing = messages_.change(who, *room, *position, *clean, state.author());
+  const auto changed = co_await changing;
+  if (!changed) co_return changed.error();
+  co_return message_answer{true, *changed};
 }
 
 chat_app::outcome<plain_answer> chat_app::typing(const socket& who, const args& given) {

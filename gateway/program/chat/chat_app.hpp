@@ -44,6 +44,8 @@ class chat_app {
   gossamer::task<outcome<join_answer>> join(socket who, args given);
   outcome<plain_answer> leave(const socket& who, const args& given);
   gossamer::task<outcome<message_answer>> say(socket who, args given);
+  gossamer::task<outcome<page_answer>> earlier(socket who, args given);
+  gossamer::task<outcome<message_answer>> change(socket who, args given, bool deletes);
   outcome<plain_answer> typing(const socket& who, const args& given);
   void gone(const socket& who, gossamer::disconnect_reason why);
   void returned(const socket& who);

@@ -20,12 +20,34 @@ std::string key_of(const message& said) {
   return said.from.id + std::to_string(said.time) + said.text;
 }
 
-/// Only a message of an older node is stored with an id.
+std::optional<message> message_in(const gossamer::history_entry& entry) {
+  auto said = entry.arguments.get<message>(0);
+  if (!said) return std::nullopt;
+  if (said->id == 0) said->id = static_cast<std::int64_t>(entry.number);
+  if (entry.arguments.size() > 1) said->position = entry.position;
+  return *said;
+}
+
+/// Of the new messages, only that of an older node is stored with an id.
 std::optional<gossamer::args> for_clients(const gossamer::history_entry& entry) {
-  auto said = entry.as(message_event);
-  if (!said || said->id != 0) return std::nullopt;
-  said->id = static_cast<std::int64_t>(entry.number);
-  return gossamer::make_args(*said);
+  const auto stored = entry.arguments.get<message>(0);
+  if (!stored || (stored->id != 0 && !entry.replaces)) return std::nullopt;
+  return gossamer::make_args(*message_in(entry));
+}
+
+page_answer messages_in(const gossamer::history_page& page, bool has_store) {
+  page_answer made;
+  for (const auto& entry : page.entries) {
+    if (auto said = message_in(entry)) made.history.push_back(std::move(*said));
+  }
+  std::ranges::stable_sort(made.history, {}, &message::id);
+  if (has_store && page.entries.size() == history_max) made.earlier = page.entries.front().position;
+  return made;
+}
+
+gossamer::failure in_chat_words(const gossamer::failure& why) {
+  if (why.code == "bad_position") return bad_request();
+  return why.code == "already_replaced" || why.code == "not_found" ? not_found() : why;
 }
 
 }  // namespace
@@ -33,7 +55,7 @@ std::optional<gossamer::args> for_clients(const gossamer::history_entry& entry) 
 transcript::transcript(gossamer::server& io)
     : io_(io),
       past_(io, {.rooms = {readers_of("*")},
-                 .size = replayed_max,
+                 .size = io.has_store() ? 0 : replayed_max,
                  .age = history_lasts,
                  .arguments_for_clients = for_clients}) {
   auto nsp = io.sockets();
@@ -67,8 +89,8 @@ void transcript::copy_from_older_node(const message& said) const {
       .publish(message_event, said);
 }
 
-gossamer::task<gossamer::outcome<std::vector<message>>> transcript::follow(gossamer::socket who,
-                                                                           std::string room) const {
+gossamer::task<gossamer::outcome<page_answer>> transcript::follow(gossamer::socket who,
+                                                                  std::string room) const {
   // A session from an older node begins to read the history of all its rooms here.
   const auto rooms = who.rooms();
   if (std::ranges::count(rooms, with_history) == 0) {
@@ -86,28 +108,54 @@ gossamer::task<gossamer::outcome<std::vector<message>>> transcript::follow(gossa
     if (page) (void)log.replay_since(who, page->position);
   }
   if (!page) co_return page.error();
-  std::vector<message> all;
-  for (const auto& entry : page->entries) {
-    auto said = entry.as(message_event);
-    if (!said) continue;
-    if (said->id == 0) said->id = static_cast<std::int64_t>(entry.number);
-    all.push_back(std::move(*said));
-  }
-  std::ranges::stable_sort(all, {}, &message::id);
-  co_return all;
+  co_return messages_in(*page, io_.has_store());
+}
+
+gossamer::task<gossamer::outcome<page_answer>> transcript::earlier(std::string room,
+                                                                   std::string position) const {
+  if (!io_.has_store()) co_return needs_store();
+  auto reading = past_.of(readers_of(room)).before(position, history_max);
+  const auto page = co_await reading;
+  if (!page) co_return in_chat_words(page.error());
+  co_return messages_in(*page, true);
+}
+
+gossamer::task<gossamer::outcome<message>> transcript::change(gossamer::socket who,
+                                                              std::string room,
+                                                              std::string position,
+                                                              std::string text,
+                                                              std::string key) const {
+  if (!io_.has_store()) co_return needs_store();
+  const gossamer::history_room log = past_.of(readers_of(room)).except(who);
+  auto reading = log.at(position);
+  const auto page = co_await reading;
+  if (!page) co_return in_chat_words(page.error());
+  auto said = page->entries.empty() ? std::nullopt : message_in(page->entries.front());
+  if (!said || said->deleted) co_return not_found();
+  const auto author = page->entries.front().arguments.get<std::string>(1);
+  if (!author || *author != key) co_return not_yours();
+  message changed{said->id, room, said->from, text, said->time};
+  (text.empty() ? changed.deleted : changed.edited) = true;
+  auto publishing = log.replaces(position).publish("message-changed", changed, key);
+  const auto stored = co_await publishing;
+  if (!stored) co_return in_chat_words(stored.error());
+  changed.position = stored->position;
+  co_return changed;
 }
 
 void transcript::unfollow(const gossamer::socket& who, const std::string& room) {
   who.leave(readers_of(room));
 }
 
-gossamer::task<gossamer::outcome<message>> transcript::say(gossamer::socket who,
-                                                           message said) const {
-  auto publishing =
-      past_.of(readers_of(said.room)).key(key_of(said)).except(who).publish(message_event, said);
+gossamer::task<gossamer::outcome<message>> transcript::say(gossamer::socket who, message said,
+                                                           std::string key) const {
+  const auto log = past_.of(readers_of(said.room)).key(key_of(said)).except(who);
+  auto publishing = io_.has_store() ? log.publish(message_event.name, said, key)
+                                    : log.publish(message_event, said);
   const auto stored = co_await publishing;
   if (!stored) co_return stored.error();
   said.id = static_cast<std::int64_t>(stored->number);
+  if (io_.has_store()) said.position = stored->position;
   // The second argument tells nodes with a history that they have it.
   if (past_.members_without() != 0) io_.server_side_emit("said", said, true);
   io_.to(members_of(said.room)).except(with_history).except(said.from.id).emit(message_event, said);
@@ -115,7 +163,7 @@ gossamer::task<gossamer::outcome<message>> transcript::say(gossamer::socket who,
 }
 
 void transcript::forget(const std::string& room) const {
-  (void)past_.of(readers_of(room)).forget();
+  if (!io_.has_store()) (void)past_.of(readers_of(room)).forget();
 }
 
 }  // namespace chat

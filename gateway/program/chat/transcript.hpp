@@ -4,6 +4,9 @@
 // clients and for sessions that have moved here from them. What is said on such a node reaches all
 // clients by its own broadcast, and is copied into the history.
 //
+// With a store, an entry also has its author's key, which no client gets. A changed message is a
+// new entry that replaces the old one.
+//
 // Any thread, but a function that takes a socket runs on its lane.
 #pragma once
 
@@ -21,11 +24,19 @@ class transcript {
   transcript& operator=(const transcript&) = delete;
 
   /// Returns the last messages. If the socket is still a member then, it gets all later ones.
-  gossamer::task<gossamer::outcome<std::vector<message>>> follow(gossamer::socket who,
-                                                                 std::string room) const;
+  gossamer::task<gossamer::outcome<page_answer>> follow(gossamer::socket who,
+                                                        std::string room) const;
   static void unfollow(const gossamer::socket& who, const std::string& room);
   /// Sends the message to the others in its room, and returns it with its id.
-  gossamer::task<gossamer::outcome<message>> say(gossamer::socket who, message said) const;
+  gossamer::task<gossamer::outcome<message>> say(gossamer::socket who, message said,
+                                                 std::string key) const;
+  gossamer::task<gossamer::outcome<page_answer>> earlier(std::string room,
+                                                         std::string position) const;
+  /// Gives the message at the position this text. An empty one deletes it.
+  gossamer::task<gossamer::outcome<message>> change(gossamer::socket who, std::string room,
+                                                    std::string position, std::string text,
+                                                    std::string key) const;
+  /// It does nothing with a store.
   void forget(const std::string& room) const;
 
  private:

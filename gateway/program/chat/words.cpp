@@ -56,6 +56,15 @@ gossamer::failure not_in_room() {
 gossamer::failure too_many_rooms() {
   return {"too_many_rooms", "too many rooms"};
 }
+gossamer::failure not_yours() {
+  return {"not_yours", "this is not your message"};
+}
+gossamer::failure not_found() {
+  return {"not_found", "this message has been changed or deleted"};
+}
+gossamer::failure needs_store() {
+  return {"needs_store", "this chat has no store"};
+}
 gossamer::failure too_fast() {
   return {"too_fast", "too many messages, wait a moment"};
 }

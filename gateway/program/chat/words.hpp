@@ -17,6 +17,8 @@ namespace chat {
 inline constexpr std::size_t name_max = 24;
 inline constexpr std::size_t room_max = 32;
 inline constexpr std::size_t text_max = 2000;
+inline constexpr std::size_t key_bytes_min = 16;
+inline constexpr std::size_t key_bytes_max = 64;
 inline constexpr std::size_t history_max = 50;
 inline constexpr std::size_t replayed_max = 1000;  // messages of a room, for a client that recovers
 inline constexpr std::chrono::days history_lasts{30};
@@ -47,8 +49,12 @@ struct message {
   person from;
   std::string text;
   std::int64_t time = 0;
+  // Only a chat with a store has these.
+  std::optional<std::string> position{};
+  std::optional<bool> edited{};
+  std::optional<bool> deleted{};
 };
-BOOST_DESCRIBE_STRUCT(message, (), (id, room, from, text, time))
+BOOST_DESCRIBE_STRUCT(message, (), (id, room, from, text, time, position, edited, deleted))
 
 struct summary {
   std::string room;
@@ -73,16 +79,25 @@ struct hello_answer {
   person me;
   std::vector<summary> rooms;
   std::int64_t time = 0;
+  std::optional<bool> stored{};
 };
-BOOST_DESCRIBE_STRUCT(hello_answer, (), (ok, me, rooms, time))
+BOOST_DESCRIBE_STRUCT(hello_answer, (), (ok, me, rooms, time, stored))
 
 struct join_answer {
   bool ok = true;
   summary room;
   std::vector<person> people;
   std::vector<chat::message> history;
+  std::optional<std::string> earlier{};
 };
-BOOST_DESCRIBE_STRUCT(join_answer, (), (ok, room, people, history))
+BOOST_DESCRIBE_STRUCT(join_answer, (), (ok, room, people, history, earlier))
+
+struct page_answer {
+  bool ok = true;
+  std::vector<chat::message> history;
+  std::optional<std::string> earlier{};
+};
+BOOST_DESCRIBE_STRUCT(page_answer, (), (ok, history, earlier))
 
 struct message_answer {
   bool ok = true;
@@ -117,6 +132,9 @@ BOOST_DESCRIBE_STRUCT(refusal_answer, (), (ok, error))
 [[nodiscard]] gossamer::failure not_in_room();
 [[nodiscard]] gossamer::failure too_many_rooms();
 [[nodiscard]] gossamer::failure too_fast();
+[[nodiscard]] gossamer::failure not_yours();
+[[nodiscard]] gossamer::failure not_found();
+[[nodiscard]] gossamer::failure needs_store();
 
 /// Which control characters a text may have.
 enum class text_kind : std::uint8_t { one_line, with_lines };

@@ -177,6 +177,10 @@ std::optional<problem> effective_settings::check() const {
   }
   if (!values_.admin_ui.password.empty() && !values_.admin_ui_password_file.empty())
     return problem{"admin_ui_password and admin_ui_password_file: give only one"};
+  if (!values_.store.empty() && !values_.store_file.empty())
+    return problem{"store and store_file: give only one"};
+  if (values_.store_file.find("://") != std::string::npos)
+    return problem{"store_file: must be a file; give a URL as store"};
   // --print-config prints all three, and what it prints must be a valid file.
   const settings defaults;
   const bool has_host = values_.host != defaults.host;

@@ -57,6 +57,10 @@ struct settings {
 
   std::string app = "chat";
   backend::settings backend;
+
+  std::string store;
+  std::string store_file;
+  [[nodiscard]] bool has_store() const { return !store.empty() || !store_file.empty(); }
 };
 
 /// The table of all options, sorted by name, for these settings. An option of a group, such as

@@ -29,6 +29,9 @@ constexpr allowed_values any_text{.words = "a text"};
 constexpr allowed_values room_patterns{
     .words = "names of 1 to 255 bytes, or prefixes as team:*",
     .accepts = [](std::string_view t) { return backend::is_room_name(t) && is_room_pattern(t); }};
+constexpr allowed_values retention_rules{
+    .words = "a pattern with a size, an age or both, as chat:* size=500 age=30d",
+    .accepts = [](std::string_view t) { return backend::read_history_rule(t).has_value(); }};
 constexpr allowed_values hook_types{
     .words = "of connect, join, event and disconnect",
     .accepts = [](std::string_view t) { return backend::hook_type_of(t).has_value(); }};
@@ -42,6 +45,20 @@ constexpr allowed_values header_lines{.words = "Name: value, of fields that goss
                                       .accepts = backend::is_static_header,
                                       .is_secret = true};
 constexpr allowed_values limit_or_none{0, 100'000'000};
+
+/// The option that asks for more history than the memory of nodes may keep, or null.
+const char* needs_store(const history_options& how) {
+  const auto is_size = [](std::size_t size) { return size != 0 && size <= 10'000; };
+  const auto is_age = [](milliseconds age) {
+    return age.count() != 0 && age <= std::chrono::days(366);
+  };
+  if (!is_size(how.size)) return "history_size";
+  if (!is_age(how.age)) return "history_age";
+  const auto fits = [&](const history_rule& one) {
+    return is_size(one.size.value_or(how.size)) && is_age(one.age.value_or(how.age));
+  };
+  return std::ranges::all_of(how.rules, fits) ? nullptr : "history_rules";
+}
 
 std::vector<option> options_of_access(backend::settings& of) {
   return {
@@ -69,11 +86,16 @@ std::vector<option> options_of_access(backend::settings& of) {
        "how long a user without a socket stays listed"},
       {"history_rooms", &of.history.rooms, room_patterns,
        "rooms that keep what is published to them"},
-      {"history_size", &of.history.size, {1, 10'000}, "entries that such a room keeps"},
+      {"history_size",
+       &of.history.size,
+       {0, 1'000'000'000'000},
+       "entries that such a room keeps; over 10000, or 0 for all, needs a store"},
       {"history_age",
        &of.history.age,
-       {1, 31'622'400'000, "milliseconds"},
-       "how long a room keeps an entry"},
+       {0, 3'162'240'000'000, "milliseconds"},
+       "how long a room keeps an entry; over a year, or 0 for ever, needs a store"},
+      {"history_rules", &of.history_rules, retention_rules,
+       "more rooms with history, with their own size and age"},
       {"history_entry_bytes_max",
        &of.history.entry_bytes_max,
        {1, 1 << 20, "bytes"},
@@ -139,6 +161,11 @@ std::vector<option> backend_options(backend::settings& of) {
 
 std::optional<problem> effective_settings::check_app() const {
   if (values_.app == "backend") {
+    if (const char* const name = needs_store(values_.backend.full_history());
+        name != nullptr && !values_.has_store())
+      return problem{fmt::format(
+          "{} ({}): without a store, a size must be 1 to 10000, and an age from 1 ms to a year",
+          name, place_of(name))};
     auto wrong = backend::contradiction_in(values_.backend, values_.server.connect_timeout);
     return wrong ? std::optional(problem{std::move(*wrong)}) : std::nullopt;
   }

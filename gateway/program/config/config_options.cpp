@@ -51,6 +51,14 @@ constexpr allowed_values formats{.words = "text or json", .accepts = [](std::str
 constexpr allowed_values parsers{
     .words = "default or msgpack",
     .accepts = [](std::string_view text) { return text == "default" || text == "msgpack"; }};
+bool is_store_url(std::string_view text) {
+  return text.starts_with("sqlite:") || text.starts_with("postgres://") ||
+         text.starts_with("postgresql://");
+}
+constexpr allowed_values store_url{
+    .words = "sqlite:PATH, a postgresql:// URL, or empty",
+    .accepts = [](std::string_view text) { return text.empty() || is_store_url(text); },
+    .is_secret = true};
 constexpr allowed_values applications{
     .words = "chat or backend",
     .accepts = [](std::string_view text) { return text == "chat" || text == "backend"; }};
@@ -58,6 +66,8 @@ constexpr allowed_values applications{
 std::vector<option> program_options(settings& of) {
   return {
       {"app", &of.app, applications, "the demo chat, or tokens, hooks and an API for your backend"},
+      {"store", &of.store, store_url, "a database for history and revocations; empty: none"},
+      {"store_file", &of.store_file, {.words = "a file"}, "a file with the URL of the store"},
       {"host", &of.host, host, "where to listen"},
       {"port", &of.port, {0, 65535}, "where to listen; 0: any free port"},
       {"listen", &of.listen, addresses_to_listen_on, "where to listen, instead of host and port"},

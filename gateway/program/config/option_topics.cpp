@@ -37,6 +37,7 @@ const std::vector<topic_rule> topic_rules{
       "history_*", "socket_rooms_max", "user_*"}},
     {"Backend mode: hooks and HTTP API", {"hooks", "hook_url", "hook_*", "api_key*"}},
     {"Cluster", {"cluster_name", "cluster_advertise", "cluster_*"}},
+    {"Store", {"store*"}},
     {"Redis", {"redis*"}},
     {"Monitoring and shutdown",
      {"ops_listen", "public_probes", "log_*", "slow_handler", "lane_hangs_after", "drain_*"}},

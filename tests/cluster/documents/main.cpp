@@ -4,6 +4,7 @@
 #include <SQLiteCpp/VariadicBind.h>
 #include <gossamer/entities.hpp>
 #include <gossamer/server.hpp>
+#include <gossamer/store.hpp>
 
 struct document {
   std::vector<std::string> lines;
@@ -102,10 +103,13 @@ int main() {
   how.connection_state_recovery.emplace();
   auto where = examples::address();
   gossamer::launched(how, where);
+  if (const char* url = std::getenv("GOSSAMER_STORE")) how.store = gossamer::open_store(url);
   gossamer::server io(how);
 
-  auto store = std::getenv("DATABASE") ? in_sqlite() : gossamer::entity_options<document>();
+  auto store =
+      std::getenv("DATABASE") && !how.store ? in_sqlite() : gossamer::entity_options<document>();
   if (const char* copies = std::getenv("COPIES")) store.copies = std::stoul(copies);
+  store.uses_store = how.store != nullptr;
   store.needs_quorum = std::getenv("QUORUM") != nullptr;
   if (const char* slowness = std::getenv("TEST_SLOWNESS")) {
     store.move_timeout *= std::stoi(slowness);

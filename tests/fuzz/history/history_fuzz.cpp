@@ -28,7 +28,7 @@ void as_shard_data(log_store& store, const bytes& part, bool merges) {
 }
 
 void fuzz(std::string_view left) {
-  constexpr log_limits limits{.size = 2, .age = 50, .bytes_max = 2000};
+  const log_limits limits{.size = 2, .age = 50, .bytes_max = 2000};
   const node_id other{1, 2};
   checking_host host;
   std::optional<history_node> node;

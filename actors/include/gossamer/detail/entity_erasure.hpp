@@ -99,7 +99,8 @@ template <class State>
        {},
        std::move(how.due_keys),
        std::move(how.erase),
-       how.needs_quorum},
+       how.needs_quorum,
+       how.uses_store},
       []() -> std::shared_ptr<void> { return std::make_shared<State>(); },
       [](const void* state, std::vector<bytes>& attachments) {
         return to_json(*static_cast<const State*>(state), &attachments);

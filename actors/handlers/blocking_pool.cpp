@@ -1,4 +1,4 @@
-#include "actors/blocking_pool.hpp"
+#include "actors/handlers/blocking_pool.hpp"
 
 #include "gossamer/errc.hpp"
 

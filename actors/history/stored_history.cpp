@@ -1,0 +1,155 @@
+#include "actors/history/stored_history.hpp"
+
+#include "runtime/history/stored_readers.hpp"
+#include "runtime/history/stored_removal.hpp"
+
+namespace gossamer::detail {
+
+using room_history::stored_readers;
+
+stored_history::stored_history(history_options how, std::shared_ptr<store_service> store,
+                               lane_group& lanes, std::shared_ptr<cluster::service_channel> nodes)
+    : history_driver(std::move(how), true, lanes, std::move(nodes)),
+      store_(std::move(store)),
+      calls_(limits_of(how_), how_.entry_bytes_max, kernel_random().next()) {
+  service_lane().log().info(
+      "history: the store keeps it. Nothing is imported from memory, and positions from there get "
+      "a reset");
+}
+
+void stored_history::begin_call(room_history::request what, room_history::reply_handler done) {
+  calls_.call(std::move(what), std::move(done), service_lane().now());
+  request_turn();
+}
+
+void stored_history::begin_fetch(const room_history::request& what) {
+  feeds_.watch(what.room, what.lane, service_lane().now());
+  begin_call(what, [this, room = what.room, index = what.lane,
+                    number = what.number](const room_history::reply& answer) {
+    feeds_.watch(room, index, service_lane().now());
+    (void)readers_[index]->post<stored_readers>(
+        [number, answer](stored_readers& table) { table.fetched(number, answer); });
+  });
+}
+
+void stored_history::end_calls() {
+  has_ended_calls_ = true;
+  calls_.tick(time_point::max());
+}
+
+void stored_history::on_roster(const cluster::roster& now) {
+  const bool was_mixed = feeds_.has_member_without_store();
+  feeds_.set_roster(now);
+  if (feeds_.has_member_without_store() && !was_mixed)
+    service_lane().log().warn("history: this node refuses calls while {}",
+                              text_of(storage::fault::unshared));
+  knows_members_ |= now.has_joined && !now.any(cluster::service_state::unknown);
+  is_first_node_ = std::ranges::none_of(
+      now.peers, [&now](const auto& one) { return one.serves() && one.id < now.self; });
+  count_members_without(now);
+  request_turn();
+}
+
+void stored_history::on_lost(const node_id& who) {
+  feeds_.lost(who);
+  request_turn();
+}
+
+// A lane that is full misses the push, and learns of the entry from the next comparison.
+void stored_history::deliver(std::uint64_t lanes, const room_history::stored_push& news) {
+  for (std::size_t i = 0; i < readers_.size(); ++i) {
+    if (((lanes >> i) & 1U) == 0) continue;
+    (void)readers_[i]->post<stored_readers>(
+        [news](stored_readers& table) { table.pushed(news, lane::current()->now()); },
+        news.cost_bytes(), post_kind::data);
+  }
+}
+
+void stored_history::compared(std::uint64_t lanes, const std::string& room,
+                              const room_history::position& newest) {
+  for (std::size_t i = 0; i < readers_.size(); ++i) {
+    if (((lanes >> i) & 1U) == 0) continue;
+    (void)readers_[i]->post<stored_readers>([room, newest](stored_readers& table) {
+      table.compared(room, newest, lane::current()->now());
+    });
+  }
+}
+
+// -- queries --------------------------------------------------------------------------------------
+
+template <class Work, class Done>
+void stored_history::query(Work work, Done done) {
+  auto result = std::make_shared<std::invoke_result_t<Work&, storage::session&>>();
+  auto finish = [this, self = shared_from_this(), result,
+                 done](std::optional<storage::fault> failed) {
+    if (has_ended_calls_) return;
+    done(std::move(*result), failed);
+    request_turn();
+  };
+  if (feeds_.has_member_without_store()) return finish(storage::fault::unshared);
+  store_->run(
+      [result, work = std::move(work)](storage::session& in) mutable { *result = work(in); },
+      std::move(finish));
+}
+
+void stored_history::write(std::vector<storage::log_write> all) {
+  query([this, all = std::move(all)](storage::session& in) { return in.write(how_.nsp, all); },
+        [this](auto receipts, auto failed) {
+          if (failed) return calls_.fail_write(*failed, service_lane().now());
+          const auto news = calls_.end_write(std::move(receipts));
+          for (const auto& one : news) feeds_.publish(one);
+          const std::lock_guard lock(mutex_);
+          for (const auto& one : news) status_.stored.published += one.row.content.empty() ? 0 : 1;
+        });
+}
+
+// Readers have joined by this node's clock, and entries have the times of the database.
+void stored_history::read(std::vector<storage::log_range> all) {
+  query(
+      [this, all = std::move(all)](storage::session& in) mutable {
+        const auto lead = static_cast<std::uint64_t>(store_->sessions.status().clock_lead);
+        for (auto& one : all) one.anchor_time += one.anchor_time == 0 ? 0 : lead;
+        return in.read(how_.nsp, all);
+      },
+      [this](auto parts, auto failed) {
+        failed ? calls_.fail_read(*failed, service_lane().now())
+               : calls_.end_read(std::move(parts));
+      });
+}
+
+// The result is the room after which the next batch begins, or nothing after the last room.
+void stored_history::remove_old() {
+  static constexpr milliseconds batch_pause{50};
+  static constexpr milliseconds pass_pause{10'000};
+  remove_at_ = time_point::max();
+  query(
+      [this, after = removed_up_to_](storage::session& in) -> std::optional<std::string> {
+        auto rooms = in.rooms(how_.nsp, after, room_history::removal_rooms_max);
+        auto next = rooms.size() < room_history::removal_rooms_max
+                        ? std::nullopt
+                        : std::optional(rooms.back().room);
+        // A pattern that is missing from the options must not cost its rooms their entries.
+        std::erase_if(rooms, [this](const auto& one) { return !has_history(how_, one.room); });
+        const auto due = room_history::removals_for(rooms, limits_of(how_));
+        return !due.empty() && in.remove(how_.nsp, due) ? after : next;
+      },
+      [this](const std::optional<std::string>& next, auto failed) {
+        if (!failed) removed_up_to_ = next.value_or("");
+        remove_at_ = service_lane().now() + (next ? batch_pause : pass_pause);
+      });
+}
+
+time_point stored_history::turn(time_point now) {
+  const time_point calls_wake = calls_.tick(now);
+  if (!knows_members_) return calls_wake;
+  if (auto all = calls_.begin_write(now); !all.empty()) write(std::move(all));
+  if (auto all = calls_.begin_read(now); !all.empty()) read(std::move(all));
+  if (auto all = feeds_.begin_compare(now); !all.empty()) {
+    query([this, all = std::move(all)](storage::session& in) { return in.read(how_.nsp, all); },
+          [this](const auto& parts, auto) { feeds_.end_compare(parts); });
+  }
+  if (is_first_node_ && now >= remove_at_) remove_old();
+  return std::min({calls_wake, feeds_.wake(), is_first_node_ ? remove_at_ : time_point::max()});
+}
+
+}  // namespace gossamer::detail

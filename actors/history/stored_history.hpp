@@ -1,0 +1,64 @@
+// A history in the server's store. It drives the `stored_calls` and `stored_feeds` of one
+// namespace, and the node with the lowest id deletes its old entries.
+//
+// Runs on: the service lane, except for the constructor.
+#pragma once
+
+#include "actors/history/history_driver.hpp"
+#include "actors/store/store_service.hpp"
+#include "runtime/history/stored_feeds.hpp"
+
+#include <memory>
+#include <string>
+
+namespace gossamer::detail {
+
+class stored_history final : public history_driver, private room_history::stored_feeds::driver {
+ public:
+  /// `nodes` may be null.
+  stored_history(history_options how, std::shared_ptr<store_service> store, lane_group& lanes,
+                 std::shared_ptr<cluster::service_channel> nodes);
+
+ private:
+  void begin_call(room_history::request what, room_history::reply_handler done) override;
+  void begin_fetch(const room_history::request& what) override;
+  void unwatch(const room_history::unwatch& what) override { feeds_.end_watch(what); }
+  void end_calls() override;
+
+  time_point turn(time_point now) override;
+  void on_roster(const cluster::roster& now) override;
+  void on_message(const node_id& from, bytes message) override {
+    feeds_.receive(from, message.view());
+  }
+  void on_lost(const node_id& who) override;
+  [[nodiscard]] std::string_view variant_suffix() const override { return store_suffix; }
+  [[nodiscard]] bool has_left() const override { return !calls_.has_writes(); }
+
+  void send(const node_id& to, bytes encoded) override {
+    service_driver::send(to, std::move(encoded));
+  }
+  [[nodiscard]] std::vector<node_id> nodes_with(const std::string& room) override {
+    return nodes_with_room(how_.nsp, room);
+  }
+  void deliver(std::uint64_t lanes, const room_history::stored_push& news) override;
+  void compared(std::uint64_t lanes, const std::string& room,
+                const room_history::position& newest) override;
+
+  /// Runs `work(session)` on a thread of the store, and then `done(result, fault)` and a turn here.
+  template <class Work, class Done>
+  void query(Work work, Done done);
+  void write(std::vector<storage::log_write> all);
+  void read(std::vector<storage::log_range> all);
+  void remove_old();
+
+  const std::shared_ptr<store_service> store_;
+  room_history::stored_calls calls_;
+  room_history::stored_feeds feeds_{*this};
+  bool knows_members_ = false;
+  bool is_first_node_ = false;
+  bool has_ended_calls_ = false;
+  time_point remove_at_{};
+  std::string removed_up_to_;
+};
+
+}  // namespace gossamer::detail

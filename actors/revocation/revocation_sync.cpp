@@ -1,0 +1,43 @@
+#include "actors/revocation/revocation_sync.hpp"
+
+#include "actors/revocation/revocation_driver.hpp"
+
+namespace gossamer::detail {
+
+void revocation_sync::run(storage::session& in, std::uint64_t lost_sessions) {
+  if (std::exchange(lost_sessions_, lost_sessions) != lost_sessions || !stored_) {
+    stored_.emplace(active_max_, list_.kind.key_bytes_max);
+    last_number_ = 0;
+  }
+  read(in);
+  write(in);
+  if (clock::now() < remove_at_) return;
+  remove_at_ = clock::now() + std::chrono::hours(1);
+  in.remove_revocations(list_.kind.name, revocation::entry_table::ended_time_max);
+}
+
+void revocation_sync::read(storage::session& in) {
+  for (bool has_more = true; has_more;) {
+    const auto page = in.revocations(list_.kind.name, last_number_);
+    for (const auto& one : page.entries) stored_->merge(one, wall_microseconds());
+    (void)list_.merge(page.entries);
+    last_number_ = page.last_number;
+    has_more = page.has_more;
+  }
+  list_.set_has_stored_list();
+}
+
+void revocation_sync::write(storage::session& in) {
+  constexpr std::size_t commit_entries_max = 500;
+  stored_->expire(wall_microseconds());
+  auto missing = list_.entries(&stored_->digests());
+  std::erase_if(missing, [this](const auto& one) { return !stored_->lacks(one); });
+  for (std::span rest(missing); !rest.empty();) {
+    const auto some = rest.first(std::min(rest.size(), commit_entries_max));
+    in.revoke(list_.kind.name, some);
+    for (const auto& one : some) stored_->merge(one, wall_microseconds());
+    rest = rest.subspan(some.size());
+  }
+}
+
+}  // namespace gossamer::detail

@@ -1,0 +1,37 @@
+// Makes a node's list of revocations and that of the store equal.
+//
+// It keeps a copy of what the store has, and writes whatever the node has beyond that. So the same
+// step commits a new call, repeats a failed one, and fills a store that is new or restored.
+//
+// Runs on: one thread of the store at a time.
+#pragma once
+
+#include "runtime/store/database.hpp"
+
+#include <optional>
+
+namespace gossamer::detail {
+
+class revocation_driver;
+
+class revocation_sync {
+ public:
+  revocation_sync(revocation_driver& list, std::size_t active_max)
+      : list_(list), active_max_(active_max) {}
+
+  /// It reads the whole list again if `lost_sessions` has changed. Errors: throws `storage::error`.
+  void run(storage::session& in, std::uint64_t lost_sessions);
+
+ private:
+  void read(storage::session& in);
+  void write(storage::session& in);
+
+  revocation_driver& list_;
+  const std::size_t active_max_;
+  std::optional<revocation::entry_table> stored_;
+  std::uint64_t last_number_ = 0;
+  std::uint64_t lost_sessions_ = 0;
+  time_point remove_at_ = clock::now() + std::chrono::minutes(1);
+};
+
+}  // namespace gossamer::detail

@@ -1,0 +1,119 @@
+#include "actors/store/store_service.hpp"
+
+#include "runtime/base/field_codec.hpp"
+
+namespace gossamer::detail {
+
+store_service::store_service(std::shared_ptr<database> target, lane_group& lanes,
+                             const std::shared_ptr<cluster::service_channel>& nodes,
+                             std::size_t entity_threads, const logger& log,
+                             std::function<void()> stop_server)
+    : service_driver("store", lanes, nodes),
+      sessions(target, log),
+      entity_pool(entity_threads),
+      database_(std::move(target)),
+      log_(log),
+      stop_server_(std::move(stop_server)) {
+  if (database_->id != 0 && nodes != nullptr)
+    obstacle_ = "the node compares its store with that of the cluster";
+}
+
+void store_service::run(session_pool::work what, done_handler done) {
+  (void)threads_.run([this, what = std::move(what), done = std::move(done)]() mutable {
+    std::optional<storage::fault> failed;
+    try {
+      sessions.use(what);
+    } catch (const storage::error& why) {
+      failed = why.kind;
+    }
+    (void)service_lane().post([failed, done = std::move(done)] { done(failed); });
+  });
+}
+
+void store_service::close() {
+  end_turns();
+  sessions.set_admitted(false);
+  for (blocking_pool* const one : {&threads_, &entity_pool}) (void)one->close(clock::now());
+  for (blocking_pool* const one : {&threads_, &entity_pool}) one->clear();
+  sessions.clear();
+}
+
+void store_service::probe() {
+  probed_at_.reset();
+  (void)threads_.run([this] {
+    sessions.probe();
+    (void)service_lane().post([this, self = shared_from_this()] {
+      probed_at_ = service_lane().now();
+      request_turn();
+    });
+  });
+}
+
+time_point store_service::turn(time_point now) {
+  if (probed_at_ &&
+      now >= *probed_at_ + (sessions.status().is_up ? probe_interval : outage_probe_interval))
+    probe();
+  if (own_.id == 0 && database_->id != 0) {
+    own_ = {database_->id, wall_microseconds()};
+    told_.clear();
+  }
+  if (own_.id != 0 && roster_.has_joined && !has_given_way_) compare(now);
+  for (const auto& peer : roster_.peers) {
+    if (peer.serves() && told_.insert(peer.id).second)
+      send(peer.id, wire::write_fields(has_given_way_ ? storage::store_claim() : own_));
+  }
+  return now + outage_probe_interval;
+}
+
+void store_service::compare(time_point now) {
+  constexpr seconds claim_timeout{3};
+  std::vector<storage::store_claim> all{own_};
+  for (const auto& peer : roster_.peers) {
+    if (const auto found = claims_.find(peer.id); found != claims_.end()) {
+      all.push_back(found->second);
+    } else if (peer.serves() || peer.state == cluster::service_state::unknown) {
+      if (!awaits_claims_until_) awaits_claims_until_ = now + claim_timeout;
+      if (now < *awaits_claims_until_) return;
+    }
+  }
+  awaits_claims_until_.reset();
+  const std::uint64_t chosen = storage::chosen_store(all);
+  if (chosen == own_.id && own_.is_in_use) return;
+  told_.clear();
+  own_.is_in_use = chosen == own_.id;
+  sessions.set_admitted(own_.is_in_use);
+  obstacle_ = own_.is_in_use ? nullptr : "the cluster has another store";
+  if (own_.is_in_use) return log_.info("store id={}", own_.id);
+  has_given_way_ = true;
+  log_.error(
+      "this node stops, because the cluster has another store: its id is {}, and that of this "
+      "node's is {}. "
+      "All nodes need the same database, and a SQLite file serves only one host",
+      chosen, own_.id);
+  stop_server_();
+  if (database_->on_other_store) database_->on_other_store();
+}
+
+void store_service::on_roster(const cluster::roster& now) {
+  if (now.self != roster_.self) told_.clear();
+  roster_ = now;
+  const auto has_gone = [&now](const node_id& id) {
+    return now.find(id) == nullptr || !now.find(id)->serves();
+  };
+  std::erase_if(told_, has_gone);
+  std::erase_if(claims_, [&](const auto& one) { return has_gone(one.first); });
+  request_turn();
+}
+
+// A sender that this node has forgotten may have forgotten this node too.
+void store_service::on_message(const node_id& from, bytes message) {
+  const auto claim = wire::read_fields<storage::store_claim>(message.view());
+  if (claim && claims_.insert_or_assign(from, *claim).second) told_.erase(from);
+  request_turn();
+}
+
+void store_service::on_lost(const node_id& who) {
+  told_.erase(who);
+}
+
+}  // namespace gossamer::detail

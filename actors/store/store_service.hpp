@@ -1,0 +1,68 @@
+// A server's store. It runs the work of other services on its own threads, probes the database, and
+// admits work only once the other nodes are known to have the same store.
+//
+// Runs on: any thread.
+#pragma once
+
+#include "actors/handlers/blocking_pool.hpp"
+#include "actors/store/session_pool.hpp"
+#include "runtime/node/service_driver.hpp"
+#include "runtime/store/store_choice.hpp"
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+
+namespace gossamer::detail {
+
+class store_service final : public node::service_driver {
+ public:
+  static constexpr std::size_t thread_count = 4;
+  static constexpr seconds probe_interval{2};
+  static constexpr milliseconds outage_probe_interval{250};
+
+  /// `nodes` may be null. `stop_server` is called if the cluster has another store.
+  store_service(std::shared_ptr<database> target, lane_group& lanes,
+                const std::shared_ptr<cluster::service_channel>& nodes, std::size_t entity_threads,
+                const logger& log, std::function<void()> stop_server);
+
+  session_pool sessions;
+  /// The hooks of entities run here, so that they hold up neither history nor `server::blocking`.
+  blocking_pool entity_pool;
+
+  using done_handler = std::function<void(std::optional<storage::fault>)>;
+  /// Runs `what` with a session, and then `done` on the service lane, unless the store has closed.
+  /// Each caller must bound its own calls that are under way.
+  void run(session_pool::work what, done_handler done);
+  /// Why the server is not ready, or null. An outage is no reason.
+  [[nodiscard]] const char* obstacle() const { return obstacle_; }
+  /// It waits for the queries that are under way. Runs on: a thread that is not a lane.
+  void close() override;
+
+ private:
+  // Run on: the service lane.
+  time_point turn(time_point now) override;
+  void on_roster(const cluster::roster& now) override;
+  void on_message(const node_id& from, bytes message) override;
+  void on_lost(const node_id& who) override;
+  void compare(time_point now);
+  void probe();
+
+  const std::shared_ptr<database> database_;
+  const logger log_;
+  const std::function<void()> stop_server_;
+  blocking_pool threads_{thread_count};
+  std::atomic<const char*> obstacle_{nullptr};
+  cluster::roster roster_;
+  storage::store_claim own_;
+  std::map<node_id, storage::store_claim> claims_;
+  std::set<node_id> told_;
+  std::optional<time_point> awaits_claims_until_;
+  bool has_given_way_ = false;
+  std::optional<time_point> probed_at_ = time_point();  // empty while a probe is under way
+};
+
+}  // namespace gossamer::detail

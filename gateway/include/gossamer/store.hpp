@@ -1,0 +1,26 @@
+// A database behind history, entities and revocations. Link the program with gossamer::store.
+//
+//     gossamer::options how;
+//     how.store = gossamer::open_store("sqlite:chat.db");
+//     gossamer::server io(how);
+//
+// docs/store.md has the guarantees.
+#pragma once
+
+#include <memory>
+#include <string>
+
+namespace gossamer {
+
+namespace detail {
+class database;
+}
+
+/// Opens `sqlite:PATH`, or a `postgresql://` URL by libpq's rules, and creates the tables if they
+/// are missing. It may block for some seconds. If the database is unreachable or locked, the server
+/// starts all the same and keeps trying.
+/// Errors: throws std::invalid_argument for a bad URL, a wrong password, a missing right, a file
+/// that is no store, or the schema of a later release. The text never repeats the URL.
+[[nodiscard]] std::shared_ptr<detail::database> open_store(const std::string& url);
+
+}  // namespace gossamer

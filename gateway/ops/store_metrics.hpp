@@ -1,0 +1,14 @@
+// The metrics of a server's store.
+#pragma once
+
+#include "actors/store/store_service.hpp"
+#include "gateway/ops/metrics.hpp"
+
+#include <memory>
+
+namespace gossamer::detail {
+
+[[nodiscard]] std::shared_ptr<prometheus::Collectable> store_metrics(
+    std::shared_ptr<const store_service> of);
+
+}  // namespace gossamer::detail

@@ -1,0 +1,15 @@
+// The program's own secrets, each from its option or from the file that the option `_file` names.
+//
+// Errors: throws std::invalid_argument, which names the option and the file, but not the content.
+#pragma once
+
+#include "gateway/program/config/config.hpp"
+
+#include <string>
+
+namespace gossamer::config {
+
+[[nodiscard]] std::string admin_password_of(const settings& from);
+[[nodiscard]] std::string store_url_of(const settings& from);
+
+}  // namespace gossamer::config

@@ -1,0 +1,49 @@
+// The tables of a store, and the routines that use them, in the SQL that both databases share.
+//
+// A *routine* runs its steps once for each row of arguments, all in one transaction. SQLite runs
+// them here. PostgreSQL has each routine as a function, so a node that pauses holds no lock there.
+//
+// In the texts, `?1` is an argument, `now_us()` the time in microseconds since 1970, and
+// `gossamer.` the prefix of a table. The tables are a stored format; docs/store.md describes them.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace gossamer::storage {
+
+inline constexpr std::uint64_t schema_version = 1;
+
+/// The statements that create what is missing of the tables, with a new random id.
+[[nodiscard]] std::string create_tables();
+/// Errors: throws `storage::error` unless this release knows the version.
+void check_version(std::uint64_t version);
+
+enum class step_kind : std::uint8_t {
+  change,
+  result,
+  final_result,  // If it returns a row, the later steps are skipped for these arguments.
+};
+
+struct routine_step {
+  step_kind kind;
+  std::size_t condition;  // If it is not 0, the step runs unless this argument is 0.
+  std::string sql;
+};
+
+struct routine {
+  std::string_view name;
+  bool writes;  // Each step then returns at most one row.
+  /// One letter for each column: `i` is a 64-bit integer, and `b` is bytes.
+  std::string_view arguments;
+  std::string_view results;
+  std::vector<routine_step> steps;
+};
+
+/// Each routine serves the function of `session` that has its name.
+[[nodiscard]] const std::vector<routine>& all_routines();
+
+}  // namespace gossamer::storage

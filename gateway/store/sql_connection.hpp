@@ -1,0 +1,52 @@
+// A connection to one of the two databases, which runs the routines of schema.hpp.
+//
+// Runs on: one thread at a time, which it blocks. Errors: throws `storage::error`.
+#pragma once
+
+#include "gateway/store/schema.hpp"
+#include "runtime/store/database.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace gossamer::storage {
+
+/// The routine says which member counts. NULL is read as 0, or as no bytes.
+struct sql_value {
+  // NOLINTBEGIN(google-explicit-constructor): rows are written as lists of their values
+  sql_value(std::uint64_t given) : number(given) {}
+  sql_value(bytes given) : data(std::move(given)) {}
+  // NOLINTEND(google-explicit-constructor)
+  std::uint64_t number = 0;  // The database has the same bits as a signed integer.
+  bytes data;
+};
+using sql_row = std::vector<sql_value>;
+
+class sql_connection {
+ public:
+  virtual ~sql_connection() = default;
+  [[nodiscard]] virtual bool is_open() = 0;
+  /// Returns the rows of all steps.
+  virtual std::vector<sql_row> run(const routine& what, std::span<const sql_row> arguments) = 0;
+};
+
+/// Without `may_create`, missing tables are an error.
+[[nodiscard]] std::unique_ptr<sql_connection> connect_sqlite(const std::string& path,
+                                                             bool may_create);
+[[nodiscard]] std::unique_ptr<sql_connection> connect_postgresql(const std::string& url,
+                                                                 bool may_create);
+
+/// Replaces each `from`, for the differences between the dialects.
+[[nodiscard]] inline std::string replace_all(std::string text, std::string_view from,
+                                             std::string_view to) {
+  for (auto at = text.find(from); at != std::string::npos; at = text.find(from, at + to.size()))
+    text.replace(at, from.size(), to);
+  return text;
+}
+
+}  // namespace gossamer::storage

@@ -1,0 +1,108 @@
+// The readers of one lane. Each gets the entries after its start once and in order, or a reset.
+// `reader_table` implements this for copies in memory, and `stored_readers` for a store.
+//
+// Pure. The driver may call `add`, `restart` and `remove` from its own functions.
+#pragma once
+
+#include "runtime/history/history_codec.hpp"
+
+#include <boost/intrusive/list.hpp>
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace gossamer::room_history {
+
+/// Where a reader stands. It is all that must follow a session to another lane or node.
+struct reader_state {
+  /// The start that is not resolved yet: at most one of the three.
+  std::optional<position> since{};
+  std::optional<std::uint64_t> last{};
+  std::optional<wall_time> from_time{};
+  /// The reader has got the entries after the offset `began`, up to `cursor`.
+  std::optional<position> cursor{};
+  std::uint64_t began = 0;
+  /// If not 0, the room had no entry after the cursor up to this time.
+  wall_time quiet_until = 0;
+
+  [[nodiscard]] bool has_start() const { return since || last || from_time; }
+};
+
+class reader_set {
+ protected:
+  template <class Tag>
+  using hook =
+      boost::intrusive::list_base_hook<boost::intrusive::tag<Tag>,
+                                       boost::intrusive::link_mode<boost::intrusive::auto_unlink>>;
+  template <class T, class Tag = T>
+  using list_of = boost::intrusive::list<T, boost::intrusive::base_hook<hook<Tag>>,
+                                         boost::intrusive::constant_time_size<false>>;
+  /// The base of what an implementation keeps for one room.
+  struct any_feed {};
+
+ public:
+  static constexpr milliseconds pause_time{20};
+  static constexpr milliseconds retry_time{2000};
+  /// About so many entries are sent in one `run`.
+  static constexpr std::size_t steps_max = 2000;
+
+  /// The driver owns it. After `remove` it must live until the table's running function returns.
+  class reader : public hook<reader> {
+   public:
+    reader_state state;
+    bool lacks_entries =
+        false;  // The latest entries that it has asked for would include lost ones.
+    [[nodiscard]] bool is_removed() const { return feed_ == nullptr; }
+
+   private:
+    friend class reader_table;
+    friend class stored_readers;
+    any_feed* feed_ = nullptr;
+    /// In a `reader_table`, the first fetch that began after the reader gave its position. With a
+    /// store, the last one that it has had since then, or 0.
+    std::uint64_t fetch_ = 0;
+  };
+  struct cached_entry {
+    entry value;
+    position at;
+    std::shared_ptr<const void> encoded{};  // for the driver
+    position replaces{};                    // Its offset is 0 if the entry replaces none.
+  };
+
+  class driver {
+   public:
+    /// Makes this call for its lane, and gives the reply to `fetched`.
+    virtual void fetch(request what) = 0;
+    virtual void unwatch(const std::string& room) = 0;
+    /// Sends the entry to each reader that is not removed, and sets its cursor as it does.
+    virtual void send(const std::string& room, cached_entry& what, std::span<reader* const> to) = 0;
+    /// False while a replay should wait for the reader's client.
+    [[nodiscard]] virtual bool is_writable(const reader& who) = 0;
+    /// The reader continues from its new cursor. With `ok`, it has asked for entries again.
+    virtual void reset(const std::string& room, reader& who, reply_status why) = 0;
+    /// The reader has all entries, or must wait because a fetch has failed.
+    virtual void settled(const std::string& room, reader& who, reply_status how) = 0;
+
+   protected:
+    ~driver() = default;
+  };
+
+  virtual ~reader_set() = default;
+
+  /// A reader with neither a start nor a cursor begins now.
+  virtual void add(reader& who, std::string_view room, wall_time now) = 0;
+  /// Gives the reader the start in `from`, if that has one. `settled` follows.
+  virtual void restart(reader& who, const reader_state& from) = 0;
+  /// Afterwards the reader's state has all that another lane needs to continue it.
+  virtual void remove(reader& who) = 0;
+  /// Does a bounded part of what is due, and returns the time for the next call. Also call it soon
+  /// after the other functions.
+  [[nodiscard]] virtual time_point run(time_point now, wall_time wall) = 0;
+};
+
+}  // namespace gossamer::room_history

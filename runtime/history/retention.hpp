@@ -1,0 +1,40 @@
+// How many entries each room keeps, and for how long.
+//
+// Pure.
+#pragma once
+
+#include "runtime/base/room_pattern.hpp"
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace gossamer::room_history {
+
+/// A size or age that nothing reaches, and that no sum with a time overflows.
+inline constexpr std::uint64_t unlimited = std::uint64_t{1} << 60U;
+
+struct retention {
+  std::uint64_t size = 0;
+  std::uint64_t age = 0;  // microseconds
+};
+
+struct retention_rule {
+  std::string pattern;
+  retention kept;
+};
+
+/// The rule with the room's name, or else with its longest prefix. Null if none matches.
+[[nodiscard]] inline const retention_rule* rule_for(std::span<const retention_rule> all,
+                                                    std::string_view room) {
+  const retention_rule* best = nullptr;
+  for (const retention_rule& one : all) {
+    if (!matches_room({&one.pattern, 1}, room)) continue;
+    if (!one.pattern.ends_with('*')) return &one;
+    if (best == nullptr || one.pattern.size() > best->pattern.size()) best = &one;
+  }
+  return best;
+}
+
+}  // namespace gossamer::room_history

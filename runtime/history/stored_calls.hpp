@@ -1,0 +1,101 @@
+// The history calls of one node, until the store has answered them.
+//
+// One commit and one query are under way at a time, and each takes all calls that wait. A query
+// begins after its reads have arrived, so they never get an entry that was erased before. A read
+// waits for the earlier writes of its room, and a write that erases waits for the earlier reads.
+//
+// Pure. Limits: a call is `overloaded` if `bytes_max` of its kind wait. It is repeated for
+// `retry_time_max`, and ends after `timeout`.
+#pragma once
+
+#include "runtime/history/stored_page.hpp"
+#include "runtime/store/database.hpp"
+
+#include <deque>
+#include <list>
+#include <map>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+namespace gossamer::room_history {
+
+/// An entry that has been committed. Without content, it only says that the room has got so far.
+struct stored_push {
+  std::string room;
+  storage::log_row row{};
+  [[nodiscard]] std::size_t cost_bytes() const {
+    return sizeof *this + room.size() + row.content.size();
+  }
+};
+
+class stored_calls {
+ public:
+  static constexpr seconds retry_time_max{5};
+  static constexpr seconds timeout{8};
+  static_assert(storage::query_timeout < retry_time_max &&
+                retry_time_max + storage::lock_timeout < timeout);
+  static constexpr milliseconds retry_pause{100};
+  static constexpr std::size_t bytes_max = std::size_t{64} << 20U;
+  /// The queries for joining readers come so far apart, after a burst of `join_burst`.
+  static constexpr milliseconds join_interval{100};
+  static constexpr int join_burst = 30;
+
+  /// The ids of calls count from `seed`, which must be random.
+  stored_calls(log_limits limits, std::size_t entry_bytes_max, std::uint64_t seed)
+      : limits_(std::move(limits)), entry_bytes_max_(entry_bytes_max), seed_(seed) {}
+
+  void call(request what, reply_handler done, time_point now);
+
+  /// The next commit, or nothing. One of the next two functions ends it.
+  [[nodiscard]] std::vector<storage::log_write> begin_write(time_point now);
+  /// Returns what the readers must learn.
+  [[nodiscard]] std::vector<stored_push> end_write(std::vector<storage::log_receipt> receipts);
+  void fail_write(storage::fault why, time_point now);
+
+  /// The same for the next query.
+  [[nodiscard]] std::vector<storage::log_range> begin_read(time_point now);
+  void end_read(std::vector<storage::log_part> parts);
+  void fail_read(storage::fault why, time_point now);
+
+  /// Ends the calls whose time is over, and returns when to call this and the `begin`s again.
+  time_point tick(time_point now);
+  [[nodiscard]] bool has_writes() const { return !writes_.empty(); }
+
+ private:
+  struct open_call {
+    request what;
+    reply_handler done;  // empty once it is answered
+    time_point began;
+    std::uint64_t number = 0;
+    bool may_be_applied = false;
+    std::uint64_t awaited_write = 0;
+    storage::log_range range{};
+    std::optional<std::size_t> part{};  // its place in the query that is under way
+  };
+
+  [[nodiscard]] bool follows_read(const open_call& write) const;
+  [[nodiscard]] bool is_due(time_point now) const;
+  void pop_write();
+  void drop_answered_reads();
+  static void answer(open_call& one, reply with);
+  static void fail(open_call& one, storage::fault why);
+
+  const log_limits limits_;
+  const std::size_t entry_bytes_max_;
+  const std::uint64_t seed_;
+  std::uint64_t last_number_ = 0;
+  std::deque<open_call> writes_;
+  std::unordered_map<std::string, std::uint64_t> last_writes_;  // by room
+  std::size_t write_bytes_ = 0;
+  std::size_t writing_count_ = 0;
+  std::uint64_t alone_until_ = 0;  // The writes up to this number are committed one by one.
+  time_point write_at_{};
+  std::list<open_call> reads_;
+  bool is_reading_ = false;
+  time_point read_at_{};
+  time_point join_at_{};
+};
+
+}  // namespace gossamer::room_history

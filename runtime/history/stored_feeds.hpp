@@ -1,0 +1,83 @@
+// Brings committed entries to the lanes that watch their rooms, here and on other nodes.
+//
+// A push may get lost, and a writer may die before it sends one. So the heads of the watched rooms
+// are compared with the store: all of them every `compare_interval` and when a member fails, and a
+// new one once the other nodes can know of its readers.
+//
+// Pure. Limits: a node that owes credit for `pushed_bytes_max` gets no pushes.
+#pragma once
+
+#include "runtime/cluster/service.hpp"
+#include "runtime/history/stored_calls.hpp"
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace gossamer::room_history {
+
+class stored_feeds {
+ public:
+  static constexpr seconds compare_interval{5};
+  static constexpr milliseconds new_room_delay{250};
+  static constexpr std::size_t compared_rooms_max = 2000;  // in one query
+  static constexpr std::size_t pushed_bytes_max = std::size_t{8} << 20U;
+
+  /// `lanes` has one bit for each lane.
+  class driver {
+   public:
+    virtual void send(const node_id& to, bytes encoded) = 0;
+    [[nodiscard]] virtual std::vector<node_id> nodes_with(const std::string& room) = 0;
+    virtual void deliver(std::uint64_t lanes, const stored_push& news) = 0;
+    virtual void compared(std::uint64_t lanes, const std::string& room, const position& newest) = 0;
+
+   protected:
+    ~driver() = default;
+  };
+
+  explicit stored_feeds(driver& owner) : driver_(owner) {}
+
+  /// Call it for each fetch, and again for its reply.
+  void watch(const std::string& room, std::uint8_t lane, time_point now);
+  void end_watch(const unwatch& what);
+  void publish(const stored_push& news);
+
+  void set_roster(const cluster::roster& now);
+  void receive(const node_id& from, std::string_view encoded);
+  void lost(const node_id& who);
+  /// True while a member keeps this history in its memory, or has done so and may return.
+  [[nodiscard]] bool has_member_without_store() const { return !without_store_.empty(); }
+
+  /// The rooms whose heads to read now, or none. Call `end_compare` after that query, without
+  /// parts if it has failed.
+  [[nodiscard]] std::vector<storage::log_range> begin_compare(time_point now);
+  void end_compare(std::span<const storage::log_part> parts);
+  [[nodiscard]] time_point wake() const;
+
+ private:
+  struct watched_room {
+    std::uint64_t lanes = 0;
+    std::optional<position> told{};  // The lanes have heard nothing since this head.
+  };
+  struct push_window {
+    std::uint64_t sent_bytes = 0;
+    std::uint64_t owed_bytes = 0;
+  };
+
+  void deliver(const stored_push& news);
+
+  driver& driver_;
+  std::map<std::string, watched_room> rooms_;
+  std::map<node_id, push_window> peers_;
+  std::set<node_id> without_store_;
+  std::deque<std::pair<time_point, std::string>> new_rooms_;
+  std::vector<std::string> comparing_;
+  std::optional<std::string> next_room_;  // while all rooms are being compared
+  time_point compare_at_{};
+};
+
+}  // namespace gossamer::room_history

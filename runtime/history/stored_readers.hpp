@@ -1,0 +1,104 @@
+// The readers of one lane, whose entries come from a store.
+//
+//     add, restart ──> ready ──> in a fetch ──┬──> live: gets each push that follows its cursor
+//                        ^                    ├──> paused: until its client has taken what was sent
+//                        └── more to read ────┴──> retrying: after a failure
+//
+// Pushes come from all writers, in any order or not at all. So they only save queries: a live
+// reader that stays behind the room's newest known entry for `hole_time` fetches what it lacks.
+//
+// Pure. Limits: `fetches_max` fetches are under way, and `recent_bytes_max` of pushes wait.
+#pragma once
+
+#include "runtime/history/reader_set.hpp"
+#include "runtime/history/stored_calls.hpp"
+
+#include <deque>
+#include <map>
+#include <string>
+#include <tuple>
+#include <unordered_map>
+#include <vector>
+
+namespace gossamer::room_history {
+
+class stored_readers final : public reader_set {
+ public:
+  static constexpr milliseconds hole_time{20};
+  static constexpr std::size_t fetches_max = 512;
+  static constexpr std::size_t recent_bytes_max = std::size_t{16} << 20U;
+
+  explicit stored_readers(driver& owner) : driver_(owner) {}
+
+  void add(reader& who, std::string_view room, wall_time now) override;
+  void restart(reader& who, const reader_state& from) override;
+  void remove(reader& who) override;
+  [[nodiscard]] time_point run(time_point now, wall_time wall) override;
+
+  void pushed(const stored_push& what, time_point now);
+  /// A query has found this to be the room's newest entry.
+  void compared(const std::string& room, const position& newest, time_point now);
+  /// Takes the reply to the fetch with this `request::number`.
+  void fetched(std::uint64_t number, reply what);
+
+ private:
+  struct recent_entry {
+    position previous;
+    cached_entry entry;
+  };
+  struct feed : any_feed, hook<feed> {
+    const std::string* room = nullptr;
+    list_of<reader> live;
+    std::size_t reader_count = 0;
+    std::size_t fetch_count = 0;
+    /// Pushes that some reader may need yet, by offset.
+    std::map<std::uint64_t, recent_entry> recent;
+    wall_time newest = 0;
+    /// While the feed is in `checked_`: live readers must have got so far by that time.
+    wall_time expected = 0;
+    time_point check_at{};
+  };
+  using fetch_key =
+      std::tuple<const feed*, operation, wall_time, std::uint64_t, std::uint64_t, wall_time>;
+  struct open_fetch {
+    feed* of = nullptr;
+    request what;
+    list_of<reader> readers;
+    wall_time newest = 0;  // that of the feed when the fetch was sent
+    reply answer;
+    std::shared_ptr<std::vector<cached_entry>> entries;
+  };
+
+  [[nodiscard]] static feed& feed_of(const reader& who) { return *static_cast<feed*>(who.feed_); }
+  [[nodiscard]] static fetch_key key_of(const feed& in, const request& what);
+  static void move_to(list_of<reader>& list, reader& who);
+  void plan_check(feed& in, time_point now);
+  void check(feed& in, time_point now);
+  void fetch_for(reader& who);
+  void send_fetches();
+  /// False if the reader does not take the entries of this reply.
+  [[nodiscard]] bool place(reader& who, const reply& answer);
+  void advance(reader& who, open_fetch& from, time_point now);
+  void take_answers(time_point now);
+
+  driver& driver_;
+  list_of<reader> ready_;
+  list_of<reader> paused_;
+  list_of<reader> retrying_;
+  list_of<feed> checked_;  // by `check_at`
+  std::unordered_map<std::string, feed> feeds_;
+  std::map<std::uint64_t, open_fetch> fetches_;  // Those after `last_sent_` are not sent yet.
+  std::map<fetch_key, open_fetch*> unsent_;
+  std::deque<std::uint64_t> answered_;
+  /// Fetches with the same page share the driver's form of its entries.
+  std::map<const stored_page*, std::weak_ptr<std::vector<cached_entry>>> shared_entries_;
+  std::uint64_t last_number_ = 0;
+  std::uint64_t last_sent_ = 0;
+  std::size_t recent_bytes_ = 0;
+  std::size_t steps_ = 0;
+  time_point now_{};  // of the last `run`
+  time_point resume_at_{};
+  time_point retry_at_{};
+};
+
+}  // namespace gossamer::room_history

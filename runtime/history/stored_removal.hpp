@@ -1,0 +1,38 @@
+// Decides which entries to delete from a store. Reads hide them before that.
+//
+// Pure.
+#pragma once
+
+#include "runtime/history/log_head.hpp"
+#include "runtime/store/log_rows.hpp"
+
+#include <algorithm>
+#include <span>
+#include <vector>
+
+namespace gossamer::room_history {
+
+/// Every entry stays so long, because its key shows that a request is a repeat.
+inline constexpr wall_time stored_time_min = 300 * wall_second;
+inline constexpr std::size_t removal_rooms_max = 200;
+inline constexpr std::size_t removal_entries_max = 2000;
+
+/// One batch for up to `removal_rooms_max` rooms.
+[[nodiscard]] inline std::vector<storage::log_removal> removals_for(
+    std::span<const storage::room_summary> rooms, const log_limits& limits) {
+  std::vector<storage::log_removal> all;
+  for (const auto& [room, head, oldest] : rooms) {
+    const retention kept = limits.of(room);
+    const storage::log_removal one{
+        room, oldest.id.offset, head.ordinal - std::min(head.ordinal, kept.size),
+        head.now - std::min(head.now, kept.age), head.now - stored_time_min};
+    const bool is_hidden = oldest.id.offset <= head.forgotten || oldest.ordinal <= one.ordinal ||
+                           oldest.id.time <= one.time;
+    if (oldest.id.offset != 0 && is_hidden && oldest.id.time <= one.spared_after)
+      all.push_back(one);
+  }
+  for (auto& one : all) one.end += removal_entries_max / all.size();
+  return all;
+}
+
+}  // namespace gossamer::room_history

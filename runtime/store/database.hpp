@@ -1,0 +1,140 @@
+// The interface of a store. The library gossamer::store implements it, so that other programs link
+// no database.
+//
+// Runs on: a thread that may block. One thread at a time uses a session.
+// Errors: each function throws `storage::error`.
+#pragma once
+
+#include "runtime/base/time.hpp"
+#include "runtime/revocation/entry_table.hpp"
+#include "runtime/store/log_rows.hpp"
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace gossamer::storage {
+
+/// How long a query waits for a lock, and for its result.
+inline constexpr seconds lock_timeout{2};
+inline constexpr seconds query_timeout{4};
+static_assert(lock_timeout < query_timeout, "a lock must not make an outcome unknown");
+
+enum class fault : std::uint8_t {
+  unreachable,
+  interrupted,  // Only after this fault may the query have been applied.
+  locked,
+  full,
+  denied,
+  unusable,  // It is no store, another store, or one of a later release.
+  unshared,
+  rejected,
+};
+
+/// True if the same query may well succeed in a moment.
+[[nodiscard]] constexpr bool is_transient(fault kind) {
+  return kind <= fault::locked;
+}
+
+/// Clients may see these texts, so they name no host and no file.
+[[nodiscard]] constexpr const char* text_of(fault kind) {
+  switch (kind) {
+    case fault::unreachable: return "the store cannot be reached";
+    case fault::interrupted: return "the store does not answer";
+    case fault::locked: return "the store is locked";
+    case fault::full: return "the store's disk is full";
+    case fault::denied: return "the store denies access";
+    case fault::unusable: return "the store cannot be used";
+    case fault::unshared: return "a member of the cluster keeps this history without a store";
+    case fault::rejected: break;
+  }
+  return "the store has rejected the request";
+}
+
+class error : public std::runtime_error {
+ public:
+  /// `details` are for the operator, and never contain the URL.
+  error(fault its_kind, const std::string& details)
+      : std::runtime_error(text_of(its_kind) + (": " + details)), kind(its_kind) {}
+  fault kind;
+};
+
+struct identity {
+  std::uint64_t id = 0;   // random, and never 0
+  std::uint64_t now = 0;  // the database's clock, in microseconds since 1970
+};
+
+struct entity_row {
+  bytes json{};  // empty if the entity is new or erased
+  std::vector<bytes> attachments{};
+  std::string timers{};
+  std::optional<std::int64_t> due_ms{};
+};
+
+struct revocation_page {
+  std::vector<revocation::entry> entries;
+  std::uint64_t last_number = 0;
+  bool has_more = false;
+};
+
+/// One connection. Each change is one transaction, and with PostgreSQL one statement.
+class session {
+ public:
+  virtual ~session() = default;
+  /// False if the connection is known to be lost. It does not block.
+  [[nodiscard]] virtual bool is_open() = 0;
+  [[nodiscard]] virtual identity identify() = 0;
+
+  /// These two return one result for each request. The writes of a room keep their order.
+  [[nodiscard]] virtual std::vector<log_receipt> write(std::string_view nsp,
+                                                       std::span<const log_write> all) = 0;
+  [[nodiscard]] virtual std::vector<log_part> read(std::string_view nsp,
+                                                   std::span<const log_range> all) = 0;
+  /// The first rooms whose names follow `after`, in their order.
+  [[nodiscard]] virtual std::vector<room_summary> rooms(std::string_view nsp,
+                                                        std::string_view after,
+                                                        std::size_t count) = 0;
+  /// True if a room has lost all entries before its `end`, and has more.
+  [[nodiscard]] virtual bool remove(std::string_view nsp, std::span<const log_removal> all) = 0;
+
+  /// These follow the rules of `entity_options`.
+  [[nodiscard]] virtual entity_row load(std::string_view type, std::string_view key,
+                                        std::uint64_t fence) = 0;
+  [[nodiscard]] virtual bool save(std::string_view type, std::string_view key, std::uint64_t fence,
+                                  const entity_row& what) = 0;
+  [[nodiscard]] virtual std::vector<std::string> due_keys(std::string_view type,
+                                                          std::int64_t until_ms) = 0;
+
+  /// Of two entries for one key, the later one stays. Each change gets a higher number.
+  virtual void revoke(std::string_view list, std::span<const revocation::entry> all) = 0;
+  [[nodiscard]] virtual revocation_page revocations(std::string_view list,
+                                                    std::uint64_t after_number) = 0;
+  /// Deletes some of the entries that have ended so many microseconds ago.
+  virtual void remove_revocations(std::string_view list, std::uint64_t age) = 0;
+};
+
+}  // namespace gossamer::storage
+
+namespace gossamer::detail {
+
+/// What `options::store` points to. Several threads may use it at once.
+class database {
+ public:
+  virtual ~database() = default;
+  /// The first session creates the schema if it is missing. All later ones reach the same store.
+  [[nodiscard]] virtual std::unique_ptr<storage::session> connect() = 0;
+
+  /// The store's id, or 0 before the first session.
+  std::atomic<std::uint64_t> id{0};
+  /// If set, a server calls it on any thread when its cluster turns out to have another store.
+  std::function<void()> on_other_store;
+};
+
+}  // namespace gossamer::detail

@@ -1,0 +1,37 @@
+// Which store is that of the cluster, if its nodes have different ones.
+//
+// Pure.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <span>
+#include <tuple>
+
+namespace gossamer::storage {
+
+/// What a node tells the others.
+struct store_claim {
+  std::uint64_t id = 0;     // 0 until it has reached its database
+  std::uint64_t since = 0;  // the time of that, in microseconds since 1970
+  bool is_in_use = false;   // The node has compared it, and may have written to it.
+};
+
+template <class Io>
+void fields(Io& io, store_claim& m) {
+  io(m.id, m.since, m.is_in_use);
+}
+
+/// The id that most nodes use, or of equal ones the earliest. So starting nodes never displace a
+/// running one. 0 if no node has an id.
+[[nodiscard]] inline std::uint64_t chosen_store(std::span<const store_claim> all) {
+  std::map<std::uint64_t, int> user_counts;
+  for (const store_claim& one : all) user_counts[one.id] += one.is_in_use ? 1 : 0;
+  const auto best = std::ranges::min_element(all, {}, [&user_counts](const store_claim& one) {
+    return std::tuple(one.id == 0, -user_counts[one.id], one.since, one.id);
+  });
+  return best == all.end() ? 0 : best->id;
+}
+
+}  // namespace gossamer::storage
