@@ -32,3 +32,5 @@ add_executable(consumer_test test.cpp)
 target_link_libraries(consumer_test PRIVATE gossamer::testing gossamer::engineio)  # released programs also name the parts
 add_executable(consumer_tokens tokens.cpp)
 target_link_libraries(consumer_tokens PRIVATE gossamer::tokens)
+add_executable(consumer_store store.cpp)
+target_link_libraries(consumer_store PRIVATE gossamer::store)

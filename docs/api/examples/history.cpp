@@ -1,7 +1,10 @@
 // The examples of docs/api/history.md.
 #include "tests/unit/api/site.hpp"
 
+#include <filesystem>
+#include <gossamer/entities.hpp>
 #include <gossamer/history.hpp>
+#include <gossamer/store.hpp>
 
 namespace gossamer::api {
 namespace {
@@ -114,6 +117,53 @@ TEST_F(ApiHistory, Options) {
   });
   EXPECT_THAT(client(io).hears(), HasSubstr(R"(["price",1,99,1)"));
   stop();
+}
+
+struct stored_tally {
+  int count = 0;
+  bytes picture;
+};
+BOOST_DESCRIBE_STRUCT(stored_tally, (), (count, picture))
+
+std::string run_with_store(const std::string& file) {
+  // example: open_store, options::store, server::has_store, entity_options::uses_store
+  // example: history_options::rules, history_rule::rooms, history_rule::size, history_rule::age
+  gossamer::options how;
+  how.store = gossamer::open_store("sqlite:" + file);
+  gossamer::server io(how);
+  const gossamer::history past(io, {.rules = {{.rooms = "chat:*", .size = 0, .age = 24h * 30}}});
+  const auto tallies = io.entities<stored_tally>("tally", {.uses_store = io.has_store()});
+  // end
+  static constexpr event<int()> count{"count"};
+  tallies.on(count, [](stored_tally& state) {
+    EXPECT_EQ(std::exchange(state.picture, bytes("\xff")).size(), state.count == 0 ? 0U : 1U);
+    return ++state.count;
+  });
+  io.on("run", [lobby = past.of("chat:1"), tallies]() -> task<std::string> {
+    // example: history_room::replaces, history_room::at, history_entry::replaces
+    const auto first = co_await lobby.publish("said", "helo");
+    const auto second = co_await lobby.replaces(first.value().position).publish("said", "hello");
+    const auto found = co_await lobby.at(second.value().position);
+    const std::optional<std::string> erased = found.value().entries.at(0).replaces;
+    // end
+    EXPECT_EQ(erased, first->position);
+    const auto gone = co_await lobby.at(first->position);
+    EXPECT_TRUE(gone.value().entries.empty());
+    (void)lobby.publish("picture", bytes("\xff"));
+    const auto all = co_await lobby.last(10);
+    EXPECT_EQ(all.value().entries.at(1).arguments.get<bytes>(0).value(), bytes("\xff"));
+    const auto counted = co_await tallies.call("ada", count);
+    co_return fmt::format("{} {}", all->entries.size(), counted.value());
+  });
+  return client(io).ask(R"(["run"])");
+}
+
+TEST(ApiStore, OutlivesItsServer) {
+  std::string folder = ::testing::TempDir() + "storeXXXXXX";
+  ASSERT_NE(::mkdtemp(folder.data()), nullptr);
+  EXPECT_EQ(run_with_store(folder + "/db"), R"(["2 1"])");
+  EXPECT_EQ(run_with_store(folder + "/db"), R"(["4 2"])");
+  std::filesystem::remove_all(folder);
 }
 
 }  // namespace

@@ -137,6 +137,11 @@ int main() {
           s.to("doc:" + key).emit("appended", key, *number, line);
           co_return *number;
         });
+  io.on("erase", [documents](std::string key) -> task<outcome<bool>> {
+    const auto erased = co_await documents.erase(key);
+    if (!erased) co_return gossamer::failure(erased.error());
+    co_return true;
+  });
   add_later_appends(io, documents);
   add_reminders(io, documents);
   return examples::serve(io, where);

@@ -2,6 +2,7 @@
 // goes to a node and a store.
 #include "runtime/base/check.hpp"
 #include "runtime/history/history_node.hpp"
+#include "runtime/history/stored_feeds.hpp"
 
 #include <algorithm>
 
@@ -16,6 +17,15 @@ struct checking_host final : history_node::driver {
   void interrupted(shard_index) override {}
   void progressed(const progress&) override {}
   void differs(const shared_limits&) override {}
+};
+
+struct checking_lanes final : stored_feeds::driver {
+  void send(const node_id&, bytes) override {}
+  std::vector<node_id> nodes_with(const std::string&) override { return {}; }
+  void deliver(std::uint64_t lanes, const stored_push& news) override {
+    GOSSAMER_CHECK(lanes == 1 && news.room == "r");
+  }
+  void compared(std::uint64_t, const std::string&, const position&) override {}
 };
 
 void as_shard_data(log_store& store, const bytes& part, bool merges) {
@@ -34,6 +44,10 @@ void fuzz(std::string_view left) {
   std::optional<history_node> node;
   seeded_random random(1);
   log_store store(limits, random);
+  checking_lanes lanes;
+  stored_feeds feeds(lanes);
+  feeds.set_roster({{1, 1}, true, {{other, cluster::service_state::present}}});
+  feeds.watch("r", 0, {});
   for (wall_time now = 1; !left.empty(); now += 7) {
     const std::string_view part = left.substr(0, left.find('\xff'));
     left.remove_prefix(std::min(left.size(), part.size() + 1));
@@ -41,6 +55,7 @@ void fuzz(std::string_view left) {
     if (const auto* const at = std::get_if<position>(&read))
       GOSSAMER_CHECK(text_of(*at, "room") == part);
     (void)decode_event(part);
+    feeds.receive(other, part);
     store.set_time(time_point(std::chrono::microseconds(now)), now);
     as_shard_data(store, bytes(part), now % 2 == 0);
     GOSSAMER_CHECK(store.counts().size_bytes <= limits.bytes_max);

@@ -10,5 +10,5 @@ gossamer_test(api_examples_test
   ${examples}/waiting.cpp ${examples}/presence.cpp
   ${examples}/testing.cpp ${examples}/tokens.cpp ${examples}/volatile.cpp ${examples}/history.cpp
   ${examples}/entity_lifecycle.cpp ${examples}/admin_ui.cpp
-  LIBS gossamer_testing gossamer_redis_emitter gossamer_tokens OpenSSL::SSL LABEL gateway TIER extended)
+  LIBS gossamer_testing gossamer_redis_emitter gossamer_tokens gossamer_store OpenSSL::SSL LABEL gateway TIER extended)
 set_target_properties(api_examples_test PROPERTIES UNITY_BUILD_BATCH_SIZE 10)

@@ -272,5 +272,23 @@ TEST_F(HistoryStore, AppendsNoRetryWhoseFirstAttemptItNoLongerKnows) {
   EXPECT_EQ(healed(), "0123456789zy1");
 }
 
+TEST(HistoryRules, ARoomOutlivesThoseWithAShorterAgeInItsShard) {
+  constexpr wall_time day = 86'400 * wall_second;
+  seeded_random random(1);
+  log_store store(
+      {.age = wall_second, .rules = {{"l*", {1, wall_second}}, {"long*", {5, 9 * day}}}}, random);
+  store.set_time({}, day);
+  (void)store.open(0, false);
+  (void)store.append(0, "long", {.id = 1, .content = bytes("x")}, false);
+  (void)store.append(0, "less", {.id = 2, .content = bytes(std::string(50'000, 'x'))}, false);
+  store.set_time({}, 5 * day);
+  EXPECT_FALSE(store.sweep());
+  EXPECT_LT(store.counts().size_bytes, 50'000U);
+  EXPECT_EQ(store.find(0, "long").content_bytes(), 1U);
+  store.set_time({}, 12 * day);
+  EXPECT_FALSE(store.sweep());
+  EXPECT_EQ(store.counts().rooms, 0U);
+}
+
 }  // namespace
 }  // namespace gossamer::room_history

@@ -1,5 +1,5 @@
 // Handlers that wait: for a time, for functions that block, and for other sockets.
-#include "actors/blocking_pool.hpp"
+#include "actors/handlers/blocking_pool.hpp"
 #include "tests/unit/api/site.hpp"
 
 #include <atomic>

@@ -1,0 +1,5 @@
+if(TARGET gossamer_store)
+  gossamer_test(stored_history_test stored_history_test.cpp LIBS gossamer_store COST 10)
+else()
+  gossamer_skipped(stored_history_test "needs SQLite and libpq")
+endif()
