@@ -1,5 +1,5 @@
 # Clusters of real programs under overlapping faults.
-gossamer_suite(nemesis_checker COMMAND ${node_test} checker.test.mjs room_logs.test.mjs copied_entities.test.mjs)
+gossamer_suite(nemesis_checker COMMAND ${node_test} checker.test.mjs room_logs.test.mjs copied_entities.test.mjs store.test.mjs)
 
 set(program GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)
 gossamer_suite(nemesis_node COMMAND node nemesis.mjs --node mixed_faults ENVIRONMENT ${program} TIER extended LABEL cluster)
@@ -9,6 +9,7 @@ gossamer_long(nemesis_node PART nemesis_node COMMAND node nemesis.mjs --node {fi
 
 if(NOT TARGET documents)
   gossamer_skipped(nemesis "a library of tests/cluster/documents is missing" TIER extended)
+  gossamer_skipped(nemesis_store "a library of tests/cluster/documents is missing" TIER extended)
   return()
 endif()
 set(programs ${program} DOCUMENTS_BIN=$<TARGET_FILE:documents>)
@@ -20,3 +21,11 @@ set_tests_properties(nemesis PROPERTIES RUN_SERIAL TRUE)
 gossamer_long(nemesis PART nemesis COMMAND node nemesis.mjs {filter} --seeds 0 --jobs 2 ENVIRONMENT ${programs})
 gossamer_long(nemesis_seeds PART nemesis_seeds COMMAND node nemesis.mjs seed_ --jobs 2 --minutes 25 --first-seed {seed}
   ENVIRONMENT ${programs})
+
+gossamer_suite(nemesis_store COMMAND node nemesis.mjs --store postgres mixed_faults ENVIRONMENT ${programs}
+  TIER extended LABEL cluster)
+set_tests_properties(nemesis_store PROPERTIES RUN_SERIAL TRUE)
+foreach(store postgres sqlite)
+  gossamer_long(nemesis_${store} PART nemesis_${store}
+    COMMAND node nemesis.mjs --store ${store} {filter} --jobs 2 --minutes 25 --first-seed {seed} ENVIRONMENT ${programs})
+endforeach()

@@ -1,7 +1,7 @@
 // Disturbs clusters of real processes, each plan in a network namespace of its own, and checks what their clients have seen.
 //
 //   node nemesis.mjs [PLAN...] [--seeds N] [--first-seed N] [--minutes N] [--rounds N] [--repeat N] [--jobs N] [--keep]
-//                    [--no-history] [--no-copies] [--node]
+//                    [--no-history] [--no-copies] [--node] [--store postgres|sqlite]
 //   node nemesis.mjs --check FOLDER...
 //
 // GOSSAMER_PROGRAM is the `gossamer` program, and DOCUMENTS_BIN is tests/cluster/documents, which --node does not need.
@@ -28,6 +28,8 @@ import { recoveryPlans } from './lib/recovery_plans.mjs';
 import { linesOf, totalsOf } from './lib/report.mjs';
 import { scripted } from './lib/scripted.mjs';
 import { planOf, runPlan } from './lib/seeded.mjs';
+import { runStoreSeed, storePlans } from './lib/store_plans.mjs';
+import { StoreTrial } from './lib/store_trial.mjs';
 import { Trial } from './lib/trial.mjs';
 
 const number = (value) => ({ type: 'string', default: String(value) });
@@ -36,19 +38,26 @@ const { values, positionals } = parseArgs({
   options: {
     seeds: number(20), 'first-seed': number(1), minutes: number(Infinity), rounds: number(7), repeat: number(1), jobs: number(3),
     keep: { type: 'boolean' }, check: { type: 'boolean' }, inside: { type: 'string' },
-    'no-history': { type: 'boolean' }, 'no-copies': { type: 'boolean' }, node: { type: 'boolean' },
+    'no-history': { type: 'boolean' }, 'no-copies': { type: 'boolean' }, node: { type: 'boolean' }, store: { type: 'string' },
   },
 });
 const isNode = Boolean(values.node);
 const hasLogs = !isNode && !values['no-history'];
-const hasCopies = !isNode && !values['no-copies'];
-const plans = isNode ? { ...nodePlans } : {
+const { store } = values;
+if (store !== undefined && !(Object.hasOwn(storePlans, store) && hasLogs)) {
+  console.error('--store takes postgres or sqlite, and excludes --node and --no-history');
+  process.exit(2);
+}
+const hasCopies = !isNode && !store && !values['no-copies'];
+const specialPlans = isNode ? nodePlans : storePlans[store];
+const plans = specialPlans ? { ...specialPlans } : {
   ...scripted, ...recoveryPlans, ...hasLogs && historyPlans, ...hasCopies && copiesPlans,
   ...hasLogs && hasCopies && durabilityPlans,
 };
 const firstSeed = Number(values['first-seed']);
 for (let seed = firstSeed; seed < firstSeed + Number(values.seeds); seed++) {
-  plans[`seed_${seed}`] = (trial) => runPlan(trial, planOf(seed, Number(values.rounds)));
+  const rounds = Number(values.rounds);
+  plans[`seed_${seed}`] = (trial) => (store ? runStoreSeed(trial, seed, rounds) : runPlan(trial, planOf(seed, rounds)));
 }
 const plan_ms = (5 + 2 * Number(values.rounds)) * patience_ms;
 
@@ -66,16 +75,18 @@ function summaryOf({ faults, boots, sessions, commands, queries, calls, gaps, pu
 
 async function runHere(name) {
   const folder = mkdtempSync(path.join(tmpdir(), `gossamer-nemesis-${name}-`));
-  const trial = new Trial(name, folder);
+  const trial = store ? new StoreTrial(name, folder, store) : new Trial(name, folder);
   Object.assign(trial.history, { isNode, hasLogs, hasCopies });
   const problems = [];
   await within(plan_ms, plans[name](trial).then(() => trial.finish()), name).catch((error) => {
     problems.push(error instanceof AssertionError ? `violation: ${name}: ${error.message}` : `  ${error.message}`);
   });
+  await trial.database?.stop();
   writeFileSync(path.join(folder, 'history.json'), JSON.stringify(trial.history));
   const verdict = judge(trial.history);
   const passed = problems.length + Object.keys(verdict.violations).length === 0;
-  console.log(`${passed ? 'ok  ' : 'FAIL'} ${name}: ${summaryOf(trial.history)}, ${(performance.now() / 1000).toFixed(1)} s`);
+  const summary = store ? trial.summary : summaryOf(trial.history);
+  console.log(`${passed ? 'ok  ' : 'FAIL'} ${name}: ${summary}, ${(performance.now() / 1000).toFixed(1)} s`);
   console.log([...problems, ...linesOf(name, verdict)].join('\n'));
   if (!passed) {
     const steps = readFileSync(path.join(folder, 'log.txt'), 'utf8').match(/^\S+ nemesis: .*|^.*: +(#\d+ 0x|SUMMARY: ).*/gm);
@@ -126,7 +137,7 @@ async function runAll() {
       else results.push(await runInNamespace(name));
     }
   }));
-  console.log(totalsOf(results.map(({ report }) => report)).join('\n'));
+  if (!store) console.log(totalsOf(results.map(({ report }) => report)).join('\n'));
   if (omitted.length > 0) console.log(`${values.minutes} minutes have passed, so the seeds from ${omitted[0]} on have not run`);
   const failed = results.filter(({ passed }) => !passed).map(({ name }) => name);
   if (failed.length > 0) console.log(`${failed.length} failed: ${failed.join(', ')}`);

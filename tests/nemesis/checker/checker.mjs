@@ -8,6 +8,7 @@ import * as presence from './presence.mjs';
 import * as processes from './processes.mjs';
 import * as recovery from './recovery.mjs';
 import * as roomLogs from './room_logs.mjs';
+import * as store from './store.mjs';
 import { Timeline } from './timeline.mjs';
 
 const rules = { ...processes, ...delivery, ...recovery, ...answers, ...entities, ...copiedEntities, ...presence, ...roomLogs };
@@ -16,7 +17,7 @@ const rules = { ...processes, ...delivery, ...recovery, ...answers, ...entities,
 export function judge(history) {
   const timeline = new Timeline(history);
   const [violations, excuses] = [{}, {}];
-  for (const [name, rule] of Object.entries(rules)) {
+  for (const [name, rule] of Object.entries(history.store ? store : rules)) {
     for (const finding of rule(timeline)) {
       const key = `${name}.${finding.excuse}`;
       if (isViolation(finding)) (violations[name] ??= []).push(finding);

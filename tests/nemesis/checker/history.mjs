@@ -13,6 +13,8 @@ export function emptyHistory(slowness = 1) {
     growth_bytes: (slowness > 1 ? 64 : 8) << 20,
     /** The nodes are Node applications. Their `gaps` are those that the applications have heard. */
     isNode: false,
+    /** `postgres` or `sqlite` if the nodes have the option `store`. The rules of store.mjs then judge the history. */
+    store: undefined,
     hasRecovery: true,
     hasLogs: true,
     hasCopies: true,
@@ -35,6 +37,11 @@ export function emptyHistory(slowness = 1) {
     calls: [], // { app, op, key, line, boot, sender, sentAt, answeredAt, position, isSet, lines, error }
     publishes: [], // { id, room, hasKey, boot, sentAt, answeredAt, position, error }. A repeat has the same id.
     streams: [], // { user, room, got: [{ id, position, at } or { isReset, position, at }] }, across the user's sessions
+    // With a store, a publish has the id that it `replaces`, and a round has `admissions`: a list of { user, boot, outcome }.
+    databaseFaults: [], // { kind, slots, from, to }
+    pages: [], // { room, boot, sentAt, answeredAt, entries, complete, error }, for each read of a log's end under load
+    revocations: [], // { user, lifts, boot, sentAt, answeredAt, ok, error }
+    visits: [], // { user, boot, sentAt, outcome }, for each connect of such a user under load
     lines: [], // { boot, app, text, at }, for each line that a node has logged
     restorations: [], // The times at which the metrics showed all copies of the logs in place.
     entityRestorations: [], // The same for the copies of entities.

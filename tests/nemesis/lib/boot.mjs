@@ -118,7 +118,7 @@ export class Node {
 }
 
 class Program extends Node {
-  constructor(app, boot, { history, folder, layout, log }) {
+  constructor(app, boot, { history, folder, layout, log, database }) {
     super(app, boot);
     const addressOf = (slot) => `${layout[slot]}:${7000 + 100 * apps.indexOf(app) + numberOf(slot)}`;
     this.opsPort = this.port + 1000;
@@ -127,7 +127,8 @@ class Program extends Node {
       PORT: this.port,
       GOSSAMER_OPS_LISTEN: `127.0.0.1:${this.opsPort}`,
       ...app === 'backend' && { GOSSAMER_AUTH_SECRET: secret, GOSSAMER_API_KEY: secret },
-      ...app === 'store' && { DATABASE: path.join(folder, 'documents.sqlite') },
+      ...app === 'store' && !database && { DATABASE: path.join(folder, 'documents.sqlite') },
+      ...database && { GOSSAMER_STORE: database.urlOf(boot.slot) },
       ...app === 'copied' && { COPIES: 2 },
       ...app === 'copied' && history.quorum > 0 && { QUORUM: 1, GOSSAMER_CLUSTER_MEMBERS_MIN: history.quorum },
     };
@@ -153,11 +154,11 @@ export class Boot {
     this.record = { id: this.id, slot, host: trial.layout[slot], isSeed: seeds.includes(slot), startedAt: performance.now() };
     boots.push(this.record);
     this.nodes = this.startNodes(trial);
-    [this.backend, this.memory, this.store, this.copied] = this.nodes;
+    for (const node of this.nodes) this[node.app] = node;
   }
 
   startNodes(trial) {
-    return apps.filter((app) => trial.history.hasCopies || app !== 'copied').map((app) => new Program(app, this, trial));
+    return ['backend', ...trial.workload.apps].map((app) => new Program(app, this, trial));
   }
 
   get lives() { return this.record.endingAt === undefined; }

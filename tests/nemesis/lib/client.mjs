@@ -7,9 +7,9 @@ import { secret } from './boot.mjs';
 import { Reader } from './reader.mjs';
 
 const retry_ms = 100;
-const urlOf = (boot) => `http://127.0.0.1:${boot.backend.port}`;
+export const urlOf = (boot) => `http://127.0.0.1:${boot.backend.port}`;
 
-function tokenOf(claims) {
+export function tokenOf(claims) {
   const parts = [{ alg: 'HS256' }, { ...claims, exp: Math.floor(Date.now() / 1000) + 86_400 }];
   const signed = parts.map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
   return `${signed}.${createHmac('sha256', secret).update(signed).digest('base64url')}`;

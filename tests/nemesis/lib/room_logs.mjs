@@ -9,7 +9,7 @@ const roomsOf = (kind, length) => Array.from({ length }, (_, i) => `log:${kind}$
 const ownRoomOf = (slot) => `log:${slot}`;
 
 /** Each call has a connection of its own, so that a shard without an owner does not hold up the others. */
-async function post(boot, route, body, headers) {
+export async function post(boot, route, body, headers) {
   const response = await request(boot.backend.port, `/api/v1/${route}`, {
     method: 'POST', headers: { authorization: `Bearer ${secret}`, ...headers }, body: JSON.stringify(body),
   });
@@ -33,19 +33,20 @@ export class RoomLogs {
 
   #anyBoot() { return this.random.pick(this.trial.living.filter((boot) => boot.serves)); }
 
-  async #attempt(boot, { id, room, hasKey }) {
-    const record = { id, room, hasKey, boot: boot.id, sentAt: performance.now() };
+  async #attempt(boot, { id, room, hasKey, replaced }) {
+    const record = { id, room, hasKey, replaces: replaced?.id, boot: boot.id, sentAt: performance.now() };
     this.history.publishes.push(record);
     const headers = hasKey ? { 'idempotency-key': `entry ${id}` } : {};
     const args = this.#heavy.includes(room) ? [id, ballast] : [id];
-    const { position, error } = await post(boot, 'publish', { room, event: 'entry', args }, headers);
-    Object.assign(record, { position, error: error?.code, answeredAt: performance.now() });
+    const body = { room, event: 'entry', args, replaces: replaced?.position };
+    const { position, error } = await post(boot, 'publish', body, headers);
+    Object.assign(record, { position, error: error?.code, cause: error?.message, answeredAt: performance.now() });
     return position;
   }
 
   /** Half of the entries have a key. These are repeated at `nextBoot()` after a failure, and some also after a success. */
-  async publish(first, room, nextBoot = () => first) {
-    const entry = { id: this.#count++, room, hasKey: this.random.pick([true, false]) };
+  async publish(first, room, nextBoot = () => first, replaced = undefined) {
+    const entry = { id: this.#count++, room, hasKey: this.random.pick([true, false]), replaced };
     let position = await this.#attempt(first, entry);
     for (let count = 1; entry.hasKey && count < attemptsMax && (!position || this.random.between(0, 3) === 0); count++) {
       const boot = nextBoot();

@@ -103,7 +103,7 @@ export function planOf(seed, roundCount) {
   return { slots, layout, quorum, rounds: rounds.map((round) => withReconnects(round, random)) };
 }
 
-async function perform(trial, { at_ms, kind, slots, others = allBut(...slots), for_ms, rate_kbit }) {
+export async function perform(trial, { at_ms, kind, slots, others = allBut(...slots), for_ms, rate_kbit }) {
   const [slot] = slots;
   await sleep(at_ms);
   switch (kind) {

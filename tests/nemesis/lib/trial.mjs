@@ -26,7 +26,7 @@ const pairsOf = (side, others) => side.flatMap((one) => others.map((other) => [o
 const bothWays = (pairs) => pairs.flatMap(([one, other]) => [[one, other], [other, one]]);
 
 export class Trial {
-  #firewall = new Firewall();
+  firewall = new Firewall();
   #boots = new Map();
   /** For each host that has lost power, the function that connects it again. */
   #unplugged = new Map();
@@ -46,7 +46,7 @@ export class Trial {
     if (boot) this.history.lines.push({ boot, app, text, at });
   };
 
-  #tell(line) { this.log(`nemesis: ${line}`); }
+  tell(line) { this.log(`nemesis: ${line}`); }
 
   get living() { return [...this.#boots.values()].filter((boot) => boot.lives); }
 
@@ -54,8 +54,8 @@ export class Trial {
 
   boot(slot) { return this.#boots.get(slot); }
 
-  #launch(slot) {
-    this.#tell(`start ${slot}`);
+  launch(slot) {
+    this.tell(`start ${slot}`);
     this.#unplugged.get(this.layout[slot])?.();
     this.#unplugged.delete(this.layout[slot]);
     this.#boots.set(slot, this.history.isNode ? new NodeBoot(slot, this) : new Boot(slot, this));
@@ -63,13 +63,13 @@ export class Trial {
   }
 
   async start(...slots) {
-    const boots = slots.map((slot) => this.#launch(slot));
+    const boots = slots.map((slot) => this.launch(slot));
     for (const boot of boots) this.workload.attach(boot);
     await Promise.all(boots.map((boot) => boot.ready()));
   }
 
   async #end(slot, signal, victim) {
-    this.#tell(`${signal} ${slot}${victim ? `, only its ${victim}` : ''}`);
+    this.tell(`${signal} ${slot}${victim ? `, only its ${victim}` : ''}`);
     this.workload.faultBegins();
     await this.boot(slot).end(signal, victim);
     this.workload.detach(this.boot(slot));
@@ -86,13 +86,13 @@ export class Trial {
     return routes;
   }
 
-  #block(pairs, rejects) { return this.#firewall.block(this.#routesOf(pairs), rejects); }
+  #block(pairs, rejects) { return this.firewall.block(this.#routesOf(pairs), rejects); }
 
   /** Kills all nodes on the slot's host, and drops or rejects the host's packets until one of its slots starts again. */
   unplug(slot, { rejects = false } = {}) {
     const slots = onHostsOf(this.layout, slot);
     const boots = this.living.filter((boot) => slots.includes(boot.slot));
-    this.#tell(`unplug ${slots}`);
+    this.tell(`unplug ${slots}`);
     for (const boot of boots) boot.record.unplugged = true;
     this.#unplugged.set(this.layout[slot], this.#block(bothWays(pairsOf([slot], allBut(...slots))), rejects));
     return Promise.all(boots.map((boot) => this.kill(boot.slot)));
@@ -100,11 +100,11 @@ export class Trial {
 
   /** Slows the links between `side` and `others` while `during` runs. That excuses nothing, so the history omits it. */
   async throttle(side, others, rate_kbit, during) {
-    this.#tell(`${rate_kbit} kbit/s ${side} | ${others}`);
-    this.#firewall.throttle(this.#routesOf(bothWays(pairsOf(side, others))), rate_kbit);
+    this.tell(`${rate_kbit} kbit/s ${side} | ${others}`);
+    this.firewall.throttle(this.#routesOf(bothWays(pairsOf(side, others))), rate_kbit);
     await during();
-    this.#firewall.throttle([]);
-    this.#tell(`end of ${rate_kbit} kbit/s ${side} | ${others}`);
+    this.firewall.throttle([]);
+    this.tell(`end of ${rate_kbit} kbit/s ${side} | ${others}`);
   }
 
   /** Keeps a fault between the slots of `side` and `others` while `during` runs. `kind` is cut, one_way, reject or pause. */
@@ -112,7 +112,7 @@ export class Trial {
     const pairs = pairsOf(side, others);
     const fault = { kind, side, others, from: performance.now() };
     this.history.faults.push(fault);
-    this.#tell(`${kind} ${side} | ${others}`);
+    this.tell(`${kind} ${side} | ${others}`);
     if (kind === 'pause') {
       await Promise.all(side.map((slot) => this.boot(slot).pause()));
       this.workload.faultBegins();
@@ -125,7 +125,7 @@ export class Trial {
       heal();
     }
     fault.to = performance.now();
-    this.#tell(`end of ${kind} ${side} | ${others}`);
+    this.tell(`end of ${kind} ${side} | ${others}`);
   }
 
   /** Sends large events to a room without members. Only the queues for silent members keep them. */
@@ -168,7 +168,7 @@ export class Trial {
       return served === shardCount && lacking === 0;
     }, () => `the copies of the logs: ${served} shards are served, and ${lacking} lack copies`);
     this.history.restorations.push(performance.now());
-    this.#tell('restored');
+    this.tell('restored');
   }
 
   /** The same for entities. Their gauge is also 0 until a crash is noticed, so it counts only once all documents answer. */
@@ -177,11 +177,11 @@ export class Trial {
     const lacking = async () => Object.values(await this.#entityMetric('entity_shards_underreplicated', 'copied'));
     await waitFor(async () => !(await lacking()).some(Boolean), 'the copies of the entities');
     this.history.entityRestorations.push(performance.now());
-    this.#tell('entities restored');
+    this.tell('entities restored');
   }
 
   /** Repeats `observe` until `rule` finds no violation. If the time runs out, the last observation stays for the checker. */
-  async #converge(rule, observe, limit_ms = patience_ms) {
+  async converge(rule, observe, limit_ms = patience_ms) {
     const end = performance.now() + limit_ms;
     for (let pause_ms = 100; performance.now() < end; pause_ms = Math.min(2 * pause_ms, 1000)) {
       await observe();
@@ -192,14 +192,14 @@ export class Trial {
   }
 
   /** An object with the result of `observe` for the id of each living boot. */
-  async #ofEach(observe) {
+  async ofEach(observe) {
     const entryOf = async (boot) => [boot.id, await observe(boot, this.workload.callers.get(boot))];
     return Object.fromEntries(await Promise.all(this.living.map(entryOf)));
   }
 
-  #entityMetric(name, app = 'memory') { return this.#ofEach(async (boot) => (await boot[app].metrics())(name)); }
+  #entityMetric(name, app = 'memory') { return this.ofEach(async (boot) => (await boot[app].metrics())(name)); }
 
-  #entriesLost() { return this.#ofEach(async (boot) => (await boot.backend.metrics())('history_lost_total')); }
+  #entriesLost() { return this.ofEach(async (boot) => (await boot.backend.metrics())('history_lost_total')); }
 
   async #auditLogs(round) {
     const { logs, living: [first] } = this;
@@ -210,14 +210,14 @@ export class Trial {
     function* unsettledLogs(timeline) {
       for (const rule of [divergedLogs, laggingReaders]) yield* rule(timeline);
     }
-    await this.#converge(unsettledLogs, async () => {
-      const reads = await this.#ofEach((boot) => logs.read(boot));
+    await this.converge(unsettledLogs, async () => {
+      const reads = await this.ofEach((boot) => logs.read(boot));
       round.logs = { reads, lost: await this.#entriesLost(), at: performance.now() };
     });
   }
 
-  #documents(app) {
-    return this.#ofEach(async (_, { [app]: editor }) =>
+  documents(app) {
+    return this.ofEach(async (_, { [app]: editor }) =>
       Object.fromEntries(await Promise.all(allKeys.map(async (key) => [key, await editor.read(key)]))));
   }
 
@@ -226,8 +226,8 @@ export class Trial {
     function* unsettledCopies(timeline) {
       for (const rule of [staleCopies, lostChanges, miscountedChanges]) yield* rule(timeline);
     }
-    await this.#converge(unsettledCopies, async () => {
-      round.documents.copied = await this.#documents('copied');
+    await this.converge(unsettledCopies, async () => {
+      round.documents.copied = await this.documents('copied');
       round.changesLost = await this.#entityMetric('entity_calls_lost_total', 'copied');
     });
   }
@@ -250,17 +250,17 @@ export class Trial {
   }
 
   async #audit(round) {
-    await this.#converge(staleCopies, async () => {
-      round.documents = { memory: await this.#documents('memory'), store: await this.#documents('store') };
+    await this.converge(staleCopies, async () => {
+      round.documents = { memory: await this.documents('memory'), store: await this.documents('store') };
     });
     round.entitiesAfter = await this.#entityMetric('entities');
-    await this.#converge(wrongLists, async () => {
+    await this.converge(wrongLists, async () => {
       const list = async (_, { inquirer }) =>
         (await inquirer.call('presence', { room: rooms.team }))?.users.map(({ user }) => user);
-      round.presence = { lists: await this.#ofEach(list), at: performance.now() };
+      round.presence = { lists: await this.ofEach(list), at: performance.now() };
     });
     await this.#auditAnswers();
-    await this.#converge(uncountedCalls, async () => { round.lostAfter = await this.#entityMetric('entity_calls_lost_total'); });
+    await this.converge(uncountedCalls, async () => { round.lostAfter = await this.#entityMetric('entity_calls_lost_total'); });
   }
 
   /**
@@ -270,7 +270,7 @@ export class Trial {
   async round(faults, { empty = [], idle = false, keepsCopied = false } = {}) {
     const { workload, history } = this;
     const round = { from: performance.now() };
-    this.#tell(`round ${history.rounds.push(round)}`);
+    this.tell(`round ${history.rounds.push(round)}`);
     await this.logs?.touch(this.living[0]);
     await workload.populate(this.living.filter((boot) => !empty.includes(boot.slot)));
     if (!history.isNode) await this.#prepareAudit(round, keepsCopied);
@@ -282,9 +282,9 @@ export class Trial {
     await workload.stop();
     await workload.barrier('healed');
     round.healedAt = performance.now();
-    this.#tell('healed');
+    this.tell('healed');
     // These events show who is in which room now that all late commands have arrived.
-    await this.#ofEach((_, { publisher }) => Promise.all(Object.values(rooms).map((room) => publisher.emit(room))));
+    await this.ofEach((_, { publisher }) => Promise.all(Object.values(rooms).map((room) => publisher.emit(room))));
     await workload.barrier('flushed');
     round.flushedAt = performance.now();
     await (history.isNode ? this.#auditAnswers() : this.#audit(round));
@@ -292,7 +292,7 @@ export class Trial {
     if (history.hasCopies) await this.#auditCopies(round);
   }
 
-  async #usage() {
+  async usage() {
     const nodes = this.living.flatMap((boot) => boot.nodes.map(({ app }) => ({ boot, app })));
     return Promise.all(nodes.map(async ({ boot, app }) => ({ boot: boot.id, app, ...await boot[app].usage() })));
   }
@@ -304,22 +304,22 @@ export class Trial {
     this.layout = layout;
     if (this.history.hasLogs) this.logs = new RoomLogs(this, allSlots, quietRooms);
     // SQLite does not wait for a lock while another process creates the database.
-    const { store } = this.#launch(slots[0]);
+    const { store } = this.launch(slots[0]);
     if (store) await waitFor(() => store.readiness(), 'the database');
-    for (const slot of slots.slice(1)) this.#launch(slot);
+    for (const slot of slots.slice(1)) this.launch(slot);
     await Promise.all(this.living.map((boot) => boot.ready()));
     await this.together();
     if (this.logs) await this.restored();
-    this.history.baseline = await this.#usage();
+    this.history.baseline = await this.usage();
     for (const boot of this.living) this.workload.attach(boot);
   }
 
   /** A gap for a node that has ended in a partition, and the release of its queue, may take the whole hold time. */
   async finish() {
     const limit_ms = this.history.hold_ms + patience_ms;
-    if (this.history.faults.length > 0) await this.#converge(losses, () => {}, limit_ms);
+    if (this.history.faults.length > 0) await this.converge(losses, () => {}, limit_ms);
     this.workload.close();
-    await this.#converge(leaks, async () => { this.history.usage = await this.#usage(); }, limit_ms);
+    await this.converge(leaks, async () => { this.history.usage = await this.usage(); }, limit_ms);
     this.history.rounds.push({ from: performance.now() });
     await this.stop(...this.living.map((boot) => boot.slot));
   }

@@ -41,7 +41,7 @@ export class Workload {
     const [publisher, inquirer] = [new Caller(this.history, boot), new Caller(this.history, boot)];
     const editors = this.apps.map((app) => [app, new Editor(this.history, boot, app)]);
     this.callers.set(boot, { publisher, inquirer, ...Object.fromEntries(editors) });
-    if (this.#runs) this.#load(boot);
+    if (this.#runs) this.load(boot);
   }
 
   detach(boot) {
@@ -49,45 +49,45 @@ export class Workload {
     this.callers.delete(boot);
   }
 
-  #track(promise) {
+  track(promise) {
     this.#pending.add(promise);
     promise.then(() => this.#pending.delete(promise));
   }
 
-  async #repeat(boot, pace_ms, step) {
+  async repeat(boot, pace_ms, step) {
     while (this.#runs && this.callers.has(boot)) {
       if (!boot.paused) await step();
       await sleep(pace_ms * slowness);
     }
   }
 
-  #load(boot) {
+  load(boot) {
     const { publisher, inquirer, memory, store, copied } = this.callers.get(boot);
     const { random, trial } = this;
     const anyUser = () => random.pick(this.clients.filter((client) => !client.isQuiet)).user;
     const anyRoom = () => random.pick([rooms.team, ...Object.values(rooms), `user:${anyUser()}`]);
-    this.#track(this.#repeat(boot, 100, () => publisher.emit(anyRoom())));
-    this.#track(this.#repeat(boot, 700, () => inquirer.query(random.pick(['count', 'sockets']), rooms.team)));
-    if (trial.logs) this.#track(this.#repeat(boot, 200, () => this.#track(trial.logs.step(boot))));
+    this.track(this.repeat(boot, 100, () => publisher.emit(anyRoom())));
+    this.track(this.repeat(boot, 700, () => inquirer.query(random.pick(['count', 'sockets']), rooms.team)));
+    if (trial.logs) this.track(this.repeat(boot, 200, () => this.track(trial.logs.step(boot))));
     for (const editor of [memory, store].filter(Boolean)) {
       // The calls overlap, so that one shard without an owner does not hold up the others.
-      this.#track(this.#repeat(boot, 300, () => {
-        this.#track(editor.read(random.pick(allKeys)));
-        this.#track(editor.append(random.pick(trial.isSplit ? [...keys.busy, ...keys.split] : keys.busy)));
+      this.track(this.repeat(boot, 300, () => {
+        this.track(editor.read(random.pick(allKeys)));
+        this.track(editor.append(random.pick(trial.isSplit ? [...keys.busy, ...keys.split] : keys.busy)));
       }));
     }
     if (!copied) return;
-    this.#track(this.#repeat(boot, 300, () => {
+    this.track(this.repeat(boot, 300, () => {
       const key = random.pick(random.pick([keys.busy, ownKeysOf(boot.slot)]));
-      this.#track(copied.read(random.pick([key, random.pick(allKeys)])));
-      this.#track(random.pick([true, false]) ? copied.append(key) : copied.schedule(key, random.between(0, timerMax_ms)));
+      this.track(copied.read(random.pick([key, random.pick(allKeys)])));
+      this.track(random.pick([true, false]) ? copied.append(key) : copied.schedule(key, random.between(0, timerMax_ms)));
     }));
   }
 
   /** Gives the quiet rooms with history an entry, if the load runs. */
   faultBegins() {
     const { logs } = this.trial;
-    if (this.#runs && logs) this.#track(Promise.all(logs.volley(logs.quiet)));
+    if (this.#runs && logs) this.track(Promise.all(logs.volley(logs.quiet)));
   }
 
   #client(boot, kind, options) {
@@ -96,17 +96,17 @@ export class Workload {
     return client;
   }
 
-  #anyBoot = () => this.random.pick(this.trial.living.filter((boot) => boot.serves));
+  anyBoot = () => this.random.pick(this.trial.living.filter((boot) => boot.serves));
 
   /** A client that reconnects. */
-  resident(boot, options) { return this.#client(boot, 'resident', { rooms: [rooms.team], nextBoot: this.#anyBoot, ...options }); }
+  resident(boot, options) { return this.#client(boot, 'resident', { rooms: [rooms.team], nextBoot: this.anyBoot, ...options }); }
 
   /** A client that reconnects, and gets events only while it is away. So it has no offset at its first return. */
   quiet(boot) {
-    const client = this.#client(boot, 'quiet', { rooms: [], isQuiet: true, nextBoot: this.#anyBoot });
+    const client = this.#client(boot, 'quiet', { rooms: [], isQuiet: true, nextBoot: this.anyBoot });
     client.socket.on('disconnect', () => {
-      const publisher = this.callers.get(this.#anyBoot())?.publisher;
-      if (this.#runs && publisher) this.#track(publisher.emit(`user:${client.user}`));
+      const publisher = this.callers.get(this.anyBoot())?.publisher;
+      if (this.#runs && publisher) this.track(publisher.emit(`user:${client.user}`));
     });
     return client;
   }
@@ -127,7 +127,7 @@ export class Workload {
         residents.push(this.resident(boot, { transport, ...lacksReader() && { reads } }));
       }
       this.quiet(boot);
-      if (reads) this.#client(boot, 'reader', { rooms: [], isQuiet: true, startsAnew: true, reads, nextBoot: this.#anyBoot });
+      if (reads) this.#client(boot, 'reader', { rooms: [], isQuiet: true, startsAnew: true, reads, nextBoot: this.anyBoot });
     }
     this.#guests = boots.flatMap((boot) => fates.map((fate) => ({
       fate, client: this.#client(boot, 'guest', { rooms: fate[0] === 'join' ? [rooms.team] : [rooms.team, rooms.secret] }),
@@ -188,7 +188,7 @@ export class Workload {
 
   start(boots = this.callers.keys()) {
     this.#runs = true;
-    for (const boot of boots) this.#load(boot);
+    for (const boot of boots) this.load(boot);
   }
 
   async stop() {
