@@ -1,10 +1,13 @@
 #include "chat_app.hpp"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <deque>
+#include <fmt/format.h>
 #include <gossamer/cluster.hpp>
 #include <map>
+#include <openssl/sha.h>
 #include <set>
 
 namespace chat {
@@ -17,6 +20,15 @@ const std::string everybody = "everybody";
 std::int64_t wall_clock() {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
+}
+
+// Whoever reads the store or a backup must not learn the keys.
+std::string digest_of_key(const std::string& key) {
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
+  if (SHA256(reinterpret_cast<const unsigned char*>(key.data()), key.size(), digest.data()) ==
+      nullptr)
+    throw std::bad_alloc();
+  return fmt::format("{:02x}", fmt::join(digest, ""));
 }
 
 // The room that an event is about: `bad_request` if there is none, then `bad_room`.
@@ -44,10 +56,9 @@ struct chat_app::visitor {
   std::deque<steady_clock::time_point> messages;         // the last ones' times
   std::int64_t said_at = 0;
   std::deque<steady_clock::time_point> reads{};  // the same for `earlier`
-  std::optional<std::string> key{};              // It proves who has written a message.
-                                     /// Everybody knows a socket's id, so no key may equal it.
-  [[nodiscard]] std::string author() const { return key ? "key " + *key : me.id; }
-  BOOST_DESCRIBE_CLASS(visitor, (), (me, rooms, version, key), (), ())
+  std::optional<std::string> key_digest{};       // It proves who has written a message.
+  [[nodiscard]] std::string author() const { return key_digest.value_or(me.id); }
+  BOOST_DESCRIBE_CLASS(visitor, (), (me, rooms, version, key_digest), (), ())
 };
 
 chat_app::visitor& chat_app::state_of(const gossamer::socket& who) {
@@ -98,7 +109,7 @@ chat_app::outcome<hello_answer> chat_app::hello(const socket& who, const args& g
   if (!is_free) return name_taken();
   const bool renamed = state.me.name != me.name;
   state.me = me;
-  if (has_key) state.key = *key;
+  if (has_key) state.key_digest = digest_of_key(*key);
   if (io_.has_store()) answer.stored = true;
   tell_nodes(who, state);
   if (renamed) {

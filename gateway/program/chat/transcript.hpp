@@ -4,8 +4,8 @@
 // clients and for sessions that have moved here from them. What is said on such a node reaches all
 // clients by its own broadcast, and is copied into the history.
 //
-// With a store, an entry also has its author's key, which no client gets. A changed message is a
-// new entry that replaces the old one.
+// With a store, an entry also has the digest of its author's key, which no client gets. A changed
+// message is a new entry that replaces the old one.
 //
 // Any thread, but a function that takes a socket runs on its lane.
 #pragma once

@@ -59,6 +59,7 @@ TABLE = {
     # The public face, as that of the actors.
     "gateway/include/gossamer": ("...", ("thread",)),
     "gateway/forwarding": ("...", ("thread",)),
+    "gateway/trace": ("...", ("json", "thread")),
     "gateway/control": ("...", ("json", "thread")),
     "gateway/cluster": ("...", ("asio", "openssl", "json", "thread")),
     "gateway/ops": ("...", ("asio", "beast", "openssl", "json", "prometheus", "thread")),
@@ -68,7 +69,7 @@ TABLE = {
     "gateway/tokens": ("...", ("json", "openssl", "thread")),
     "gateway/store": ("...", ("thread",)),
     "gateway/testing": ("...", ("json", "thread")),
-    "gateway/program/chat": ("...", ()),
+    "gateway/program/chat": ("...", ("digest",)),
     "gateway/program/bench": ("...", ("beast", "openssl", "json", "programs", "thread")),
     "gateway/program/backend": ("...", ("json", "openssl", "prometheus", "thread")),
     "gateway/program/config": ("...", ("json", "programs", "thread")),
