@@ -51,6 +51,8 @@ struct option {
 /// Sets the value from texts: one, or any number for a list. False if they are not allowed; the
 /// value is then unspecified.
 [[nodiscard]] bool set_value(const option& which, const std::vector<std::string>& texts);
+/// True for a duration or a size, whose text may have a unit: `20s`, `64MiB`.
+[[nodiscard]] bool takes_unit(const option& which);
 /// The texts in an environment variable, without white space around them unless the option
 /// `keeps_blanks`. Commas separate the items of a list; empty items are left out, so an empty text
 /// is an empty list. With `is_text_or_list`, line breaks separate them.

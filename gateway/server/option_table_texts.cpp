@@ -1,6 +1,7 @@
 // Option values as texts: in files, flags and environment variables.
 #include "gateway/server/option_table.hpp"
 #include "runtime/base/plain_text.hpp"
+#include "runtime/base/units.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -35,13 +36,21 @@ bool read(const std::string& text, std::string& to) {
 
 }  // namespace
 
+bool takes_unit(const option& which) {
+  return std::holds_alternative<milliseconds*>(which.value) || which.allowed.words == "bytes";
+}
+
 bool set_value(const option& which, const std::vector<std::string>& texts) {
   const auto read_all = [&](auto* to) {
     if constexpr (std::is_same_v<decltype(to), std::vector<std::string>*>) {
       *to = texts;
       return true;
     } else {
-      return texts.size() == 1 && read(texts.front(), *to);
+      if (texts.size() != 1) return false;
+      const auto with_unit =
+          std::is_same_v<decltype(to), milliseconds*> ? read_milliseconds : read_byte_count;
+      const auto number = takes_unit(which) ? with_unit(texts.front()) : std::nullopt;
+      return read(number ? std::to_string(*number) : texts.front(), *to);
     }
   };
   return std::visit(read_all, which.value) && is_allowed(which);
@@ -50,7 +59,15 @@ bool set_value(const option& which, const std::vector<std::string>& texts) {
 std::string wrong_value(std::string_view name, const option& which,
                         const std::vector<std::string>& texts) {
   if (which.allowed.is_secret) return fmt::format("{}: must be {}", name, allowed_text(which));
-  return fmt::format("{} = '{}': must be {}", name, fmt::join(texts, ","), allowed_text(which));
+  const std::string given = fmt::format("{}", fmt::join(texts, ","));
+  const bool has_unit = takes_unit(which) &&
+                        given.find_first_of("0123456789") < given.find_first_not_of("0123456789") &&
+                        given.back() > '9';
+  const char* const units = which.allowed.words == "bytes"
+                                ? "; the units are B, kB, MB, GB, TB, KiB, MiB, GiB and TiB"
+                                : "; the units are ms, s, min, h and d";
+  return fmt::format("{} = '{}': must be {}{}", name, given, allowed_text(which),
+                     has_unit ? units : "");
 }
 
 std::vector<std::string> texts_in(std::string_view variable, const option& of) {

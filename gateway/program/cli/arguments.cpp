@@ -1,5 +1,7 @@
 #include "gateway/program/cli/arguments.hpp"
 
+#include "runtime/base/units.hpp"
+
 #include <cstdio>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -18,6 +20,14 @@ int refuse(const CLI::App& command, const CLI::ParseError& wrong) {
   fmt::print(stderr, "gossamer: {}\nSee {} --help.\n{}{}", text_of(command, wrong),
              command.get_name(), footer, footer.empty() ? "" : "\n");
   return 2;
+}
+
+CLI::Validator in_milliseconds() {
+  return {[](std::string& text) {
+            if (const auto count = read_milliseconds(text)) text = std::to_string(*count);
+            return std::string();
+          },
+          ""};
 }
 
 }  // namespace gossamer::cli

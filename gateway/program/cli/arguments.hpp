@@ -12,4 +12,7 @@ namespace gossamer::cli {
 /// Prints the help if `wrong` asks for it, or else what is wrong. Returns the exit code, 0 or 2.
 [[nodiscard]] int refuse(const CLI::App& command, const CLI::ParseError& wrong);
 
+/// Turns a duration with a unit into its milliseconds.
+[[nodiscard]] CLI::Validator in_milliseconds();
+
 }  // namespace gossamer::cli

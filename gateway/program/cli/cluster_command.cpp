@@ -121,7 +121,7 @@ void make_folders(const launch_options& how, const std::string& control) {
   }
   for (std::size_t i = 1; i < how.nodes && !how.state_dir.empty(); ++i) {
     std::error_code ignored;  // the node says so when it cannot write there
-    std::filesystem::create_directory(supervisor::state_dir_of(how, i), ignored);
+    std::filesystem::create_directories(supervisor::state_dir_of(how, i), ignored);
   }
 }
 
@@ -242,16 +242,20 @@ void add_flags(CLI::App& app, launch_options& to) {
       "a folder that this user can write, for control sockets (in /tmp or XDG_RUNTIME_DIR)");
   app.add_option("--drain-time", to.drain_time,
                  "milliseconds in which a node that is replaced closes its clients (5000)")
+      ->transform(in_milliseconds())
       ->check(times);
   app.add_option("--start-time", to.start_time,
                  "milliseconds in which a node must be ready (60000)")
+      ->transform(in_milliseconds())
       ->check(CLI::Range(1, INT_MAX));
   app.add_option(
          "--leave-time", to.leave_time,
          "milliseconds after which a node that was told to end is killed (its drain and 135000)")
+      ->transform(in_milliseconds())
       ->check(times);
   app.add_option("--watchdog", to.watchdog,
                  "milliseconds after which a silent node is killed; 0: never (30000)")
+      ->transform(in_milliseconds())
       ->check(times);
 }
 

@@ -47,7 +47,7 @@ CLI::Option* add_table_flag(CLI::App& app, const option& one) {
   if (std::holds_alternative<bool*>(one.value)) return app.add_flag(names, help);
   auto* const flag = app.add_option(
       names, [](const auto&) { return true; }, help);
-  flag->type_name(number_in(one.value) ? "NUMBER" : "TEXT");
+  flag->type_name(takes_unit(one) ? "NUMBER[UNIT]" : number_in(one.value) ? "NUMBER" : "TEXT");
   if (std::holds_alternative<std::vector<std::string>*>(one.value)) {
     flag->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
     if (!one.allowed.is_text_or_list) flag->delimiter(',');

@@ -124,7 +124,8 @@ checked<std::vector<given_value>> read_file(std::string_view text, std::string_v
     const auto* which = find(known_options(), key.str());
     if (which == nullptr) return unknown_key(place, key.str());
     auto texts = texts_of(node, which->value);
-    if (key == "cookie" && node.is_string()) texts.emplace(1, node.as_string()->get());
+    if ((key == "cookie" || takes_unit(*which)) && node.is_string())
+      texts.emplace(1, node.as_string()->get());
     if (which->allowed.is_text_or_list && node.is_string()) {
       std::erase(texts.emplace(1, node.as_string()->get()), "");
     }
