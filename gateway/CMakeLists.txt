@@ -13,7 +13,8 @@ add_library(gossamer_gateway STATIC
   server/signal_wakes.cpp server/state_registry.cpp server/stop_sequence.cpp server/stop_signals.cpp
   server/supervisor_notifier.cpp server/revocations.cpp server/history_room.cpp ops/history_metrics.cpp server/history.cpp
   admin_ui/endpoint.cpp admin_ui/login.cpp admin_ui/overview.cpp admin_ui/redaction.cpp admin_ui/reporter.cpp
-  admin_ui/trace_log.cpp server/server_admin_ui.cpp ops/store_metrics.cpp)
+  admin_ui/trace_log.cpp server/server_admin_ui.cpp ops/store_metrics.cpp
+  trace/recorder.cpp trace/trace_filter.cpp trace/trace_service.cpp)
 gossamer_library(gossamer_gateway)
 target_compile_definitions(gossamer_gateway PRIVATE GOSSAMER_VERSION="${gossamer_VERSION}")
 target_link_libraries(gossamer_gateway PUBLIC gossamer_actors gossamer_transport gossamer_routing gossamer_ops gossamer_redis_bridge

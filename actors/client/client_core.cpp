@@ -603,6 +603,10 @@ std::string data_of_old_refusal(const refusal& why) {
 }  // namespace
 
 void client_core::turn_away(entry& one) {
+  if (one.socket != nullptr)
+    trace_step(*one.socket, socket_step::refusal,
+               one.pending->state->next() == join_step::refuse_as_told ? one.pending->why.message
+                                                                       : "connect timeout");
   const auto join = take_back(one, disconnect_reason::server_namespace_disconnect);
   const auto step = join->state->next();
   if (step == join_step::refuse_unknown) return send_refusal(join->nsp, {"Invalid namespace", {}});

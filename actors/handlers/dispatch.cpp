@@ -104,6 +104,7 @@ void dispatch_connection(socket_core& socket) {
   const auto ref = socket.ref();
   const auto handlers = socket.nsp.shard(socket.home().index()).handlers;
   counts_of(socket).sockets_admitted.add();
+  trace_step(socket, socket_step::connect);
   const handler_scope named(socket.home(), "connection");
   for (const auto& handler : handlers->connection) {
     call_user(ref, {}, "connection", [&] { handler(ref); });
@@ -131,14 +132,14 @@ void call_end_handlers(socket_core& socket, disconnect_reason reason, std::strin
 }  // namespace
 
 void dispatch_disconnecting(socket_core& socket, disconnect_reason reason) {
+  if (socket_tracer* const tracer = socket.nsp.server().tracer)
+    tracer->on_disconnect(socket, reason);
   call_end_handlers(socket, reason, "disconnecting", &nsp_handlers::disconnecting,
                     &socket_extras::disconnecting);
 }
 
 void dispatch_disconnect(socket_core& socket, disconnect_reason reason) {
   counts_of(socket).disconnects[static_cast<std::size_t>(reason)].add();
-  if (socket_tracer* const tracer = socket.nsp.server().tracer)
-    tracer->on_disconnect(socket, reason);
   call_end_handlers(socket, reason, "disconnect", &nsp_handlers::disconnect,
                     &socket_extras::disconnect);
 }

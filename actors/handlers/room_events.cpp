@@ -20,6 +20,8 @@ void call_room_handlers(socket_core& socket, std::string_view room, room_change 
 }  // namespace
 
 void dispatch_room(socket_core& socket, std::string_view room, room_change what) {
+  if (what == room_change::joined) trace_step(socket, socket_step::join, room);
+  if (what == room_change::left) trace_step(socket, socket_step::leave, room);
   if (member_observer* const observer = socket.nsp.observer) {
     if (what == room_change::joined) observer->on_joined(socket, room);
     if (what == room_change::left) observer->on_left(socket, room);

@@ -250,6 +250,8 @@ void lane_readers::send(const std::string& room, table::cached_entry& what,
   if (what.encoded == nullptr)
     what.encoded = std::make_shared<entry_frames>(frames_of(in, how_, room, what));
   const auto& [frames, except] = *static_cast<const entry_frames*>(what.encoded.get());
+  if (socket_tracer* const tracer = in.server().tracer)
+    tracer->on_entry(in, room, frames, to.size());
   std::optional<lane_event> event;
   for (table::reader* const one : to) {
     if (one->is_removed()) continue;

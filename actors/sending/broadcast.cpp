@@ -69,6 +69,14 @@ void tell_actors(const selection_job& job, lane_index here, const socketio::fram
 
 namespace {
 
+/// False if the tracer wants no further receivers.
+[[gnu::cold]] bool trace_receiver(socket_tracer& tracer, const socket_core& socket,
+                                  const socketio::frame_set& frames, bool is_volatile) {
+  if (!is_volatile || socket.session->ready_for_volatile()) return tracer.on_sent(socket, frames);
+  tracer.on_dropped(socket, frames, "volatile");
+  return true;
+}
+
 /// `is_stored` is event.is_stored(). Most events are not, and then the loop has nothing to ask.
 template <bool is_stored>
 void fan_out_as(const selection_job& job, lane_index here, lane_event& event) {
@@ -86,7 +94,8 @@ void fan_out_as(const selection_job& job, lane_index here, lane_event& event) {
       if (frames.empty()) frames = event.frames().frames();
       if (!socket.is_open()) return;  // sent when its client comes back
     }
-    if (tracer != nullptr && !tracer->on_sent(socket, event.original())) tracer = nullptr;
+    if (tracer != nullptr && !trace_receiver(*tracer, socket, event.original(), is_volatile))
+      tracer = nullptr;
     if (socket.watches_outgoing) {
       left.watching.push_back(socket.ref());
       if (!is_stored) return;
@@ -104,6 +113,9 @@ void fan_out_as(const selection_job& job, lane_index here, lane_event& event) {
   auto& counts = job.nsp.server().counts(here);
   counts.events_sent.add(sent);
   counts.volatile_dropped.add(dropped);
+  if (job.trace != nullptr)
+    job.trace->on_lane(job, here, event.original(), sent + (is_stored ? 0 : left.watching.size()),
+                       dropped);
   tell_actors(job, here, event.original());
   if (!left.watching.empty() || !left.over_limit.empty())
     finish(job, left, event.frames(), is_stored);
@@ -147,6 +159,9 @@ send_result send_everywhere(nsp_core& nsp, const recipients& to, socketio::frame
   const auto cost = delivery_cost + frames.size_bytes();
   error_code refused;
   bool has_lanes = false;
+  socket_tracer* const tracer = nsp.server().tracer;
+  const auto traced_frames = tracer == nullptr ? socketio::frame_set() : frames;
+  std::shared_ptr<emit_trace> trace;
   // The rooms are looked up with the stamp, because a session of another node may bring new ones.
   const auto choose = [&]() -> receivers {
     if (image) {
@@ -159,6 +174,7 @@ send_result send_everywhere(nsp_core& nsp, const recipients& to, socketio::frame
     auto job = std::make_shared<const selection_job>(nsp, to, actor);
     const auto lanes = job->lanes();
     has_lanes = lanes != 0;
+    trace = job->trace;
     return {std::move(job), lanes};
   };
   const auto failed =
@@ -169,6 +185,8 @@ send_result send_everywhere(nsp_core& nsp, const recipients& to, socketio::frame
                      lane_event event(recovery, job.nsp, here, frames, stamp);
                      fan_out(job, here, event);
                    });
+  if (tracer != nullptr && refused) trace = tracer->begin_emit(nsp, to);
+  if (trace != nullptr) trace->on_source(nsp, traced_frames, refused ? refused : failed);
   if (refused) return {refused};
   return {failed, image.has_value() || was_partly_sent(failed) || (has_lanes && !failed)};
 }

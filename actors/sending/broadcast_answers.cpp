@@ -92,10 +92,13 @@ void fan_out_with_ack(const selection_job& job, lane_index here, const ack_reque
   // As in Node, an emit without a timeout does not wait.
   const auto limit = job.flags.timeout.value_or(milliseconds(1));
   tell_actors(job, here, asked.frames);  // they do not answer
+  std::size_t selected_count = 0;
+  std::size_t sent_count = 0;
   for (const auto& ref : refs_of(job, here)) {
     auto* socket = job.nsp.server().find(ref);
     if (socket == nullptr || !socket->is_open()) continue;
     sink->expect(ref.id);
+    ++selected_count;
     const auto failed =
         expect_ack(*socket, asked.id, limit,
                    [sink, id = ref.id](const result<args>& answer) { sink->settle(id, answer); });
@@ -104,8 +107,10 @@ void fan_out_with_ack(const selection_job& job, lane_index here, const ack_reque
       continue;
     }
     lane_event event(nullptr, job.nsp, here, asked.frames, 0);
-    (void)send_now(*socket, event, job.flags.is_volatile);
+    if (!send_now(*socket, event, job.flags.is_volatile)) ++sent_count;
   }
+  if (job.trace != nullptr)
+    job.trace->on_lane(job, here, asked.frames, sent_count, selected_count - sent_count);
   sink->lane_done();
 }
 
@@ -208,16 +213,17 @@ std::uint64_t mask_of(const selection_job& job, visited_lanes which) {
 
 /// Runs `act(job, here, collector)` on the visited lanes, and `ask_nodes(nsp, nodes, collector)` if
 /// there may be others. `make(parts)` makes the collector, unless there is nobody to ask: then
-/// `none()` is called.
+/// `none()` is called. `event` is what the request sends to sockets, for a trace.
 template <class Make, class Act, class AskNodes, class None>
 void ask_all(const nsp_ref& nsp, const recipients& to, visited_lanes visited, std::size_t cost,
              post_kind kind, const Make& make, const Act& act, const AskNodes& ask_nodes,
-             const None& none) {
+             const None& none, const socketio::frame_set* event = nullptr) {
   std::invoke_result_t<const Make&, int> collector;
   int refused = 0;
   if (const nsp_use in(nsp); in) {
     const auto job = std::make_shared<const selection_job>(*nsp.core, to);
     const auto mask = mask_of(*job, visited);
+    if (event != nullptr && job->trace != nullptr) job->trace->on_source(*nsp.core, *event, {});
     auto* const nodes = nodes_for(*nsp.core, to);
     if (const int parts = std::popcount(mask) + (nodes == nullptr ? 0 : 1); parts != 0) {
       collector = make(parts);
@@ -256,7 +262,7 @@ void send_ack_request(const nsp_ref& nsp, const recipients& to, ack_request&& as
               const std::shared_ptr<answer_collector>& collector) {
         fan_out_with_ack(job, here, asked, collector);
       },
-      ask_nodes, [&] { done({}); });
+      ask_nodes, [&] { done({}); }, &asked.frames);
 }
 
 task<broadcast_answers> wait_for_answers(nsp_ref nsp, recipients to, result<ack_request> asked) {

@@ -16,6 +16,22 @@ post_kind kind_of(bool is_volatile) {
   return is_volatile ? post_kind::volatile_data : post_kind::data;
 }
 
+error_code drop_volatile(const socket_core& socket, const socketio::frame_set& frames) {
+  counts_of(socket).volatile_dropped.add();
+  if (socket_tracer* const tracer = socket.nsp.server().tracer)
+    tracer->on_dropped(socket, frames, "volatile");
+  return errc::dropped;
+}
+
+/// Shows a trace why an event has not reached its socket, and returns that error.
+error_code unsent(const socket_ref& to, const socketio::frame_set& frames, error_code why) {
+  socket_tracer* const tracer = to.nsp->server().tracer;
+  if (!why || tracer == nullptr) return why;
+  if (const auto trace = tracer->begin_emit(*to.nsp, only(to, {})))
+    trace->on_source(*to.nsp, frames, why);
+  return why;
+}
+
 // One event for one socket, from the call to the lane.
 struct single_event {
   recovery* store;
@@ -32,7 +48,7 @@ struct single_event {
     const bool is_here = socket != nullptr && (socket->state == socket_state::connected ||
                                                socket->state == socket_state::closing);
     if (is_here) return send_now(*socket, event, is_volatile);
-    return event.store_away(to.id) ? error_code() : make_error_code(errc::disconnected);
+    return event.store_away(to.id) ? error_code() : unsent(to, frames, errc::disconnected);
   }
 };
 
@@ -66,8 +82,7 @@ error_code send_now(socket_core& socket, lane_event& event, bool is_volatile) {
   if (!is_open() && !event.is_stored()) return errc::disconnected;
   auto& counts = counts_of(socket);
   if (is_volatile && !socket.session->ready_for_volatile()) {
-    counts.volatile_dropped.add();
-    return errc::dropped;
+    return drop_volatile(socket, event.original());
   }
   if (socket.watches_outgoing && is_open()) {
     dispatch_outgoing(socket, event.original());
@@ -103,7 +118,7 @@ error_code emit(const socket_ref& to, std::string_view event_name, const args_vi
       lane_event now(event.store, socket->nsp, to.home, event.frames, 0);
       return send_now(*socket, now, event.is_volatile);
     }
-    if (event.store == nullptr) return errc::disconnected;
+    if (event.store == nullptr) return unsent(to, event.frames, errc::disconnected);
   }
   std::optional<std::uint64_t> stamp_here;
   error_code failed;
@@ -124,7 +139,7 @@ error_code emit(const socket_ref& to, std::string_view event_name, const args_vi
         delivery_cost + event.frames.size_bytes(), kind_of(flags.is_volatile)));
   });
   if (is_elsewhere) return broadcast(to.in(), only(to, flags), event_name, items);
-  return stamp_here ? event.send_on(own->index(), *stamp_here) : failed;
+  return stamp_here ? event.send_on(own->index(), *stamp_here) : unsent(to, event.frames, failed);
 }
 
 namespace {
@@ -141,8 +156,7 @@ error_code ask(const socket_ref& to, std::uint32_t id, socketio::frame_set frame
     auto* socket = to.nsp->server().find(to);
     if (socket == nullptr || socket->state != socket_state::connected) return errc::disconnected;
     if (flags.is_volatile && !socket->session->ready_for_volatile()) {
-      counts_of(*socket).volatile_dropped.add();
-      return errc::dropped;
+      return drop_volatile(*socket, frames);
     }
     const auto waits = expect_ack(*socket, id, flags.timeout,
                                   [done](result<args> answer) { (*done)(std::move(answer)); });

@@ -47,7 +47,8 @@ struct selection_job {
   std::optional<socket_ref> sender;
   const void* by_actor = nullptr;  // the actor that emits, or null
   emit_flags flags;
-  std::shared_ptr<const void> held;  // released when all lanes have done their part
+  std::shared_ptr<const void> held;   // released when all lanes have done their part
+  std::shared_ptr<emit_trace> trace;  // null unless an operator watches
   // The event as actors in the rooms get it.
   mutable once notification_once;
   mutable std::optional<room_notification> notification;
@@ -64,6 +65,7 @@ struct selection_job {
         held(which.held) {
     resolve(which.sockets.rooms, rooms, ids);
     resolve(which.sockets.except, except, except_ids);
+    if (socket_tracer* const tracer = in.server().tracer) trace = tracer->begin_emit(in, which);
   }
 
   /// A bit for each lane that may have selected sockets.

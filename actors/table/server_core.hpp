@@ -255,6 +255,11 @@ class server_core {
   return socket.nsp.server().counts(socket.home_lane);
 }
 
+/// See `socket_tracer::on_step`.
+inline void trace_step(const socket_core& socket, socket_step what, std::string_view text = {}) {
+  if (socket_tracer* const tracer = socket.nsp.server().tracer) tracer->on_step(socket, what, text);
+}
+
 /// The socket that a *lane* function is called for; null if it is gone. Aborts if the caller is not
 /// on its lane.
 [[nodiscard]] socket_core* on_lane(const socket_ref& who);

@@ -47,8 +47,9 @@ int revision_of(const socket_ref& who) {
 
 void charge_to(const socket_ref& who, std::string_view user) {
   const auto* socket = on_lane(who);
-  if (socket != nullptr && socket->session != nullptr)
-    socket->session->charge_to(user_account(user));
+  if (socket == nullptr || socket->session == nullptr) return;
+  socket->session->charge_to(user_account(user));
+  if (socket->is_open()) trace_step(*socket, socket_step::user);
 }
 
 std::uint64_t connection_key(const socket_ref& who) {

@@ -85,10 +85,11 @@ struct reporter::collection {
   std::size_t size_bytes = 0;
 };
 
-reporter::reporter(detail::server_core& table, const ops::sources& counters,
-                   const admin_ui_options& how, bool has_secret_ids)
+reporter::reporter(detail::server_core& table, tracing::recorder& events,
+                   const ops::sources& counters, const admin_ui_options& how, bool has_secret_ids)
     : service_driver("admin ui", table.lanes(), table.services),
       table_(table),
+      events_(events),
       counters_(counters),
       rules_(how.shown_fields, has_secret_ids),
       traces_(rules_, how.events_max) {}
@@ -141,7 +142,7 @@ void reporter::on_message(const node_id& from, bytes encoded) {
 
 time_point reporter::turn(time_point now) {
   if (is_closed_) return time_point::max();
-  table_.tracer = now < traces_until_ ? &traces_ : nullptr;
+  events_.set_admin_log(now < traces_until_ ? &traces_ : nullptr);
   return now < traces_until_ ? traces_until_ : time_point::max();
 }
 

@@ -10,6 +10,7 @@
 #include "actors/table/server_core.hpp"
 #include "gateway/admin_ui/trace_log.hpp"
 #include "gateway/ops/sources.hpp"
+#include "gateway/trace/recorder.hpp"
 #include "runtime/node/service_driver.hpp"
 
 #include <functional>
@@ -33,9 +34,9 @@ class reporter final : public node::service_driver {
     std::function<void(const node_id& from, const bytes& report)> on_report;
   };
 
-  /// `table` and `counters` must live until `close`. Errors: as `redaction`.
-  reporter(detail::server_core& table, const ops::sources& counters, const admin_ui_options& how,
-           bool has_secret_ids);
+  /// `table`, `events` and `counters` must live until `close`. Errors: as `redaction`.
+  reporter(detail::server_core& table, tracing::recorder& events, const ops::sources& counters,
+           const admin_ui_options& how, bool has_secret_ids);
 
   void open(host owner);
   /// The nodes with the service, beginning with this one.
@@ -58,6 +59,7 @@ class reporter final : public node::service_driver {
   void list_some(collection& into) const;
 
   detail::server_core& table_;
+  tracing::recorder& events_;
   const ops::sources& counters_;
   const redaction rules_;
   trace_log traces_;

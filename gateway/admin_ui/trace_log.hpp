@@ -17,7 +17,7 @@
 
 namespace gossamer::admin_ui {
 
-class trace_log final : public detail::socket_tracer {
+class trace_log final : public detail::event_tracer {
  public:
   static constexpr std::size_t disconnects_max = 200;
 

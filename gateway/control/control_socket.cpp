@@ -86,12 +86,40 @@ std::optional<std::string> make_private_folder(const std::string& folder) {
   return std::nullopt;
 }
 
-control_socket::control_socket(lane_group& lanes, node::socket_network& network,
-                               const view_source& latest, const server_source& servers)
+control_socket::control_socket(lane_group& lanes, const server_source& servers)
     : lanes_(lanes),
       server_(lanes, routes_,
               http::server_options{
                   .connections_max = 16, .on_service_lane = true, .log = lanes.options().log}) {
+  routes_.post("/trace", [servers](const auto& request, auto& response) {
+    const auto what = from_json<tracing::trace_filter>(request.body());
+    if (!what || !what->is_valid())
+      return response.status(400).send(
+          "give --user, --room or --socket, with 1 to 1024 bytes of UTF-8\n");
+    std::string lines;
+    for (const server& one : servers()) {
+      const auto more = one.has.trace(*what);
+      if (!more) return response.status(409).send("the node stops, or 8 traces run already\n");
+      lines += *more;
+    }
+    response.send(lines);
+  });
+  routes_.post("/emit", [servers](const auto& request, auto& response) {
+    const auto what = from_json<emit_request>(request.body());
+    if (!what) return response.status(400).send(what.error().message() + "\n");
+    const auto all = servers();
+    if (all.empty()) return response.status(409).send("the node has no server yet\n");
+    all.front().has.emit(*what, [response](const outcome<std::size_t>& count) mutable {
+      if (!count) return response.status(409).send(count.error().message + "\n");
+      response.send(fmt::format("sent to {} socket{}\n", *count, *count == 1 ? "" : "s"));
+    });
+  });
+}
+
+control_socket::control_socket(lane_group& lanes, node::socket_network& network,
+                               const view_source& latest, const server_source& servers)
+    : control_socket(lanes, servers) {
+  is_single_ = false;
   add_routes(network, latest);
   add_explanations(latest, servers);
   routes_.post("/rebalance", [servers](const auto& request, auto& response) {
@@ -182,15 +210,17 @@ void control_socket::add_explanations(const view_source& latest, const server_so
 void control_socket::listen(const std::string& folder, const std::string& name,
                             bool is_replacement) {
   const auto& log = lanes_.options().log;
+  // A single server needs no folder that it can write, so it does not warn.
+  const log_level level = is_single_ ? log_level::info : log_level::warn;
   if (const auto why = make_private_folder(folder)) {
-    return log.warn("cluster: no control socket: {}; set cluster_control_dir", *why);
+    return log.write(level, "cluster: no control socket: {}; set cluster_control_dir", *why);
   }
   http::listen_options where;
-  where.address = fmt::format("unix:{}/{}.sock", folder, name);
+  where.address = fmt::format("unix:{}/{}.{}", folder, name, is_single_ ? "single" : "sock");
   where.unix_mode = only_owner;
   where.waits_if_in_use = is_replacement;
   if (const auto bound = server_.listen(where); !bound) {
-    log.warn("cluster: no control socket: {}: {}", where.address, bound.error().message());
+    log.write(level, "cluster: no control socket: {}: {}", where.address, bound.error().message());
   }
 }
 

@@ -10,6 +10,10 @@
 //     GET /explain/sid/SID    whose session that is
 //     POST /rebalance         the body is as `inventory::shed` says, and so is the answer
 //     POST /leave             the process gets SIGTERM, and leaves the cluster when it stops
+//     POST /trace             the body is a `trace_filter`, and the answer has its new lines
+//     POST /emit              the body is an `emit_request`
+//
+// A server without a cluster has only the last two, at a socket whose name ends with `.single`.
 //
 // Only the user of the process may open it. Answers are text. Errors have status 400 or 409.
 //
@@ -41,6 +45,8 @@ class control_socket {
     std::shared_ptr<const node::node_port> port;
   };
   using server_source = std::function<std::vector<server>()>;
+  /// For a server without a cluster.
+  control_socket(lane_group& lanes, const server_source& servers);
   /// `network` must outlive the connections, which `close` ends.
   control_socket(lane_group& lanes, node::socket_network& network, const view_source& latest,
                  const server_source& servers);
@@ -57,6 +63,7 @@ class control_socket {
   void add_explanations(const view_source& latest, const server_source& servers);
 
   lane_group& lanes_;
+  bool is_single_ = true;
   http::router routes_;
   http::server server_;
 };

@@ -4,6 +4,8 @@
 // Pure.
 #pragma once
 
+#include "gateway/trace/trace_filter.hpp"
+#include "gossamer/errc.hpp"
 #include "runtime/node/node_port.hpp"
 
 #include <boost/describe/class.hpp>
@@ -39,6 +41,16 @@ struct node_clients {
 };
 BOOST_DESCRIBE_STRUCT(node_clients, (), (name, clients, problem))
 
+/// The event of `gossamer emit`.
+struct emit_request {
+  std::string nsp = "/";
+  std::vector<std::string> to;
+  std::vector<std::string> except;
+  std::string event;
+  std::string values = "[]";  // a JSON array
+};
+BOOST_DESCRIBE_STRUCT(emit_request, (), (nsp, to, except, event, values))
+
 /// One server of a node. Any thread.
 struct inventory {
   std::function<std::vector<nsp_entry>()> namespaces;
@@ -47,6 +59,10 @@ struct inventory {
   /// with their clients before that.
   std::function<void(const clients_by_node&, std::function<void(const std::vector<node_clients>&)>)>
       shed{};
+  /// See `trace_service::poll`. Runs on: the service lane.
+  std::function<std::optional<std::string>(const tracing::trace_filter&)> trace{};
+  /// `done` gets the number of selected sockets in the cluster, or why the event is not sent.
+  std::function<void(const emit_request&, std::function<void(outcome<std::size_t>)> done)> emit{};
 };
 inline constexpr milliseconds shed_time{1000};
 

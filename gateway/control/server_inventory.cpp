@@ -1,6 +1,29 @@
 #include "gateway/control/server_inventory.hpp"
 
+#include "actors/socketio/image.hpp"
+
 namespace gossamer::control {
+namespace {
+
+// It runs on a lane, because a broadcast may call the application's parser and handlers.
+void emit_and_count(const detail::server_core& of, const emit_request& what,
+                    const std::function<void(outcome<std::size_t>)>& done) {
+  if (of.ack_id_in)
+    return done(failure{"not_supported", "only a Node application itself can encode its events"});
+  const detail::nsp_ref nsp = of.find_ref(what.nsp.starts_with('/') ? what.nsp : '/' + what.nsp);
+  if (nsp.core == nullptr) return done(failure{"not_found", "the node has no such namespace"});
+  const args values = socketio::args_in(bytes(what.values), {});
+  if (values.empty() && what.values != "[]")
+    return done(failure{"bad_arguments", "the values must be a JSON array"});
+  detail::recipients to;
+  to.sockets.rooms = what.to;
+  to.sockets.except = what.except;
+  if (const error_code failed = detail::broadcast(nsp, to, what.event, values))
+    return done(failure(failed));
+  detail::count_sockets(nsp, to, [done](const auto& found) { done(found.sockets); });
+}
+
+}  // namespace
 
 inventory inventory_of(const detail::server_core& of, std::size_t lanes) {
   const auto namespaces = [&of] {
@@ -25,7 +48,13 @@ inventory inventory_of(const detail::server_core& of, std::size_t lanes) {
     });
     return all;
   };
-  return {namespaces, rooms};
+  const auto emit = [&of](const emit_request& what, const auto& done) {
+    (void)of.lanes().at(std::size_t{0}).post([&of, what, done](lane& here) {
+      const detail::callback_scope scope(here);
+      emit_and_count(of, what, done);
+    });
+  };
+  return {.namespaces = namespaces, .rooms = rooms, .emit = emit};
 }
 
 }  // namespace gossamer::control

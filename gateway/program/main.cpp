@@ -4,7 +4,8 @@
 //     gossamer [options]                  serves
 //     gossamer cluster [options]          serves with several nodes, see cluster_command.hpp
 //     gossamer members, rooms, ...        asks a node of this machine, see node_commands.hpp
-//     gossamer emit                       sends an event through Redis, see emit_command.hpp
+//     gossamer emit                       sends an event, see emit_command.hpp
+//     gossamer init, token, trace         see the headers with these names
 //     gossamer compat-check               looks at a Node project, see compat_check.hpp
 //     gossamer doctor                     looks at the limits of the machine, see doctor.hpp
 //     gossamer bridge ...                 is the child of a Node application, see child.hpp
@@ -21,7 +22,10 @@
 #include "gateway/program/cli/compat_check.hpp"
 #include "gateway/program/cli/doctor.hpp"
 #include "gateway/program/cli/emit_command.hpp"
+#include "gateway/program/cli/init_command.hpp"
 #include "gateway/program/cli/node_commands.hpp"
+#include "gateway/program/cli/token_command.hpp"
+#include "gateway/program/cli/trace_command.hpp"
 #include "gateway/program/config/config.hpp"
 #include "gateway/program/config/program_log.hpp"
 #include "gateway/program/config/secret_files.hpp"
@@ -40,6 +44,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <exception>
+#include <filesystem>
 #include <fmt/format.h>
 #include <optional>
 #include <stdexcept>
@@ -182,6 +187,9 @@ int serve(const config::effective_settings& effective, const gossamer::logger& l
   gossamer::detail::raise_fd_limit(log);
   auto how = server_options(from, log);
   how.store = store_of(from);
+  // Whatever cannot be saved there is logged later.
+  if (std::error_code ignored; !how.cluster.state_dir.empty())
+    std::filesystem::create_directories(how.cluster.state_dir, ignored);
   std::optional<int> passed;  // a socket from systemd or `gossamer cluster`
   gossamer::detail::take_over(how.notify, passed);
   gossamer::server io(how);
@@ -238,6 +246,9 @@ int run(int argc, char** argv) {
   if (const auto done = cli::run_doctor(argc, argv)) return *done;
   if (const auto done = cli::run_compat_check(argc, argv)) return *done;
   if (const auto done = cli::run_emit_command(argc, argv)) return *done;
+  if (const auto done = cli::run_init_command(argc, argv)) return *done;
+  if (const auto done = cli::run_token_command(argc, argv)) return *done;
+  if (const auto done = cli::run_trace_command(argc, argv)) return *done;
   if (const auto done = cli::run_node_command(argc, argv)) return *done;
   std::vector<std::string> arguments(argv + 1, argv + argc);
   const auto child = gossamer::bridge::take_arguments(arguments);

@@ -177,6 +177,14 @@ server_counts server::counts() const {
   return sum;
 }
 
+bool server::is_traced() const {
+  return parts_->traces->events.has_watches();
+}
+
+void server::trace(const trace_note& note) const {
+  parts_->traces->events.add(note);
+}
+
 bool server::has_store() const {
   return parts_->settings.store != nullptr;
 }

@@ -111,8 +111,8 @@ std::optional<bound_address> server::serve_admin_ui(const admin_ui_options& how)
   if (all.admins != nullptr) throw std::logic_error("gossamer: serve_admin_ui: call it only once");
   auto admins = std::make_unique<server>(admin_server_options(all.settings, how));
   serve_admin_page(admins->http(), all.settings, how);
-  const auto nodes = std::make_shared<admin_ui::reporter>(all.core.table(), all.metrics->from(),
-                                                          how, all.settings.allow_eio3);
+  const auto nodes = std::make_shared<admin_ui::reporter>(
+      all.core.table(), all.traces->events, all.metrics->from(), how, all.settings.allow_eio3);
   const auto served = std::make_shared<admin_ui::endpoint>(*admins, nodes, how, all.settings.log);
   served->serve();
   std::optional<bound_address> bound;

@@ -74,6 +74,7 @@ result<bound_address> server::listen(listen_options where) {
                                bound.error().message());
     return bound.error();
   }
+  parts_->open_single_control();
   parts_->ready.mark_serving();
   parts_->notifier.start();
   parts_->assignment.start_reports();

@@ -174,8 +174,30 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given)
   add_engine(how, core.sessions());
   // These come last, because only a stop ends a service.
   registry.watch_clocks();
+  traces = std::make_shared<tracing::trace_service>(core.table(), [this] {
+    const auto view = cluster->view();
+    return view == nullptr ? std::to_string(::getpid()) : view->members.front().record.name;
+  });
+  traces->start();
   if (settings.store != nullptr)
     registry.open_store(settings, *metrics, [this] { detail::wake(wake_fd); });
+}
+
+control::inventory server::parts::inventory() {
+  auto made = control::inventory_of(core.table(), runtime->lanes().size());
+  made.trace = [this](const tracing::trace_filter& what) { return traces->poll(what); };
+  return made;
+}
+
+void server::parts::open_single_control() {
+  static std::atomic<int> count{0};
+  if (single_control || !settings.cluster.listen.empty() || settings.cluster.control_dir.empty())
+    return;
+  single_control.emplace(runtime->lanes(), [has = inventory()] {
+    return std::vector<control::control_socket::server>{{has, nullptr}};
+  });
+  single_control->listen(settings.cluster.control_dir, fmt::format("{}@{}", ::getpid(), ++count),
+                         false);
 }
 
 // Delayed calls end before the engines do.
@@ -203,7 +225,7 @@ void server::parts::enter_cluster() {
         "system_options::cluster");
   }
   cluster->enter(runtime->lanes(), how, how.scope.empty() ? settings.path : how.scope, network);
-  auto commands = control::inventory_of(core.table(), runtime->lanes().size());
+  auto commands = inventory();
   rebalancing.serve(core.table(), commands);
   cluster->show(commands);
   core.enter_cluster(with_redis(cluster->adapter()), cluster->services());
@@ -314,6 +336,7 @@ void server::parts::clear_lane(lane& here) {
   for (const auto& engine : engines) engine->clear_lane(here);
   http_server->clear_lane(here);
   ops_http->clear_lane(here);
+  if (single_control) single_control->clear_lane(here);
   core.clear_lane(here);
 }
 
@@ -327,6 +350,7 @@ bool server::parts::end() {
   mounted_middlewares.reset();
   http_server.reset();
   ops_http.reset();
+  single_control.reset();
   core.close();
   cluster->disconnect();
   return true;

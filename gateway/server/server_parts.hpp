@@ -14,6 +14,7 @@
 #include "actors/socketio_server.hpp"
 #include "gateway/cluster/cluster_side.hpp"
 #include "gateway/cluster/gap_reporter.hpp"
+#include "gateway/control/control_socket.hpp"
 #include "gateway/forwarding/session_forwarder.hpp"
 #include "gateway/http/server.hpp"
 #include "gateway/ops/metrics.hpp"
@@ -27,6 +28,7 @@
 #include "gateway/server/shared_port.hpp"
 #include "gateway/server/state_registry.hpp"
 #include "gateway/server/supervisor_notifier.hpp"
+#include "gateway/trace/trace_service.hpp"
 #include "gateway/transport/options.hpp"
 #include "gossamer/server.hpp"
 
@@ -63,6 +65,8 @@ struct server::parts {
   [[nodiscard]] transport::engine_stats engine_stats() const;
   /// Opens the connections to Redis, if the options name a Redis server. Hold `listening`.
   void connect_redis();
+  /// Opens the control socket, if the server has a folder for it but no cluster. Hold `listening`.
+  void open_single_control();
 
   const options settings;
   const part_options settings_of_parts{settings};
@@ -93,6 +97,8 @@ struct server::parts {
   bool waits_for_ports = !settings.cluster.spare_listen.empty();
   std::unique_ptr<server> admins;  // from `serve_admin_ui` until the operators' port closes
   std::shared_ptr<admin_ui::reporter> admin_reports;
+  std::shared_ptr<tracing::trace_service> traces;
+  std::optional<control::control_socket> single_control;  // without a cluster, once it listens
 
   const int wake_fd;  // readable after the first `stop` or signal
   std::mutex stopping;
@@ -115,6 +121,7 @@ struct server::parts {
 
  private:
   void enter_cluster();
+  [[nodiscard]] control::inventory inventory();
   [[nodiscard]] std::shared_ptr<detail::gap_reporter> make_gap_reporter();
   [[nodiscard]] std::shared_ptr<cluster::adapter> with_redis(
       std::shared_ptr<cluster::adapter> nodes);

@@ -113,6 +113,8 @@ void server::parts::stop_sequence::close_ops() {
   }
   close_and_wait(all_.runtime->lanes(), *all_.ops_http, milliseconds(100),
                  clock::now() + milliseconds(500));
+  if (all_.single_control) all_.single_control->close();
+  all_.traces->close();
   if (all_.admins == nullptr) return;
   all_.admin_reports->close();
   // After an unclean stop, a handler may still use the server.

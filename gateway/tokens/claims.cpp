@@ -2,6 +2,7 @@
 
 #include "gateway/tokens/foreign_json.hpp"
 #include "gossamer/json_codec.hpp"
+#include "runtime/base/base64.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -118,6 +119,24 @@ outcome<token> read_claims(std::string_view payload, const token_options& rules,
   // An iat in milliseconds would be after every revocation.
   if (has.iat > now + clock_leeway) has.iat.reset();
   return token{std::move(user), *has.exp, has.iat, std::string(*json)};
+}
+
+std::string unchecked_claims(std::string_view text) {
+  constexpr std::size_t bytes_max = 8192;
+  text = text.substr(text.find('.') + 1, bytes_max);
+  const auto payload = decode_unpadded_base64(text.substr(0, text.find_first_of(".=")));
+  const auto json = payload ? object_text(payload->view()) : std::nullopt;
+  return json ? std::string(*json) : std::string();
+}
+
+std::string unchecked_user(std::string_view text, std::string_view claim) {
+  const std::string claims = unchecked_claims(text);
+  std::string user;
+  json_reader in(claims);
+  const bool is_read = !claims.empty() && in.each_member([&](std::string_view name) {
+    return name == claim ? read_user(in, user) : !in.take().empty();
+  });
+  return is_read ? user : std::string();
 }
 
 }  // namespace gossamer::tokens

@@ -35,4 +35,10 @@ inline constexpr double clock_leeway = 30;
 /// True if valid claims say for which application they are.
 [[nodiscard]] bool has_audience(std::string_view claims);
 
+/// The claims of a JWT as JSON, without any check of its signature, or an empty text. They serve
+/// only to explain a refusal.
+[[nodiscard]] std::string unchecked_claims(std::string_view text);
+/// The same for the user in one of these claims.
+[[nodiscard]] std::string unchecked_user(std::string_view text, std::string_view claim);
+
 }  // namespace gossamer::tokens

@@ -301,5 +301,24 @@ TEST_F(ApiServerAll, DisconnectSockets) {
   EXPECT_TRUE(bob->is_closed());
 }
 
+TEST_F(ApiServer, Trace) {
+  // example: server::is_traced, server::trace, trace_note::kind, trace_note::user
+  // example: trace_note::socket, trace_note::rooms, trace_note::details
+  io.on("bid", [&](gossamer::socket s, int amount) {
+    if (io.is_traced()) {
+      io.trace({.kind = "bid",
+                .user = "ada",
+                .socket = s.id(),
+                .rooms = {"auction:1"},
+                .details = {{"amount", amount}}});
+    }
+    return amount > 10;
+  });
+  // end
+  EXPECT_EQ(client(io).ask(R"(["bid",11])"), "[true]");
+  EXPECT_FALSE(io.is_traced());
+  stop();
+}
+
 }  // namespace
 }  // namespace gossamer::api

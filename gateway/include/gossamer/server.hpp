@@ -21,6 +21,7 @@
 #include "gossamer/nsp.hpp"
 #include "gossamer/options.hpp"
 #include "gossamer/stop_signals.hpp"
+#include "gossamer/trace_note.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -260,6 +261,10 @@ class server : public detail::nsp_wide<server> {
   [[nodiscard]] cluster_handle cluster() const;
   /// True if the server has the option `store`.
   [[nodiscard]] bool has_store() const;
+  /// True while a `gossamer trace` runs. Ask it before you build a note.
+  [[nodiscard]] bool is_traced() const;
+  /// Adds a line to the traces that follow the note's user, socket or rooms.
+  void trace(const trace_note& note) const;
   /// The `public_url` of a ready node with few clients, as `GET /assign` gives it. Empty if there
   /// is none. Also for a node without that option.
   [[nodiscard]] std::optional<std::string> assign_url() const;

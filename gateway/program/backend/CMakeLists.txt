@@ -8,6 +8,6 @@ target_link_libraries(gossamer_backend_formats PUBLIC gossamer_token_formats PRI
 
 add_library(gossamer_backend STATIC admission.cpp api.cpp application.cpp client_events.cpp client_state.cpp counters.cpp
   event_sequence.cpp hook_client.cpp idempotency.cpp api_queries.cpp
-  removals.cpp room_presence.cpp room_history.cpp api_history.cpp)
+  removals.cpp room_presence.cpp room_history.cpp api_history.cpp access_log.cpp)
 gossamer_library(gossamer_backend SEPARATE)
 target_link_libraries(gossamer_backend PUBLIC gossamer_backend_formats gossamer_tokens)

@@ -7,7 +7,6 @@
 #include "gateway/program/backend/room_history.hpp"
 #include "gateway/program/backend/room_presence.hpp"
 #include "gateway/tokens/claims.hpp"
-#include "runtime/base/log_alias.hpp"
 #include "runtime/base/random.hpp"
 
 #include <algorithm>
@@ -54,8 +53,19 @@ credentials credentials_of(const socket& who) {
   return {asked.auth("token").is_null() ? std::nullopt : std::optional<std::string>("")};
 }
 
-std::string id_for_log(const socket& who) {
-  return who.revision() == 3 ? log_alias(who.id()) : who.id();
+/// The client is told what it is told if the backend is away, so that it tries again.
+denial temporary_denial(const char* cause, const failure& why) {
+  denial made = hook_reply().as_denial();
+  made.cause = cause;
+  made.detail = why.message;
+  return made;
+}
+
+/// For a token that is refused, this is only the user that it claims.
+std::string refused_user(const context& app, const credentials& given, const verdict& made) {
+  return made.granted.user
+             ? *made.granted.user
+             : tokens::unchecked_user(given.token.value_or(""), app.how.auth_user_claim);
 }
 
 names rooms_to_join(const permissions& of) {
@@ -82,8 +92,9 @@ task<> check_token(context& app, const std::string& text, verdict& into) {
     into.granted = std::move(*claimed);
     into.presented = std::move(*checked);
   } else {
-    into.denied = claimed.error().code == "keys_unavailable" ? hook_reply().as_denial()
-                                                             : denial(claimed.error());
+    into.denied = claimed.error().code == "keys_unavailable"
+                      ? temporary_denial("keys_unavailable", claimed.error())
+                      : denial(claimed.error());
   }
 }
 
@@ -115,7 +126,7 @@ task<> find_barred_rooms(context& app, const socket& who, verdict& made) {
   if (found) {
     made.barred = std::move(*found);
   } else {
-    made.denied = hook_reply().as_denial();
+    made.denied = temporary_denial("revocations_unavailable", found.error());
   }
 }
 
@@ -137,7 +148,7 @@ task<> check_revocation(context& app, verdict& made) {
     auto checking = app.revoked.covers(std::move(user), iat);
     const outcome<bool> is_revoked = co_await checking;
     if (!is_revoked) {
-      made.denied = hook_reply().as_denial();
+      made.denied = temporary_denial("revocations_unavailable", is_revoked.error());
     } else if (*is_revoked) {
       made.denied = failure{"token_revoked", "the backend has revoked this user's tokens"};
     }
@@ -367,6 +378,10 @@ bool may_recover(const context& app, const socket& who, const verdict& made) {
          revoked_rooms(old->last_rooms, old->allowed, now, app.how.join_rooms).empty();
 }
 
+const char* cause_of_grant(const context& app, const verdict& made) {
+  return app.how.has_hook(hook_type::connect) ? "hook" : made.presented ? "token" : "anonymous";
+}
+
 // After `connect_error` a client does not try again. After a close it does, at once.
 void close_late(context& app, const socket& who, time_point began) {
   const auto left = std::chrono::ceil<milliseconds>(began + app.how.hook_timeout - clock::now());
@@ -384,10 +399,12 @@ task<> admit_client(context& app, const socket& who, const next& proceed) {
     co_await pausing;
     if (who.stop_token().stop_requested()) co_return;
   }
-  if (const auto wrong = check_auth_history(app, who))
-    co_return proceed(refusal{wrong->code, json_of(*wrong)});
-  const time_point began = clock::now();
   const credentials given = credentials_of(who);
+  if (const auto wrong = check_auth_history(app, who)) {
+    app.note_refusal("connect", who, refused_user(app, given, {}), {}, *wrong);
+    co_return proceed(refusal{wrong->code, json_of(*wrong)});
+  }
+  const time_point began = clock::now();
   verdict made = co_await authorize(app, who, given);
   if (made.granted.user) who.charge_to(*made.granted.user);
   if (!made.denied && who.recovered() && !may_recover(app, who, made)) {
@@ -408,11 +425,13 @@ task<> admit_client(context& app, const socket& who, const next& proceed) {
   if (!made.denied) co_await check_revocation(app, made);
   if (who.stop_token().stop_requested()) co_return;
   if (made.denied) {
-    app.facts.log.debug("client refused id={} code={}", id_for_log(who), made.denied->code);
+    app.note_refusal("connect", who, refused_user(app, given, made), {}, *made.denied);
     if (made.denied->is_temporary) co_return close_late(app, who, began);
     co_return proceed(refusal{made.denied->code, made.denied->json});
   }
-  if (is_outdated(app, who, made)) co_return (void) who.close_connection();
+  if (is_outdated(app, who, made)) co_return close_for(app, who, "outdated");
+  if (!made.barred.empty()) note_access(app, who, "withheld", "barred", made.barred);
+  note_access(app, who, "connected", cause_of_grant(app, made), counted_rooms(who));
   proceed();
 }
 
@@ -424,7 +443,7 @@ void serve_admission(const context_ptr& app) {
   app->io.on_connection([app](const socket& who) {
     send_initial_events(who, std::exchange(state_of(who).first_events, {}));
     replay_auth_history(*app, who);
-    watch_expiry(app->io, who);
+    watch_expiry(*app, who);
   });
   app->io.on_disconnecting([](const socket& who, disconnect_reason) {
     client_state& state = state_of(who);
@@ -451,14 +470,20 @@ task<std::optional<denial>> refresh(context& app, socket who, std::string token)
   const std::size_t rooms_count = grows ? after.size() - revoked.size() : made.granted.rooms.size();
   if (rooms_count > app.how.socket_rooms_max) co_return denial(too_many_rooms());
   if (is_outdated(app, who, made)) {
-    who.close_connection();
+    close_for(app, who, "outdated");
     co_return std::nullopt;
   }
   who.leave(revoked);
+  if (!revoked.empty()) note_access(app, who, "removed", "refresh", revoked);
   for (const auto& room : revoked) tell_left(who, room, "refresh");
   const names rooms = take_grant(who, state_of(who), made);
   show_presence(app, who);
-  watch_expiry(app.io, who);
+  names gained = rooms;
+  std::erase_if(gained, [&before](const auto& room) {
+    return is_user_room(room) || std::ranges::count(before, room) != 0;
+  });
+  if (!gained.empty()) note_access(app, who, "joined", "refresh", std::move(gained));
+  watch_expiry(app, who);
   auto joining = who.join_synced(rooms);
   co_await joining;
   co_return std::nullopt;

@@ -8,6 +8,7 @@
 #include "gateway/program/backend/removals.hpp"
 #include "gossamer/ascii.hpp"
 #include "gossamer/cluster.hpp"
+#include "runtime/base/log_alias.hpp"
 #include "runtime/base/plain_text.hpp"
 
 #include <algorithm>
@@ -32,8 +33,46 @@ error_code send_command(context& app, const command& one) {
   }
 }
 
+/// The node of each socket logs a leave or a disconnect.
+void note_command(context& app, const command& one) {
+  if (one.op != route::join && !one.bars_rooms()) return;
+  const char* const what = !one.until                    ? "joined"
+                           : *one.until < wall_seconds() ? "unbarred"
+                                                         : "barred";
+  if (one.all) app.access.add({what, "api", "", one.rooms, "to all"});
+  for (const std::string& target : one.to) {
+    if (is_user_room(target)) {
+      app.access.add({what, "api", std::string(user_of_room(target)), one.rooms});
+    } else {
+      app.access.add({what, "api", "", one.rooms,
+                      "to " + (app.facts.allows_eio3 ? log_alias(target) : target)});
+    }
+  }
+}
+
+void trace_request(const context& app, std::string_view label, const std::string& body,
+                   unsigned status) {
+  const auto* const name = std::ranges::find(route_names, label);
+  if (name == route_names.end()) return;
+  const auto commands = read_commands(static_cast<route>(name - route_names.begin()), body);
+  if (!commands) return;
+  for (const command& one : *commands) {
+    trace_note note{
+        "api",
+        one.user,
+        {},
+        one.to,
+        {{"route", route_names.at(static_cast<std::size_t>(one.op))}, {"status", status}}};
+    note.rooms.insert(note.rooms.end(), one.rooms.begin(), one.rooms.end());
+    if (!one.room.empty()) note.rooms.push_back(one.room);
+    if (!one.event.empty()) note.details["event"] = one.event;
+    app.io.trace(note);
+  }
+}
+
 /// The failure of a command; it may have reached some of its sockets.
 error_code execute(context& app, const command& one) {
+  note_command(app, one);
   if (one.selects_nobody() || one.until == 0) return {};
   error_code unannounced;
   if (one.op == route::leave) unannounced = announce(app, {one.all, one.to, one.except, one.rooms});
@@ -70,6 +109,11 @@ task<http::reply<names>> revoke(context& app, const command& asked) {
   auto revoking =
       app.revoked.revoke(asked.user, std::chrono::sys_time<std::chrono::duration<double>>(until));
   const outcome<names> unconfirmed = co_await revoking;
+  app.access.add({until.count() < wall_seconds() ? "unbanned" : "banned",
+                  "api",
+                  asked.user,
+                  {},
+                  unconfirmed ? "" : unconfirmed.error().message});
   if (failed) co_return unavailable("it may be partly applied: " + failed.message());
   if (unconfirmed) co_return *unconfirmed;
   co_return error_of_revoke(unconfirmed.error());
@@ -278,6 +322,9 @@ void serve_api(const context_ptr& app, const std::vector<std::string>& keys) {
     const std::string_view label = route_label(request.path());
     co_await pass_on;
     app->metrics.count_api(label, response.current().status);
+    app->facts.log.debug("api route={} status={}", label, response.current().status);
+    if (app->io.is_traced() && response.current().status != 401)
+      trace_request(*app, label, request.body(), response.current().status);
   });
   if (!keys.empty()) add_routes(routes, std::make_shared<const api>(app, keys));
   routes.on_not_found([is_on = !keys.empty()](const http::route_next& pass_on) {

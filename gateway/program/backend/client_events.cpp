@@ -7,7 +7,6 @@
 #include "gateway/program/backend/removals.hpp"
 #include "gateway/program/backend/room_history.hpp"
 #include "gateway/program/backend/whisper.hpp"
-#include "runtime/base/room_pattern.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -85,6 +84,7 @@ task<std::optional<denial>> check_join(context& app, const socket& who, const st
     if (reply.result != hook_result::ok) co_return reply.as_denial();
     send_initial_events(who, reply.events);
   }
+  if (who.connected()) note_access(app, who, "joined", needs_hook ? "hook" : "allowed", {room});
   co_return std::nullopt;
 }
 
@@ -92,19 +92,26 @@ args ack_of(const std::optional<denial>& denied) {
   return denied ? error_ack(denied->json) : args(R"({"ok":true})", 1);
 }
 
+args refuse_join(context& app, const socket& who, const std::string& room, const denial& why) {
+  if (who.connected())
+    app.note_refusal("join", who, state_of(who).allowed.user.value_or(""), {room}, why);
+  return ack_of(why);
+}
+
 // The next two end their turn before they wait for a history, whose nodes may be silent.
 task<args> join_room(context& app, const socket& who, const std::string& room,
                      std::string_view start_json, turn& current) {
   const bool has_history = app.has_history(room);
   const auto start = read_range(app.past ? start_json : "", true);
-  if (!start && has_history) co_return ack_of(start.error());
+  if (!start && has_history) co_return refuse_join(app, who, room, start.error());
   if (start && (start->last || start->since)) {
-    if (const auto wrong = check_history(app, room, *start)) co_return ack_of(*wrong);
+    if (const auto wrong = check_history(app, room, *start))
+      co_return refuse_join(app, who, room, *wrong);
   }
   std::optional<task<names>> joining;
   if (!is_in(who, room)) {
     const auto denied = co_await check_join(app, who, room);
-    if (denied) co_return ack_of(denied);
+    if (denied) co_return refuse_join(app, who, room, *denied);
     joining = who.join_synced(room);
   }
   std::optional<task<outcome<history_page>>> replaying;
@@ -175,6 +182,8 @@ task<args> handle(context& app, const socket& who, const client_event& event, tu
     if (!given) co_return ack_of(failure{"bad_arguments", "the argument must be a token"});
     auto refreshing = refresh(app, who, *given);
     const auto denied = co_await refreshing;
+    if (denied && who.connected())
+      app.note_refusal("refresh", who, state_of(who).allowed.user.value_or(""), {}, *denied);
     co_return ack_of(denied);
   }
   if (!given || !is_room_name(*given)) {
@@ -221,7 +230,14 @@ bool is_within(rate_table& rates, const socket& who) {
                       clock::now());
 }
 
-void refuse_on_arrival(const context& app, const ack& answer, const failure& why) {
+void refuse_on_arrival(const context& app, const socket& who, std::string_view event,
+                       const ack& answer, const failure& why) {
+  if (app.io.is_traced())
+    app.io.trace({"refusal",
+                  state_of(who).allowed.user.value_or(""),
+                  who.id(),
+                  {},
+                  {{"event", event}, {"reason", why.code}, {"detail", why.message}}});
   app.metrics.count_refused_event(why.code);
   answer(error_ack(json_of(why)));
 }
@@ -245,7 +261,7 @@ std::optional<failure> pass_whisper(context& app, const socket& who, const args&
 
 void receive_whisper(context& app, const socket& who, const args& sent, const ack& answer) {
   if (const auto refused = pass_whisper(app, who, sent))
-    return refuse_on_arrival(app, answer, *refused);
+    return refuse_on_arrival(app, who, "gossamer:whisper", answer, *refused);
   if (answer.wanted()) answer(args(R"({"ok":true})", 1));
 }
 
@@ -280,7 +296,7 @@ std::optional<failure> check_arrival(context& app, const socket& who, client_eve
 void receive(const context_ptr& app, const socket& who, client_event event) {
   event.account = account_of(who, state_of(who).allowed.user);
   if (const auto refused = check_arrival(*app, who, event)) {
-    return refuse_on_arrival(*app, event.answer, *refused);
+    return refuse_on_arrival(*app, who, event.name, event.answer, *refused);
   }
   if (event.kind == event_kind::leave) {
     const auto room = event.arguments.get<std::string>(0);

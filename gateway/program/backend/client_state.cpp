@@ -1,5 +1,6 @@
 #include "gateway/program/backend/client_state.hpp"
 
+#include "gateway/program/backend/context.hpp"
 #include "gateway/program/backend/hook_messages.hpp"
 #include "gateway/program/backend/json_fields.hpp"
 #include "runtime/base/time.hpp"
@@ -47,19 +48,29 @@ void tell_left(const socket& who, const std::string& room, const char* reason) {
       args(object_writer().add("room", room).add("reason", std::string_view(reason)).finish(), 1));
 }
 
-void watch_expiry(server& io, const socket& who) {
+void note_access(context& app, const socket& who, const char* what, const char* cause,
+                 names rooms) {
+  app.access.add({what, cause, state_of(who).allowed.user.value_or(""), std::move(rooms)}, &who);
+}
+
+void close_for(context& app, const socket& who, const char* cause, names rooms) {
+  note_access(app, who, "closed", cause, std::move(rooms));
+  (void)who.close_connection();
+}
+
+void watch_expiry(context& app, const socket& who) {
   if (!who.connected()) return;
   client_state& state = state_of(who);
   state.expiry.cancel();
   const auto exp = state.allowed.exp;
   if (!exp) return;
   const double left = *exp - wall_seconds();
-  if (left <= 0) return (void)who.close_connection();
+  if (left <= 0) return close_for(app, who, "token_expired");
   const bool is_near = left <= state.notice_seconds;
   const std::chrono::duration<double> wait(
       is_near ? left : std::min(left - state.notice_seconds, timer_seconds_max));
   state.expiry =
-      io.after(std::chrono::ceil<milliseconds>(wait), [&io, who] { watch_expiry(io, who); });
+      app.io.after(std::chrono::ceil<milliseconds>(wait), [&app, who] { watch_expiry(app, who); });
   // Only once, or a client that refreshes with the same token would do so without a pause.
   if (is_near && std::exchange(state.announced_exp, exp) != exp) {
     who.emit("gossamer:expiring", args(object_writer().add("exp", *exp).finish(), 1));

@@ -16,6 +16,7 @@
 namespace gossamer::backend {
 
 class event_sequence;
+struct context;
 
 /// The described members follow a session to another node. Those that release 0.3 lacks are
 /// optional.
@@ -61,7 +62,13 @@ void send_initial_events(const socket& who, const initial_events& all);
 /// Sends `gossamer:left`.
 void tell_left(const socket& who, const std::string& room, const char* reason);
 
+/// Adds a line about the socket to the `access_log`.
+void note_access(context& app, const socket& who, const char* what, const char* cause,
+                 names rooms = {});
+/// Does so, and closes the connection, so that the client is checked again.
+void close_for(context& app, const socket& who, const char* cause, names rooms = {});
+
 /// Announces the socket's `exp` once, and closes its connection then. Call it after each change.
-void watch_expiry(server& io, const socket& who);
+void watch_expiry(context& app, const socket& who);
 
 }  // namespace gossamer::backend

@@ -1,6 +1,7 @@
 // What the handlers of backend mode share. Each of them keeps it alive. Any thread.
 #pragma once
 
+#include "gateway/program/backend/access_log.hpp"
 #include "gateway/program/backend/counters.hpp"
 #include "gateway/program/backend/hook_client.hpp"
 #include "gateway/program/backend/keyed_semaphore.hpp"
@@ -40,7 +41,7 @@ struct context {
       throw std::invalid_argument(std::string("auth_") + wrong.what());
     }
     if (!how.hooks.empty())
-      hooks.emplace(how, all, facts.body_bytes_max, queue_bytes, metrics, facts.log);
+      hooks.emplace(how, all, facts.body_bytes_max, queue_bytes, metrics, facts.log, io);
     if (!how.history.rooms.empty() || !how.history_rules.empty())
       past.emplace(io, how.full_history());
     if (!how.presence_rooms.empty()) {
@@ -51,6 +52,14 @@ struct context {
 
   [[nodiscard]] bool has_history(const std::string& room) const {
     return past && !past->of(room).check();
+  }
+
+  /// Counts and logs it. `action` is connect, refresh or join. Runs on: the socket's lane.
+  void note_refusal(const std::string& action, const socket& who, std::string user, names rooms,
+                    const denial& why) {
+    metrics.count_refusal(action, why.cause);
+    access.add({action + "_refused", why.cause, std::move(user), std::move(rooms), why.detail},
+               &who);
   }
 
   /// Not sent if the socket ends first. Runs on: its lane.
@@ -69,6 +78,7 @@ struct context {
   const settings how;
   const server_facts facts;
   const counters metrics;
+  access_log access{io, facts.log, facts.allows_eio3};
   std::optional<token_checker> checker;
   const revocations revoked;
   const room_revocations barred;

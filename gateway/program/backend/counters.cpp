@@ -40,7 +40,9 @@ std::shared_ptr<prometheus::Collectable> revocation_gauges(revocations users,
 counters::counters()
     : api_(family(*registry_, "gossamer_api_requests_total", "Requests to the HTTP API.")),
       refused_events_(family(*registry_, "gossamer_client_events_refused_total",
-                             "Events of clients that were refused on arrival.")) {
+                             "Events of clients that were refused on arrival.")),
+      refusals_(family(*registry_, "gossamer_access_refused_total",
+                       "Connects, refreshes and joins that were refused.")) {
   auto& all = family(*registry_, "gossamer_hook_requests_total", "Hook requests, with retries.");
   for (std::size_t type = 0; type < hooks_.size(); ++type) {
     for (std::size_t result = 0; result < hooks_[type].size(); ++result) {
@@ -61,6 +63,10 @@ void counters::count_api(std::string_view route, unsigned status) const {
 
 void counters::count_refused_event(const std::string& code) const {
   refused_events_.Add({{"code", code}}).Increment();
+}
+
+void counters::count_refusal(const std::string& action, const std::string& reason) const {
+  refusals_.Add({{"action", action}, {"reason", reason}}).Increment();
 }
 
 }  // namespace gossamer::backend

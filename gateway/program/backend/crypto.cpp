@@ -16,6 +16,13 @@ const unsigned char* octets(std::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());
 }
 
+std::string hmac_sha256(std::string_view key, std::string_view content) {
+  digest mac{};
+  GOSSAMER_CHECK(HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), octets(content),
+                      content.size(), mac.data(), nullptr) != nullptr);
+  return {mac.begin(), mac.end()};
+}
+
 }  // namespace
 
 digest sha256(std::string_view data) {
@@ -44,13 +51,20 @@ std::string webhook_signature(std::span<const std::string> keys, std::string_vie
   const std::string content = fmt::format("{}.{}.{}", id, timestamp, body);
   std::string header;
   for (const auto& key : keys) {
-    digest mac{};
-    GOSSAMER_CHECK(HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), octets(content),
-                        content.size(), mac.data(), nullptr) != nullptr);
     header += header.empty() ? "v1," : " v1,";
-    append_base64(header, {reinterpret_cast<const char*>(mac.data()), mac.size()});
+    append_base64(header, hmac_sha256(key, content));
   }
   return header;
+}
+
+std::string signed_token(std::string_view key, std::string_view claims) {
+  const auto part = [](std::string_view raw) {
+    std::string text;
+    append_base64(text, raw, base64_alphabet::url);
+    return text.substr(0, text.find('='));
+  };
+  const std::string content = part(R"({"alg":"HS256","typ":"JWT"})") + '.' + part(claims);
+  return content + '.' + part(hmac_sha256(key, content));
 }
 
 }  // namespace gossamer::backend

@@ -20,4 +20,7 @@ using digest = std::array<unsigned char, 32>;
 [[nodiscard]] std::string webhook_signature(std::span<const std::string> keys, std::string_view id,
                                             std::string_view timestamp, std::string_view body);
 
+/// A JWT with these claims, signed by HS256.
+[[nodiscard]] std::string signed_token(std::string_view key, std::string_view claims);
+
 }  // namespace gossamer::backend

@@ -12,15 +12,42 @@ namespace {
 constexpr std::size_t admission_bytes = 4096;
 constexpr seconds warning_interval{5};
 
+struct hook_socket {
+  std::string id;
+  std::optional<std::string> user;
+};
+BOOST_DESCRIBE_STRUCT(hook_socket, (), (id, user))
+struct hook_subject {
+  hook_socket socket;
+  std::optional<std::string> room;
+  std::optional<std::string> event;
+};
+BOOST_DESCRIBE_STRUCT(hook_subject, (), (socket, room, event))
+
+// It reads the body again, so that hooks carry nothing more while nobody traces.
+trace_note subject_of(const hook_request& request, const hook_reply& reply) {
+  const auto read = from_json<hook_subject>(request.body);
+  const hook_subject about = read ? *read : hook_subject();
+  grant granted{{about.socket.user}};
+  if (request.type == hook_type::connect && reply.result == hook_result::ok)
+    apply_reply(reply, granted);
+  trace_note line{
+      "hook", granted.user.value_or(""), about.socket.id, {}, {{"type", text(request.type)}}};
+  if (about.room) line.rooms.push_back(*about.room);
+  if (about.event) line.details["event"] = *about.event;
+  return line;
+}
+
 }  // namespace
 
 hook_client::hook_client(const settings& how, const secrets& all, std::size_t reply_bytes_max,
-                         byte_budget waiting, const counters& metrics, logger log)
+                         byte_budget waiting, const counters& metrics, logger log, const server& io)
     : how_(how),
       keys_(all.hooks),
       static_headers_(all.hook_headers),
       metrics_(metrics),
       log_(std::move(log)),
+      io_(io),
       waiting_(std::move(waiting)),
       http_(how.hook_url, how.hook_requests_max, reply_bytes_max),
       queue_(how.hook_requests_max, how.hook_timeout),
@@ -28,6 +55,7 @@ hook_client::hook_client(const settings& how, const secrets& all, std::size_t re
 
 void hook_client::send(hook_request request) {
   const hook_type type = request.type;
+  const time_point now = request.queued_at = clock::now();
   std::unique_lock lock(mutex_);
   const bool waits = type == hook_type::disconnect || !queue_.is_free(request.account);
   if (waits) request.body.shrink_to_fit();
@@ -43,10 +71,10 @@ void hook_client::send(hook_request request) {
                              has_stopped_ ? "" : "hook_queue_bytes_max is reached"};
     dropped_at_stop_ += has_stopped_ ? 1 : 0;
     lock.unlock();
-    note(type, dropped);
+    note(request, dropped);
     return request.done(dropped);
   }
-  queue_.push(std::move(request), clock::now());
+  queue_.push(std::move(request), now);
   if (std::exchange(is_woken_, true)) return;
   lock.unlock();
   http_.wake();
@@ -54,6 +82,7 @@ void hook_client::send(hook_request request) {
 
 void hook_client::stop(duration at_most) {
   if (!thread_.joinable()) return;
+  is_stopping_ = true;
   {
     const std::lock_guard lock(mutex_);
     stop_at_ = clock::now() + at_most;
@@ -63,9 +92,17 @@ void hook_client::stop(duration at_most) {
   thread_.join();
 }
 
-void hook_client::note(hook_type type, const hook_reply& reply) {
-  metrics_.count_hook(type, reply.result);
-  warn(type, reply);
+void hook_client::note(const hook_request& request, const hook_reply& reply, long status) {
+  metrics_.count_hook(request.type, reply.result);
+  warn(request.type, reply);
+  // A hook may still be dropped while the server is destroyed.
+  if (is_stopping_ || !io_.is_traced()) return;
+  trace_note line = subject_of(request, reply);
+  line.details["result"] = text(reply.result);
+  if (status != 0) line.details["status"] = status;
+  line.details["ms"] = (clock::now() - request.queued_at) / milliseconds(1);
+  if (!reply.problem.empty()) line.details["reason"] = reply.problem;
+  io_.trace(line);
 }
 
 void hook_client::warn(hook_type type, const hook_reply& reply) {
@@ -105,7 +142,7 @@ bool hook_client::turn() {
     lock.unlock();
     const hook_reply reply{hook_result::timeout,
                            "all of hook_requests_max were in use, or most of them by this user"};
-    note(late->type, reply);
+    note(*late, reply);
     late->done(reply);
     return true;
   }
@@ -147,7 +184,7 @@ void hook_client::end(hook_request request, const outbound::http_answer& answer)
   hook_reply reply{answer.is_timeout ? hook_result::timeout : hook_result::failed, answer.problem};
   if (answer.status != 0) reply = read_reply(request.type, answer.status, answer.body);
   if (!answer.redirect.empty()) reply.problem = answer.status_text();
-  note(request.type, reply);
+  note(request, reply, answer.status);
   std::unique_lock lock(mutex_);
   const auto ended = queue_.end(std::move(request), reply.result != hook_result::ok, clock::now());
   is_woken_ = true;  // the next turn comes without a wait

@@ -10,6 +10,7 @@
 #include "gateway/program/backend/counters.hpp"
 #include "gateway/program/backend/hook_queue.hpp"
 #include "gossamer/log.hpp"
+#include "gossamer/server.hpp"
 #include "runtime/base/random.hpp"
 
 #include <atomic>
@@ -26,9 +27,9 @@ namespace gossamer::backend {
 
 class hook_client {
  public:
-  /// `how` and `metrics` must outlive it.
+  /// `how` and `metrics` must outlive it, and `io` must live until `stop`.
   hook_client(const settings& how, const secrets& all, std::size_t reply_bytes_max,
-              byte_budget waiting, const counters& metrics, logger log);
+              byte_budget waiting, const counters& metrics, logger log, const server& io);
   hook_client(const hook_client&) = delete;
   hook_client& operator=(const hook_client&) = delete;
   ~hook_client() { stop({}); }
@@ -47,15 +48,18 @@ class hook_client {
   [[nodiscard]] bool turn();
   void start(hook_request request, time_point now);
   void end(hook_request request, const outbound::http_answer& answer);
-  void note(hook_type type, const hook_reply& reply);
+  /// `status` is 0 if there was no answer.
+  void note(const hook_request& request, const hook_reply& reply, long status = 0);
 
   const settings& how_;
   const std::vector<std::string> keys_;
   const std::vector<std::string> static_headers_;
   const counters& metrics_;
   const logger log_;
+  const server& io_;
   const byte_budget waiting_;
   std::atomic<time_point> next_warning_{};
+  std::atomic<bool> is_stopping_{false};
   outbound::http_client http_;
   kernel_random random_;  // only on the thread
 

@@ -226,16 +226,23 @@ std::string_view text(hook_result result) {
   return all.at(static_cast<std::size_t>(result));
 }
 
-denial::denial(const failure& why) : code(why.code), json(json_of(why)) {}
+denial::denial(const failure& why)
+    : code(why.code), json(json_of(why)), cause(why.code), detail(why.message) {}
 
 denial hook_reply::as_denial() const {
-  if (result == hook_result::refused) return refusal;
+  if (result == hook_result::refused) {
+    denial made = refusal;
+    made.cause = "hook";
+    made.detail = made.code;
+    return made;
+  }
   denial made = result == hook_result::timeout
                     ? failure{"backend_timeout", "the backend did not answer in time"}
                 : result == hook_result::dropped
                     ? failure{"overloaded", "too many requests wait for the backend"}
                     : failure{"backend_unavailable", "the backend is unavailable"};
   made.is_temporary = true;
+  if (!problem.empty()) made.detail = problem;
   return made;
 }
 

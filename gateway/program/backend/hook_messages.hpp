@@ -63,6 +63,9 @@ struct denial {
   std::string json;  // the error object
   /// The backend has not decided, so the client should try again.
   bool is_temporary = false;
+  /// For operators. Unlike `code`, the cause is never a text of the backend.
+  std::string cause;
+  std::string detail;
 };
 
 /// An event that a reply gives the socket as its initial state.

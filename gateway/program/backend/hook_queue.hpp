@@ -39,6 +39,7 @@ struct hook_request {
   std::size_t attempts = 0;
   std::function<void(std::string& body)> revise{};  // just before it is sent; may be empty
   account_id account{};
+  time_point queued_at{};
 };
 
 class hook_queue {

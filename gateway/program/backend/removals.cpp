@@ -24,13 +24,13 @@ task<> close_barred_members(context_ptr app, std::string user_room, std::string 
     (void)who.post([app, who, room] {
       if (!is_in(who, room) || !is_barred(*app, who, room)) return;
       state_of(who).given_back.reset();
-      (void)who.close_connection();
+      close_for(*app, who, "barred", {room});
     });
   }
 }
 
 // A command for all sockets empties a room. It does not shut out those that were never in it.
-void forbid_rooms(const context& app, const socket& who, const names& present,
+void forbid_rooms(context& app, const socket& who, const names& present,
                   const socket_removal& command) {
   client_state& state = state_of(who);
   for (const auto& room : *command.rooms) {
@@ -38,7 +38,7 @@ void forbid_rooms(const context& app, const socket& who, const names& present,
     if (rule_for(room, state.allowed, app.how.join_rooms) != join_rule::allowed) continue;
     if (state.removed().add(room)) continue;
     state.removed_rooms.reset();
-    return (void)who.close_connection();
+    return close_for(app, who, "too_many_removals");
   }
 }
 
@@ -53,12 +53,17 @@ void serve_removals(const context_ptr& app) {
     if (announces_removals(*app)) {
       app->removals.add({command.to.empty(), command.to, command.except, command.rooms});
     }
-    if (!command.rooms) return;
+    if (!command.rooms) {
+      for (const socket& who : selected) note_access(*app, who, "disconnected", "api");
+      return;
+    }
     const std::set<std::string_view> removed(command.rooms->begin(), command.rooms->end());
     for (const socket& who : selected) {
       const names present = who.rooms();
       for (const auto& room : present) {
-        if (removed.contains(room)) tell_left(who, room, "leave");
+        if (!removed.contains(room)) continue;
+        note_access(*app, who, "removed", "api", {room});
+        tell_left(who, room, "leave");
       }
       forbid_rooms(*app, who, present, command);
     }

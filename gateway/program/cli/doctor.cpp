@@ -2,7 +2,10 @@
 
 #include "gateway/cluster/secret.hpp"
 #include "gateway/program/cli/arguments.hpp"
+#include "gateway/program/cli/command_line.hpp"
+#include "gateway/program/cli/doctor_config.hpp"
 #include "gateway/program/cli/node_commands.hpp"
+#include "gateway/server/environment.hpp"
 #include "runtime/base/small_file.hpp"
 
 #include <boost/json/parse.hpp>
@@ -141,6 +144,30 @@ void read_peers(const std::string& members, host_facts& to) {
   }
 }
 
+int print_findings(const std::vector<finding>& all) {
+  for (const finding& one : all)
+    fmt::print("{} {}{}{}\n", one.good ? "ok  " : "BAD ", one.text, one.good ? "" : ". ", one.cure);
+  return std::ranges::all_of(all, &finding::good) ? 0 : 1;
+}
+
+int examine_config(const std::string& file, std::size_t node_count) {
+  auto line = read_command_line(std::array<std::string, 2>{"--config", file}, true);
+  if (line.exit_code) return *line.exit_code;
+  const config::settings& all = line.config.values();
+  // `gossamer cluster` gives each of its nodes an address.
+  const cluster_options& cluster = all.server.cluster;
+  if (cluster.listen.empty() && (cluster.members_min > 1 || !cluster.join.empty())) {
+    fmt::print("without cluster_listen, only `gossamer cluster` can start this\n");
+    (void)line.config.apply({{"cluster_listen", {"127.0.0.1:7946"}, "gossamer cluster"}});
+  }
+  if (const auto wrong = line.config.check()) throw std::invalid_argument(wrong->text);
+  const int of_files = print_findings(examine_files(all));
+  return std::max(
+      of_files,
+      print_findings(examine_safety(
+          all, node_count, !detail::environment_value("STATE_DIRECTORY").value_or("").empty())));
+}
+
 }  // namespace
 
 std::vector<finding> examine(const host_facts& of) {
@@ -193,6 +220,13 @@ std::optional<int> run_doctor(int argc, char** argv) {
   std::string node;
   std::string folder = control_folder();
   std::string secret_file;
+  std::string config_file;
+  std::size_t node_count = 0;
+  auto* const of_file =
+      app.add_option("--config", config_file, "check this configuration, and not the machine");
+  app.add_option("--nodes", node_count, "the nodes of its cluster (one for each seed)")
+      ->check(CLI::Range(1, 10'000))
+      ->needs(of_file);
   app.add_option("--pid", pid, "the process; otherwise that of a node on this machine");
   app.add_option("--node", node, "the node's name; otherwise the first that answers");
   app.add_option("--dir", folder, "the option cluster_control_dir of the node");
@@ -203,6 +237,7 @@ std::optional<int> run_doctor(int argc, char** argv) {
   } catch (const CLI::ParseError& wrong) {
     return refuse(app, wrong);
   }
+  if (!of_file->empty()) return examine_config(config_file, node_count);
   if (app.count("--secret-file") != 0) {
     const auto saved = read_small_file(secret_file, detail::secret_file_bytes_max);
     if (!saved) {
@@ -226,12 +261,7 @@ std::optional<int> run_doctor(int argc, char** argv) {
   }
   fmt::print("{}\n", pid == 0 ? "no node runs here: these are the limits of this shell"
                               : fmt::format("process {}", pid));
-  bool good = true;
-  for (const finding& one : examine(facts)) {
-    good = good && one.good;
-    fmt::print("{} {}{}{}\n", one.good ? "ok  " : "BAD ", one.text, one.good ? "" : ". ", one.cure);
-  }
-  return good ? 0 : 1;
+  return print_findings(examine(facts));
 }
 
 }  // namespace gossamer::cli

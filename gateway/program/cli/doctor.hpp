@@ -1,8 +1,8 @@
 // `gossamer doctor`: looks for what would limit or endanger a server, and says what to change.
 //
-//     gossamer doctor             the limits of a node that runs here, and how it reaches the
-//     others gossamer doctor --pid P     the limits of any process gossamer doctor --secret-file F
-//     --connections N
+//     gossamer doctor             the limits of a node that runs here, and its links
+//     gossamer doctor --pid P     the limits of any process
+//     gossamer doctor --config F  see doctor_config.hpp
 //
 // The limits that count are those of the running process, not of the shell. They are read from
 // /proc.

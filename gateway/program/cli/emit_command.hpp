@@ -1,6 +1,7 @@
-// `gossamer emit`: sends an event through Redis, for shell scripts.
+// `gossamer emit`: sends an event through a node of this machine or through Redis, for shell
+// scripts.
 //
-//     gossamer emit --redis redis://127.0.0.1 --to lobby news '["from a script", 1]'
+//     gossamer emit --to lobby news '["from a script", 1]'
 #pragma once
 
 #include <optional>

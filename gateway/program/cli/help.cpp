@@ -16,6 +16,7 @@ struct help_entry {
 };
 
 constexpr auto command_entries = std::to_array<help_entry>({
+    {"init", "writes a production configuration"},
     {"cluster", "serves with several nodes"},
     {"members", "lists the nodes of the cluster"},
     {"counts", "counts the sockets of each namespace"},
@@ -24,9 +25,11 @@ constexpr auto command_entries = std::to_array<help_entry>({
     {"rebalance", "moves clients from full nodes to emptier ones"},
     {"leave", "ends a node, and tells the others"},
     {"keyring", "lists or changes the cluster keys of a node"},
-    {"emit", "sends an event through Redis"},
+    {"trace", "shows what happens to a user, a room or a socket"},
+    {"emit", "sends an event, through a node or Redis"},
+    {"token", "makes a token for trials, or says why one is refused"},
     {"bench", "puts load on any Socket.IO server"},
-    {"doctor", "looks at the limits of the machine"},
+    {"doctor", "looks at the limits of the machine, or at a configuration"},
     {"compat-check", "looks at a Node project"},
 });
 

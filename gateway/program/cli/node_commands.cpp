@@ -3,123 +3,24 @@
 #include "gateway/cluster/secret.hpp"
 #include "gateway/program/cli/arguments.hpp"
 #include "gateway/program/cli/rebalance_command.hpp"
-#include "gateway/server/environment.hpp"
 #include "gossamer/ids.hpp"
 #include "gossamer/json_string.hpp"
-#include "runtime/base/plain_text.hpp"
 #include "runtime/base/small_file.hpp"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
-#include <filesystem>
 #include <fmt/format.h>
 #include <iostream>
 #include <iterator>
 #include <string_view>
-#include <sys/socket.h>
-#include <sys/stat.h>
-#include <sys/un.h>
 #include <thread>
-#include <unistd.h>
 #include <vector>
 
 namespace gossamer::cli {
 namespace {
-
-namespace fs = std::filesystem;
-
-/// Only root can have made the folder, for a service of another user.
-bool is_made_by_root(const fs::path& folder) {
-  struct stat above {};
-  return ::stat(folder.parent_path().c_str(), &above) == 0 && above.st_uid == 0 &&
-         (above.st_mode & (S_IWGRP | S_IWOTH)) == 0;
-}
-
-/// Somebody else may have made the socket first. He must not get a secret.
-bool is_trusted(uid_t peer, const fs::path& socket) {
-  return peer == ::geteuid() || peer == 0 ||
-         (::geteuid() == 0 && is_made_by_root(socket.parent_path()));
-}
-
-/// Sends one HTTP request, and reads until the node closes the connection. Empty if no node
-/// answers.
-std::optional<node_answer> ask(const fs::path& socket, const std::string& method,
-                               const std::string& target, const std::string& body) {
-  sockaddr_un at{};
-  at.sun_family = AF_UNIX;
-  if (socket.native().size() >= sizeof at.sun_path) return std::nullopt;
-  socket.native().copy(at.sun_path, sizeof at.sun_path - 1);
-  const int fd = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (fd < 0) return std::nullopt;
-  const timeval timeout{5, 0};
-  (void)::setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
-  std::string answer;
-  ucred peer{};
-  socklen_t peer_size = sizeof peer;
-  if (::connect(fd, reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0 &&
-      ::getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &peer_size) == 0 &&
-      is_trusted(peer.uid, socket)) {
-    const auto request = fmt::format(
-        "{} {} HTTP/1.1\r\nHost: node\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{}", method,
-        target, body.size(), body);
-    (void)::send(fd, request.data(), request.size(), MSG_NOSIGNAL);
-    std::array<char, 4096> part{};
-    for (ssize_t got = 0; (got = ::recv(fd, part.data(), part.size(), 0)) > 0;) {
-      answer.append(part.data(), static_cast<std::size_t>(got));
-    }
-  }
-  ::close(fd);
-  constexpr std::string_view version = "HTTP/1.1 ";
-  const auto head_end = answer.find("\r\n\r\n");
-  if (!answer.starts_with(version) || head_end == std::string::npos) return std::nullopt;
-  return node_answer{std::atoi(answer.c_str() + version.size()), answer.substr(head_end + 4),
-                     peer.pid};
-}
-
-struct node_request {
-  std::string node;  // empty: any
-  std::string folder = control_folder();
-  std::string method = "GET";
-  std::string target;
-  std::string body{};
-};
-
-std::optional<node_answer> ask(const node_request& what) {
-  std::error_code ignored;
-  std::vector<fs::path> sockets;
-  for (const auto& each : fs::directory_iterator(what.folder, ignored)) {
-    // `node1` also means `node1@10.0.0.1:7946`, see `cluster_name_of`.
-    const std::string name = each.path().stem();
-    const bool is_meant =
-        what.node.empty() || name == what.node || name.starts_with(what.node + "@");
-    if (is_meant && each.path().extension() == ".sock") sockets.push_back(each.path());
-  }
-  std::sort(sockets.begin(), sockets.end());
-  for (const auto& each : sockets) {
-    if (auto answer = ask(each, what.method, what.target, what.body)) return answer;
-  }
-  return std::nullopt;
-}
-
-int print(const node_request& what, const std::optional<node_answer>& answer) {
-  if (!answer) {
-    fmt::print(
-        stderr,
-        "gossamer: no node{} answers in {} (only nodes of this host do, if they have the option "
-        "cluster_listen)\n",
-        what.node.empty() ? "" : " " + what.node, what.folder);
-    return 1;
-  }
-  const bool good = answer->status < 300;
-  fmt::print(good ? stdout : stderr, "{}{}", good ? "" : "gossamer: ", answer->body);
-  std::fflush(stdout);
-  constexpr int bad_request = 400;
-  return good ? 0 : answer->status == bad_request ? 2 : 1;
-}
 
 int print(const node_request& what) {
   return print(what, ask(what));
@@ -132,7 +33,6 @@ int rebalance(node_request what, const rebalance_options& how) {
     what.body = body;
     auto answer = ask(what);
     if (answer && answer->status == 200) return answer->body;
-    if (answer && answer->status == 404) answer->body = "the node is of an older release\n";
     (void)print(what, answer);
     return std::nullopt;
   });
@@ -179,19 +79,6 @@ std::optional<node_answer> ask_node(const std::string& name, const std::string& 
   what.folder = folder;
   what.target = target;
   return ask(what);
-}
-
-std::string control_folder() {
-  const auto variable = [](const char* name) {
-    return detail::environment_value(name).value_or("");
-  };
-  const auto chosen = variable("GOSSAMER_CLUSTER_CONTROL_DIR");
-  if (!stripped(chosen).empty()) return std::string(stripped(chosen));
-  // systemd separates several folders by colons.
-  const auto own = variable("RUNTIME_DIRECTORY");
-  if (!own.empty()) return own.substr(0, own.find(':'));
-  const auto common = variable("XDG_RUNTIME_DIR");
-  return fmt::format("{}/gossamer-{}", common.empty() ? "/tmp" : common, ::getuid());
 }
 
 namespace {

@@ -13,6 +13,8 @@
 // `--node NAME` chooses the node. Without it, the first one that answers is asked.
 #pragma once
 
+#include "gateway/program/cli/control_client.hpp"
+
 #include <optional>
 #include <string>
 
@@ -22,18 +24,9 @@ namespace gossamer::cli {
 /// for wrong arguments. Empty if the arguments are for the server.
 [[nodiscard]] std::optional<int> run_node_command(int argc, char** argv);
 
-struct node_answer {
-  int status = 0;
-  std::string body;
-  int pid = 0;  // of the node
-};
 /// Asks a node of this machine: with an empty name the first one that answers. Empty if none does.
 [[nodiscard]] std::optional<node_answer> ask_node(const std::string& name,
                                                   const std::string& folder,
                                                   const std::string& target);
-
-/// Where nodes have their control sockets: RUNTIME_DIRECTORY, which systemd sets, or
-/// `gossamer-UID` in XDG_RUNTIME_DIR or in /tmp.
-[[nodiscard]] std::string control_folder();
 
 }  // namespace gossamer::cli

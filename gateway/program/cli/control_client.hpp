@@ -1,0 +1,34 @@
+// Sends a request to the control socket of a node of this machine. It blocks for up to 5 s a node.
+#pragma once
+
+#include <optional>
+#include <string>
+
+namespace gossamer::cli {
+
+/// Where nodes have their control sockets: RUNTIME_DIRECTORY, which systemd sets, or
+/// `gossamer-UID` in XDG_RUNTIME_DIR or in /tmp.
+[[nodiscard]] std::string control_folder();
+
+struct node_request {
+  std::string node;  // empty: any
+  std::string folder = control_folder();
+  std::string method = "GET";
+  std::string target;
+  std::string body{};
+  bool allows_single = false;  // A server without a cluster may answer too. Its name is its pid.
+  bool is_repeatable = true;   // If a node takes it but does not answer, the next one gets it.
+};
+
+struct node_answer {
+  int status = 0;
+  std::string body;
+  int pid = 0;  // of the node
+};
+
+/// Empty if no node answers.
+[[nodiscard]] std::optional<node_answer> ask(const node_request& what);
+/// Prints the answer, or that there is none, and returns the exit code.
+int print(const node_request& what, const std::optional<node_answer>& answer);
+
+}  // namespace gossamer::cli

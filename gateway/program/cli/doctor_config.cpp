@@ -1,0 +1,205 @@
+#include "gateway/program/cli/doctor_config.hpp"
+
+#include "gateway/cluster/secret.hpp"
+#include "gateway/http/static_files.hpp"
+#include "gateway/http/tls.hpp"
+#include "gateway/outbound/url.hpp"
+#include "gateway/program/config/secret_files.hpp"
+#include "gossamer/tokens.hpp"
+#include "runtime/base/small_file.hpp"
+#include "runtime/discovery/seed_source.hpp"
+#include "runtime/redis/tls_client_openssl.hpp"
+#include "runtime/redis/url.hpp"
+#include "runtime/revocation/replica_codec.hpp"
+
+#include <filesystem>
+#include <fmt/format.h>
+#include <functional>
+#include <system_error>
+#include <unistd.h>
+
+namespace gossamer::cli {
+namespace {
+
+using file_loader = std::function<void(const std::string& path)>;
+
+struct file_checks {
+  std::vector<finding> all;
+
+  void load(std::string_view option, const std::string& path, const file_loader& loader) {
+    if (path.empty()) return;
+    const std::string name = fmt::format("{} {}", option, path);
+    try {
+      loader(path);
+      all.push_back({true, name + " is usable", {}});
+    } catch (const std::exception& wrong) {
+      std::string_view why = wrong.what();
+      if (why.starts_with(name + ": ")) why.remove_prefix(name.size() + 2);
+      all.push_back({false, name + " is not usable", std::string(why)});
+    }
+  }
+};
+
+void require_access(const std::filesystem::path& path, int mode) {
+  if (::access(path.c_str(), mode) != 0)
+    throw std::system_error(errno, std::generic_category(), path);
+}
+
+void load_state_dir(const std::string& folder) {
+  auto existing = std::filesystem::absolute(folder);
+  while (!std::filesystem::exists(existing)) existing = existing.parent_path();
+  require_access(existing / ".", W_OK);
+  for (const auto& kind : {revocation::user_list, revocation::room_list}) {
+    const std::string file = folder + "/" + kind.name;
+    if (!std::filesystem::exists(file)) continue;
+    const auto content = read_small_file(file, std::size_t{512} << 20U);
+    if (!content || !revocation::decode_file(*content))
+      throw std::runtime_error(file + " is unreadable, damaged or of a later release");
+  }
+}
+
+void load_backend_files(const backend::settings& of, file_checks& into) {
+  using backend::settings;
+  for (const auto& one : {std::pair("auth_secret_file", &settings::auth_secret_file),
+                          {"hook_secret_file", &settings::hook_secret_file},
+                          {"hook_static_headers_file", &settings::hook_static_headers_file},
+                          {"api_key_file", &settings::api_key_file}}) {
+    into.load(one.first, of.*one.second, [&one](const std::string& path) {
+      settings alone;
+      alone.*one.second = path;
+      (void)backend::load_secrets(alone);
+    });
+  }
+  if (!outbound::is_url(of.auth_jwks))
+    into.load("auth_jwks", of.auth_jwks,
+              [&of](const auto&) { const token_checker loaded(of.token_rules({}, {})); });
+}
+
+void load_cluster_files(const cluster_options& of, file_checks& into) {
+  const auto load_secret = [](const std::string& path) {
+    if (const auto read = detail::read_secret(path); !read)
+      throw std::runtime_error(read.error().text);
+  };
+  into.load("cluster_secret_file", of.secret_file, load_secret);
+  for (const std::string& one : of.key_files) into.load("cluster_key_files", one, load_secret);
+  into.load("cluster_state_dir", of.state_dir, load_state_dir);
+  for (const std::string& one : of.join) {
+    const auto source = *discovery::parse_seed_source(one);
+    if (const auto* file = std::get_if<discovery::seed_file>(&source.what))
+      into.load("cluster_join", file->path, [](const std::string& path) {
+        if (const auto read = discovery::read_seeds(read_text_file(path)); !read.fault.empty())
+          throw std::runtime_error(read.fault);
+      });
+    if (const auto* program = std::get_if<discovery::seed_program>(&source.what))
+      into.load("cluster_join", program->arguments.front(),
+                [](const std::string& path) { require_access(path, X_OK); });
+  }
+}
+
+void load_store_files(const config::settings& of, file_checks& into) {
+  constexpr std::string_view sqlite = "sqlite:";
+  std::string url = of.store;
+  into.load("store_file", of.store_file, [&](const auto&) {
+    url = config::store_url_of(of);
+    if (const auto wrong = config::effective_settings().apply({{"store", {url}, "its content"}}))
+      throw std::runtime_error(wrong->text);
+  });
+  if (!url.starts_with(sqlite)) return;
+  into.load("store", url.substr(sqlite.size()), [](const std::string& path) {
+    require_access(std::filesystem::absolute(path).parent_path(), W_OK);
+    if (std::filesystem::exists(path)) require_access(path, R_OK | W_OK);
+  });
+}
+
+void judge(std::vector<finding>& to, bool is_good, const char* good, const char* bad,
+           std::string cure) {
+  to.push_back({is_good, is_good ? good : bad, is_good ? std::string() : std::move(cure)});
+}
+
+void examine_cluster(const config::settings& of, std::size_t node_count, std::vector<finding>& to) {
+  const cluster_options& how = of.server.cluster;
+  // One seed may be a name for any number of nodes.
+  const std::size_t count =
+      node_count != 0 ? node_count : std::max<std::size_t>(how.join.size(), 2);
+  const bool is_known = node_count != 0 || how.join.size() > 1;
+  const bool is_majority = how.members_min > count / 2;
+  to.push_back(
+      {is_majority,
+       fmt::format("cluster_members_min = {} is {} majority of {} nodes", how.members_min,
+                   is_majority ? "a" : "no",
+                   is_majority ? fmt::format("up to {}", 2 * how.members_min - 1)
+                               : fmt::format("{}{}", is_known ? "" : "at least ", count)),
+       is_majority
+           ? ""
+           : fmt::format("a node that is cut off would go on admitting clients: set it to {}",
+                         count / 2 + 1)});
+  if (node_count != 0 && how.members_min > node_count)
+    to.push_back({false, "cluster_members_min exceeds the number of nodes",
+                  "no node would get ready: lower it"});
+  judge(to, !how.legacy_links, "all links use TLS", "nodes may use the links of old releases",
+        "set cluster_legacy_links = false");
+  if (of.app == "backend")
+    judge(to, how.on_gap == "reconnect", "access is checked again after a gap",
+          "a node that has missed a removal keeps that client",
+          R"(set cluster_on_gap = "reconnect")");
+}
+
+}  // namespace
+
+std::vector<finding> examine_files(const config::settings& of) {
+  file_checks files;
+  load_backend_files(of.backend, files);
+  load_cluster_files(of.server.cluster, files);
+  load_store_files(of, files);
+  files.load("admin_ui_password_file", of.admin_ui_password_file,
+             [&of](const auto&) { (void)config::admin_password_of(of); });
+  files.load("tls_cert", of.tls_cert, [&of](const auto&) {
+    if (std::string why; !http::make_tls_context({{{of.tls_cert, of.tls_key}}, ""}, &why))
+      throw std::runtime_error(why);
+  });
+  if (auto where = redis::read_url(of.server.redis); where && where->tls) {
+    if (!of.server.redis_ca_file.empty()) where->files.authorities = of.server.redis_ca_file;
+    files.load("redis", "with TLS",
+               [&where](const auto&) { (void)redis::make_tls_context(*where); });
+  }
+  for (const auto& [option, folder] : {std::pair("web_dir", of.web_dir),
+                                       {"client_dir", of.server.client_dir},
+                                       {"admin_ui_dir", of.admin_ui.dir}}) {
+    files.load(option, folder, [](const std::string& path) {
+      if (const auto added = http::static_files().add_directory(path, "/"); !added)
+        throw std::runtime_error(added.error().message());
+    });
+  }
+  return std::move(files.all);
+}
+
+std::vector<finding> examine_safety(const config::settings& of, std::size_t node_count,
+                                    bool has_state_folder) {
+  std::vector<finding> all;
+  const backend::settings& app = of.backend;
+  judge(all, of.app == "backend", "it serves your backend", "it serves the demo chat to everybody",
+        R"(set app = "backend")");
+  if (app.has_keys())
+    judge(all, !app.auth_audience.empty(), "tokens must name their audience",
+          "tokens for other applications are admitted too", "set auth_audience");
+  if (of.app == "backend") {
+    judge(all, app.user_sockets_max != 0, "a user's sockets are limited",
+          "one user can open any number of sockets", "set user_sockets_max");
+    judge(all,
+          std::min({app.user_events_max, app.user_whispers_max, app.user_history_reads_max}) != 0,
+          "a user's events are limited", "one user can send any number of events",
+          "set user_events_max, user_whispers_max and user_history_reads_max above 0");
+    judge(all, has_state_folder || of.has_store() || !of.server.cluster.state_dir.empty(),
+          "bans are saved", "bans end when all nodes stop", "set cluster_state_dir or store");
+  }
+  if (app.auth_anonymous)
+    judge(all, of.server.connections_per_address_max != 0, "guests are limited by address",
+          "one guest can open any number of sockets", "set connections_per_address_max");
+  if (of.cors_credentials)
+    judge(all, std::ranges::count(of.cors_origins, "*") == 0, "only named origins may send cookies",
+          "any page may send its visitor's cookies", "name your origins in cors_origins");
+  if (node_count > 1 || !of.server.cluster.listen.empty()) examine_cluster(of, node_count, all);
+  return all;
+}
+
+}  // namespace gossamer::cli

@@ -1,0 +1,151 @@
+#include "gateway/program/cli/init_command.hpp"
+
+#include "gateway/program/cli/arguments.hpp"
+#include "gateway/program/config/config.hpp"
+#include "runtime/base/base64.hpp"
+#include "runtime/base/random.hpp"
+#include "runtime/base/unique_fd.hpp"
+
+#include <fcntl.h>
+#include <filesystem>
+#include <fmt/format.h>
+#include <system_error>
+#include <unistd.h>
+
+namespace gossamer::cli {
+namespace {
+
+constexpr std::string_view production_config =
+    R"(# gossamer in front of your backend. This file has secrets: give it to all nodes, and to nobody else.
+app = "backend"
+
+# Your backend signs tokens with this secret and this `aud`, and calls the API with this key.
+auth_secret = "{auth_secret}"
+auth_audience = {audience}
+api_key = "{api_key}"
+user_sockets_max = 100
+
+# cors_origins = ["https://app.example.org"]  # your pages, if they have another origin
+# trusted_proxies = ["10.0.0.0/8"]            # your load balancer
+
+# To let your backend hear of clients and decide about them:
+# hooks = ["connect", "join", "event", "disconnect"]
+# hook_url = "http://127.0.0.1:8000/hooks"
+# hook_secret = "whsec_{hook_secret}"
+
+# Bans are saved in this folder. A store also keeps history.
+cluster_state_dir = {state_dir}
+# store = "postgresql://gossamer:PASSWORD@db.example.org/gossamer"
+
+# A client that reconnects gets what it has missed.
+connection_state_recovery = true
+connection_state_recovery_sessions_max = 65536
+
+# A node that stops waits for the balancer to notice, and then moves its clients slowly.
+drain_delay = "10s"
+drain_time = "5s"
+
+# The nodes of several hosts need this port for TCP and UDP.
+{off}cluster_listen = "0.0.0.0:7946"
+{off}cluster_join = {seeds}
+cluster_secret = "{cluster_secret}"
+cluster_legacy_links = false
+# A node that reaches no majority admits nobody. Raise this when you add nodes.
+cluster_members_min = {majority}
+# Clients of a node that may have missed a removal are checked again.
+cluster_on_gap = "reconnect"
+)";
+
+struct wanted_config {
+  std::string file = "gossamer.toml";
+  std::vector<std::string> seeds;
+  std::size_t node_count = 0;
+  std::string audience = "gossamer";
+  std::string state_dir;
+};
+
+std::string new_secret() {
+  kernel_random random;
+  return fmt::format("{:016x}{:016x}{:016x}{:016x}", random.next(), random.next(), random.next(),
+                     random.next());
+}
+
+std::string config_text(wanted_config what) {
+  const char* const off = what.seeds.empty() ? "# " : "";
+  if (what.seeds.empty()) what.seeds = {"10.0.0.1", "10.0.0.2", "10.0.0.3"};
+  std::string hook_secret;
+  append_base64(hook_secret, new_secret());
+  return fmt::format(fmt::runtime(production_config), fmt::arg("auth_secret", new_secret()),
+                     fmt::arg("api_key", new_secret()), fmt::arg("hook_secret", hook_secret),
+                     fmt::arg("cluster_secret", new_secret()),
+                     fmt::arg("audience", config::shown(&what.audience)),
+                     fmt::arg("state_dir", config::shown(&what.state_dir)),
+                     fmt::arg("seeds", config::shown(&what.seeds)), fmt::arg("off", off),
+                     fmt::arg("majority", what.node_count / 2 + 1));
+}
+
+void check_config_text(const std::string& text) {
+  const auto read = config::read_file(text, "the new file");
+  const auto* const values = std::get_if<std::vector<config::given_value>>(&read);
+  config::effective_settings all;
+  if (const auto wrong = values == nullptr ? std::get<config::problem>(read) : all.apply(*values))
+    throw std::invalid_argument(wrong->text);
+}
+
+void write_new_file(const std::string& path, const std::string& text) {
+  const unique_fd file(
+      ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
+  if (!file && errno == EEXIST)
+    throw std::runtime_error(path + " exists already, and stays as it is");
+  if (!file) throw std::system_error(errno, std::generic_category(), path);
+  errno = ENOSPC;  // A short write sets no error.
+  if (::write(file.get(), text.data(), text.size()) == std::ssize(text) && ::fsync(file.get()) == 0)
+    return;
+  const int why = errno;
+  (void)::unlink(path.c_str());
+  throw std::system_error(why, std::generic_category(), path);
+}
+
+}  // namespace
+
+std::optional<int> run_init_command(int argc, char** argv) {
+  namespace fs = std::filesystem;
+  if (argc < 2 || std::string_view(argv[1]) != "init") return std::nullopt;
+  CLI::App app("Writes a production configuration with new secrets. It overwrites nothing.",
+               "gossamer init");
+  wanted_config what;
+  app.add_option("file", what.file, "the new file (gossamer.toml)");
+  app.add_option("--join", what.seeds,
+                 "the hosts of the cluster, with commas between them (one host)")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  app.add_option("--nodes", what.node_count, "the nodes of the whole cluster (one for each host)")
+      ->check(CLI::Range(1, 10'000));
+  app.add_option("--audience", what.audience, "the aud of your tokens (gossamer)");
+  app.add_option("--state-dir", what.state_dir,
+                 "the folder for bans (gossamer-state beside the file)");
+  try {
+    app.parse(argc - 1, argv + 1);
+  } catch (const CLI::ParseError& wrong) {
+    return refuse(app, wrong);
+  }
+  if (what.file.empty() || what.audience.empty())
+    throw std::invalid_argument("the file and --audience must not be empty");
+  if (what.seeds.size() == 1 && what.node_count == 0)
+    throw std::invalid_argument("--join with one name needs --nodes, to find the majority");
+  if (what.node_count == 0) what.node_count = what.seeds.size();
+  what.state_dir =
+      fs::absolute(what.state_dir.empty() ? fs::path(what.file).replace_filename("gossamer-state")
+                                          : fs::path(what.state_dir))
+          .lexically_normal();
+  const std::string text = config_text(what);
+  check_config_text(text);
+  write_new_file(what.file, text);
+  const std::string launcher = what.seeds.empty() && what.node_count > 1
+                                   ? fmt::format("cluster --nodes {} -- ", what.node_count)
+                                   : "";
+  fmt::print("wrote {0}\nstart with: gossamer {1}--config {0}\n", what.file, launcher);
+  return 0;
+}
+
+}  // namespace gossamer::cli

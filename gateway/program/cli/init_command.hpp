@@ -1,0 +1,12 @@
+// `gossamer init` writes a production configuration for backend mode, with new secrets.
+#pragma once
+
+#include <optional>
+
+namespace gossamer::cli {
+
+/// Returns the exit code: 0, 1 for a failure, or 2 for wrong arguments. Empty if the arguments are
+/// for another command.
+[[nodiscard]] std::optional<int> run_init_command(int argc, char** argv);
+
+}  // namespace gossamer::cli

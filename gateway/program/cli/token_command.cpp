@@ -1,0 +1,120 @@
+#include "gateway/program/cli/token_command.hpp"
+
+#include "gateway/program/backend/crypto.hpp"
+#include "gateway/program/backend/grant.hpp"
+#include "gateway/program/cli/arguments.hpp"
+#include "gateway/program/cli/command_line.hpp"
+#include "gateway/tokens/claims.hpp"
+#include "gossamer/tokens.hpp"
+#include "runtime/base/log_field.hpp"
+#include "runtime/base/plain_text.hpp"
+
+#include <cmath>
+#include <future>
+#include <iostream>
+#include <iterator>
+
+namespace gossamer::cli {
+namespace {
+
+struct wanted_token {
+  std::string user;
+  std::vector<std::string> rooms;
+  std::vector<std::string> join;
+  std::int64_t ttl_ms = 3'600'000;
+};
+
+/// Checks it as backend mode does, up to the revocations and the hook.
+outcome<backend::grant> grant_in(const std::string& text, const backend::settings& how) {
+  const token_checker checker(
+      how.token_rules(backend::load_secrets(how).tokens, logger(log_level::warn, stderr_sink())));
+  const auto done = std::make_shared<std::promise<outcome<token>>>();
+  auto result = done->get_future();
+  detail::start(
+      checker.check(text), [done](outcome<token> checked) { done->set_value(std::move(checked)); },
+      [done](const std::exception_ptr& why) { done->set_exception(why); });
+  const outcome<token> checked = result.get();
+  outcome<backend::grant> granted = checked ? backend::grant_of(*checked) : checked.error();
+  if (granted && granted->rooms.size() > how.socket_rooms_max) return backend::too_many_rooms();
+  return granted;
+}
+
+int make_token(const wanted_token& what, backend::settings how) {
+  const auto secrets = backend::load_secrets(how).tokens;
+  if (secrets.empty())
+    throw std::invalid_argument(
+        "only auth_secret or auth_secret_file can sign a token; give one, or --config FILE");
+  // With whole seconds, a token that is made just after a revocation would fall under it.
+  const double now = std::floor(wall_seconds() * 1000) / 1000;
+  boost::json::object claims{
+      {"iat", now}, {"exp", static_cast<std::int64_t>(std::ceil(now)) + what.ttl_ms / 1000}};
+  if (!how.auth_issuer.empty()) claims["iss"] = how.auth_issuer;
+  if (!how.auth_audience.empty()) claims["aud"] = how.auth_audience.front();
+  if (!what.rooms.empty())
+    claims["rooms"] = boost::json::array(what.rooms.begin(), what.rooms.end());
+  if (!what.join.empty()) claims["join"] = boost::json::array(what.join.begin(), what.join.end());
+  claims[how.auth_user_claim] = what.user;
+  const std::string made = backend::signed_token(secrets.front(), to_json(claims));
+  how.auth_jwks.clear();
+  if (const auto granted = grant_in(made, how); !granted)
+    throw std::invalid_argument(granted.error().message);
+  fmt::print("{}\n", made);
+  return 0;
+}
+
+int explain_token(std::string text, const backend::settings& how) {
+  if (!how.has_keys())
+    throw std::invalid_argument(
+        "a check needs auth_secret, auth_secret_file or auth_jwks; give one, or --config FILE");
+  if (text == "-") text = plain_text(std::string(std::istreambuf_iterator<char>(std::cin), {}));
+  const auto granted = grant_in(text, how);
+  if (granted) {
+    fmt::print(
+        "valid: user={}, for {:.0f} s more. A revocation or the connect hook can still refuse it\n",
+        log_field(granted->user.value_or("")), granted->exp.value_or(0) - wall_seconds());
+  } else {
+    fmt::print("refused: {}: {}\nexpected: iss={} aud={} now={:.0f}\n", granted.error().code,
+               granted.error().message, how.auth_issuer.empty() ? "any" : to_json(how.auth_issuer),
+               how.auth_audience.empty() ? "any" : to_json(how.auth_audience), wall_seconds());
+  }
+  if (const std::string claims = tokens::unchecked_claims(text); !claims.empty())
+    fmt::print("claims: {}\n", without_controls(claims));
+  return granted ? 0 : 1;
+}
+
+}  // namespace
+
+std::optional<int> run_token_command(int argc, char** argv) {
+  if (argc < 2 || std::string_view(argv[1]) != "token") return std::nullopt;
+  CLI::App app("Makes a token for trials, or says why one is refused.", "gossamer token");
+  app.allow_extras()->footer(
+      "It reads the keys as the server does: from --config FILE, --auth-* and GOSSAMER_*.");
+  wanted_token what;
+  std::string text;
+  auto* const user = app.add_option("--user", what.user, "make a token for this user");
+  app.add_option("--room", what.rooms, "a room that it is in from the start; may be given again")
+      ->allow_extra_args(false)
+      ->needs(user);
+  app.add_option("--join", what.join, "a pattern of rooms that it may join; may be given again")
+      ->allow_extra_args(false)
+      ->needs(user);
+  app.add_option("--ttl", what.ttl_ms, "how long it is valid, from 1s to 366d (1h)")
+      ->transform(in_milliseconds())
+      ->check(CLI::Range(std::int64_t{1000}, std::int64_t{31'622'400'000}))
+      ->needs(user);
+  const auto* const check =
+      app.add_option("--check", text, "a token to check, or - for stdin")->excludes(user);
+  try {
+    app.parse(argc - 1, argv + 1);
+  } catch (const CLI::ParseError& wrong) {
+    return refuse(app, wrong);
+  }
+  if (user->empty() && check->empty())
+    throw std::invalid_argument("give --user ID or --check TOKEN");
+  const auto line = read_command_line(app.remaining(), true);
+  if (line.exit_code) return line.exit_code;
+  const backend::settings& how = line.config.values().backend;
+  return user->empty() ? explain_token(text, how) : make_token(what, how);
+}
+
+}  // namespace gossamer::cli

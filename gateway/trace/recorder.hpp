@@ -1,0 +1,99 @@
+// Turns what happens on a node into the lines of the traces that run. It is the server's
+// `socket_tracer` only while there is one, or while the Admin UI is open.
+//
+// Runs on: any thread.
+// Limits: a trace gets `lines_per_second_max` lines about events and as many others, so that a busy
+// room does not hide a removal. The rest is counted.
+#pragma once
+
+#include "actors/table/server_core.hpp"
+#include "gateway/trace/trace_filter.hpp"
+#include "runtime/base/rate_limit.hpp"
+
+#include <array>
+#include <atomic>
+#include <memory>
+#include <mutex>
+#include <vector>
+
+namespace gossamer::tracing {
+
+struct trace_line {
+  std::uint64_t time_us = 0;  // since 1970
+  boost::json::object fields;
+  /// For the source of a broadcast to other nodes: where to look for their receivers.
+  std::string nsp{};
+  std::vector<std::string> rooms{};
+};
+
+/// One trace on one node.
+class watch {
+ public:
+  static constexpr std::size_t lines_per_second_max = 200;
+  static constexpr std::size_t waiting_max = 1000;
+
+  explicit watch(trace_filter its_filter);
+  const trace_filter filter;
+
+  /// True for the socket with the filter's id, and for those of its user.
+  [[nodiscard]] bool follows(const detail::socket_core& socket) const;
+  /// Its kind, user and socket, and its namespace unless that is `/`.
+  [[nodiscard]] trace_note note_about(const detail::socket_core& socket, const char* kind) const;
+  /// Call it before a line is made. False if the line exceeds the rate.
+  [[nodiscard]] bool admits(bool is_event);
+  void add(trace_line line);
+  void add(const trace_note& note) { add({wall_microseconds(), fields_of(note)}); }
+  /// The last line says how many were left out, if any.
+  [[nodiscard]] std::vector<trace_line> take();
+
+ private:
+  const detail::account_id account_;
+  std::mutex mutex_;
+  std::array<time_point, 2> rates_{};
+  std::vector<trace_line> lines_;
+  std::uint64_t skipped_count_ = 0;
+};
+using watch_list = std::vector<std::shared_ptr<watch>>;
+
+class recorder final : public detail::socket_tracer {
+ public:
+  /// `table` must outlive the calls of the next two functions, which run on the service lane.
+  explicit recorder(detail::server_core& table) : table_(table) {}
+  virtual ~recorder() = default;
+  void set_watches(const watch_list& all);
+  /// It may be null, and must outlive the sockets.
+  void set_admin_log(detail::event_tracer* log);
+
+  [[nodiscard]] bool has_watches() const { return has_watches_; }
+  void add(const trace_note& note);
+  /// Adds a line for each socket of this lane that the new trace follows. Runs on: `here`.
+  void list_sockets(watch& to, lane_index here) const;
+
+ private:
+  template <class Visit>
+  void each_watch(const Visit& visit);
+
+  void on_received(const detail::socket_core& socket, const socketio::packet& event) override;
+  bool on_sent(const detail::socket_core& socket, const socketio::frame_set& event) override;
+  void on_dropped(const detail::socket_core& socket, const socketio::frame_set& event,
+                  std::string_view reason) override;
+  void on_step(const detail::socket_core& socket, detail::socket_step what,
+               std::string_view text) override;
+  void on_disconnect(const detail::socket_core& socket, disconnect_reason reason) override;
+  void on_entry(const detail::nsp_core& in, const std::string& room,
+                const socketio::frame_set& event, std::size_t reader_count) override;
+  std::shared_ptr<detail::emit_trace> begin_emit(const detail::nsp_core& in,
+                                                 const detail::recipients& to) override;
+
+  detail::server_core& table_;
+  std::atomic<detail::event_tracer*> admin_log_{nullptr};
+  std::atomic<bool> has_watches_{false};
+  /// Each lane locks only its own copy, and all other threads share the last one.
+  struct alignas(64) watch_copy {
+    std::mutex mutex;
+    watch_list all;
+  };
+  std::array<watch_copy, lane_count_max + 1> copies_;
+};
+
+}  // namespace gossamer::tracing

@@ -1,0 +1,67 @@
+// The service `trace`. The command polls one node, which renews the trace on all nodes and keeps
+// their lines until the next poll. So a trace ends by itself, however its command ends.
+//
+// Runs on: the service lane, except for the constructor, `close` and `events`.
+// Limits: `traces_max` traces at a time, and `kept_bytes_max` of lines for each.
+#pragma once
+
+#include "gateway/trace/recorder.hpp"
+#include "runtime/node/service_driver.hpp"
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+namespace gossamer::tracing {
+
+class trace_service final : public node::service_driver {
+ public:
+  static constexpr std::size_t traces_max = 8;
+  static constexpr std::size_t kept_bytes_max = std::size_t{2} << 20U;
+  static constexpr seconds lease_time{3};
+  static constexpr milliseconds flush_interval{50};
+
+  /// `table` and `node_name` are used until `close`.
+  trace_service(detail::server_core& table, std::function<std::string()> node_name);
+
+  recorder events;
+
+  /// Starts or renews a trace, and returns its new lines of JSON. No value at the limit.
+  [[nodiscard]] std::optional<std::string> poll(const trace_filter& what);
+  void close() override;
+
+ private:
+  struct local_trace {
+    std::shared_ptr<watch> lines;
+    node_id polled_at;
+    time_point until;
+  };
+  struct polled_trace {
+    std::string lines;
+    std::uint64_t skipped_count = 0;
+    time_point until;
+    std::map<node_id, time_point> renew_at;
+  };
+
+  time_point turn(time_point now) override;
+  void on_roster(const cluster::roster& now) override { roster_ = now; }
+  void on_message(const node_id& from, bytes message) override;
+  void on_lost(const node_id&) override {}
+  [[nodiscard]] bool is_relayed() const override { return true; }
+
+  [[nodiscard]] bool renew(const trace_filter& what, const node_id& polled_at);
+  void show_watches();
+  [[nodiscard]] std::string text_of(trace_line line) const;
+  void keep(const std::string& id, std::string_view lines);
+
+  detail::server_core& table_;
+  const std::function<std::string()> node_name_;
+  std::atomic<bool> is_closed_{false};
+  cluster::roster roster_;
+  std::map<std::string, local_trace> local_;
+  std::map<std::string, polled_trace> polled_;
+};
+
+}  // namespace gossamer::tracing
