@@ -151,7 +151,7 @@ class InstallDeps(System):
 
     def test_the_databases_of_the_tests_need_no_root(self):
         self.debian_without_databases(1000, further=['postgresql-client-17', 'sqlite3'])
-        self.assertIn('missing: postgresql-17 postgresql-client-17 pgbouncer libevent', self.install('--tests', '--check', code=1))
+        self.assertIn('missing: postgresql-17 postgresql-client-17 pgbouncer', self.install('--tests', '--check', code=1))
         self.assertIn(f'pgbouncer is unpacked in {self.folder}/.local/share/gossamer/databases', self.install('--tests'))
         self.install('--tests', '--check')
         self.assertEqual(self.installations(), [])

@@ -33,12 +33,12 @@ class Postgres {
 
   #urlOf(database) { return `postgresql://gossamer:${this.password}@${this.host}:${this.port}/${database}`; }
 
-  /** The command line of a client such as psql, as the superuser. It uses a Unix socket, which no fault of the network affects. */
+  /** The command line of a client such as psql, as the superuser. It uses a Unix socket, which no network fault affects. */
   client = (name, url = this.url) => [
     `${this.bin}/${name}`, '-h', this.folder, '-p', String(this.port), '-U', 'postgres', '-d', new URL(url).pathname.slice(1),
   ];
 
-  /** Runs statements as the superuser in the database of `url`. Resolves to a text with a line for each row, and "|" between columns. */
+  /** Runs statements as the superuser in the database of `url`. Resolves to a line for each row, with "|" between columns. */
   sql = (text, url = this.url) => run([...this.client('psql', url), '-XAtq', '-v', 'ON_ERROR_STOP=1'], text);
 
   /** Resolves to the URL of a new, empty database. `options` are those of CREATE DATABASE. */
@@ -49,7 +49,7 @@ class Postgres {
   };
 
   async initialise() {
-    await run([...this.asOwner, `${this.bin}/initdb`, '-D', this.data, '-U', 'postgres', '-E', 'UTF8', '--no-locale', '--no-sync']);
+    await run([...this.asOwner, `${this.bin}/initdb`, '-D', this.data, '-U', 'postgres', '-E', 'UTF8', '--no-locale', '-N']);
     fs.writeFileSync(`${this.data}/pg_hba.conf`, 'local all all trust\nhost all all all scram-sha-256\n');
     await this.start();
     await this.sql(`CREATE ROLE gossamer LOGIN PASSWORD '${this.password}'; CREATE DATABASE gossamer OWNER gossamer`,

@@ -5,15 +5,17 @@ import os from 'node:os';
 import { temporaryFolder } from '../../cluster/lib/launcher.mjs';
 import { patience_ms } from '../../cluster/lib/wait.mjs';
 
-const roots = [`${process.env.XDG_DATA_HOME || `${os.homedir()}/.local/share`}/gossamer/databases`, '/opt/gossamer-test-databases', ''];
-const foldersIn = (folder) => (fs.existsSync(folder) ? fs.readdirSync(folder).sort().reverse().map((name) => `${folder}/${name}`) : []);
+const dataHome = process.env.XDG_DATA_HOME || `${os.homedir()}/.local/share`;
+const roots = [`${dataHome}/gossamer/databases`, '/opt/gossamer-test-databases', ''];
+const foldersIn = (folder) =>
+  (fs.existsSync(folder) ? fs.readdirSync(folder).sort().reverse().map((name) => `${folder}/${name}`) : []);
 
 /** The path of a program such as `initdb`, `pgbouncer` or `sqlite3`. */
 export function tool(name) {
   const folders = roots.flatMap((root) => [
     ...foldersIn(`${root}/usr/lib/postgresql`).map((version) => `${version}/bin`), `${root}/usr/sbin`, `${root}/usr/bin`,
   ]);
-  const found = [...folders, ...process.env.PATH.split(':')].map((folder) => `${folder}/${name}`).find((file) => fs.existsSync(file));
+  const found = [...folders, ...process.env.PATH.split(':')].map((folder) => `${folder}/${name}`).find(fs.existsSync);
   if (!found) throw new Error(`${name} is missing: run deploy/install-deps.sh --tests`);
   return found;
 }
@@ -23,7 +25,8 @@ export const toolEnvironment = {
   ...Object.fromEntries(Object.keys(process.env).filter((name) => name.startsWith('PG')).map((name) => [name, undefined])),
   PATH: `${process.env.PATH}:/usr/sbin:/sbin`,
   LC_ALL: 'C.UTF-8',
-  LD_LIBRARY_PATH: roots.filter(Boolean).flatMap((root) => [...foldersIn(`${root}/usr/lib`), ...foldersIn(`${root}/lib`)]).join(':'),
+  LD_LIBRARY_PATH: roots.filter(Boolean).flatMap((root) => [`${root}/usr/lib`, `${root}/lib`]).flatMap(foldersIn)
+    .concat(process.env.LD_LIBRARY_PATH || []).join(':'),
 };
 
 /** The standard output of a command, without its last line break. It rejects if the command fails. */

@@ -1,0 +1,595 @@
+--
+-- PostgreSQL database dump
+--
+
+
+-- Dumped from database version 15.18 (Debian 15.18-0+deb12u1)
+-- Dumped by pg_dump version 15.18 (Debian 15.18-0+deb12u1)
+
+SET statement_timeout = 0;
+SET lock_timeout = 0;
+SET idle_in_transaction_session_timeout = 0;
+SET client_encoding = 'UTF8';
+SET standard_conforming_strings = on;
+SELECT pg_catalog.set_config('search_path', '', false);
+SET check_function_bodies = false;
+SET xmloption = content;
+SET client_min_messages = warning;
+SET row_security = off;
+
+--
+-- Name: gossamer; Type: SCHEMA; Schema: -; Owner: gossamer
+--
+
+CREATE SCHEMA gossamer;
+
+
+ALTER SCHEMA gossamer OWNER TO gossamer;
+
+--
+-- Name: claim_0a198865(bytea[], bytea[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
+--
+
+CREATE FUNCTION gossamer.claim_0a198865(bytea[], bytea[], bigint[]) RETURNS TABLE(r1 bigint)
+    LANGUAGE plpgsql
+    SET lock_timeout TO '2s'
+    SET plan_cache_mode TO 'force_generic_plan'
+    SET jit TO 'off'
+    SET enable_seqscan TO 'off'
+    SET enable_bitmapscan TO 'off'
+    SET enable_sort TO 'off'
+    AS $_$
+DECLARE now_us bigint := extract(epoch FROM clock_timestamp()) * 1000000; a1 bytea; a2 bytea; a3 bigint;
+BEGIN FOR a1, a2, a3 IN SELECT * FROM unnest($1, $2, $3) LOOP
+
+          INSERT INTO gossamer.entities AS e (type, key, fence) VALUES (a1, a2, a3)
+          ON CONFLICT (type, key) DO UPDATE SET fence = a3 WHERE e.fence < a3;
+END LOOP; END $_$;
+
+
+ALTER FUNCTION gossamer.claim_0a198865(bytea[], bytea[], bigint[]) OWNER TO gossamer;
+
+--
+-- Name: due_keys_ef8babc2(bytea[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
+--
+
+CREATE FUNCTION gossamer.due_keys_ef8babc2(bytea[], bigint[]) RETURNS TABLE(r1 bytea)
+    LANGUAGE plpgsql STABLE
+    SET lock_timeout TO '2s'
+    SET plan_cache_mode TO 'force_generic_plan'
+    SET jit TO 'off'
+    SET enable_seqscan TO 'off'
+    SET enable_bitmapscan TO 'off'
+    SET enable_sort TO 'off'
+    AS $_$
+DECLARE now_us bigint := extract(epoch FROM clock_timestamp()) * 1000000; a1 bytea; a2 bigint;
+BEGIN FOR a1, a2 IN SELECT * FROM unnest($1, $2) LOOP
+RETURN QUERY SELECT c1::bytea FROM (
+          SELECT key FROM gossamer.entities WHERE type = a1 AND due_ms <= a2
+          ORDER BY due_ms LIMIT 100000) AS step(c1);
+END LOOP; END $_$;
+
+
+ALTER FUNCTION gossamer.due_keys_ef8babc2(bytea[], bigint[]) OWNER TO gossamer;
+
+--
+-- Name: identify_44eb41f6(bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
+--
+
+CREATE FUNCTION gossamer.identify_44eb41f6(bigint[]) RETURNS TABLE(r1 bigint, r2 bigint, r3 bigint)
+    LANGUAGE plpgsql STABLE
+    SET lock_timeout TO '2s'
+    SET plan_cache_mode TO 'force_generic_plan'
+    SET jit TO 'off'
+    SET enable_seqscan TO 'off'
+    SET enable_bitmapscan TO 'off'
+    SET enable_sort TO 'off'
+    AS $_$
+DECLARE now_us bigint := extract(epoch FROM clock_timestamp()) * 1000000; a1 bigint;
+BEGIN FOR a1 IN SELECT * FROM unnest($1) LOOP
+RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint FROM (SELECT version, id, now_us FROM gossamer.meta) AS step(c1, c2, c3);
+END LOOP; END $_$;
+
+
+ALTER FUNCTION gossamer.identify_44eb41f6(bigint[]) OWNER TO gossamer;
+
+--
+-- Name: load_ae2aeec7(bytea[], bytea[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
+--
+
+CREATE FUNCTION gossamer.load_ae2aeec7(bytea[], bytea[]) RETURNS TABLE(r1 bytea, r2 bytea, r3 bytea)
+    LANGUAGE plpgsql STABLE
+    SET lock_timeout TO '2s'
+    SET plan_cache_mode TO 'force_generic_plan'
+    SET jit TO 'off'
+    SET enable_seqscan TO 'off'
+    SET enable_bitmapscan TO 'off'
+    SET enable_sort TO 'off'
+    AS $_$
+DECLARE now_us bigint := extract(epoch FROM clock_timestamp()) * 1000000; a1 bytea; a2 bytea;
+BEGIN FOR a1, a2 IN SELECT * FROM unnest($1, $2) LOOP
+RETURN QUERY SELECT c1::bytea, c2::bytea, c3::bytea FROM (SELECT state, attachments, timers FROM gossamer.entities WHERE type = a1 AND key = a2) AS step(c1, c2, c3);
+END LOOP; END $_$;
+
+
+ALTER FUNCTION gossamer.load_ae2aeec7(bytea[], bytea[]) OWNER TO gossamer;
+
+--
+-- Name: read_f05fcddb(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
+--
+
+CREATE FUNCTION gossamer.read_f05fcddb(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[]) RETURNS TABLE(r1 bigint, r2 bigint, r3 bigint, r4 bigint, r5 bigint, r6 bigint, r7 bigint, r8 bigint, r9 bigint, r10 bytea, r11 bytea)
+    LANGUAGE plpgsql STABLE
+    SET lock_timeout TO '2s'
+    SET plan_cache_mode TO 'force_generic_plan'
+    SET jit TO 'off'
+    SET enable_seqscan TO 'off'
+    SET enable_bitmapscan TO 'off'
+    SET enable_sort TO 'off'
+    AS $_$
+DECLARE now_us bigint := extract(epoch FROM clock_timestamp()) * 1000000; a1 bigint; a2 bytea; a3 bytea; a4 bigint; a5 bigint; a6 bigint; a7 bigint; a8 bigint; a9 bigint; a10 bigint; a11 bigint;
+BEGIN FOR a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11 IN SELECT * FROM unnest($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11) LOOP
+RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint, c4::bigint, c5::bigint, c6::bigint, c7::bigint, c8::bigint, c9::bigint, c10::bytea, c11::bytea FROM (
+          SELECT a1, 0, time_us, seq, ordinal, forgotten_seq, now_us,
+            CASE WHEN a7 > 0 THEN coalesce((SELECT e.seq FROM gossamer.entries AS e
+              WHERE e.room = r.id ORDER BY e.seq LIMIT 1), seq + 1) END, 0, NULL, NULL
+          FROM gossamer.rooms AS r WHERE nsp = a2 AND name = a3) AS step(c1, c2, c3, c4, c5, c6, c7, c8, c9, c10, c11);
+IF a4 <> 0 THEN RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint, c4::bigint, c5::bigint, c6::bigint, c7::bigint, c8::bigint, c9::bigint, c10::bytea, c11::bytea FROM (SELECT a1, 1, time_us, seq, previous_us, number, ordinal, 0, 0, NULL, NULL FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND seq = a4) AS step(c1, c2, c3, c4, c5, c6, c7, c8, c9, c10, c11); END IF;
+IF a5 <> 0 THEN RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint, c4::bigint, c5::bigint, c6::bigint, c7::bigint, c8::bigint, c9::bigint, c10::bytea, c11::bytea FROM (SELECT a1, 1, time_us, seq, previous_us, number, ordinal, 0, 0, NULL, NULL FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND seq > coalesce((SELECT seq FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND time_us < a5 ORDER BY seq DESC LIMIT 1), 0) ORDER BY seq LIMIT 1) AS step(c1, c2, c3, c4, c5, c6, c7, c8, c9, c10, c11); END IF;
+IF a6 <> 0 THEN RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint, c4::bigint, c5::bigint, c6::bigint, c7::bigint, c8::bigint, c9::bigint, c10::bytea, c11::bytea FROM (
+      SELECT a1, 2, time_us, seq, previous_us, number, ordinal, replaces_us, replaces_seq,
+        CASE WHEN total - size < a9 THEN (SELECT event FROM gossamer.entries AS e WHERE e.room = page.room AND e.seq = page.seq) END,
+        CASE WHEN total - size < a9 AND has_extra THEN (SELECT extra FROM gossamer.entries AS e WHERE e.room = page.room AND e.seq = page.seq) END
+      FROM (SELECT *, sum(size) OVER (ORDER BY seq ASC ROWS UNBOUNDED PRECEDING) AS total
+        FROM (SELECT room, time_us, seq, previous_us, number, ordinal, replaces_us, replaces_seq,
+            length(event) + coalesce(length(extra), 0) AS size, length(extra) > 0 AS has_extra
+          FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND length(event) > 0 AND seq >= (SELECT greatest(forgotten_seq, a6) FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND time_us > now_us - a11 AND ordinal > (SELECT ordinal - a10 FROM gossamer.rooms WHERE nsp = a2 AND name = a3) ORDER BY seq ASC LIMIT a8) AS kept) AS page) AS step(c1, c2, c3, c4, c5, c6, c7, c8, c9, c10, c11); END IF;
+IF a7 <> 0 THEN RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint, c4::bigint, c5::bigint, c6::bigint, c7::bigint, c8::bigint, c9::bigint, c10::bytea, c11::bytea FROM (
+      SELECT a1, 2, time_us, seq, previous_us, number, ordinal, replaces_us, replaces_seq,
+        CASE WHEN total - size < a9 THEN (SELECT event FROM gossamer.entries AS e WHERE e.room = page.room AND e.seq = page.seq) END,
+        CASE WHEN total - size < a9 AND has_extra THEN (SELECT extra FROM gossamer.entries AS e WHERE e.room = page.room AND e.seq = page.seq) END
+      FROM (SELECT *, sum(size) OVER (ORDER BY seq DESC ROWS UNBOUNDED PRECEDING) AS total
+        FROM (SELECT room, time_us, seq, previous_us, number, ordinal, replaces_us, replaces_seq,
+            length(event) + coalesce(length(extra), 0) AS size, length(extra) > 0 AS has_extra
+          FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND length(event) > 0 AND seq < a7 AND seq > (SELECT forgotten_seq FROM gossamer.rooms WHERE nsp = a2 AND name = a3) ORDER BY seq DESC LIMIT a8) AS kept) AS page) AS step(c1, c2, c3, c4, c5, c6, c7, c8, c9, c10, c11); END IF;
+END LOOP; END $_$;
+
+
+ALTER FUNCTION gossamer.read_f05fcddb(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[]) OWNER TO gossamer;
+
+--
+-- Name: remove_a299714e(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
+--
+
+CREATE FUNCTION gossamer.remove_a299714e(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[]) RETURNS TABLE(r1 bigint)
+    LANGUAGE plpgsql
+    SET lock_timeout TO '2s'
+    SET plan_cache_mode TO 'force_generic_plan'
+    SET jit TO 'off'
+    SET enable_seqscan TO 'off'
+    SET enable_bitmapscan TO 'off'
+    SET enable_sort TO 'off'
+    AS $_$
+DECLARE now_us bigint := extract(epoch FROM clock_timestamp()) * 1000000; a1 bigint; a2 bytea; a3 bytea; a4 bigint; a5 bigint; a6 bigint;
+BEGIN FOR a1, a2, a3, a4, a5, a6 IN SELECT * FROM unnest($1, $2, $3, $4, $5, $6) LOOP
+DELETE FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND seq < a1 AND time_us <= a6 AND (ordinal <= a4 OR time_us <= a5 OR seq <= (SELECT forgotten_seq FROM gossamer.rooms WHERE nsp = a2 AND name = a3));
+SELECT 1 WHERE a1 = (SELECT seq FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) ORDER BY seq LIMIT 1) INTO r1; IF FOUND THEN RETURN NEXT; END IF;
+END LOOP; END $_$;
+
+
+ALTER FUNCTION gossamer.remove_a299714e(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[]) OWNER TO gossamer;
+
+--
+-- Name: remove_revocations_fd5bf564(bytea[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
+--
+
+CREATE FUNCTION gossamer.remove_revocations_fd5bf564(bytea[], bigint[]) RETURNS TABLE(r1 bigint)
+    LANGUAGE plpgsql
+    SET lock_timeout TO '2s'
+    SET plan_cache_mode TO 'force_generic_plan'
+    SET jit TO 'off'
+    SET enable_seqscan TO 'off'
+    SET enable_bitmapscan TO 'off'
+    SET enable_sort TO 'off'
+    AS $_$
+DECLARE now_us bigint := extract(epoch FROM clock_timestamp()) * 1000000; a1 bytea; a2 bigint;
+BEGIN FOR a1, a2 IN SELECT * FROM unnest($1, $2) LOOP
+
+          DELETE FROM gossamer.revocations
+          WHERE list = a1 AND greatest(at_us, until_us) < now_us - a2
+            AND number <= (SELECT max(number) FROM (SELECT number FROM gossamer.revocations
+              WHERE list = a1 AND greatest(at_us, until_us) < now_us - a2
+              ORDER BY number LIMIT 10000) AS ended);
+END LOOP; END $_$;
+
+
+ALTER FUNCTION gossamer.remove_revocations_fd5bf564(bytea[], bigint[]) OWNER TO gossamer;
+
+--
+-- Name: revocations_c11e0ffb(bytea[], bigint[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
+--
+
+CREATE FUNCTION gossamer.revocations_c11e0ffb(bytea[], bigint[], bigint[]) RETURNS TABLE(r1 bytea, r2 bigint, r3 bigint, r4 bigint)
+    LANGUAGE plpgsql STABLE
+    SET lock_timeout TO '2s'
+    SET plan_cache_mode TO 'force_generic_plan'
+    SET jit TO 'off'
+    SET enable_seqscan TO 'off'
+    SET enable_bitmapscan TO 'off'
+    SET enable_sort TO 'off'
+    AS $_$
+DECLARE now_us bigint := extract(epoch FROM clock_timestamp()) * 1000000; a1 bytea; a2 bigint; a3 bigint;
+BEGIN FOR a1, a2, a3 IN SELECT * FROM unnest($1, $2, $3) LOOP
+RETURN QUERY SELECT c1::bytea, c2::bigint, c3::bigint, c4::bigint FROM (
+          SELECT key, at_us, until_us, number FROM gossamer.revocations
+          WHERE list = a1 AND number > a2 ORDER BY number LIMIT a3) AS step(c1, c2, c3, c4);
+END LOOP; END $_$;
+
+
+ALTER FUNCTION gossamer.revocations_c11e0ffb(bytea[], bigint[], bigint[]) OWNER TO gossamer;
+
+--
+-- Name: revoke_ce51fc71(bytea[], bytea[], bigint[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
+--
+
+CREATE FUNCTION gossamer.revoke_ce51fc71(bytea[], bytea[], bigint[], bigint[]) RETURNS TABLE(r1 bigint)
+    LANGUAGE plpgsql
+    SET lock_timeout TO '2s'
+    SET plan_cache_mode TO 'force_generic_plan'
+    SET jit TO 'off'
+    SET enable_seqscan TO 'off'
+    SET enable_bitmapscan TO 'off'
+    SET enable_sort TO 'off'
+    AS $_$
+DECLARE now_us bigint := extract(epoch FROM clock_timestamp()) * 1000000; a1 bytea; a2 bytea; a3 bigint; a4 bigint;
+BEGIN FOR a1, a2, a3, a4 IN SELECT * FROM unnest($1, $2, $3, $4) LOOP
+UPDATE gossamer.meta SET revocation_number = greatest(revocation_number + 1, now_us);
+
+          INSERT INTO gossamer.revocations AS r
+          VALUES (a1, a2, a3, a4, (SELECT revocation_number FROM gossamer.meta))
+          ON CONFLICT (list, key) DO UPDATE SET at_us = a3, until_us = a4, number = excluded.number
+          WHERE (r.at_us, r.until_us) < (a3, a4);
+END LOOP; END $_$;
+
+
+ALTER FUNCTION gossamer.revoke_ce51fc71(bytea[], bytea[], bigint[], bigint[]) OWNER TO gossamer;
+
+--
+-- Name: rooms_1031c0cb(bytea[], bytea[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
+--
+
+CREATE FUNCTION gossamer.rooms_1031c0cb(bytea[], bytea[], bigint[]) RETURNS TABLE(r1 bytea, r2 bigint, r3 bigint, r4 bigint, r5 bigint, r6 bigint, r7 bigint)
+    LANGUAGE plpgsql STABLE
+    SET lock_timeout TO '2s'
+    SET plan_cache_mode TO 'force_generic_plan'
+    SET jit TO 'off'
+    SET enable_seqscan TO 'off'
+    SET enable_bitmapscan TO 'off'
+    SET enable_sort TO 'off'
+    AS $_$
+DECLARE now_us bigint := extract(epoch FROM clock_timestamp()) * 1000000; a1 bytea; a2 bytea; a3 bigint;
+BEGIN FOR a1, a2, a3 IN SELECT * FROM unnest($1, $2, $3) LOOP
+RETURN QUERY SELECT c1::bytea, c2::bigint, c3::bigint, c4::bigint, c5::bigint, c6::bigint, c7::bigint FROM (SELECT name, ordinal, forgotten_seq, now_us, (SELECT e.time_us FROM gossamer.entries AS e WHERE e.room = r.id ORDER BY e.seq LIMIT 1), (SELECT e.seq FROM gossamer.entries AS e WHERE e.room = r.id ORDER BY e.seq LIMIT 1), (SELECT e.ordinal FROM gossamer.entries AS e WHERE e.room = r.id ORDER BY e.seq LIMIT 1) FROM gossamer.rooms AS r WHERE nsp = a1 AND name > a2 ORDER BY name LIMIT a3) AS step(c1, c2, c3, c4, c5, c6, c7);
+END LOOP; END $_$;
+
+
+ALTER FUNCTION gossamer.rooms_1031c0cb(bytea[], bytea[], bigint[]) OWNER TO gossamer;
+
+--
+-- Name: save_d2a34da2(bytea[], bytea[], bigint[], bytea[], bytea[], bytea[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
+--
+
+CREATE FUNCTION gossamer.save_d2a34da2(bytea[], bytea[], bigint[], bytea[], bytea[], bytea[], bigint[]) RETURNS TABLE(r1 bigint)
+    LANGUAGE plpgsql
+    SET lock_timeout TO '2s'
+    SET plan_cache_mode TO 'force_generic_plan'
+    SET jit TO 'off'
+    SET enable_seqscan TO 'off'
+    SET enable_bitmapscan TO 'off'
+    SET enable_sort TO 'off'
+    AS $_$
+DECLARE now_us bigint := extract(epoch FROM clock_timestamp()) * 1000000; a1 bytea; a2 bytea; a3 bigint; a4 bytea; a5 bytea; a6 bytea; a7 bigint;
+BEGIN FOR a1, a2, a3, a4, a5, a6, a7 IN SELECT * FROM unnest($1, $2, $3, $4, $5, $6, $7) LOOP
+
+          UPDATE gossamer.entities SET state = CASE WHEN length(a4) > 0 THEN a4 END,
+            attachments = a5, timers = a6, due_ms = nullif(a7, 0), fence = a3
+          WHERE type = a1 AND key = a2 AND fence <= a3 RETURNING 1 INTO r1; IF FOUND THEN RETURN NEXT; END IF;
+END LOOP; END $_$;
+
+
+ALTER FUNCTION gossamer.save_d2a34da2(bytea[], bytea[], bigint[], bytea[], bytea[], bytea[], bigint[]) OWNER TO gossamer;
+
+--
+-- Name: write_01c3b6bb(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
+--
+
+CREATE FUNCTION gossamer.write_01c3b6bb(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[]) RETURNS TABLE(r1 bigint, r2 bigint, r3 bigint, r4 bigint, r5 bigint, r6 bigint, r7 bigint, r8 bigint)
+    LANGUAGE plpgsql
+    SET lock_timeout TO '2s'
+    SET plan_cache_mode TO 'force_generic_plan'
+    SET jit TO 'off'
+    SET enable_seqscan TO 'off'
+    SET enable_bitmapscan TO 'off'
+    SET enable_sort TO 'off'
+    AS $_$
+DECLARE now_us bigint := extract(epoch FROM clock_timestamp()) * 1000000; a1 bigint; a2 bytea; a3 bytea; a4 bigint; a5 bigint; a6 bigint; a7 bigint; a8 bigint; a9 bigint; a10 bytea; a11 bytea; a12 bigint; a13 bigint; a14 bigint; a15 bigint;
+BEGIN FOR a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14, a15 IN SELECT * FROM unnest($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15) LOOP
+IF a12 <> 0 THEN INSERT INTO gossamer.rooms AS r (nsp, name) VALUES (a2, a3)
+            ON CONFLICT (nsp, name) DO UPDATE SET seq = r.seq; END IF;
+IF a12 <> 0 THEN SELECT a1, 1, time_us, seq, previous_us, number, digest, call_id FROM gossamer.entries WHERE key_hash = a4 AND room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) INTO r1, r2, r3, r4, r5, r6, r7, r8; IF FOUND THEN RETURN NEXT; END IF; CONTINUE WHEN FOUND; END IF;
+IF a13 <> 0 THEN SELECT a1, 2, 0, 0, 0, 0, 0, 0 INTO r1, r2, r3, r4, r5, r6, r7, r8; IF FOUND THEN RETURN NEXT; END IF; CONTINUE WHEN FOUND; END IF;
+IF a8 <> 0 THEN SELECT a1, 2, 0, 0, 0, 0, 0, 0 WHERE NOT EXISTS (SELECT 1 FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND seq = a8 AND time_us = a9 AND seq > (SELECT forgotten_seq FROM gossamer.rooms WHERE nsp = a2 AND name = a3)) INTO r1, r2, r3, r4, r5, r6, r7, r8; IF FOUND THEN RETURN NEXT; END IF; CONTINUE WHEN FOUND; END IF;
+IF a8 <> 0 THEN SELECT a1, 3, 0, 0, 0, 0, 0, 0 FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND seq = a8 AND time_us = a9 AND seq > (SELECT forgotten_seq FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND event IS NULL INTO r1, r2, r3, r4, r5, r6, r7, r8; IF FOUND THEN RETURN NEXT; END IF; CONTINUE WHEN FOUND; END IF;
+IF a8 <> 0 THEN UPDATE gossamer.entries SET event = NULL, extra = NULL WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND seq = a8; END IF;
+IF a14 <> 0 THEN UPDATE gossamer.entries SET event = NULL, extra = NULL WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND event IS NOT NULL AND seq > (SELECT seq - 1000 FROM gossamer.rooms WHERE nsp = a2 AND name = a3); END IF;
+
+          INSERT INTO gossamer.rooms AS r (nsp, name, seq, time_us, number, ordinal, forgotten_seq)
+          VALUES (a2, a3, 1, now_us, greatest(1, a7) * (1 - a14), a15, a14)
+          ON CONFLICT (nsp, name) DO UPDATE SET seq = r.seq + 1, previous_us = r.time_us,
+            time_us = greatest(r.time_us + 1, now_us), ordinal = r.ordinal + a15,
+            number = greatest(r.number + 1, a7) * (1 - a14),
+            forgotten_seq = CASE a14 WHEN 1 THEN r.seq + 1 ELSE r.forgotten_seq END;
+
+          INSERT INTO gossamer.entries
+          SELECT id, seq, time_us, previous_us, number, ordinal, nullif(a8, 0), nullif(a9, 0), a4,
+            a5, a6, CASE a14 WHEN 0 THEN a10 END, CASE WHEN length(a11) > 0 THEN a11 END
+          FROM gossamer.rooms WHERE nsp = a2 AND name = a3 RETURNING a1, 0, time_us, seq, previous_us, number, digest, call_id INTO r1, r2, r3, r4, r5, r6, r7, r8; IF FOUND THEN RETURN NEXT; END IF;
+END LOOP; END $_$;
+
+
+ALTER FUNCTION gossamer.write_01c3b6bb(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[]) OWNER TO gossamer;
+
+SET default_tablespace = '';
+
+SET default_table_access_method = heap;
+
+--
+-- Name: entities; Type: TABLE; Schema: gossamer; Owner: gossamer
+--
+
+CREATE TABLE gossamer.entities (
+    type bytea NOT NULL,
+    key bytea NOT NULL,
+    fence bigint NOT NULL,
+    due_ms bigint,
+    timers bytea,
+    state bytea,
+    attachments bytea
+);
+
+
+ALTER TABLE gossamer.entities OWNER TO gossamer;
+
+--
+-- Name: entries; Type: TABLE; Schema: gossamer; Owner: gossamer
+--
+
+CREATE TABLE gossamer.entries (
+    room bigint NOT NULL,
+    seq bigint NOT NULL,
+    time_us bigint NOT NULL,
+    previous_us bigint NOT NULL,
+    number bigint NOT NULL,
+    ordinal bigint NOT NULL,
+    replaces_seq bigint,
+    replaces_us bigint,
+    key_hash bigint NOT NULL,
+    digest bigint NOT NULL,
+    call_id bigint NOT NULL,
+    event bytea,
+    extra bytea
+);
+
+
+ALTER TABLE gossamer.entries OWNER TO gossamer;
+
+--
+-- Name: meta; Type: TABLE; Schema: gossamer; Owner: gossamer
+--
+
+CREATE TABLE gossamer.meta (
+    version bigint NOT NULL,
+    id bigint NOT NULL,
+    revocation_number bigint NOT NULL
+);
+
+
+ALTER TABLE gossamer.meta OWNER TO gossamer;
+
+--
+-- Name: revocations; Type: TABLE; Schema: gossamer; Owner: gossamer
+--
+
+CREATE TABLE gossamer.revocations (
+    list bytea NOT NULL,
+    key bytea NOT NULL,
+    at_us bigint NOT NULL,
+    until_us bigint NOT NULL,
+    number bigint NOT NULL
+);
+
+
+ALTER TABLE gossamer.revocations OWNER TO gossamer;
+
+--
+-- Name: rooms; Type: TABLE; Schema: gossamer; Owner: gossamer
+--
+
+CREATE TABLE gossamer.rooms (
+    id bigint NOT NULL,
+    nsp bytea NOT NULL,
+    name bytea NOT NULL,
+    seq bigint DEFAULT 0 NOT NULL,
+    time_us bigint DEFAULT 0 NOT NULL,
+    previous_us bigint DEFAULT 0 NOT NULL,
+    number bigint DEFAULT 0 NOT NULL,
+    ordinal bigint DEFAULT 0 NOT NULL,
+    forgotten_seq bigint DEFAULT 0 NOT NULL
+);
+
+
+ALTER TABLE gossamer.rooms OWNER TO gossamer;
+
+--
+-- Name: rooms_id_seq; Type: SEQUENCE; Schema: gossamer; Owner: gossamer
+--
+
+ALTER TABLE gossamer.rooms ALTER COLUMN id ADD GENERATED BY DEFAULT AS IDENTITY (
+    SEQUENCE NAME gossamer.rooms_id_seq
+    START WITH 1
+    INCREMENT BY 1
+    NO MINVALUE
+    NO MAXVALUE
+    CACHE 1
+);
+
+
+--
+-- Data for Name: entities; Type: TABLE DATA; Schema: gossamer; Owner: gossamer
+--
+
+COPY gossamer.entities (type, key, fence, due_ms, timers, state, attachments) FROM stdin;
+\\x646f63	\\xc3a9f09f988027225c00	1704067212045224	\N	\\x	\\x7b226c696e6573223a5b22c3a9f09f9880275c225c5c5c7530303030225d7d	\\x00
+\\x646f63	\\x657261736564	1704067212045224	\N	\\x	\N	\\x00
+\\x646f63	\\x74696d6564	1704067212045224	1704067272138	\\x74696d657273313a30323036373336353633366636653634383363306237613366316261383330333030313330363631373037303635366536343061356232323733363536333666366536343232356430303035373436383639373236346439663538356330663162613833303330303132303636313730373036353665363430393562323237343638363937323634323235643030	\\x7b226c696e6573223a5b226669727374225d7d	\\x00
+\.
+
+
+--
+-- Data for Name: entries; Type: TABLE DATA; Schema: gossamer; Owner: gossamer
+--
+
+COPY gossamer.entries (room, seq, time_us, previous_us, number, ordinal, replaces_seq, replaces_us, key_hash, digest, call_id, event, extra) FROM stdin;
+1	1	1704067211275009	0	1	1	\N	\N	-6119829252883704050	0	-6119829252883704050	\\x5b2273616964222c226669727374225d	\N
+1	2	1704067211328573	1704067211275009	2	2	\N	\N	-8870201182460985361	-6519108838952757545	-6119829252883704048	\N	\N
+1	3	1704067211339806	1704067211328573	3	2	2	1704067211328573	-6119829252883704046	0	-6119829252883704046	\\x5b2273616964222c22656469746564225d	\N
+6	1	1704067211349693	0	1	1	\N	\N	-6119829252883704044	0	-6119829252883704044	\N	\N
+6	2	1704067211356784	1704067211349693	2	2	\N	\N	-6119829252883704042	0	-6119829252883704042	\N	\N
+6	3	1704067211362929	1704067211356784	0	3	\N	\N	-6119829252883704040	0	-6119829252883704040	\N	\N
+6	4	1704067211380144	1704067211362929	1	4	\N	\N	888459624067947733	-9104406035252437043	-6119829252883704036	\\x5b2273616964222c335d	\N
+13	1	1704067211389378	0	1	1	\N	\N	9165973012572296053	-3847871148414360865	-6119829252883704034	\\x5b22c3a9f09f9880275c225c5c5c7530303030222c22c3a9f09f9880275c225c5c5c7530303030222c225c7564383030222c7b226c697374223a5b312e352c6e756c6c5d7d5d	\N
+1	4	1704067211396868	1704067211339806	4	3	\N	\N	2671751873496146025	2895798919921846741	-6119829252883704032	\\x5b2273616964222c315d	\N
+1	5	1704067211396869	1704067211396868	5	4	\N	\N	5856446121068813229	1201847571671379975	-6119829252883704030	\\x5b2273616964222c325d	\N
+19	1	1704067211823123	0	1	1	\N	\N	6006181026412368445	-8011028086189968425	3547092450547295214	\\x5b226d657373616765222c7b226964223a302c22726f6f6d223a226c6f626279222c2266726f6d223a7b226964223a225a65637233316259396366714d316b425f6a4541222c226e616d65223a22416461227d2c2274657874223a226b657074222c2274696d65223a313730343036373231313832317d2c2233356432363931393265633733353133633033306361313237353933373766666463653539383638306665636562333337316432383966636632386135366666225d	\\x00145a65637233316259396366714d316b425f6a4541
+19	2	1704067211842424	1704067211823123	2	2	\N	\N	-8558810523998146047	6105970388671301399	3547092450547295216	\N	\N
+19	4	1704067211878871	1704067211859907	4	3	2	1704067211842424	3547092450547295222	0	3547092450547295222	\\x5b226d6573736167652d6368616e676564222c7b226964223a322c22726f6f6d223a226c6f626279222c2266726f6d223a7b226964223a225a65637233316259396366714d316b425f6a4541222c226e616d65223a22416461227d2c2274657874223a22656469746564222c2274696d65223a313730343036373231313833372c22656469746564223a747275657d2c2233356432363931393265633733353133633033306361313237353933373766666463653539383638306665636562333337316432383966636632386135366666225d	\\x00145a65637233316259396366714d316b425f6a4541
+19	3	1704067211859907	1704067211842424	3	3	\N	\N	3612920974911527659	2681524005738745731	3547092450547295218	\N	\N
+19	5	1704067211900271	1704067211878871	5	3	3	1704067211859907	3547092450547295226	0	3547092450547295226	\\x5b226d6573736167652d6368616e676564222c7b226964223a332c22726f6f6d223a226c6f626279222c2266726f6d223a7b226964223a225a65637233316259396366714d316b425f6a4541222c226e616d65223a22416461227d2c2274657874223a22222c2274696d65223a313730343036373231313835332c2264656c65746564223a747275657d2c2233356432363931393265633733353133633033306361313237353933373766666463653539383638306665636562333337316432383966636632386135366666225d	\\x00145a65637233316259396366714d316b425f6a4541
+\.
+
+
+--
+-- Data for Name: meta; Type: TABLE DATA; Schema: gossamer; Owner: gossamer
+--
+
+COPY gossamer.meta (version, id, revocation_number) FROM stdin;
+1	2529826894351051441	1704067211482129
+\.
+
+
+--
+-- Data for Name: revocations; Type: TABLE DATA; Schema: gossamer; Owner: gossamer
+--
+
+COPY gossamer.revocations (list, key, at_us, until_us, number) FROM stdin;
+\\x7265766f636174696f6e73	\\xc3a9f09f988027225c00	1704067211443532	4102444800000000	1704067211446175
+\\x726f6f6d2d7265766f636174696f6e73	\\x066261727265647661756c74	1704067211454954	4102444800000000	1704067211457849
+\\x7265766f636174696f6e73	\\x706172646f6e6564	1704067211481371	0	1704067211482129
+\.
+
+
+--
+-- Data for Name: rooms; Type: TABLE DATA; Schema: gossamer; Owner: gossamer
+--
+
+COPY gossamer.rooms (id, nsp, name, seq, time_us, previous_us, number, ordinal, forgotten_seq) FROM stdin;
+6	\\x2f	\\x636861743a666f72676f7474656e	4	1704067211380144	1704067211362929	1	4	3
+13	\\x2f	\\x636861743ac3a9f09f988027225c00	1	1704067211389378	0	1	1	0
+1	\\x2f	\\x636861743a31	5	1704067211396869	1704067211396868	5	4	0
+19	\\x2f	\\x736169643a6c6f626279	5	1704067211900271	1704067211878871	5	3	0
+\.
+
+
+--
+-- Name: rooms_id_seq; Type: SEQUENCE SET; Schema: gossamer; Owner: gossamer
+--
+
+SELECT pg_catalog.setval('gossamer.rooms_id_seq', 28, true);
+
+
+--
+-- Name: entities entities_pkey; Type: CONSTRAINT; Schema: gossamer; Owner: gossamer
+--
+
+ALTER TABLE ONLY gossamer.entities
+    ADD CONSTRAINT entities_pkey PRIMARY KEY (type, key);
+
+
+--
+-- Name: entries entries_key_hash_room_key; Type: CONSTRAINT; Schema: gossamer; Owner: gossamer
+--
+
+ALTER TABLE ONLY gossamer.entries
+    ADD CONSTRAINT entries_key_hash_room_key UNIQUE (key_hash, room);
+
+
+--
+-- Name: entries entries_pkey; Type: CONSTRAINT; Schema: gossamer; Owner: gossamer
+--
+
+ALTER TABLE ONLY gossamer.entries
+    ADD CONSTRAINT entries_pkey PRIMARY KEY (room, seq);
+
+
+--
+-- Name: meta meta_pkey; Type: CONSTRAINT; Schema: gossamer; Owner: gossamer
+--
+
+ALTER TABLE ONLY gossamer.meta
+    ADD CONSTRAINT meta_pkey PRIMARY KEY (id);
+
+
+--
+-- Name: revocations revocations_list_number_key; Type: CONSTRAINT; Schema: gossamer; Owner: gossamer
+--
+
+ALTER TABLE ONLY gossamer.revocations
+    ADD CONSTRAINT revocations_list_number_key UNIQUE (list, number);
+
+
+--
+-- Name: revocations revocations_pkey; Type: CONSTRAINT; Schema: gossamer; Owner: gossamer
+--
+
+ALTER TABLE ONLY gossamer.revocations
+    ADD CONSTRAINT revocations_pkey PRIMARY KEY (list, key);
+
+
+--
+-- Name: rooms rooms_nsp_name_key; Type: CONSTRAINT; Schema: gossamer; Owner: gossamer
+--
+
+ALTER TABLE ONLY gossamer.rooms
+    ADD CONSTRAINT rooms_nsp_name_key UNIQUE (nsp, name);
+
+
+--
+-- Name: rooms rooms_pkey; Type: CONSTRAINT; Schema: gossamer; Owner: gossamer
+--
+
+ALTER TABLE ONLY gossamer.rooms
+    ADD CONSTRAINT rooms_pkey PRIMARY KEY (id);
+
+
+--
+-- Name: gossamer_entities_due; Type: INDEX; Schema: gossamer; Owner: gossamer
+--
+
+CREATE INDEX gossamer_entities_due ON gossamer.entities USING btree (type, due_ms) WHERE (due_ms IS NOT NULL);
+
+
+--
+-- PostgreSQL database dump complete
+--
+
+

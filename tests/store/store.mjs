@@ -1,0 +1,16 @@
+// The store, with SQLite and with PostgreSQL. README.md describes the cases.
+//
+//   node store.mjs [--tier default|extended|long] [--jobs N] [--repeat N] [FILTER...]
+import './cases/faults.mjs';
+import './cases/retention.mjs';
+import './cases/entities.mjs';
+import './cases/operation.mjs';
+import './cases/revocations.mjs';
+import './cases/start.mjs';
+import './cases/history.mjs';
+import './cases/replacing.mjs';
+import './cases/chat.mjs';
+import './cases/samples.mjs';
+import { runDeclared } from './lib/runner.mjs';
+
+await runDeclared();
