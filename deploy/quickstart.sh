@@ -9,10 +9,12 @@
 #   --build-only   everything but the start
 #   --connection-state-recovery=false
 #                  a client that reconnects gets a new session (default: it continues its old one)
+#
+# The messages are kept in build/chat/chat.db, unless GOSSAMER_STORE or GOSSAMER_STORE_FILE is set. An empty one means no store.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-usage() { sed -n '2,11s/^# \{0,1\}//p' deploy/quickstart.sh; }
+usage() { sed -n '2,13s/^# \{0,1\}//p' deploy/quickstart.sh; }
 say() { echo "quickstart: $*"; }
 die() {
   echo "quickstart: $*" >&2
@@ -93,6 +95,12 @@ else
 fi
 say "it has $nodes nodes behind that port; each also has its own, from $((port + 1)) to $last"
 say "see them with: $program members"
+
+if [[ ! -v GOSSAMER_STORE && ! -v GOSSAMER_STORE_FILE ]]; then
+  (umask 077 && mkdir -p build/chat)
+  export GOSSAMER_STORE=sqlite:$PWD/build/chat/chat.db
+  say "the messages are kept in ${GOSSAMER_STORE#sqlite:}; delete its folder for an empty chat"
+fi
 
 export GOSSAMER_OPS_LISTEN=${GOSSAMER_OPS_LISTEN-127.0.0.1:$(free_ops_port)}
 if [[ -n $GOSSAMER_OPS_LISTEN && ${#pages[@]} -ne 0 ]]; then

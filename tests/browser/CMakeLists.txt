@@ -6,6 +6,7 @@ function(gossamer_browser_test name environment)
 endfunction()
 
 gossamer_browser_test(chat GOSSAMER_BIN=$<TARGET_FILE:gossamer> TIER default)
+gossamer_browser_test(chat_store GOSSAMER_BIN=$<TARGET_FILE:gossamer>)
 gossamer_browser_test(three_nodes GOSSAMER_BIN=$<TARGET_FILE:gossamer>)
 gossamer_browser_test(backend GOSSAMER_BIN=$<TARGET_FILE:gossamer>)
 gossamer_browser_test(admin_ui GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)

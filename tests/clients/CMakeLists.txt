@@ -3,7 +3,8 @@ set(server SERVER_BIN=$<TARGET_FILE:conformance>)
 
 # These try each feature once. The others are in the tier extended.
 set(default_suites engine_io_v4 socket_io_v5 socket_io_v5_of_nodes golden_table clients msgpack compression old_clients recovery
-  proxies relays contract chat client_files express admission admin_ui backend_admission backend_api backend_history backend_hooks
+  proxies relays contract chat chat_store client_files express admission admin_ui
+  backend_admission backend_api backend_history backend_hooks
   backend_issuers backend_module backend_notices backend_presence backend_recovery backend_whispers)
 
 # gossamer_client_test(NAME FILE environment...)
@@ -52,7 +53,7 @@ foreach(name minimal private_messaging trading game_loop custom_actor http_app)
   endif()
 endforeach()
 gossamer_client_test(contract contract TRADING_CONTRACT_BIN=$<TARGET_FILE:trading_contract>)
-foreach(name chat client_files)
+foreach(name chat chat_store client_files)
   gossamer_client_test(${name} ${name} GOSSAMER_BIN=$<TARGET_FILE:gossamer>)
 endforeach()
 gossamer_client_test(bench bench ${server} GOSSAMER_BIN=$<TARGET_FILE:gossamer>)

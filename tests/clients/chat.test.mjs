@@ -1,6 +1,7 @@
 // The chat's protocol (examples/chat/PROTOCOL.md) against the gossamer program: GOSSAMER_BIN, or GOSSAMER_CMD for a command line.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
+import { ask, good } from './lib/chat.mjs';
 import { releases } from './lib/deps.mjs';
 import { freePorts } from './lib/ports.mjs';
 import { event, patience_ms, startGossamer, unique, until, within } from './lib/server.mjs';
@@ -21,13 +22,6 @@ async function connect() {
   await event(socket, 'connect');
   return socket;
 }
-const ask = (socket, ...args) =>
-  within(patience_ms, new Promise((resolve) => { socket.emit(...args, resolve); }), `answer to ${args[0]}`);
-const good = async (...args) => {
-  const answer = await ask(...args);
-  assert.equal(answer.ok, true, JSON.stringify(answer));
-  return answer;
-};
 const bad = async (code, message, ...args) => assert.deepEqual(await ask(...args), { ok: false, error: { code, message } });
 async function person(name = unique('p'), ...rooms) {
   const socket = await connect();

@@ -33,6 +33,7 @@ import os, signal, socket, sys
 signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})  # A handler would miss a signal just before a blocking call.
 with open('steps', 'a') as steps: steps.write('gossamer ' + ' '.join(sys.argv[1:]) + '\\n')
 with open('admin', 'w') as admin: print(os.getenv('GOSSAMER_OPS_LISTEN'), os.getenv('GOSSAMER_ADMIN_UI_PASSWORD'), file=admin)
+with open('store', 'w') as store: store.write(os.getenv('GOSSAMER_STORE', 'unset'))
 with socket.socket() as held:
     held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
     held.bind(('127.0.0.1', int(sys.argv[sys.argv.index('--port') + 1])))
@@ -118,6 +119,31 @@ class Quickstart(Case):
         self.assertNotIn('my-own-password', said)
         self.assertEqual(self.admin_ui(GOSSAMER_ADMIN_UI_PASSWORD_FILE='file')[2], 'None')
         self.assertEqual(self.admin_ui(GOSSAMER_OPS_LISTEN='')[1:], ('', 'None'))
+
+    def store(self, **variables):
+        """Returns the output, and the store that the program gets."""
+        others = {name: value for name, value in os.environ.items() if not name.startswith('GOSSAMER_STORE')}
+        with mock.patch.dict(os.environ, others | variables, clear=True):
+            said = self.until_it_serves('--port', str(free_ports(4)))
+        return said, (self.folder / 'store').read_text(encoding='utf-8')
+
+    def test_keeps_the_chat_in_a_private_folder_of_its_own_tree(self):
+        file = self.folder / 'build/chat/chat.db'
+        said, store = self.store()
+        self.assertEqual(store, f'sqlite:{file}')
+        self.assertIn(f' {file};', said)
+        self.assertEqual(stat.S_IMODE(file.parent.stat().st_mode), 0o700)
+        file.write_text('messages', encoding='utf-8')
+        self.assertEqual((self.store()[1], file.read_text(encoding='utf-8')), (store, 'messages'))
+
+    def test_keeps_the_users_own_store_and_does_not_print_it(self):
+        url = 'postgresql://chat:my-own-password@127.0.0.1/chat'
+        said, store = self.store(GOSSAMER_STORE=url)
+        self.assertEqual(store, url)
+        self.assertNotIn('my-own-password', said)
+        self.assertEqual(self.store(GOSSAMER_STORE='')[1], '')
+        self.assertEqual(self.store(GOSSAMER_STORE_FILE='url')[1], 'unset')
+        self.assertFalse((self.folder / 'build/chat').exists())
 
     def test_starts_as_many_nodes_as_asked(self):
         self.until_it_serves('--port', str(free_ports(2)), '--nodes', '1')

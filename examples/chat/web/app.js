@@ -4,16 +4,18 @@
 const $ = (id) => document.getElementById(id);
 const typingLasts = 3000; // as the server's
 const typingAgain = 1500; // while typing goes on, say so this often
-const historyMax = 500; // messages kept on the page for one room
+const historyMax = 500; // messages kept on the page for one room, unless the user has scrolled back
 const answerWithin = 20_000; // the server itself waits 15 s for a room's history
 
 const socket = io({ autoConnect: false, reconnectionDelay: 500, reconnectionDelayMax: 4000 });
 
 let me = null; // {id, name} once hello was said
 let answerLost = false; // since the last hello; recovery repeats events, but no acks
+let stored = false; // whether the server has a store, which scrolling back, editing and deleting need
+let editing = null; // {item, draft} while the input field holds an earlier message
 let here = null; // the room on screen
 let open = []; // [{room, online}] as the server tells
-const rooms = new Map(); // room -> {people, items, unread, typing: Map(id -> {name, timer}), draft, wasReset, leaving}
+const rooms = new Map(); // room -> {people, items, unread, typing: Map(id -> {name, timer}), draft, wasReset, leaving, earlier, firstId, loading}
 const joins = new Set(); // [{name, heard, wasReset}] that wait for their ack, which events can overtake
 
 // ---- elements ----
@@ -82,26 +84,44 @@ const sentence = (error) => `${error.message[0].toUpperCase()}${error.message.sl
 // ---- rooms and messages ----
 
 function roomOf(name) {
-  if (!rooms.has(name)) rooms.set(name, { people: [], items: [], unread: 0, typing: new Map(), draft: '' });
+  if (!rooms.has(name)) rooms.set(name, { people: [], items: [], unread: 0, typing: new Map(), draft: '', firstId: Infinity });
   return rooms.get(name);
 }
 
+const isOriginal = (item) => item.id && !item.edited && !item.deleted;
+
+/** A changed message comes in the page of its change. It stays hidden until the messages around it are loaded. */
+const visibleItems = (room) => room.items.filter((item) => !(room.earlier && item.id < room.firstId));
+
 /** Puts messages in the order of their ids, ahead of those that are still being sent. */
-function insert({ items }, item) {
+function insert(room, item) {
+  const { items } = room;
   let at = items.findIndex((other) => other.id > item.id);
   if (at < 0) at = item.id ? items.findLastIndex((other) => other.state !== 'pending') + 1 : items.length;
   items.splice(at, 0, item);
-  if (items.length > historyMax) items.shift();
+  if (isOriginal(item)) room.firstId = Math.min(room.firstId, item.id);
+}
+
+/** Returns true if it has dropped the older half. Changed messages stay, because scrolling back would not bring them again. */
+function trim(room) {
+  if (room.items.length <= historyMax) return false;
+  const first = room.items.slice(-historyMax / 2).find((item) => !stored || isOriginal(item));
+  if (!first) return false;
+  const start = room.items.indexOf(first);
+  room.items = room.items.filter((item, i) => i >= start || item.edited || item.deleted);
+  if (stored) Object.assign(room, { earlier: first.position, firstId: first.id });
+  return true;
 }
 
 function append(name, item) {
   const room = roomOf(name);
   insert(room, item);
+  const trimmed = (name !== here || atEnd()) && trim(room);
   if (name === here) {
     const stick = atEnd() || item.from?.id === me.id;
-    if (item === room.items.at(-1) && item.from?.name !== me.name) draw(item, room.items.at(-2), true);
+    if (!trimmed && item === room.items.at(-1) && item.from?.name !== me.name) draw(item, visibleItems(room).at(-2), true);
     else drawItems(item.state ? item : null);
-    if (stick) toEnd();
+    if (stick) toEndSoon();
     else $('newer').hidden = false;
   }
   if (!item.note && (name !== here || document.hidden) && item.from.id !== me.id) {
@@ -111,8 +131,9 @@ function append(name, item) {
 }
 
 /** The id alone does not tell, because a history that was lost begins again at 1. */
-const includes = (items, message) => items.some((item) =>
+const find = (items, message) => items.find((item) =>
   item.id === message.id && item.from.id === message.from.id && item.time === message.time);
+const includes = (items, message) => find(items, message) !== undefined;
 
 /** If this message is the page's own and its ack has not come, removes the item that stands for it. */
 function dropUnconfirmed({ items }, message) {
@@ -120,17 +141,43 @@ function dropUnconfirmed({ items }, message) {
   if (at >= 0) items.splice(at, 1);
 }
 
-/** Takes the server's messages. Older ones stay only if these continue them, so the log has no hole. */
-function merge(room, messages) {
-  const continues = !room.wasReset && messages.length > 0 && includes(room.items, messages[0]);
-  room.wasReset = false;
-  room.items = room.items.filter((item) =>
-    item.state || includes(messages, item) || (continues && (item.note || item.id < messages[0].id)));
-  for (const message of messages) {
-    if (includes(room.items, message)) continue;
+/** Adds a message, or applies its change. */
+function take(room, message) {
+  const known = find(room.items, message);
+  if (!known) {
     dropUnconfirmed(room, message);
     insert(room, message);
+  } else if (!isOriginal(message) && !known.deleted) {
+    Object.assign(known, message);
   }
+}
+
+/** Takes the server's messages. Older ones stay only if these continue them, so the log has no hole. */
+function merge(room, messages, earlier) {
+  const first = messages.find(isOriginal);
+  const continues = !room.wasReset && first && includes(room.items, first);
+  room.wasReset = false;
+  if (!continues) Object.assign(room, { earlier, firstId: Infinity });
+  room.items = room.items.filter((item) => item.state || (continues && (item.note || item.id < first.id || includes(messages, item))));
+  for (const message of messages) take(room, message);
+}
+
+async function loadEarlier(name) {
+  const room = rooms.get(name);
+  if (!room?.earlier || room.loading || !socket.connected) return;
+  const position = room.earlier;
+  room.loading = true;
+  try {
+    const answer = await ask('earlier', name, position);
+    if (room.earlier !== position) return; // The messages were replaced or trimmed meanwhile.
+    room.earlier = answer.earlier;
+    for (const message of answer.history) if (!includes(room.items, message)) insert(room, message);
+  } catch (error) {
+    return toast(sentence(error));
+  } finally {
+    room.loading = false;
+  }
+  if (name === here) redraw();
 }
 
 const joinsOf = (name) => [...joins].filter((one) => one.name === name);
@@ -145,7 +192,7 @@ async function join(name) {
     if (waiting.wasReset) return join(name);
     const room = roomOf(answer.room.room);
     room.people = answer.people;
-    merge(room, [...answer.history, ...waiting.heard]);
+    merge(room, [...answer.history, ...waiting.heard], answer.earlier);
     remember();
     return answer.room.room;
   } finally {
@@ -175,6 +222,7 @@ async function visit(name) {
 }
 
 function show(name) {
+  stopEditing();
   if (here && rooms.has(here)) roomOf(here).draft = $('text').value;
   stopTyping();
   here = name;
@@ -225,6 +273,7 @@ function say() {
   const text = $('text').value.trim();
   if (!text || !here) return;
   if (!socket.connected) return toast('Not connected. Your message stays here.');
+  if (editing) return saveEdit(text);
   const item = { room: here, from: { ...me }, text, time: Date.now(), state: 'pending' };
   $('text').value = '';
   grow();
@@ -233,11 +282,68 @@ function say() {
   send(here, item);
 }
 
+// ---- editing and deleting ----
+
+function changed(message) {
+  for (const one of joinsOf(message.room)) one.heard.push(message);
+  if (!rooms.has(message.room)) return;
+  take(roomOf(message.room), message);
+  if (message.room === here) redraw();
+}
+
+/** Sends `edit` or `delete`, and resolves with whether it has succeeded. */
+async function change(event, item, ...args) {
+  const current = () => find(rooms.get(item.room)?.items ?? [], item) ?? item;
+  const { position } = current();
+  try {
+    const { message } = await ask(event, item.room, position, ...args);
+    if (current().position === position) changed(message); // Otherwise a later change has overtaken the ack.
+    return true;
+  } catch (error) {
+    toast(sentence(error));
+    if (['not_found', 'outcome_unknown'].includes(error.code)) refresh(item.room);
+    return false;
+  }
+}
+
+function startEditing(item) {
+  stopTyping();
+  editing = { item, draft: editing?.draft ?? $('text').value };
+  $('editing').hidden = false;
+  $('text').value = item.text;
+  $('text').focus();
+  grow();
+}
+
+function stopEditing() {
+  if (!editing) return;
+  $('editing').hidden = true;
+  $('text').value = editing.draft;
+  editing = null;
+  grow();
+}
+
+async function saveEdit(text) {
+  const edit = editing;
+  if (edit.saving) return;
+  edit.saving = true;
+  const saved = text === edit.item.text || await change('edit', edit.item, text);
+  edit.saving = false;
+  if (saved && editing === edit) stopEditing();
+}
+
+function remove(item) {
+  if (!socket.connected) return toast('Not connected.');
+  if (!confirm('Delete this message for everybody?')) return;
+  if (editing?.item === item) stopEditing();
+  change('delete', item);
+}
+
 // ---- typing ----
 
 let lastSign = 0;
 function typed() {
-  if (!here || !socket.connected) return;
+  if (!here || editing || !socket.connected) return;
   if (!$('text').value.trim()) return stopTyping();
   if (Date.now() - lastSign < typingAgain) return;
   lastSign = Date.now();
@@ -273,10 +379,21 @@ function drawTyping() {
 // ---- drawing ----
 
 let stuck = true; // the log shows its end, and goes on doing so when it is resized
-const atEnd = () => { const log = $('log'); return log.scrollHeight - log.scrollTop - log.clientHeight < 60; };
+let scrollTimer = 0;
+const atEnd = () => { const log = $('log'); return scrollTimer !== 0 || log.scrollHeight - log.scrollTop - log.clientHeight < 60; };
 function toEnd() { $('log').scrollTop = $('log').scrollHeight; $('newer').hidden = true; stuck = true; }
 
+/** Scrolling forces a layout, so a burst of messages scrolls only once. */
+function toEndSoon() { scrollTimer ||= setTimeout(() => { scrollTimer = 0; toEnd(); }, 16); }
+
 const onlyEmoji = (text) => [...text].length <= 12 && /^(\p{Extended_Pictographic}|\p{Emoji_Component}|\s)+$/u.test(text) && /\p{Extended_Pictographic}/u.test(text);
+
+function actionsOf(item) {
+  const actions = $('actions').content.firstElementChild.cloneNode(true);
+  actions.querySelector('.edit').onclick = () => startEditing(item);
+  actions.querySelector('.delete').onclick = () => remove(item);
+  return actions;
+}
 
 function draw(item, previous, fresh = false) {
   const log = $('log');
@@ -296,7 +413,9 @@ function draw(item, previous, fresh = false) {
     who.append(time);
     line.append(who);
   }
-  const bubble = element('div', 'bubble', item.text);
+  if (item.id) line.dataset.id = item.id;
+  if (item.deleted || item.edited) line.classList.add(item.deleted ? 'deleted' : 'edited');
+  const bubble = element('div', 'bubble', item.deleted ? 'Message deleted' : item.text);
   bubble.title = new Date(item.time).toLocaleString();
   if (item.state === 'failed') {
     bubble.title = 'Not sent. Press to try again.';
@@ -305,13 +424,21 @@ function draw(item, previous, fresh = false) {
     bubble.onkeydown = (event) => { if (event.key === 'Enter') bubble.onclick(); };
   }
   line.append(bubble);
+  if (stored && mine && item.position && !item.deleted) {
+    line.classList.add('changeable');
+    line.append(actionsOf(item));
+  }
   return log.append(line);
 }
 
 function drawItems(fresh = null) {
-  const { items } = roomOf(here);
+  const items = visibleItems(roomOf(here));
   $('log').replaceChildren();
-  if (!items.length) {
+  if (roomOf(here).earlier) {
+    const button = element('button', 'earlier', 'Earlier messages');
+    button.onclick = () => loadEarlier(here);
+    $('log').append(button);
+  } else if (!items.length) {
     const empty = element('div', 'empty');
     const mark = document.querySelector('.rooms-pane .mark').cloneNode(true);
     mark.classList.remove('small');
@@ -324,6 +451,24 @@ function drawItems(fresh = null) {
 function drawLog() {
   drawItems();
   toEnd();
+  loadIfAtTop();
+}
+
+/** Draws the log again, and keeps the message that the user is reading in its place. */
+function redraw() {
+  const log = $('log');
+  const bottom = (line) => line.lastElementChild.getBoundingClientRect().bottom;
+  const anchor = [...log.querySelectorAll('[data-id]')].find((line) => bottom(line) > log.getBoundingClientRect().top);
+  if (!anchor || atEnd()) return drawLog();
+  const before = bottom(anchor);
+  drawItems();
+  const again = log.querySelector(`[data-id="${anchor.dataset.id}"]`);
+  if (again) log.scrollBy(0, bottom(again) - before);
+  loadIfAtTop();
+}
+
+function loadIfAtTop() {
+  if ($('log').scrollTop < 40) loadEarlier(here);
 }
 
 function roomRow(name, online) {
@@ -386,7 +531,8 @@ let returning;
 async function enter(name) {
   const before = recall();
   answerLost = false;
-  const answer = await ask('hello', name);
+  const answer = await ask('hello', name, authorKey);
+  stored = answer.stored === true;
   me = answer.me;
   open = answer.rooms;
   for (const room of rooms.values()) {
@@ -468,6 +614,7 @@ socket.on('message', (message) => {
   theyType(message.room, message.from, false);
   append(message.room, message);
 });
+socket.on('message-changed', changed);
 socket.on('gossamer:reset', ({ room }) => {
   const name = room.slice('said:'.length);
   for (const one of joinsOf(name)) one.wasReset = true;
@@ -498,6 +645,17 @@ socket.on('person-renamed', (name, person) => {
 socket.on('typing', (name, person, on) => { if (rooms.has(name)) theyType(name, person, on); });
 
 // ---- what the tab remembers ----
+
+/** This secret proves which messages were written in this browser. */
+const authorKey = (() => {
+  const fresh = btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(24))));
+  try {
+    if (!localStorage.getItem('chat-key')) localStorage.setItem('chat-key', fresh);
+    return localStorage.getItem('chat-key');
+  } catch {
+    return fresh;
+  }
+})();
 
 function remember() {
   try {
@@ -552,7 +710,8 @@ $('text').onkeydown = (event) => {
 $('text').onblur = stopTyping;
 $('leave').onclick = () => leave(here);
 $('newer').onclick = toEnd;
-$('log').onscroll = () => { stuck = atEnd(); if (stuck) $('newer').hidden = true; };
+$('log').onscroll = () => { stuck = atEnd(); if (stuck) $('newer').hidden = true; loadIfAtTop(); };
+$('cancel-edit').onclick = stopEditing;
 new ResizeObserver(() => { if (stuck) toEnd(); }).observe($('log'));
 
 function grow() {
@@ -570,7 +729,7 @@ $('show-rooms').onclick = () => openPane('rooms-pane');
 $('show-people').onclick = () => openPane('people-pane');
 $('veil').onclick = closePanes;
 for (const button of document.querySelectorAll('[data-close]')) button.onclick = closePanes;
-document.addEventListener('keydown', (event) => { if (event.key === 'Escape') closePanes(); });
+document.addEventListener('keydown', (event) => { if (event.key === 'Escape') { closePanes(); stopEditing(); } });
 document.addEventListener('visibilitychange', () => {
   if (document.hidden || !here || !rooms.has(here)) return;
   roomOf(here).unread = 0;
