@@ -22,5 +22,5 @@ set(boost ${Boost_VERSION_MAJOR}.${Boost_VERSION_MINOR})
 string(JOIN ", " CPACK_DEBIAN_DEV_PACKAGE_DEPENDS
   "libboost${boost}-dev" "libboost-json${boost}-dev" libcaf-dev libfmt-dev libssl-dev zlib1g-dev
   libbrotli-dev libc-ares-dev libhiredis-dev prometheus-cpp-dev pkg-config)
-set(CPACK_DEBIAN_DEV_PACKAGE_RECOMMENDS libcurl4-openssl-dev)  # for gossamer::tokens
+set(CPACK_DEBIAN_DEV_PACKAGE_RECOMMENDS "libcurl4-openssl-dev, libpq-dev, libsqlite3-dev")  # for gossamer::tokens and ::store
 include(CPack)

@@ -1,4 +1,4 @@
-# Three nodes behind nginx, with the chat at http://localhost:3000; see docs/containers.md.
+# Three nodes behind nginx, with PostgreSQL as their store and the chat at http://localhost:3000; see docs/containers.md.
 #
 #   docker compose -f deploy/compose.yaml up --build
 #
@@ -17,7 +17,8 @@ x-node: &node
   restart: unless-stopped
   depends_on:
     secret: {condition: service_completed_successfully}
-  volumes: ["secret:/run/secret:ro", "state:/var/lib/gossamer"]
+    postgres: {condition: service_healthy}
+  volumes: ["secret:/run/secret:ro", "store-secret:/run/store:ro", "state:/var/lib/gossamer"]
   secrets: [admin_ui_password]
   tmpfs: [/tmp]  # for the control socket of `gossamer members`
   ulimits: {nofile: 65536}
@@ -28,6 +29,7 @@ x-options: &options
   GOSSAMER_CLUSTER_SECRET_FILE: /run/secret/cluster
   GOSSAMER_CLUSTER_LEGACY_LINKS: "false"
   GOSSAMER_CLUSTER_EXIT_WHEN_UNWELL: "true"  # Docker restarts a container that exits, but not one that is unhealthy
+  GOSSAMER_STORE_FILE: /run/store/url
   GOSSAMER_TRUSTED_PROXIES: ${NETWORK:-172.29.87}.10
   GOSSAMER_DRAIN_TIME: "5000"
   GOSSAMER_CONNECTION_STATE_RECOVERY: "true"
@@ -35,7 +37,7 @@ x-options: &options
   GOSSAMER_ADMIN_UI_PASSWORD_FILE: ${ADMIN_UI_PASSWORD_FILE:+/run/secrets/admin_ui_password}  # If it is empty, the UI is off.
 
 services:
-  # Generates the cluster's secret once. It lasts as long as the volume.
+  # Generates the cluster's secret and the database's password once. They last as long as their volumes.
   secret:
     <<: *confined
     build:
@@ -46,8 +48,32 @@ services:
     user: "0:65532"
     network_mode: none
     healthcheck: {disable: true}
-    volumes: ["secret:/run/secret"]
-    entrypoint: [sh, -c, "umask 027; test -s /run/secret/cluster || head -c 32 /dev/urandom | base64 > /run/secret/cluster"]
+    volumes: ["secret:/run/secret", "store-secret:/run/store"]
+    entrypoint:
+      - sh
+      - -ec
+      - |
+        umask 027
+        test -s /run/secret/cluster || head -c 32 /dev/urandom | base64 > /run/secret/cluster
+        cd /run/store
+        test -s password || head -c 20 /dev/urandom | base32 > password
+        test -s url || sed 's|.*|postgresql://gossamer:&@postgres/gossamer|' password > url
+
+  postgres:
+    image: postgres:17
+    restart: unless-stopped
+    depends_on:
+      secret: {condition: service_completed_successfully}
+    environment:
+      POSTGRES_USER: gossamer
+      POSTGRES_DB: gossamer
+      POSTGRES_PASSWORD_FILE: /run/store/password
+    volumes: ["store-secret:/run/store:ro", "database:/var/lib/postgresql/data"]
+    healthcheck:
+      # The check uses TCP, because the temporary server of the first start already answers on the Unix socket.
+      test: [CMD, pg_isready, --host=127.0.0.1, --username=gossamer]
+      interval: 2s
+      start_period: 60s
 
   node1:
     <<: *node
@@ -112,4 +138,6 @@ secrets:
 
 volumes:
   secret:
+  store-secret:
+  database:
   state:  # the revoked users of backend mode; the nodes share it

@@ -48,7 +48,7 @@ jobs:
           sed -i 's/^Types: deb$/Types: deb deb-src/' /etc/apt/sources.list.d/debian.sources
           apt-get update
           apt-get upgrade -y
-          apt-get install -y --no-install-recommends openssl python3 redis-server
+          apt-get install -y --no-install-recommends curl openssl postgresql python3 redis-server
 
       - name: Build the packages and the archive
         run: |

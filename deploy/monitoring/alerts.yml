@@ -140,6 +140,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} finds only a replica of Redis"
           description: "Its events miss the Node servers. Point the URL at the primary."
+      - alert: GossamerStoreDown
+        expr: gossamer_store_up == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its store"
+          description: "Calls that need it fail with 503, but the node stays ready. Its log has the cause."
+      - alert: GossamerStoreErrors
+        expr: rate(gossamer_store_errors_total[2m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Queries of {{ $labels.instance }} to its store keep failing"
+          description: "Look for a full disk, a lock or too many connections. The node's log has the cause."
       - alert: GossamerHooksFailing
         expr: >-
           sum without (result) (rate(gossamer_hook_requests_total{result=~"failed|timeout|dropped"}[5m]))

@@ -322,3 +322,25 @@ tests:
             exp_annotations:
               summary: "bad has reached its bound for buffers"
               description: "Whoever held most has lost some. Look for an abusive client; under ordinary load, add nodes."
+  - name: the store
+    interval: 1m
+    input_series:
+      - {series: 'gossamer_store_up{job="gossamer", instance="bad"}', values: 1x12 0x8}
+      - {series: 'gossamer_store_up{job="gossamer", instance="good"}', values: 1x14 0 1x5}
+      - {series: 'gossamer_store_errors_total{job="gossamer", instance="bad"}', values: 0+2x20}
+      - {series: 'gossamer_store_errors_total{job="gossamer", instance="good"}', values: 0x13 50x7}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: GossamerStoreDown
+        exp_alerts:
+          - exp_labels: {severity: critical, job: gossamer, instance: bad}
+            exp_annotations:
+              summary: "bad cannot use its store"
+              description: "Calls that need it fail with 503, but the node stays ready. Its log has the cause."
+      - eval_time: 15m
+        alertname: GossamerStoreErrors
+        exp_alerts:
+          - exp_labels: {severity: warning, job: gossamer, instance: bad}
+            exp_annotations:
+              summary: "Queries of bad to its store keep failing"
+              description: "Look for a full disk, a lock or too many connections. The node's log has the cause."

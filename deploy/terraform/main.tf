@@ -33,11 +33,11 @@ locals {
     "cluster_listen", "cluster_join", "cluster_label", "cluster_name", "cluster_advertise",
     "cluster_secret", "cluster_secret_file", "cluster_control_dir", "cluster_state_dir",
     "app", "hook_timeout", "auth_secret", "auth_secret_file", "hook_secret", "hook_secret_file", "api_key", "api_key_file",
-    "hook_static_headers", "hook_static_headers_file",
+    "hook_static_headers", "hook_static_headers_file", "store", "store_file",
   ]
 
   # An instance makes a credential of each. The setting keeps its name, because any change of the user data replaces the nodes.
-  credential_parameters = merge(local.backend_parameters, local.admin_ui_parameters)
+  credential_parameters = merge(local.backend_parameters, local.admin_ui_parameters, local.store_parameters)
 
   settings = {
     REGION              = local.region
@@ -66,6 +66,7 @@ locals {
     var.environment,
     local.backend_environment,
     local.admin_ui_environment,
+    local.store_environment,
     {
       GOSSAMER_DRAIN_DELAY        = tostring(local.drain_delay * 1000)
       GOSSAMER_DRAIN_TIME         = tostring(var.drain_seconds * 1000)

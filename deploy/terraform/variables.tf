@@ -130,6 +130,17 @@ variable "redis_url_parameter" {
   }
 }
 
+variable "store_url_parameter" {
+  description = "Name of an SSM parameter with the postgresql:// URL of the store. Nodes read it at boot."
+  type        = string
+  default     = null
+
+  validation {
+    condition     = var.store_url_parameter == null || can(regex("^(/[\\w.-]+)+$", var.store_url_parameter))
+    error_message = "store_url_parameter must name an SSM parameter, as /chat/store-url with its first /, not an ARN or the URL."
+  }
+}
+
 variable "admin_ui_password_parameter" {
   description = "Name of an SSM parameter with the password that turns on the Admin UI, on the operators' port. Nodes read it at boot."
   type        = string

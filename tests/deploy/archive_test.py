@@ -21,6 +21,7 @@ import unittest
 
 from admin_ui import assert_serves_admin_ui
 from http_client import ask, get
+from stored import WITH_HISTORY, publish_and_count, start_postgres
 
 HERE = pathlib.Path(__file__).resolve().parent
 DEPLOY = HERE.parents[1] / 'deploy'
@@ -183,6 +184,13 @@ class InRoot(Root):
                     self.assertIn('certificate', attempt(*self.inside('SSL_CERT_DIR=/tmp', *emit)).stderr)
             self.assertIn('certificate', attempt(*self.inside(*emit)).stderr)
 
+    def test_keeps_a_history_in_either_store(self):
+        for url in (f'sqlite:{HOME}/store.db', start_postgres(self)):
+            variables = [f'{name}={value}' for name, value in (WITH_HISTORY | {'GOSSAMER_STORE': url}).items()]
+            for count in (1, 2):
+                with self.running(self.inside(*variables, PROGRAM)):
+                    self.assertEqual(publish_and_count(), count, url)
+
     def test_passes_no_library_path_to_a_seed_command(self):
         command, seen = self.root / 'seeds', self.root / 'tmp/seen'
         command.write_text('#!/bin/sh\nbusybox env > /tmp/partial && busybox mv /tmp/partial /tmp/seen\n')
@@ -206,7 +214,7 @@ def assert_has_licences(case, top, *further):
     licenses = top / 'licenses'
     rows = [line.split() for line in (licenses / 'INDEX').read_text().splitlines()]
     case.assertEqual({row[0] for row in rows}, {'headers', *(one.name for one in (top / 'lib').iterdir())})
-    for name in ('cereal', 'cli11', 'msgpack', 'boost', 'toml', 'fmt', 'actor-framework', 'openssl'):
+    for name in ('cereal', 'cli11', 'msgpack', 'boost', 'toml', 'fmt', 'actor-framework', 'openssl', 'postgresql', 'sqlite'):
         case.assertIn(name, ' '.join(row[2] for row in rows))
     for file in ('../LICENSE', *further, *(row[1] for row in rows)):
         text = (licenses / file).read_text(errors='replace')

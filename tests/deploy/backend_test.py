@@ -17,12 +17,14 @@ import unittest
 from unittest import mock
 
 from admin_ui import assert_serves_admin_ui
+from http_client import get
+from stored import start_postgres
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 CHART, MODULE = ROOT / 'deploy/helm/gossamer', ROOT / 'deploy/terraform'
 sys.path += [str(HERE.parent / 'program'), str(HERE.parent / 'runner'), str(MODULE / 'instance')]
-from commands import attempt, output_of, sh  # noqa: E402
+from commands import attempt, output_of, sh, until  # noqa: E402
 from program import Case, Running, environment, path, use_own_network  # noqa: E402
 
 API_KEYS = [secrets.token_hex(16), secrets.token_hex(16)]
@@ -71,7 +73,7 @@ class Deployed(Case):
         self.file('index.html', '<title>Socket.IO Admin UI</title><script src="index.html"></script>')
         return str(self.folder)
 
-    def assert_serves_the_backend(self, variables, admin_password=None):
+    def assert_serves_the_backend(self, variables, admin_password=None, has_store=False):
         with Running('--listen=127.0.0.1:0', '--ops-listen=127.0.0.1:9464', '--cluster-listen=127.0.0.1:0', '--cluster-join=',
                      '--lanes=1', '--drain-delay=0', '--drain-time=0', f'--cluster-control-dir={self.folder}',
                      f'--cluster-state-dir={self.folder}', '--client-dir=', **variables) as node:
@@ -79,6 +81,8 @@ class Deployed(Case):
                         for key in (*API_KEYS, SECRETS['auth'])]
             self.assertEqual(statuses, [200, 200, 401])
             self.assertEqual(node.ask('/')[0].status, 404)
+            if has_store:
+                until(lambda: '\ngossamer_store_up 1' in get('127.0.0.1', 9464, '/metrics')[1], lambda: ''.join(node.lines))
             if admin_password:
                 assert_serves_admin_ui(self, '127.0.0.1:9464', admin_password)
             self.assertEqual(node.stop(), 0)
@@ -114,6 +118,19 @@ class Chart(Deployed):
         file = self.file('gossamer.toml', config.replace(mount['mountPath'], str(self.folder)))
         self.assert_serves_the_backend({'GOSSAMER_CONFIG': str(file), 'GOSSAMER_CLUSTER_SECRET': secrets.token_hex()})
 
+    def test_the_stores_url_comes_from_a_secret(self):
+        values = example('containers.md', 'yaml', 'The store')
+        output_of(self.run_helm('lint', '--strict', values=values))
+        pod, config = self.render('--set', ANONYMOUS, values=values)
+        (volume,) = [one for one in pod['volumes'] if one.get('secret', {}).get('secretName') == 'chat-store']
+        (mount,) = [one for one in pod['containers'][0]['volumeMounts'] if one['name'] == volume['name']]
+        (item,) = volume['secret']['items']
+        self.assertEqual((item['key'], volume['secret']['defaultMode']), ('url', 0o440))
+        self.file(item['path'], start_postgres(self) + '\n')
+        file = self.file('gossamer.toml', config.replace(mount['mountPath'], str(self.folder)))
+        self.assert_serves_the_backend({'GOSSAMER_CONFIG': file, 'GOSSAMER_CLUSTER_SECRET': secrets.token_hex(),
+                                        'GOSSAMER_API_KEY_FILE': self.file('api', SECRETS['api'])}, has_store=True)
+
     def secret_config(self, options):
         """Returns the configuration in the Secret that the pods mount. No other object may show a secret."""
         values = json.dumps({'config': {'app': 'backend', 'auth_anonymous': True, **options}})
@@ -144,9 +161,9 @@ class Chart(Deployed):
                 self.assertIn(f'{option} = "{url}"', self.secret_config(plain | {option: url}))
 
     def test_the_chat_is_the_default_also_with_values_of_an_older_chart(self):
-        for values in ('', 'backendSecret: null'):
+        for values in ('', 'backendSecret: null', 'storeSecret: null'):
             pod, config = self.render(values=values)
-            self.assertNotIn('backend', json.dumps(pod) + config)
+            self.assertNotRegex(json.dumps(pod) + config, 'backend|store')
             self.assertIn('web_dir', config)
             self.assertEqual(pod['terminationGracePeriodSeconds'], 165)
 
@@ -195,6 +212,10 @@ class Chart(Deployed):
         auth = 'backendSecret.existingSecret=mine,backendSecret.keys.authSecret=auth'
         audience = 'config.app=backend,config.auth_audience=shop'
         for setting, words in (
+                ('config.store=postgresql://db', 'config/store'),
+                ('env[0].name=GOSSAMER_STORE,env[0].value=postgresql://me:word@db', 'would show the credentials'),
+                ('storeSecret.existingSecret=mine,config.store_file=/a', 'store_file must not be set'),
+                ('storeSecret.existingSecret=mine,env[0].name=GOSSAMER_STORE_FILE', 'storeSecret supplies'),
                 ('config.app=shop', 'config/app'), ('config.app=backend', 'nobody would be admitted'),
                 (auth, 'set config.app to backend'), ('config.join_rooms={lobby}', 'set config.app to backend'),
                 *((f'{ANONYMOUS},config.{name}=x', f'config/{name}') for name in SECRET_OPTIONS),
@@ -223,7 +244,7 @@ class Module(Deployed):
         home, tree = tools('terraform'), self.folder / 'module'
         shutil.copytree(MODULE, tree, ignore=shutil.ignore_patterns('.terraform*', '*.tfstate*', '*.tfvars*', '*.tftest.hcl'))
         given = example('aws.md', 'hcl').replace('backend = {', 'backend = {\nhook_static_headers_parameter = "/shop/headers"')
-        given += example('aws.md', 'hcl', 'The Admin UI')
+        given += example('aws.md', 'hcl', 'The Admin UI') + example('aws.md', 'hcl', 'The store')
         (tree / 'tests/manual.tftest.hcl').write_text(MOCKED_PLAN % given)
         where = {'cwd': tree, 'env': {'HOME': str(self.folder), 'CHECKPOINT_DISABLE': '1', 'GOGC': '400'}, 'timeout': 900}
         sh(home / 'bin/terraform', 'init', f'-plugin-dir={home}/plugins', **where)
@@ -242,7 +263,7 @@ class Module(Deployed):
         cloud.instances['127.0.0.1'] = fake.Instance('i-1', '127.0.0.1')
         cloud.parameters = {'/shop/auth-secret': SECRETS['auth'], '/shop/hook-secret': SECRETS['hook'],
                             '/shop/api-key': SECRETS['api'], '/shop/headers': SECRETS['headers'],
-                            '/chat/admin-password': SECRETS['admin'] + '\n',
+                            '/chat/admin-password': SECRETS['admin'] + '\n', '/chat/store-url': start_postgres(self),
                             told['settings']['SECRET_PARAMETER']: secrets.token_hex()}
         settings, units, credentials = (self.folder / name for name in ('settings.json', 'units', 'credentials'))
         settings.write_text(json.dumps(told['settings']))
@@ -271,7 +292,7 @@ class Module(Deployed):
         shown = sh(path(), '--print-config', env=environment(**variables))
         for name in SECRET_OPTIONS:
             self.assertIn(f'\n{name}_file = "{credentials / name}"', shown)
-        self.assert_serves_the_backend(variables, SECRETS['admin'])
+        self.assert_serves_the_backend(variables, SECRETS['admin'], has_store=True)
 
 
 if __name__ == '__main__':

@@ -17,10 +17,11 @@ from admin_ui import assert_serves_admin_ui
 from containers import (DEPLOY, REPOSITORY, Buildah, Case, Container, Image, Process, add_address, attempt, chat, install,
                         kubernetes_tools, leave_the_network, sh)
 from http_client import get
+from stored import WITH_HISTORY, publish_and_count, start_postgres
 
-from revoked import BACKEND, revoke, revoked_users  # isort: skip; containers.py makes it known
+from revoked import revoke, revoked_users  # isort: skip; containers.py makes it known
 
-ADDED_BYTES_MAX = 40_000_000
+ADDED_BYTES_MAX = 45_000_000
 image: Image
 tools: Path
 
@@ -52,7 +53,7 @@ def with_dependencies(packages, names):
 
 
 class Contents(Case):
-    def test_adds_at_most_40_mb_to_a_slim_base(self):
+    def test_adds_at_most_45_mb_to_a_slim_base(self):
         # The base of this test has more than a slim one: systemd and ca-certificates, with libraries that the image needs too.
         before, after = installed(image.base), installed(image.root)
         slim = with_dependencies(before, ["apt", *(name for name in before if before[name].get("Priority") == "required")])
@@ -127,6 +128,14 @@ class OneContainer(Case):
         self.assertEqual([get("127.0.0.1", 3000, path)[0] for path in ("/", "/socket.io/socket.io.min.js")], [404, 200])
         self.assertIn("BEGIN CERTIFICATE", node.execute("head", "-1", "/etc/ssl/certs/ca-certificates.crt").stdout)
 
+    def test_keeps_an_sqlite_store_in_its_volume(self):
+        mounts = {"/var/lib/gossamer": (self.folder(0o777), True)}
+        for count in (1, 2):
+            node = self.serving("--store", "sqlite:/var/lib/gossamer/store.db", environment=WITH_HISTORY, mounts=mounts)
+            self.assertEqual(publish_and_count(), count)
+            node.terminate()
+            self.assertEqual(node.exit_code(), 0, node.log())
+
     def test_a_second_sigterm_ends_process_1_during_its_drain(self):
         node = self.serving("--drain-delay", "600000")
         node.terminate()
@@ -177,10 +186,21 @@ class Compose(Case):
 
     def container(self, service, hosts="", files=None):
         self.assertTrue(service["read_only"])
+        hosts += "127.0.0.1 postgres\n"
         mounts = {path: (self.folder(0o1777), True) for path in service.get("tmpfs", [])}
         mounts.update({one["target"]: (self.volume(one), not one.get("read_only")) for one in service["volumes"]})
         return self.start(Container, image, service.get("command") or [], service.get("environment"),
                           {"/etc/hosts": hosts, **(files or {})}, mounts, service.get("user"), service.get("entrypoint"))
+
+    def postgres(self, service):
+        """The host's PostgreSQL stands in for the image's. Returns the password."""
+        given = service["environment"]
+        self.assertEqual((given["POSTGRES_USER"], given["POSTGRES_DB"]), ("gossamer", "gossamer"))
+        file = Path(given["POSTGRES_PASSWORD_FILE"])
+        (mount,) = [one for one in service["volumes"] if one["target"] == str(file.parent)]
+        password = (self.volume(mount) / file.name).read_text().strip()
+        start_postgres(self, "5432", password)
+        return password
 
     def nginx(self, service):
         """The host's nginx stands in for the image's."""
@@ -201,6 +221,7 @@ class Compose(Case):
         config = self.config(ADMIN_UI_PASSWORD_FILE=str(file))
         self.assertNotIn("correct horse", json.dumps(config))
         self.assertEqual(self.container(config["services"]["secret"]).exit_code(), 0)
+        self.postgres(config["services"]["postgres"])
         service = config["services"]["node1"]
         address = service["environment"]["GOSSAMER_HOST"]
         add_address(address)
@@ -209,17 +230,20 @@ class Compose(Case):
         self.container(service, files=files).wait_for("it is ready", lambda: get(address, 9464, "/readyz")[0] == 200)
         assert_serves_admin_ui(self, f"{address}:9464", "correct horse")
 
-    def test_a_new_container_knows_the_revoked_users(self):
+    def test_a_new_container_knows_the_revoked_users_and_the_history(self):
         services = self.config()["services"]
         self.assertEqual(self.container(services["secret"]).exit_code(), 0)
+        password = self.postgres(services["postgres"])
         for count, service in enumerate((services["node1"], services["node2"])):
             address = service["environment"]["GOSSAMER_HOST"]
             add_address(address)
-            service["environment"] |= {**BACKEND, "GOSSAMER_CLUSTER_JOIN": ""}
+            service["environment"] |= {**WITH_HISTORY, "GOSSAMER_CLUSTER_JOIN": ""}
             node = self.container(service)
             node.wait_for("it is ready", lambda address=address: get(address, 9464, "/readyz")[0] == 200)
             self.assertEqual(revoked_users(f"{address}:9464"), count)
             revoke(f"{address}:3000")
+            self.assertEqual(publish_and_count(f"{address}:3000"), count + 1)
+            self.assertNotIn(password, node.log() + node.execute("gossamer", "--print-config").stdout)
             node.terminate()
             self.assertEqual(node.exit_code(), 0, node.log())
 
@@ -230,8 +254,9 @@ class Compose(Case):
         for _ in range(2):
             maker = self.container(services["secret"])
             self.assertEqual(maker.exit_code(), 0, maker.log())
-            secrets.add((self.volumes / "secret/cluster").read_text())
+            secrets.add(tuple((self.volumes / name).read_text() for name in ("secret/cluster", "store-secret/url")))
         self.assertEqual(len(secrets), 1)
+        self.postgres(services["postgres"])
 
         names = ["node1", "node2", "node3"]
         at = {name: services[name]["networks"]["default"]["ipv4_address"] for name in [*names, "nginx"]}

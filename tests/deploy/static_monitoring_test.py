@@ -47,6 +47,8 @@ class Queries(Case):
                 Running(*common, '--cluster-listen=127.0.0.1:7947', '--cluster-join=127.0.0.1:7946', '--ops-listen='):
             wait_until(lambda: 'gossamer_link_open' in scrape())
             exported = scrape()
+        with Running(*common, '--cluster-listen=127.0.0.1:7946', f'--store=sqlite:{self.folder}/store.db'):
+            exported = scrape() | exported
         queries = [(query, '') for query in alerts().values()]
         queries += [(target['expr'], target['legendFormat']) for target in dashboard_targets()]
         self.assertGreater(len(queries), 20)

@@ -75,7 +75,8 @@ BAD = [
     {"name": "a", "config": "\ufeff'port' = 1", "command": ["/usr/bin/env", "gossamer", "--lanes", "2", "--port", "1"]},
     {"name": "sg", "config": "lanes = 2\r\ncluster_legacy_links = true"},
     {"config": 'web_dir = "/srv"'},
-    {"admin_ui_password_parameter": "correct-horse"},
+    {"admin_ui_password_parameter": "correct-horse", "store_url_parameter": "postgresql://me:word@db/chat"},
+    {"config": 'store = "postgresql://me:word@db/chat"', "environment": {"GOSSAMER_STORE_FILE": "/etc/url"}},
     {"backend": {"api_key_parameter": "arn:aws:ssm:us-east-1:123456789012:parameter/key"}, "config": 'app = "backend"'},
 ]
 
@@ -447,10 +448,15 @@ class Nlb(Example, unittest.TestCase):
         ssm = aws("ssm", cls.region)
         ssm.put_parameter(Name=cls.admin_parameter, Value=cls.admin_password, Type="SecureString")
         cls.more_parameters = [ssm.get_parameter(Name=cls.admin_parameter)["Parameter"]["ARN"]]
-        return {}
+        return {"postgres": True}
 
     @classmethod
     def before_destroy(cls):
+        cls.store = aws("ssm", cls.region).get_parameter(Name=f"/gossamer/{cls.name}/store-url", WithDecryption=True)["Parameter"]
+        cls.more_parameters.append(cls.store["ARN"])
+        [cls.database] = aws("rds", cls.region).describe_db_instances()["DBInstances"]
+        groups = [group["VpcSecurityGroupId"] for group in cls.database["VpcSecurityGroups"]]
+        [cls.database_group] = aws("ec2", cls.region).describe_security_groups(GroupIds=groups)["SecurityGroups"]
         # Only a plan, because moto cannot start an instance refresh.
         output = terraform(cls.folder, "plan", "-json", "-refresh=false", "-var=package=../../tests/stub_amd64.deb")
         changes = [event["change"] for event in events(output, "planned_change")]
@@ -461,9 +467,22 @@ class Nlb(Example, unittest.TestCase):
         self.assertEqual({port: listener["Protocol"] for port, listener in self.listeners.items()}, {80: "TCP"})
 
     def test_the_admin_uis_password_is_only_in_ssm(self):
-        self.assert_told("BACKEND_PARAMETERS", f'{{"admin_ui_password":"{self.admin_parameter}"}}')
+        self.assert_told("BACKEND_PARAMETERS", f'{{"admin_ui_password":"{self.admin_parameter}","store":"{self.store["Name"]}"}}')
         self.assertFalse(self.admin_password in self.state, "the password is in the state")
         self.assertFalse(self.admin_password in self.user_data, "the password is in the user data")
+
+    def test_the_stores_url_is_only_in_ssm(self):
+        url = re.fullmatch(r"postgresql://(\w+):([0-9a-f]{32})@(.*):5432/(\w+)\?sslmode=require", self.store["Value"])
+        self.assertEqual(url.group(1, 3, 4),
+                         (self.database["MasterUsername"], self.database["Endpoint"]["Address"], self.database["DBName"]))
+        self.assertEqual(self.store["Type"], "SecureString")
+        self.assertFalse(url[2] in self.state + self.user_data, "the password is in the state or the user data")
+
+    def test_only_the_nodes_reach_the_database(self):
+        [rule] = self.database_group["IpPermissions"]
+        self.assertEqual((rule["FromPort"], rule["IpRanges"], [pair["GroupId"] for pair in rule["UserIdGroupPairs"]]),
+                         (5432, [], self.template["NetworkInterfaces"][0]["Groups"]))
+        self.assertEqual((self.database["PubliclyAccessible"], self.database["StorageEncrypted"]), (False, True))
 
     def test_preserved_addresses_do_not_cross_zones(self):
         self.assertEqual(self.target_attributes["preserve_client_ip.enabled"], "true")
@@ -504,8 +523,8 @@ class Alb(Example, unittest.TestCase):
         self.assertEqual(self.listeners[443]["Certificates"][0]["CertificateArn"], self.certificate)
         self.assertEqual(self.listeners[80]["DefaultActions"][0]["RedirectConfig"]["Protocol"], "HTTPS")
 
-    def test_the_admin_ui_is_off(self):
-        self.assertNotRegex(self.user_data, "(?i)admin_ui")
+    def test_the_admin_ui_and_the_store_are_off(self):
+        self.assertNotRegex(self.user_data, "(?i)admin_ui|gossamer_store")
 
     def test_only_the_balancers_subnets_are_trusted(self):
         self.assert_told("GOSSAMER_TRUSTED_PROXIES", "10.0.0.0/24,10.0.1.0/24,10.0.2.0/24")

@@ -19,9 +19,10 @@ import time
 import unittest
 
 TREE = pathlib.Path(__file__).resolve().parents[2]
-sys.path.append(str(TREE / 'tests/runner'))
+sys.path += [str(TREE / 'tests/runner'), str(TREE / 'tests/deploy')]
 from commands import PATIENCE_S, sh, until  # noqa: E402
 from revoked import API_KEY, BACKEND, revoke, revoked_users  # noqa: E402
+from stored import WITH_HISTORY, publish_and_count, start_postgres  # noqa: E402
 
 SERVICE, SOCKET = 'gossamer@3000.service', 'gossamer@3000.socket'
 SETTINGS = '/etc/gossamer/3000.env'
@@ -205,6 +206,23 @@ class Units(unittest.TestCase):
         self.host.start()
         self.assertEqual(revoked_users(run=self.host.in_network), 1)
 
+    def assert_keeps_the_history(self, more_settings=''):
+        self.host.write(SETTINGS, ''.join(f'{name}={value}\n' for name, value in WITH_HISTORY.items()) + more_settings)
+        for count in (1, 2):
+            self.host.start()
+            self.assertEqual(publish_and_count(run=self.host.in_network), count)
+            self.host.run('systemctl', 'stop', SOCKET, SERVICE)
+            self.assert_stopped_cleanly(self.host)
+
+    def test_keep_a_history_in_sqlite(self):
+        self.assert_keeps_the_history('GOSSAMER_STORE=sqlite:/var/lib/gossamer-3000/store.db\n')
+
+    def test_keep_a_history_in_postgresql(self):
+        url = start_postgres(self, within=('nsenter', '--target', self.host.pid, '--net'))
+        self.host.write('/etc/gossamer.store', url + '\n', 0o600)
+        self.host.write(DROP_IN, documented('LoadCredential=store'))
+        self.assert_keeps_the_history()
+
     def test_stop_for_good_only_with_the_socket(self):
         self.host.start()
         self.host.run('systemctl', 'stop', SERVICE)
@@ -281,7 +299,7 @@ class Units(unittest.TestCase):
         for host, text in zip(hosts, (settings, swapped)):
             host.write(SETTINGS, text)
             host.write('/etc/gossamer.secret', secret, 0o600)
-            host.write(DROP_IN, documented('LoadCredential'))
+            host.write(DROP_IN, documented('LoadCredential=secret'))
             host.start()
         return int(re.search(r'--nodes=(\d+)', settings)[1])
 

@@ -12,7 +12,7 @@ imagePullSecrets: []
 replicaCount: 3
 
 # Options of the program, by their names in docs/reference/options.md. A change replaces the pods.
-# Addresses, the drain, and the secrets of the cluster and the backend belong to the chart and are refused here.
+# Addresses, the drain, and the secrets of the cluster, the store and the backend belong to the chart and are refused here.
 # With admin_ui_password, or with credentials in a URL, the options are stored in a Secret instead of a ConfigMap.
 # `app: backend` replaces the chat, and drops this web_dir, which has the chat's page.
 config:
@@ -32,6 +32,12 @@ envFrom: []
 clusterSecret:
   existingSecret: ""
   key: secret
+
+# The store (docs/store.md): a Secret of yours, and its key with a URL such as postgresql://user:password@host/database.
+# Without existingSecret, there is no store. Nodes read the URL only when they start.
+storeSecret:
+  existingSecret: ""
+  key: url
 
 # The secrets of `app: backend`: a Secret of yours, and which of its keys holds each. Empty: the nodes do not get that one.
 # A key may hold several secrets, one on each line. Nodes read them only when they start.

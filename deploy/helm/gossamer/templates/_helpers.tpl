@@ -76,6 +76,22 @@ emptyDir: {}
 {{- end -}}
 {{- end }}
 
+{{/* The name of the Secret with the store's URL, or empty. After --reuse-values, storeSecret may be absent. */}}
+{{- define "gossamer.storeSecret" -}}
+{{- $secret := dig "existingSecret" "" (.Values.storeSecret | default dict) -}}
+{{- if and $secret (get (.Values.config | default dict) "store_file") -}}
+{{- fail "config.store_file must not be set, because storeSecret supplies that file" -}}
+{{- end -}}
+{{- range .Values.env -}}
+{{- if and $secret (has .name (list "GOSSAMER_STORE" "GOSSAMER_STORE_FILE")) -}}
+{{- fail (printf "env must not set %s, because storeSecret supplies the store" .name) -}}
+{{- else if and (eq .name "GOSSAMER_STORE") (regexMatch "[@?]" (toString .value)) -}}
+{{- fail "env would show the credentials of GOSSAMER_STORE in the Deployment: use storeSecret or valueFrom" -}}
+{{- end -}}
+{{- end -}}
+{{- $secret -}}
+{{- end }}
+
 {{/* A release may still be scaled to zero. */}}
 {{- define "gossamer.checkMembersMin" -}}
 {{- $wanted := get (.Values.config | default dict) "cluster_members_min" | int -}}
@@ -108,6 +124,9 @@ emptyDir: {}
 {{- end }}
 {{- range $option, $_ := include "gossamer.backendKeys" . | fromYaml }}
 {{- $_ := set $options (print $option "_file") (print "/run/backend/" $option) }}
+{{- end }}
+{{- if include "gossamer.storeSecret" . }}
+{{- $_ := set $options "store_file" "/run/store/url" }}
 {{- end }}
 {{- range $option, $value := $options }}
 {{ $option }} = {{ toJson $value }}

@@ -2,6 +2,7 @@
 {{- include "gossamer.checkMembersMin" . }}
 {{- $name := include "gossamer.name" . }}
 {{- $backendKeys := include "gossamer.backendKeys" . | fromYaml }}
+{{- $storeSecret := include "gossamer.storeSecret" . }}
 {{- $grace := include "gossamer.graceSeconds" . | int }}
 {{- $kept := include "gossamer.keptReplicas" . }}
 {{- $peers := printf "%s-peers.%s.svc.%s" $name .Release.Namespace .Values.clusterDomain }}
@@ -122,6 +123,9 @@ spec:
           volumeMounts:
             - {name: config, mountPath: /etc/gossamer, readOnly: true}
             - {name: secret, mountPath: /run/secret, readOnly: true}
+            {{- if $storeSecret }}
+            - {name: store-secret, mountPath: /run/store, readOnly: true}
+            {{- end }}
             {{- if $backendKeys }}
             - {name: backend-secret, mountPath: /run/backend, readOnly: true}
             {{- end }}
@@ -145,6 +149,14 @@ spec:
             defaultMode: 288  # 0440
             items:
               - {key: {{ .Values.clusterSecret.key | quote }}, path: cluster}
+        {{- with $storeSecret }}
+        - name: store-secret
+          secret:
+            secretName: {{ quote . }}
+            defaultMode: 288
+            items:
+              - {key: {{ $.Values.storeSecret.key | default "url" | quote }}, path: url}
+        {{- end }}
         {{- with $backendKeys }}
         - name: backend-secret
           secret:

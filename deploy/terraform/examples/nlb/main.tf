@@ -17,6 +17,8 @@ module "gossamer" {
   package    = var.package
   serve_chat = true
 
+  store_url_parameter = one(aws_ssm_parameter.store_url[*].name)
+
   vpc_id              = module.vpc.id
   node_subnet_ids     = module.vpc.node_subnet_ids
   balancer_subnet_ids = module.vpc.balancer_subnet_ids

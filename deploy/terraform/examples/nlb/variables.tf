@@ -38,3 +38,9 @@ variable "client_cidrs" {
   type        = list(string)
   default     = ["0.0.0.0/0"]
 }
+
+variable "postgres" {
+  description = "Whether to add PostgreSQL on RDS as the store, which keeps the chat's messages. Turning it off deletes them."
+  type        = bool
+  default     = false
+}
