@@ -2,75 +2,16 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { describe } from 'node:test';
-import { isDeepStrictEqual } from 'node:util';
 import { connect } from '../../../deploy/client/gossamer.mjs';
 import { releases } from '../lib/deps.mjs';
-import { never_ms, patience_ms, until, within } from '../lib/server.mjs';
-import { api, argumentsOf, heard, now, roomsOf, scene, sign } from './lib.mjs';
+import { until } from '../lib/server.mjs';
+import { api, argumentsOf, gate, heard, roomsOf, scene, sign } from './lib.mjs';
+import {
+  answerOf, badGateway, becomes, codeOf, codes, expired, expiring, failing, hanging, inTurn, isRenewed, ok, open, publish,
+  quickly, reasons, recovery, renewed, token,
+} from './module_lib.mjs';
 
 const slowness = Number(process.env.TEST_SLOWNESS ?? 1);
-const quickly = { reconnection: true, reconnectionDelay: 20, reconnectionDelayMax: 80 };
-const recovery = { connection_state_recovery: true };
-const ok = { ok: true };
-
-const token = (claims) => sign({ sub: 'ada', join: ['doc:*'], ...claims });
-/** This token is so near the end of a long life that its notice comes at once. */
-const expiring = () => token({ iat: now() - 3600, exp: now() + 30 });
-const expired = () => token({ exp: now() - 1 });
-const renewed = () => token({ data: { renewed: true } });
-const failing = () => { throw new Error('502'); };
-const hanging = () => new Promise(() => {});
-const badGateway = (response) => void response.writeHead(502).end('<h1>Bad Gateway</h1>');
-
-/** Returns a function that takes the next step at each call, and repeats the last one. */
-function inTurn(...steps) {
-  const next = (...args) => steps[Math.min(next.calls.push({ args, time: performance.now() }), steps.length) - 1](...args);
-  return Object.assign(next, { calls: [] });
-}
-
-/** Returns a promise that its `open` resolves. */
-function gate() {
-  let open;
-  return Object.assign(new Promise((resolve) => { open = resolve; }), { open });
-}
-
-async function becomes(read, expected) {
-  let found;
-  await until(async () => isDeepStrictEqual(found = await read(), expected),
-    () => `${JSON.stringify(expected)} in place of ${JSON.stringify(found)}`);
-}
-
-const answerOf = (promise) => within(patience_ms, promise, 'an answer');
-const codeOf = async (promise) => (await answerOf(promise)).error?.code;
-const codes = (failures) => failures.map(({ code }) => code);
-const reasons = (events) => events.map(({ reason }) => reason);
-const isRenewed = async (node) => (await api(node, 'sockets', { all: true })).sockets[0]?.data.renewed;
-
-/** Publishes each value as a `message`, and returns the positions. */
-async function publish(node, room, ...values) {
-  const commands = values.map((value) => ({ op: 'publish', room, event: 'message', args: [value] }));
-  return (await api(node, 'batch', { commands })).positions;
-}
-
-/** Starts a client. `told` records its events, and `sent` what it emits. */
-function open(stage, node, options = {}, socketOptions = {}) {
-  const socket = stage.open(node, undefined, { ...quickly, ...socketOptions });
-  const client = connect(socket, { fetchToken: () => token(), tokenTimeout: never_ms, ...options });
-  const told = { state: [], load: [], left: [], reset: [], whisper: [], presence: [], warning: [], stopped: [] };
-  for (const [name, values] of Object.entries(told)) client.on(name, (value) => values.push(value));
-  const sent = [];
-  socket.onAnyOutgoing((...args) => sent.push(args.join(' ')));
-  const online = () => becomes(() => client.state, 'online');
-  /** Breaks the transport, calls `meanwhile` before the next one opens, and waits for the new connection. */
-  async function interrupt(meanwhile = () => {}) {
-    const closed = new Promise((resolve) => { socket.once('disconnect', resolve); });
-    socket.io.engine.close();
-    await within(patience_ms, closed, 'the disconnect');
-    await meanwhile();
-    await online();
-  }
-  return { socket, client, told, sent, online, interrupt };
-}
 
 describe('tokens', () => {
   scene('a failing token route is tried again after pauses that grow up to a bound', async (stage) => {
