@@ -1,5 +1,7 @@
 // The client module for gossamer's backend mode. It keeps a socket of socket.io-client 4.8 supplied with tokens and in its rooms.
 // gossamer.d.mts describes the interface, and docs/client.md in gossamer's repository is the guide.
+//
+// This is one file of ES2020 without imports, so that a page can use it as it is, also in Safari 14.
 
 /** @import { Socket } from 'socket.io-client' */
 /** @import { Answer, Client, Events, Failure, Joined, Options, Presence, PresentUser, Start, State } from './gossamer.d.mts' */
@@ -54,26 +56,6 @@ function expiryOf(token) {
 
 /** @implements {Client} */
 class SocketClient {
-  #socket;
-  #options;
-  /** @type {State} */
-  #state = 'connecting';
-  /** All retries belong to one transport, and this controller ends them when that closes. */
-  #transport = new AbortController();
-  #expiredCount = 0;
-  /** @type {Events['load']['reason'] | undefined} */
-  #dueLoad = 'start';
-  /** @type {Map<string, Wish>} */
-  #wishes = new Map();
-  /** @type {Map<string, Presence>} */
-  #lists = new Map();
-  /** @type {Map<string, string>} */
-  #positions = new Map();
-  /** A start in `auth.history` has spoilt this admission, so the next attempt has none. */
-  #omitsStarts = false;
-  /** @type {Set<{name: keyof Events, listener: (value: any) => void}>} */
-  #listeners = new Set();
-
   /**
    * @param {Socket} socket
    * @param {Options} options
@@ -81,151 +63,170 @@ class SocketClient {
   constructor(socket, options) {
     const { auth } = socket;
     if (socket.connected || typeof auth === 'function') throw new TypeError('the socket must be new, without an auth function');
-    this.#socket = socket;
-    this.#options = options;
-    socket.auth = (send) => this.#authenticate((token) => send({ ...this.#withStarts(auth), ...(token && { token }) }));
-    socket.io.on('close', () => this.#transport.abort());
-    socket.io.on('reconnect_failed', () => this.#stop(failure('unreachable', 'the reconnection attempts are used up')));
-    socket.on('connect', () => this.#onConnect());
-    socket.on('connect_error', (error) => this.#onConnectError(error));
-    socket.on('disconnect', (reason) => this.#onDisconnect(reason));
-    socket.prependAny((_, ...args) => this.#notePosition(args));
-    socket.on('gossamer:reset', (reset) => this.#onReset(reset));
-    socket.on('gossamer:expiring', ({ exp }) => this.#refresh(exp));
-    socket.on('gossamer:left', (left) => this.#onLeft(left));
-    socket.on('gossamer:whisper', (whisper) => this.#tell('whisper', whisper));
-    socket.on('gossamer:presence', (list) => this.#setList(list));
-    socket.on('gossamer:presence_diff', (diff) => this.#changeList(diff));
-    socket.on('gossamer:gap', () => {
-      this.#dueLoad ??= 'gap';
-      this.#tellLoad();
-    });
+    this.socket = socket;
+    this.options = options;
+    /** @type {State} */
+    this.state = 'connecting';
+    /** All retries belong to one transport, and this controller ends them when that closes. */
+    this.transport = new AbortController();
+    this.expiredCount = 0;
+    /** @type {Events['load']['reason'] | undefined} */
+    this.dueLoad = 'start';
+    /** @type {Map<string, Wish>} */
+    this.wishes = new Map();
+    /** @type {Map<string, Presence>} */
+    this.lists = new Map();
+    /** @type {Map<string, string>} */
+    this.positions = new Map();
+    /** A start in `auth.history` has spoilt this admission, so the next attempt has none. */
+    this.omitsStarts = false;
+    /** @type {Set<{name: keyof Events, listener: (value: any) => void}>} */
+    this.listeners = new Set();
+    this.listen(auth);
     if (!socket.active) socket.connect();
   }
 
-  get state() {
-    return this.#state;
+  /** @param {object | undefined} auth */
+  listen(auth) {
+    const { socket } = this;
+    socket.auth = (send) => this.authenticate((token) => send({ ...this.withStarts(auth), ...(token && { token }) }));
+    socket.io.on('close', () => this.transport.abort());
+    socket.io.on('reconnect_failed', () => this.stop(failure('unreachable', 'the reconnection attempts are used up')));
+    socket.on('connect', () => this.onConnect());
+    socket.on('connect_error', (error) => this.onConnectError(error));
+    socket.on('disconnect', (reason) => this.onDisconnect(reason));
+    socket.prependAny((_, ...args) => this.notePosition(args));
+    socket.on('gossamer:reset', (reset) => this.onReset(reset));
+    socket.on('gossamer:expiring', ({ exp }) => this.renew(exp));
+    socket.on('gossamer:left', (left) => this.onLeft(left));
+    socket.on('gossamer:whisper', (whisper) => this.tell('whisper', whisper));
+    socket.on('gossamer:presence', (list) => this.setList(list));
+    socket.on('gossamer:presence_diff', (diff) => this.changeList(diff));
+    socket.on('gossamer:gap', () => {
+      this.dueLoad = this.dueLoad ?? 'gap';
+      this.tellLoad();
+    });
   }
 
   /** @type {Client['on']} */
   on(name, listener) {
     const entry = { name, listener };
-    this.#listeners.add(entry);
-    return () => void this.#listeners.delete(entry);
+    this.listeners.add(entry);
+    return () => void this.listeners.delete(entry);
   }
 
   /** @type {Client['join']} */
   join(room, start) {
-    return this.#wish('join', room, start);
+    return this.wish('join', room, start);
   }
 
   /** @type {Client['leave']} */
   leave(room) {
-    return this.#wish('leave', room);
+    return this.wish('leave', room);
   }
 
   /** @type {Client['whisper']} */
   whisper(room, event, ...args) {
-    return this.#askIfOnline('whisper', room, event, ...args);
+    return this.askIfOnline('whisper', room, event, ...args);
   }
 
   /** @type {Client['history']} */
   history(room, range = {}) {
-    return this.#askIfOnline('history', room, range);
+    return this.askIfOnline('history', room, range);
   }
 
   /** @type {Client['position']} */
   position(room) {
-    return this.#positions.get(room);
+    return this.positions.get(room);
   }
 
   /** @type {Client['presence']} */
   presence(room) {
-    return this.#lists.get(room);
+    return this.lists.get(room);
   }
 
   close() {
-    this.#stop(failure('closed', 'the application has closed the client'));
+    this.stop(failure('closed', 'the application has closed the client'));
   }
 
   // ---- the connection ----
 
-  #onConnect() {
-    this.#expiredCount = 0;
-    this.#omitsStarts = false;
-    if (!this.#socket.recovered) {
-      this.#dueLoad ??= 'session';
-      for (const wish of this.#wishes.values()) Object.assign(wish, { isConfirmed: false, needsLoad: true });
-      for (const room of this.#lists.keys()) this.#dropList(room);
+  onConnect() {
+    this.expiredCount = 0;
+    this.omitsStarts = false;
+    if (!this.socket.recovered) {
+      this.dueLoad = this.dueLoad ?? 'session';
+      for (const wish of this.wishes.values()) Object.assign(wish, { isConfirmed: false, needsLoad: true });
+      for (const room of this.lists.keys()) this.dropList(room);
     }
-    if (this.#transport.signal.aborted) {
+    if (this.transport.signal.aborted) {
       // The transport closed while socket.io-client decoded the packet. A socket that stayed `connected` would ignore connect().
-      this.#socket.connected = false;
+      this.socket.connected = false;
       return;
     }
-    this.#fulfil([...this.#wishes.values()]);
-    this.#setState('online');
+    this.fulfil([...this.wishes.values()]);
+    this.setState('online');
   }
 
   /** @param {Error & {data?: Failure}} error */
-  async #onConnectError(error) {
-    if (this.#socket.active) {
+  async onConnectError(error) {
+    if (this.socket.active) {
       const why = failure('unreachable', error);
-      return this.#socket.io.reconnection() ? this.#tell('warning', why) : this.#stop(why);
+      return this.socket.io.reconnection() ? this.tell('warning', why) : this.stop(why);
     }
     const refusal = { ...failure(error.message, error), ...error.data };
-    if (badStartCodes.has(refusal.code) && !this.#omitsStarts) {
+    if (badStartCodes.has(refusal.code) && !this.omitsStarts) {
       // The refusal names no room. Each join gets its own answer, but the other rooms cannot resume.
-      this.#omitsStarts = true;
-      for (const room of this.#positions.keys()) if (!this.#wishes.has(room)) this.#dropPosition(room);
+      this.omitsStarts = true;
+      for (const room of this.positions.keys()) if (!this.wishes.has(room)) this.dropPosition(room);
     } else if (refusal.code !== 'token_expired') {
-      return this.#stop(refusal);
+      return this.stop(refusal);
     }
-    const signal = this.#nextTransport();
-    this.#tell('warning', refusal);
-    await this.#backOff(this.#expiredCount++, signal);
-    if (!signal.aborted) this.#socket.connect();
+    const signal = this.nextTransport();
+    this.tell('warning', refusal);
+    await this.backOff(this.expiredCount++, signal);
+    if (!signal.aborted) this.socket.connect();
   }
 
   /** @param {Socket.DisconnectReason} reason */
-  #onDisconnect(reason) {
+  onDisconnect(reason) {
     if (reason === 'io client disconnect') this.close();
-    else if (reason === 'io server disconnect') this.#stop(failure('disconnected', 'the backend has disconnected this client'));
-    else if (this.#socket.io.reconnection()) this.#setState('connecting');
-    else this.#stop(failure('unreachable', reason));
+    else if (reason === 'io server disconnect') this.stop(failure('disconnected', 'the backend has disconnected this client'));
+    else if (this.socket.io.reconnection()) this.setState('connecting');
+    else this.stop(failure('unreachable', reason));
   }
 
-  #nextTransport() {
-    this.#transport.abort();
-    if (this.#state !== 'stopped') this.#transport = new AbortController();
-    return this.#transport.signal;
+  nextTransport() {
+    this.transport.abort();
+    if (this.state !== 'stopped') this.transport = new AbortController();
+    return this.transport.signal;
   }
 
   /** @param {Failure} why */
-  #stop(why) {
-    if (this.#state === 'stopped') return;
-    this.#transport.abort();
-    this.#setState('stopped');
-    this.#socket.disconnect();
-    for (const wish of this.#wishes.values()) wish.settle({ error: failure('stopped', why.message) });
-    this.#wishes.clear();
-    for (const room of this.#lists.keys()) this.#dropList(room);
-    this.#tell('stopped', why);
+  stop(why) {
+    if (this.state === 'stopped') return;
+    this.transport.abort();
+    this.setState('stopped');
+    this.socket.disconnect();
+    for (const wish of this.wishes.values()) wish.settle({ error: failure('stopped', why.message) });
+    this.wishes.clear();
+    for (const room of this.lists.keys()) this.dropList(room);
+    this.tell('stopped', why);
   }
 
   /** @type {(verb: string, ...args: unknown[]) => Promise<Answer<Joined>>} */
-  #ask(verb, ...args) {
-    return this.#socket.emitWithAck(`gossamer:${verb}`, ...args).catch((error) => ({ error: failure('no_answer', error) }));
+  ask(verb, ...args) {
+    return this.socket.emitWithAck(`gossamer:${verb}`, ...args).catch((error) => ({ error: failure('no_answer', error) }));
   }
 
   /** @type {(verb: string, ...args: unknown[]) => Promise<Answer<any>>} */
-  async #askIfOnline(verb, ...args) {
-    return this.#state === 'online' ? this.#ask(verb, ...args) : { error: failure('offline', 'the client is not connected') };
+  async askIfOnline(verb, ...args) {
+    return this.state === 'online' ? this.ask(verb, ...args) : { error: failure('offline', 'the client is not connected') };
   }
 
   /** @type {(attempt: number, signal: AbortSignal) => Promise<void>} */
-  #backOff(attempt, signal) {
-    const { io } = this.#socket;
+  backOff(attempt, signal) {
+    const { io } = this.socket;
     const longest = Math.min(io.reconnectionDelay() * 2 ** attempt, io.reconnectionDelayMax());
     return sleep(longest * (1 - Math.random() / 2), signal);
   }
@@ -236,8 +237,8 @@ class SocketClient {
    * Makes one attempt. The result is undefined after a failure, and empty if the application has no tokens.
    * @param {AbortSignal} signal
    */
-  async #fetchToken(signal) {
-    const { fetchToken, tokenTimeout = 10_000 } = this.#options;
+  async fetchToken(signal) {
+    const { fetchToken, tokenTimeout = 10_000 } = this.options;
     if (!fetchToken) return '';
     const call = new AbortController();
     const abort = () => call.abort();
@@ -251,9 +252,9 @@ class SocketClient {
       if (signal.aborted) return undefined;
       if (typeof token === 'string' && token !== '') return token;
       if (token !== null) throw new TypeError('fetchToken must return a token or null');
-      this.#stop(failure('signed_out', 'there is no token for this user'));
+      this.stop(failure('signed_out', 'there is no token for this user'));
     } catch (error) {
-      if (!signal.aborted) this.#tell('warning', failure('token_unavailable', error));
+      if (!signal.aborted) this.tell('warning', failure('token_unavailable', error));
     } finally {
       signal.removeEventListener('abort', abort);
       abort();
@@ -262,14 +263,14 @@ class SocketClient {
   }
 
   /** @param {(token: string) => void} send */
-  async #authenticate(send) {
+  async authenticate(send) {
     // socket.io-client keeps an event that arrives as the connection breaks, although recovery sends it again.
-    this.#socket.receiveBuffer.length = 0;
-    const signal = this.#nextTransport();
+    this.socket.receiveBuffer.length = 0;
+    const signal = this.nextTransport();
     for (let attempt = 0; !signal.aborted; attempt++) {
-      const token = await this.#fetchToken(signal);
+      const token = await this.fetchToken(signal);
       if (token !== undefined) return send(token);
-      await this.#backOff(attempt, signal);
+      await this.backOff(attempt, signal);
     }
   }
 
@@ -277,38 +278,38 @@ class SocketClient {
    * If no attempt succeeds, the server closes the transport at `exp`, and the next admission decides.
    * @param {number} exp
    */
-  async #refresh(exp) {
+  async renew(exp) {
     // A notice that recovery replays is about the token of an earlier connection.
-    if (this.#state !== 'online') return;
-    const { signal } = this.#transport;
+    if (this.state !== 'online') return;
+    const { signal } = this.transport;
     for (let attempt = 0; !signal.aborted; attempt++) {
-      const token = await this.#fetchToken(signal);
+      const token = await this.fetchToken(signal);
       // A cache may return the old token. The server would accept that, and would not send another notice.
       if (token !== undefined && expiryOf(token) !== exp) {
-        const { error } = await this.#ask('refresh', token);
+        const { error } = await this.ask('refresh', token);
         if (!error || signal.aborted) return;
-        this.#tell('warning', error);
+        this.tell('warning', error);
         if (!temporaryCodes.has(error.code) && error.code !== 'token_expired') return;
       }
-      await this.#backOff(attempt, signal);
+      await this.backOff(attempt, signal);
     }
   }
 
   // ---- rooms ----
 
   /** @type {(verb: Wish['verb'], room: string, start?: Start) => Promise<Answer>} */
-  async #wish(verb, room, start) {
-    if (this.#state === 'stopped') return { error: failure('stopped', 'the client has stopped') };
-    const earlier = this.#wishes.get(room);
+  async wish(verb, room, start) {
+    if (this.state === 'stopped') return { error: failure('stopped', 'the client has stopped') };
+    const earlier = this.wishes.get(room);
     const isReload = Boolean(start && earlier?.verb === verb && earlier.wasReset);
     if (earlier?.verb === verb && !isReload) return earlier.answer;
     if (!isReload) earlier?.settle({ error: failure('cancelled', `a later ${verb} has replaced this call`) });
-    if (start || earlier?.verb === 'leave') this.#positions.delete(room);
+    if (start || earlier?.verb === 'leave') this.positions.delete(room);
     const wish = /** @type {Wish} */ ({ room, verb, start, isReload, resetAt: isReload ? earlier?.resetAt : undefined });
     wish.answer = new Promise((resolve) => { wish.settle = resolve; });
     if (isReload) wish.answer.then(earlier?.settle);
-    this.#wishes.set(room, wish);
-    if (this.#state === 'online') this.#fulfil([wish]);
+    this.wishes.set(room, wish);
+    if (this.state === 'online') this.fulfil([wish]);
     return wish.answer;
   }
 
@@ -316,63 +317,63 @@ class SocketClient {
    * Sends the wishes in rounds. A load follows a round, because one before a join would miss the events between the two.
    * @param {Wish[]} wishes
    */
-  async #fulfil(wishes) {
-    const { signal } = this.#transport;
-    const open = () => wishes.filter((wish) => !wish.isConfirmed && this.#wishes.get(wish.room) === wish);
+  async fulfil(wishes) {
+    const { signal } = this.transport;
+    const open = () => wishes.filter((wish) => !wish.isConfirmed && this.wishes.get(wish.room) === wish);
     for (let attempt = 0; !signal.aborted; attempt++) {
-      await Promise.all(open().map((wish) => this.#request(wish, signal)));
-      if (!signal.aborted) this.#tellLoad();
+      await Promise.all(open().map((wish) => this.request(wish, signal)));
+      if (!signal.aborted) this.tellLoad();
       if (open().length === 0) return;
-      await this.#backOff(attempt, signal);
+      await this.backOff(attempt, signal);
     }
   }
 
   /** @type {(wish: Wish, signal: AbortSignal) => Promise<void>} */
-  async #request(wish, signal) {
+  async request(wish, signal) {
     const { room, verb } = wish;
     wish.isOvertaken = false;
-    const [position, start] = [this.position(room), this.#startOf(room)];
+    const [position, start] = [this.position(room), this.startOf(room)];
     wish.isReload = false;
-    const answer = await (start ? this.#ask(verb, room, start) : this.#ask(verb, room));
-    if (signal.aborted || wish.isOvertaken || this.#wishes.get(room) !== wish) return;
-    if (answer.error && temporaryCodes.has(answer.error.code)) return this.#tell('warning', answer.error);
+    const answer = await (start ? this.ask(verb, room, start) : this.ask(verb, room));
+    if (signal.aborted || wish.isOvertaken || this.wishes.get(room) !== wish) return;
+    if (answer.error && temporaryCodes.has(answer.error.code)) return this.tell('warning', answer.error);
     if (answer.error && badStartCodes.has(answer.error.code) && position) {
       // The application has not given this position, so it must not lose the room over it.
       wish.start = undefined;
-      return this.#dropPosition(room);
+      return this.dropPosition(room);
     }
     wish.settle(answer);
     if (verb === 'leave') {
-      this.#wishes.delete(room);
-      if (answer.ok) this.#dropRoom(room);
+      this.wishes.delete(room);
+      if (answer.ok) this.dropRoom(room);
     } else if (answer.error) {
-      this.#forget({ room, reason: answer.error.code });
+      this.forget({ room, reason: answer.error.code });
     } else {
       wish.isConfirmed = true;
       // Entries that follow the ack can be handled before this line.
-      if (answer.position && this.position(room) === position) this.#positions.set(room, answer.position);
-      if (wish.needsLoad) this.#dueLoad ??= 'late_join';
+      if (answer.position && this.position(room) === position) this.positions.set(room, answer.position);
+      if (wish.needsLoad) this.dueLoad = this.dueLoad ?? 'late_join';
     }
   }
 
   /** @param {Events['left']} left */
-  #onLeft(left) {
-    const wish = this.#wishes.get(left.room);
+  onLeft(left) {
+    const wish = this.wishes.get(left.room);
     if (wish && !wish.isConfirmed) wish.isOvertaken = true;
-    else this.#forget(left);
+    else this.forget(left);
   }
 
   /** @param {Events['left']} left */
-  #forget(left) {
-    this.#wishes.delete(left.room);
-    this.#dropRoom(left.room);
-    this.#tell('left', left);
+  forget(left) {
+    this.wishes.delete(left.room);
+    this.dropRoom(left.room);
+    this.tell('left', left);
   }
 
   /** @param {string} room */
-  #dropRoom(room) {
-    this.#positions.delete(room);
-    this.#dropList(room);
+  dropRoom(room) {
+    this.positions.delete(room);
+    this.dropList(room);
   }
 
   // ---- history ----
@@ -381,39 +382,39 @@ class SocketClient {
    * An entry and a reset both end with `{room, position}`, which the offset of recovery may follow.
    * @param {any[]} args
    */
-  #notePosition(args) {
-    const last = args.at(typeof args.at(-1) === 'string' ? -2 : -1);
+  notePosition(args) {
+    const last = args[args.length - (typeof args[args.length - 1] === 'string' ? 2 : 1)];
     if (typeof last?.room !== 'string' || typeof last.position !== 'string') return;
-    if (Object.keys(last).length === 2) this.#positions.set(last.room, last.position);
+    if (Object.keys(last).length === 2) this.positions.set(last.room, last.position);
   }
 
   /** @param {{room: string, position: string}} reset */
-  #onReset({ room, position }) {
-    const wish = this.#wishes.get(room);
+  onReset({ room, position }) {
+    const wish = this.wishes.get(room);
     if (wish && !wish.isConfirmed) {
       // In a room of the grant, the admission and the join each answer the same start.
       if (wish.resetAt === position) return;
       wish.resetAt = position;
     }
-    this.#tellReset(room);
+    this.tellReset(room);
   }
 
   /** @param {string} room */
-  #dropPosition(room) {
-    this.#positions.delete(room);
-    this.#tellReset(room);
+  dropPosition(room) {
+    this.positions.delete(room);
+    this.tellReset(room);
   }
 
   /** @param {string} room */
-  #tellReset(room) {
-    const wish = this.#wishes.get(room);
+  tellReset(room) {
+    const wish = this.wishes.get(room);
     if (wish) wish.wasReset = true;
-    this.#tell('reset', { room });
+    this.tell('reset', { room });
   }
 
   /** @param {string} room */
-  #startOf(room) {
-    const [wish, since] = [this.#wishes.get(room), this.position(room)];
+  startOf(room) {
+    const [wish, since] = [this.wishes.get(room), this.position(room)];
     return since && wish?.verb !== 'leave' && !wish?.isReload ? { since } : wish?.start;
   }
 
@@ -421,55 +422,55 @@ class SocketClient {
    * A room of the grant needs its start at the admission, before any live entry. Only the server knows which rooms these are.
    * @param {{history?: object} | undefined} auth
    */
-  #withStarts(auth) {
-    const rooms = [...this.#wishes.keys(), ...this.#positions.keys()];
-    const starts = rooms.map((room) => [room, this.#startOf(room)]).filter(([, start]) => start);
-    if (starts.length === 0 || this.#omitsStarts) return auth;
+  withStarts(auth) {
+    const rooms = [...this.wishes.keys(), ...this.positions.keys()];
+    const starts = rooms.map((room) => [room, this.startOf(room)]).filter(([, start]) => start);
+    if (starts.length === 0 || this.omitsStarts) return auth;
     return { ...auth, history: { ...auth?.history, ...Object.fromEntries(starts) } };
   }
 
   // ---- presence ----
 
   /** @param {Presence} list */
-  #setList(list) {
-    this.#lists.set(list.room, list);
-    this.#tell('presence', list);
+  setList(list) {
+    this.lists.set(list.room, list);
+    this.tell('presence', list);
   }
 
   /** @param {{room: string, count: number, joined: PresentUser[], left: string[], updated?: PresentUser[]}} diff */
-  #changeList({ room, count, joined, left, updated = [] }) {
-    const list = this.#lists.get(room);
+  changeList({ room, count, joined, left, updated = [] }) {
+    const list = this.lists.get(room);
     if (!list) return;
     const changed = new Set([...left, ...joined.map(({ user }) => user)]);
     const newer = new Map(updated.map((one) => [one.user, one]));
     const kept = list.users.filter(({ user }) => !changed.has(user)).map((one) => newer.get(one.user) ?? one);
-    this.#setList({ room, count, users: [...kept, ...joined] });
+    this.setList({ room, count, users: [...kept, ...joined] });
   }
 
   /** @param {string} room */
-  #dropList(room) {
-    if (this.#lists.delete(room)) this.#tell('presence', { room, count: 0, users: [] });
+  dropList(room) {
+    if (this.lists.delete(room)) this.tell('presence', { room, count: 0, users: [] });
   }
 
   // ---- what the application is told ----
 
   /** @param {State} state */
-  #setState(state) {
-    if (this.#state === state || this.#state === 'stopped') return;
-    this.#state = state;
-    this.#tell('state', state);
+  setState(state) {
+    if (this.state === state || this.state === 'stopped') return;
+    this.state = state;
+    this.tell('state', state);
   }
 
-  #tellLoad() {
-    const reason = this.#dueLoad;
-    if (!reason || this.#state !== 'online') return;
-    this.#dueLoad = undefined;
-    this.#tell('load', { reason });
+  tellLoad() {
+    const reason = this.dueLoad;
+    if (!reason || this.state !== 'online') return;
+    this.dueLoad = undefined;
+    this.tell('load', { reason });
   }
 
   /** @type {<Name extends keyof Events>(name: Name, value: Events[Name]) => void} */
-  #tell(name, value) {
-    for (const entry of [...this.#listeners]) {
+  tell(name, value) {
+    for (const entry of [...this.listeners]) {
       try {
         if (entry.name === name) entry.listener(value);
       } catch (error) {
@@ -480,5 +481,23 @@ class SocketClient {
   }
 }
 
-/** @type {typeof import('./gossamer.d.mts').connect} */
-export const connect = (socket, options = {}) => new SocketClient(socket, options);
+/**
+ * The result has only bound functions, so a proxy around it, such as Vue's, never reaches the client's own data.
+ * @type {typeof import('./gossamer.d.mts').connect}
+ */
+export function connect(socket, options = {}) {
+  const client = new SocketClient(socket, options);
+  return {
+    get state() {
+      return client.state;
+    },
+    on: client.on.bind(client),
+    join: client.join.bind(client),
+    leave: client.leave.bind(client),
+    whisper: client.whisper.bind(client),
+    history: client.history.bind(client),
+    position: client.position.bind(client),
+    presence: client.presence.bind(client),
+    close: client.close.bind(client),
+  };
+}
