@@ -90,6 +90,8 @@ class SocketClient {
   listen(auth) {
     const { socket } = this;
     socket.auth = (send) => this.authenticate((token) => send({ ...this.withStarts(auth), ...(token && { token }) }));
+    this.watchUpgrade();
+    socket.io.on('open', () => this.watchUpgrade());
     socket.io.on('close', () => this.transport.abort());
     socket.io.on('reconnect_failed', () => this.stop(failure('unreachable', 'the reconnection attempts are used up')));
     socket.on('connect', () => this.onConnect());
@@ -150,6 +152,13 @@ class SocketClient {
   }
 
   // ---- the connection ----
+
+  /** If an upgrade fails after its probe, socket.io-client leaves polling paused, and notices that only at the ping timeout. */
+  watchUpgrade() {
+    const engine = /** @type {any} */ (this.socket.io.engine);
+    // The engine's own close() would wait for the end of the upgrade.
+    engine?.on('upgradeError', () => engine.upgrading && engine.transport.emit('close', { description: 'the upgrade failed' }));
+  }
 
   onConnect() {
     this.expiredCount = 0;

@@ -21,3 +21,51 @@ scene("a client works inside Vue's ref()", async (stage) => {
   client.close();
   assert.equal(client.state, 'stopped');
 });
+
+describe('networks', () => {
+  /** Starts a TCP relay to the node. Each of its `links` has the client's connection as `near`. The node sees no close. */
+  async function startRelay(stage, node) {
+    const links = [];
+    const server = net.createServer((near) => {
+      const link = { near, far: net.connect(node.port, '127.0.0.1') };
+      near.once('data', (head) => { link.isWebSocket = head.includes('transport=websocket'); });
+      near.on('error', () => {}).pipe(link.far, { end: false }).on('error', () => {}).pipe(near);
+      links.push(link);
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    stage.after(() => {
+      server.close();
+      for (const { near, far } of links) for (const end of [near, far]) end.destroy();
+    });
+    return { links, url: `http://127.0.0.1:${server.address().port}` };
+  }
+
+  scene('a client reconnects at once if its upgrade breaks after the probe', async (stage) => {
+    const node = await stage.start({ ping_interval: never_ms });
+    const relay = await startRelay(stage, node);
+    const { socket, online } = open(stage, relay, {}, { transports: ['polling', 'websocket'] });
+    const { engine } = socket.io;
+    // Polling pauses only after the break, as it does if its last answer is slow.
+    const { transport } = engine;
+    const pause = transport.pause.bind(transport);
+    const broken = once(engine, 'upgradeError');
+    transport.pause = (done) => {
+      pause(() => broken.then(done));
+      relay.links.find((link) => link.isWebSocket).near.destroy();
+    };
+    await answerOf(broken);
+    assert.equal(engine.readyState, 'closed');
+    await online();
+    await heard(node, [socket]);
+  });
+
+  scene('a client whose WebSocket is refused keeps polling', async (stage) => {
+    const node = await stage.start();
+    const options = { transports: ['polling', 'websocket'], transportOptions: { websocket: { path: '/elsewhere/' } } };
+    const { socket, online } = open(stage, node, {}, options);
+    await answerOf(once(socket.io.engine, 'upgradeError'));
+    await online();
+    await heard(node, [socket]);
+    assert.deepEqual(socket.ends, []);
+  });
+});
