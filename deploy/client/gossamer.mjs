@@ -69,7 +69,8 @@ class SocketClient {
     this.state = 'connecting';
     /** All retries belong to one transport, and this controller ends them when that closes. */
     this.transport = new AbortController();
-    this.expiredCount = 0;
+    this.refusalCount = 0;
+    this.wasAdmitted = false;
     /** @type {Events['load']['reason'] | undefined} */
     this.dueLoad = 'start';
     /** @type {Map<string, Wish>} */
@@ -161,7 +162,8 @@ class SocketClient {
   }
 
   onConnect() {
-    this.expiredCount = 0;
+    this.wasAdmitted = true;
+    this.refusalCount = 0;
     this.omitsStarts = false;
     if (!this.socket.recovered) {
       this.dueLoad = this.dueLoad ?? 'session';
@@ -188,13 +190,22 @@ class SocketClient {
       // The refusal names no room. Each join gets its own answer, but the other rooms cannot resume.
       this.omitsStarts = true;
       for (const room of this.positions.keys()) if (!this.wishes.has(room)) this.dropPosition(room);
-    } else if (refusal.code !== 'token_expired') {
+    } else if (!this.mayPassLater(refusal)) {
       return this.stop(refusal);
     }
     const signal = this.nextTransport();
     this.tell('warning', refusal);
-    await this.backOff(this.expiredCount++, signal);
+    await this.backOff(this.refusalCount++, signal);
     if (!signal.aborted) this.socket.connect();
+  }
+
+  /**
+   * After a change of network, the server counts the client's dead socket until its ping timeout.
+   * @param {Failure} refusal
+   */
+  mayPassLater({ code }) {
+    if (code === 'too_many_sockets') return this.wasAdmitted && this.refusalCount < this.socket.io.reconnectionAttempts();
+    return code === 'token_expired';
   }
 
   /** @param {Socket.DisconnectReason} reason */

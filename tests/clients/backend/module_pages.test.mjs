@@ -68,4 +68,19 @@ describe('networks', () => {
     await heard(node, [socket]);
     assert.deepEqual(socket.ends, []);
   });
+
+  scene('a client returns once its dead socket no longer counts, but a further one stops', async (stage) => {
+    const node = await stage.start({ user_sockets_max: 1 });
+    const relay = await startRelay(stage, node);
+    const { socket, client, told } = open(stage, relay);
+    await answerOf(client.join('doc:1'));
+    const further = open(stage, node);
+    await becomes(() => codes(further.told.stopped), ['too_many_sockets']);
+    relay.links[0].near.destroy();
+    await until(() => told.warning.length > 1 || told.stopped.length > 0, 'two refusals');
+    assert.deepEqual([client.state, told.warning[0]?.code], ['connecting', 'too_many_sockets']);
+    relay.links[0].far.destroy();
+    await becomes(() => reasons(told.load), ['start', 'session']);
+    assert.deepEqual(await roomsOf(node, socket), ['doc:1', 'user:ada']);
+  });
 });
