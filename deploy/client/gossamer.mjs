@@ -19,6 +19,7 @@
  * @property {string} [resetAt] The position of the last reset that came before a confirmation.
  * @property {boolean} [wasReset] The application may now join again with a start.
  * @property {boolean} [isReload] It is such a join, and is not sent yet.
+ * @property {Promise<Answer<Joined>>} [replay] A join with a start is on its way, and this is its answer.
  * @property {boolean} [needsLoad] It is older than the session, so a `load` event must follow the join.
  */
 
@@ -329,8 +330,18 @@ class SocketClient {
     wish.answer = new Promise((resolve) => { wish.settle = resolve; });
     if (isReload) wish.answer.then(earlier?.settle);
     this.wishes.set(room, wish);
-    if (this.state === 'online') this.fulfil([wish]);
+    if (this.state === 'online') this.fulfilAfter(verb === 'leave' ? earlier?.replay : undefined, wish);
     return wish.answer;
+  }
+
+  /**
+   * A leave waits for a running replay. A join can then still cancel it, and the server does not replay a second time.
+   * @type {(obstacle: Promise<unknown> | undefined, wish: Wish) => Promise<void>}
+   */
+  async fulfilAfter(obstacle, wish) {
+    const { signal } = this.transport;
+    if (obstacle) await obstacle;
+    if (!signal.aborted && this.wishes.get(wish.room) === wish) this.fulfil([wish]);
   }
 
   /**
@@ -354,9 +365,13 @@ class SocketClient {
     wish.isOvertaken = false;
     const [position, start] = [this.position(room), this.startOf(room)];
     wish.isReload = false;
-    const answer = await (start ? this.ask(verb, room, start) : this.ask(verb, room));
+    const mayPrecedeLeave = [...this.wishes.values()].some((other) => other.verb === 'leave');
+    wish.replay = start && this.ask(verb, room, start);
+    const answer = await (wish.replay ?? this.ask(verb, room));
+    wish.replay = undefined;
     if (signal.aborted || wish.isOvertaken || this.wishes.get(room) !== wish) return;
     if (answer.error && temporaryCodes.has(answer.error.code)) return this.tell('warning', answer.error);
+    if (answer.error?.code === 'too_many_rooms' && mayPrecedeLeave) return;
     if (answer.error && badStartCodes.has(answer.error.code) && position) {
       // The application has not given this position, so it must not lose the room over it.
       wish.start = undefined;

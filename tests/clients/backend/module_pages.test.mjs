@@ -84,3 +84,34 @@ describe('networks', () => {
     assert.deepEqual(await roomsOf(node, socket), ['doc:1', 'user:ada']);
   });
 });
+
+describe('a component that mounts twice', () => {
+  for (const room of ['doc:1', 'user:ada']) {
+    scene(`join, leave and join replay ${room} once`, async (stage) => {
+      const node = await stage.start(history);
+      await publish(node, room, 1, 2);
+      const { socket, client, told, online } = open(stage, node);
+      await online();
+      client.join(room, { last: 20 });
+      // The client reads nothing until the server has had every chance to replay.
+      const { ws } = socket.io.engine.transport;
+      ws.pause();
+      await until(async () => (await roomsOf(node, socket)).includes(room), 'the join');
+      await api(node, 'history', { room });
+      client.leave(room);
+      const joined = client.join(room, { last: 20 });
+      ws.resume();
+      await answerOf(joined);
+      assert.deepEqual([argumentsOf(socket, 'message'), told.reset], [[1, 2], []]);
+    });
+  }
+
+  scene('a leave that waits for a replay still makes room for the next join', async (stage) => {
+    const node = await stage.start({ ...history, socket_rooms_max: 1 });
+    const { socket, client, online } = open(stage, node);
+    await online();
+    const calls = [client.join('doc:1', { last: 20 }), client.leave('doc:1'), client.join('doc:2')];
+    assert.deepEqual(await Promise.all(calls.map(codeOf)), ['cancelled', undefined, undefined]);
+    assert.deepEqual(await roomsOf(node, socket), ['doc:2', 'user:ada']);
+  });
+});
