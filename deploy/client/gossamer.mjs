@@ -23,7 +23,12 @@
  * @property {boolean} [needsLoad] It is older than the session, so a `load` event must follow the join.
  */
 
+/** @typedef {{type: number, data: any, id?: number}} Packet */
+
 const temporaryCodes = new Set(['too_fast', 'overloaded', 'backend_timeout', 'backend_unavailable', 'unavailable', 'no_answer']);
+const packetTypes = { disconnect: 1, event: 2 };
+/** At either bound, the application's events stop waiting for the joins. */
+const [holdMsMax, heldEventsMax] = [5000, 1000];
 const badStartCodes = new Set(['bad_position', 'bad_arguments', 'no_history']);
 
 /** @type {(code: string, cause: unknown) => Failure} */
@@ -55,6 +60,66 @@ function expiryOf(token) {
   }
 }
 
+/**
+ * Holds the application's events from a disconnect until the rooms are joined again. socket.io-client sends its buffer before it
+ * tells anybody of the connection, so this class has to use the socket's private members.
+ */
+class Outbox {
+  /** @param {any} socket */
+  constructor(socket) {
+    this.socket = socket;
+    this.send = socket.packet.bind(socket);
+    this.isHolding = true;
+    /** @type {Packet[]} */
+    this.held = [];
+    /** @type {Promise<void> | undefined} It exists while events wait on an open connection. */
+    this.released = undefined;
+    this.timer = new AbortController();
+    socket.packet = (/** @type {Packet} */ packet) => this.take(packet);
+  }
+
+  /** @param {Packet} packet */
+  take(packet) {
+    if (packet.type === packetTypes.disconnect || (this.released && this.held.length >= heldEventsMax)) this.release();
+    const waits = this.isHolding && packet.type === packetTypes.event && !String(packet.data[0]).startsWith('gossamer:');
+    if (waits) this.held.push(packet);
+    else this.send(packet);
+  }
+
+  /** With the option `retries`, the next emit would queue behind an event that waits for it. */
+  skipQueue() {
+    if (this.isHolding) this.socket.flags.fromQueue = true;
+  }
+
+  /** Call this at a disconnect. In the socket's own buffer, the events keep their acks. */
+  hold() {
+    this.socket.sendBuffer = [...this.endWait(), ...this.socket.sendBuffer];
+    this.isHolding = true;
+  }
+
+  /** Call this at a connect. */
+  releaseInTime() {
+    if (this.held.length === 0) return this.release();
+    this.timer = new AbortController();
+    const { signal } = this.timer;
+    this.released = sleep(holdMsMax, signal).then(() => {
+      if (!signal.aborted) this.release();
+    });
+  }
+
+  release() {
+    this.isHolding = false;
+    for (const packet of this.endWait()) this.send(packet);
+  }
+
+  /** Returns the held events, without those whose ack has timed out. */
+  endWait() {
+    this.timer.abort();
+    this.released = undefined;
+    return this.held.splice(0).filter(({ id }) => id === undefined || id in this.socket.acks);
+  }
+}
+
 /** @implements {Client} */
 class SocketClient {
   /**
@@ -66,6 +131,7 @@ class SocketClient {
     if (socket.connected || typeof auth === 'function') throw new TypeError('the socket must be new, without an auth function');
     this.socket = socket;
     this.options = options;
+    this.outbox = new Outbox(socket);
     /** @type {State} */
     this.state = 'connecting';
     /** All retries belong to one transport, and this controller ends them when that closes. */
@@ -174,10 +240,23 @@ class SocketClient {
     if (this.transport.signal.aborted) {
       // The transport closed while socket.io-client decoded the packet. A socket that stayed `connected` would ignore connect().
       this.socket.connected = false;
+      this.outbox.hold();
       return;
     }
-    this.fulfil([...this.wishes.values()]);
+    this.rejoin();
     this.setState('online');
+  }
+
+  /** The events that were emitted offline follow the joins, and precede the leaves. */
+  async rejoin() {
+    const { signal } = this.transport;
+    const wishes = [...this.wishes.values()];
+    if (wishes.some((wish) => wish.verb === 'join' && !wish.isConfirmed)) this.outbox.releaseInTime();
+    else this.outbox.release();
+    const later = wishes.filter((wish) => wish.verb === 'leave' && this.outbox.released);
+    for (const wish of later) this.leaveInTurn(wish);
+    await this.fulfil(wishes.filter((wish) => !later.includes(wish)));
+    if (!signal.aborted) this.outbox.release();
   }
 
   /** @param {Error & {data?: Failure}} error */
@@ -211,6 +290,7 @@ class SocketClient {
 
   /** @param {Socket.DisconnectReason} reason */
   onDisconnect(reason) {
+    this.outbox.hold();
     if (reason === 'io client disconnect') this.close();
     else if (reason === 'io server disconnect') this.stop(failure('disconnected', 'the backend has disconnected this client'));
     else if (this.socket.io.reconnection()) this.setState('connecting');
@@ -237,6 +317,7 @@ class SocketClient {
 
   /** @type {(verb: string, ...args: unknown[]) => Promise<Answer<Joined>>} */
   ask(verb, ...args) {
+    this.outbox.skipQueue();
     return this.socket.emitWithAck(`gossamer:${verb}`, ...args).catch((error) => ({ error: failure('no_answer', error) }));
   }
 
@@ -330,17 +411,20 @@ class SocketClient {
     wish.answer = new Promise((resolve) => { wish.settle = resolve; });
     if (isReload) wish.answer.then(earlier?.settle);
     this.wishes.set(room, wish);
-    if (this.state === 'online') this.fulfilAfter(verb === 'leave' ? earlier?.replay : undefined, wish);
+    if (this.state !== 'online') return wish.answer;
+    if (verb === 'leave') this.leaveInTurn(wish, earlier?.replay);
+    else this.fulfil([wish]);
     return wish.answer;
   }
 
   /**
    * A leave waits for a running replay. A join can then still cancel it, and the server does not replay a second time.
-   * @type {(obstacle: Promise<unknown> | undefined, wish: Wish) => Promise<void>}
+   * It also waits for held events, which may be meant for its room.
+   * @type {(wish: Wish, replay?: Promise<unknown>) => Promise<void>}
    */
-  async fulfilAfter(obstacle, wish) {
+  async leaveInTurn(wish, replay) {
     const { signal } = this.transport;
-    if (obstacle) await obstacle;
+    if (replay || this.outbox.released) await Promise.all([replay, this.outbox.released]);
     if (!signal.aborted && this.wishes.get(wish.room) === wish) this.fulfil([wish]);
   }
 

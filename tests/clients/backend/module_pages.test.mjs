@@ -115,3 +115,52 @@ describe('a component that mounts twice', () => {
     assert.deepEqual(await roomsOf(node, socket), ['doc:2', 'user:ada']);
   });
 });
+
+describe('events that were emitted offline', () => {
+  /** Starts a client in `team:1`. `said()` returns each event that the backend has got, with the socket's first room. */
+  async function openTalker(stage, socketOptions) {
+    const backend = await stage.backend('join,event');
+    const opened = open(stage, await stage.start(backend.options), {}, socketOptions);
+    await answerOf(opened.client.join('team:1'));
+    const onJoin = (reply) => { backend.reply = ({ type }, response) => (type === 'join' ? reply(response) : {}); };
+    return { ...opened, onJoin, said: () => backend.of('event').map(({ event, socket }) => `${event} ${socket.rooms[0]}`) };
+  }
+
+  for (const options of [{}, { transports: ['polling'] }, { retries: 2, ackTimeout: never_ms }]) {
+    scene(`follow a join that needs a retry, and keep their order, with ${JSON.stringify(options)}`, async (stage) => {
+      const { socket, interrupt, onJoin, said } = await openTalker(stage, options);
+      onJoin(inTurn(badGateway, () => ({})));
+      await interrupt(() => socket.emit('one').emit('two'));
+      await answerOf(socket.emitWithAck('three'));
+      assert.deepEqual(said(), ['one team:1', 'two team:1', 'three team:1']);
+    });
+  }
+
+  scene('outlast a second break unless they time out, and precede a leave', async (stage) => {
+    const { socket, client, interrupt, onJoin, said } = await openTalker(stage);
+    const held = gate();
+    onJoin(() => held);
+    const calls = [];
+    await interrupt(() => calls.push(socket.emitWithAck('kept')));
+    await assert.rejects(socket.timeout(1).emitWithAck('late'));
+    await interrupt();
+    calls.push(client.leave('team:1'));
+    held.open({});
+    await answerOf(Promise.all(calls));
+    assert.deepEqual(said(), ['kept team:1']);
+  });
+
+  scene('do not wait for ever, in any number, or beyond close()', async (stage) => {
+    const { socket, client, interrupt, onJoin, said } = await openTalker(stage);
+    onJoin(badGateway);
+    await interrupt(() => socket.emit('one'));
+    await becomes(said, ['one user:ada']);
+    for (const end of [() => range(0, 1000).forEach(() => socket.emit('more')), () => client.close()]) {
+      await interrupt(() => socket.emit('two'));
+      const written = [];
+      socket.io.engine.on('packetCreate', ({ data }) => written.push(data));
+      end();
+      assert.equal(written[0], '2["two"]');
+    }
+  });
+});
