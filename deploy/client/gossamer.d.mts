@@ -1,12 +1,23 @@
 // The types of gossamer.mjs, the client module for gossamer's backend mode.
 import type { Socket } from 'socket.io-client';
 
+/** `fetchToken` returns this for a guest, who connects without a token. */
+export const noToken: unique symbol;
+
+/** The only valid symbol is `noToken`, whose own type TypeScript loses when it infers the result of a function. */
+export type Token = string | symbol | null;
+
 export interface Options {
   /**
    * Returns a new token, or null if the user is signed out, which stops the client. If it throws or takes too long, it is called
    * again after a pause. Leave it out for anonymous clients, and if the `connect` hook reads a cookie.
    */
-  fetchToken?: (signal: AbortSignal) => string | null | Promise<string | null>;
+  fetchToken?: (signal: AbortSignal) => Token | Promise<Token>;
+  /**
+   * Returns whose token this is: null for a guest, and undefined if that is unknown. The token is empty if there is none.
+   * The default reads `sub`, or else `user_id`, from a JWT. The client stops when its user changes.
+   */
+  userOf?: (token: string) => string | number | null | undefined;
   /** How many milliseconds one call of `fetchToken` may take. The default is 10,000. */
   tokenTimeout?: number;
 }
@@ -93,6 +104,8 @@ export interface Client {
   position(room: string): string | undefined;
   /** Returns the room's list, if the client has one. A change replaces the object. */
   presence(room: string): Presence | undefined;
+  /** Fetches a token and presents it as soon as that is possible. A guest who has signed in gets a new session. */
+  refresh(): Promise<Answer>;
   /** Disconnects the socket, and stops the client. */
   close(): void;
 }

@@ -25,6 +25,8 @@
 
 /** @typedef {{type: number, data: any, id?: number}} Packet */
 
+export const noToken = Symbol.for('gossamer.noToken');
+
 const temporaryCodes = new Set(['too_fast', 'overloaded', 'backend_timeout', 'backend_unavailable', 'unavailable', 'no_answer']);
 const packetTypes = { disconnect: 1, event: 2 };
 /** At either bound, the application's events stop waiting for the joins. */
@@ -49,15 +51,23 @@ const sleep = (ms, signal) => new Promise((resolve) => {
 });
 
 /**
- * Returns the `exp` of a JWT, and undefined for any other token.
+ * Returns the claims of a JWT, and undefined for any other token.
  * @param {string} token
  */
-function expiryOf(token) {
+function claimsOf(token) {
   try {
-    return JSON.parse(atob(token.split('.')[1].replace(/-/g, '+').replace(/_/g, '/'))).exp;
+    const bytes = atob(token.split('.')[1].replace(/-/g, '+').replace(/_/g, '/'));
+    return JSON.parse(new TextDecoder().decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0))));
   } catch {
     return undefined;
   }
+}
+
+/** @type {NonNullable<Options['userOf']>} */
+function userInClaims(token) {
+  if (token === '') return null;
+  const claims = claimsOf(token);
+  return claims?.sub ?? claims?.user_id ?? undefined;
 }
 
 /**
@@ -112,6 +122,18 @@ class Outbox {
     for (const packet of this.endWait()) this.send(packet);
   }
 
+  /** Drops every event that is not sent yet. Its ack fails, as it does at a disconnect. */
+  discard() {
+    const { socket } = this;
+    this.held.length = 0;
+    socket.sendBuffer.length = 0;
+    for (const queued of socket._queue.splice(0)) {
+      queued.tryCount = Infinity;
+      if (!queued.pending) queued.args[queued.args.length - 1](new Error('the user has changed'));
+    }
+    socket._clearAcks();
+  }
+
   /** Returns the held events, without those whose ack has timed out. */
   endWait() {
     this.timer.abort();
@@ -138,6 +160,12 @@ class SocketClient {
     this.transport = new AbortController();
     this.refusalCount = 0;
     this.wasAdmitted = false;
+    /** @type {string | null | undefined} It is null for a guest, and undefined while it is unknown. */
+    this.user = undefined;
+    this.isGuestSession = false;
+    this.isRestarting = false;
+    /** Refreshes are numbered, so that an older token never replaces a newer one. */
+    this.refreshes = { begun: 0, sent: 0 };
     /** @type {Events['load']['reason'] | undefined} */
     this.dueLoad = 'start';
     /** @type {Map<string, Wish>} */
@@ -213,6 +241,15 @@ class SocketClient {
   /** @type {Client['presence']} */
   presence(room) {
     return this.lists.get(room);
+  }
+
+  /** @type {Client['refresh']} */
+  async refresh() {
+    while (await this.comesOnline()) {
+      const answer = await this.renew();
+      if (answer && await this.comesOnline()) return answer;
+    }
+    return { error: failure('stopped', 'the client has stopped') };
   }
 
   close() {
@@ -291,10 +328,30 @@ class SocketClient {
   /** @param {Socket.DisconnectReason} reason */
   onDisconnect(reason) {
     this.outbox.hold();
-    if (reason === 'io client disconnect') this.close();
+    if (this.isRestarting) this.setState('connecting');
+    else if (reason === 'io client disconnect') this.close();
     else if (reason === 'io server disconnect') this.stop(failure('disconnected', 'the backend has disconnected this client'));
     else if (this.socket.io.reconnection()) this.setState('connecting');
     else this.stop(failure('unreachable', reason));
+  }
+
+  /** @returns {Promise<boolean>} It is false if the client stops instead. */
+  async comesOnline() {
+    while (this.state === 'connecting') {
+      await new Promise((resolve) => {
+        const off = this.on('state', () => resolve(off()));
+      });
+    }
+    return this.state === 'online';
+  }
+
+  /** @returns {Answer} The admission of the new session takes the place of a refresh. */
+  restart() {
+    this.isRestarting = true;
+    this.socket.disconnect();
+    this.isRestarting = false;
+    if (this.state !== 'stopped') this.socket.connect();
+    return { ok: true };
   }
 
   nextTransport() {
@@ -340,20 +397,21 @@ class SocketClient {
    * @param {AbortSignal} signal
    */
   async fetchToken(signal) {
-    const { fetchToken, tokenTimeout = 10_000 } = this.options;
-    if (!fetchToken) return '';
+    const { fetchToken, tokenTimeout = 10000 } = this.options;
     const call = new AbortController();
     const abort = () => call.abort();
     signal.addEventListener('abort', abort);
     try {
+      if (!fetchToken) return this.checkUser('');
       // The race also ends the wait for a function that ignores its signal.
       const token = await Promise.race([
         fetchToken(call.signal),
         sleep(tokenTimeout, call.signal).then(() => Promise.reject(new Error(`no token within ${tokenTimeout} ms`))),
       ]);
       if (signal.aborted) return undefined;
-      if (typeof token === 'string' && token !== '') return token;
-      if (token !== null) throw new TypeError('fetchToken must return a token or null');
+      if (token === noToken) return this.checkUser('');
+      if (typeof token === 'string' && token !== '') return this.checkUser(token);
+      if (token !== null) throw new TypeError('fetchToken must return a token, noToken or null');
       this.stop(failure('signed_out', 'there is no token for this user'));
     } catch (error) {
       if (!signal.aborted) this.tell('warning', failure('token_unavailable', error));
@@ -364,6 +422,32 @@ class SocketClient {
     return undefined;
   }
 
+  /**
+   * Returns the token, unless it is of another user. Only a guest may become somebody else.
+   * @param {string} token
+   */
+  checkUser(token) {
+    const named = (this.options.userOf ?? userInClaims)(token);
+    const user = named == null ? named : String(named);
+    if (this.user === null && user !== null) {
+      this.outbox.discard();
+    } else if (user === undefined) {
+      return token;
+    } else if (user !== this.user && (this.user !== undefined || (user === null && this.wasAdmitted))) {
+      return void this.stopForOtherUser();
+    }
+    this.user = user;
+    return token;
+  }
+
+  /** The page still has the first user's state, and may repeat that user's events, so the client cannot simply carry on. */
+  stopForOtherUser() {
+    this.outbox.hold();
+    this.positions.clear();
+    this.stop(failure('user_changed', 'the token is for another user'));
+    this.outbox.discard();
+  }
+
   /** @param {(token: string) => void} send */
   async authenticate(send) {
     // socket.io-client keeps an event that arrives as the connection breaks, although recovery sends it again.
@@ -371,6 +455,8 @@ class SocketClient {
     const signal = this.nextTransport();
     for (let attempt = 0; !signal.aborted; attempt++) {
       const token = await this.fetchToken(signal);
+      if (signal.aborted) return;
+      this.isGuestSession = this.user === null;
       if (token !== undefined) return send(token);
       await this.backOff(attempt, signal);
     }
@@ -378,23 +464,34 @@ class SocketClient {
 
   /**
    * If no attempt succeeds, the server closes the transport at `exp`, and the next admission decides.
-   * @param {number} exp
+   * @param {number} [exp] It is absent if the application has asked for the refresh.
+   * @returns {Promise<Answer | undefined>} It is undefined if the transport closes first.
    */
   async renew(exp) {
     // A notice that recovery replays is about the token of an earlier connection.
-    if (this.state !== 'online') return;
+    if (this.state !== 'online') return undefined;
     const { signal } = this.transport;
     for (let attempt = 0; !signal.aborted; attempt++) {
+      const number = ++this.refreshes.begun;
       const token = await this.fetchToken(signal);
+      if (signal.aborted) break;
+      if (this.isGuestSession && this.user !== null) return this.restart();
       // A cache may return the old token. The server would accept that, and would not send another notice.
-      if (token !== undefined && expiryOf(token) !== exp) {
-        const { error } = await this.ask('refresh', token);
-        if (!error || signal.aborted) return;
+      if (token !== undefined && number > this.refreshes.sent && (!exp || claimsOf(token)?.exp !== exp)) {
+        this.refreshes.sent = number;
+        const answer = await this.ask('refresh', token);
+        const { error } = answer;
+        if (error?.code === 'user_changed') this.stopForOtherUser();
+        if (signal.aborted) break;
+        if (!error) return answer;
+        // A server that has keys accepts the lack of a token only at an admission.
+        if (!exp && token === '' && error.code === 'token_invalid') return this.restart();
         this.tell('warning', error);
-        if (!temporaryCodes.has(error.code) && error.code !== 'token_expired') return;
+        if (!temporaryCodes.has(error.code) && error.code !== 'token_expired') return answer;
       }
       await this.backOff(attempt, signal);
     }
+    return undefined;
   }
 
   // ---- rooms ----
@@ -617,6 +714,7 @@ export function connect(socket, options = {}) {
     history: client.history.bind(client),
     position: client.position.bind(client),
     presence: client.presence.bind(client),
+    refresh: client.refresh.bind(client),
     close: client.close.bind(client),
   };
 }

@@ -89,10 +89,10 @@ describe('tokens', () => {
 
   scene('a refused refresh is a warning', async (stage) => {
     const node = await stage.start();
-    const { socket, told } = open(stage, node, { fetchToken: inTurn(expiring, () => token({ sub: 'grace' })) });
+    const { socket, told } = open(stage, node, { fetchToken: inTurn(expiring, () => 'no token') });
     await until(() => told.warning.length > 0, 'a warning');
     await heard(node, [socket]);
-    assert.deepEqual([codes(told.warning), told.state], [['user_changed'], ['online']]);
+    assert.deepEqual([codes(told.warning), told.state], [['token_invalid'], ['online']]);
   });
 
   scene('without tokens, the hook gets the auth object and renews the grant', async (stage) => {

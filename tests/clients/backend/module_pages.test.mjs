@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import net from 'node:net';
 import { describe } from 'node:test';
+import { noToken } from '../../../deploy/client/gossamer.mjs';
 import { never_ms, until } from '../lib/server.mjs';
 import { api, argumentsOf, gate, heard, roomsOf, scene } from './lib.mjs';
 import {
@@ -162,5 +163,73 @@ describe('events that were emitted offline', () => {
       end();
       assert.equal(written[0], '2["two"]');
     }
+  });
+});
+
+describe('users', () => {
+  const byHook = ({ type, auth }) => (type === 'connect' ? { sub: auth.token } : {});
+  const changes = {
+    'another user': { tokenOf: (sub) => token({ sub }) },
+    'another user, with retries': { tokenOf: (sub) => token({ sub }), socketOptions: { retries: 2, ackTimeout: never_ms } },
+    'another user_id': { tokenOf: (user_id) => token({ sub: undefined, user_id }), server: { auth_user_claim: 'user_id' } },
+    'a guest': { tokenOf: (sub) => (sub === 'ada' ? token() : noToken), server: { auth_anonymous: true } },
+    'another opaque token': { tokenOf: String, userOf: String, server: { auth_secret: undefined, hooks: 'connect,event' } },
+  };
+  for (const [name, { tokenOf, userOf, server, socketOptions }] of Object.entries(changes)) {
+    scene(`what a user has typed offline is not sent as ${name}`, async (stage) => {
+      const backend = await stage.backend('event', byHook);
+      const node = await stage.start({ ...backend.options, ...recovery, ...server });
+      const fetchToken = inTurn(() => tokenOf('ada'), () => tokenOf('grace'));
+      const { socket, told, online } = open(stage, node, { fetchToken, userOf }, socketOptions);
+      await online();
+      const closed = once(socket, 'disconnect');
+      socket.io.engine.close();
+      await answerOf(closed);
+      assert.equal(await answerOf(socket.emitWithAck('secret').then(() => 'sent', () => 'dropped')), 'dropped');
+      assert.deepEqual([codes(told.stopped), backend.of('event'), socket.active], [['user_changed'], [], false]);
+    });
+  }
+
+  scene('a refresh for another user ends the session, also if only the server can tell', async (stage) => {
+    const node = await stage.start();
+    for (const userOf of [undefined, () => undefined]) {
+      const { told } = open(stage, node, { fetchToken: inTurn(expiring, () => token({ sub: 'grace' })), userOf });
+      await until(() => told.stopped.length + told.warning.length > 0, 'the refresh');
+      assert.deepEqual(codes(told.stopped), ['user_changed']);
+      await becomes(async () => (await api(node, 'count', { all: true })).count, 0);
+    }
+  });
+
+  scene('refresh() brings a new right on the same connection, and returns a refusal', async (stage) => {
+    const promoted = () => token({ sub: '7', join: ['team:1'] });
+    const fetchToken = inTurn(() => token({ sub: 7 }), failing, promoted, () => 'x', () => null);
+    const { socket, client } = open(stage, await stage.start(), { fetchToken });
+    assert.equal(await codeOf(client.join('team:1')), 'forbidden');
+    assert.deepEqual([await answerOf(client.refresh()), await answerOf(client.join('team:1')), socket.ends], [ok, ok, []]);
+    assert.equal(await codeOf(client.refresh()), 'token_invalid');
+    assert.equal(await codeOf(client.refresh()), 'stopped');
+  });
+
+  scene('a slow, older token does not undo a refresh', async (stage) => {
+    const node = await stage.start();
+    const slow = gate();
+    const fetchToken = inTurn(() => token(), () => slow, () => token({ rooms: ['new'] }));
+    const { socket, client } = open(stage, node, { fetchToken });
+    const [first, second] = [client.refresh(), client.refresh()];
+    await answerOf(second);
+    slow.open(token());
+    await answerOf(first);
+    assert.deepEqual(await roomsOf(node, socket), ['new', 'user:ada']);
+  });
+
+  scene('a guest connects without a token, and keeps its rooms when it signs in', async (stage) => {
+    const node = await stage.start({ ...recovery, auth_anonymous: true, join_rooms: 'lobby' });
+    let given = noToken;
+    const { socket, client } = open(stage, node, { fetchToken: () => given });
+    assert.deepEqual([await answerOf(client.join('lobby')), await answerOf(client.refresh())], [ok, ok]);
+    await becomes(() => roomsOf(node, socket), ['lobby']);
+    given = token();
+    assert.deepEqual(await answerOf(client.refresh()), ok);
+    await becomes(() => roomsOf(node, socket), ['lobby', 'user:ada']);
   });
 });
