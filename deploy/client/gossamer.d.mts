@@ -32,10 +32,23 @@ export type Answer<Fields = unknown> = ({ ok: true; error?: undefined } & Fields
 /** Where the replay of a room's history begins: with so many of its latest entries, or after a position. */
 export type Start = { last: number; since?: undefined } | { since: string; last?: undefined };
 
-export interface Entry {
+/** The argument that follows an entry's own ones, in a listener on the socket. */
+export interface EntryMeta {
+  room: string;
+  position: string;
+  /** The position of an earlier entry that this one replaces. */
+  replaces?: string;
+}
+
+export interface SubscribedEntry {
   position: string;
   event: string;
   args: unknown[];
+  /** The position of an earlier entry that this one replaces. */
+  replaces?: string;
+}
+
+export interface Entry extends SubscribedEntry {
   /** Milliseconds since 1970. */
   time: number;
 }
@@ -52,6 +65,26 @@ export interface Joined {
   position?: string;
   complete?: boolean;
   reason?: Page['reason'];
+}
+
+export interface SubscribeOptions {
+  /** Replays so many of the latest entries, at most 10,000: at the start unless there is `since`, and after each reset. */
+  last?: number;
+  /** Starts with the entries after this position. */
+  since?: string;
+  /** Gets the replay and then the live entries, each once and in order. */
+  onEntry?: (entry: SubscribedEntry) => void;
+  /** The history cannot continue. Clear what you show; the replay of `last` follows. */
+  onReset?: () => void;
+  /** The subscription has ended without `unsubscribe`. The code is that of a refusal, the reason of `left`, or `stopped`. */
+  onEnd?: (why: Failure) => void;
+}
+
+export interface Subscription {
+  /** Resolves after the first replay, or with an error if the subscription ends before that. */
+  readonly ready: Promise<Answer>;
+  /** Ends all calls of the handlers. A repeat does nothing. */
+  readonly unsubscribe: () => void;
 }
 
 export type State = 'connecting' | 'online' | 'stopped';
@@ -94,8 +127,10 @@ export interface Client {
   on<Name extends keyof Events>(name: Name, listener: (value: Events[Name]) => void): () => void;
   /** Joins a room as soon as that is possible, and again in each new session. A history replays before the answer. */
   join(room: string, start?: Start): Promise<Answer<Joined>>;
-  /** Leaves a room as soon as that is possible. */
+  /** Leaves a room as soon as that is possible, and it has no subscription. */
   leave(room: string): Promise<Answer>;
+  /** Keeps the client in a room until `unsubscribe`. Each subscription has its own replay, which no other listener gets. */
+  subscribe(room: string, options?: SubscribeOptions): Subscription;
   /** Sends an event to the room's other members. It is dropped unless the client is online. */
   whisper(room: string, event: string, ...args: unknown[]): Promise<Answer>;
   /** Reads up to 100 entries of a room that the client is in. It fails unless the client is online. */

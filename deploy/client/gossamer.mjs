@@ -5,6 +5,7 @@
 
 /** @import { Socket } from 'socket.io-client' */
 /** @import { Answer, Client, Events, Failure, Joined, Options, Presence, PresentUser, Start, State } from './gossamer.d.mts' */
+/** @import { Page, SubscribeOptions, SubscribedEntry } from './gossamer.d.mts' */
 
 /**
  * The application's latest join or leave of one room.
@@ -18,7 +19,7 @@
  * @property {boolean} [isOvertaken] A removal has crossed the request, so its answer may be out of date.
  * @property {string} [resetAt] The position of the last reset that came before a confirmation.
  * @property {boolean} [wasReset] The application may now join again with a start.
- * @property {boolean} [isReload] It is such a join, and is not sent yet.
+ * @property {boolean} [isReload] It is such a join, or gives a start to a room of subscribers, and is not sent yet.
  * @property {Promise<Answer<Joined>>} [replay] A join with a start is on its way, and this is its answer.
  * @property {boolean} [needsLoad] It is older than the session, so a `load` event must follow the join.
  */
@@ -31,10 +32,25 @@ const temporaryCodes = new Set(['too_fast', 'overloaded', 'backend_timeout', 'ba
 const packetTypes = { disconnect: 1, event: 2 };
 /** At either bound, the application's events stop waiting for the joins. */
 const [holdMsMax, heldEventsMax] = [5000, 1000];
+const pageEntriesMax = 100;
+/** A longer replay of a subscription becomes a reset. If more live entries wait for a replay, it begins again. */
+const replayEntriesMax = 10000;
 const badStartCodes = new Set(['bad_position', 'bad_arguments', 'no_history']);
 
 /** @type {(code: string, cause: unknown) => Failure} */
 const failure = (code, cause) => ({ code, message: cause instanceof Error ? cause.message : String(cause) });
+
+/**
+ * Calls a function of the application. Its error stays uncaught, but must not end a retry or keep an event from other listeners.
+ * @param {() => void} call
+ */
+function guarded(call) {
+  try {
+    call();
+  } catch (error) {
+    queueMicrotask(() => { throw error; });
+  }
+}
 
 /**
  * Waits until the time is over or the signal aborts.
@@ -142,6 +158,154 @@ class Outbox {
   }
 }
 
+/**
+ * One subscription. A socket has a single live stream for each room, so a subscriber reads its own past in pages, and then
+ * continues in that stream. Positions are opaque: they are only compared for equality.
+ */
+class Subscriber {
+  /**
+   * @param {SocketClient} client
+   * @param {string} room
+   * @param {SubscribeOptions} options
+   */
+  constructor(client, room, options) {
+    this.client = client;
+    this.room = room;
+    this.options = options;
+    /** The application has the entries up to this position. */
+    this.since = options.since;
+    /** @type {'paused' | 'replaying' | 'live' | 'ended'} */
+    this.phase = 'paused';
+    this.replay = new AbortController();
+    /** @type {SubscribedEntry[]} These live entries have come during the replay. */
+    this.waiting = [];
+    /** @type {Set<string>} The replay has covered these positions, but the live stream may still bring them. */
+    this.covered = new Set();
+    /** @type {(answer: Answer) => void} */
+    this.settle = () => {};
+    /** @type {Promise<Answer>} */
+    this.ready = new Promise((resolve) => { this.settle = resolve; });
+  }
+
+  /** @param {SubscribedEntry} entry */
+  receive(entry) {
+    if (this.phase === 'replaying' && this.waiting.push(entry) > replayEntriesMax) {
+      this.pause();
+      this.resume();
+    } else if (this.phase === 'live' && !this.covered.has(entry.position)) {
+      this.covered.clear();
+      this.deliver(entry);
+    }
+  }
+
+  /** @param {SubscribedEntry} entry */
+  deliver({ event, args, position, replaces }) {
+    this.since = position;
+    guarded(() => this.options.onEntry?.({ event, args, position, ...(replaces && { replaces }) }));
+  }
+
+  pause() {
+    this.replay.abort();
+    this.waiting = [];
+    if (this.phase !== 'ended') this.phase = 'paused';
+  }
+
+  reset() {
+    if (this.phase === 'ended') return;
+    this.pause();
+    if (this.since) guarded(() => this.options.onReset?.());
+    this.since = undefined;
+    this.resume();
+  }
+
+  /** @param {Failure} [why] It is absent if the application has unsubscribed. */
+  end(why) {
+    if (this.phase === 'ended') return;
+    this.phase = 'ended';
+    this.pause();
+    this.client.removeSubscriber(this);
+    this.settle({ error: why ?? failure('cancelled', 'the application has unsubscribed') });
+    if (why) guarded(() => this.options.onEnd?.(why));
+  }
+
+  async resume() {
+    if (this.phase !== 'paused' || !this.client.isIn(this.room)) return;
+    this.phase = 'replaying';
+    this.replay = new AbortController();
+    const { signal } = this.replay;
+    const live = this.client.position(this.room);
+    try {
+      // A subscription that ends at once, as in React's StrictMode, costs no read.
+      await undefined;
+      const past = await (this.since ? this.readSince(this.since, signal) : this.readLast(signal));
+      const covered = past.complete ? await this.findCovered(past.entries, live, signal) : [];
+      if (signal.aborted) return;
+      if (!past.complete) return this.reset();
+      for (const entry of past.entries) if (!signal.aborted) this.deliver(entry);
+      if (signal.aborted) return;
+      this.since = this.since || live;
+      this.covered = new Set(covered);
+      this.phase = 'live';
+      for (const entry of this.waiting.splice(0)) this.receive(entry);
+      this.settle({ ok: true });
+    } catch (refusal) {
+      if (!signal.aborted) this.end(/** @type {Failure} */ (refusal));
+    }
+  }
+
+  /**
+   * The live stream continues after `live`, which may be before the end of the replay, and even before its start.
+   * @type {(past: SubscribedEntry[], live: string | undefined, signal: AbortSignal) => Promise<string[]>}
+   */
+  async findCovered(past, live, signal) {
+    const known = [...(this.since ? [this.since] : []), ...past.map(({ position }) => position)];
+    if (!live || known.length === 0 || known.includes(live)) return known;
+    const coming = (await this.readSince(live, signal)).entries.map(({ position }) => position);
+    return [...known, ...coming.slice(0, coming.indexOf(known[known.length - 1]) + 1)];
+  }
+
+  /** @type {(signal: AbortSignal) => Promise<Page>} */
+  async readLast(signal) {
+    const count = this.options.last ?? 0;
+    /** @type {Page['entries']} */
+    const entries = [];
+    while (entries.length < count) {
+      const limit = Math.min(count - entries.length, pageEntriesMax);
+      const page = await this.read(entries.length > 0 ? { before: entries[0].position, limit } : { last: limit }, signal);
+      entries.unshift(...page.entries);
+      if (page.entries.length < limit) break;
+    }
+    return { entries, complete: true };
+  }
+
+  /** @type {(since: string, signal: AbortSignal) => Promise<Page>} */
+  async readSince(since, signal) {
+    /** @type {Page['entries']} */
+    const entries = [];
+    while (entries.length <= replayEntriesMax) {
+      const page = await this.read({ since: entries[entries.length - 1]?.position ?? since, limit: pageEntriesMax }, signal);
+      entries.push(...page.entries);
+      if (!page.complete || page.entries.length < pageEntriesMax) return { entries, complete: page.complete };
+    }
+    return { entries, complete: false };
+  }
+
+  /**
+   * Reads one page, with retries. It throws a `Failure` if the server refuses or the signal aborts.
+   * @type {(range: Parameters<Client['history']>[1], signal: AbortSignal) => Promise<Page>}
+   */
+  async read(range, signal) {
+    for (let attempt = 0; !signal.aborted; attempt++) {
+      const answer = await this.client.history(this.room, range);
+      if (!answer.error) return answer;
+      if (!temporaryCodes.has(answer.error.code)) throw answer.error;
+      if (!signal.aborted) this.client.tell('warning', answer.error);
+      await this.client.backOff(attempt, signal);
+    }
+    throw failure('cancelled', 'the replay has ended');
+  }
+}
+
 /** @implements {Client} */
 class SocketClient {
   /**
@@ -170,6 +334,10 @@ class SocketClient {
     this.dueLoad = 'start';
     /** @type {Map<string, Wish>} */
     this.wishes = new Map();
+    /** @type {Set<string>} The application holds these rooms by `join`, whatever their subscribers do. */
+    this.joined = new Set();
+    /** @type {Map<string, Set<Subscriber>>} */
+    this.subscribers = new Map();
     /** @type {Map<string, Presence>} */
     this.lists = new Map();
     /** @type {Map<string, string>} */
@@ -193,7 +361,7 @@ class SocketClient {
     socket.on('connect', () => this.onConnect());
     socket.on('connect_error', (error) => this.onConnectError(error));
     socket.on('disconnect', (reason) => this.onDisconnect(reason));
-    socket.prependAny((_, ...args) => this.notePosition(args));
+    socket.prependAny((event, ...args) => this.noteEntry(event, args));
     socket.on('gossamer:reset', (reset) => this.onReset(reset));
     socket.on('gossamer:expiring', ({ exp }) => this.renew(exp));
     socket.on('gossamer:left', (left) => this.onLeft(left));
@@ -215,12 +383,31 @@ class SocketClient {
 
   /** @type {Client['join']} */
   join(room, start) {
-    return this.wish('join', room, start);
+    const isFirst = !this.joined.has(room);
+    this.joined.add(room);
+    return this.wish('join', room, start, isFirst);
   }
 
   /** @type {Client['leave']} */
   leave(room) {
-    return this.wish('leave', room);
+    this.joined.delete(room);
+    return this.subscribers.has(room) ? Promise.resolve({ ok: true }) : this.wish('leave', room);
+  }
+
+  /** @type {Client['subscribe']} */
+  subscribe(room, options = {}) {
+    const subscriber = new Subscriber(this, room, options);
+    const last = options.last ?? 0;
+    if (this.state === 'stopped') {
+      queueMicrotask(() => subscriber.end(failure('stopped', 'the client has stopped')));
+    } else if (!Number.isInteger(last) || last < 0 || last > replayEntriesMax) {
+      queueMicrotask(() => subscriber.end(failure('bad_arguments', `last must be 0 to ${replayEntriesMax}`)));
+    } else {
+      this.subscribers.set(room, (this.subscribers.get(room) ?? new Set()).add(subscriber));
+      this.wish('join', room);
+      subscriber.resume();
+    }
+    return { ready: subscriber.ready, unsubscribe: () => subscriber.end() };
   }
 
   /** @type {Client['whisper']} */
@@ -282,6 +469,7 @@ class SocketClient {
     }
     this.rejoin();
     this.setState('online');
+    for (const one of this.allSubscribers()) one.resume();
   }
 
   /** The events that were emitted offline follow the joins, and precede the leaves. */
@@ -327,6 +515,7 @@ class SocketClient {
 
   /** @param {Socket.DisconnectReason} reason */
   onDisconnect(reason) {
+    for (const one of this.allSubscribers()) if (one.phase === 'replaying') one.pause();
     this.outbox.hold();
     if (this.isRestarting) this.setState('connecting');
     else if (reason === 'io client disconnect') this.close();
@@ -368,6 +557,7 @@ class SocketClient {
     this.socket.disconnect();
     for (const wish of this.wishes.values()) wish.settle({ error: failure('stopped', why.message) });
     this.wishes.clear();
+    for (const one of this.allSubscribers()) one.end(failure('stopped', why.message));
     for (const room of this.lists.keys()) this.dropList(room);
     this.tell('stopped', why);
   }
@@ -496,11 +686,11 @@ class SocketClient {
 
   // ---- rooms ----
 
-  /** @type {(verb: Wish['verb'], room: string, start?: Start) => Promise<Answer>} */
-  async wish(verb, room, start) {
+  /** @type {(verb: Wish['verb'], room: string, start?: Start, isFirstJoin?: boolean) => Promise<Answer>} */
+  async wish(verb, room, start, isFirstJoin) {
     if (this.state === 'stopped') return { error: failure('stopped', 'the client has stopped') };
     const earlier = this.wishes.get(room);
-    const isReload = Boolean(start && earlier?.verb === verb && earlier.wasReset);
+    const isReload = Boolean(start && earlier?.verb === verb && (earlier.wasReset || isFirstJoin));
     if (earlier?.verb === verb && !isReload) return earlier.answer;
     if (!isReload) earlier?.settle({ error: failure('cancelled', `a later ${verb} has replaced this call`) });
     if (start || earlier?.verb === 'leave') this.positions.delete(room);
@@ -508,6 +698,8 @@ class SocketClient {
     wish.answer = new Promise((resolve) => { wish.settle = resolve; });
     if (isReload) wish.answer.then(earlier?.settle);
     this.wishes.set(room, wish);
+    // The replay of this join is not for the subscribers. They continue from their own positions after it.
+    for (const one of this.subscribersOf(room)) one.pause();
     if (this.state !== 'online') return wish.answer;
     if (verb === 'leave') this.leaveInTurn(wish, earlier?.replay);
     else this.fulfil([wish]);
@@ -562,13 +754,19 @@ class SocketClient {
     if (verb === 'leave') {
       this.wishes.delete(room);
       if (answer.ok) this.dropRoom(room);
+    } else if (answer.error && start && badStartCodes.has(answer.error.code) && this.subscribers.has(room)) {
+      // The wrong start of a join must not cost the subscribers their room.
+      this.joined.delete(room);
+      this.wishes.delete(room);
+      this.wish('join', room);
     } else if (answer.error) {
-      this.forget({ room, reason: answer.error.code });
+      this.forget({ room, reason: answer.error.code }, answer.error.message);
     } else {
       wish.isConfirmed = true;
       // Entries that follow the ack can be handled before this line.
       if (answer.position && this.position(room) === position) this.positions.set(room, answer.position);
       if (wish.needsLoad) this.dueLoad = this.dueLoad ?? 'late_join';
+      for (const one of this.subscribersOf(room)) one.resume();
     }
   }
 
@@ -580,9 +778,13 @@ class SocketClient {
   }
 
   /** @param {Events['left']} left */
-  forget(left) {
+  forget(left, message = 'the backend has removed this client from the room') {
+    const subscribers = this.subscribersOf(left.room);
+    this.subscribers.delete(left.room);
+    this.joined.delete(left.room);
     this.wishes.delete(left.room);
     this.dropRoom(left.room);
+    for (const one of subscribers) one.end(failure(left.reason, message));
     this.tell('left', left);
   }
 
@@ -592,16 +794,48 @@ class SocketClient {
     this.dropList(room);
   }
 
+  // ---- subscriptions ----
+
+  /** @param {string} room */
+  isIn(room) {
+    return this.state === 'online' && Boolean(this.wishes.get(room)?.isConfirmed);
+  }
+
+  /** @param {string} room */
+  subscribersOf(room) {
+    return [...this.subscribers.get(room) ?? []];
+  }
+
+  allSubscribers() {
+    return [...this.subscribers.values()].flatMap((ofRoom) => [...ofRoom]);
+  }
+
+  /** @param {Subscriber} subscriber */
+  removeSubscriber(subscriber) {
+    const { room } = subscriber;
+    const ofRoom = this.subscribers.get(room);
+    if (!ofRoom?.delete(subscriber) || ofRoom.size > 0) return;
+    this.subscribers.delete(room);
+    // A component that mounts in the same turn takes over the room, so other members see no leave.
+    queueMicrotask(() => {
+      if (this.wishes.has(room) && !this.joined.has(room)) this.leave(room);
+    });
+  }
+
   // ---- history ----
 
   /**
    * An entry and a reset both end with `{room, position}`, which the offset of recovery may follow.
-   * @param {any[]} args
+   * @type {(event: string, args: any[]) => void}
    */
-  notePosition(args) {
-    const last = args[args.length - (typeof args[args.length - 1] === 'string' ? 2 : 1)];
-    if (typeof last?.room !== 'string' || typeof last.position !== 'string') return;
-    if (Object.keys(last).length === 2) this.positions.set(last.room, last.position);
+  noteEntry(event, args) {
+    const index = args.length - (typeof args[args.length - 1] === 'string' ? 2 : 1);
+    const { room, position, replaces } = args[index] ?? {};
+    if (typeof room !== 'string' || typeof position !== 'string') return;
+    if (Object.keys(args[index]).length !== (typeof replaces === 'string' ? 3 : 2)) return;
+    this.positions.set(room, position);
+    if (event === 'gossamer:reset') return;
+    for (const one of this.subscribersOf(room)) one.receive({ event, args: args.slice(0, index), position, replaces });
   }
 
   /** @param {{room: string, position: string}} reset */
@@ -625,6 +859,7 @@ class SocketClient {
   tellReset(room) {
     const wish = this.wishes.get(room);
     if (wish) wish.wasReset = true;
+    for (const one of this.subscribersOf(room)) one.reset();
     this.tell('reset', { room });
   }
 
@@ -686,14 +921,7 @@ class SocketClient {
 
   /** @type {<Name extends keyof Events>(name: Name, value: Events[Name]) => void} */
   tell(name, value) {
-    for (const entry of [...this.listeners]) {
-      try {
-        if (entry.name === name) entry.listener(value);
-      } catch (error) {
-        // The error stays uncaught, but it must not end a retry or keep the event from other listeners.
-        queueMicrotask(() => { throw error; });
-      }
-    }
+    for (const entry of [...this.listeners]) if (entry.name === name) guarded(() => entry.listener(value));
   }
 }
 
@@ -710,6 +938,7 @@ export function connect(socket, options = {}) {
     on: client.on.bind(client),
     join: client.join.bind(client),
     leave: client.leave.bind(client),
+    subscribe: client.subscribe.bind(client),
     whisper: client.whisper.bind(client),
     history: client.history.bind(client),
     position: client.position.bind(client),

@@ -233,3 +233,138 @@ describe('users', () => {
     await becomes(() => roomsOf(node, socket), ['lobby', 'user:ada']);
   });
 });
+
+describe('subscriptions', () => {
+  /** Subscribes, and records each entry's value, each reset and the code of the end in `got`. */
+  function follow(client, room, start) {
+    const got = [];
+    const subscription = client.subscribe(room, {
+      ...start,
+      onEntry: ({ args }) => got.push(...args),
+      onReset: () => got.push('reset'),
+      onEnd: ({ code }) => got.push(code),
+    });
+    return { ...subscription, got, has: (...values) => becomes(() => got, values) };
+  }
+
+  for (const room of ['doc:1', 'user:ada']) {
+    scene(`each one of ${room} has its own replay, and outlasts the others`, async (stage) => {
+      const node = await stage.start({ ...history, ...recovery, history_size: 300, user_history_reads_max: 4 });
+      const positions = await publish(node, room, ...range(0, 250));
+      const { socket, client } = open(stage, node);
+      const first = follow(client, room, { last: 2 });
+      assert.deepEqual([await answerOf(first.ready), first.got], [ok, [248, 249]]);
+      const others = [{ last: 220 }, { since: positions[9] }, {}].map((start) => follow(client, room, start));
+      await answerOf(Promise.all(others.map(({ ready }) => ready)));
+      first.unsubscribe();
+      first.unsubscribe();
+      assert.deepEqual(await answerOf(client.leave(room)), ok);
+      await publish(node, room, 250);
+      for (const [index, from] of [30, 10, 250].entries()) await others[index].has(...range(from, 251));
+      assert.deepEqual([first.got, argumentsOf(socket, 'message')], [[248, 249], [250]]);
+      for (const one of others) one.unsubscribe();
+      await becomes(() => roomsOf(node, socket), ['user:ada']);
+      await follow(client, room, { last: 1 }).has(250);
+    });
+  }
+
+  scene('a double mount costs one join and one read', async (stage) => {
+    const { client, sent, online } = open(stage, await stage.start(history));
+    await online();
+    const first = follow(client, 'doc:1', { last: 20 });
+    first.unsubscribe();
+    await answerOf(follow(client, 'doc:1', { last: 20 }).ready);
+    assert.equal(await codeOf(first.ready), 'cancelled');
+    assert.deepEqual(sent.map((one) => one.split(' ')[0]), ['gossamer:join', 'gossamer:history']);
+  });
+
+  scene('a join shares the room, and neither its replay nor its wrong start reaches them', async (stage) => {
+    const node = await stage.start(history);
+    await publish(node, 'doc:1', 1, 2, 3);
+    const { socket, client } = open(stage, node);
+    const one = follow(client, 'doc:1', { last: 1 });
+    await one.has(3);
+    assert.equal(await codeOf(client.join('doc:1', { since: 'x' })), 'bad_position');
+    await answerOf(client.join('doc:1', { last: 2 }));
+    await publish(node, 'doc:1', 4);
+    await one.has(3, 4);
+    one.unsubscribe();
+    await publish(node, 'doc:1', 5);
+    await becomes(() => argumentsOf(socket, 'message'), [2, 3, 4, 5]);
+  });
+
+  scene('a replay that is ahead of the live stream repeats nothing', async (stage) => {
+    const node = await stage.start(history);
+    const { socket, client } = open(stage, node);
+    await answerOf(client.join('doc:1'));
+    const { ws } = socket.io.engine.transport;
+    ws.pause();
+    const positions = await publish(node, 'doc:1', 1, 2, 3, 4);
+    const both = [{ last: 2 }, { since: positions[1] }].map((start) => follow(client, 'doc:1', start));
+    ws.resume();
+    await answerOf(Promise.all(both.map(({ ready }) => ready)));
+    await publish(node, 'doc:1', 5);
+    for (const one of both) await one.has(3, 4, 5);
+  });
+
+  for (const recovers of [false, true]) {
+    scene(`those that begin amid publishes and breaks miss nothing, ${recovers ? 'with' : 'without'} recovery`, async (stage) => {
+      const options = { ...history, history_size: 1000, user_history_reads_max: 0, connection_state_recovery: recovers };
+      const [node, other] = await stage.nodesOf(2, options);
+      const { client, interrupt, online } = open(stage, node);
+      await online();
+      let [since] = await publish(other, 'doc:1', -1);
+      const all = [];
+      for (const step of range(0, 40)) {
+        const publishing = publish(other, 'doc:1', ...range(5 * step, 5 * step + 5));
+        all.push([follow(client, 'doc:1', { since }), follow(client, 'doc:1', { last: 2 })]);
+        if (step % 7 === 3) await interrupt();
+        since = (await publishing).at(-1);
+      }
+      for (const [step, [resumed, latest]] of all.entries()) {
+        await resumed.has(...range(5 * step, 200));
+        await answerOf(latest.ready);
+        await latest.has(...range(latest.got[0], 200));
+      }
+    });
+  }
+
+  scene('a reset is followed by the latest entries', async (stage) => {
+    const node = await stage.start({ ...history, history_size: 3 });
+    const [since] = await publish(node, 'doc:1', 1);
+    let back;
+    const { client, interrupt } = open(stage, node, { fetchToken: () => Promise.resolve(back).then(() => token()) });
+    const one = follow(client, 'doc:1', { last: 2 });
+    await one.has(1);
+    await interrupt(() => (back = publish(node, 'doc:1', 2, 3, 4, 5)));
+    await one.has(1, 'reset', 4, 5);
+    await follow(client, 'doc:1', { since, last: 1 }).has('reset', 5);
+    await api(node, 'forget', { room: 'doc:1' });
+    await publish(node, 'doc:1', 6);
+    await one.has(1, 'reset', 4, 5, 'reset', 6);
+  });
+
+  scene('a refusal, a removal and a stop end them with the cause', async (stage) => {
+    const node = await stage.start({ ...history, join_rooms: 'plain' });
+    const { client } = open(stage, node);
+    const [removed, plain] = ['doc:1', 'plain'].map((room) => follow(client, room));
+    await follow(client, 'team:1').has('forbidden');
+    await follow(client, 'plain', { last: 1 }).has('no_history');
+    await follow(client, 'doc:1', { last: -1 }).has('bad_arguments');
+    await follow(client, 'doc:1', { since: 'x' }).has('bad_position');
+    await api(node, 'leave', { all: true, rooms: ['doc:1'] });
+    await removed.has('leave');
+    client.close();
+    for (const one of [plain, follow(client, 'doc:2')]) await one.has('stopped');
+  });
+
+  scene('an entry that replaces another says so, and moves the position', async (stage) => {
+    const node = await stage.start({ ...history, ...recovery });
+    const { client } = open(stage, node);
+    const entries = [];
+    await answerOf(client.subscribe('doc:1', { onEntry: (entry) => entries.push(entry) }).ready);
+    await api(node, 'emit', { all: true, event: 'edit', args: [1, { room: 'doc:1', position: 'new', replaces: 'old' }] });
+    await becomes(() => entries, [{ event: 'edit', args: [1], position: 'new', replaces: 'old' }]);
+    assert.equal(client.position('doc:1'), 'new');
+  });
+});
