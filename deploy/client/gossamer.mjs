@@ -138,16 +138,15 @@ class Outbox {
     for (const packet of this.endWait()) this.send(packet);
   }
 
-  /** Drops every event that is not sent yet. Its ack fails, as it does at a disconnect. */
+  /** Drops every event that is not sent yet, and fails its ack. The socket must be disconnected. */
   discard() {
     const { socket } = this;
     this.held.length = 0;
     socket.sendBuffer.length = 0;
-    for (const queued of socket._queue.splice(0)) {
-      queued.tryCount = Infinity;
-      if (!queued.pending) queued.args[queued.args.length - 1](new Error('the user has changed'));
-    }
+    for (const queued of socket._queue) queued.tryCount = Infinity;
     socket._clearAcks();
+    // The last argument of an event in the queue of `retries` removes it from there, and calls its ack.
+    for (const { args } of [...socket._queue]) args[args.length - 1](new Error('the user has changed'));
   }
 
   /** Returns the held events, without those whose ack has timed out. */
@@ -539,6 +538,7 @@ class SocketClient {
     this.isRestarting = true;
     this.socket.disconnect();
     this.isRestarting = false;
+    this.prepareSession();
     if (this.state !== 'stopped') this.socket.connect();
     return { ok: true };
   }
@@ -619,15 +619,19 @@ class SocketClient {
   checkUser(token) {
     const named = (this.options.userOf ?? userInClaims)(token);
     const user = named == null ? named : String(named);
-    if (this.user === null && user !== null) {
-      this.outbox.discard();
-    } else if (user === undefined) {
-      return token;
-    } else if (user !== this.user && (this.user !== undefined || (user === null && this.wasAdmitted))) {
-      return void this.stopForOtherUser();
+    if (this.user !== null) {
+      if (user === undefined) return token;
+      const isOther = this.user === undefined ? user === null && this.wasAdmitted : user !== this.user;
+      if (isOther) return void this.stopForOtherUser();
     }
     this.user = user;
     return token;
+  }
+
+  /** What a guest has emitted is not sent as the user who signs in. */
+  prepareSession() {
+    if (this.isGuestSession && this.user !== null) this.outbox.discard();
+    this.isGuestSession = this.user === null;
   }
 
   /** The page still has the first user's state, and may repeat that user's events, so the client cannot simply carry on. */
@@ -646,7 +650,7 @@ class SocketClient {
     for (let attempt = 0; !signal.aborted; attempt++) {
       const token = await this.fetchToken(signal);
       if (signal.aborted) return;
-      this.isGuestSession = this.user === null;
+      this.prepareSession();
       if (token !== undefined) return send(token);
       await this.backOff(attempt, signal);
     }

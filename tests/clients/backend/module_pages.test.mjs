@@ -190,6 +190,16 @@ describe('users', () => {
     });
   }
 
+  scene('what a guest has typed offline is not sent as the user who signs in', async (stage) => {
+    const backend = await stage.backend('event');
+    const node = await stage.start({ ...backend.options, ...recovery, auth_anonymous: true });
+    const { socket, online, interrupt } = open(stage, node, { fetchToken: inTurn(() => noToken, () => token()) });
+    await online();
+    await interrupt(() => socket.emit('before'));
+    await answerOf(socket.emitWithAck('after'));
+    assert.deepEqual(backend.calls.map((call) => [call.event, call.socket.user]), [['after', 'ada']]);
+  });
+
   scene('a refresh for another user ends the session, also if only the server can tell', async (stage) => {
     const node = await stage.start();
     for (const userOf of [undefined, () => undefined]) {
