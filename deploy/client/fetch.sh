@@ -37,11 +37,8 @@ for bundle in "${bundles[@]}"; do
 done
 cp "$work/node_modules/socket.io-client/LICENSE" "$folder/LICENSE"
 
-admin=$work/node_modules/@socket.io/admin-ui
-find "$admin/ui/dist" -name '*.map' -delete
 rm -rf "$folder/.admin-ui"
-cp -R "$admin/ui/dist" "$folder/.admin-ui"
-cp "$admin/LICENSE" "$folder/.admin-ui"
+"$here/admin-ui.sh" "$work/node_modules" "$folder/.admin-ui"
 
 cp "$here/package-lock.json" "$folder/.lock"
 echo "fetch.sh: $(sed -n 's/.*v\([0-9.]*\)$/\1/p' "$folder/socket.io.js" | head -1) of the browser client is in $folder, with the Admin UI"

@@ -1,7 +1,8 @@
-// The unmodified Admin UI in Chromium, on three nodes.
+// The Admin UI, as gossamer ships it, in Chromium, on three nodes.
 //
 // GOSSAMER_PROGRAM is the server program. With SCREENSHOT_DIR set, admin-ui.png is written there.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { api, heard, scene } from '../clients/backend/lib.mjs';
@@ -9,18 +10,14 @@ import { patience_ms, until } from '../clients/lib/server.mjs';
 import { launch } from './browser.mjs';
 
 const password = 'correct horse';
-const installed = (file) => fileURLToPath(new URL(`node_modules/${file}`, import.meta.url));
+const shipped = (file) => fileURLToPath(new URL(`../../deploy/client/${file}`, import.meta.url));
 
-/** A page that reaches only loopback. Its icons come from the npm package instead of the CDN. */
+/** A page that reaches only loopback. */
 async function openPage(stage) {
   const browser = await launch('--no-proxy-server', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1');
   stage.after(() => browser.close());
   const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, locale: 'en-GB' });
   page.setDefaultTimeout(patience_ms);
-  await page.route((url) => url.hostname !== '127.0.0.1', (route) => {
-    const icons = /@mdi\/font@latest\/([^?]+)/.exec(route.request().url());
-    return icons ? route.fulfill({ path: installed(`@mdi/font/${icons[1]}`) }) : route.abort();
-  });
   return page;
 }
 
@@ -46,6 +43,13 @@ const chartedSeries = (page) => page.locator('canvas').evaluateAll((all) => all
   .filter((series) => series.data.some((point) => point.y > 0))
   .map((series) => series.label));
 
+async function checkFonts(page) {
+  await page.waitForFunction(() => ['Roboto', 'Material Design Icons']
+    .every((name) => [...document.fonts].some((font) => font.family.includes(name) && font.status === 'loaded')));
+  const glyphs = await page.locator('.mdi').evaluateAll((all) => all.map((icon) => getComputedStyle(icon, '::before').content));
+  assert.ok(glyphs.length > 0 && !glyphs.includes('none'), `each icon has a glyph: ${glyphs}`);
+}
+
 async function changeRoom(page, node, clients) {
   const client = clients.at(-1);
   const receivers = async () => {
@@ -63,15 +67,19 @@ async function changeRoom(page, node, clients) {
 }
 
 scene('an admin logs in, sees three nodes, changes a room and notices a crash', async (stage) => {
+  const folder = path.join(stage.folder, 'admin-ui');
+  execFileSync(shipped('admin-ui.sh'), [shipped('node_modules'), folder]);
   const nodes = await stage.nodesOf(3, {
     admin_ui_password: password, admin_ui_write: true, admin_ui_events_max: 10,
-    admin_ui_dir: installed('@socket.io/admin-ui/ui/dist'),
+    admin_ui_dir: folder,
   });
   const page = await openPage(stage);
   const errors = [];
   page.on('pageerror', (error) => errors.push(error.message));
+  page.on('request', (request) => request.url().startsWith('http://127.0.0.1:') || errors.push(request.url()));
   await logIn(page, `http://127.0.0.1:${nodes[0].port + 1}`);
   await page.reload();
+  await checkFonts(page);
   await show(page, 'Servers');
   const server = (node) => page.locator(`tbody tr:has(td:text-is("${node.name}"))`);
   for (const node of nodes) await status(server(node), /^\s*healthy/i);

@@ -243,6 +243,7 @@ class BrowserFiles(System):
         bundled = {name for file in maps for source in json.loads(file.read_text())['sources']
                    for name in re.findall(r'node_modules/((?:@[^/]+/)?[^/]+)', source)}
         self.assertIn('vue', bundled)
+        bundled |= set(json.loads((ROOT / 'deploy/client/package.json').read_text())['dependencies'])
         covered = re.findall(r'(?m)^==== (\S+) ====$', (ROOT / 'deploy/client/NOTICES').read_text(encoding='utf-8'))
         self.assertEqual(bundled - set(covered), set())
 
