@@ -3,7 +3,7 @@
 #
 #   deploy/package.sh             prints the path of the program's package, which fits the release of this machine
 #   deploy/package.sh --tarball   also makes a relocatable archive with the libraries, and prints its path instead
-#   deploy/package.sh --npm       also makes that archive and the two npm packages, and prints the paths of those two instead
+#   deploy/package.sh --npm       also makes that archive and the three npm packages, and prints the paths of those instead
 #
 # All fit the architecture of this machine. The Debian package and the archive have the chat page, the browser client and the Admin UI.
 set -euo pipefail
@@ -42,8 +42,9 @@ rm -rf "$build/installed" "$build"/gossamer-*.tar.gz{,.sha256}
 dpkg-deb -x "$build"/gossamer_*.deb "$build/installed"
 archive=$(deploy/make-archive.sh "$build/installed/usr" "$build")
 if [[ $* == --npm ]]; then
-  rm -f "$build"/socket.io-gossamer-*.tgz
+  rm -f "$build"/socket.io-gossamer-*.tgz "$build"/gossamer-client-*.tgz
   deploy/make-npm.sh "$archive" "$build"
+  deploy/client/pack.sh "$build"
 else
   echo "$archive"
 fi

@@ -58,9 +58,9 @@ jobs:
           mkdir build/files
           cp "$archive" build/package/*.deb build/package/socket.io-gossamer-linux-*.tgz build/files/
 
-      - name: Add the npm package that is the same for all architectures
+      - name: Add the npm packages that are the same for all architectures
         if: matrix.architecture == 'amd64'
-        run: cp build/package/socket.io-gossamer-[0-9]*.tgz build/files/
+        run: cp build/package/socket.io-gossamer-[0-9]*.tgz build/package/gossamer-client-*.tgz build/files/
 
       - name: Test the archive and the npm packages
         run: |
