@@ -424,7 +424,7 @@ describe('history', () => {
 
 describe('docs/client.md', () => {
   const page = fs.readFileSync(new URL('../../../docs/client.md', import.meta.url), 'utf8');
-  const [withModule, withHistory, byHand] =
+  const [withModule, withHistory, , , byHand] =
     [...page.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code.replace(/^import .*/gm, ''));
 
   scene('the program with history shows the last entries, and reads those before them', async (stage) => {
