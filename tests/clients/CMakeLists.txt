@@ -77,7 +77,7 @@ foreach(name admission api history hooks issuers logs module module_pages notice
   gossamer_threads(clients_backend_${name})
 endforeach()
 set_tests_properties(clients_backend_presence PROPERTIES PROCESSORS 2)
-foreach(name access clocks drain fairness revocation room_revocation scale)
+foreach(name access clocks drain fairness python_guide revocation room_revocation scale)
   gossamer_suite(clients_backend_${name} COMMAND ${node_test} backend/${name}.test.mjs ENVIRONMENT ${program}
     TIER extended PROCESSORS 2 COST 50)
   gossamer_threads(clients_backend_${name})
