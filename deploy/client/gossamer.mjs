@@ -125,7 +125,7 @@ class Outbox {
 
   /** Call this at a connect. */
   releaseInTime() {
-    if (this.held.length === 0) return this.release();
+    if (this.held.length + this.socket._queue.length === 0) return this.release();
     this.timer = new AbortController();
     const { signal } = this.timer;
     this.released = sleep(holdMsMax, signal).then(() => {
