@@ -352,7 +352,7 @@ it('a page of another origin cannot use the cookie of its visitor, not even by J
     return response.end(JSON.stringify(headers.cookie === 'session=ada' ? { sub: 'Ada' } : {}));
   });
   await once(pages.listen(0, '127.0.0.1'), 'listening');
-  ends.push(() => pages.close().closeAllConnections());
+  ends.push(() => { pages.close(); pages.closeAllConnections(); });
   const port = await freePorts(1);
   const [own, foreign] = ['www', 'blog'].map((name) => `http://${name}.shop.example:${pages.address().port}`);
   const url = `http://live.shop.example:${port}`;

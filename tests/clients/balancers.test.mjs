@@ -158,7 +158,7 @@ async function startDyingNode(t, posts) {
     });
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  t.after(() => server.close().closeAllConnections());
+  t.after(() => { server.close(); server.closeAllConnections(); });
   return { port: server.address().port, opsPort: server.address().port };
 }
 

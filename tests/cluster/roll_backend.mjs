@@ -49,7 +49,7 @@ async function startBackend(stage) {
     response.end(JSON.stringify(replies[body.type] ?? {}));
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  stage.after(() => server.close().closeAllConnections());
+  stage.after(() => { server.close(); server.closeAllConnections(); });
   const env = variables({
     hooks: 'connect,join,event,disconnect',
     hook_url: `http://127.0.0.1:${server.address().port}/hook`,

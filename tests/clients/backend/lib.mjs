@@ -216,7 +216,10 @@ class Scene extends Stage {
   async serve(handler, server = http.createServer(), scheme = server instanceof https.Server ? 'https' : 'http') {
     server.on('request', handler).listen(0, '127.0.0.1');
     await once(server, 'listening');
-    this.after(() => server.close().closeAllConnections());
+    this.after(() => {
+      server.close();
+      server.closeAllConnections();
+    });
     return `${scheme}://127.0.0.1:${server.address().port}`;
   }
 
