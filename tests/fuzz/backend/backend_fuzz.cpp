@@ -6,6 +6,8 @@
 #include "gateway/tokens/claims.hpp"
 #include "gateway/tokens/key_set.hpp"
 #include "runtime/base/check.hpp"
+#include "runtime/base/log_field.hpp"
+#include "runtime/base/units.hpp"
 
 #include <algorithm>
 
@@ -70,6 +72,11 @@ void fuzz(std::string_view input) {
       GOSSAMER_CHECK(range->count() <= history_range::count_max);
   }
   (void)is_static_header(input);
+  if (const auto rule = read_history_rule(input)) GOSSAMER_CHECK(!rule->rooms.empty());
+  GOSSAMER_CHECK(read_byte_count(input).value_or(0) >= 0 &&
+                 read_milliseconds(input).value_or(0) >= 0);
+  GOSSAMER_CHECK(tokens::unchecked_user(input, "sub").size() <= tokens::user_bytes_max);
+  GOSSAMER_CHECK(log_field(input).find_first_of("\r\n\x1b") == std::string::npos);
   static const tokens::key_set secrets(std::vector{std::string(32, 's'), std::string(32, 't')});
   GOSSAMER_CHECK(secrets.verify(input).is != tokens::verification::status::good);
   (void)secrets.with_public_keys(input);
