@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { now, sign } from '../../clients/backend/lib.mjs';
 import { until } from '../../clients/lib/server.mjs';
 import {
-  accessOf, awkwardTexts, ban, bar, killAll, optionsFor, range, reaches, startNode, startNodes, succeeds,
+  accessOf, awkwardTexts, ban, bar, killAll, optionsFor, range, reaches, startNode, startNodes, succeeds, succeedsSoon,
 } from '../lib/calls.mjs';
 import { Relay } from '../lib/proxies.mjs';
 import { both, postgres } from '../lib/runner.mjs';
@@ -32,6 +32,19 @@ both('extended', 'a node learns revocations from the store when no peer tells it
   await succeeds(b, ...ban('banned', 0));
   await reaches(a, 'revoked_users', 0);
   assert.deepEqual(await accessOf(stage, a, ['banned']), ['admitted']);
+});
+
+both('extended', 'a node writes back a ban that a restored backup lacks', async (stage, database) => {
+  const [node, other] = [await stage.startAlone(optionsFor(database)), await stage.startAlone(optionsFor(database))];
+  const restore = await database.backup();
+  await succeeds(other, ...ban('banned'));
+  await other.stop();
+  await reaches(node, 'revoked_users', 1); // The node has now seen the ban in the store.
+  await restore();
+  await succeedsSoon(node, ...ban('later'));
+  await until(async () => await database.count('@revocations') === 2, 'both bans in the store');
+  await killAll(stage);
+  assert.deepEqual(await accessOf(stage, await startNode(stage, database), ['banned']), ['token_revoked']);
 });
 
 both('long', 'a starting node has all of 20,000 bars before it admits a user', async (stage, database) => {
