@@ -34,7 +34,7 @@ TABLE = {
     "actors/include/gossamer": (("runtime/base", "runtime/lanes", "runtime/cluster", "actors/ports", "actors/socketio"),
                                 ("asio", "caf", "json", "thread")),
     "actors/table": ("...", ("caf", "json", "thread")),
-    "actors/handlers": ("...", ("json", "thread")),
+    "actors/handlers": ("...", ("asio", "json", "thread")),
     # Sending, recovery and the adapter use each other: an event is stored for recovery, and passed on to other nodes.
     "actors/sending": (("...", "actors/recovery", "actors/adapter"), ("caf", "json", "thread")),
     "actors/recovery": ("...", ("json", "thread")),
