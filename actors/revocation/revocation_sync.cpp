@@ -5,29 +5,37 @@
 namespace gossamer::detail {
 
 void revocation_sync::run(storage::session& in, std::uint64_t lost_sessions) {
-  if (std::exchange(lost_sessions_, lost_sessions) != lost_sessions || !stored_) {
+  if (std::exchange(lost_sessions_, lost_sessions) != lost_sessions || !stored_ || !read(in)) {
     stored_.emplace(active_max_, list_.kind.key_bytes_max);
     last_number_ = 0;
+    last_key_.reset();
+    (void)read(in);
   }
-  read(in);
-  write(in);
+  if (write(in) && !read(in)) stored_.reset();
   if (clock::now() < remove_at_) return;
   remove_at_ = clock::now() + std::chrono::hours(1);
   in.remove_revocations(list_.kind.name, revocation::entry_table::ended_time_max);
 }
 
-void revocation_sync::read(storage::session& in) {
-  for (bool has_more = true; has_more;) {
-    const auto page = in.revocations(list_.kind.name, last_number_);
+bool revocation_sync::read(storage::session& in) {
+  auto awaited_key = last_key_;
+  std::uint64_t after = last_number_ - (awaited_key ? 1 : 0);
+  for (bool has_more = true; has_more; after = last_number_) {
+    const auto page = in.revocations(list_.kind.name, after);
+    if (awaited_key &&
+        std::ranges::count(page.entries, *awaited_key, &revocation::entry::user) != 0)
+      awaited_key.reset();
+    if (!page.entries.empty()) last_key_ = page.entries.back().user;
     for (const auto& one : page.entries) stored_->merge(one, wall_microseconds());
     (void)list_.merge(page.entries);
     last_number_ = page.last_number;
     has_more = page.has_more;
   }
   list_.set_has_stored_list();
+  return !awaited_key;
 }
 
-void revocation_sync::write(storage::session& in) {
+bool revocation_sync::write(storage::session& in) {
   constexpr std::size_t commit_entries_max = 500;
   stored_->expire(wall_microseconds());
   auto missing = list_.entries(&stored_->digests());
@@ -38,6 +46,7 @@ void revocation_sync::write(storage::session& in) {
     for (const auto& one : some) stored_->merge(one, wall_microseconds());
     rest = rest.subspan(some.size());
   }
+  return !missing.empty();
 }
 
 }  // namespace gossamer::detail

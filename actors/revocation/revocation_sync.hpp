@@ -19,17 +19,21 @@ class revocation_sync {
   revocation_sync(revocation_driver& list, std::size_t active_max)
       : list_(list), active_max_(active_max) {}
 
-  /// It reads the whole list again if `lost_sessions` has changed. Errors: throws `storage::error`.
+  /// It reads the whole list again if `lost_sessions` has changed, or a backup has been restored.
+  /// Errors: throws `storage::error`.
   void run(storage::session& in, std::uint64_t lost_sessions);
 
  private:
-  void read(storage::session& in);
-  void write(storage::session& in);
+  /// False if the store has lost the newest entry of the read before.
+  [[nodiscard]] bool read(storage::session& in);
+  /// False if nothing was missing.
+  [[nodiscard]] bool write(storage::session& in);
 
   revocation_driver& list_;
   const std::size_t active_max_;
   std::optional<revocation::entry_table> stored_;
   std::uint64_t last_number_ = 0;
+  std::optional<std::string> last_key_;
   std::uint64_t lost_sessions_ = 0;
   time_point remove_at_ = clock::now() + std::chrono::minutes(1);
 };
