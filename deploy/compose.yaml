@@ -28,10 +28,12 @@ x-options: &options
   GOSSAMER_CLUSTER_JOIN: node1,node2,node3
   GOSSAMER_CLUSTER_SECRET_FILE: /run/secret/cluster
   GOSSAMER_CLUSTER_LEGACY_LINKS: "false"
+  GOSSAMER_CLUSTER_MEMBERS_MIN: "2"
+  GOSSAMER_CLUSTER_ON_GAP: reconnect
   GOSSAMER_CLUSTER_EXIT_WHEN_UNWELL: "true"  # Docker restarts a container that exits, but not one that is unhealthy
   GOSSAMER_STORE_FILE: /run/store/url
   GOSSAMER_TRUSTED_PROXIES: ${NETWORK:-172.29.87}.10
-  GOSSAMER_DRAIN_TIME: "5000"
+  GOSSAMER_DRAIN_TIME: "5000"  # There is no drain_delay, because nginx does not probe /readyz.
   GOSSAMER_CONNECTION_STATE_RECOVERY: "true"
   GOSSAMER_CONNECTION_STATE_RECOVERY_SESSIONS_MAX: "65536"  # as nofile: when nginx restarts, all clients are away at once
   GOSSAMER_ADMIN_UI_PASSWORD_FILE: ${ADMIN_UI_PASSWORD_FILE:+/run/secrets/admin_ui_password}  # If it is empty, the UI is off.

@@ -14,16 +14,21 @@ locals {
   # After it has left, a node of the application backend waits for its disconnect hooks.
   exit_time = local.leave_time + (local.backend ? var.backend.hook_timeout_seconds : 0)
 
-  # These are the values of cluster_handover_time in the user's variables, file and flags, in milliseconds.
+  # These are the values of cluster_handover_time in the user's variables, file and flags.
   handover_times = flatten([
     lookup(var.environment, "GOSSAMER_CLUSTER_HANDOVER_TIME", ""),
-    try(regex("${format(local.sets_key, "cluster_handover_time")}\\s*\\+?([0-9_]+)", var.config)[1], ""),
-    regexall("--cluster-handover-time[= ]([0-9]+)", join(" ", var.command)),
+    try(regex("${format(local.sets_key, "cluster_handover_time")}[\\s\"']*\\+?([0-9_.]+ ?[a-z]*)", var.config)[1], ""),
+    regexall("--cluster-handover-time[= ]([0-9.]+(?: ?(?:ms|s|min|m|h|d)\\b)?)", join(" ", var.command)),
   ])
+
+  unit_ms = { "" = 1, ms = 1, s = 1000, m = 60000, min = 60000, h = 3600000, d = 86400000 }
+  handover_times_ms = [
+    for time in local.handover_times : try(floor(replace(time, "/[^0-9.]/", "") * local.unit_ms[replace(time, "/[^a-z]/", "")] + 0.5), 0)
+  ]
 
   # A handover that makes progress takes up to 120 s, or cluster_handover_time if that is longer. The upper bound keeps the
   # termination hook within the two hours that AWS allows.
-  handover_time = min(3600, max(120, [for time in local.handover_times : try(ceil(replace(time, "_", "") / 1000), 0)]...))
+  handover_time = min(3600, max(120, [for time in local.handover_times_ms : ceil(time / 1000)]...))
 
   # An unready node accepts clients until the health check has taken it out.
   drain_delay = local.check_interval * (local.check_failures + 1)

@@ -13,7 +13,7 @@ gossamer_suite(deploy_workflows COMMAND ${python} workflows_test.py -k{filter} T
 gossamer_suite(deploy_balancers COMMAND ${node_test} balancers.test.mjs ENVIRONMENT SERVER_BIN=$<TARGET_FILE:conformance> TIER deploy)
 
 # These need no tools, so both tiers run them.
-foreach(name terraform containers monitoring build)
+foreach(name terraform containers monitoring build init)
   gossamer_suite(deploy_static_${name} COMMAND ${python} static_${name}_test.py -k{filter} ENVIRONMENT ${program}
     TIER full LABEL deploy)
   add_dependencies(tests_deploy suite_deploy_static_${name})

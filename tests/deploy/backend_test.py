@@ -173,13 +173,16 @@ class Chart(Deployed):
         self.assertIn('web_dir = "/srv"', self.render('--set', f'{ANONYMOUS},config.web_dir=/srv')[1])
 
     def test_the_grace_period_outwaits_the_hooks(self):
-        for values, seconds in (('', 170), ('config: {hook_timeout: 20001}', 186), ('config: {hook_timeout: 2000000}', 2165)):
+        for values, seconds in (('', 170), ('config: {hook_timeout: 20001}', 186), ('config: {hook_timeout: 2000000}', 2165),
+                                ('config: {hook_timeout: 20s}', 185)):
             self.assertEqual(self.render('--set', ANONYMOUS, values=values)[0]['terminationGracePeriodSeconds'], seconds)
 
     def test_the_grace_period_outwaits_a_longer_handover(self):
         variable = 'env: [{name: GOSSAMER_CLUSTER_HANDOVER_TIME, %s}]'
         for values, seconds in (('config: {cluster_handover_time: 30000}', 165),
                                 ('config: {cluster_handover_time: 2000001}', 2046),
+                                ('config: {cluster_handover_time: 2.5min}', 195),
+                                (variable % 'value: 1h', 3645),
                                 (variable % 'value: "200000"', 245),
                                 (variable % 'valueFrom: {secretKeyRef: {name: a, key: b}}', 165)):
             self.assertEqual(self.render(values=values)[0]['terminationGracePeriodSeconds'], seconds, values)
@@ -226,7 +229,7 @@ class Chart(Deployed):
                 (f'{audience},env[0].name=GOSSAMER_AUTH_JWKS,env[0].value=HTTPS://login.example', 'config.auth_issuer'),
                 ('env[0].name=GOSSAMER_APP,env[0].value=backend', 'use config.app'),
                 (f'{ANONYMOUS},env[0].name=GOSSAMER_HOOK_TIMEOUT', 'use config.hook_timeout'),
-                (f'{ANONYMOUS},config.hook_timeout=5s', 'config/hook_timeout'),
+                (f'{ANONYMOUS},config.hook_timeout=5sec', 'config/hook_timeout'),
                 (f'{ANONYMOUS},backendSecret.existingSecret=mine', 'needs both'),
                 (f'{ANONYMOUS},backendSecret.keys.apiKey=api', 'needs both'),
                 (f'{ANONYMOUS},{auth},config.auth_secret_file=/a', 'auth_secret_file must not be set'),

@@ -167,6 +167,8 @@ class OneContainer(Case):
 
 
 class Compose(Case):
+    ALONE = {"GOSSAMER_CLUSTER_JOIN": "", "GOSSAMER_CLUSTER_MEMBERS_MIN": "1"}
+
     def setUp(self):
         self.volumes = self.folder()
 
@@ -225,7 +227,7 @@ class Compose(Case):
         service = config["services"]["node1"]
         address = service["environment"]["GOSSAMER_HOST"]
         add_address(address)
-        service["environment"]["GOSSAMER_CLUSTER_JOIN"] = ""
+        service["environment"] |= self.ALONE
         files = {one["target"]: Path(config["secrets"][one["source"]]["file"]).read_text() for one in service["secrets"]}
         self.container(service, files=files).wait_for("it is ready", lambda: get(address, 9464, "/readyz")[0] == 200)
         assert_serves_admin_ui(self, f"{address}:9464", "correct horse")
@@ -237,7 +239,7 @@ class Compose(Case):
         for count, service in enumerate((services["node1"], services["node2"])):
             address = service["environment"]["GOSSAMER_HOST"]
             add_address(address)
-            service["environment"] |= {**WITH_HISTORY, "GOSSAMER_CLUSTER_JOIN": ""}
+            service["environment"] |= WITH_HISTORY | self.ALONE
             node = self.container(service)
             node.wait_for("it is ready", lambda address=address: get(address, 9464, "/readyz")[0] == 200)
             self.assertEqual(revoked_users(f"{address}:9464"), count)

@@ -360,7 +360,7 @@ class Example:
 
     def test_clients_recover(self):
         self.assert_told("GOSSAMER_CONNECTION_STATE_RECOVERY", "true")
-        self.assert_told("GOSSAMER_CONNECTION_STATE_RECOVERY_SESSIONS_MAX", 40000)
+        self.assert_told("GOSSAMER_CONNECTION_STATE_RECOVERY_SESSIONS_MAX", 65536)
 
     def test_instances_are_hardened(self):
         self.assertEqual(self.template["ImageId"], DEBIAN["ami_id"])

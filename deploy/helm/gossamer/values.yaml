@@ -1,4 +1,5 @@
 # docs/containers.md describes the chart. values.schema.json refuses unknown keys.
+# For a new release, add values-production.yaml.
 
 # No image is published: build deploy/Dockerfile and push it to your registry.
 image:
@@ -20,7 +21,7 @@ config:
   client_dir: /usr/share/gossamer/client
   cluster_legacy_links: false
   cluster_exit_when_unwell: true
-  # cluster_members_min: 2  # a pod that reaches no other one is unready; keep it below the number of pods
+  cluster_on_gap: reconnect
 
 # For options that are secret, such as GOSSAMER_REDIS and GOSSAMER_ADMIN_UI_PASSWORD: take them from a Secret of yours.
 # Variables win over `config`; those that the chart sets are refused.

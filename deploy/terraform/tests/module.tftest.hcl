@@ -73,6 +73,21 @@ run "long_handover_in_the_file" {
   }
 }
 
+run "handover_with_units" {
+  command = plan
+
+  variables {
+    environment = { GOSSAMER_CLUSTER_HANDOVER_TIME = "200s" }
+    config      = "cluster_handover_time = '2.5 min'"
+    command     = ["/usr/bin/gossamer", "--cluster-handover-time=0.1h"]
+  }
+
+  assert {
+    condition     = join(",", local.handover_times_ms) == "200000,150000,360000" && output.timeouts.stop_timeout == 450
+    error_message = "The stop does not follow a handover that has a unit."
+  }
+}
+
 run "long_handover_in_a_flag" {
   command = plan
 

@@ -15,7 +15,7 @@
 
 {{/* How long a stopping node may wait for disconnect hooks, in milliseconds. */}}
 {{- define "gossamer.hookTimeout" -}}
-{{- if include "gossamer.isBackend" . }}{{ .Values.config.hook_timeout | default 5000 | int }}{{ else }}0{{ end -}}
+{{- if include "gossamer.isBackend" . }}{{ .Values.config.hook_timeout | default 5000 | include "gossamer.milliseconds" }}{{ else }}0{{ end -}}
 {{- end }}
 
 {{/* Refuses what would expose a secret, or keep the pods from starting. The program checks the rest. */}}

@@ -101,13 +101,23 @@ emptyDir: {}
 {{- end -}}
 {{- end }}
 
+{{/* Converts a duration such as 20000 or "1.5min" to milliseconds. An empty one gives 0. */}}
+{{- define "gossamer.milliseconds" -}}
+{{- if kindIs "string" . -}}
+{{- $factors := dict "s" 1000 "m" 60000 "min" 60000 "h" 3600000 "d" 86400000 -}}
+{{- mulf (regexFind "[0-9.]+" .) (get $factors (regexFind "[a-z]+" .) | default 1) | int64 -}}
+{{- else -}}
+{{- int64 . -}}
+{{- end -}}
+{{- end }}
+
 {{/* A handover that makes progress takes up to 120 s, or cluster_handover_time if that is longer. */}}
 {{- define "gossamer.handoverSeconds" -}}
 {{- $time := get (.Values.config | default dict) "cluster_handover_time" -}}
 {{- range .Values.env -}}
 {{- if and (eq .name "GOSSAMER_CLUSTER_HANDOVER_TIME") .value }}{{ $time = .value }}{{ end -}}
 {{- end -}}
-{{ max 120 (div (add $time 999) 1000) }}
+{{ max 120 (div (add (include "gossamer.milliseconds" ($time | default 0)) 999) 1000) }}
 {{- end }}
 
 {{/* Besides its drain and its handover, a node needs up to 15 s to leave the cluster. Then come its last hooks. */}}

@@ -33,9 +33,12 @@ module "gossamer" {
     # A node that reaches no other one turns unready, and the group replaces it. Of only two nodes, each must be able to serve alone.
     GOSSAMER_CLUSTER_MEMBERS_MIN = var.min_nodes >= 3 ? "2" : "1"
 
-    # Clients keep their sessions through an update. A node has room for 20,000 of its own, and as many of a node that stops.
+    # Clients of a node that may have missed events reconnect.
+    GOSSAMER_CLUSTER_ON_GAP = "reconnect"
+
+    # Clients keep their sessions through an update. A node has room for 32,768 of its own, and as many of a node that stops.
     GOSSAMER_CONNECTION_STATE_RECOVERY              = "true"
-    GOSSAMER_CONNECTION_STATE_RECOVERY_SESSIONS_MAX = "40000"
+    GOSSAMER_CONNECTION_STATE_RECOVERY_SESSIONS_MAX = "65536"
   }
 
   balancer     = "network"
