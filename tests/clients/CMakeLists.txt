@@ -5,7 +5,7 @@ set(server SERVER_BIN=$<TARGET_FILE:conformance>)
 set(default_suites engine_io_v4 socket_io_v5 socket_io_v5_of_nodes golden_table clients msgpack compression old_clients recovery
   proxies relays contract chat chat_store client_files express admission admin_ui
   backend_admission backend_api backend_history backend_hooks
-  backend_issuers backend_module backend_notices backend_presence backend_recovery backend_whispers)
+  backend_issuers backend_module backend_notices backend_presence backend_recovery backend_trace backend_whispers)
 
 # gossamer_client_test(NAME FILE environment...)
 function(gossamer_client_test name file)
@@ -73,7 +73,7 @@ gossamer_threads(clients_admin_ui)
 gossamer_client_test(relayed_values relayed_values ${program} ${server})
 gossamer_suite(clients_python_backend COMMAND /usr/bin/python3 -B python_backend_test.py -k{filter}
   ENVIRONMENT ${program} LABEL conformance TIER extended COST 10)
-foreach(name admission api history hooks issuers logs module module_pages notices presence recovery tokens whispers)
+foreach(name admission api history hooks issuers logs module module_pages notices presence recovery tokens trace whispers)
   gossamer_client_test(backend_${name} backend/${name} ${program})
   gossamer_threads(clients_backend_${name})
 endforeach()

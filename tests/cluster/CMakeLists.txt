@@ -60,6 +60,9 @@ if(TARGET documents)
     COMMAND node documents.mjs --documents 300
     ENVIRONMENT ${documents} ${several_nodes})
   gossamer_threads(cluster_documents cluster_documents_extended)
+  gossamer_suite(cluster_trace COMMAND ${node_test} ../clients/backend/trace_faults.test.mjs
+    ENVIRONMENT ${documents} TIER extended ${several_nodes})
+  gossamer_threads(cluster_trace)
   gossamer_long(documents PART moves COMMAND node documents.mjs {filter} ENVIRONMENT ${documents})
   gossamer_suite(cluster_copies COMMAND node copies.mjs --small history_broken_link entities_quorum history_host_dies
     entities_late_join_one_copy history_merge history_last_copy entities_resumed_reads history_kill_when_ready
@@ -67,6 +70,7 @@ if(TARGET documents)
   gossamer_long(copies PART copies COMMAND node copies.mjs {filter} --jobs 2 ENVIRONMENT ${documents})
 else()
   gossamer_skipped(cluster_copies "a library of tests/cluster/documents is missing" TIER extended)
+  gossamer_skipped(cluster_trace "a library of tests/cluster/documents is missing" TIER extended)
   gossamer_skipped(cluster_documents "a library of tests/cluster/documents is missing")
 endif()
 gossamer_suite(cluster_backend COMMAND ${node_test} backend.test.mjs ENVIRONMENT ${program} TIER extended ${several_nodes})
