@@ -188,19 +188,20 @@ void node_messages::execute(const request& r, cluster::broadcast& m) {
   };
   // The link's window limits what waits for the lanes, so their queues accept all of it. The job
   // keeps `all`.
-  (void)on_receivers(server_, recovery, cost, post_kind::control, choose,
-                     [&event = all->event, &held = all->held, recovery, serial = m.serial](
-                         const selection_job& job, lane_index here, std::uint64_t stamp) {
-                       if (event.open(job) == nullptr) {
-                       } else if (recovery != nullptr || job.has_sockets(here)) {
-                         lane_event now(recovery, job.nsp, here, event.frames(job.nsp), stamp,
-                                        held.of.from, serial);
-                         fan_out(job, here, now);
-                       } else {
-                         tell_actors(job, here, {});
-                       }
-                       held.adapter->handled(held.of, cluster::set_of(here));
-                     });
+  (void)on_receivers(
+      server_, recovery, cost, post_kind::control, choose,
+      [&event = all->event, &held = all->held, recovery, serial = m.serial](
+          const selection_job& job, lane_index here, std::uint64_t stamp) {
+        if (event.open(job) == nullptr) {
+        } else if (recovery != nullptr || job.trace != nullptr || job.has_sockets(here)) {
+          lane_event now(recovery, job.nsp, here, event.frames(job.nsp), stamp, held.of.from,
+                         serial);
+          fan_out(job, here, now);
+        } else {
+          tell_actors(job, here, {});
+        }
+        held.adapter->handled(held.of, cluster::set_of(here));
+      });
 }
 
 void node_messages::execute(const request& r, cluster::barrier& m) {

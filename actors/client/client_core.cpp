@@ -556,6 +556,7 @@ bool client_core::resume(socket_core& socket, const pending_join& join) {
   for (const auto& event : back->missed) {
     server().counts(socket.home_lane).events_sent.add();
     send(event->frames);
+    if (socket_tracer* const tracer = server().tracer) tracer->on_sent(socket, event->frames);
   }
   send_connect(socket);
   const auto ref = socket.ref();

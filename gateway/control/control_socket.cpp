@@ -86,11 +86,10 @@ std::optional<std::string> make_private_folder(const std::string& folder) {
   return std::nullopt;
 }
 
-control_socket::control_socket(lane_group& lanes, const server_source& servers)
+control_socket::control_socket(lane_group& lanes, const server_source& servers, const logger& log)
     : lanes_(lanes),
       server_(lanes, routes_,
-              http::server_options{
-                  .connections_max = 16, .on_service_lane = true, .log = lanes.options().log}) {
+              http::server_options{.connections_max = 16, .on_service_lane = true, .log = log}) {
   routes_.post("/trace", [servers](const auto& request, auto& response) {
     const auto what = from_json<tracing::trace_filter>(request.body());
     if (!what || !what->is_valid())
@@ -118,7 +117,7 @@ control_socket::control_socket(lane_group& lanes, const server_source& servers)
 
 control_socket::control_socket(lane_group& lanes, node::socket_network& network,
                                const view_source& latest, const server_source& servers)
-    : control_socket(lanes, servers) {
+    : control_socket(lanes, servers, lanes.options().log) {
   is_single_ = false;
   add_routes(network, latest);
   add_explanations(latest, servers);

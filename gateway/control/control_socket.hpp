@@ -46,7 +46,8 @@ class control_socket {
   };
   using server_source = std::function<std::vector<server>()>;
   /// For a server without a cluster.
-  control_socket(lane_group& lanes, const server_source& servers);
+  control_socket(lane_group& lanes, const server_source& servers,
+                 const logger& log = logger::none());
   /// `network` must outlive the connections, which `close` ends.
   control_socket(lane_group& lanes, node::socket_network& network, const view_source& latest,
                  const server_source& servers);

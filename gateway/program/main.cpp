@@ -186,10 +186,10 @@ int serve(const config::effective_settings& effective, const gossamer::logger& l
   const auto& from = effective.values();
   gossamer::detail::raise_fd_limit(log);
   auto how = server_options(from, log);
-  how.store = store_of(from);
   // Whatever cannot be saved there is logged later.
   if (std::error_code ignored; !how.cluster.state_dir.empty())
     std::filesystem::create_directories(how.cluster.state_dir, ignored);
+  how.store = store_of(from);
   std::optional<int> passed;  // a socket from systemd or `gossamer cluster`
   gossamer::detail::take_over(how.notify, passed);
   gossamer::server io(how);

@@ -174,10 +174,13 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given)
   add_engine(how, core.sessions());
   // These come last, because only a stop ends a service.
   registry.watch_clocks();
-  traces = std::make_shared<tracing::trace_service>(core.table(), [this] {
-    const auto view = cluster->view();
-    return view == nullptr ? std::to_string(::getpid()) : view->members.front().record.name;
-  });
+  traces = std::make_shared<tracing::trace_service>(
+      core.table(),
+      [this] {
+        const auto view = cluster->view();
+        return view == nullptr ? std::to_string(::getpid()) : view->members.front().record.name;
+      },
+      settings.allow_eio3);
   traces->start();
   if (settings.store != nullptr)
     registry.open_store(settings, *metrics, [this] { detail::wake(wake_fd); });

@@ -1,5 +1,6 @@
 #include "gateway/trace/recorder.hpp"
 
+#include "actors/recovery/return_ticket.hpp"
 #include "actors/sending/selection_job.hpp"
 #include "actors/socketio/read_back.hpp"
 #include "runtime/base/accounts.hpp"
@@ -55,14 +56,20 @@ trace_note connection_note(const watch& of, const socket_core& socket, const cha
   note.details["address"] = socket.session->handshake()->address();
   note.details["transport"] =
       socket.session->transport() == transport_kind::polling ? "polling" : "websocket";
-  if (socket.recovered) note.details["recovered"] = true;
+  if (socket.recovered ||
+      (socket.extras != nullptr && detail::ticket_of(socket.extras->auth.items()).pid))
+    note.details["recovered"] = bool{socket.recovered};
   return note;
 }
 
 class broadcast_trace final : public detail::emit_trace {
  public:
   broadcast_trace(watch_list all, const nsp_core& in, const detail::recipients& to)
-      : watches_(std::move(all)), nsp_(in.name()), rooms_(to.sockets.rooms), is_local_(to.local) {}
+      : watches_(std::move(all)),
+        nsp_(in.name()),
+        rooms_(to.sockets.rooms),
+        is_local_(to.local),
+        is_volatile_(to.flags.is_volatile) {}
 
   // Only a lack of memory throws.
   // NOLINTNEXTLINE(bugprone-exception-escape)
@@ -125,13 +132,16 @@ class broadcast_trace final : public detail::emit_trace {
     if (failed_) return failed_.message();
     if (dropped_count_ != 0) return "volatile";
     if (sent_count_ != 0) return {};
-    return has_excepted_ ? "except" : has_absent_ ? "away" : "no_members";
+    return has_excepted_ ? "except"
+           : has_absent_ ? (is_volatile_ ? "volatile" : "away")
+                         : "no_members";
   }
 
   const watch_list watches_;
   const std::string nsp_;
   const std::vector<std::string> rooms_;
   const bool is_local_;
+  const bool is_volatile_;
   const std::uint64_t time_us_ = wall_microseconds();
   std::mutex mutex_;
   std::vector<std::pair<watch*, trace_note>> notes_;
@@ -152,7 +162,7 @@ watch::watch(trace_filter its_filter)
     : filter(std::move(its_filter)), account_(user_account(filter.user)) {}
 
 bool watch::follows(const socket_core& socket) const {
-  if (filter.socket.ends_with(socket.id.text())) return true;
+  if (filter.matches_socket(socket.id.text())) return true;
   return !filter.user.empty() &&
          ((socket.session != nullptr && socket.session->account() == account_) ||
           user_in_data(socket) == filter.user);

@@ -1,6 +1,7 @@
 #include "gateway/trace/trace_filter.hpp"
 
 #include "gossamer/ascii.hpp"
+#include "runtime/base/log_alias.hpp"
 #include "runtime/base/utf8.hpp"
 
 #include <boost/json/value.hpp>
@@ -48,17 +49,24 @@ bool trace_filter::is_valid() const {
          std::max({id.size(), user.size(), room.size(), socket.size()}) <= name_bytes_max;
 }
 
+bool trace_filter::matches_socket(std::string_view its_id) const {
+  // A client of Engine.IO 3 knows its id as `NAMESPACE#ID`.
+  const auto bare = [](std::string_view text) { return text.substr(text.rfind('#') + 1); };
+  return !socket.empty() &&
+         bare(socket) ==
+             (socket.starts_with('~') ? std::string_view(log_alias(bare(its_id))) : bare(its_id));
+}
+
 bool trace_filter::matches_rooms(std::span<const std::string> rooms) const {
   return std::ranges::any_of(rooms, [this](const std::string& one) {
-    if (!one.empty() && (one == room || one == socket || one == user)) return true;
+    if (!one.empty() && (one == room || matches_socket(one) || one == user)) return true;
     return !user.empty() && one.ends_with(user) &&
            !is_alphanumeric(one[one.size() - user.size() - 1]);
   });
 }
 
 bool trace_filter::matches(const trace_note& note) const {
-  if ((!user.empty() && note.user == user) || (!socket.empty() && note.socket == socket))
-    return true;
+  if ((!user.empty() && note.user == user) || matches_socket(note.socket)) return true;
   return note.socket.empty() ? matches_rooms(note.rooms)
                              : !room.empty() && std::ranges::count(note.rooms, room) != 0;
 }

@@ -26,6 +26,8 @@ struct trace_filter {
   bool shows_payloads = false;
 
   [[nodiscard]] bool is_valid() const;
+  /// The filter may also have the alias that logs and traces show for the id.
+  [[nodiscard]] bool matches_socket(std::string_view its_id) const;
   /// A room counts as the user's if its name ends with the id, which also finds a wrong prefix.
   [[nodiscard]] bool matches_rooms(std::span<const std::string> rooms) const;
   [[nodiscard]] bool matches(const trace_note& note) const;

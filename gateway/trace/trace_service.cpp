@@ -2,6 +2,7 @@
 
 #include "gossamer/json_codec.hpp"
 #include "runtime/base/field_codec.hpp"
+#include "runtime/base/log_alias.hpp"
 
 namespace gossamer::tracing {
 
@@ -17,11 +18,24 @@ void fields(Io& io, trace_lines& m) {
 
 using trace_message = std::variant<trace_filter, trace_lines>;
 
-trace_service::trace_service(detail::server_core& table, std::function<std::string()> node_name)
+namespace {
+
+void hide_socket_ids(boost::json::value& names) {
+  if (auto* const list = names.if_array()) std::ranges::for_each(*list, hide_socket_ids);
+  if (!names.is_string()) return;
+  const std::string_view id = names.get_string().subview(names.get_string().rfind('#') + 1);
+  if (short_id::looks_like(id)) names = log_alias(id);
+}
+
+}  // namespace
+
+trace_service::trace_service(detail::server_core& table, std::function<std::string()> node_name,
+                             bool has_secret_ids)
     : service_driver("trace", table.lanes(), table.services),
       events(table),
       table_(table),
-      node_name_(std::move(node_name)) {}
+      node_name_(std::move(node_name)),
+      has_secret_ids_(has_secret_ids) {}
 
 void trace_service::close() {
   is_closed_ = true;
@@ -33,16 +47,16 @@ std::optional<std::string> trace_service::poll(const trace_filter& what) {
   const time_point now = service_lane().now();
   polled_trace& own = polled_[what.id];
   own.until = now + lease_time;
-  std::erase_if(own.renew_at,
-                [this](const auto& one) { return roster_.find(one.first) == nullptr; });
+  std::erase_if(own.renew_at, [&](const auto& one) {
+    const bool has_gone = roster_.find(one.first) == nullptr;
+    if (has_gone) own.lines += missing_line(one.first, "it has left, or cannot be reached");
+    return has_gone;
+  });
   for (const auto& peer : roster_.peers) {
     if (peer.state == cluster::service_state::unknown) continue;
     const auto [due, is_new] = own.renew_at.try_emplace(peer.id, now);
     if (is_new && !peer.serves())
-      own.lines += text_of({wall_microseconds(),
-                            {{"kind", "missing"},
-                             {"member", table_.nodes->name_of(peer.id)},
-                             {"reason", "it is starting, or of an older release"}}});
+      own.lines += missing_line(peer.id, "it is starting, or of an older release");
     if (!peer.serves() || now < due->second) continue;
     due->second = now + lease_time / 3;
     send(peer.id, wire::write_message(trace_message(what)));
@@ -95,6 +109,12 @@ void trace_service::keep(const std::string& id, std::string_view lines) {
   }
 }
 
+std::string trace_service::missing_line(const node_id& who, const char* reason) const {
+  return text_of(
+      {wall_microseconds(),
+       {{"kind", "missing"}, {"member", table_.nodes->name_of(who)}, {"reason", reason}}});
+}
+
 // Only this lane knows the rooms of other nodes.
 std::string trace_service::text_of(trace_line line) const {
   std::set<node_id> others;
@@ -103,6 +123,8 @@ std::string trace_service::text_of(trace_line line) const {
   }
   boost::json::object all{{"time_us", line.time_us}, {"node", node_name_()}};
   for (auto& one : line.fields) {
+    if (has_secret_ids_ && (one.key() == "socket" || one.key() == "rooms"))
+      hide_socket_ids(one.value());
     if (others.empty() || one.key() != "reason" || one.value() == "volatile")
       all.emplace(one.key(), std::move(one.value()));
   }

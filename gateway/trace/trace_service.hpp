@@ -23,8 +23,10 @@ class trace_service final : public node::service_driver {
   static constexpr seconds lease_time{3};
   static constexpr milliseconds flush_interval{50};
 
-  /// `table` and `node_name` are used until `close`.
-  trace_service(detail::server_core& table, std::function<std::string()> node_name);
+  /// `table` and `node_name` are used until `close`. With `has_secret_ids`, lines have aliases for
+  /// the ids of sockets.
+  trace_service(detail::server_core& table, std::function<std::string()> node_name,
+                bool has_secret_ids);
 
   recorder events;
 
@@ -54,10 +56,12 @@ class trace_service final : public node::service_driver {
   [[nodiscard]] bool renew(const trace_filter& what, const node_id& polled_at);
   void show_watches();
   [[nodiscard]] std::string text_of(trace_line line) const;
+  [[nodiscard]] std::string missing_line(const node_id& who, const char* reason) const;
   void keep(const std::string& id, std::string_view lines);
 
   detail::server_core& table_;
   const std::function<std::string()> node_name_;
+  const bool has_secret_ids_;
   std::atomic<bool> is_closed_{false};
   cluster::roster roster_;
   std::map<std::string, local_trace> local_;

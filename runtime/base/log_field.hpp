@@ -11,9 +11,11 @@
 
 namespace gossamer {
 
-/// Takes valid JSON. Terminals also obey U+0080 to U+009F, which JSON allows in its strings.
+/// Takes valid JSON. Terminals also obey U+007F to U+009F, which JSON allows in its strings.
 [[nodiscard]] inline std::string without_controls(std::string json) {
   std::erase_if(json, [](char c) { return c == '\r' || c == '\n'; });
+  for (auto at = json.find('\x7f'); at != std::string::npos; at = json.find('\x7f', at))
+    json.replace(at, 1, "\\u007f");
   for (auto at = json.find('\xc2'); at != std::string::npos; at = json.find('\xc2', at + 1)) {
     if (const auto code = static_cast<unsigned char>(json[at + 1]); code < 0xa0)
       json.replace(at, 2, fmt::format("\\u{:04x}", code));

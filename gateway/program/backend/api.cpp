@@ -11,6 +11,8 @@
 #include "runtime/base/log_alias.hpp"
 #include "runtime/base/plain_text.hpp"
 
+#include <boost/json/parse.hpp>
+
 #include <algorithm>
 #include <fmt/format.h>
 #include <set>
@@ -33,12 +35,14 @@ error_code send_command(context& app, const command& one) {
   }
 }
 
-/// The node of each socket logs a leave or a disconnect.
+/// A command may select nobody, or sessions that are away. The node of each connected socket also
+/// logs its removal.
 void note_command(context& app, const command& one) {
-  if (one.op != route::join && !one.bars_rooms()) return;
-  const char* const what = !one.until                    ? "joined"
-                           : *one.until < wall_seconds() ? "unbarred"
-                                                         : "barred";
+  if (one.op == route::emit) return;
+  const std::string what =
+      !one.until ? fmt::format("{}_requested", route_names.at(static_cast<std::size_t>(one.op)))
+      : *one.until < wall_seconds() ? "unbarred"
+                                    : "barred";
   if (one.all) app.access.add({what, "api", "", one.rooms, "to all"});
   for (const std::string& target : one.to) {
     if (is_user_room(target)) {
@@ -50,12 +54,34 @@ void note_command(context& app, const command& one) {
   }
 }
 
+/// The targets of a body that is refused, as far as they can be read.
+names names_in(const std::string& body) {
+  error_code ignored;
+  const boost::json::value read = boost::json::parse(body, ignored);
+  names found;
+  const auto add = [&found](const boost::json::value& one) {
+    if (one.is_string()) found.emplace_back(one.get_string());
+  };
+  for (const char* const field : {"/to", "/room", "/rooms", "/user"}) {
+    const boost::json::value* const given = read.find_pointer(field, ignored);
+    if (given != nullptr)
+      given->is_array() ? void(std::ranges::for_each(given->get_array(), add)) : add(*given);
+  }
+  return found;
+}
+
 void trace_request(const context& app, std::string_view label, const std::string& body,
                    unsigned status) {
   const auto* const name = std::ranges::find(route_names, label);
   if (name == route_names.end()) return;
   const auto commands = read_commands(static_cast<route>(name - route_names.begin()), body);
-  if (!commands) return;
+  if (!commands)
+    return app.io.trace(
+        {"api",
+         {},
+         {},
+         names_in(body),
+         {{"route", label}, {"status", status}, {"reason", commands.error().message}}});
   for (const command& one : *commands) {
     trace_note note{
         "api",

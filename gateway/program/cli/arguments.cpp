@@ -22,8 +22,10 @@ int refuse(const CLI::App& command, const CLI::ParseError& wrong) {
   return 2;
 }
 
-CLI::Validator in_milliseconds() {
-  return {[](std::string& text) {
+CLI::Validator in_milliseconds(bool needs_unit) {
+  return {[needs_unit](std::string& text) {
+            if (needs_unit && (read_plain_count(text) || !read_milliseconds(text)))
+              return std::string("must have a unit, as 30s, 5min, 1h or 7d");
             if (const auto count = read_milliseconds(text)) text = std::to_string(*count);
             return std::string();
           },

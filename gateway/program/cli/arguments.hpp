@@ -13,6 +13,6 @@ namespace gossamer::cli {
 [[nodiscard]] int refuse(const CLI::App& command, const CLI::ParseError& wrong);
 
 /// Turns a duration with a unit into its milliseconds.
-[[nodiscard]] CLI::Validator in_milliseconds();
+[[nodiscard]] CLI::Validator in_milliseconds(bool needs_unit = false);
 
 }  // namespace gossamer::cli

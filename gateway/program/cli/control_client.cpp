@@ -18,6 +18,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
+bool is_single(const fs::path& socket) {
+  return socket.extension() == ".single";
+}
+
 /// Only root can have made the folder, for a service of another user.
 bool is_made_by_root(const fs::path& folder) {
   struct stat above {};
@@ -40,15 +44,15 @@ std::optional<node_answer> ask_at(const fs::path& socket, const node_request& wh
   socket.native().copy(at.sun_path, sizeof at.sun_path - 1);
   const int fd = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return std::nullopt;
-  const timeval timeout{5, 0};
+  const timeval timeout{what.timeout_seconds, 0};
   (void)::setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+  (void)::setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
   std::string answer;
   ucred peer{};
   socklen_t peer_size = sizeof peer;
   const bool is_connected = ::connect(fd, reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0;
   // No later process takes the name of a single server that was killed.
-  if (!is_connected && errno == ECONNREFUSED && socket.extension() == ".single")
-    (void)::unlink(socket.c_str());
+  if (!is_connected && errno == ECONNREFUSED && is_single(socket)) (void)::unlink(socket.c_str());
   if (is_connected && ::getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &peer_size) == 0 &&
       is_trusted(peer.uid, socket)) {
     const auto request = fmt::format(
@@ -68,7 +72,20 @@ std::optional<node_answer> ask_at(const fs::path& socket, const node_request& wh
     return node_answer{504, "the node has not answered, but may still do it\n"};
   }
   return node_answer{std::atoi(answer.c_str() + version.size()), answer.substr(head_end + 4),
-                     peer.pid};
+                     peer.pid, socket};
+}
+
+void refuse_ambiguity(std::vector<fs::path> sockets) {
+  if (sockets.size() < 2 || std::ranges::none_of(sockets, is_single)) return;
+  const node_request probe{.node = "", .target = "/", .is_repeatable = false, .timeout_seconds = 1};
+  std::erase_if(sockets, [&probe](const fs::path& one) { return !ask_at(one, probe); });
+  if (sockets.size() < 2 || std::ranges::none_of(sockets, is_single)) return;
+  std::string names;
+  for (const fs::path& one : sockets) names += " " + one.stem().string();
+  throw std::invalid_argument(
+      "several servers run here, so choose one with --node; a single server's name begins with its "
+      "pid:" +
+      names);
 }
 
 }  // namespace
@@ -86,6 +103,14 @@ std::optional<node_answer> ask(const node_request& what) {
       sockets.push_back(each.path());
   }
   std::sort(sockets.begin(), sockets.end());
+  if (what.preferred.empty()) refuse_ambiguity(sockets);
+  // A trace continues only within its cluster.
+  if (!what.preferred.empty())
+    std::erase_if(sockets, [&what](const fs::path& one) {
+      return one != what.preferred && (is_single(one) || is_single(what.preferred));
+    });
+  std::ranges::stable_partition(sockets,
+                                [&what](const fs::path& one) { return one == what.preferred; });
   for (const auto& each : sockets) {
     if (auto answer = ask_at(each, what)) return answer;
   }

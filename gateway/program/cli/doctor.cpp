@@ -151,6 +151,7 @@ int print_findings(const std::vector<finding>& all) {
 }
 
 int examine_config(const std::string& file, std::size_t node_count) {
+  if (file.empty()) throw std::invalid_argument("--config: must name a file");
   auto line = read_command_line(std::array<std::string, 2>{"--config", file}, true);
   if (line.exit_code) return *line.exit_code;
   const config::settings& all = line.config.values();

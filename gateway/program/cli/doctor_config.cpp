@@ -5,6 +5,7 @@
 #include "gateway/http/tls.hpp"
 #include "gateway/outbound/url.hpp"
 #include "gateway/program/config/secret_files.hpp"
+#include "gossamer/store.hpp"
 #include "gossamer/tokens.hpp"
 #include "runtime/base/small_file.hpp"
 #include "runtime/discovery/seed_source.hpp"
@@ -105,9 +106,17 @@ void load_store_files(const config::settings& of, file_checks& into) {
       throw std::runtime_error(wrong->text);
   });
   if (!url.starts_with(sqlite)) return;
-  into.load("store", url.substr(sqlite.size()), [](const std::string& path) {
-    require_access(std::filesystem::absolute(path).parent_path(), W_OK);
-    if (std::filesystem::exists(path)) require_access(path, R_OK | W_OK);
+  into.load("store", url.substr(sqlite.size()), [&of](const std::string& path) {
+    namespace fs = std::filesystem;
+    const fs::path folder = fs::absolute(path).parent_path() / "";
+    // The server creates its state folder.
+    const std::string& state = of.server.cluster.state_dir;
+    if (state.empty() || folder.lexically_normal() != (fs::absolute(state) / "").lexically_normal())
+      require_access(folder, W_OK);
+    if (!fs::exists(path)) return;
+    require_access(path, R_OK | W_OK);
+    // An empty file would get its tables.
+    if (fs::file_size(path) != 0) (void)open_store("sqlite:" + path);
   });
 }
 

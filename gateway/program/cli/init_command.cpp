@@ -2,6 +2,7 @@
 
 #include "gateway/program/cli/arguments.hpp"
 #include "gateway/program/config/config.hpp"
+#include "gossamer/ascii.hpp"
 #include "runtime/base/base64.hpp"
 #include "runtime/base/random.hpp"
 #include "runtime/base/unique_fd.hpp"
@@ -92,6 +93,17 @@ void check_config_text(const std::string& text) {
     throw std::invalid_argument(wrong->text);
 }
 
+std::string shell_word(const std::string& text) {
+  std::string word;
+  for (const char c : text) {
+    if (static_cast<unsigned char>(c) < 0x80 && !is_alphanumeric(c) &&
+        std::string_view("./-_").find(c) == std::string_view::npos)
+      word += '\\';
+    word += c;
+  }
+  return word;
+}
+
 void write_new_file(const std::string& path, const std::string& text) {
   const unique_fd file(
       ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
@@ -134,6 +146,8 @@ std::optional<int> run_init_command(int argc, char** argv) {
   if (what.seeds.size() == 1 && what.node_count == 0)
     throw std::invalid_argument("--join with one name needs --nodes, to find the majority");
   if (what.node_count == 0) what.node_count = what.seeds.size();
+  if (what.node_count < what.seeds.size())
+    throw std::invalid_argument("--nodes must be at least the number of hosts in --join");
   what.state_dir =
       fs::absolute(what.state_dir.empty() ? fs::path(what.file).replace_filename("gossamer-state")
                                           : fs::path(what.state_dir))
@@ -144,7 +158,8 @@ std::optional<int> run_init_command(int argc, char** argv) {
   const std::string launcher = what.seeds.empty() && what.node_count > 1
                                    ? fmt::format("cluster --nodes {} -- ", what.node_count)
                                    : "";
-  fmt::print("wrote {0}\nstart with: gossamer {1}--config {0}\n", what.file, launcher);
+  fmt::print("wrote {0}\nstart with: gossamer {1}--config {2}\n", what.file, launcher,
+             shell_word(what.file));
   return 0;
 }
 

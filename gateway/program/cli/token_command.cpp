@@ -99,7 +99,7 @@ std::optional<int> run_token_command(int argc, char** argv) {
       ->allow_extra_args(false)
       ->needs(user);
   app.add_option("--ttl", what.ttl_ms, "how long it is valid, from 1s to 366d (1h)")
-      ->transform(in_milliseconds())
+      ->transform(in_milliseconds(true))
       ->check(CLI::Range(std::int64_t{1000}, std::int64_t{31'622'400'000}))
       ->needs(user);
   const auto* const check =

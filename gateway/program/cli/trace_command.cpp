@@ -46,10 +46,11 @@ class line_printer {
   bool print(const std::string& new_lines) {
     const std::uint64_t until = waiting_.empty() ? 0 : waiting_.rbegin()->first;
     std::istringstream all(new_lines);
-    for (std::string line; std::getline(all, line);) {
+    // The answer of a node that has just died may end within a line.
+    for (std::string line; std::getline(all, line) && !all.eof();) {
       const auto fields = boost::json::parse(line, {}, {.max_depth = 1024}).as_object();
       const auto time_us = fields.at("time_us").to_number<std::uint64_t>();
-      waiting_.emplace(time_us, as_json_ ? line : shown_line(time_us, fields));
+      waiting_.emplace(time_us, as_json_ ? without_controls(line) : shown_line(time_us, fields));
     }
     for (; !waiting_.empty() && waiting_.begin()->first <= until; waiting_.erase(waiting_.begin()))
       (void)std::puts(waiting_.begin()->second.c_str());
@@ -62,7 +63,7 @@ class line_printer {
 };
 
 // In a roll, the next node of this machine continues the trace.
-int follow_trace(const node_request& what, bool as_json, time_point until) {
+int follow_trace(node_request what, bool as_json, time_point until) {
   constexpr milliseconds poll_interval{100};
   constexpr seconds patience{10};
   line_printer out(as_json);
@@ -70,7 +71,13 @@ int follow_trace(const node_request& what, bool as_json, time_point until) {
     const auto answer = ask(what);
     const bool is_good = answer && answer->status == 200;
     if (!out.print(is_good ? answer->body : "")) return 1;
-    if (is_good) gives_up_at = clock::now() + patience;
+    if (is_good) {
+      gives_up_at = clock::now() + patience;
+      if (const auto before = std::exchange(what.preferred, answer->socket);
+          !before.empty() && before != answer->socket)
+        fmt::print(stderr,
+                   "gossamer: another node continues the trace, so some lines may be missing\n");
+    }
     if (clock::now() > gives_up_at) return print(what, answer);
   }
   return out.print("") ? 0 : 1;
@@ -84,7 +91,11 @@ std::optional<int> run_trace_command(int argc, char** argv) {
                "gossamer trace");
   tracing::trace_filter filter;
   filter.id = std::to_string(kernel_random().next());
-  node_request what{.node = "", .method = "POST", .target = "/trace", .allows_single = true};
+  node_request what{.node = "",
+                    .method = "POST",
+                    .target = "/trace",
+                    .allows_single = true,
+                    .timeout_seconds = 1};
   bool as_json = false;
   int duration_ms = 0;
   app.add_option("--user", filter.user, "the id of a user");
@@ -93,7 +104,7 @@ std::optional<int> run_trace_command(int argc, char** argv) {
   app.add_flag("--payloads", filter.shows_payloads, "show the first KiB of each event's arguments");
   app.add_flag("--json", as_json, "one JSON object on each line");
   app.add_option("--duration", duration_ms, "end after this time, as 30s; otherwise at Ctrl-C")
-      ->transform(in_milliseconds())
+      ->transform(in_milliseconds(true))
       ->check(CLI::Range(1, INT_MAX));
   app.add_option("--node", what.node, "the node to ask; otherwise the first that answers");
   app.add_option("--dir", what.folder, "the option cluster_control_dir of the node");
