@@ -33,14 +33,15 @@ void store_service::run(session_pool::work what, done_handler done) {
 void store_service::close() {
   end_turns();
   sessions.set_admitted(false);
-  for (blocking_pool* const one : {&threads_, &entity_pool}) (void)one->close(clock::now());
-  for (blocking_pool* const one : {&threads_, &entity_pool}) one->clear();
+  for (blocking_pool* const one : {&threads_, &prober_, &entity_pool})
+    (void)one->close(clock::now());
+  for (blocking_pool* const one : {&threads_, &prober_, &entity_pool}) one->clear();
   sessions.clear();
 }
 
 void store_service::probe() {
   probed_at_.reset();
-  (void)threads_.run([this] {
+  (void)prober_.run([this] {
     sessions.probe();
     (void)service_lane().post([this, self = shared_from_this()] {
       probed_at_ = service_lane().now();

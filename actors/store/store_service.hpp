@@ -55,6 +55,7 @@ class store_service final : public node::service_driver {
   const logger log_;
   const std::function<void()> stop_server_;
   blocking_pool threads_{thread_count};
+  blocking_pool prober_{1};  // The other threads may all be waiting for its result.
   std::atomic<const char*> obstacle_{nullptr};
   cluster::roster roster_;
   storage::store_claim own_;

@@ -10,7 +10,8 @@ namespace {
 
 using enum step_kind;
 
-// Names and JSON are bytes, because PostgreSQL's texts take neither NULs nor lone surrogates.
+// Names and JSON are bytes, because PostgreSQL's texts take neither NULs nor lone surrogates. The
+// condition of the index of keys keeps the planner from scanning it for a room.
 constexpr std::string_view tables = R"(
 CREATE TABLE IF NOT EXISTS gossamer.meta (
   version bigint NOT NULL, id bigint PRIMARY KEY, revocation_number bigint NOT NULL);
@@ -25,7 +26,11 @@ CREATE TABLE IF NOT EXISTS gossamer.entries (
   number bigint NOT NULL, ordinal bigint NOT NULL, replaces_seq bigint, replaces_us bigint,
   key_hash bigint NOT NULL, digest bigint NOT NULL, call_id bigint NOT NULL,
   event bytea, extra bytea,
-  PRIMARY KEY (room, seq), UNIQUE (key_hash, room));
+  PRIMARY KEY (room, seq));
+CREATE UNIQUE INDEX IF NOT EXISTS gossamer_entries_key ON gossamer.entries (key_hash, room)
+  WHERE key_hash <> 0;
+CREATE INDEX IF NOT EXISTS gossamer_entries_kept ON gossamer.entries (room, seq)
+  WHERE event IS NOT NULL;
 CREATE TABLE IF NOT EXISTS gossamer.entities (
   type bytea NOT NULL, key bytea NOT NULL, fence bigint NOT NULL, due_ms bigint,
   timers bytea, state bytea, attachments bytea,
@@ -68,7 +73,8 @@ routine write_routine() {
             ON CONFLICT (nsp, name) DO UPDATE SET seq = r.seq)"},
        {final_result, 12,
         "SELECT ?1, 1, " + receipt +
-            " FROM gossamer.entries WHERE key_hash = ?4 AND room = " + of_room("id")},
+            " FROM gossamer.entries WHERE key_hash = ?4 AND key_hash <> 0 AND room = " +
+            of_room("id")},
        {final_result, 13, "SELECT ?1, 2, 0, 0, 0, 0, 0, 0"},
        {final_result, 8,
         "SELECT ?1, 2, 0, 0, 0, 0, 0, 0 WHERE NOT EXISTS (SELECT 1 FROM " + replaced + ")"},
@@ -91,6 +97,25 @@ routine write_routine() {
             receipt}}};
 }
 
+// The first offset from argument 6 on that is within the size and the age. Any number of hidden
+// entries may wait for their removal, so it is a binary search.
+std::string first_kept_query() {
+  const auto is_kept = [](std::string_view offset) {
+    return fmt::format(R"(EXISTS (SELECT 1 FROM gossamer.entries AS k WHERE k.room = room_id
+        AND k.seq = {} AND k.time_us > now_us() - ?11 AND k.ordinal > hidden))",
+                       offset);
+  };
+  return fmt::format(R"((WITH RECURSIVE span(room_id, hidden, low, high) AS (
+      SELECT room_id, hidden, low, CASE WHEN {0} THEN low ELSE high END
+      FROM (SELECT id AS room_id, ordinal - ?10 AS hidden, greatest(forgotten_seq, ?6) AS low,
+        seq + 1 AS high FROM gossamer.rooms WHERE nsp = ?2 AND name = ?3) AS whole
+      UNION ALL
+      SELECT room_id, hidden, CASE WHEN {1} THEN low ELSE (low + high) / 2 + 1 END,
+        CASE WHEN {1} THEN (low + high) / 2 ELSE high END FROM span WHERE low < high)
+    SELECT max(low) FROM span))",
+                     is_kept("low"), is_kept("(low + high) / 2"));
+}
+
 // Only the outer query reads the content, and only up to the bound of bytes.
 std::string page_query(const std::string& condition, std::string_view order) {
   return fmt::format(R"(
@@ -100,7 +125,7 @@ std::string page_query(const std::string& condition, std::string_view order) {
       FROM (SELECT *, sum(size) OVER (ORDER BY seq {1} ROWS UNBOUNDED PRECEDING) AS total
         FROM (SELECT room, time_us, seq, previous_us, number, ordinal, replaces_us, replaces_seq,
             length(event) + coalesce(length(extra), 0) AS size, length(extra) > 0 AS has_extra
-          FROM {3} AND length(event) > 0 AND {0} ORDER BY seq {1} LIMIT ?8) AS kept) AS page)",
+          FROM {3} AND event IS NOT NULL AND {0} ORDER BY seq {1} LIMIT ?8) AS kept) AS page)",
                      condition, order,
                      "FROM gossamer.entries AS e WHERE e.room = page.room AND e.seq = page.seq",
                      entries_of_room());
@@ -112,25 +137,21 @@ routine read_routine() {
   const std::string in_room = entries_of_room();
   const std::string anchor =
       "SELECT ?1, 1, time_us, seq, previous_us, number, ordinal, 0, 0, NULL, NULL FROM " + in_room;
-  return {
-      "read",
-      false,
-      "ibbiiiiiiii",
-      "iiiiiiiiibb",
-      {{result, 0, R"(
+  return {"read",
+          false,
+          "ibbiiiiiiii",
+          "iiiiiiiiibb",
+          {{result, 0, R"(
           SELECT ?1, 0, time_us, seq, ordinal, forgotten_seq, now_us(),
             CASE WHEN ?7 > 0 THEN coalesce((SELECT e.seq FROM gossamer.entries AS e
               WHERE e.room = r.id ORDER BY e.seq LIMIT 1), seq + 1) END, 0, NULL, NULL
           FROM gossamer.rooms AS r WHERE nsp = ?2 AND name = ?3)"},
-       {result, 4, anchor + " AND seq = ?4"},
-       {result, 5,
-        anchor + " AND seq > coalesce((SELECT seq FROM " + in_room +
-            " AND time_us < ?5 ORDER BY seq DESC LIMIT 1), 0) ORDER BY seq LIMIT 1"},
-       {result, 6,
-        page_query("seq >= " + of_room("greatest(forgotten_seq, ?6)") +
-                       " AND time_us > now_us() - ?11 AND ordinal > " + of_room("ordinal - ?10"),
-                   "ASC")},
-       {result, 7, page_query("seq < ?7 AND seq > " + of_room("forgotten_seq"), "DESC")}}};
+           {result, 4, anchor + " AND seq = ?4"},
+           {result, 5,
+            anchor + " AND seq > coalesce((SELECT seq FROM " + in_room +
+                " AND time_us < ?5 ORDER BY seq DESC LIMIT 1), 0) ORDER BY seq LIMIT 1"},
+           {result, 6, page_query("seq >= " + first_kept_query(), "ASC")},
+           {result, 7, page_query("seq < ?7 AND seq > " + of_room("forgotten_seq"), "DESC")}}};
 }
 
 std::vector<routine> removal_routines() {

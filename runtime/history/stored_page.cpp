@@ -1,6 +1,7 @@
 #include "runtime/history/stored_page.hpp"
 
 #include <algorithm>
+#include <tuple>
 
 namespace gossamer::room_history {
 namespace {
@@ -26,6 +27,20 @@ reply_status status_after(const position& at, const log_range& range, const log_
     return reply_status::unknown_position;
   return found.anchor && is_kept(*found.anchor, range, found.head) ? reply_status::ok
                                                                    : reply_status::entries_removed;
+}
+
+std::pair<reply_status, position> start_by_time(const log_part& found) {
+  const auto& [newest, ordinal, forgotten, now] = found.head;
+  // The database's clock has been set back, so the times tell nothing. Only a reader that is
+  // joining right now can do without them.
+  if (newest.time > now + wall_second)
+    return {
+        found.anchor_time + wall_second > now ? reply_status::ok : reply_status::unknown_position,
+        position_of(newest)};
+  if (found.anchor && found.anchor->previous_time < found.anchor_time)
+    return {reply_status::ok, position_of(found.anchor->previous())};
+  return {newest.time < found.anchor_time ? reply_status::ok : reply_status::entries_removed,
+          position_of(newest)};
 }
 
 /// Leaves only the rows that the room keeps.
@@ -78,12 +93,15 @@ log_range range_for(const request& what, const retention& kept, std::size_t entr
 std::optional<reply> reply_to(const request& what, log_range& range, log_part found) {
   const position newest = position_of(found.head.newest);
   auto& rows = found.rows;
+  const auto is_cut = [](const log_row& one) { return one.content.empty(); };
+  // The entries may be from a time with a higher `entry_bytes_max`.
+  if (!is_for_readers(what) && std::ranges::any_of(rows, is_cut) &&
+      std::exchange(range.bytes_max, page_bytes_max) != page_bytes_max)
+    return std::nullopt;
   position start = newest;
   auto status = reply_status::ok;
   if (range.anchor_time != 0) {
-    if (found.anchor && found.anchor->previous_time < found.anchor_time)
-      start = position_of(found.anchor->previous());
-    if (start.epoch >= found.anchor_time) status = reply_status::entries_removed;
+    std::tie(status, start) = start_by_time(found);
   } else if (range.from != 0) {
     status = status_after(what.at, range, found);
     if (status == reply_status::unknown_position && what.op == operation::read_since &&
@@ -108,7 +126,7 @@ std::optional<reply> reply_to(const request& what, log_range& range, log_part fo
   if (is_for_readers(what) && range.from != 0 && status == reply_status::ok && rows.empty() &&
       std::exchange(start, newest) != newest)
     status = reply_status::entries_removed;
-  std::erase_if(rows, [](const log_row& one) { return one.content.empty(); });
+  std::erase_if(rows, is_cut);
   return reply{
       .status = status,
       .page = std::make_shared<const stored_page>(stored_page{std::move(rows), newest, start})};

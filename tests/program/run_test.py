@@ -59,7 +59,7 @@ class Operators(Case):
     def test_may_have_no_address(self):
         with Running('--listen', '127.0.0.1:0', '--ops-listen', '') as server:
             self.assertEqual(server.stop(), 0)
-            listening = [line for line in server.lines if 'listening address=' in line and '.single ' not in line]
+            listening = [line for line in server.lines if 'listening address=' in line]
             self.assertEqual(len(listening), 1, listening)
 
     def test_prevent_the_start_only_if_their_configured_address_is_in_use(self):

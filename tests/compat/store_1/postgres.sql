@@ -115,10 +115,10 @@ END LOOP; END $_$;
 ALTER FUNCTION gossamer.load_ae2aeec7(bytea[], bytea[]) OWNER TO gossamer;
 
 --
--- Name: read_f05fcddb(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
+-- Name: read_54d6f42d(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
 --
 
-CREATE FUNCTION gossamer.read_f05fcddb(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[]) RETURNS TABLE(r1 bigint, r2 bigint, r3 bigint, r4 bigint, r5 bigint, r6 bigint, r7 bigint, r8 bigint, r9 bigint, r10 bytea, r11 bytea)
+CREATE FUNCTION gossamer.read_54d6f42d(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[]) RETURNS TABLE(r1 bigint, r2 bigint, r3 bigint, r4 bigint, r5 bigint, r6 bigint, r7 bigint, r8 bigint, r9 bigint, r10 bytea, r11 bytea)
     LANGUAGE plpgsql STABLE
     SET lock_timeout TO '2s'
     SET plan_cache_mode TO 'force_generic_plan'
@@ -143,7 +143,17 @@ IF a6 <> 0 THEN RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint, c4::bigi
       FROM (SELECT *, sum(size) OVER (ORDER BY seq ASC ROWS UNBOUNDED PRECEDING) AS total
         FROM (SELECT room, time_us, seq, previous_us, number, ordinal, replaces_us, replaces_seq,
             length(event) + coalesce(length(extra), 0) AS size, length(extra) > 0 AS has_extra
-          FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND length(event) > 0 AND seq >= (SELECT greatest(forgotten_seq, a6) FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND time_us > now_us - a11 AND ordinal > (SELECT ordinal - a10 FROM gossamer.rooms WHERE nsp = a2 AND name = a3) ORDER BY seq ASC LIMIT a8) AS kept) AS page) AS step(c1, c2, c3, c4, c5, c6, c7, c8, c9, c10, c11); END IF;
+          FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND event IS NOT NULL AND seq >= (WITH RECURSIVE span(room_id, hidden, low, high) AS (
+      SELECT room_id, hidden, low, CASE WHEN EXISTS (SELECT 1 FROM gossamer.entries AS k WHERE k.room = room_id
+        AND k.seq = low AND k.time_us > now_us - a11 AND k.ordinal > hidden) THEN low ELSE high END
+      FROM (SELECT id AS room_id, ordinal - a10 AS hidden, greatest(forgotten_seq, a6) AS low,
+        seq + 1 AS high FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AS whole
+      UNION ALL
+      SELECT room_id, hidden, CASE WHEN EXISTS (SELECT 1 FROM gossamer.entries AS k WHERE k.room = room_id
+        AND k.seq = (low + high) / 2 AND k.time_us > now_us - a11 AND k.ordinal > hidden) THEN low ELSE (low + high) / 2 + 1 END,
+        CASE WHEN EXISTS (SELECT 1 FROM gossamer.entries AS k WHERE k.room = room_id
+        AND k.seq = (low + high) / 2 AND k.time_us > now_us - a11 AND k.ordinal > hidden) THEN (low + high) / 2 ELSE high END FROM span WHERE low < high)
+    SELECT max(low) FROM span) ORDER BY seq ASC LIMIT a8) AS kept) AS page) AS step(c1, c2, c3, c4, c5, c6, c7, c8, c9, c10, c11); END IF;
 IF a7 <> 0 THEN RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint, c4::bigint, c5::bigint, c6::bigint, c7::bigint, c8::bigint, c9::bigint, c10::bytea, c11::bytea FROM (
       SELECT a1, 2, time_us, seq, previous_us, number, ordinal, replaces_us, replaces_seq,
         CASE WHEN total - size < a9 THEN (SELECT event FROM gossamer.entries AS e WHERE e.room = page.room AND e.seq = page.seq) END,
@@ -151,11 +161,11 @@ IF a7 <> 0 THEN RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint, c4::bigi
       FROM (SELECT *, sum(size) OVER (ORDER BY seq DESC ROWS UNBOUNDED PRECEDING) AS total
         FROM (SELECT room, time_us, seq, previous_us, number, ordinal, replaces_us, replaces_seq,
             length(event) + coalesce(length(extra), 0) AS size, length(extra) > 0 AS has_extra
-          FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND length(event) > 0 AND seq < a7 AND seq > (SELECT forgotten_seq FROM gossamer.rooms WHERE nsp = a2 AND name = a3) ORDER BY seq DESC LIMIT a8) AS kept) AS page) AS step(c1, c2, c3, c4, c5, c6, c7, c8, c9, c10, c11); END IF;
+          FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND event IS NOT NULL AND seq < a7 AND seq > (SELECT forgotten_seq FROM gossamer.rooms WHERE nsp = a2 AND name = a3) ORDER BY seq DESC LIMIT a8) AS kept) AS page) AS step(c1, c2, c3, c4, c5, c6, c7, c8, c9, c10, c11); END IF;
 END LOOP; END $_$;
 
 
-ALTER FUNCTION gossamer.read_f05fcddb(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[]) OWNER TO gossamer;
+ALTER FUNCTION gossamer.read_54d6f42d(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[]) OWNER TO gossamer;
 
 --
 -- Name: remove_a299714e(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
@@ -300,10 +310,10 @@ END LOOP; END $_$;
 ALTER FUNCTION gossamer.save_d2a34da2(bytea[], bytea[], bigint[], bytea[], bytea[], bytea[], bigint[]) OWNER TO gossamer;
 
 --
--- Name: write_01c3b6bb(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
+-- Name: write_0fba318b(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
 --
 
-CREATE FUNCTION gossamer.write_01c3b6bb(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[]) RETURNS TABLE(r1 bigint, r2 bigint, r3 bigint, r4 bigint, r5 bigint, r6 bigint, r7 bigint, r8 bigint)
+CREATE FUNCTION gossamer.write_0fba318b(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[]) RETURNS TABLE(r1 bigint, r2 bigint, r3 bigint, r4 bigint, r5 bigint, r6 bigint, r7 bigint, r8 bigint)
     LANGUAGE plpgsql
     SET lock_timeout TO '2s'
     SET plan_cache_mode TO 'force_generic_plan'
@@ -313,10 +323,34 @@ CREATE FUNCTION gossamer.write_01c3b6bb(bigint[], bytea[], bytea[], bigint[], bi
     SET enable_sort TO 'off'
     AS $_$
 DECLARE now_us bigint := extract(epoch FROM clock_timestamp()) * 1000000; a1 bigint; a2 bytea; a3 bytea; a4 bigint; a5 bigint; a6 bigint; a7 bigint; a8 bigint; a9 bigint; a10 bytea; a11 bytea; a12 bigint; a13 bigint; a14 bigint; a15 bigint;
-BEGIN FOR a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14, a15 IN SELECT * FROM unnest($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15) LOOP
+BEGIN 
+IF 0 = ALL($12) AND 0 = ALL($7) THEN RETURN QUERY
+  WITH given AS (
+    SELECT *, row_number() OVER same_room AS nth, count(*) OVER same_room AS total
+    FROM unnest($1, $3, $4, $5, $6, $10, $11) AS one(place, name, key_hash, digest, call_id, event, extra)
+    WINDOW same_room AS (PARTITION BY name ORDER BY place
+      ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING)),
+  heads AS (
+    INSERT INTO gossamer.rooms AS r (nsp, name, seq, time_us, number, ordinal)
+    SELECT $2[1], name, total, now_us + total - 1, total, total FROM given WHERE nth = 1 ORDER BY name
+    ON CONFLICT (nsp, name) DO UPDATE SET seq = r.seq + excluded.seq, previous_us = r.time_us,
+      time_us = greatest(r.time_us + excluded.seq, excluded.time_us),
+      number = r.number + excluded.seq, ordinal = r.ordinal + excluded.seq RETURNING *),
+  made AS (
+    SELECT place, id, seq - total + nth AS seq, time_us - total + nth AS time_us,
+      CASE nth WHEN 1 THEN previous_us ELSE time_us - total + nth - 1 END AS previous_us,
+      number - total + nth AS number, ordinal - total + nth AS ordinal,
+      key_hash, digest, call_id, event, extra FROM given FULL JOIN heads USING (name)),
+  added AS (
+    INSERT INTO gossamer.entries SELECT id, seq, time_us, previous_us, number, ordinal, NULL, NULL,
+      key_hash, digest, call_id, event, nullif(extra, '') FROM made)
+  SELECT place, 0::bigint, time_us, seq, previous_us, number, digest, call_id FROM made;
+  RETURN;
+END IF;
+FOR a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14, a15 IN SELECT * FROM unnest($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15) LOOP
 IF a12 <> 0 THEN INSERT INTO gossamer.rooms AS r (nsp, name) VALUES (a2, a3)
             ON CONFLICT (nsp, name) DO UPDATE SET seq = r.seq; END IF;
-IF a12 <> 0 THEN SELECT a1, 1, time_us, seq, previous_us, number, digest, call_id FROM gossamer.entries WHERE key_hash = a4 AND room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) INTO r1, r2, r3, r4, r5, r6, r7, r8; IF FOUND THEN RETURN NEXT; END IF; CONTINUE WHEN FOUND; END IF;
+IF a12 <> 0 THEN SELECT a1, 1, time_us, seq, previous_us, number, digest, call_id FROM gossamer.entries WHERE key_hash = a4 AND key_hash <> 0 AND room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) INTO r1, r2, r3, r4, r5, r6, r7, r8; IF FOUND THEN RETURN NEXT; END IF; CONTINUE WHEN FOUND; END IF;
 IF a13 <> 0 THEN SELECT a1, 2, 0, 0, 0, 0, 0, 0 INTO r1, r2, r3, r4, r5, r6, r7, r8; IF FOUND THEN RETURN NEXT; END IF; CONTINUE WHEN FOUND; END IF;
 IF a8 <> 0 THEN SELECT a1, 2, 0, 0, 0, 0, 0, 0 WHERE NOT EXISTS (SELECT 1 FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND seq = a8 AND time_us = a9 AND seq > (SELECT forgotten_seq FROM gossamer.rooms WHERE nsp = a2 AND name = a3)) INTO r1, r2, r3, r4, r5, r6, r7, r8; IF FOUND THEN RETURN NEXT; END IF; CONTINUE WHEN FOUND; END IF;
 IF a8 <> 0 THEN SELECT a1, 3, 0, 0, 0, 0, 0, 0 FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND seq = a8 AND time_us = a9 AND seq > (SELECT forgotten_seq FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND event IS NULL INTO r1, r2, r3, r4, r5, r6, r7, r8; IF FOUND THEN RETURN NEXT; END IF; CONTINUE WHEN FOUND; END IF;
@@ -337,7 +371,7 @@ IF a14 <> 0 THEN UPDATE gossamer.entries SET event = NULL, extra = NULL WHERE ro
 END LOOP; END $_$;
 
 
-ALTER FUNCTION gossamer.write_01c3b6bb(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[]) OWNER TO gossamer;
+ALTER FUNCTION gossamer.write_0fba318b(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[]) OWNER TO gossamer;
 
 SET default_tablespace = '';
 
@@ -449,9 +483,9 @@ ALTER TABLE gossamer.rooms ALTER COLUMN id ADD GENERATED BY DEFAULT AS IDENTITY 
 --
 
 COPY gossamer.entities (type, key, fence, due_ms, timers, state, attachments) FROM stdin;
-\\x646f63	\\xc3a9f09f988027225c00	1704067212045224	\N	\\x	\\x7b226c696e6573223a5b22c3a9f09f9880275c225c5c5c7530303030225d7d	\\x00
-\\x646f63	\\x657261736564	1704067212045224	\N	\\x	\N	\\x00
-\\x646f63	\\x74696d6564	1704067212045224	1704067272138	\\x74696d657273313a30323036373336353633366636653634383363306237613366316261383330333030313330363631373037303635366536343061356232323733363536333666366536343232356430303035373436383639373236346439663538356330663162613833303330303132303636313730373036353665363430393562323237343638363937323634323235643030	\\x7b226c696e6573223a5b226669727374225d7d	\\x00
+\\x646f63	\\xc3a9f09f988027225c00	1704067201995486	\N	\\x	\\x7b226c696e6573223a5b22c3a9f09f9880275c225c5c5c7530303030225d7d	\\x00
+\\x646f63	\\x657261736564	1704067201995486	\N	\\x	\N	\\x00
+\\x646f63	\\x74696d6564	1704067201995486	1704067262014	\\x74696d657273313a30323036373336353633366636653634636663386364396566316261383330333030313330363631373037303635366536343061356232323733363536333666366536343232356430303035373436383639373236346330646239626262663162613833303330303132303636313730373036353665363430393562323237343638363937323634323235643030	\\x7b226c696e6573223a5b226669727374225d7d	\\x00
 \.
 
 
@@ -460,21 +494,21 @@ COPY gossamer.entities (type, key, fence, due_ms, timers, state, attachments) FR
 --
 
 COPY gossamer.entries (room, seq, time_us, previous_us, number, ordinal, replaces_seq, replaces_us, key_hash, digest, call_id, event, extra) FROM stdin;
-1	1	1704067211275009	0	1	1	\N	\N	-6119829252883704050	0	-6119829252883704050	\\x5b2273616964222c226669727374225d	\N
-1	2	1704067211328573	1704067211275009	2	2	\N	\N	-8870201182460985361	-6519108838952757545	-6119829252883704048	\N	\N
-1	3	1704067211339806	1704067211328573	3	2	2	1704067211328573	-6119829252883704046	0	-6119829252883704046	\\x5b2273616964222c22656469746564225d	\N
-6	1	1704067211349693	0	1	1	\N	\N	-6119829252883704044	0	-6119829252883704044	\N	\N
-6	2	1704067211356784	1704067211349693	2	2	\N	\N	-6119829252883704042	0	-6119829252883704042	\N	\N
-6	3	1704067211362929	1704067211356784	0	3	\N	\N	-6119829252883704040	0	-6119829252883704040	\N	\N
-6	4	1704067211380144	1704067211362929	1	4	\N	\N	888459624067947733	-9104406035252437043	-6119829252883704036	\\x5b2273616964222c335d	\N
-13	1	1704067211389378	0	1	1	\N	\N	9165973012572296053	-3847871148414360865	-6119829252883704034	\\x5b22c3a9f09f9880275c225c5c5c7530303030222c22c3a9f09f9880275c225c5c5c7530303030222c225c7564383030222c7b226c697374223a5b312e352c6e756c6c5d7d5d	\N
-1	4	1704067211396868	1704067211339806	4	3	\N	\N	2671751873496146025	2895798919921846741	-6119829252883704032	\\x5b2273616964222c315d	\N
-1	5	1704067211396869	1704067211396868	5	4	\N	\N	5856446121068813229	1201847571671379975	-6119829252883704030	\\x5b2273616964222c325d	\N
-19	1	1704067211823123	0	1	1	\N	\N	6006181026412368445	-8011028086189968425	3547092450547295214	\\x5b226d657373616765222c7b226964223a302c22726f6f6d223a226c6f626279222c2266726f6d223a7b226964223a225a65637233316259396366714d316b425f6a4541222c226e616d65223a22416461227d2c2274657874223a226b657074222c2274696d65223a313730343036373231313832317d2c2233356432363931393265633733353133633033306361313237353933373766666463653539383638306665636562333337316432383966636632386135366666225d	\\x00145a65637233316259396366714d316b425f6a4541
-19	2	1704067211842424	1704067211823123	2	2	\N	\N	-8558810523998146047	6105970388671301399	3547092450547295216	\N	\N
-19	4	1704067211878871	1704067211859907	4	3	2	1704067211842424	3547092450547295222	0	3547092450547295222	\\x5b226d6573736167652d6368616e676564222c7b226964223a322c22726f6f6d223a226c6f626279222c2266726f6d223a7b226964223a225a65637233316259396366714d316b425f6a4541222c226e616d65223a22416461227d2c2274657874223a22656469746564222c2274696d65223a313730343036373231313833372c22656469746564223a747275657d2c2233356432363931393265633733353133633033306361313237353933373766666463653539383638306665636562333337316432383966636632386135366666225d	\\x00145a65637233316259396366714d316b425f6a4541
-19	3	1704067211859907	1704067211842424	3	3	\N	\N	3612920974911527659	2681524005738745731	3547092450547295218	\N	\N
-19	5	1704067211900271	1704067211878871	5	3	3	1704067211859907	3547092450547295226	0	3547092450547295226	\\x5b226d6573736167652d6368616e676564222c7b226964223a332c22726f6f6d223a226c6f626279222c2266726f6d223a7b226964223a225a65637233316259396366714d316b425f6a4541222c226e616d65223a22416461227d2c2274657874223a22222c2274696d65223a313730343036373231313835332c2264656c65746564223a747275657d2c2233356432363931393265633733353133633033306361313237353933373766666463653539383638306665636562333337316432383966636632386135366666225d	\\x00145a65637233316259396366714d316b425f6a4541
+1	1	1704067201803768	0	1	1	\N	\N	4167230350200947188	0	4167230350200947188	\\x5b2273616964222c226669727374225d	\N
+1	2	1704067201819301	1704067201803768	2	2	\N	\N	-8870201182460985361	-6519108838952757545	4167230350200947190	\N	\N
+1	3	1704067201822646	1704067201819301	3	2	2	1704067201819301	4167230350200947192	0	4167230350200947192	\\x5b2273616964222c22656469746564225d	\N
+6	1	1704067201827133	0	1	1	\N	\N	4167230350200947194	0	4167230350200947194	\N	\N
+6	2	1704067201829777	1704067201827133	2	2	\N	\N	4167230350200947196	0	4167230350200947196	\N	\N
+6	3	1704067201832747	1704067201829777	0	3	\N	\N	4167230350200947198	0	4167230350200947198	\N	\N
+6	4	1704067201836431	1704067201832747	1	4	\N	\N	888459624067947733	-9104406035252437043	4167230350200947202	\\x5b2273616964222c335d	\N
+13	1	1704067201837788	0	1	1	\N	\N	9165973012572296053	-3847871148414360865	4167230350200947204	\\x5b22c3a9f09f9880275c225c5c5c7530303030222c22c3a9f09f9880275c225c5c5c7530303030222c225c7564383030222c7b226c697374223a5b312e352c6e756c6c5d7d5d	\N
+1	4	1704067201839298	1704067201822646	4	3	\N	\N	2671751873496146025	2895798919921846741	4167230350200947206	\\x5b2273616964222c315d	\N
+1	5	1704067201839299	1704067201839298	5	4	\N	\N	5856446121068813229	1201847571671379975	4167230350200947208	\\x5b2273616964222c325d	\N
+19	1	1704067201945188	0	1	1	\N	\N	1215444142171675715	8502163677794909965	8256845788144094666	\\x5b226d657373616765222c7b226964223a302c22726f6f6d223a226c6f626279222c2266726f6d223a7b226964223a226f4c413279745a4379584873356a316533623341222c226e616d65223a22416461227d2c2274657874223a226b657074222c2274696d65223a313730343036373230313932397d2c2233356432363931393265633733353133633033306361313237353933373766666463653539383638306665636562333337316432383966636632386135366666225d	\\x00146f4c413279745a4379584873356a316533623341
+19	2	1704067201948210	1704067201945188	2	2	\N	\N	-2846975245230191777	94151425593981967	8256845788144094668	\N	\N
+19	4	1704067201951883	1704067201949133	4	3	2	1704067201948210	8256845788144094674	0	8256845788144094674	\\x5b226d6573736167652d6368616e676564222c7b226964223a322c22726f6f6d223a226c6f626279222c2266726f6d223a7b226964223a226f4c413279745a4379584873356a316533623341222c226e616d65223a22416461227d2c2274657874223a22656469746564222c2274696d65223a313730343036373230313934372c22656469746564223a747275657d2c2233356432363931393265633733353133633033306361313237353933373766666463653539383638306665636562333337316432383966636632386135366666225d	\\x00146f4c413279745a4379584873356a316533623341
+19	3	1704067201949133	1704067201948210	3	3	\N	\N	7491163895777693179	4715175630087944307	8256845788144094670	\N	\N
+19	5	1704067201953519	1704067201951883	5	3	3	1704067201949133	8256845788144094678	0	8256845788144094678	\\x5b226d6573736167652d6368616e676564222c7b226964223a332c22726f6f6d223a226c6f626279222c2266726f6d223a7b226964223a226f4c413279745a4379584873356a316533623341222c226e616d65223a22416461227d2c2274657874223a22222c2274696d65223a313730343036373230313934382c2264656c65746564223a747275657d2c2233356432363931393265633733353133633033306361313237353933373766666463653539383638306665636562333337316432383966636632386135366666225d	\\x00146f4c413279745a4379584873356a316533623341
 \.
 
 
@@ -483,7 +517,7 @@ COPY gossamer.entries (room, seq, time_us, previous_us, number, ordinal, replace
 --
 
 COPY gossamer.meta (version, id, revocation_number) FROM stdin;
-1	2529826894351051441	1704067211482129
+1	9012548704094648549	1704067201855911
 \.
 
 
@@ -492,9 +526,9 @@ COPY gossamer.meta (version, id, revocation_number) FROM stdin;
 --
 
 COPY gossamer.revocations (list, key, at_us, until_us, number) FROM stdin;
-\\x7265766f636174696f6e73	\\xc3a9f09f988027225c00	1704067211443532	4102444800000000	1704067211446175
-\\x726f6f6d2d7265766f636174696f6e73	\\x066261727265647661756c74	1704067211454954	4102444800000000	1704067211457849
-\\x7265766f636174696f6e73	\\x706172646f6e6564	1704067211481371	0	1704067211482129
+\\x7265766f636174696f6e73	\\xc3a9f09f988027225c00	1704067201849289	4102444800000000	1704067201849817
+\\x726f6f6d2d7265766f636174696f6e73	\\x066261727265647661756c74	1704067201851485	4102444800000000	1704067201851876
+\\x7265766f636174696f6e73	\\x706172646f6e6564	1704067201855554	0	1704067201855911
 \.
 
 
@@ -503,10 +537,10 @@ COPY gossamer.revocations (list, key, at_us, until_us, number) FROM stdin;
 --
 
 COPY gossamer.rooms (id, nsp, name, seq, time_us, previous_us, number, ordinal, forgotten_seq) FROM stdin;
-6	\\x2f	\\x636861743a666f72676f7474656e	4	1704067211380144	1704067211362929	1	4	3
-13	\\x2f	\\x636861743ac3a9f09f988027225c00	1	1704067211389378	0	1	1	0
-1	\\x2f	\\x636861743a31	5	1704067211396869	1704067211396868	5	4	0
-19	\\x2f	\\x736169643a6c6f626279	5	1704067211900271	1704067211878871	5	3	0
+6	\\x2f	\\x636861743a666f72676f7474656e	4	1704067201836431	1704067201832747	1	4	3
+13	\\x2f	\\x636861743ac3a9f09f988027225c00	1	1704067201837788	0	1	1	0
+1	\\x2f	\\x636861743a31	5	1704067201839299	1704067201839298	5	4	0
+19	\\x2f	\\x736169643a6c6f626279	5	1704067201953519	1704067201951883	5	3	0
 \.
 
 
@@ -523,14 +557,6 @@ SELECT pg_catalog.setval('gossamer.rooms_id_seq', 28, true);
 
 ALTER TABLE ONLY gossamer.entities
     ADD CONSTRAINT entities_pkey PRIMARY KEY (type, key);
-
-
---
--- Name: entries entries_key_hash_room_key; Type: CONSTRAINT; Schema: gossamer; Owner: gossamer
---
-
-ALTER TABLE ONLY gossamer.entries
-    ADD CONSTRAINT entries_key_hash_room_key UNIQUE (key_hash, room);
 
 
 --
@@ -586,6 +612,20 @@ ALTER TABLE ONLY gossamer.rooms
 --
 
 CREATE INDEX gossamer_entities_due ON gossamer.entities USING btree (type, due_ms) WHERE (due_ms IS NOT NULL);
+
+
+--
+-- Name: gossamer_entries_kept; Type: INDEX; Schema: gossamer; Owner: gossamer
+--
+
+CREATE INDEX gossamer_entries_kept ON gossamer.entries USING btree (room, seq) WHERE (event IS NOT NULL);
+
+
+--
+-- Name: gossamer_entries_key; Type: INDEX; Schema: gossamer; Owner: gossamer
+--
+
+CREATE UNIQUE INDEX gossamer_entries_key ON gossamer.entries USING btree (key_hash, room) WHERE (key_hash <> 0);
 
 
 --

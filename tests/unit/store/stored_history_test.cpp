@@ -199,6 +199,31 @@ TEST_F(StoredHistory, AStormOfReadersSharesFewQueries) {
   EXPECT_LE(node.query_count, 100);
 }
 
+TEST_F(StoredHistory, APageBeginsAtTheOldestKeptEntryAndIsWhole) {
+  std::vector<storage::log_write> writes;
+  for (std::uint64_t key = 1; key <= 40; ++key)
+    writes.push_back({.room = "r", .key = key, .content = publish_request("r", 900).added.content});
+  (void)database->write("/", writes);
+  const request since{.op = operation::read_since, .room = "r", .count = 3};
+  for (std::uint64_t size = 3; size <= 40; ++size) {
+    auto range = range_for(since, {size, unlimited}, 10);
+    ASSERT_FALSE(reply_to(since, range, database->read("/", {&range, 1}).at(0)));
+    const reply got = reply_to(since, range, database->read("/", {&range, 1}).at(0)).value();
+    EXPECT_EQ(got.status, size == 40 ? reply_status::ok : reply_status::entries_removed);
+    EXPECT_EQ(got.page->rows.at(2).id.offset, 43 - size);
+  }
+}
+
+TEST(StoredPage, AClockThatWasSetBackGivesANewMemberNoOldEntries) {
+  constexpr wall_time now = 100 * wall_second;
+  const request join{.op = operation::fetch, .from_time = now};
+  auto range = range_for(join, {}, 1);
+  storage::log_part found{{{2 * now, 6}, 6, 0, now}, 0, storage::log_row{{now + 5, 1}}, {}, now};
+  EXPECT_EQ(reply_to(join, range, found).value().page->start.offset, 6U);
+  found.anchor_time = now / 2;
+  EXPECT_EQ(reply_to(join, range, found).value().status, reply_status::unknown_position);
+}
+
 class open_calls : public testing::Test {
  protected:
   void call(request what) {
