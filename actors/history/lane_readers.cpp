@@ -39,8 +39,9 @@ struct room_position {
   std::string room;
   std::string position;
   std::optional<std::string> replaces{};
+  std::optional<std::string> original{};
 };
-BOOST_DESCRIBE_STRUCT(room_position, (), (room, position, replaces))
+BOOST_DESCRIBE_STRUCT(room_position, (), (room, position, replaces, original))
 
 struct entry_frames {
   socketio::frame_set frames;  // empty if clients get no event
@@ -49,14 +50,15 @@ struct entry_frames {
 
 entry_frames frames_of(const nsp_core& in, const history_options& how, const std::string& room,
                        const room_history::reader_set::cached_entry& what) {
-  auto read = decode_entry(what.value, room, what.at, what.replaces);
+  auto read = decode_entry(what.value, room, what.at, what.replaces, what.original);
   if (!read) return {};
   const history_entry& entry = read->entry;
   std::optional<args> shown;
   if (how.arguments_for_clients) {
     call_user(in, "arguments_for_clients", [&] { shown = how.arguments_for_clients(entry); });
   } else {
-    shown = make_args(entry.arguments, room_position{room, entry.position, entry.replaces});
+    shown = make_args(entry.arguments,
+                      room_position{room, entry.position, entry.replaces, entry.original});
   }
   if (!shown) return {};
   auto frames = encode_event(in.ref(), std::nullopt, entry.event, *shown);

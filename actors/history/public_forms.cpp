@@ -11,17 +11,20 @@ using room_history::reply_status;
 
 std::optional<decoded_entry> decode_entry(const room_history::entry& stored, std::string_view room,
                                           const room_history::position& at,
-                                          const room_history::position& replaces) {
+                                          const room_history::position& replaces,
+                                          const room_history::position& original) {
+  const auto text_if_any = [room](const room_history::position& one) {
+    return one.offset == 0 ? std::nullopt : std::optional(text_of(one, room));
+  };
   auto content = room_history::decode_event(stored.content.view());
   if (!content) return std::nullopt;
   const auto event = socketio::event_in(
       {.nsp = "/", .json = content->json, .attachments = std::move(content->attachments)});
   if (!event) return std::nullopt;
   const std::chrono::sys_time<milliseconds> time(milliseconds(stored.time / 1000));
-  return decoded_entry{
-      {text_of(at, room), stored.number, time, std::string(event->name()), event->args.keep(),
-       replaces.offset == 0 ? std::nullopt : std::optional(text_of(replaces, room))},
-      std::move(content->except)};
+  return decoded_entry{{text_of(at, room), stored.number, time, std::string(event->name()),
+                        event->args.keep(), text_if_any(replaces), text_if_any(original)},
+                       std::move(content->except)};
 }
 
 std::optional<failure> failure_of(reply_status status, const char* cause) {
@@ -72,7 +75,8 @@ outcome<history_page> page_of(const room_history::reply& answer, std::string_vie
   if (answer.page == nullptr) return page;
   for (const auto& one : answer.page->rows)
     add(decode_entry(room_history::entry_of(one), room, room_history::position_of(one.id),
-                     room_history::position_of(one.replaces)));
+                     room_history::position_of(one.replaces),
+                     room_history::position_of(one.original)));
   return page;
 }
 

@@ -38,6 +38,8 @@ export interface EntryMeta {
   position: string;
   /** The position of an earlier entry that this one replaces. */
   replaces?: string;
+  /** The first position of the chain, if the replaced entry had replaced one too. */
+  original?: string;
 }
 
 export interface SubscribedEntry {
@@ -46,6 +48,8 @@ export interface SubscribedEntry {
   args: unknown[];
   /** The position of an earlier entry that this one replaces. */
   replaces?: string;
+  /** The first position of the chain, if the replaced entry had replaced one too. */
+  original?: string;
 }
 
 export interface Entry extends SubscribedEntry {

@@ -198,9 +198,9 @@ class Subscriber {
   }
 
   /** @param {SubscribedEntry} entry */
-  deliver({ event, args, position, replaces }) {
+  deliver({ event, args, position, replaces, original }) {
     this.since = position;
-    guarded(() => this.options.onEntry?.({ event, args, position, ...(replaces && { replaces }) }));
+    guarded(() => this.options.onEntry?.({ event, args, position, ...(replaces && { replaces }), ...(original && { original }) }));
   }
 
   pause() {
@@ -243,7 +243,9 @@ class Subscriber {
       for (const entry of past.entries) if (!signal.aborted) this.deliver(entry);
       if (signal.aborted) return;
       this.since = this.since || live;
-      this.covered = new Set(covered);
+      // The live stream may still have entries that were erased before the replay.
+      this.covered = new Set([...covered, ...past.entries.flatMap((one) => [one.replaces ?? [], one.original ?? []].flat())]);
+      this.waiting.splice(0, this.waiting.map(({ position }) => this.covered.has(position)).lastIndexOf(true) + 1);
       this.phase = 'live';
       for (const entry of this.waiting.splice(0)) this.receive(entry);
       this.settle({ ok: true });
@@ -834,12 +836,12 @@ class SocketClient {
    */
   noteEntry(event, args) {
     const index = args.length - (typeof args[args.length - 1] === 'string' ? 2 : 1);
-    const { room, position, replaces } = args[index] ?? {};
+    const { room, position, replaces, original } = args[index] ?? {};
     if (typeof room !== 'string' || typeof position !== 'string') return;
-    if (Object.keys(args[index]).length !== (typeof replaces === 'string' ? 3 : 2)) return;
+    if (Object.keys(args[index]).length !== [room, position, replaces, original].filter((one) => typeof one === 'string').length) return;
     this.positions.set(room, position);
     if (event === 'gossamer:reset') return;
-    for (const one of this.subscribersOf(room)) one.receive({ event, args: args.slice(0, index), position, replaces });
+    for (const one of this.subscribersOf(room)) one.receive({ event, args: args.slice(0, index), position, replaces, original });
   }
 
   /** @param {{room: string, position: string}} reset */

@@ -55,7 +55,8 @@ IF 0 = ALL($12) AND 0 = ALL($7) THEN RETURN QUERY
   added AS (
     INSERT INTO gossamer.entries SELECT id, seq, time_us, previous_us, number, ordinal, NULL, NULL,
       key_hash, digest, call_id, event, nullif(extra, '') FROM made)
-  SELECT place, 0::bigint, time_us, seq, previous_us, number, digest, call_id FROM made;
+  SELECT place, 0::bigint, time_us, seq, previous_us, number, digest, call_id, 0::bigint, 0::bigint
+  FROM made;
   RETURN;
 END IF;
 )";

@@ -25,7 +25,7 @@ CREATE TABLE IF NOT EXISTS gossamer.entries (
   room bigint NOT NULL, seq bigint NOT NULL, time_us bigint NOT NULL, previous_us bigint NOT NULL,
   number bigint NOT NULL, ordinal bigint NOT NULL, replaces_seq bigint, replaces_us bigint,
   key_hash bigint NOT NULL, digest bigint NOT NULL, call_id bigint NOT NULL,
-  event bytea, extra bytea,
+  event bytea, extra bytea, original_seq bigint, original_us bigint,
   PRIMARY KEY (room, seq));
 CREATE UNIQUE INDEX IF NOT EXISTS gossamer_entries_key ON gossamer.entries (key_hash, room)
   WHERE key_hash <> 0;
@@ -59,7 +59,8 @@ std::string entries_of_room() {
 // The checks lock the room first.
 // A `forget` erases the newest entries itself, and leaves the rest to the removal in batches.
 routine write_routine() {
-  const std::string receipt = "time_us, seq, previous_us, number, digest, call_id";
+  const std::string receipt =
+      "time_us, seq, previous_us, number, digest, call_id, original_us, original_seq";
   const std::string replaced =
       entries_of_room() + " AND seq = ?8 AND time_us = ?9 AND seq > " + of_room("forgotten_seq");
   const std::string erase =
@@ -68,17 +69,18 @@ routine write_routine() {
       "write",
       true,
       "ibbiiiiiibbiiii",
-      "iiiiiiii",
+      "iiiiiiiiii",
       {{change, 12, R"(INSERT INTO gossamer.rooms AS r (nsp, name) VALUES (?2, ?3)
             ON CONFLICT (nsp, name) DO UPDATE SET seq = r.seq)"},
        {final_result, 12,
         "SELECT ?1, 1, " + receipt +
             " FROM gossamer.entries WHERE key_hash = ?4 AND key_hash <> 0 AND room = " +
             of_room("id")},
-       {final_result, 13, "SELECT ?1, 2, 0, 0, 0, 0, 0, 0"},
+       {final_result, 13, "SELECT ?1, 2, 0, 0, 0, 0, 0, 0, 0, 0"},
        {final_result, 8,
-        "SELECT ?1, 2, 0, 0, 0, 0, 0, 0 WHERE NOT EXISTS (SELECT 1 FROM " + replaced + ")"},
-       {final_result, 8, "SELECT ?1, 3, 0, 0, 0, 0, 0, 0 FROM " + replaced + " AND event IS NULL"},
+        "SELECT ?1, 2, 0, 0, 0, 0, 0, 0, 0, 0 WHERE NOT EXISTS (SELECT 1 FROM " + replaced + ")"},
+       {final_result, 8,
+        "SELECT ?1, 3, 0, 0, 0, 0, 0, 0, 0, 0 FROM " + replaced + " AND event IS NULL"},
        {change, 8, erase + " AND seq = ?8"},
        {change, 14, erase + " AND event IS NOT NULL AND seq > " + of_room("seq - 1000")},
        {change, 0, R"(
@@ -92,7 +94,11 @@ routine write_routine() {
         R"(
           INSERT INTO gossamer.entries
           SELECT id, seq, time_us, previous_us, number, ordinal, nullif(?8, 0), nullif(?9, 0), ?4,
-            ?5, ?6, CASE ?14 WHEN 0 THEN ?10 END, CASE WHEN length(?11) > 0 THEN ?11 END
+            ?5, ?6, CASE ?14 WHEN 0 THEN ?10 END, CASE WHEN length(?11) > 0 THEN ?11 END,
+            CASE WHEN ?8 <> 0 THEN (SELECT coalesce(original_seq, replaces_seq)
+              FROM gossamer.entries AS e WHERE e.room = id AND e.seq = ?8) END,
+            CASE WHEN ?8 <> 0 THEN (SELECT coalesce(original_us, replaces_us)
+              FROM gossamer.entries AS e WHERE e.room = id AND e.seq = ?8) END
           FROM gossamer.rooms WHERE nsp = ?2 AND name = ?3 RETURNING ?1, 0, )" +
             receipt}}};
 }
@@ -121,10 +127,12 @@ std::string page_query(const std::string& condition, std::string_view order) {
   return fmt::format(R"(
       SELECT ?1, 2, time_us, seq, previous_us, number, ordinal, replaces_us, replaces_seq,
         CASE WHEN total - size < ?9 THEN (SELECT event {2}) END,
-        CASE WHEN total - size < ?9 AND has_extra THEN (SELECT extra {2}) END
+        CASE WHEN total - size < ?9 AND has_extra THEN (SELECT extra {2}) END,
+        original_us, original_seq
       FROM (SELECT *, sum(size) OVER (ORDER BY seq {1} ROWS UNBOUNDED PRECEDING) AS total
         FROM (SELECT room, time_us, seq, previous_us, number, ordinal, replaces_us, replaces_seq,
-            length(event) + coalesce(length(extra), 0) AS size, length(extra) > 0 AS has_extra
+            length(event) + coalesce(length(extra), 0) AS size, length(extra) > 0 AS has_extra,
+            original_us, original_seq
           FROM {3} AND event IS NOT NULL AND {0} ORDER BY seq {1} LIMIT ?8) AS kept) AS page)",
                      condition, order,
                      "FROM gossamer.entries AS e WHERE e.room = page.room AND e.seq = page.seq",
@@ -136,15 +144,16 @@ std::string page_query(const std::string& condition, std::string_view order) {
 routine read_routine() {
   const std::string in_room = entries_of_room();
   const std::string anchor =
-      "SELECT ?1, 1, time_us, seq, previous_us, number, ordinal, 0, 0, NULL, NULL FROM " + in_room;
+      "SELECT ?1, 1, time_us, seq, previous_us, number, ordinal, 0, 0, NULL, NULL, 0, 0 FROM " +
+      in_room;
   return {"read",
           false,
           "ibbiiiiiiii",
-          "iiiiiiiiibb",
+          "iiiiiiiiibbii",
           {{result, 0, R"(
           SELECT ?1, 0, time_us, seq, ordinal, forgotten_seq, now_us(),
             CASE WHEN ?7 > 0 THEN coalesce((SELECT e.seq FROM gossamer.entries AS e
-              WHERE e.room = r.id ORDER BY e.seq LIMIT 1), seq + 1) END, 0, NULL, NULL
+              WHERE e.room = r.id ORDER BY e.seq LIMIT 1), seq + 1) END, 0, NULL, NULL, 0, 0
           FROM gossamer.rooms AS r WHERE nsp = ?2 AND name = ?3)"},
            {result, 4, anchor + " AND seq = ?4"},
            {result, 5,

@@ -47,6 +47,7 @@ log_row log_row_in(const sql_row& r) {
                r[5].number,
                r[6].number,
                {r[7].number, r[8].number}};
+  made.original = {r[11].number, r[12].number};
   if (r[9].data.empty()) return made;
   room_history::stored_event event{r[9].data, {}, {}};
   wire::field_reader extra(r[10].data.view());
@@ -76,7 +77,10 @@ class sql_session final : public session {
     std::vector<log_receipt> receipts(all.size());
     for (const sql_row& r : run("write", arguments))
       receipts.at(r[0].number) = {static_cast<write_status>(r[1].number),
-                                  {{r[2].number, r[3].number}, r[4].number, r[5].number},
+                                  {.id = {r[2].number, r[3].number},
+                                   .previous_time = r[4].number,
+                                   .number = r[5].number,
+                                   .original = {r[8].number, r[9].number}},
                                   r[6].number,
                                   r[7].number};
     return receipts;

@@ -72,6 +72,7 @@ class reader_set {
     position at;
     std::shared_ptr<const void> encoded{};  // for the driver
     position replaces{};                    // Its offset is 0 if the entry replaces none.
+    position original{};                    // See `storage::log_row`.
   };
 
   class driver {

@@ -12,7 +12,7 @@ using feed_message = std::variant<stored_push, std::uint64_t>;
 template <class Io>
 void fields(Io& io, stored_push& m) {
   io(m.room, m.row.id.time, m.row.id.offset, m.row.previous_time, m.row.number, m.row.replaces.time,
-     m.row.replaces.offset, m.row.content);
+     m.row.replaces.offset, m.row.content, m.row.original.time, m.row.original.offset);
 }
 
 void stored_feeds::watch(const std::string& room, std::uint8_t lane, time_point now) {

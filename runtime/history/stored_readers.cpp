@@ -9,7 +9,8 @@ namespace {
 constexpr std::size_t steps_per_reader = 10;
 
 reader_set::cached_entry cached_form(const storage::log_row& row) {
-  return {entry_of(row), position_of(row.id), {}, position_of(row.replaces)};
+  return {
+      entry_of(row), position_of(row.id), {}, position_of(row.replaces), position_of(row.original)};
 }
 
 /// It includes the driver's form of the entry.

@@ -33,6 +33,8 @@ struct log_row {
   std::uint64_t ordinal = 0;  // It counts the entries up to this one that replace none.
   entry_id replaces{};
   bytes content{};  // an encoded `room_history::stored_event`
+  /// If the replaced entry has itself replaced one, this is the first of that chain.
+  entry_id original{};
 
   [[nodiscard]] entry_id previous() const { return {previous_time, id.offset - 1}; }
 };

@@ -20,6 +20,9 @@ struct history_entry {
   std::string event{};
   args arguments{};
   std::optional<std::string> replaces{};  // the position of the entry that this one has erased
+  /// If that entry had replaced one too, this is the first position of the chain. A reader may have
+  /// missed those in between.
+  std::optional<std::string> original{};
 
   /// The argument of a typed event, or `values` of several. Empty for another event or other types.
   template <class... Ts>

@@ -141,12 +141,14 @@ std::string run_with_store(const std::string& file) {
   });
   io.on("run", [lobby = past.of("chat:1"), tallies]() -> task<std::string> {
     // example: history_room::replaces, history_room::at, history_entry::replaces
+    // example: history_entry::original
     const auto first = co_await lobby.publish("said", "helo");
     const auto second = co_await lobby.replaces(first.value().position).publish("said", "hello");
     const auto found = co_await lobby.at(second.value().position);
-    const std::optional<std::string> erased = found.value().entries.at(0).replaces;
+    const gossamer::history_entry& entry = found.value().entries.at(0);
+    const std::string message_id = entry.original.value_or(entry.replaces.value_or(entry.position));
     // end
-    EXPECT_EQ(erased, first->position);
+    EXPECT_EQ(message_id, first->position);
     const auto gone = co_await lobby.at(first->position);
     EXPECT_TRUE(gone.value().entries.empty());
     (void)lobby.publish("picture", bytes("\xff"));

@@ -48,6 +48,7 @@ std::string entries_json(const history_page& page) {
         .add("args", raw_json{array_of(one.arguments)})
         .add("time", one.time.time_since_epoch().count());
     if (one.replaces) out.add("replaces", *one.replaces);
+    if (one.original) out.add("original", *one.original);
     text += out.finish();
   }
   return text += ']';

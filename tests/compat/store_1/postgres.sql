@@ -115,10 +115,10 @@ END LOOP; END $_$;
 ALTER FUNCTION gossamer.load_ae2aeec7(bytea[], bytea[]) OWNER TO gossamer;
 
 --
--- Name: read_54d6f42d(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
+-- Name: read_711415f6(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
 --
 
-CREATE FUNCTION gossamer.read_54d6f42d(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[]) RETURNS TABLE(r1 bigint, r2 bigint, r3 bigint, r4 bigint, r5 bigint, r6 bigint, r7 bigint, r8 bigint, r9 bigint, r10 bytea, r11 bytea)
+CREATE FUNCTION gossamer.read_711415f6(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[]) RETURNS TABLE(r1 bigint, r2 bigint, r3 bigint, r4 bigint, r5 bigint, r6 bigint, r7 bigint, r8 bigint, r9 bigint, r10 bytea, r11 bytea, r12 bigint, r13 bigint)
     LANGUAGE plpgsql STABLE
     SET lock_timeout TO '2s'
     SET plan_cache_mode TO 'force_generic_plan'
@@ -129,20 +129,22 @@ CREATE FUNCTION gossamer.read_54d6f42d(bigint[], bytea[], bytea[], bigint[], big
     AS $_$
 DECLARE now_us bigint := extract(epoch FROM clock_timestamp()) * 1000000; a1 bigint; a2 bytea; a3 bytea; a4 bigint; a5 bigint; a6 bigint; a7 bigint; a8 bigint; a9 bigint; a10 bigint; a11 bigint;
 BEGIN FOR a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11 IN SELECT * FROM unnest($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11) LOOP
-RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint, c4::bigint, c5::bigint, c6::bigint, c7::bigint, c8::bigint, c9::bigint, c10::bytea, c11::bytea FROM (
+RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint, c4::bigint, c5::bigint, c6::bigint, c7::bigint, c8::bigint, c9::bigint, c10::bytea, c11::bytea, c12::bigint, c13::bigint FROM (
           SELECT a1, 0, time_us, seq, ordinal, forgotten_seq, now_us,
             CASE WHEN a7 > 0 THEN coalesce((SELECT e.seq FROM gossamer.entries AS e
-              WHERE e.room = r.id ORDER BY e.seq LIMIT 1), seq + 1) END, 0, NULL, NULL
-          FROM gossamer.rooms AS r WHERE nsp = a2 AND name = a3) AS step(c1, c2, c3, c4, c5, c6, c7, c8, c9, c10, c11);
-IF a4 <> 0 THEN RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint, c4::bigint, c5::bigint, c6::bigint, c7::bigint, c8::bigint, c9::bigint, c10::bytea, c11::bytea FROM (SELECT a1, 1, time_us, seq, previous_us, number, ordinal, 0, 0, NULL, NULL FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND seq = a4) AS step(c1, c2, c3, c4, c5, c6, c7, c8, c9, c10, c11); END IF;
-IF a5 <> 0 THEN RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint, c4::bigint, c5::bigint, c6::bigint, c7::bigint, c8::bigint, c9::bigint, c10::bytea, c11::bytea FROM (SELECT a1, 1, time_us, seq, previous_us, number, ordinal, 0, 0, NULL, NULL FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND seq > coalesce((SELECT seq FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND time_us < a5 ORDER BY seq DESC LIMIT 1), 0) ORDER BY seq LIMIT 1) AS step(c1, c2, c3, c4, c5, c6, c7, c8, c9, c10, c11); END IF;
-IF a6 <> 0 THEN RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint, c4::bigint, c5::bigint, c6::bigint, c7::bigint, c8::bigint, c9::bigint, c10::bytea, c11::bytea FROM (
+              WHERE e.room = r.id ORDER BY e.seq LIMIT 1), seq + 1) END, 0, NULL, NULL, 0, 0
+          FROM gossamer.rooms AS r WHERE nsp = a2 AND name = a3) AS step(c1, c2, c3, c4, c5, c6, c7, c8, c9, c10, c11, c12, c13);
+IF a4 <> 0 THEN RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint, c4::bigint, c5::bigint, c6::bigint, c7::bigint, c8::bigint, c9::bigint, c10::bytea, c11::bytea, c12::bigint, c13::bigint FROM (SELECT a1, 1, time_us, seq, previous_us, number, ordinal, 0, 0, NULL, NULL, 0, 0 FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND seq = a4) AS step(c1, c2, c3, c4, c5, c6, c7, c8, c9, c10, c11, c12, c13); END IF;
+IF a5 <> 0 THEN RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint, c4::bigint, c5::bigint, c6::bigint, c7::bigint, c8::bigint, c9::bigint, c10::bytea, c11::bytea, c12::bigint, c13::bigint FROM (SELECT a1, 1, time_us, seq, previous_us, number, ordinal, 0, 0, NULL, NULL, 0, 0 FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND seq > coalesce((SELECT seq FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND time_us < a5 ORDER BY seq DESC LIMIT 1), 0) ORDER BY seq LIMIT 1) AS step(c1, c2, c3, c4, c5, c6, c7, c8, c9, c10, c11, c12, c13); END IF;
+IF a6 <> 0 THEN RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint, c4::bigint, c5::bigint, c6::bigint, c7::bigint, c8::bigint, c9::bigint, c10::bytea, c11::bytea, c12::bigint, c13::bigint FROM (
       SELECT a1, 2, time_us, seq, previous_us, number, ordinal, replaces_us, replaces_seq,
         CASE WHEN total - size < a9 THEN (SELECT event FROM gossamer.entries AS e WHERE e.room = page.room AND e.seq = page.seq) END,
-        CASE WHEN total - size < a9 AND has_extra THEN (SELECT extra FROM gossamer.entries AS e WHERE e.room = page.room AND e.seq = page.seq) END
+        CASE WHEN total - size < a9 AND has_extra THEN (SELECT extra FROM gossamer.entries AS e WHERE e.room = page.room AND e.seq = page.seq) END,
+        original_us, original_seq
       FROM (SELECT *, sum(size) OVER (ORDER BY seq ASC ROWS UNBOUNDED PRECEDING) AS total
         FROM (SELECT room, time_us, seq, previous_us, number, ordinal, replaces_us, replaces_seq,
-            length(event) + coalesce(length(extra), 0) AS size, length(extra) > 0 AS has_extra
+            length(event) + coalesce(length(extra), 0) AS size, length(extra) > 0 AS has_extra,
+            original_us, original_seq
           FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND event IS NOT NULL AND seq >= (WITH RECURSIVE span(room_id, hidden, low, high) AS (
       SELECT room_id, hidden, low, CASE WHEN EXISTS (SELECT 1 FROM gossamer.entries AS k WHERE k.room = room_id
         AND k.seq = low AND k.time_us > now_us - a11 AND k.ordinal > hidden) THEN low ELSE high END
@@ -153,19 +155,21 @@ IF a6 <> 0 THEN RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint, c4::bigi
         AND k.seq = (low + high) / 2 AND k.time_us > now_us - a11 AND k.ordinal > hidden) THEN low ELSE (low + high) / 2 + 1 END,
         CASE WHEN EXISTS (SELECT 1 FROM gossamer.entries AS k WHERE k.room = room_id
         AND k.seq = (low + high) / 2 AND k.time_us > now_us - a11 AND k.ordinal > hidden) THEN (low + high) / 2 ELSE high END FROM span WHERE low < high)
-    SELECT max(low) FROM span) ORDER BY seq ASC LIMIT a8) AS kept) AS page) AS step(c1, c2, c3, c4, c5, c6, c7, c8, c9, c10, c11); END IF;
-IF a7 <> 0 THEN RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint, c4::bigint, c5::bigint, c6::bigint, c7::bigint, c8::bigint, c9::bigint, c10::bytea, c11::bytea FROM (
+    SELECT max(low) FROM span) ORDER BY seq ASC LIMIT a8) AS kept) AS page) AS step(c1, c2, c3, c4, c5, c6, c7, c8, c9, c10, c11, c12, c13); END IF;
+IF a7 <> 0 THEN RETURN QUERY SELECT c1::bigint, c2::bigint, c3::bigint, c4::bigint, c5::bigint, c6::bigint, c7::bigint, c8::bigint, c9::bigint, c10::bytea, c11::bytea, c12::bigint, c13::bigint FROM (
       SELECT a1, 2, time_us, seq, previous_us, number, ordinal, replaces_us, replaces_seq,
         CASE WHEN total - size < a9 THEN (SELECT event FROM gossamer.entries AS e WHERE e.room = page.room AND e.seq = page.seq) END,
-        CASE WHEN total - size < a9 AND has_extra THEN (SELECT extra FROM gossamer.entries AS e WHERE e.room = page.room AND e.seq = page.seq) END
+        CASE WHEN total - size < a9 AND has_extra THEN (SELECT extra FROM gossamer.entries AS e WHERE e.room = page.room AND e.seq = page.seq) END,
+        original_us, original_seq
       FROM (SELECT *, sum(size) OVER (ORDER BY seq DESC ROWS UNBOUNDED PRECEDING) AS total
         FROM (SELECT room, time_us, seq, previous_us, number, ordinal, replaces_us, replaces_seq,
-            length(event) + coalesce(length(extra), 0) AS size, length(extra) > 0 AS has_extra
-          FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND event IS NOT NULL AND seq < a7 AND seq > (SELECT forgotten_seq FROM gossamer.rooms WHERE nsp = a2 AND name = a3) ORDER BY seq DESC LIMIT a8) AS kept) AS page) AS step(c1, c2, c3, c4, c5, c6, c7, c8, c9, c10, c11); END IF;
+            length(event) + coalesce(length(extra), 0) AS size, length(extra) > 0 AS has_extra,
+            original_us, original_seq
+          FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND event IS NOT NULL AND seq < a7 AND seq > (SELECT forgotten_seq FROM gossamer.rooms WHERE nsp = a2 AND name = a3) ORDER BY seq DESC LIMIT a8) AS kept) AS page) AS step(c1, c2, c3, c4, c5, c6, c7, c8, c9, c10, c11, c12, c13); END IF;
 END LOOP; END $_$;
 
 
-ALTER FUNCTION gossamer.read_54d6f42d(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[]) OWNER TO gossamer;
+ALTER FUNCTION gossamer.read_711415f6(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[]) OWNER TO gossamer;
 
 --
 -- Name: remove_a299714e(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
@@ -310,10 +314,10 @@ END LOOP; END $_$;
 ALTER FUNCTION gossamer.save_d2a34da2(bytea[], bytea[], bigint[], bytea[], bytea[], bytea[], bigint[]) OWNER TO gossamer;
 
 --
--- Name: write_0fba318b(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
+-- Name: write_06f506b3(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[]); Type: FUNCTION; Schema: gossamer; Owner: gossamer
 --
 
-CREATE FUNCTION gossamer.write_0fba318b(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[]) RETURNS TABLE(r1 bigint, r2 bigint, r3 bigint, r4 bigint, r5 bigint, r6 bigint, r7 bigint, r8 bigint)
+CREATE FUNCTION gossamer.write_06f506b3(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[]) RETURNS TABLE(r1 bigint, r2 bigint, r3 bigint, r4 bigint, r5 bigint, r6 bigint, r7 bigint, r8 bigint, r9 bigint, r10 bigint)
     LANGUAGE plpgsql
     SET lock_timeout TO '2s'
     SET plan_cache_mode TO 'force_generic_plan'
@@ -344,16 +348,17 @@ IF 0 = ALL($12) AND 0 = ALL($7) THEN RETURN QUERY
   added AS (
     INSERT INTO gossamer.entries SELECT id, seq, time_us, previous_us, number, ordinal, NULL, NULL,
       key_hash, digest, call_id, event, nullif(extra, '') FROM made)
-  SELECT place, 0::bigint, time_us, seq, previous_us, number, digest, call_id FROM made;
+  SELECT place, 0::bigint, time_us, seq, previous_us, number, digest, call_id, 0::bigint, 0::bigint
+  FROM made;
   RETURN;
 END IF;
 FOR a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14, a15 IN SELECT * FROM unnest($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15) LOOP
 IF a12 <> 0 THEN INSERT INTO gossamer.rooms AS r (nsp, name) VALUES (a2, a3)
             ON CONFLICT (nsp, name) DO UPDATE SET seq = r.seq; END IF;
-IF a12 <> 0 THEN SELECT a1, 1, time_us, seq, previous_us, number, digest, call_id FROM gossamer.entries WHERE key_hash = a4 AND key_hash <> 0 AND room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) INTO r1, r2, r3, r4, r5, r6, r7, r8; IF FOUND THEN RETURN NEXT; END IF; CONTINUE WHEN FOUND; END IF;
-IF a13 <> 0 THEN SELECT a1, 2, 0, 0, 0, 0, 0, 0 INTO r1, r2, r3, r4, r5, r6, r7, r8; IF FOUND THEN RETURN NEXT; END IF; CONTINUE WHEN FOUND; END IF;
-IF a8 <> 0 THEN SELECT a1, 2, 0, 0, 0, 0, 0, 0 WHERE NOT EXISTS (SELECT 1 FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND seq = a8 AND time_us = a9 AND seq > (SELECT forgotten_seq FROM gossamer.rooms WHERE nsp = a2 AND name = a3)) INTO r1, r2, r3, r4, r5, r6, r7, r8; IF FOUND THEN RETURN NEXT; END IF; CONTINUE WHEN FOUND; END IF;
-IF a8 <> 0 THEN SELECT a1, 3, 0, 0, 0, 0, 0, 0 FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND seq = a8 AND time_us = a9 AND seq > (SELECT forgotten_seq FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND event IS NULL INTO r1, r2, r3, r4, r5, r6, r7, r8; IF FOUND THEN RETURN NEXT; END IF; CONTINUE WHEN FOUND; END IF;
+IF a12 <> 0 THEN SELECT a1, 1, time_us, seq, previous_us, number, digest, call_id, original_us, original_seq FROM gossamer.entries WHERE key_hash = a4 AND key_hash <> 0 AND room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) INTO r1, r2, r3, r4, r5, r6, r7, r8, r9, r10; IF FOUND THEN RETURN NEXT; END IF; CONTINUE WHEN FOUND; END IF;
+IF a13 <> 0 THEN SELECT a1, 2, 0, 0, 0, 0, 0, 0, 0, 0 INTO r1, r2, r3, r4, r5, r6, r7, r8, r9, r10; IF FOUND THEN RETURN NEXT; END IF; CONTINUE WHEN FOUND; END IF;
+IF a8 <> 0 THEN SELECT a1, 2, 0, 0, 0, 0, 0, 0, 0, 0 WHERE NOT EXISTS (SELECT 1 FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND seq = a8 AND time_us = a9 AND seq > (SELECT forgotten_seq FROM gossamer.rooms WHERE nsp = a2 AND name = a3)) INTO r1, r2, r3, r4, r5, r6, r7, r8, r9, r10; IF FOUND THEN RETURN NEXT; END IF; CONTINUE WHEN FOUND; END IF;
+IF a8 <> 0 THEN SELECT a1, 3, 0, 0, 0, 0, 0, 0, 0, 0 FROM gossamer.entries WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND seq = a8 AND time_us = a9 AND seq > (SELECT forgotten_seq FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND event IS NULL INTO r1, r2, r3, r4, r5, r6, r7, r8, r9, r10; IF FOUND THEN RETURN NEXT; END IF; CONTINUE WHEN FOUND; END IF;
 IF a8 <> 0 THEN UPDATE gossamer.entries SET event = NULL, extra = NULL WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND seq = a8; END IF;
 IF a14 <> 0 THEN UPDATE gossamer.entries SET event = NULL, extra = NULL WHERE room = (SELECT id FROM gossamer.rooms WHERE nsp = a2 AND name = a3) AND event IS NOT NULL AND seq > (SELECT seq - 1000 FROM gossamer.rooms WHERE nsp = a2 AND name = a3); END IF;
 
@@ -366,12 +371,16 @@ IF a14 <> 0 THEN UPDATE gossamer.entries SET event = NULL, extra = NULL WHERE ro
 
           INSERT INTO gossamer.entries
           SELECT id, seq, time_us, previous_us, number, ordinal, nullif(a8, 0), nullif(a9, 0), a4,
-            a5, a6, CASE a14 WHEN 0 THEN a10 END, CASE WHEN length(a11) > 0 THEN a11 END
-          FROM gossamer.rooms WHERE nsp = a2 AND name = a3 RETURNING a1, 0, time_us, seq, previous_us, number, digest, call_id INTO r1, r2, r3, r4, r5, r6, r7, r8; IF FOUND THEN RETURN NEXT; END IF;
+            a5, a6, CASE a14 WHEN 0 THEN a10 END, CASE WHEN length(a11) > 0 THEN a11 END,
+            CASE WHEN a8 <> 0 THEN (SELECT coalesce(original_seq, replaces_seq)
+              FROM gossamer.entries AS e WHERE e.room = id AND e.seq = a8) END,
+            CASE WHEN a8 <> 0 THEN (SELECT coalesce(original_us, replaces_us)
+              FROM gossamer.entries AS e WHERE e.room = id AND e.seq = a8) END
+          FROM gossamer.rooms WHERE nsp = a2 AND name = a3 RETURNING a1, 0, time_us, seq, previous_us, number, digest, call_id, original_us, original_seq INTO r1, r2, r3, r4, r5, r6, r7, r8, r9, r10; IF FOUND THEN RETURN NEXT; END IF;
 END LOOP; END $_$;
 
 
-ALTER FUNCTION gossamer.write_0fba318b(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[]) OWNER TO gossamer;
+ALTER FUNCTION gossamer.write_06f506b3(bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[], bigint[], bigint[], bytea[], bytea[], bigint[], bigint[], bigint[], bigint[]) OWNER TO gossamer;
 
 SET default_tablespace = '';
 
@@ -411,7 +420,9 @@ CREATE TABLE gossamer.entries (
     digest bigint NOT NULL,
     call_id bigint NOT NULL,
     event bytea,
-    extra bytea
+    extra bytea,
+    original_seq bigint,
+    original_us bigint
 );
 
 
@@ -483,9 +494,9 @@ ALTER TABLE gossamer.rooms ALTER COLUMN id ADD GENERATED BY DEFAULT AS IDENTITY 
 --
 
 COPY gossamer.entities (type, key, fence, due_ms, timers, state, attachments) FROM stdin;
-\\x646f63	\\xc3a9f09f988027225c00	1704067201995486	\N	\\x	\\x7b226c696e6573223a5b22c3a9f09f9880275c225c5c5c7530303030225d7d	\\x00
-\\x646f63	\\x657261736564	1704067201995486	\N	\\x	\N	\\x00
-\\x646f63	\\x74696d6564	1704067201995486	1704067262014	\\x74696d657273313a30323036373336353633366636653634636663386364396566316261383330333030313330363631373037303635366536343061356232323733363536333666366536343232356430303035373436383639373236346330646239626262663162613833303330303132303636313730373036353665363430393562323237343638363937323634323235643030	\\x7b226c696e6573223a5b226669727374225d7d	\\x00
+\\x646f63	\\xc3a9f09f988027225c00	1704067202402858	\N	\\x	\\x7b226c696e6573223a5b22c3a9f09f9880275c225c5c5c7530303030225d7d	\\x00
+\\x646f63	\\x657261736564	1704067202402858	\N	\\x	\N	\\x00
+\\x646f63	\\x74696d6564	1704067202402858	1704067262428	\\x74696d657273313a30323036373336353633366636653634396165396536396566316261383330333030313330363631373037303635366536343061356232323733363536333666366536343232356430303035373436383639373236346233666462346262663162613833303330303132303636313730373036353665363430393562323237343638363937323634323235643030	\\x7b226c696e6573223a5b226669727374225d7d	\\x00
 \.
 
 
@@ -493,22 +504,22 @@ COPY gossamer.entities (type, key, fence, due_ms, timers, state, attachments) FR
 -- Data for Name: entries; Type: TABLE DATA; Schema: gossamer; Owner: gossamer
 --
 
-COPY gossamer.entries (room, seq, time_us, previous_us, number, ordinal, replaces_seq, replaces_us, key_hash, digest, call_id, event, extra) FROM stdin;
-1	1	1704067201803768	0	1	1	\N	\N	4167230350200947188	0	4167230350200947188	\\x5b2273616964222c226669727374225d	\N
-1	2	1704067201819301	1704067201803768	2	2	\N	\N	-8870201182460985361	-6519108838952757545	4167230350200947190	\N	\N
-1	3	1704067201822646	1704067201819301	3	2	2	1704067201819301	4167230350200947192	0	4167230350200947192	\\x5b2273616964222c22656469746564225d	\N
-6	1	1704067201827133	0	1	1	\N	\N	4167230350200947194	0	4167230350200947194	\N	\N
-6	2	1704067201829777	1704067201827133	2	2	\N	\N	4167230350200947196	0	4167230350200947196	\N	\N
-6	3	1704067201832747	1704067201829777	0	3	\N	\N	4167230350200947198	0	4167230350200947198	\N	\N
-6	4	1704067201836431	1704067201832747	1	4	\N	\N	888459624067947733	-9104406035252437043	4167230350200947202	\\x5b2273616964222c335d	\N
-13	1	1704067201837788	0	1	1	\N	\N	9165973012572296053	-3847871148414360865	4167230350200947204	\\x5b22c3a9f09f9880275c225c5c5c7530303030222c22c3a9f09f9880275c225c5c5c7530303030222c225c7564383030222c7b226c697374223a5b312e352c6e756c6c5d7d5d	\N
-1	4	1704067201839298	1704067201822646	4	3	\N	\N	2671751873496146025	2895798919921846741	4167230350200947206	\\x5b2273616964222c315d	\N
-1	5	1704067201839299	1704067201839298	5	4	\N	\N	5856446121068813229	1201847571671379975	4167230350200947208	\\x5b2273616964222c325d	\N
-19	1	1704067201945188	0	1	1	\N	\N	1215444142171675715	8502163677794909965	8256845788144094666	\\x5b226d657373616765222c7b226964223a302c22726f6f6d223a226c6f626279222c2266726f6d223a7b226964223a226f4c413279745a4379584873356a316533623341222c226e616d65223a22416461227d2c2274657874223a226b657074222c2274696d65223a313730343036373230313932397d2c2233356432363931393265633733353133633033306361313237353933373766666463653539383638306665636562333337316432383966636632386135366666225d	\\x00146f4c413279745a4379584873356a316533623341
-19	2	1704067201948210	1704067201945188	2	2	\N	\N	-2846975245230191777	94151425593981967	8256845788144094668	\N	\N
-19	4	1704067201951883	1704067201949133	4	3	2	1704067201948210	8256845788144094674	0	8256845788144094674	\\x5b226d6573736167652d6368616e676564222c7b226964223a322c22726f6f6d223a226c6f626279222c2266726f6d223a7b226964223a226f4c413279745a4379584873356a316533623341222c226e616d65223a22416461227d2c2274657874223a22656469746564222c2274696d65223a313730343036373230313934372c22656469746564223a747275657d2c2233356432363931393265633733353133633033306361313237353933373766666463653539383638306665636562333337316432383966636632386135366666225d	\\x00146f4c413279745a4379584873356a316533623341
-19	3	1704067201949133	1704067201948210	3	3	\N	\N	7491163895777693179	4715175630087944307	8256845788144094670	\N	\N
-19	5	1704067201953519	1704067201951883	5	3	3	1704067201949133	8256845788144094678	0	8256845788144094678	\\x5b226d6573736167652d6368616e676564222c7b226964223a332c22726f6f6d223a226c6f626279222c2266726f6d223a7b226964223a226f4c413279745a4379584873356a316533623341222c226e616d65223a22416461227d2c2274657874223a22222c2274696d65223a313730343036373230313934382c2264656c65746564223a747275657d2c2233356432363931393265633733353133633033306361313237353933373766666463653539383638306665636562333337316432383966636632386135366666225d	\\x00146f4c413279745a4379584873356a316533623341
+COPY gossamer.entries (room, seq, time_us, previous_us, number, ordinal, replaces_seq, replaces_us, key_hash, digest, call_id, event, extra, original_seq, original_us) FROM stdin;
+1	1	1704067202152429	0	1	1	\N	\N	-5980926891696868544	0	-5980926891696868544	\\x5b2273616964222c226669727374225d	\N	\N	\N
+1	2	1704067202160789	1704067202152429	2	2	\N	\N	-8870201182460985361	-6519108838952757545	-5980926891696868542	\N	\N	\N	\N
+1	3	1704067202165826	1704067202160789	3	2	2	1704067202160789	-5980926891696868540	0	-5980926891696868540	\\x5b2273616964222c22656469746564225d	\N	\N	\N
+6	1	1704067202169280	0	1	1	\N	\N	-5980926891696868538	0	-5980926891696868538	\N	\N	\N	\N
+6	2	1704067202175275	1704067202169280	2	2	\N	\N	-5980926891696868536	0	-5980926891696868536	\N	\N	\N	\N
+6	3	1704067202178982	1704067202175275	0	3	\N	\N	-5980926891696868534	0	-5980926891696868534	\N	\N	\N	\N
+6	4	1704067202185935	1704067202178982	1	4	\N	\N	888459624067947733	-9104406035252437043	-5980926891696868530	\\x5b2273616964222c335d	\N	\N	\N
+13	1	1704067202187724	0	1	1	\N	\N	9165973012572296053	-3847871148414360865	-5980926891696868528	\\x5b22c3a9f09f9880275c225c5c5c7530303030222c22c3a9f09f9880275c225c5c5c7530303030222c225c7564383030222c7b226c697374223a5b312e352c6e756c6c5d7d5d	\N	\N	\N
+1	4	1704067202195937	1704067202165826	4	3	\N	\N	2671751873496146025	2895798919921846741	-5980926891696868526	\\x5b2273616964222c315d	\N	\N	\N
+1	5	1704067202195938	1704067202195937	5	4	\N	\N	5856446121068813229	1201847571671379975	-5980926891696868524	\\x5b2273616964222c325d	\N	\N	\N
+19	1	1704067202321431	0	1	1	\N	\N	-7685729309323686491	396701894587486139	-3261746383035233472	\\x5b226d657373616765222c7b226964223a302c22726f6f6d223a226c6f626279222c2266726f6d223a7b226964223a2259454347656334705347626e2d42775a7a365441222c226e616d65223a22416461227d2c2274657874223a226b657074222c2274696d65223a313730343036373230323332307d2c2233356432363931393265633733353133633033306361313237353933373766666463653539383638306665636562333337316432383966636632386135366666225d	\\x001459454347656334705347626e2d42775a7a365441	\N	\N
+19	2	1704067202324309	1704067202321431	2	2	\N	\N	-8487169364724125023	8822294679161139187	-3261746383035233470	\N	\N	\N	\N
+19	4	1704067202346549	1704067202325188	4	3	2	1704067202324309	-3261746383035233464	0	-3261746383035233464	\\x5b226d6573736167652d6368616e676564222c7b226964223a322c22726f6f6d223a226c6f626279222c2266726f6d223a7b226964223a2259454347656334705347626e2d42775a7a365441222c226e616d65223a22416461227d2c2274657874223a22656469746564222c2274696d65223a313730343036373230323332342c22656469746564223a747275657d2c2233356432363931393265633733353133633033306361313237353933373766666463653539383638306665636562333337316432383966636632386135366666225d	\\x001459454347656334705347626e2d42775a7a365441	\N	\N
+19	3	1704067202325188	1704067202324309	3	3	\N	\N	-552446969314561463	7065493721626969979	-3261746383035233468	\N	\N	\N	\N
+19	5	1704067202350704	1704067202346549	5	3	3	1704067202325188	-3261746383035233460	0	-3261746383035233460	\\x5b226d6573736167652d6368616e676564222c7b226964223a332c22726f6f6d223a226c6f626279222c2266726f6d223a7b226964223a2259454347656334705347626e2d42775a7a365441222c226e616d65223a22416461227d2c2274657874223a22222c2274696d65223a313730343036373230323332352c2264656c65746564223a747275657d2c2233356432363931393265633733353133633033306361313237353933373766666463653539383638306665636562333337316432383966636632386135366666225d	\\x001459454347656334705347626e2d42775a7a365441	\N	\N
 \.
 
 
@@ -517,7 +528,7 @@ COPY gossamer.entries (room, seq, time_us, previous_us, number, ordinal, replace
 --
 
 COPY gossamer.meta (version, id, revocation_number) FROM stdin;
-1	9012548704094648549	1704067201855911
+1	4617293343484066241	1704067202236858
 \.
 
 
@@ -526,9 +537,9 @@ COPY gossamer.meta (version, id, revocation_number) FROM stdin;
 --
 
 COPY gossamer.revocations (list, key, at_us, until_us, number) FROM stdin;
-\\x7265766f636174696f6e73	\\xc3a9f09f988027225c00	1704067201849289	4102444800000000	1704067201849817
-\\x726f6f6d2d7265766f636174696f6e73	\\x066261727265647661756c74	1704067201851485	4102444800000000	1704067201851876
-\\x7265766f636174696f6e73	\\x706172646f6e6564	1704067201855554	0	1704067201855911
+\\x7265766f636174696f6e73	\\xc3a9f09f988027225c00	1704067202219959	4102444800000000	1704067202224983
+\\x726f6f6d2d7265766f636174696f6e73	\\x066261727265647661756c74	1704067202227485	4102444800000000	1704067202227969
+\\x7265766f636174696f6e73	\\x706172646f6e6564	1704067202236457	0	1704067202236858
 \.
 
 
@@ -537,10 +548,10 @@ COPY gossamer.revocations (list, key, at_us, until_us, number) FROM stdin;
 --
 
 COPY gossamer.rooms (id, nsp, name, seq, time_us, previous_us, number, ordinal, forgotten_seq) FROM stdin;
-6	\\x2f	\\x636861743a666f72676f7474656e	4	1704067201836431	1704067201832747	1	4	3
-13	\\x2f	\\x636861743ac3a9f09f988027225c00	1	1704067201837788	0	1	1	0
-1	\\x2f	\\x636861743a31	5	1704067201839299	1704067201839298	5	4	0
-19	\\x2f	\\x736169643a6c6f626279	5	1704067201953519	1704067201951883	5	3	0
+6	\\x2f	\\x636861743a666f72676f7474656e	4	1704067202185935	1704067202178982	1	4	3
+13	\\x2f	\\x636861743ac3a9f09f988027225c00	1	1704067202187724	0	1	1	0
+1	\\x2f	\\x636861743a31	5	1704067202195938	1704067202195937	5	4	0
+19	\\x2f	\\x736169643a6c6f626279	5	1704067202350704	1704067202346549	5	3	0
 \.
 
 

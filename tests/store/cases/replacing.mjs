@@ -34,6 +34,22 @@ both('default', 'a replaced entry is erased, is no hole, and keeps its key', asy
     assert.deepEqual(entries.map((one) => one.replaces), [undefined, undefined, replaces]);
 });
 
+both('default', 'a reader that has missed an edit learns which message the next one changes', async (stage, database) => {
+  const [a, b] = await startNodes(stage, database, 2);
+  const live = await reader(stage, b, room);
+  const [original] = await publish(a, room, 0);
+  const chain = [original];
+  for (const edit of [1, 2, 3]) {
+    await hears(live, range(edit));
+    chain.push(await replace(a, room, chain.at(-1), edit));
+  }
+  await hears(live, range(4));
+  const late = await reader(stage, a, room, { since: original });
+  await hears(late, [3]);
+  for (const { events } of [live, late]) assert.deepEqual(events.at(-1)[2], { room, position: chain[3], replaces: chain[2], original });
+  assert.equal((await succeeds(b, 'history', { room })).entries[0].original, original);
+});
+
 both('default', 'a wrong replacement changes nothing, alone or in a batch', async (stage, database) => {
   const node = await startNode(stage, database, { history_size: 2 });
   const client = await reader(stage, node, room);
