@@ -13,8 +13,8 @@ stored_history::stored_history(history_options how, std::shared_ptr<store_servic
       store_(std::move(store)),
       calls_(limits_of(how_), how_.entry_bytes_max, kernel_random().next()) {
   service_lane().log().info(
-      "history: the store keeps it. Nothing is imported from memory, and positions from there get "
-      "a reset");
+      "history: the store keeps it. If it was in memory until now, nothing is imported, and those "
+      "positions get a reset");
 }
 
 void stored_history::begin_call(room_history::request what, room_history::reply_handler done) {

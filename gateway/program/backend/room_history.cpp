@@ -14,7 +14,8 @@ outcome<std::map<std::string, history_range>> starts_of(const context& app, cons
 
 std::optional<failure> check_history(const context& app, const std::string& room,
                                      const history_range& range) {
-  if (!app.has_history(room)) return failure{"no_history", "this room is not among history_rooms"};
+  if (!app.has_history(room))
+    return failure{"no_history", "this room is not among history_rooms or history_rules"};
   return app.past->of(room).check(range.since ? range.since : range.before);
 }
 

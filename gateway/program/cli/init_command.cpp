@@ -36,7 +36,8 @@ user_sockets_max = 100
 
 # Bans are saved in this folder. A store also keeps history.
 cluster_state_dir = {state_dir}
-# store = "postgresql://gossamer:PASSWORD@db.example.org/gossamer"
+# store = "postgresql://gossamer:PASSWORD@db.example.org/gossamer"  # on one host: "sqlite:PATH"
+# history_rules = ["chat:* size=unlimited age=30d"]
 
 # A client that reconnects gets what it has missed.
 connection_state_recovery = true

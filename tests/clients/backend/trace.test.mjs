@@ -67,6 +67,13 @@ sharedScene('a cluster', prepare, {
     await seen.shows({ kind: 'emit', event: 'missed', receivers: 0, reason: 'away' });
     assert.equal(await comeBack(other, client), true);
     await seen.shows({ kind: 'connect', node: other.name, socket: client.id, recovered: true });
+    await seen.shows({ kind: 'send', event: 'missed', node: other.name });
+    await heard(other, [client]);
+    await goAway(other, client);
+    await api(home, 'leave', { to: ['user:42'], rooms: ['team:away'] });
+    await home.says('info access leave_requested user=42 room=team:away');
+    assert.equal(await comeBack(other, client), false);
+    await seen.shows({ kind: 'connect', socket: client.id, recovered: false });
     client.disconnect();
   },
 
