@@ -200,7 +200,8 @@ class Subscriber {
   /** @param {SubscribedEntry} entry */
   deliver({ event, args, position, replaces, original }) {
     this.since = position;
-    guarded(() => this.options.onEntry?.({ event, args, position, ...(replaces && { replaces }), ...(original && { original }) }));
+    const edit = { ...(replaces && { replaces }), ...(original && { original }) };
+    guarded(() => this.options.onEntry?.({ event, args, position, ...edit }));
   }
 
   pause() {
@@ -838,7 +839,8 @@ class SocketClient {
     const index = args.length - (typeof args[args.length - 1] === 'string' ? 2 : 1);
     const { room, position, replaces, original } = args[index] ?? {};
     if (typeof room !== 'string' || typeof position !== 'string') return;
-    if (Object.keys(args[index]).length !== [room, position, replaces, original].filter((one) => typeof one === 'string').length) return;
+    const texts = [room, position, replaces, original].filter((one) => typeof one === 'string');
+    if (Object.keys(args[index]).length !== texts.length) return;
     this.positions.set(room, position);
     if (event === 'gossamer:reset') return;
     for (const one of this.subscribersOf(room)) one.receive({ event, args: args.slice(0, index), position, replaces, original });

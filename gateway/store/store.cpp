@@ -1,5 +1,6 @@
-#include "gateway/store/sql_session.hpp"
 #include "gossamer/store.hpp"
+
+#include "gateway/store/sql_session.hpp"
 
 #include <filesystem>
 

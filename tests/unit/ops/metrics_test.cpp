@@ -1,6 +1,7 @@
 // Real clients on loopback: each counter counts its own events and no others.
 #include "gossamer/cluster.hpp"
 #include "gossamer/history.hpp"
+#include "gossamer/store.hpp"
 #include "tests/unit/ops/fixture.hpp"
 
 #include <atomic>
@@ -69,6 +70,7 @@ TEST_F(Metrics, MatchTheirPage) {
     to.cluster.secret = seed.cluster.secret;
     to.cluster.join = {other.cluster().self().address};
     to.redis = "redis://127.0.0.1:1";  // nobody is there
+    to.store = open_store("postgresql://127.0.0.1:1/none");
   });
   const history past(member.io, {.rooms = {"chat"}});
   member.listen();
