@@ -109,8 +109,8 @@ std::optional<node_answer> ask(const node_request& what) {
     std::erase_if(sockets, [&what](const fs::path& one) {
       return one != what.preferred && (is_single(one) || is_single(what.preferred));
     });
-  std::ranges::stable_partition(sockets,
-                                [&what](const fs::path& one) { return one == what.preferred; });
+  std::stable_partition(sockets.begin(), sockets.end(),
+                        [&what](const fs::path& one) { return one == what.preferred; });
   for (const auto& each : sockets) {
     if (auto answer = ask_at(each, what)) return answer;
   }

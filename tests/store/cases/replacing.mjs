@@ -46,7 +46,8 @@ both('default', 'a reader that has missed an edit learns which message the next 
   await hears(live, range(4));
   const late = await reader(stage, a, room, { since: original });
   await hears(late, [3]);
-  for (const { events } of [live, late]) assert.deepEqual(events.at(-1)[2], { room, position: chain[3], replaces: chain[2], original });
+  for (const { events } of [live, late])
+    assert.deepEqual(events.at(-1)[2], { room, position: chain[3], replaces: chain[2], original });
   assert.equal((await succeeds(b, 'history', { room })).entries[0].original, original);
 });
 

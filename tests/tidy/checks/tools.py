@@ -49,7 +49,8 @@ def problems_of(command, folder, findings=(1,), env=None):
 
 def compile_flags(root):
     public = sorted({*Path(root).glob("*/include"), *Path(root).glob("*/*/include")})
-    return ["-std=c++20", f"-I{root}", *(f"-I{folder}" for folder in public), "-DBOOST_ASIO_NO_DEPRECATED", "-Wall", "-Wextra"]
+    return ["-std=c++20", f"-I{root}", *(f"-I{folder}" for folder in public), "-DBOOST_ASIO_NO_DEPRECATED", "-Wall", "-Wextra",
+            "-isystem", "/usr/include/postgresql"]
 
 
 def input_hash(tree, name, tool, *settings):
