@@ -31,11 +31,11 @@ std::string in_plpgsql(const routine& of, const routine_step& step) {
                              : fmt::format("IF a{} <> 0 THEN {} END IF;", step.condition, sql);
 }
 
-// Most of a step's time in PostgreSQL is its start. So if no write needs a check or a least number,
-// one statement does for all of them what the last two steps of that routine do for each. A full
-// join cannot be planned as a nested loop.
+// Most of a step's time in PostgreSQL is its start. So if there are several writes, and none needs
+// a check or a least number, one statement does for all of them what the last two steps of that
+// routine do for each. A full join cannot be planned as a nested loop.
 constexpr std::string_view plain_writes = R"(
-IF 0 = ALL($12) AND 0 = ALL($7) THEN RETURN QUERY
+IF cardinality($1) > 2 AND 0 = ALL($12) AND 0 = ALL($7) THEN RETURN QUERY
   WITH given AS (
     SELECT *, row_number() OVER same_room AS nth, count(*) OVER same_room AS total
     FROM unnest($1, $3, $4, $5, $6, $10, $11) AS one(place, name, key_hash, digest, call_id, event, extra)
