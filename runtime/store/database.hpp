@@ -58,12 +58,17 @@ enum class fault : std::uint8_t {
   return "the store has rejected the request";
 }
 
-class error : public std::runtime_error {
+/// Threads pass it on, so copies do not share their text as those of std::runtime_error do.
+class error : public std::exception {
  public:
   /// `details` are for the operator, and never contain the URL.
   error(fault its_kind, const std::string& details)
-      : std::runtime_error(text_of(its_kind) + (": " + details)), kind(its_kind) {}
+      : kind(its_kind), text_(text_of(its_kind) + (": " + details)) {}
+  [[nodiscard]] const char* what() const noexcept override { return text_.c_str(); }
   fault kind;
+
+ private:
+  std::string text_;
 };
 
 struct identity {
