@@ -66,4 +66,10 @@ void engine_base::tell_refused(lane& here, const refused_request& refused) const
   (void)call_user(here, "on_connection_error", [&] { options_.connection_error(refused); });
 }
 
+void engine_base::log_oversize(const lane& here) {
+  if (!log_limiter_.lets("oversize", here.now())) return;
+  options_.log.info("a client's message is refused, because it exceeds max_http_buffer_size={}",
+                    options_.max_http_buffer_size);
+}
+
 }  // namespace gossamer::transport

@@ -8,6 +8,7 @@
 #include "gossamer/engine_session.hpp"
 #include "gossamer/ids.hpp"
 #include "runtime/lanes/lane_group.hpp"
+#include "runtime/lanes/log_limiter.hpp"
 
 #include <atomic>
 #include <memory>
@@ -39,6 +40,8 @@ class engine_base : public std::enable_shared_from_this<engine_base> {
 
   /// Reports a refused request to the application. *lane*
   void tell_refused(lane& here, const refused_request& refused) const;
+  /// Logs that a client has sent more than `max_http_buffer_size`, at most once a minute. *lane*
+  void log_oversize(const lane& here);
   /// Sends an answer to the waiting request's front. Does nothing if the request is gone. *lane*
   virtual void answer(const lane& here, session_answer&& with) = 0;
 
@@ -57,6 +60,7 @@ class engine_base : public std::enable_shared_from_this<engine_base> {
   const engine_options options_;
   const std::string path_;
   std::atomic<bool> closing_{false};
+  log_limiter log_limiter_;
   // The lanes of ids from `generate_id`, which do not contain their lane.
   std::mutex generated_ids_mutex_;
   std::unordered_map<session_id, lane_index, short_id_hash> generated_ids_;

@@ -56,7 +56,10 @@ front::front(engine_base& owner, lane& home, lane_sessions& sessions, session_ow
 void front::on_head(const std::shared_ptr<http::exchange>& incoming) {
   if (incoming->complete() || incoming->req().method != http::method::post) return;
   const auto asked = parse(incoming->req(), engineio::request_form::http);
-  if (asked.has_sid) begin(waiting_[incoming->number()], incoming, asked);
+  if (!asked.has_sid) return;
+  if (incoming->req().content_length > engine_.options().max_http_buffer_size)
+    engine_.log_oversize(home_);
+  begin(waiting_[incoming->number()], incoming, asked);
 }
 
 void front::on_body(const std::shared_ptr<http::exchange>& incoming) {

@@ -245,6 +245,10 @@ void lane_sessions::call_when_reading(const session_id& id, void (session_driver
   });
 }
 
+void lane_sessions::log_oversize() {
+  engine_.log_oversize(home_);
+}
+
 void lane_sessions::session_upgraded(session_driver& session) {
   counters_.polling.subtract();
   counters_.websocket.add();

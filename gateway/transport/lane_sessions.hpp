@@ -96,6 +96,7 @@ class lane_sessions final : private flushable, private timer {
   void call_when_reading(const session_id& id, void (session_driver::*what)());
   /// Few sessions ever need this state, so it is not theirs. It ends with the session.
   [[nodiscard]] source_pause& pause_of(const session_driver& session) { return pauses_[&session]; }
+  void log_oversize();
   void session_upgraded(session_driver& session);
   void session_ended(session_driver& session, engineio::close_cause cause);
   /// Destroys the client at the end of the turn.

@@ -300,6 +300,10 @@ void session_driver::websocket_heard() {
   if (on_websocket()) session_.heard(home().now());
 }
 
+void session_driver::websocket_oversize() {
+  owner_.log_oversize();
+}
+
 bool session_driver::takes_probe(websocket_stream& probe, const engineio::request& asked) {
   const effects todo = session_.websocket_arrived(home().now());
   if (!todo.contains(effect::accept_probe)) return false;

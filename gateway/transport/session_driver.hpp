@@ -104,6 +104,7 @@ class session_driver final : public websocket_session, private timer, private fl
   void websocket_text(std::string_view text) override;
   void websocket_binary(std::string_view data) override;
   void websocket_heard() override;
+  void websocket_oversize() override;
   void websocket_drained() override;
   void websocket_lost(websocket_stream& which, engineio::close_cause cause) override;
   void websocket_destroyed(websocket_stream& which) override;

@@ -78,6 +78,7 @@ void websocket_stream::handle(const websocket::event& event) {
   }
   const auto cause = event.kind == event_kind::closed ? engineio::close_cause::websocket_closed
                                                       : engineio::close_cause::websocket_error;
+  if (event.error == websocket::errc::message_too_big) session_->websocket_oversize();
   close(event.code);
   std::exchange(session_, nullptr)->websocket_lost(*this, cause);
 }

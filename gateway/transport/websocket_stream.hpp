@@ -38,6 +38,8 @@ class websocket_session : public engine_session {
   virtual void websocket_binary(std::string_view data) = 0;
   /// Bytes have arrived, perhaps only part of a message.
   virtual void websocket_heard() = 0;
+  /// A message exceeds the limit. `websocket_lost` follows.
+  virtual void websocket_oversize() = 0;
   /// The kernel has taken everything queued.
   virtual void websocket_drained() = 0;
   virtual void websocket_lost(websocket_stream& which, engineio::close_cause cause) = 0;

@@ -308,6 +308,9 @@ TEST(TransportPolling, RefusesABodyOverTheLimitAndStaysOpen) {
   const std::string sid = open_polling(client);
   auto other = server.connect();
   EXPECT_EQ(other.post(url("polling", sid), "4" + std::string(100, 'x')).status, 413U);
+  EXPECT_TRUE(server.log.next().starts_with("session opened"));
+  EXPECT_EQ(server.log.next(),
+            "a client's message is refused, because it exceeds max_http_buffer_size=100");
 }
 
 TEST(TransportPolling, RefusesAnOctetStream) {

@@ -92,6 +92,9 @@ TEST(TransportWebSocket, ClosesAMessageOverTheLimitWith1009) {
   client.text("4" + std::string(100, 'x'));
   EXPECT_EQ(client.frame(), "close:1009");
   EXPECT_EQ(server.app.notes.next(), "closed: transport error");
+  EXPECT_TRUE(server.log.next().starts_with("session opened"));
+  EXPECT_EQ(server.log.next(),
+            "a client's message is refused, because it exceeds max_http_buffer_size=100");
 }
 
 TEST(TransportWebSocket, NoticesThatTheClientHasLeft) {
