@@ -81,6 +81,12 @@ class Doctor(Configured):
         self.assertIn('no majority of 4', self.findings(text, '--nodes=4')[0])
         self.assertIn('exceeds', self.findings(text, '--nodes=1')[0])
 
+    def test_names_a_whisper_limit_that_no_message_can_reach(self):
+        text = self.init().read_text() + 'whisper_rooms = ["doc:*"]\nwhisper_bytes_max = 8000\n'
+        self.assertEqual(self.findings(text + 'max_http_buffer_size = 9000\n'), [])
+        [bad] = self.findings(text + 'max_http_buffer_size = 8000\n')
+        self.assertIn('whisper_bytes_max', bad)
+
     def test_loads_every_file(self):
         def openssl(*arguments, given=None):
             return subprocess.run(['openssl', *arguments], input=given, capture_output=True, text=True, check=True).stdout

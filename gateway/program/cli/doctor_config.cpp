@@ -201,6 +201,10 @@ std::vector<finding> examine_safety(const config::settings& of, std::size_t node
     judge(all, has_state_folder || of.has_store() || !of.server.cluster.state_dir.empty(),
           "bans are saved", "bans end when all nodes stop", "set cluster_state_dir or store");
   }
+  if (!app.whisper_rooms.empty())
+    judge(all, app.whisper_bytes_max < of.server.max_http_buffer_size,
+          "the largest whisper fits into a message", "a large whisper disconnects its sender",
+          "set max_http_buffer_size above whisper_bytes_max");
   if (app.auth_anonymous)
     judge(all, of.server.connections_per_address_max != 0, "guests are limited by address",
           "one guest can open any number of sockets", "set connections_per_address_max");
