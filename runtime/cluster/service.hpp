@@ -19,6 +19,9 @@
 
 namespace gossamer::cluster {
 
+/// On the links, a name begins with the scope of its server. A scope has no blanks, so the first
+/// one ends it.
+inline constexpr char after_scope = ' ';
 inline constexpr std::size_t service_bytes_max = std::size_t{256} << 20U;
 
 /// Whether another node has a service.

@@ -215,6 +215,14 @@ void cluster_node::on_lost(const node_id& who) {
   for (const auto& port : ports_) port->lose(who);
 }
 
+void cluster_node::on_other_scope(const node_id& who, std::string_view its_scope) {
+  if (!log_limiter_.lets(fmt::format("scope {}", its_scope), home_.now())) return;
+  home_.log().warn(
+      "cluster: {} has another path or cluster_scope, {}, so no events pass between it and this "
+      "node",
+      core_.name_of(who), its_scope);
+}
+
 void cluster_node::on_message(cluster::exchange_effects::delivery d) {
   const cluster::receipt of = cluster::receipt_of(d);
   if (const auto* const marker = std::get_if<cluster::gap_marker>(&d.what)) {

@@ -95,6 +95,7 @@ class cluster_node final : private node_core::listener, private flushable, priva
   void on_directory(const directory::actions& done) override;
   void on_link(const cluster::link_notice& n) override;
   void on_lost(const node_id& who) override;
+  void on_other_scope(const node_id& who, std::string_view its_scope) override;
   void on_message(cluster::exchange_effects::delivery d) override;
   void on_events(std::span<cluster::arrived_message> events) override;
 

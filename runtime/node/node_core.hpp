@@ -79,6 +79,8 @@ class node_core {
     virtual void on_link(const cluster::link_notice& n) = 0;
     /// This member has gone, or messages to or from it are lost, so its streams cannot continue.
     virtual void on_lost(const node_id& who) = 0;
+    /// No server of this member has the scope of one here. Called once for each member.
+    virtual void on_other_scope(const node_id& /*who*/, std::string_view /*its_scope*/) {}
     /// Gets the messages that are neither for the directory nor for a service. Report each one to
     /// the exchange when it is consumed.
     virtual void on_message(cluster::exchange_effects::delivery d) = 0;
@@ -175,6 +177,10 @@ class node_core {
   void settle(time_point now);
   [[nodiscard]] time_point wake() const;
 
+  /// See `listener::on_other_scope`.
+  void report_other_scope(const node_id& who, std::string_view its_scope) {
+    listener_.on_other_scope(who, its_scope);
+  }
   /// Executes what a call of `directory()` has returned.
   void execute(time_point now, const directory::actions& todo);
   [[nodiscard]] directory::room_directory& directory() { return directory_; }

@@ -19,8 +19,7 @@ using directory::room_key;
 
 namespace {
 
-/// A scope has no blanks, so the first one ends it.
-constexpr char after_scope = ' ';
+using cluster::after_scope;
 /// Such a message is worth a wake-up, and many of them would fill the queue within one turn.
 constexpr std::size_t urgent_message_bytes = 16U << 10U;
 

@@ -60,6 +60,18 @@ void service_hub::met(const node_id& who, time_point now) {
   std::erase_if(early_barriers_, [&who](const auto& one) { return one.first == who; });
 }
 
+void service_hub::check_scope(const node_id& id, peer& one) {
+  if (one.has_other_scope || own_.empty() || !one.services || one.services->empty()) return;
+  const auto scope_of = [](const auto& entry) {
+    return std::string_view(entry.first).substr(0, entry.first.find(cluster::after_scope));
+  };
+  if (std::ranges::find_first_of(*one.services, own_, {}, scope_of, scope_of) !=
+      one.services->end())
+    return;
+  one.has_other_scope = true;
+  core_.report_other_scope(id, scope_of(*one.services->begin()));
+}
+
 void service_hub::follow_members() {
   std::erase_if(peers_, [this](const auto& one) { return !core_.exchange().is_up(one.first); });
   const bool is_renewed = std::exchange(self_, core_.self().id) != core_.self().id;
@@ -75,6 +87,7 @@ void service_hub::follow_members() {
     one.is_supported = link->version() >= cluster::version_services;
     if (is_new || is_renewed) announce(one, true);
     awaits_lists_ |= one.is_supported && !one.services;
+    check_scope(m->record.id, one);
   }
   std::set<node_id> absent = core_.taken_over();
   // An absent member costs every session that moves a cursor, and few return after their hold.

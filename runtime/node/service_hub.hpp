@@ -87,6 +87,7 @@ class service_hub {
   };
   struct peer : inbox {
     bool is_supported = true;
+    bool has_other_scope = false;  // It has been reported.
     std::uint64_t first_serial = 0;
     stream_backlog backlog;
     cluster::failure_domain domain;
@@ -102,6 +103,7 @@ class service_hub {
 
   void refresh();
   void follow_members();
+  void check_scope(const node_id& id, peer& one);
   [[nodiscard]] cluster::roster roster_for(const std::string& name) const;
   void announce(peer& to, bool asks);
   void announce_to_all();

@@ -9,6 +9,7 @@ import argparse
 import contextlib
 import os
 import random
+import re
 import signal
 import socket
 import subprocess
@@ -142,9 +143,20 @@ def other_label(chance, size):
         nodes = cluster.start_all(NAMES[:size])
         cluster.formed()
         stranger = cluster.start('test', join=['a'], label='test')
-        until(lambda: 'another label' in stranger.output() + nodes[0].output(), cluster.describe)
+        until(lambda: re.search(' warn .*another label', stranger.output() + nodes[0].output()), cluster.describe)
         until(stranger.view, cluster.describe)
         assert 'test' not in nodes[0].view() and set(stranger.view()) == {'test'}, cluster.describe()
+
+
+def other_scope(chance, size):
+    with Cluster() as cluster:
+        nodes = cluster.start_all(NAMES[:size])
+        stranger = cluster.start('odd', join=['a'], scope='shop')
+        cluster.formed()
+        for node in nodes:
+            until(lambda node=node: 'odd has another path or cluster_scope, shop,' in node.output(), cluster.describe)
+        until(lambda: 'has another path or cluster_scope, /socket.io' in stranger.output(), cluster.describe)
+        assert all(node.output().count('cluster_scope') == 1 for node in cluster.nodes), cluster.describe()
 
 
 def keys_are_rotated(chance, size):
@@ -165,7 +177,7 @@ def keys_are_rotated(chance, size):
         cluster.formed()
         late.stop()
         stranger = cluster.start('stranger', join=['a'])  # with the old secret
-        until(lambda: 'secret differs' in stranger.output(), cluster.describe)
+        until(lambda: re.search(' warn .*secret differs', stranger.output()), cluster.describe)
 
 
 def secret_of_two_lines(chance, size):
@@ -288,8 +300,8 @@ def strangers(chance, size):
 
 
 CASES = [forms, killed, paused_for_a_moment, paused_for_long, terminated, left_by_command, restarted_at_once, same_name,
-         two_clusters_meet, other_label, keys_are_rotated, secret_of_two_lines, first_process_of_containers, ipv6_only, both_dial, one_wrong_seed,
-         held_lanes, no_secret, strangers]
+         two_clusters_meet, other_label, other_scope, keys_are_rotated, secret_of_two_lines, first_process_of_containers, ipv6_only,
+         both_dial, one_wrong_seed, held_lanes, no_secret, strangers]
 
 
 def run(case, chance, size):
