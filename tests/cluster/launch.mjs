@@ -16,6 +16,7 @@ import { releases } from '../clients/lib/deps.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { Fleet, formed, get, isAlive, nameOf, patience_ms, program, runToExit, until } from './lib/launcher.mjs';
 import { select } from './lib/select.mjs';
+import { startStrangers } from './lib/strangers.mjs';
 
 /** Official clients that return by themselves, as in a browser. */
 class Crowd {
@@ -44,26 +45,6 @@ class Crowd {
   }
 }
 
-/** New connections at a steady rate, each with one request. Counts those without an answer. */
-function knock(port, rate) {
-  const state = { asked: 0, answered: 0, failed: [], running: true };
-  state.done = (async () => {
-    const begin = performance.now();
-    const open = [];
-    while (state.running) {
-      for (const due = (performance.now() - begin) * rate / 1000; state.asked < due; state.asked++) {
-        open.push(get(port, '/socket.io/?EIO=4&transport=polling').then(({ status }) => {
-          if (status === 200) state.answered++;
-          else state.failed.push(String(status));
-        }, (error) => state.failed.push(error.code)));
-      }
-      await sleep(5);
-    }
-    await Promise.all(open);
-  })();
-  return state;
-}
-
 /** How many returned in each tenth of the time. */
 function histogram(times) {
   const [first, last] = [Math.min(...times), Math.max(...times)];
@@ -86,7 +67,7 @@ const cases = {
     try {
       await crowd.arrive(clients);
       const before = fleet.pids();
-      const strangers = knock(fleet.port, rate);
+      const stopStrangers = await startStrangers(fleet.port, rate);
       const began = Date.now();
       fleet.signal('SIGHUP');
       let least = nodes;
@@ -96,10 +77,10 @@ const cases = {
         await sleep(20);
       }
       const took = Date.now() - began;
-      strangers.running = false;
-      await strangers.done;
+      const strangers = await stopStrangers();
       await crowd.back();
       assert.deepEqual(strangers.failed, [], 'new connections that were refused');
+      assert.ok(strangers.answered > 0);
       assert.ok(least >= nodes - 1, `only ${least} nodes were ready at some time`);
       assert.ok(fleet.pids().every((pid) => !before.includes(pid)));
       assert.ok(crowd.returns.length >= clients / nodes, `${crowd.returns.length} returned`);
