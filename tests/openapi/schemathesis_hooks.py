@@ -3,6 +3,7 @@ import schemathesis
 
 BYTES_MAX = {'user': 128, 'room': 255, 'rooms': 255, 'to': 255, 'except': 255}
 PAIRS_MAX = 1000
+USER_ROOM_BYTES_MAX = len('user:') + BYTES_MAX['user']
 
 
 def fits_only_in_characters(value, field=None):
@@ -13,21 +14,28 @@ def fits_only_in_characters(value, field=None):
     return isinstance(value, str) and field in BYTES_MAX and len(value) <= BYTES_MAX[field] < len(value.encode(errors='replace'))
 
 
+def list_in(body, name):
+    return body[name] if isinstance(body.get(name), list) else []
+
+
+def is_position(value):
+    return isinstance(value, str) and value != ''
+
+
 def invents_position(body):
     """With a second start the request is invalid by the document too, so it stays."""
-    if not isinstance(body, dict) or body.get('last') is not None:
-        return False
-    positions = [body[name] for name in ('since', 'before') if body.get(name) is not None]
-    return len(positions) == 1 and isinstance(positions[0], str) and positions[0] != ''
+    starts = [body[name] for name in ('since', 'before') if body.get(name) is not None]
+    return is_position(body.get('replaces')) or (body.get('last') is None and len(starts) == 1 and is_position(starts[0]))
 
 
-def bars_too_many_pairs(body):
-    if not isinstance(body, dict):
-        return False
-    commands, users, rooms = (body[name] if isinstance(body.get(name), list) else [] for name in ('commands', 'to', 'rooms'))
-    return any(map(bars_too_many_pairs, commands)) or (body.get('until') is not None and len(users) * len(rooms) > PAIRS_MAX)
+def bars_too_much(body):
+    users = list_in(body, 'to')
+    is_long = any(isinstance(one, str) and len(one) <= USER_ROOM_BYTES_MAX < len(one.encode(errors='replace')) for one in users)
+    return body.get('until') is not None and (is_long or len(users) * len(list_in(body, 'rooms')) > PAIRS_MAX)
 
 
 @schemathesis.hook
 def filter_case(_context, case):
-    return not (fits_only_in_characters(case.body) or invents_position(case.body) or bars_too_many_pairs(case.body))
+    bodies = [case.body, *list_in(case.body, 'commands')] if isinstance(case.body, dict) else []
+    return not (fits_only_in_characters(case.body)
+                or any(invents_position(one) or bars_too_much(one) for one in bodies if isinstance(one, dict)))
