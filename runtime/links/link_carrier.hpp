@@ -25,6 +25,7 @@ enum class link_number : std::uint64_t {};
 struct link_traffic {
   std::uint64_t received = 0;
   std::uint64_t delivered = 0;  // the peer's machine has acknowledged them
+  std::uint64_t undelivered = 0;
 };
 
 class carrier_events {

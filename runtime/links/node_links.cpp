@@ -13,6 +13,7 @@ namespace {
 
 constexpr duration look_interval = milliseconds(250);
 constexpr std::uint64_t more_than_heartbeats = 4096;  // bytes
+constexpr std::uint64_t congestion_bytes = 64U << 10U;
 
 }  // namespace
 
@@ -139,7 +140,11 @@ void node_links::look_at_traffic() {
     const bool incoming = now.received != std::exchange(one.traffic.received, now.received);
     const std::uint64_t before = std::exchange(one.traffic.delivered, now.delivered);
     const bool outgoing = now.delivered >= before + more_than_heartbeats;
-    if (one.open && (incoming || outgoing)) owner_.on_transfer(one.at, incoming, outgoing);
+    // On a congested path, TCP's acknowledgements wait behind this node's data, and the peer can
+    // send nothing new without them. A paused peer has no backlog, or takes nothing of it.
+    const bool is_congested = outgoing && now.undelivered >= congestion_bytes;
+    if (one.open && (incoming || outgoing))
+      owner_.on_transfer(one.at, incoming || is_congested, outgoing);
   }
 }
 

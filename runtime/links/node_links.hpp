@@ -49,7 +49,8 @@ class link_events {
   virtual void on_broken(const membership::address& at) = 0;
   /// The machine has refused a connection, so no process listens there.
   virtual void on_refused(const membership::address& at) = 0;
-  /// Bytes have arrived lately, or the peer's machine has taken more than heartbeats.
+  /// `incoming`: bytes have arrived lately, or congestion explains why none have. `outgoing`: the
+  /// peer's machine has taken more than heartbeats.
   virtual void on_transfer(const membership::address& at, bool incoming, bool outgoing) = 0;
 
  protected:

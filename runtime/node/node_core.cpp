@@ -290,7 +290,10 @@ void node_core::link_alive(time_point now, const address& at) {
 }
 
 void node_core::link_transferred(time_point now, const address& at, bool incoming, bool outgoing) {
-  if (const auto* m = living_at(at)) exchange_.transferred(m->record.id, incoming, outgoing, now);
+  const auto* const m = living_at(at);
+  if (m == nullptr) return;
+  exchange_.transferred(m->record.id, incoming, outgoing, now);
+  if (outgoing) services_.delivered_to(m->record.id);
 }
 
 void node_core::link_broken(time_point now, const address& at) {

@@ -226,6 +226,11 @@ void service_hub::note_handover() const {
   }
 }
 
+// On a congested link, even the peer's acknowledgements of the parts may be late.
+void service_hub::delivered_to(const node_id& who) const {
+  if (transfers_.contains(who)) note_handover();
+}
+
 // On a slow link, the queues take more than the patience of a stop. So acknowledgements count.
 void service_hub::follow_transfers() {
   for (auto at = transfers_.begin(); at != transfers_.end();) {

@@ -62,6 +62,8 @@ class service_hub {
   }
   /// See `roster::ended_holding`.
   void ended_holding(const node_id& who);
+  /// This member's machine has taken bytes.
+  void delivered_to(const node_id& who) const;
   /// Messages to or from this member are lost.
   void lost(const node_id& who);
   /// False if the message is not for the hub.

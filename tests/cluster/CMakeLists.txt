@@ -66,7 +66,7 @@ if(TARGET documents)
   gossamer_long(documents PART moves COMMAND node documents.mjs {filter} ENVIRONMENT ${documents})
   gossamer_suite(cluster_copies COMMAND node copies.mjs --small history_broken_link entities_quorum history_host_dies
     entities_late_join_one_copy history_merge history_last_copy entities_resumed_reads history_kill_when_ready
-    history_only_copy_dies ENVIRONMENT ${documents} TIER extended ${several_nodes})
+    history_only_copy_dies history_large_key ENVIRONMENT ${documents} TIER extended ${several_nodes})
   gossamer_long(copies PART copies COMMAND node copies.mjs {filter} --jobs 2 ENVIRONMENT ${documents})
 else()
   gossamer_skipped(cluster_copies "a library of tests/cluster/documents is missing" TIER extended)

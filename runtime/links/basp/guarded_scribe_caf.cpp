@@ -52,7 +52,7 @@ link_traffic guarded_scribe::traffic() const {
   int in_kernel = 0;
   if (::ioctl(fd_, SIOCOUTQ, &in_kernel) != 0) in_kernel = 0;
   const std::uint64_t undelivered = unsent_bytes() + static_cast<std::size_t>(in_kernel);
-  return {state_.received, written_ - std::min(written_, undelivered)};
+  return {state_.received, written_ - std::min(written_, undelivered), undelivered};
 }
 
 void guarded_scribe::configure_read(caf::io::receive_policy::config next) {

@@ -57,6 +57,8 @@ async function startLargeKey(hosts) {
   const gauge = isHistory ? 'history_rooms' : 'entities';
   await totalReaches(nodes, gauge, 1);
   const [owner, other] = await total([nodes[0]], gauge) ? nodes : [nodes[1], nodes[0]];
+  // This read opens the owner's TCP window, so the handover then queues seconds of data in the network.
+  await ledger.check(other);
   hosts.network.limitInto([other], '1mbit');
   return { owner, other, ledger };
 }
