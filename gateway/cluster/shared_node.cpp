@@ -331,13 +331,16 @@ void shared_node::flush() {
   log_reach(lanes_.options().log, latest().get(), view);
   auto now = std::make_shared<const node::cluster_view>(std::move(view));
   lanes_.service().arm(*this, publish_interval);
-  std::vector<std::function<void()>> all;
+  std::vector<listener> all;
   {
     const std::lock_guard lock(mutex_);
     latest_.swap(now);
-    for (const user& each : users_) all.push_back(each.tell.viewed);
+    for (const user& each : users_) all.push_back(each.tell);
   }
-  for (const auto& viewed : all) viewed();
+  for (const member& changed : std::exchange(changes_, {})) {
+    for (const listener& each : all) each.changed(changed);
+  }
+  for (const listener& each : all) each.viewed();
   if (goodbye_) say_goodbye_when_idle();
 }
 
@@ -381,14 +384,7 @@ void shared_node::on_notice(const membership::notice& n) {
   tell_actors(n);
   lanes_.set_tag(node_->self().tag);
   const auto now = status_after(n.kind);
-  if (!now) return;
-  const auto changed = control::public_member({n.about, *now, clock::now()});
-  std::vector<listener> all;
-  {
-    const std::lock_guard lock(mutex_);
-    for (const user& each : users_) all.push_back(each.tell);
-  }
-  for (const listener& each : all) each.changed(changed);
+  if (now) changes_.push_back(control::public_member({n.about, *now, clock::now()}));
 }
 
 }  // namespace gossamer::detail

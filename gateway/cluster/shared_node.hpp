@@ -117,6 +117,7 @@ class shared_node final : private timer,
     std::function<void()> done;
   };
   std::optional<goodbye> goodbye_;  // while it waits for the last messages
+  std::vector<member> changes_;     // Their handlers wait for a view that has them.
   bool is_member_ = true;
 
   mutable std::mutex mutex_;

@@ -17,6 +17,8 @@
 #include <optional>
 #include <stdexcept>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 namespace gossamer::test {
@@ -93,6 +95,26 @@ TEST(Cluster, TellsHandlersOfChangesInOrder) {
   for (const auto& one : heard) all += one + ";";
   // A busy machine may make the member suspect for a while.
   EXPECT_THAT(all, ::testing::MatchesRegex("b up;(b suspect;b up;)*(b suspect;)?b left;"));
+}
+
+TEST(Cluster, ListsAMemberBeforeItsHandlerRuns) {
+  std::promise<std::string> seen;
+  const auto state_in_handler = seen.get_future().share();
+  server a(node("a"));
+  ASSERT_TRUE(a.cluster().join());
+  // This line follows the first member in the same turn, so a handler that is too early runs now.
+  options slow = node("b", a.cluster().self().address);
+  slow.log = logger(log_level::info, [state_in_handler](log_level, std::string_view line) {
+    if (line.ends_with("has joined the cluster")) state_in_handler.wait_for(100ms);
+  });
+  server b(slow);
+  b.cluster().on_member([&, is_first = true](const member& m) mutable {
+    if (std::exchange(is_first, false)) seen.set_value(state_of(b, m.name));
+  });
+  ASSERT_TRUE(b.cluster().join());
+  ASSERT_TRUE(
+      eventually([&] { return state_in_handler.wait_for(0s) == std::future_status::ready; }));
+  EXPECT_NE(state_in_handler.get(), "unknown");
 }
 
 TEST(Cluster, HandlesMayOutliveTheServer) {
