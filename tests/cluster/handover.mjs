@@ -189,8 +189,9 @@ const cases = {
     await until(async () => (await gossamer(folder, 'members', '--node', 'node2')).code === 0, 'the control socket');
     const late = await stage.node({}, fleet.cluster_port + 1);
     await until(async () => await late.metric('link_open') === 4, 'a node that joins at the old address');
-    // Whole words, because a busy machine logs slow handlers such as `on_connection_error`.
-    assert.deepEqual(fleet.output.split('\n').filter((line) => /\b(error|name|cluster_name|handed over)\b/.test(line)), []);
+    // A busy machine logs slow handlers, and those lines have these two words.
+    const lines = fleet.output.replace(/named|'on_connection_error'/g, '').split('\n');
+    assert.deepEqual(lines.filter((line) => /error|name|handed over/.test(line)), []);
   },
 
   /** Node by node, clients may move twice, but lose nothing either. */
