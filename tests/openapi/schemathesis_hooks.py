@@ -6,12 +6,16 @@ PAIRS_MAX = 1000
 USER_ROOM_BYTES_MAX = len('user:') + BYTES_MAX['user']
 
 
+def exceeds_only_in_bytes(value, limit):
+    return isinstance(value, str) and len(value) <= limit < len(value.encode(errors='replace'))
+
+
 def fits_only_in_characters(value, field=None):
     if isinstance(value, dict):
         return any(fits_only_in_characters(one, name) for name, one in value.items())
     if isinstance(value, list):
         return any(fits_only_in_characters(one, field) for one in value)
-    return isinstance(value, str) and field in BYTES_MAX and len(value) <= BYTES_MAX[field] < len(value.encode(errors='replace'))
+    return field in BYTES_MAX and exceeds_only_in_bytes(value, BYTES_MAX[field])
 
 
 def list_in(body, name):
@@ -30,7 +34,7 @@ def invents_position(body):
 
 def bars_too_much(body):
     users = list_in(body, 'to')
-    is_long = any(isinstance(one, str) and len(one) <= USER_ROOM_BYTES_MAX < len(one.encode(errors='replace')) for one in users)
+    is_long = any(exceeds_only_in_bytes(one, USER_ROOM_BYTES_MAX) for one in users)
     return body.get('until') is not None and (is_long or len(users) * len(list_in(body, 'rooms')) > PAIRS_MAX)
 
 
