@@ -133,8 +133,8 @@ class exchange {
   // Connections.
   void connection_opened(const node_id& peer, time_point now);
   void connection_lost(const node_id& peer, time_point now);
-  /// Bytes have arrived, or have been taken by the peer's machine. A large message on a slow
-  /// connection must not look like silence.
+  /// `incoming`: bytes have arrived, or congestion explains why none have. `outgoing`: the peer's
+  /// machine has taken bytes. A large message on a slow connection must not look like silence.
   void transferred(const node_id& peer, bool incoming, bool outgoing, time_point now);
 
   // To others.
