@@ -22,14 +22,8 @@ def list_in(body, name):
     return body[name] if isinstance(body.get(name), list) else []
 
 
-def is_position(value):
-    return isinstance(value, str) and value != ''
-
-
 def invents_position(body):
-    """With a second start the request is invalid by the document too, so it stays."""
-    starts = [body[name] for name in ('since', 'before') if body.get(name) is not None]
-    return is_position(body.get('replaces')) or (body.get('last') is None and len(starts) == 1 and is_position(starts[0]))
+    return any(isinstance(body.get(name), str) for name in ('since', 'before', 'replaces'))
 
 
 def bars_too_much(body):
@@ -40,6 +34,8 @@ def bars_too_much(body):
 
 @schemathesis.hook
 def filter_case(_context, case):
+    if case.meta.generation.mode.is_negative:  # The document itself calls this request invalid.
+        return True
     bodies = [case.body, *list_in(case.body, 'commands')] if isinstance(case.body, dict) else []
     return not (fits_only_in_characters(case.body)
                 or any(invents_position(one) or bars_too_much(one) for one in bodies if isinstance(one, dict)))
