@@ -1,5 +1,6 @@
 #include "gateway/http/listener.hpp"
 
+#include "gateway/http/descriptor_share.hpp"
 #include "gateway/http/errc.hpp"
 #include "gateway/http/lane_server.hpp"
 #include "gateway/http/socket_address.hpp"
@@ -28,13 +29,10 @@ void set_flag(int fd, int level, int name, int on) {
   static_cast<void>(::setsockopt(fd, level, name, &on, sizeof on));
 }
 
-// The rest of the descriptors are for links, hooks and files, and for clients that arrive before
-// the next audit.
 std::size_t connection_capacity(std::size_t connections_max) {
   rlimit files{RLIM_INFINITY, RLIM_INFINITY};
   static_cast<void>(::getrlimit(RLIMIT_NOFILE, &files));
-  const std::size_t all = files.rlim_cur;
-  const std::size_t usable = all - std::min(all / 2, std::max<std::size_t>(all / 16, 64));
+  const std::size_t usable = connections_within(files.rlim_cur);
   return connections_max == 0 ? usable : std::min(usable, connections_max);
 }
 

@@ -1,6 +1,7 @@
 #include "gateway/program/cli/doctor.hpp"
 
 #include "gateway/cluster/secret.hpp"
+#include "gateway/http/descriptor_share.hpp"
 #include "gateway/program/cli/arguments.hpp"
 #include "gateway/program/cli/command_line.hpp"
 #include "gateway/program/cli/doctor_config.hpp"
@@ -173,7 +174,7 @@ int examine_config(const std::string& file, std::size_t node_count) {
 
 std::vector<finding> examine(const host_facts& of) {
   std::vector<finding> all;
-  const auto fds = of.connections + fds_besides_clients;
+  const auto fds = std::max(of.connections + fds_besides_clients, http::files_for(of.connections));
   if (of.fds_soft && of.fds_hard) {
     // The program raises the soft limit by itself.
     all.push_back(check(*of.fds_hard >= fds, fmt::format("{} open files at most", *of.fds_hard),

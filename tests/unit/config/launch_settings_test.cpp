@@ -1,6 +1,7 @@
 #include "gateway/program/supervisor/launch_settings.hpp"
 
 #include "gateway/cluster/secret.hpp"
+#include "gateway/http/descriptor_share.hpp"
 #include "gateway/program/cli/doctor.hpp"
 #include "gateway/server/environment.hpp"
 #include "runtime/base/plain_text.hpp"
@@ -112,6 +113,21 @@ TEST(Doctor, JudgesByTheLimitsOfTheCgroup) {
   EXPECT_EQ(all[0].text, "256 MiB of memory are the limit of the cgroup");
   EXPECT_EQ(all[1].text, "0.5 CPUs are the limit of the cgroup; by default lanes = 1");
   EXPECT_FALSE(all[0].good || all[1].good);
+}
+
+TEST(Doctor, AcceptsOnlyALimitOfOpenFilesUnderWhichTheServerHoldsTheClients) {
+  cli::host_facts facts;
+  for (const std::uint64_t files : {256U, 1024U, 20'000U, 65'536U, 1'048'576U}) {
+    facts.fds_soft = facts.fds_hard = files;
+    facts.connections = http::connections_within(files) + 1;
+    EXPECT_FALSE(cli::examine(facts).front().good) << files;
+    EXPECT_GE(http::connections_within(http::files_for(facts.connections)), facts.connections);
+  }
+  facts.fds_soft = facts.fds_hard = 20'000;
+  facts.connections = 18'750;
+  EXPECT_TRUE(cli::examine(facts).front().good);
+  facts.connections = 100'000;
+  EXPECT_THAT(cli::examine(facts).front().cure, HasSubstr("LimitNOFILE=106667 "));
 }
 
 }  // namespace
