@@ -2,6 +2,7 @@
 import fs from 'node:fs';
 
 const spare_files = 1000; // for all that is not a client
+const clients_share = 15 / 16; // of the file limit; gossamer closes connections beyond it
 const scale_deliveries = 20_000; // a second, whatever the number of clients
 
 export const count = (number) => number.toLocaleString('en-US');
@@ -13,7 +14,8 @@ const latency = (member) => (result) => (result.latency.count > 0 ? result.laten
 /** The most connections that the file limit and the ports of one address allow, in thousands. */
 export function connectionsMax(file_limit) {
   const [lowest, highest] = fs.readFileSync('/proc/sys/net/ipv4/ip_local_port_range', 'utf8').trim().split(/\s+/).map(Number);
-  return Math.max(500, Math.floor((Math.min(file_limit, highest - lowest) - spare_files) / 1000) * 1000);
+  const most = Math.min(Math.min(file_limit, highest - lowest) - spare_files, file_limit * clients_share);
+  return Math.max(500, Math.floor(most / 1000) * 1000);
 }
 
 function memorySection({ most, hold }) {
