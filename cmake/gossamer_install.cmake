@@ -32,6 +32,8 @@ function(gossamer_installed name)
     set_target_properties(${target} PROPERTIES OUTPUT_NAME gossamer)
   else()
     set_target_properties(${target} PROPERTIES OUTPUT_NAME gossamer_${name})
+    # A program's RUNPATH does not apply to what its libraries need, so each finds libgossamer beside itself.
+    set_property(TARGET ${target} APPEND PROPERTY INSTALL_RPATH $ORIGIN)
   endif()
   set(public ${gossamer_public_folders} gateway/testing/include)
   list(TRANSFORM public PREPEND ${PROJECT_SOURCE_DIR}/)
