@@ -75,7 +75,8 @@ class message_load {
   struct from_peer {
     bool inside = false;  // its room has sockets of this node
     bool gap = true;      // something may have been missed since its last join or leave
-    /// After an overflow, the peer first repeats its leaves, also those before a join that is lost.
+    /// After an overflow or the end of a hold, the peer first repeats its leaves, also those before
+    /// a join that is lost.
     bool may_repeat = false;
     std::array<time_point, lanes> waits_since{};  // when a lane last had none of its messages
   };

@@ -145,7 +145,8 @@ void message_load::link(const link_notice& n) {
   ledger_.noticed(node_.self(), n, node_.now());
   if (n.what == link_event::gap) {
     from_[n.peer].gap = true;
-    from_[n.peer].may_repeat |= n.cause == gap_cause::overflow;
+    from_[n.peer].may_repeat |= n.cause == gap_cause::overflow || n.cause == gap_cause::partition ||
+                                n.cause == gap_cause::unreachable;
   }
   if (n.what == link_event::hold_ended) down_.erase(n.peer);
   if (n.what == link_event::restored) unlinked_.erase(n.peer);
