@@ -84,7 +84,7 @@ class Doctor(Configured):
     def test_names_a_whisper_limit_that_no_message_can_reach(self):
         text = self.init().read_text() + 'whisper_rooms = ["doc:*"]\nwhisper_bytes_max = 8000\n'
         self.assertEqual(self.findings(text + 'max_http_buffer_size = 9000\n'), [])
-        [bad] = self.findings(text + 'max_http_buffer_size = 8000\n')
+        [bad] = self.findings(text + 'max_http_buffer_size = 8020\n')
         self.assertIn('whisper_bytes_max', bad)
 
     def test_loads_every_file(self):

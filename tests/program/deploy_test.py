@@ -370,6 +370,8 @@ class Doctor(Case):
             self.assertIn('ok   700 open files', run('doctor', '--pid', str(server.process.pid), '--connections', '300').stdout)
         self.assertIn('no process', run('doctor', '--pid', str(server.process.pid)).stderr)
         self.assertEqual(run('doctor', '--pids', '1').returncode, 2)
+        for count in ('-1', '1844674407370956'):
+            self.assertEqual(run('doctor', f'--connections={count}').returncode, 2)
 
     def test_judges_a_secret(self):
         for text, word in (('a' * 40, 'BAD '), (os.urandom(32).hex(), 'ok  ')):

@@ -26,6 +26,8 @@ namespace {
 // An estimate of what a client costs at rest, with the kernel's part.
 constexpr std::uint64_t connection_bytes = 10'000;
 constexpr std::uint64_t fds_besides_clients = 200;
+constexpr std::uint64_t fds_of_a_lane = 6;
+constexpr std::uint64_t lanes_max = 64;
 constexpr std::uint64_t backlog_wanted = 4096;
 constexpr std::uint64_t outgoing_ports_min = 28'000;
 constexpr double secret_bits_min = 100;
@@ -174,7 +176,9 @@ int examine_config(const std::string& file, std::size_t node_count) {
 
 std::vector<finding> examine(const host_facts& of) {
   std::vector<finding> all;
-  const auto fds = std::max(of.connections + fds_besides_clients, http::files_for(of.connections));
+  const auto own =
+      std::max(fds_besides_clients, fds_of_a_lane * std::min<std::uint64_t>(of.cores, lanes_max));
+  const auto fds = std::max(of.connections + own, http::files_for(of.connections));
   if (of.fds_soft && of.fds_hard) {
     // The program raises the soft limit by itself.
     all.push_back(check(*of.fds_hard >= fds, fmt::format("{} open files at most", *of.fds_hard),
@@ -233,7 +237,9 @@ std::optional<int> run_doctor(int argc, char** argv) {
   app.add_option("--node", node, "the node's name; otherwise the first that answers");
   app.add_option("--dir", folder, "the option cluster_control_dir of the node");
   app.add_option("--secret-file", secret_file, "a secret to judge");
-  app.add_option("--connections", facts.connections, "how many clients are wanted (100000)");
+  app.add_option("--connections", facts.connections,
+                 "how many are wanted; a client that polls has two (100000)")
+      ->check(CLI::Range(0, 100'000'000));
   try {
     app.parse(argc - 1, argv + 1);
   } catch (const CLI::ParseError& wrong) {

@@ -22,6 +22,9 @@
 namespace gossamer::cli {
 namespace {
 
+// This covers the packet's type, its ack id and the name of the event.
+constexpr std::size_t whisper_framing_bytes = 64;
+
 using file_loader = std::function<void(const std::string& path)>;
 
 struct file_checks {
@@ -202,9 +205,10 @@ std::vector<finding> examine_safety(const config::settings& of, std::size_t node
           "bans are saved", "bans end when all nodes stop", "set cluster_state_dir or store");
   }
   if (!app.whisper_rooms.empty())
-    judge(all, app.whisper_bytes_max < of.server.max_http_buffer_size,
+    judge(all, app.whisper_bytes_max + whisper_framing_bytes <= of.server.max_http_buffer_size,
           "the largest whisper fits into a message", "a large whisper disconnects its sender",
-          "set max_http_buffer_size above whisper_bytes_max");
+          fmt::format("set max_http_buffer_size at least {} above whisper_bytes_max",
+                      whisper_framing_bytes));
   if (app.auth_anonymous)
     judge(all, of.server.connections_per_address_max != 0, "guests are limited by address",
           "one guest can open any number of sockets", "set connections_per_address_max");

@@ -128,6 +128,11 @@ TEST(Doctor, AcceptsOnlyALimitOfOpenFilesUnderWhichTheServerHoldsTheClients) {
   EXPECT_TRUE(cli::examine(facts).front().good);
   facts.connections = 100'000;
   EXPECT_THAT(cli::examine(facts).front().cure, HasSubstr("LimitNOFILE=106667 "));
+  facts.fds_soft = facts.fds_hard = 1200;
+  facts.connections = 1000;
+  EXPECT_TRUE(cli::examine(facts).front().good);
+  facts.cores = 64;
+  EXPECT_FALSE(cli::examine(facts).front().good);
 }
 
 }  // namespace
