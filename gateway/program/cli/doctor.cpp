@@ -7,6 +7,7 @@
 #include "gateway/program/cli/doctor_config.hpp"
 #include "gateway/program/cli/node_commands.hpp"
 #include "gateway/server/environment.hpp"
+#include "gossamer/ids.hpp"
 #include "runtime/base/small_file.hpp"
 
 #include <boost/json/parse.hpp>
@@ -27,7 +28,6 @@ namespace {
 constexpr std::uint64_t connection_bytes = 10'000;
 constexpr std::uint64_t fds_besides_clients = 200;
 constexpr std::uint64_t fds_of_a_lane = 6;
-constexpr std::uint64_t lanes_max = 64;
 constexpr std::uint64_t backlog_wanted = 4096;
 constexpr std::uint64_t outgoing_ports_min = 28'000;
 constexpr double secret_bits_min = 100;
@@ -177,7 +177,7 @@ int examine_config(const std::string& file, std::size_t node_count) {
 std::vector<finding> examine(const host_facts& of) {
   std::vector<finding> all;
   const auto own =
-      std::max(fds_besides_clients, fds_of_a_lane * std::min<std::uint64_t>(of.cores, lanes_max));
+      std::max(fds_besides_clients, fds_of_a_lane * std::min(of.cores, lane_count_max));
   const auto fds = std::max(of.connections + own, http::files_for(of.connections));
   if (of.fds_soft && of.fds_hard) {
     // The program raises the soft limit by itself.
