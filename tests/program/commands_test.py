@@ -84,8 +84,9 @@ class Doctor(Configured):
     def test_names_a_whisper_limit_that_no_message_can_reach(self):
         text = self.init().read_text() + 'whisper_rooms = ["doc:*"]\nwhisper_bytes_max = 8000\n'
         self.assertEqual(self.findings(text + 'max_http_buffer_size = 9000\n'), [])
-        [bad] = self.findings(text + 'max_http_buffer_size = 8020\n')
-        self.assertIn('whisper_bytes_max', bad)
+        for size in (8000, 8020):
+            [bad] = self.findings(text + f'max_http_buffer_size = {size}\n')
+            self.assertIn('whisper_bytes_max', bad)
 
     def test_loads_every_file(self):
         def openssl(*arguments, given=None):
