@@ -57,8 +57,6 @@ void front::on_head(const std::shared_ptr<http::exchange>& incoming) {
   if (incoming->complete() || incoming->req().method != http::method::post) return;
   const auto asked = parse(incoming->req(), engineio::request_form::http);
   if (!asked.has_sid) return;
-  if (incoming->req().content_length > engine_.options().max_http_buffer_size)
-    engine_.log_oversize(home_);
   begin(waiting_[incoming->number()], incoming, asked);
 }
 
@@ -147,9 +145,10 @@ void front::tell_owner(std::uint64_t number, const engineio::request& asked,
 
 void front::on_abort(std::uint64_t number) {
   const auto gone = waiting_.extract(number);
-  if (gone && gone.mapped().at_owner) {
-    tell_owner(number, gone.mapped().asked, session_request::kind::aborted);
-  }
+  if (!gone) return;
+  const waiting_request& asks = gone.mapped();
+  if (asks.exchange->is_too_large()) engine_.log_oversize(home_);
+  if (asks.at_owner) tell_owner(number, asks.asked, session_request::kind::aborted);
 }
 
 // ---- answers ----

@@ -313,6 +313,19 @@ TEST(TransportPolling, RefusesABodyOverTheLimitAndStaysOpen) {
             "a client's message is refused, because it exceeds max_http_buffer_size=100");
 }
 
+TEST(TransportPolling, LogsAChunkedBodyOverTheLimit) {
+  test_server server(with([](auto& o) { o.max_http_buffer_size = 100; }));
+  auto client = server.connect();
+  const std::string sid = open_polling(client);
+  const std::string chunk = "40\r\n" + std::string(0x40, '4') + "\r\n";
+  client.send("POST " + url("polling", sid) +
+              " HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n" + chunk + chunk);
+  EXPECT_EQ(client.answer().status, 413U);
+  EXPECT_TRUE(server.log.next().starts_with("session opened"));
+  EXPECT_EQ(server.log.next(),
+            "a client's message is refused, because it exceeds max_http_buffer_size=100");
+}
+
 TEST(TransportPolling, RefusesAnOctetStream) {
   test_server server;
   auto client = server.connect();
