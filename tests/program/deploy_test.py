@@ -365,13 +365,23 @@ class Doctor(Case):
         with Running('--listen', '127.0.0.1:0') as server:
             subprocess.run(['prlimit', f'--pid={server.process.pid}', '--nofile=700:700'], check=True)
             told = run('doctor', '--pid', str(server.process.pid), '--connections', '600')
-            self.assertIn('BAD  700 open files at most. 600 clients need 800: LimitNOFILE=800', told.stdout)
+            self.assertIn('BAD  700 open files at most. 600 connections need 800: LimitNOFILE=800', told.stdout)
             self.assertEqual(told.returncode, 1)
             self.assertIn('ok   700 open files', run('doctor', '--pid', str(server.process.pid), '--connections', '300').stdout)
         self.assertIn('no process', run('doctor', '--pid', str(server.process.pid)).stderr)
         self.assertEqual(run('doctor', '--pids', '1').returncode, 2)
         for count in ('-1', '1844674407370956'):
             self.assertEqual(run('doctor', f'--connections={count}').returncode, 2)
+
+    def test_judges_the_soft_limit_of_a_running_server_but_not_of_the_shell(self):
+        with Running('--listen', '127.0.0.1:0') as server:
+            subprocess.run(['prlimit', f'--pid={server.process.pid}', '--nofile=100:700'], check=True)
+            told = run('doctor', '--pid', str(server.process.pid), '--connections', '300')
+            self.assertIn('BAD  100 of them without asking', told.stdout)
+        told = subprocess.run(['prlimit', '--nofile=100:700', path(), 'doctor', '--connections', '300'], text=True, check=False,
+                              capture_output=True, timeout=PATIENCE_S, env=environment(XDG_RUNTIME_DIR=str(self.folder)))
+        self.assertIn('limits of this shell\nok   700 open files at most\n', told.stdout)
+        self.assertNotIn('without asking', told.stdout)
 
     def test_judges_a_secret(self):
         for text, word in (('a' * 40, 'BAD '), (os.urandom(32).hex(), 'ok  ')):

@@ -24,7 +24,7 @@
 namespace gossamer::cli {
 namespace {
 
-// An estimate of what a client costs at rest, with the kernel's part.
+// An estimate of what a connection costs at rest, with the kernel's part.
 constexpr std::uint64_t connection_bytes = 10'000;
 constexpr std::uint64_t fds_besides_clients = 200;
 constexpr std::uint64_t fds_of_a_lane = 6;
@@ -61,7 +61,7 @@ void examine_resources(const host_facts& of, std::vector<finding>& to) {
     to.push_back(check(bytes >= needed,
                        fmt::format("{} of memory are {}", mebibytes(bytes),
                                    is_limited ? "the limit of the cgroup" : "available"),
-                       fmt::format("{} clients need about {}, without what your program stores",
+                       fmt::format("{} connections need about {}, without what your program stores",
                                    of.connections, mebibytes(needed))));
   }
   if (!cpus) return;
@@ -179,11 +179,13 @@ std::vector<finding> examine(const host_facts& of) {
   const auto own =
       std::max(fds_besides_clients, fds_of_a_lane * std::min(of.cores, lane_count_max));
   const auto fds = std::max(of.connections + own, http::files_for(of.connections));
+  if (of.fds_hard) {
+    all.push_back(
+        check(*of.fds_hard >= fds, fmt::format("{} open files at most", *of.fds_hard),
+              fmt::format("{} connections need {}: LimitNOFILE={} in the unit, or ulimit -Hn",
+                          of.connections, fds, fds)));
+  }
   if (of.fds_soft && of.fds_hard) {
-    // The program raises the soft limit by itself.
-    all.push_back(check(*of.fds_hard >= fds, fmt::format("{} open files at most", *of.fds_hard),
-                        fmt::format("{} clients need {}: LimitNOFILE={} in the unit, or ulimit -Hn",
-                                    of.connections, fds, fds)));
     all.push_back(check(*of.fds_soft == *of.fds_hard || *of.fds_soft >= fds,
                         fmt::format("{} of them without asking", *of.fds_soft),
                         fmt::format("ulimit -Sn {}, or setrlimit in the program", fds)));
@@ -238,7 +240,7 @@ std::optional<int> run_doctor(int argc, char** argv) {
   app.add_option("--dir", folder, "the option cluster_control_dir of the node");
   app.add_option("--secret-file", secret_file, "a secret to judge");
   app.add_option("--connections", facts.connections,
-                 "how many are wanted; a client that polls has two (100000)")
+                 "how many are wanted; a browser can hold three (100000)")
       ->check(CLI::Range(0, 100'000'000));
   try {
     app.parse(argc - 1, argv + 1);
@@ -267,6 +269,8 @@ std::optional<int> run_doctor(int argc, char** argv) {
     fmt::print(stderr, "gossamer: there is no process {}\n", pid);
     return 1;
   }
+  // A server raises its soft limit when it starts, so that of the shell does not count.
+  if (pid == 0) facts.fds_soft.reset();
   fmt::print("{}\n", pid == 0 ? "no node runs here: these are the limits of this shell"
                               : fmt::format("process {}", pid));
   return print_findings(examine(facts));
