@@ -81,9 +81,10 @@ class log_store final : public shards::shard_store {
 
  private:
   using unlinks_itself = boost::intrusive::link_mode<boost::intrusive::auto_unlink>;
-  struct record : boost::intrusive::set_base_hook<unlinks_itself> {
+  using compact = boost::intrusive::optimize_size<true>;
+  struct record : boost::intrusive::set_base_hook<unlinks_itself, compact> {
     boost::intrusive::list_member_hook<unlinks_itself> surplus;
-    boost::intrusive::set_member_hook<unlinks_itself> expiry;
+    boost::intrusive::set_member_hook<unlinks_itself, compact> expiry;
     room_log log;
     const std::string* room = nullptr;
     wall_time oldest = 0;
@@ -94,6 +95,9 @@ class log_store final : public shards::shard_store {
     bool operator<(const record& other) const { return oldest < other.oldest; }
   };
   using record_map = std::map<std::string, record, std::less<>>;
+  // A node of the map has 32 bytes more than its value.
+  static_assert(sizeof(record_map::value_type) + 32 <= 384,
+                "a room would take the next size class, and more memory than is counted");
   using by_age = boost::intrusive::multiset<record, boost::intrusive::constant_time_size<false>>;
   struct expires_first {
     bool operator()(const record& a, const record& b) const {
