@@ -377,11 +377,11 @@ class Doctor(Case):
         with Running('--listen', '127.0.0.1:0') as server:
             subprocess.run(['prlimit', f'--pid={server.process.pid}', '--nofile=100:700'], check=True)
             told = run('doctor', '--pid', str(server.process.pid), '--connections', '300')
-            self.assertIn('BAD  100 of them without asking', told.stdout)
+            self.assertIn('BAD  100 open files are the soft limit', told.stdout)
         told = subprocess.run(['prlimit', '--nofile=100:700', path(), 'doctor', '--connections', '300'], text=True, check=False,
                               capture_output=True, timeout=PATIENCE_S, env=environment(XDG_RUNTIME_DIR=str(self.folder)))
-        self.assertIn('limits of this shell\nok   700 open files at most\n', told.stdout)
-        self.assertNotIn('without asking', told.stdout)
+        self.assertIn('limits of this shell; for a single server, give --pid\nok   700 open files at most\n', told.stdout)
+        self.assertNotIn('soft limit', told.stdout)
 
     def test_judges_a_secret(self):
         for text, word in (('a' * 40, 'BAD '), (os.urandom(32).hex(), 'ok  ')):

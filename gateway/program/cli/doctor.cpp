@@ -187,7 +187,7 @@ std::vector<finding> examine(const host_facts& of) {
   }
   if (of.fds_soft && of.fds_hard) {
     all.push_back(check(*of.fds_soft == *of.fds_hard || *of.fds_soft >= fds,
-                        fmt::format("{} of them without asking", *of.fds_soft),
+                        fmt::format("{} open files are the soft limit", *of.fds_soft),
                         fmt::format("ulimit -Sn {}, or setrlimit in the program", fds)));
   }
   if (of.somaxconn) {
@@ -240,7 +240,7 @@ std::optional<int> run_doctor(int argc, char** argv) {
   app.add_option("--dir", folder, "the option cluster_control_dir of the node");
   app.add_option("--secret-file", secret_file, "a secret to judge");
   app.add_option("--connections", facts.connections,
-                 "how many are wanted; a browser can hold three (100000)")
+                 "how many are wanted; a browser holds several (100000)")
       ->check(CLI::Range(0, 100'000'000));
   try {
     app.parse(argc - 1, argv + 1);
@@ -271,7 +271,8 @@ std::optional<int> run_doctor(int argc, char** argv) {
   }
   // A server raises its soft limit when it starts, so that of the shell does not count.
   if (pid == 0) facts.fds_soft.reset();
-  fmt::print("{}\n", pid == 0 ? "no node runs here: these are the limits of this shell"
+  fmt::print("{}\n", pid == 0 ? "no node runs here: these are the limits of this shell; "
+                                "for a single server, give --pid"
                               : fmt::format("process {}", pid));
   return print_findings(examine(facts));
 }
