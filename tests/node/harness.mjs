@@ -2,13 +2,17 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import http from 'node:http';
-import { Server } from 'socket.io';
 import { io as connectTo } from 'socket.io-client';
 import { attach } from '../../gateway/node/index.cjs';
 import { event, patience_ms, until, within } from '../clients/lib/server.mjs';
 import { isAlive, sumIn } from '../cluster/lib/launcher.mjs';
 import { childrenOf, readProc } from './project.mjs';
+import { isControl, socketIoPackage } from './variant.cjs';
 
+export { isControl, itOnGossamer } from './project.mjs';
+
+/** The class of the selected release. An import of 'socket.io' would always give the latest one. */
+export const { Server } = await import(socketIoPackage);
 export const transports = ['polling', 'websocket'];
 
 /** A client that records its events in `heard`. */
@@ -39,12 +43,17 @@ export async function heardBy(socket) {
 
 export const answerEcho = (socket) => socket.on('echo', (value, ack) => ack(value));
 
-/** Starts a server on gossamer. Its `connect` fails unless the child has counted the client's handshake. */
+/**
+ * Starts a server on gossamer. Its `connect` fails unless the child has counted the client's handshake.
+ * In a control, `gossamer` and `child` are undefined, and Engine.IO counts the handshakes.
+ */
 export async function serve(t, options = {}, { Release = Server, server = http.createServer(), scheme = 'http' } = {}) {
   const io = new Release(server, options);
   io.on('connection', answerEcho);
   const gaps = [];
-  const gossamer = attach(io).on('gap', (gap) => gaps.push(gap));
+  const gossamer = isControl ? undefined : attach(io).on('gap', (gap) => gaps.push(gap));
+  let sessions = 0;
+  if (isControl) io.engine.on('connection', () => sessions++);
   const others = childrenOf(process.pid);
   await event(server.listen(0, '127.0.0.1'), 'listening');
   const child = childrenOf(process.pid).find((pid) => !others.includes(pid));
@@ -54,10 +63,10 @@ export async function serve(t, options = {}, { Release = Server, server = http.c
     await until(() => !isAlive(child), 'the end of the child');
     assert.deepEqual(gaps, []);
   });
-  assert.ok(child, 'the server has a child');
+  assert.equal(Boolean(child), !isControl, 'the server has a child, except in a control');
   const { port } = server.address();
   const url = `${scheme}://127.0.0.1:${port}`;
-  const handshakes = async () => sumIn(await gossamer.metrics(), 'handshakes_total', '"ok"');
+  const handshakes = async () => (isControl ? sessions : sumIn(await gossamer.metrics(), 'handshakes_total', '"ok"'));
   let count = 0;
   async function connect(clientOptions, nsp = '') {
     const socket = await connected(t, url + nsp, clientOptions);
@@ -71,7 +80,10 @@ export async function serve(t, options = {}, { Release = Server, server = http.c
 export const socketsOf = (pid) => fs.readdirSync(`/proc/${pid}/fd`).map((fd) => readProc(fs.readlinkSync, `${pid}/fd/${fd}`))
   .filter((target) => target.startsWith('socket:'));
 
-/** Checks that the only child of an application has the client's WebSocket, and the application has not. Returns its pid. */
+/**
+ * Checks that the only child of an application has the client's WebSocket, and the application has not. Returns its pid.
+ * In a control, it checks that the application has the WebSocket and no child.
+ */
 export async function assertHeldByChild(app, socket) {
   const { localPort, remotePort } = socket.io.engine.transport.ws._socket;
   const portOf = (address) => parseInt(address?.split(':')[1], 16);
@@ -82,7 +94,8 @@ export async function assertHeldByChild(app, socket) {
   }, 'the connection in the table of the kernel');
   const name = `socket:[${row[9]}]`;
   const children = childrenOf(app.pid);
-  assert.equal(children.length, 1);
+  assert.equal(children.length, isControl ? 0 : 1);
+  if (isControl) return void assert.ok(socketsOf(app.pid).includes(name), 'Node has the WebSocket');
   assert.ok(socketsOf(children[0]).includes(name), 'the child has the WebSocket');
   assert.ok(!socketsOf(app.pid).includes(name), 'Node has closed its descriptor');
   return children[0];

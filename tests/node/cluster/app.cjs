@@ -2,6 +2,8 @@
 'use strict';
 const cluster = require('node:cluster');
 const { once } = require('node:events');
+const { isControl, socketIoPackage } = require('../variant.cjs');
+const { makeSticky, redisAdapter } = require('./plain.cjs');
 
 const settings = JSON.parse(process.env.APP_SETTINGS);
 
@@ -15,16 +17,18 @@ function onConnection(socket) {
   });
 }
 
-async function redisAdapter(url) {
-  const clients = [0, 1].map(() => require('redis').createClient({ url }));
-  await Promise.all(clients.map((client) => client.connect()));
-  return require('@socket.io/redis-adapter').createAdapter(...clients);
+/** The adapter of the first or the second server, if it has one. */
+function adapterOf(index) {
+  const { redis, controlRedis, port, options } = settings;
+  if (redis && index === 0) return redisAdapter(redis);
+  const hasRecovery = index === 0 && Boolean(options?.connectionStateRecovery);
+  return controlRedis && redisAdapter(controlRedis, { key: `${port}-${index}`, hasRecovery });
 }
 
 async function serve() {
-  const { Server } = require('socket.io');
+  const { Server } = require(socketIoPackage);
   const { pem, port, second, options } = settings;
-  const adapter = settings.redis && await redisAdapter(settings.redis);
+  const adapters = [await adapterOf(0), second && await adapterOf(1)];
   const site = require('express')().get('/worker', (_, response) => response.json(process.pid));
   const { createServer } = require(pem ? 'node:https' : 'node:http');
   const listen = (at) => createServer({ key: pem, cert: pem }, site).listen(at, '127.0.0.1');
@@ -32,11 +36,12 @@ async function serve() {
   const servers = [new Server(server, { ...options, parser: settings.msgpack && require('socket.io-msgpack-parser') })];
   if (second) servers.push(new Server(second.port ? listen(second.port) : server, { path: second.path }));
   const [io] = servers;
-  if (adapter) io.adapter(adapter);
+  servers.forEach((each, index) => adapters[index] && each.adapter(adapters[index]));
   for (const one of servers) one.on('connection', onConnection);
   const teams = io.of(/^\/team-\w+$/).on('connection', onConnection);
   if (settings.closesOnSignal) process.once('SIGTERM', () => io.close(() => process.exit(0)));
-  await Promise.all(servers.map(({ httpServer }) => once(httpServer, 'listening')));
+  const listening = servers.map(({ httpServer }) => once(httpServer, 'listening'));
+  await Promise.all([...listening, ...isControl && cluster.isWorker ? servers.map(makeSticky) : []]);
   require('./control.cjs').offer({ io, servers, teams }, settings);
 }
 

@@ -4,12 +4,15 @@ const v8 = require('node:v8');
 const vm = require('node:vm');
 const { WebSocket } = require('ws');
 const { attach } = require('../../../gateway/node/index.cjs');
+const { isControl } = require('../variant.cjs');
+const { redisSynced } = require('./plain.cjs');
 
 function offer(application, { control, isOrdinary }) {
   const { io, servers } = application;
-  const handles = isOrdinary ? [] : servers.map((one) => attach(one));
+  const handles = isOrdinary || isControl ? [] : servers.map((one) => attach(one));
   const socketOf = (id) => io.sockets.sockets.get(id);
-  const scope = { ...application, handles, gaps: [], notes: [], fs: require('node:fs'), socketOf };
+  const synced = () => (isControl ? redisSynced() : Promise.all(handles.map((handle) => handle.synced())));
+  const scope = { ...application, handles, synced, gaps: [], notes: [], fs: require('node:fs'), socketOf };
   for (const handle of handles) handle.on('gap', (gap) => scope.gaps.push(gap));
   const test = new WebSocket(`ws+unix://${control}:/${process.pid}`);
   test.on('message', async (message) => {

@@ -1,4 +1,4 @@
-// Starts app.cjs under the preload, and connects official clients to it.
+// Starts app.cjs under the preload, and connects official clients to it. A control runs it with plain.cjs instead.
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -16,10 +16,13 @@ import { unique } from '../../clients/lib/server.mjs';
 import { Process, isAlive, program, sumIn, temporaryFolder } from '../../cluster/lib/launcher.mjs';
 import { Stage } from '../../cluster/lib/stage.mjs';
 import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { isControl } from '../variant.cjs';
+import { stickyAgent } from './plain.cjs';
 
+export { isControl, itOnGossamer } from '../project.mjs';
 export const fileAt = (relative) => fileURLToPath(new URL(relative, import.meta.url));
 export const script = fileAt('app.cjs');
-export const preload = ['-r', fileAt('../../../gateway/node/register.cjs')];
+export const preload = isControl ? [] : ['-r', fileAt('../../../gateway/node/register.cjs')];
 export const websocket = { transports: ['websocket'] };
 export const polling = { transports: ['polling'] };
 export const range = (count) => Array.from({ length: count }, (_, i) => i);
@@ -58,7 +61,7 @@ class Worker {
     return this.run(async ({ io }, rooms) => (await io.in(rooms).fetchSockets()).map(({ id }) => id).sort(), rooms);
   }
 
-  synced() { return this.run(({ handles }) => Promise.all(handles.map((handle) => handle.synced()))); }
+  synced() { return this.run(({ synced }) => synced()); }
 
   members() { return this.run(({ handles }) => handles[0].members()); }
 
@@ -71,11 +74,11 @@ class Worker {
     return waitFor(() => this.run(({ notes }, count) => notes.length >= count && notes.splice(0), count), `${count} notes`);
   }
 
-  /** The pid of its gossamer process. */
+  /** The pid of its gossamer process. In a control, it checks that there is none. */
   child() {
     const pids = fs.readFileSync(`/proc/${this.pid}/task/${this.pid}/children`, 'utf8').match(/\d+/g);
-    assert.equal(pids?.length, 1);
-    return Number(pids[0]);
+    assert.equal(pids?.length ?? 0, isControl ? 0 : 1);
+    return pids ? Number(pids[0]) : undefined;
   }
 }
 
@@ -155,8 +158,16 @@ class Application {
   /** The options that are not named here are those of socket.io-client. */
   client({ namespace = '/', port = this.port, rooms, ...options } = {}) {
     const { pem, msgpack: isPacked } = this.settings;
+    // A proxy of the test must see all requests, so it routes them itself.
+    const isSticky = isControl && [this.port, this.settings.second?.port].includes(port);
     const client = new Client(this, `${pem ? 'https' : 'http'}://127.0.0.1:${port}${namespace}`,
-      { ...pem && { ca: pem }, ...isPacked && { parser: msgpack }, auth: rooms && { rooms }, ...options });
+      {
+        ...pem && { ca: pem },
+        ...isPacked && { parser: msgpack },
+        ...isSticky && { agent: stickyAgent(pem) },
+        auth: rooms && { rooms },
+        ...options,
+      });
     this.stage.after(() => client.socket.close());
     return client.connected();
   }
@@ -198,9 +209,23 @@ export class NodeStage extends Stage {
   /** All applications of a case share the folder in which workers find each other, as on a real host. */
   env = { GOSSAMER_PROGRAM: program, TMPDIR: this.folder, XDG_RUNTIME_DIR: this.folder };
 
-  /** An application that has no process yet. */
+  #redis;
+
+  /** The URL of the case's redis-server, which starts at the first call. */
+  redis() { return (this.#redis ??= this.#startRedis()); }
+
+  async #startRedis() {
+    const port = await freePorts(1);
+    const line = ['redis-server', '--bind', '127.0.0.1', '--port', String(port), '--save', '', '--dir', this.folder];
+    await this.spawn(line, { name: 'redis' }).says('Ready to accept connections');
+    return `redis://127.0.0.1:${port}`;
+  }
+
+  /** An application that has no process yet. In a control, its workers get the URL of Redis as `controlRedis`. */
   async prepare(settings) {
-    return new Application(this, { port: await freePorts(1), control: `${temporaryFolder()}/control`, ...settings });
+    const controlRedis = isControl && settings?.workers ? await this.redis() : undefined;
+    const defaults = { port: await freePorts(1), control: `${temporaryFolder()}/control`, controlRedis };
+    return new Application(this, { ...defaults, ...settings });
   }
 
   /** The end of the case also waits for the descendants of the process, because they share its output. */
@@ -250,8 +275,18 @@ export const staged = (body) => async () => {
   await stage.explaining(body).finally(() => stage.end());
 };
 
+/** Waits until each adapter of these workers counts all of them, and checks that they have no child. */
+async function linkedByRedis(workers) {
+  const countsOf = (worker) => worker.run(({ servers }) => Promise.all(servers.map((io) => io.sockets.adapter.serverCount())));
+  let counts;
+  await waitFor(async () => (counts = (await each(workers, countsOf)).flat()).every((count) => count >= workers.length),
+    () => `${workers.length} servers at each adapter: ${counts}`);
+  for (const worker of workers) worker.child();
+}
+
 /** Waits until each node of these workers sees `count` members up, and has a link to the others. */
 export async function linked(workers, count = workers.length) {
+  if (isControl) return linkedByRedis(workers);
   let texts;
   const agrees = (text) => sumIn(text, 'cluster_members', '"up"') === count && sumIn(text, 'cluster_members', '"suspect"') === 0
     && sumIn(text, 'link_open') === count - 1;
