@@ -4,7 +4,7 @@ import { it } from 'node:test';
 import { until } from '../clients/lib/server.mjs';
 import { isAlive } from '../cluster/lib/launcher.mjs';
 import { ask, assertHeldByChild, connected } from './harness.mjs';
-import { makeProject, preload, runNode, urlOf } from './project.mjs';
+import { isControl, makeProject, preload, runNode, urlOf } from './project.mjs';
 
 const run = (t, source) => runNode(t, makeProject(), [...preload, '-e', `
   const server = http.createServer();
@@ -64,7 +64,7 @@ for (const [what, source, children] of [
       ${source}`);
     await assertExit(app);
     const pids = app.output.match(/(?<=^child )\d+/gm) ?? [];
-    assert.equal(pids.length, children);
+    assert.equal(pids.length, isControl ? 0 : children);
     await until(() => !pids.some(isAlive), 'the end of the child');
   });
 }
@@ -73,7 +73,9 @@ it('the last events before process.exit() arrive', async (t) => {
   const { app, socket, child } = await act(t, 'socket.emit("direct"); io.emit("large", "x".repeat(500000)); process.exit(3);');
   await assertExit(app, child, { code: 3, signal: null });
   await until(() => !socket.connected, 'the disconnect');
-  assert.deepEqual(socket.heard.map(([name, text]) => [name, text?.length]), [['direct', undefined], ['large', 500_000]]);
+  // Engine.IO writes the first event at once, but it keeps the second one for a tick that never comes.
+  const expected = [['direct', undefined], ...isControl ? [] : [['large', 500_000]]];
+  assert.deepEqual(socket.heard.map(([name, text]) => [name, text?.length]), expected);
 });
 
 for (const signal of ['SIGTERM', 'SIGKILL']) {

@@ -5,7 +5,7 @@ import { it } from 'node:test';
 import ts from 'typescript';
 import { event, until } from '../clients/lib/server.mjs';
 import { ask, assertHeldByChild, connected } from './harness.mjs';
-import { fromRoot, makeProject, preload, runNode, urlOf } from './project.mjs';
+import { fromRoot, itOnGossamer, makeProject, preload, runNode, urlOf } from './project.mjs';
 
 const typed = `
   import { Server } from 'socket.io';
@@ -25,7 +25,7 @@ const typed = `
   handle.once('gap', (gap) => gap.cause === 'other');`;
 
 for (const [module, names] of [['node16', ['app.cts', 'app.mts']], ['commonjs', ['app.ts']]]) {
-  it(`the types accept right calls and refuse wrong ones, with the module setting ${module}`, async (t) => {
+  itOnGossamer(`the types accept right calls and refuse wrong ones, with the module setting ${module}`, async (t) => {
     const folder = makeProject(Object.fromEntries(names.map((name) => [name, typed])));
     const tsc = runNode(t, folder, [fromRoot('tests/node/node_modules/typescript/bin/tsc'), '--strict', '--noEmit',
       '--skipLibCheck', '--target', 'es2022', '--lib', 'es2022', '--types', 'node', '--module', module, ...names]);
@@ -49,7 +49,8 @@ it('a NestJS gateway answers, broadcasts, reports exceptions and closes', async 
 
 for (const [kind, options] of [['a default client', {}], ['a WebSocket', { transports: ['websocket'] }]]) {
   it(`${kind} shares the login of express-session and passport`, async (t) => {
-    const app = runNode(t, makeProject(), [...preload, fromRoot('tests/node/apps/passport.cjs')]);
+    const source = fs.readFileSync(fromRoot('tests/node/apps/passport.cjs'), 'utf8');
+    const app = runNode(t, makeProject({ 'app.cjs': source }), [...preload, 'app.cjs']);
     const url = await urlOf(app);
     await assert.rejects(connected(t, url, options), { type: 'TransportError' });
     const body = new URLSearchParams({ username: 'ada', password: 'right' });

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { WebSocket, WebSocketServer } from 'ws';
 import { event, patience_ms, until } from '../clients/lib/server.mjs';
 import { Polling, Wire, exchange, refusal } from '../clients/lib/wire.mjs';
-import { ask, connected, heardBy, serve, socketsOf, transports } from './harness.mjs';
+import { ask, connected, heardBy, isControl, itOnGossamer, serve, socketsOf, transports } from './harness.mjs';
 
 const target = (transport) => `/socket.io/?EIO=4&transport=${transport}`;
 const upgrade = ({ query = '', version = 13 } = {}) => [`GET ${target('websocket')}${query} HTTP/1.1`, 'Host: localhost',
@@ -75,7 +75,10 @@ for (const transport of transports) {
     io.engine.on('connection_error', ({ code }) => codes.push(code));
     const request = transport === 'polling' ? fetch : refusal;
     assert.equal((await request(`${url}${target(transport)}&sid=${'a'.repeat(20)}`)).status, 400);
-    assert.equal((await request(url + target(transport).replace('EIO=4', 'EIO=3'))).status, 400);
+    const oldProtocol = url + target(transport).replace('EIO=4', 'EIO=3');
+    // Engine.IO accepts this WebSocket and then writes its HTTP error into it, whereas gossamer refuses the upgrade.
+    if (isControl && transport === 'websocket') assert.match((await event(new WebSocket(oldProtocol), 'error'))[0].code, /^WS_ERR_/);
+    else assert.equal((await request(oldProtocol)).status, 400);
     await until(() => codes.length >= 2, () => `two errors, but the codes are ${codes}`);
     assert.deepEqual(codes.sort(), [1, 5]);
   });
@@ -158,7 +161,7 @@ it('good, refused and reset upgrades leave no descriptor in either process', asy
   const allowRequest = (request, decide) => setImmediate(decide, null, !request.url.includes('deny'));
   const { io, server, child, port, url, connect } = await serve(t, { allowRequest });
   const bystander = await connect({ transports: ['websocket'] });
-  const descriptors = () => [process.pid, child].flatMap(socketsOf);
+  const descriptors = () => [process.pid, child].filter(Boolean).flatMap(socketsOf);
   const before = descriptors();
   for (let round = 0; round < 20; round++) {
     (await connected(t, url)).close();
@@ -179,7 +182,7 @@ it('good, refused and reset upgrades leave no descriptor in either process', asy
   assert.equal(await ask(bystander, 'echo', 1), 1);
 });
 
-it('a client that polls without reading leaves one response in Node', async (t) => {
+itOnGossamer('a client that polls without reading leaves one response in Node', async (t) => {
   const { io, server, port, url } = await serve(t);
   const path = '/socket.io/?EIO=4&transport=polling';
   const { sid } = JSON.parse((await (await fetch(url + path)).text()).slice(1));

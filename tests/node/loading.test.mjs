@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { event } from '../clients/lib/server.mjs';
 import { assertHeldByChild, connected } from './harness.mjs';
-import { makeProject, preload, runNode, urlOf } from './project.mjs';
+import { itOnGossamer, makeProject, preload, runNode, urlOf } from './project.mjs';
 
 const imports = {
   cjs: (name, from) => `const { ${name} } = require('${from}');`,
@@ -18,11 +18,12 @@ const ways = {
 
 for (const [kind, load] of Object.entries(imports)) {
   for (const [way, [flags, setup]] of Object.entries(ways)) {
-    it(`app.${kind} runs on gossamer with ${way}`, async (t) => {
+    const usesAttach = setup.includes('attach');
+    (usesAttach ? itOnGossamer : it)(`app.${kind} runs on gossamer with ${way}`, async (t) => {
       const source = `
         ${load('createServer', 'node:http')}
         ${load('Server', 'socket.io')}
-        ${setup.includes('attach') ? load('attach', 'socket.io-gossamer') : ''}
+        ${usesAttach ? load('attach', 'socket.io-gossamer') : ''}
         const server = createServer((request, response) => response.end('page'));
         ${setup}
         io.on('connection', (socket) => socket.on('say', (text) => io.emit('said', text)));
@@ -38,7 +39,7 @@ for (const [kind, load] of Object.entries(imports)) {
   }
 }
 
-it('a missing program is an error that names its path', async (t) => {
+itOnGossamer('a missing program is an error that names its path', async (t) => {
   const app = runNode(t, makeProject(), [...preload, '-e', 'require("socket.io")(http.createServer())'],
     { GOSSAMER_PROGRAM: 'missing/gossamer' });
   assert.equal((await app.waitFor(() => app.exit, 'the exit')).code, 1);

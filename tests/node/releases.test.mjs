@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { describe, it } from 'node:test';
 import { event, until } from '../clients/lib/server.mjs';
 import { ask, assertHeldByChild, connected, heardBy, serve, transports } from './harness.mjs';
-import { makeProject, preload, runNode, urlOf } from './project.mjs';
+import { itOnGossamer, makeProject, preload, runNode, urlOf } from './project.mjs';
 
 const require = createRequire(import.meta.url);
 
@@ -15,7 +15,7 @@ for (const [version, name] of [['4.6.0', 'server46'], ['4.7', 'server47'], ['4.8
     it('runs under the preload', async (t) => {
       const app = runNode(t, makeProject(), [...preload, '-e', `
         const server = http.createServer();
-        require('${name}')(server);
+        require(${JSON.stringify(require.resolve(name))})(server);
         server.listen(0, '127.0.0.1', () => console.log('listening http://127.0.0.1:' + server.address().port));`]);
       await assertHeldByChild(app, await connected(t, await urlOf(app)));
     });
@@ -69,7 +69,7 @@ for (const [version, name] of [['4.5', 'server45'], ['2.5', 'server25']]) {
     'attach()': ['-e', `require('socket.io-gossamer').attach(${server})`],
   };
   for (const [way, args] of Object.entries(ways)) {
-    it(`${way} refuses socket.io ${version}`, async (t) => {
+    itOnGossamer(`${way} refuses socket.io ${version}`, async (t) => {
       const app = runNode(t, makeProject(), args);
       assert.equal((await app.waitFor(() => app.exit, 'the exit')).code, 1);
       assert.ok(app.log.includes(`needs socket.io 4.6 or a later 4.x, but this application has ${version}.`), app.log);

@@ -2,11 +2,10 @@
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import { it } from 'node:test';
-import { Server } from 'socket.io';
 import msgpack from 'socket.io-msgpack-parser';
 import { attach } from '../../gateway/node/index.cjs';
 import { event, until } from '../clients/lib/server.mjs';
-import { answerEcho, ask, connected, heardBy, serve, transports } from './harness.mjs';
+import { Server, answerEcho, ask, connected, heardBy, itOnGossamer, serve, transports } from './harness.mjs';
 
 it('dynamic namespaces stay apart, and their parent reaches all', async (t) => {
   const { io, connect } = await serve(t);
@@ -31,7 +30,7 @@ it('a dynamic namespace works again after its cleanup', async (t) => {
   }
 });
 
-it('a dynamic namespace that is cleaned up during an admission does not stay in the child', async (t) => {
+itOnGossamer('a dynamic namespace that is cleaned up during an admission does not stay in the child', async (t) => {
   const { io, gossamer, connect } = await serve(t, { cleanupEmptyChildNamespaces: true });
   const decisions = [];
   io.of(/^\/team$/).use((socket, next) => decisions.push(next));
@@ -128,7 +127,7 @@ it('onAnyOutgoing hears exactly what its client gets', async (t) => {
   assert.deepEqual(seen, [all, ['direct', 2]]);
 });
 
-it('the handle answers only while the server listens', async (t) => {
+itOnGossamer('the handle answers only while the server listens', async (t) => {
   await assert.rejects(attach(new Server()).metrics(), /does not listen/);
   const { io, gossamer, connect } = await serve(t);
   await connect({ transports: ['websocket'] });
@@ -138,7 +137,7 @@ it('the handle answers only while the server listens', async (t) => {
   await assert.rejects(gossamer.metrics(), /socket\.io-gossamer/);
 });
 
-it('attach() refuses other objects, and a server that has clients', async (t) => {
+itOnGossamer('attach() refuses other objects, and a server that has clients', async (t) => {
   const server = http.createServer();
   for (const wrong of [undefined, server]) assert.throws(() => attach(wrong), /needs a Socket\.IO server/);
   const io = new Server(server);

@@ -6,7 +6,9 @@ import { within } from '../../clients/lib/poll.mjs';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { secret } from '../../cluster/lib/stage.mjs';
 import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
-import { assertBroadcasts, assertRequests, barrier, each, ended, fileAt, linked, preload, script, staged } from './lib.mjs';
+import {
+  assertBroadcasts, assertRequests, barrier, each, ended, fileAt, isControl, itOnGossamer, linked, preload, script, staged,
+} from './lib.mjs';
 
 // The first two variables turn off pm2's update checks, and the third one its monitoring agent.
 const offline = { PM2_DISCRETE_MODE: 'true', PM2_DISABLE_VERSION_CHECK: 'true', PM2_NO_INTERACTION: 'true' };
@@ -62,14 +64,14 @@ test('two applications under one pm2 never merge, also through pm2 reload', stag
   groups[0].push(...await apps[0].spread());
   await assertApart();
   assert.deepEqual(groups[1].flatMap(({ disconnects }) => disconnects), []);
-  assert.equal((await apps[1].workers[0].members()).length, 2);
+  if (!isControl) assert.equal((await apps[1].workers[0].members()).length, 2);
 
   const last = apps.flatMap(processesOf);
   await pm2.command('delete', 'all');
   await ended(last);
 }));
 
-test('two hosts need only GOSSAMER_CLUSTER_*, also after all workers of the seed were replaced', staged(async (stage) => {
+itOnGossamer('two hosts need only GOSSAMER_CLUSTER_*, also after all workers of the seed were replaced', staged(async (stage) => {
   const port = await freePorts(5);
   async function startHost(number) {
     const app = await stage.launchApp({ workers: 2 }, {

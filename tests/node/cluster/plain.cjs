@@ -24,8 +24,10 @@ async function redisAdapter(url, { key = 'socket.io', hasRecovery = false } = {}
   return require('@socket.io/redis-adapter').createAdapter(await connectToRedis(url), await connectToRedis(url), { key });
 }
 
-/** Waits until Redis has run all that this process has sent, such as the subscriptions of a new namespace. */
-const redisSynced = () => Promise.all(connections.map((connection) => connection.ping()));
+/** Waits until Redis has run all that this process has sent, and until the Redis adapter has got its own commands back. */
+async function redisSynced() {
+  for (const connection of connections) await connection.ping();
+}
 
 /**
  * Gives the server a port that only this worker has, and puts it into each session id. A handshake still goes to the shared port.

@@ -5,7 +5,8 @@ import net from 'node:net';
 import { test } from 'node:test';
 import { Loops } from '../../cluster/lib/loops.mjs';
 import { waitFor } from '../../cluster/lib/wait.mjs';
-import { assertNoGaps, barrier, each, linked, range, staged, websocket } from './lib.mjs';
+import { assertNoGaps, barrier, each, isControl, itOnGossamer, linked, range, staged, websocket } from './lib.mjs';
+import { stickyPortOf } from './plain.cjs';
 
 const options = { connectionStateRecovery: {} };
 const stateOf = ({ worker, id }) => worker.run(({ socketOf }, id) => {
@@ -30,12 +31,15 @@ async function equip({ worker, id, socket }) {
 async function startProxy(stage, port, isHalfOpen) {
   const pairs = [];
   const server = net.createServer((front) => {
-    const back = net.connect(port, '127.0.0.1');
+    const back = new net.Socket();
     for (const end of [front, back]) {
       end.on('error', () => {});
       stage.after(() => end.destroy());
     }
-    front.pipe(back).pipe(front);
+    front.once('data', (request) => {
+      back.connect(stickyPortOf(request) ?? port, '127.0.0.1').write(request);
+      front.pipe(back).pipe(front);
+    });
     pairs.push([front, back]);
   }).listen(0, '127.0.0.1');
   stage.after(() => server.close());
@@ -54,7 +58,9 @@ for (const [name, { isHalfOpen, msgpack }] of Object.entries({
   'while its old connection is half-open': { isHalfOpen: true },
   'with msgpack': { msgpack: true },
 })) {
-  test(`a client recovers on another worker ${name}`, staged(async (stage) => {
+  // Socket.IO saves a session only when it notices the disconnect.
+  const register = isHalfOpen ? itOnGossamer : test;
+  register(`a client recovers on another worker ${name}`, staged(async (stage) => {
     const app = await stage.app({ workers: 3, options, msgpack });
     const proxy = await startProxy(stage, app.port, isHalfOpen);
     const client = await app.client({ port: proxy.port, reconnection: false });
@@ -65,6 +71,7 @@ for (const [name, { isHalfOpen, msgpack }] of Object.entries({
         sent[i].push(value);
         await worker.emit(room, `from ${i}`, value);
       }
+      if (isControl) await worker.synced();
     });
     const hasSocket = (worker) => worker.run(({ socketOf }, id) => Boolean(socketOf(id)), state.id);
     await barrier(app.workers, [client]);
@@ -90,8 +97,9 @@ for (const [name, { isHalfOpen, msgpack }] of Object.entries({
   }));
 }
 
+// Socket.IO saves no session at a signal. After io.close() it does, but the exit may come before Redis has the last events.
 for (const [name, closesOnSignal] of [['SIGTERM without a handler', false], ['io.close()', true]]) {
-  test(`clients lose nothing while each worker restarts by ${name}`, staged(async (stage) => {
+  itOnGossamer(`clients lose nothing while each worker restarts by ${name}`, staged(async (stage) => {
     const app = await stage.app({ workers: 3, options, closesOnSignal });
     const clients = await app.audience();
     const states = await each(clients, equip);

@@ -5,9 +5,9 @@ import { test } from 'node:test';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { secret } from '../../cluster/lib/stage.mjs';
 import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
-import { assertBroadcasts, assertRequests, barrier, each, idsOf, linked, staged } from './lib.mjs';
+import { assertBroadcasts, assertRequests, barrier, each, idsOf, itOnGossamer, linked, staged } from './lib.mjs';
 
-test('with GOSSAMER_BROADCASTS=local, a feed that each worker relays arrives once', staged(async (stage) => {
+itOnGossamer('with GOSSAMER_BROADCASTS=local, a feed that each worker relays arrives once', staged(async (stage) => {
   const app = await stage.app({ workers: 2 }, { GOSSAMER_BROADCASTS: 'local' });
   const clients = await app.audience();
   for (const { socket } of clients) socket.on('question', (ack) => ack(socket.id));
@@ -34,7 +34,7 @@ async function assertOneServer(stage, settings) {
 
 test('workers with the msgpack parser are one server', staged((stage) => assertOneServer(stage, { msgpack: true })));
 
-test('fetchSockets returns more than one message between nodes can hold', staged(async (stage) => {
+itOnGossamer('fetchSockets returns more than one message between nodes can hold', staged(async (stage) => {
   const app = await stage.app({ workers: 2 });
   const [{ id, worker }] = await app.audience();
   await worker.run(({ io }, id) => void (io.sockets.sockets.get(id).data = Buffer.alloc(17 << 20, 'abc')), id);
@@ -78,7 +78,8 @@ test('dynamic namespaces span the workers and stay apart, also after their clean
 for (const difference of ['path', 'port']) {
   for (const isConfigured of [false, true]) {
     const cluster = isConfigured ? 'a configured cluster' : 'the automatic clusters';
-    test(`two servers of a process that differ in their ${difference} stay apart in ${cluster}`, staged(async (stage) => {
+    const register = isConfigured ? itOnGossamer : test;
+    register(`two servers of a process that differ in their ${difference} stay apart in ${cluster}`, staged(async (stage) => {
       const second = difference === 'path' ? { path: '/second' } : { port: await freePorts(1) };
       const env = isConfigured ? { ...secret, GOSSAMER_CLUSTER_LISTEN: `127.0.0.1:${await freePorts(5)}` } : {};
       const app = await stage.launchApp({ workers: 2, second }, env);
@@ -103,10 +104,7 @@ for (const difference of ['path', 'port']) {
 }
 
 test('with the Redis adapter, workers and an ordinary server are one fleet', staged(async (stage) => {
-  const port = await freePorts(1);
-  const line = ['redis-server', '--bind', '127.0.0.1', '--port', String(port), '--save', '', '--dir', stage.folder];
-  await stage.spawn(line, { name: 'redis' }).says('Ready to accept connections');
-  const redis = `redis://127.0.0.1:${port}`;
+  const redis = await stage.redis();
   const apps = await each([{ workers: 2 }, { isOrdinary: true }], (settings) => stage.app({ ...settings, redis }));
   const workers = apps.flatMap((app) => app.workers);
   await waitFor(() => workers[0].run(async ({ io }) => await io.sockets.adapter.serverCount() === 3), 'three subscribers');

@@ -7,15 +7,26 @@ import { unique } from '../../clients/lib/server.mjs';
 import { formed, metric, runToExit } from '../../cluster/lib/launcher.mjs';
 import { patience_ms, slowness, waitFor } from '../../cluster/lib/wait.mjs';
 import {
-  NodeStage, assertBroadcasts, assertNoGaps, assertRequests, barrier, each, fileAt, idsOf, linked, range, websocket,
+  NodeStage, assertBroadcasts, assertNoGaps, assertRequests, barrier, each, fileAt, idsOf, isControl, itOnGossamer, linked, range,
+  websocket,
 } from './lib.mjs';
 
 const stage = new NodeStage();
 let app, opsPort, workers, a, b, c, clients;
 
 const check = (name, body) => it(name, () => stage.explaining(body));
+const checkOnGossamer = (name, body) => itOnGossamer(name, () => stage.explaining(body));
 const clientsOf = (worker) => clients.filter((client) => client.worker === worker);
 const roomsOf = ({ worker, id }) => worker.run(({ socketOf }, id) => [...socketOf(id).rooms], id);
+
+/** What a value is when another worker gets it. The Redis adapter sends JSON, whereas gossamer keeps a Buffer. */
+const copyOf = (value) => (isControl ? JSON.parse(JSON.stringify(value)) : value);
+
+/**
+ * The clients for which the commands of `sender` keep their place among its events. With gossamer these are all, as in one process.
+ * The Redis adapter applies a command to the sender's own sockets only when the command returns from Redis.
+ */
+const orderedFor = (sender, list) => list.filter(({ worker }) => !isControl || worker !== sender);
 
 /** No metric counts the bytes of links, so this asks the kernel about the TCP connections of the worker's child. */
 function bytesReceivedBy(worker) {
@@ -49,7 +60,7 @@ describe('three workers', () => {
 
   check('clients of all transports get each text and binary broadcast once', () => assertBroadcasts(workers, clients));
 
-  check('only the first worker says that broadcasts reach all', () => {
+  checkOnGossamer('only the first worker says that broadcasts reach all', () => {
     assert.equal(app.process.log.match(/the workers are one server/g)?.length, 1);
   });
 
@@ -108,7 +119,7 @@ describe('three workers', () => {
       await c.run(({ socketOf }, id, data) => Object.assign(socketOf(id).data, data), client.id, data);
       const found = await a.run(async ({ io }, room) => (await io.in(room).fetchSockets())
         .map(({ data, rooms, handshake }) => [data, [...rooms], handshake.address, handshake.headers.host]), room);
-      assert.deepEqual(found, [[data, await roomsOf(client), '127.0.0.1', `127.0.0.1:${app.port}`]]);
+      assert.deepEqual(found, [[copyOf(data), await roomsOf(client), '127.0.0.1', `127.0.0.1:${app.port}`]]);
     }
   });
 
@@ -129,15 +140,17 @@ describe('three workers', () => {
       return io.serverSideEmitWithAck('add', 1);
     });
     assert.deepEqual(sums.sort(), [b.pid + 1, c.pid + 1].sort());
-    const note = ['text', Buffer.from([1])];
+    const note = copyOf(['text', Buffer.from([1])]);
     assert.deepEqual(await each(workers, (worker) => worker.takeNotes(0)), [[], [note], [note]]);
   });
 
   check('socketsJoin and socketsLeave change the rooms on all workers', async () => {
     const [joiners, leavers] = [await roomWith(clients.slice(0, 6)), await roomWith(clients.slice(0, 3))];
     await a.run(({ io }, room) => io.in(room).socketsJoin('club'), joiners);
+    if (isControl) await a.synced(); // See orderedFor.
     assert.deepEqual(await a.fetchIds('club'), idsOf(clients.slice(0, 6)));
     await b.run(({ io }, room) => io.in(room).socketsLeave('club'), leavers);
+    if (isControl) await b.synced();
     assert.deepEqual(await b.fetchIds('club'), idsOf(clients.slice(3, 6)));
     await c.emit('club', 'club news');
     await assertReceivers('club news', clients.slice(3, 6));
@@ -152,7 +165,7 @@ describe('three workers', () => {
         io.to('guests').emit('word', 'after');
       }, closes);
       await waitFor(() => guests.every(({ socket }) => socket.disconnected), 'the disconnects');
-      for (const guest of guests) {
+      for (const guest of orderedFor(a, guests)) {
         assert.deepEqual([guest.got('word'), guest.disconnects], [['before'], ['io server disconnect']]);
       }
       assert.deepEqual(await a.fetchIds(), idsOf(clients));
@@ -173,8 +186,8 @@ describe('three workers', () => {
       io.emit('step', 4 * round + 3);
       return asked;
     })), rounds, patience_ms);
-    await each(clients, (client) => client.gets('step', range(4 * rounds.length)));
-    for (const ids of answers) assert.deepEqual(ids.sort(), idsOf(clients));
+    await each(orderedFor(a, clients), (client) => client.gets('step', range(4 * rounds.length)));
+    for (const ids of answers) assert.deepEqual(ids.sort(), idsOf(orderedFor(a, clients)));
   });
 
   check('after remote leaves race with its own joins, a socket gets the events of exactly its rooms', async () => {
@@ -221,7 +234,7 @@ describe('three workers', () => {
     await b.run(({ socketOf }, id) => { socketOf(id).offAnyOutgoing(); }, client.id);
   });
 
-  check('a broadcast goes only to the nodes that have receivers', async () => {
+  checkOnGossamer('a broadcast goes only to the nodes that have receivers', async () => {
     const [client] = clientsOf(b);
     const room = await roomWith([client]);
     const texts = range(10).map((i) => String(i).repeat(100_000));
@@ -233,7 +246,7 @@ describe('three workers', () => {
     assert.ok(atB >= texts.join('').length && atC < texts[0].length, `the nodes have got ${atB} and ${atC} bytes`);
   });
 
-  check('gossamer members and /metrics show all workers', async () => {
+  checkOnGossamer('gossamer members and /metrics show all workers', async () => {
     const ports = range(3).map((i) => opsPort + i);
     await formed(ports.map((port) => ({ opsPort: port })));
     for (const port of ports) await waitFor(async () => await metric(port, 'sockets') === 3, `three sockets at port ${port}`);
