@@ -10,7 +10,7 @@ import { patience_ms, until } from '../clients/lib/server.mjs';
 import { get } from '../cluster/lib/launcher.mjs';
 import { request } from './requests.mjs';
 
-const releases = { '0.3': 'be50522', '0.4': '355c749' };
+const releases = { '0.3': 'be50522', '0.4': '355c749', '0.5': '2d59a98' };
 const pathOf = (name, release = '0.3') => fileURLToPath(new URL(`${releases[release]}/${name}`, import.meta.url));
 const read = (name, release) => fs.readFileSync(pathOf(name, release), 'utf8');
 const linesOf = (name, release) => read(name, release).trim().split('\n').map((line) => line.trim());
@@ -72,7 +72,8 @@ class Conversation {
     });
     const hooks = { hook_url: `${url}/hook`, hook_secret_file: pathOf('hook.secret'), hook_timeout: patience_ms };
     this.stage = stage;
-    this.node = await stage.start({ ...keyFiles, ...(options.hooks && hooks), ...options });
+    const store = options.store?.replace('$folder', stage.folder);
+    this.node = await stage.start({ ...keyFiles, ...(options.hooks && hooks), ...options, store });
     return this;
   }
 
@@ -183,17 +184,48 @@ scene('the file of revoked users opens whole, and a later save keeps its entries
   }
 });
 
-scene('metrics keep their types and labels', async (stage) => {
-  const conversation = await new Conversation().start(stage, { hooks: 'connect', history_rooms: 'chat:*' });
-  await conversation.take({ connect: 'ada', claims: { sub: '42' } });
-  await conversation.take({ client: 'ada', emit: ['order'], ack: [{}] });
-  await conversation.take({ post: 'emit', body: { all: true, event: 'x' }, headers: { 'idempotency-key': '1' }, answer: {} });
-  const { body } = await get(conversation.node.port + 1, '/metrics');
-  const listed = Object.keys(releases).flatMap((release) => linesOf('backend_metrics.txt', release));
-  for (const [name, type, ...labels] of listed.map((line) => line.split(' '))) {
+scene('the file of barred rooms opens whole, and a later save keeps its entries', async (stage) => {
+  const { at, barred, allowed } = JSON.parse(read('room-revocations.json', '0.5'));
+  stage.file('room-revocations', fs.readFileSync(pathOf('room-revocations', '0.5')));
+  for (const [added, folder] of ['GOSSAMER_CLUSTER_STATE_DIR', 'STATE_DIRECTORY'].entries()) {
+    const node = await stage.node({ ...variables({ ...keyFiles, cluster_join: '' }), [folder]: stage.folder });
+    async function givesRoom([sub, room], iat) {
+      const socket = stage.open(node, { token: await tokenOf({ sub, iat, rooms: [room] }) });
+      await until(() => socket.connected || socket.refusal, `the admission of ${sub}`);
+      assert.ifError(socket.refusal);
+      return (await request(node, 'sockets', { to: [socket.id] }, bearer())).json.sockets[0].rooms.includes(room);
+    }
+    for (const pair of barred) {
+      const got = [await givesRoom(pair), await givesRoom(pair, at), await givesRoom(pair, at + 1)];
+      assert.deepEqual(got, [false, false, true], String(pair));
+    }
+    for (const pair of allowed) assert.equal(await givesRoom(pair), true, String(pair));
+    await until(async () => await node.metric('revoked_rooms') === barred.length + added, 'the count of barred rooms');
+    const bar = { to: ['user:another'], rooms: ['doc:1'], until: now() + 3600 };
+    assertHas(await request(node, 'leave', bar, bearer()), { status: 200 }, 'leave');
+    await node.stop();
+  }
+});
+
+async function assertMetrics(node, lines) {
+  const { body } = await get(node.port + 1, '/metrics');
+  for (const [name, type, ...labels] of lines.map((line) => line.split(' '))) {
     assert.ok(body.includes(`# TYPE ${name} ${type}\n`), name);
     const samples = body.split('\n').filter((line) => line.split(/[{ ]/)[0] === name);
     assert.ok(samples.length > 0, name);
     for (const sample of samples) assert.deepEqual(sample.match(/\w+(?==")/g)?.sort() ?? [], labels.sort(), name);
   }
+}
+
+scene('metrics keep their types and labels', async (stage) => {
+  const conversation = await new Conversation().start(stage, { hooks: 'connect', history_rooms: 'chat:*' });
+  await conversation.take({ connect: 'ada', claims: { sub: '42' } });
+  await conversation.take({ connect: 'eve', auth: { token: 'forged' }, refused: {} });
+  await conversation.take({ client: 'ada', emit: ['order'], ack: [{}] });
+  await conversation.take({ post: 'emit', body: { all: true, event: 'x' }, headers: { 'idempotency-key': '1' }, answer: {} });
+  await assertMetrics(conversation.node, Object.keys(releases).flatMap((release) => linesOf('backend_metrics.txt', release)));
+});
+
+scene('the metrics of a store keep their types and labels', async (stage) => {
+  await assertMetrics(await stage.start({ store: `sqlite:${stage.folder}/store.db` }), linesOf('store_metrics.txt', '0.5'));
 });

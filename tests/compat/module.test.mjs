@@ -1,19 +1,20 @@
-// The calls of an application of release 0.4, with that release's client module and with this tree's, against GOSSAMER_PROGRAM.
+// The calls of applications of releases 0.4 and 0.5, with their own client module and later ones, against GOSSAMER_PROGRAM.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import * as current from '../../deploy/client/gossamer.mjs';
 import { api, argumentsOf, gate, goAway, now, roomsOf, sharedScene, sign } from '../clients/backend/lib.mjs';
 import { patience_ms, until, within } from '../clients/lib/server.mjs';
-import * as released from './355c749/gossamer.mjs';
+import * as moduleOf05 from './2d59a98/gossamer.mjs';
+import * as moduleOf04 from './355c749/gossamer.mjs';
 
 const eventNames = ['state', 'load', 'left', 'reset', 'whisper', 'presence', 'warning', 'stopped'];
 const answerOf = (call) => within(patience_ms, call, 'the answer');
 const publish = async (node, room, text) => (await api(node, 'publish', { room, event: 'said', args: [text] })).position;
 
 /** Returns a page with the module's client and its socket. `next(name)` takes the next event of that name. */
-function openPage(stage, { node, connect }, fetchToken) {
+function openPage(stage, { node, connect }, fetchToken, options = {}) {
   const socket = stage.open(node, {}, { reconnection: true, reconnectionDelay: 20 });
-  const client = connect(socket, { fetchToken, tokenTimeout: patience_ms });
+  const client = connect(socket, { fetchToken, tokenTimeout: patience_ms, ...options });
   const told = Object.fromEntries(eventNames.map((name) => [name, []]));
   for (const name of eventNames) client.on(name, (value) => told[name].push(value));
   async function next(name) {
@@ -49,7 +50,7 @@ const resuming = (recovers) => async (stage, site) => {
   assert.deepEqual(argumentsOf(socket, 'said'), ['two', 'three']);
 };
 
-const cases = {
+const casesOf04 = {
   async 'rooms, presence and whispers'(stage, site) {
     const room = 'doc:1';
     const [ada, bob] = ['ada', 'bob'].map((sub) => openPage(stage, site, () => sign({ sub, info: { name: sub } })));
@@ -93,6 +94,62 @@ const cases = {
   },
 };
 
+const casesOf05 = {
+  async 'subscriptions have their own replays, edits, resets and ends'(stage, site) {
+    const [{ node }, room] = [site, 'chat:subscribed'];
+    const { client } = openPage(stage, site, () => sign({ sub: 'subscriber' }));
+    const [first, second] = [await publish(node, room, 'one'), await publish(node, room, 'two')];
+    const [latest, resumed] = [{ last: 5 }, { since: first }].map((start) => {
+      const calls = [];
+      const { ready, unsubscribe } = client.subscribe(room, {
+        ...start,
+        onEntry: ({ position, event, args, replaces, original }) => calls.push([position, event, args, replaces, original]),
+        onReset: () => calls.push('reset'),
+        onEnd: ({ code }) => calls.push(code),
+      });
+      return { calls, ready, unsubscribe };
+    });
+    for (const { ready } of [latest, resumed]) assert.equal((await answerOf(ready)).ok, true);
+    const replace = async (replaces) => (await api(node, 'publish', { room, event: 'edited', replaces })).position;
+    const third = await replace(second);
+    const fourth = await replace(third);
+    await until(() => [latest, resumed].every(({ calls }) => calls.at(-1)[0] === fourth), 'the edits');
+    resumed.unsubscribe();
+    await api(node, 'forget', { room });
+    await until(() => latest.calls.includes('reset'), 'the reset');
+    await api(node, 'leave', { to: ['user:subscriber'], rooms: [room] });
+    await until(() => latest.calls.includes('leave'), 'the end');
+    const entries = [
+      [first, 'said', ['one'], undefined, undefined], [second, 'said', ['two'], undefined, undefined],
+      [third, 'edited', [], second, undefined], [fourth, 'edited', [], third, second],
+    ];
+    assert.deepEqual([latest.calls, resumed.calls], [[...entries, 'reset', 'leave'], entries.slice(1)]);
+  },
+
+  async 'a guest signs in, gains a room, and does not become another user'(stage, site) {
+    let claims;
+    const { socket, client, next } = openPage(stage, site, () => (claims ? sign(claims) : site.noToken));
+    assert.equal((await answerOf(client.join('doc:guests'))).ok, true);
+    for (claims of [{ sub: 'kim' }, { sub: 'kim', rooms: ['granted'] }]) {
+      assert.equal((await answerOf(client.refresh())).ok, true);
+      const rooms = ['doc:guests', ...claims.rooms ?? [], 'user:kim'];
+      await until(async () => socket.connected && String(await roomsOf(site.node, socket)) === String(rooms), `the rooms ${rooms}`);
+    }
+    claims = { sub: 'lee' };
+    client.refresh();
+    assert.equal((await next('stopped')).code, 'user_changed');
+  },
+
+  async 'userOf names the user of a token'(stage, site) {
+    let tenant = 'first';
+    const { client, next } = openPage(stage, site, () => sign({ sub: 'max' }), { userOf: () => tenant });
+    assert.equal(await next('state'), 'online');
+    tenant = 'second';
+    client.refresh();
+    assert.equal((await next('stopped')).code, 'user_changed');
+  },
+};
+
 const options = {
   join_rooms: 'doc:*,chat:*',
   presence_rooms: 'doc:*',
@@ -100,10 +157,17 @@ const options = {
   history_rooms: 'chat:*',
   connection_state_recovery: true,
 };
-for (const [title, { connect }] of Object.entries({ 'the module of 0.4': released, 'the module of this tree': current })) {
-  sharedScene(title, async (stage) => ({ connect, node: await stage.start(options) }), cases);
+const modules = { '0.4': moduleOf04, '0.5': moduleOf05, 'this tree': current };
+for (const [release, module] of Object.entries(modules)) {
+  const site = (optionsOf) => async (stage) => ({ ...module, node: await stage.start(optionsOf(stage)) });
+  sharedScene(`the calls of 0.4 with the module of ${release}`, site(() => options), casesOf04);
+  if (module === moduleOf04) continue;
+  const optionsOf05 = ({ folder }) => ({ ...options, auth_anonymous: true, store: `sqlite:${folder}/store.db` });
+  sharedScene(`the calls of 0.5 with the module of ${release}`, site(optionsOf05), casesOf05);
 }
 
 it('the module keeps its exports', () => {
-  for (const [name, value] of Object.entries(released)) assert.equal(typeof current[name], typeof value, name);
+  for (const [name, value] of Object.entries({ ...moduleOf04, ...moduleOf05 })) {
+    assert.equal(typeof current[name], typeof value, name);
+  }
 });

@@ -15,7 +15,7 @@ from program import PATIENCE_S, POLLING, Case, Running, open_session, run, wait_
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-RELEASES = ("0668357", "994e7de", "be50522", "355c749")
+RELEASES = ("0668357", "994e7de", "be50522", "355c749", "2d59a98")
 VERSION = re.search(r"project\(gossamer VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
 ONLY_AFTER_EVENTS = {"gossamer_slow_handlers_total"}  # metrics without a sample on an idle node
 

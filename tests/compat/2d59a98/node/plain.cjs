@@ -1,0 +1,3 @@
+// The application, unchanged, in CommonJS.
+'use strict';
+require('./app.cjs').serve(require('socket.io').Server);

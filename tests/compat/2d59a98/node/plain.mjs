@@ -1,0 +1,5 @@
+// The application, unchanged, as an ES module.
+import { Server } from 'socket.io';
+import { serve } from './app.cjs';
+
+serve(Server);
