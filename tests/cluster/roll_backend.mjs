@@ -1,9 +1,9 @@
 // A cluster of a release in backend mode is rolled to this version under API traffic, hooks, presence and recovering clients.
 // The cases `history_beside_*` turn on room history in a roll.
 //
-//   [RELEASE=0.3] node roll_backend.mjs [CASE...] [--repeat N]
+//   [RELEASE=0.3|0.4] node roll_backend.mjs [CASE...] [--repeat N]
 //
-// GOSSAMER_PROGRAM is the new program. roll_releases.mjs finds the old one, by default that of 0.4.
+// GOSSAMER_PROGRAM is the new program. roll_releases.mjs finds the old one, by default that of 0.5.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -20,7 +20,7 @@ import { Loops } from './lib/loops.mjs';
 import { runCases } from './lib/stage.mjs';
 import { programOf } from './roll_releases.mjs';
 
-const release = process.env.RELEASE ?? '0.4';
+const release = process.env.RELEASE ?? '0.5';
 const oldProgram = programOf(release, 'gossamer');
 const room = 'team:7';
 const users = Array.from({ length: 12 }, (_, i) => `user ${i}`).sort();
@@ -539,9 +539,51 @@ async function stateBeside(stage) {
   }
 }
 
+/** After each step of a roll, each node bars a user and, with a store, replaces an entry. All nodes know all of that. */
+const barsBeside = ({ hasStore }) => async (stage) => {
+  const store = hasStore ? `sqlite:${stage.folder}/store.db` : undefined;
+  const env = variables({ join_rooms: 'chat:*', history_rooms: 'chat:*', drain_time: 100, store });
+  const nodes = await stage.cluster(2, env);
+  const barred = [];
+  let position;
+  async function addAndCheck() {
+    for (const asked of nodes) {
+      barred.push(`barred ${barred.length}`);
+      const bar = { to: [`user:${barred.at(-1)}`], rooms: [chat], until: Math.floor(Date.now() / 1000) + 3600 };
+      assert.equal((await post(asked, 'leave', bar)).json.complete, true, `the bar at ${asked.name}`);
+      if (hasStore) ({ position } = (await post(asked, 'publish', { room: chat, event: 'edited', replaces: position })).json);
+    }
+    for (const node of nodes) {
+      for (const user of [...barred, 'allowed']) {
+        const client = await connect(stage, node, user);
+        const { error } = await joinChat(client, { last: 1 });
+        assert.equal(error?.code, barred.includes(user) ? 'forbidden' : undefined, `${user} at ${node.name}`);
+        client.disconnect();
+      }
+      if (!hasStore) continue;
+      const { entries } = (await post(node, 'history', { room: chat })).json;
+      assert.deepEqual(entries.map((entry) => entry.position), [position], `the history at ${node.name}`);
+    }
+  }
+  await addAndCheck();
+  stage.program = newProgram;
+  for (let left = nodes.length; left > 0; left--) {
+    nodes.push(await stage.node(env));
+    await stage.formed();
+    await addAndCheck();
+    await nodes.shift().stop();
+    await addAndCheck();
+  }
+};
+
 const casesOfRelease = {
   '0.3': { history_beside_release: historyBeside(oldProgram, [404, 'not_found']) },
   '0.4': { history_beside_unset: historyBeside(newProgram, [400, 'no_history']), history_and_revocations: stateBeside },
+  '0.5': {
+    history_and_revocations: stateBeside,
+    barred_rooms: barsBeside({ hasStore: false }),
+    barred_rooms_and_store: barsBeside({ hasStore: true }),
+  },
 };
 
 await runCases(oldProgram, {

@@ -10,7 +10,12 @@ const releases = {
   '0.4': {
     commit: '355c749', conformance: 'OLD_SERVER_BIN_0_4', gossamer: 'OLD_PROGRAM_0_4', documents: 'OLD_DOCUMENTS_BIN_0_4',
   },
+  '0.5': {
+    commit: '2d59a98', conformance: 'OLD_SERVER_BIN_0_5', gossamer: 'OLD_PROGRAM_0_5', documents: 'OLD_DOCUMENTS_BIN_0_5',
+  },
 };
+
+export const commitOf = (release) => releases[release].commit;
 
 /** The path of the release's `conformance`, `gossamer` or `documents`. A failed build ends this process with its exit code. */
 export function programOf(release, name) {
