@@ -6,6 +6,7 @@ import msgpack from 'socket.io-msgpack-parser';
 import { attach } from '../../gateway/node/index.cjs';
 import { event, until } from '../clients/lib/server.mjs';
 import { Server, answerEcho, ask, connected, heardBy, itOnGossamer, serve, transports } from './harness.mjs';
+import { release } from './variant.cjs';
 
 it('dynamic namespaces stay apart, and their parent reaches all', async (t) => {
   const { io, connect } = await serve(t);
@@ -30,21 +31,25 @@ it('a dynamic namespace works again after its cleanup', async (t) => {
   }
 });
 
-itOnGossamer('a dynamic namespace that is cleaned up during an admission does not stay in the child', async (t) => {
-  const { io, gossamer, connect } = await serve(t, { cleanupEmptyChildNamespaces: true });
-  const decisions = [];
-  io.of(/^\/team$/).use((socket, next) => decisions.push(next));
-  const admitted = connect({}, '/team');
-  await until(() => decisions.length === 1, 'the first middleware');
-  const refused = assert.rejects(connect({}, '/team'), /no/);
-  await until(() => decisions.length === 2, 'the second middleware');
-  decisions[1](new Error('no'));
-  await refused;
-  assert.ok(!io._nsps.has('/team'));
-  decisions[0]();
-  await admitted;
-  assert.doesNotMatch(await gossamer.metrics(), /team/);
-});
+// In socket.io 4.6.0, a refusal does not clean up a namespace.
+for (const cause of release === '4.6' ? ['disconnect'] : ['disconnect', 'refusal']) {
+  itOnGossamer(`a dynamic namespace that a ${cause} cleans up during an admission does not stay in the child`, async (t) => {
+    const { io, gossamer, connect } = await serve(t, { cleanupEmptyChildNamespaces: true });
+    const decisions = [];
+    io.of(/^\/team$/).use((socket, next) => decisions.push(next));
+    const admitted = connect({}, '/team');
+    await until(() => decisions.length === 1, 'the first middleware');
+    const other = connect({}, '/team');
+    await until(() => decisions.length === 2, 'the second middleware');
+    decisions[1](cause === 'refusal' ? new Error('no') : undefined);
+    if (cause === 'refusal') await assert.rejects(other, /no/);
+    else (await other).close();
+    await until(() => !io._nsps.has('/team'), 'the cleanup');
+    decisions[0]();
+    await admitted;
+    assert.doesNotMatch(await gossamer.metrics(), /team/);
+  });
+}
 
 for (const isAdmitted of [true, false]) {
   it(`a socket that joins in a middleware gets nothing before it is ${isAdmitted ? 'admitted' : 'refused'}`, async (t) => {

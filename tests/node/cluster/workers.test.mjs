@@ -199,6 +199,7 @@ describe('three workers', () => {
       socketOf(id).join(rooms);
       io.on('rejoin', (room, ack) => ack(socketOf(id).join(room)));
     }, client.id, rooms);
+    await b.synced(); // Only the later joins may race with the leaves.
     await c.run(({ io }) => { io.on('rejoin', (_, ack) => ack()); });
     await a.run(async ({ io }, id, rooms) => {
       for (let i = 0; i < rooms.length; i += 3) {
