@@ -6,7 +6,7 @@
 #   tests/run.sh --list           the names of the suites
 #   tests/run.sh --quick          only the unit tests of pure code
 #   tests/run.sh --full           as CI: with ASan and UBSan, plus the slow cases, linters, simulations, consumer and
-#                                 compatibility builds, and the corpora of the fuzz targets
+#                                 compatibility builds, and the corpora of the fuzz targets; tests/node runs on Node 24
 #   tests/run.sh --fuzz SECONDS   only the fuzz targets, each for that long
 #   tests/run.sh --tsan [NAME [FILTER]]
 #                                 only ThreadSanitizer, against a CAF built with it (once, by tests/tsan/build-caf.sh)
@@ -57,7 +57,7 @@ phases=()
 phase_name=installing
 phase_began=0
 around_tests=()  # a command that runs ctest
-unset TEST_FILTER
+unset TEST_FILTER CONTROL
 export UBSAN_OPTIONS=print_stacktrace=1
 export ASAN_OPTIONS=detect_stack_use_after_return=1  # as g++ 14 does by itself
 
@@ -221,6 +221,8 @@ case $mode in
   --full)
     configure asan -DGOSSAMER_BENCH=ON  # only to check that the benchmarks compile
     build all
+    # Without Node 24, the suites of tests/node run on the machine's Node, and the suite node_24 names the remedy.
+    if tests/node/find-node.sh 24 > /dev/null; then export TEST_NODE=${TEST_NODE:-24}; fi
     # One after the other, so that no compiler takes the CPU from a server under test.
     run "the default and extended tiers" -L 'default|extended' -j "$slots"
     run "the full tier" -L full -j "$slots"

@@ -42,7 +42,12 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
 
-      # Some tests need a newer Node than version 18 of Debian 12.
+      # The suites of tests/node find this Node in PATH, behind the next one.
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
+
+      # Some other tests need a newer Node than version 18 of Debian 12.
       - uses: actions/setup-node@v6
         with:
           node-version: 20

@@ -2,6 +2,18 @@
 set(program GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)
 set(default_suites formats loading sockets socket_io_v5)
 
+# `tests/run.sh --full` runs the suites below on Node 24. If that is missing, this suite is the skip that says so.
+gossamer_suite(node_24 COMMAND ./find-node.sh 24 TIER extended)
+
+# Each Node runs once, each release of socket.io at least once, and the oldest and the newest of both run together.
+foreach(pair "18;4.6" "20;4.7" "22;latest" "24;4.6" "26;latest")
+  list(JOIN pair _ name)
+  string(REPLACE . _ name ${name})
+  gossamer_long(node_${name} PART node_matrix COMMAND ./matrix.sh ${CMAKE_CURRENT_BINARY_DIR} ${pair} NEEDS gossamer)
+endforeach()
+
+set(suite_launcher ${CMAKE_CURRENT_SOURCE_DIR}/with-node.sh)
+
 # gossamer_node_test(NAME options of gossamer_suite...)
 function(gossamer_node_test name)
   set(tier extended)
@@ -13,8 +25,10 @@ function(gossamer_node_test name)
   set_tests_properties(node_${name} PROPERTIES FAIL_REGULAR_EXPRESSION "ERROR: [A-Za-z]+Sanitizer;: runtime error: ")
 endfunction()
 
-foreach(name formats loading sockets http exit releases frameworks)
+gossamer_node_test(formats COMMAND ${node_test} formats.test.mjs ENVIRONMENT ${program})
+foreach(name loading sockets http exit releases frameworks events upgraded preload)
   gossamer_node_test(${name} COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT ${program})
+  gossamer_node_test(${name}_control COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT CONTROL=1)
 endforeach()
 
 # The suites of tests/clients. Their launchers remove the GOSSAMER_* variables, so the command names the program.
@@ -27,5 +41,10 @@ foreach(name socket_io_v5 msgpack)
   gossamer_node_test(${name} COMMAND ${node_test} ../clients/${name}.test.mjs ENVIRONMENT ${server} STRICTER=0)
 endforeach()
 gossamer_node_test(python COMMAND /usr/bin/python3 -B ../clients/python_client_test.py -k{filter} ENVIRONMENT ${server})
+# tests/clients has further controls, whose names end in _of_node.
+foreach(name old_clients recovery)
+  gossamer_node_test(${name}_control COMMAND ${node_test} ../clients/${name}.test.mjs
+    ENVIRONMENT CONTROL=1 STRICTER=0 "SERVER_CMD=node apps/conformance.mjs")
+endforeach()
 
 add_subdirectory(cluster)

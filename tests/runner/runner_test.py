@@ -101,6 +101,7 @@ class Script(unittest.TestCase):
             **{name: (HERE.parents[1] / name).read_text() for name in copied},
             ".gitignore": "build\n",
             "deploy/install-deps.sh": "#!/bin/sh\n",
+            "tests/node/find-node.sh": "#!/bin/sh\n[ -e has-node-$1 ]\n",
             # The first run of `once NAME COMMAND...` runs the command and fails.
             "once": '#!/bin/sh\necho >> build/$1\n[ $(wc -l < build/$1) -gt 1 ] && exit\nshift\neval "$@"\nexit 1\n',
             "CMakeLists.txt": "cmake_minimum_required(VERSION 3.25)\nproject(sample NONE)\nenable_testing()\n"
@@ -112,7 +113,8 @@ class Script(unittest.TestCase):
             (self.root / name).chmod(0o755)
 
     def run_script(self, *arguments, status):
-        done = subprocess.run([self.root / "tests/run.sh", *arguments], capture_output=True, text=True)
+        env = os.environ | {"TEST_NODE": ""}
+        done = subprocess.run([self.root / "tests/run.sh", *arguments], env=env, capture_output=True, text=True)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
@@ -123,6 +125,14 @@ class Script(unittest.TestCase):
         self.project("gossamer_suite(a COMMAND ./once a echo by chance)")
         self.assertRegex(self.run_script("--full", status=0), r"flaky: a: .*\n  \| by chance\n2 passed, 0 failed")
         self.assertEqual((self.root / "build/asan/flaky/a.txt").read_text(), "by chance\n")
+
+    def test_only_full_selects_node_24_and_only_if_it_is_there(self):
+        self.project("gossamer_suite(a COMMAND sh -c [[echo $TEST_NODE >> build/nodes]])")
+        self.run_script("--full", status=0)
+        (self.root / "has-node-24").touch()
+        self.run_script("--full", status=0)
+        self.run_script(status=0)
+        self.assertEqual((self.root / "build/nodes").read_text().splitlines(), ["", "24", ""])
 
     def test_a_failure_counts_if_its_repeat_is_skipped(self):
         self.project('gossamer_suite(a COMMAND sh -c "./once a true && exit 77")')
@@ -155,6 +165,43 @@ class Script(unittest.TestCase):
         (self.root / "new").touch()
         self.run_script("--long", "one", status=0)
         self.assertEqual(self.runs_of("a"), 3)
+
+
+class Matrix(unittest.TestCase):
+    """The scripts of tests/node, with a PATH that has neither micromamba nor the imaginary Node 99."""
+
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (self.root / "bin").mkdir()
+        for name in ("bash", "sh", "ctest", "dirname", "flock", "ln", "mkdir", "mktemp", "node", "nproc", "realpath", "rm"):
+            (self.root / "bin" / name).symlink_to(Path(shutil.which(name)).resolve())
+        (self.root / "bin/python3").symlink_to(sys.executable)
+        self.node = self.root / "node"
+        self.node.write_text("#!/bin/sh\necho v99.0.0\n")
+        self.node.chmod(0o755)
+
+    def run_matrix(self, check, status, **variables):
+        """The only suite that the matrix may run is the shell command `check`."""
+        scripts = HERE.parent / "node"
+        (self.root / "CTestTestfile.cmake").write_text(
+            f'add_test(a "{scripts}/with-node.sh" sh -c [[{check}]])\nadd_test(a_control sh -c false)\n'
+            "set_tests_properties(a a_control PROPERTIES LABELS extended)\n")
+        env = {"PATH": str(self.root / "bin"), "XDG_CACHE_HOME": str(self.root), **variables}
+        done = subprocess.run([scripts / "matrix.sh", self.root, "99", "4.6"], env=env, capture_output=True, text=True)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stdout.splitlines()[-1]
+
+    def test_the_suites_get_the_node_of_a_variable_or_of_the_path_and_the_release(self):
+        check = 'test "$(node --version) $SOCKET_IO_RELEASE" = "v99.0.0 4.6"'
+        for variables in ({"NODE_99": str(self.node)}, {"PATH": f"{self.root}/bin:{self.root}"}):
+            self.assertEqual(self.run_matrix(check, 0, **variables), "1 passed, 0 failed, 0 skipped")
+
+    def test_a_missing_node_is_a_skip_with_the_remedy_unless_a_suite_fails(self):
+        self.assertRegex(self.run_matrix("node --version", 77), r"^Node 99 is missing: .*NODE_99.* passed on Node v\d")
+        self.assertEqual(self.run_matrix("false", 1), "0 passed, 1 failed, 0 skipped")
+
+    def test_a_variable_that_names_another_node_fails(self):
+        self.assertIn("not the program of Node 99", self.run_matrix("true", 1, NODE_99="node"))
 
 
 class Excerpt(unittest.TestCase):

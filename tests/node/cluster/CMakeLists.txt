@@ -6,7 +6,13 @@ endfunction()
 
 gossamer_node_cluster_test(workers TIER default)
 gossamer_node_cluster_test(faults PROCESSORS 1)
-foreach(name setups discovery recovery flow)
+foreach(name setups discovery recovery flow events lifetime isolation unity)
   gossamer_node_cluster_test(${name})
 endforeach()
 gossamer_threads(node_cluster_workers node_cluster_recovery)
+
+# The suites faults and flow test only gossamer itself, so they have no control.
+foreach(name workers setups discovery recovery events lifetime isolation unity)
+  gossamer_suite(node_cluster_${name}_control COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT CONTROL=1
+    LABEL cluster TIER extended PROCESSORS 2 COST 20)
+endforeach()
