@@ -133,7 +133,8 @@ const casesOf05 = {
     for (claims of [{ sub: 'kim' }, { sub: 'kim', rooms: ['granted'] }]) {
       assert.equal((await answerOf(client.refresh())).ok, true);
       const rooms = ['doc:guests', ...claims.rooms ?? [], 'user:kim'];
-      await until(async () => socket.connected && String(await roomsOf(site.node, socket)) === String(rooms), `the rooms ${rooms}`);
+      const hasRooms = async () => socket.connected && String(await roomsOf(site.node, socket)) === String(rooms);
+      await until(hasRooms, `the rooms ${rooms}`);
     }
     claims = { sub: 'lee' };
     client.refresh();

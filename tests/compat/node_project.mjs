@@ -93,14 +93,14 @@ class Worker {
 
 /** An official client with the default options, which records what happens to it. */
 class Client {
-  #events = [];
+  #events = new Map();
   /** For each connect, whether it has recovered the session. */
   connects = [];
 
   constructor(application, user) {
     Object.assign(this, { application, user });
     this.socket = connect(`http://127.0.0.1:${application.port}`, { forceNew: true, auth: { user } });
-    this.socket.onAny((...event) => this.#events.push(event));
+    this.socket.onAny((name, ...args) => this.got(name).push(args.slice(0, -1)));
     this.socket.on('connect', () => this.connects.push(this.socket.recovered));
     this.socket.on('question', (ack) => ack(this.id));
     // Otherwise the client itself may repeat an event; see "Special cases" in docs/recovery.md.
@@ -110,7 +110,10 @@ class Client {
   get id() { return this.socket.id; }
 
   /** The arguments of each event of this name, without the offset of recovery. */
-  got(name) { return this.#events.filter((event) => event[0] === name).map((event) => event.slice(1, -1)); }
+  got(name) {
+    if (!this.#events.has(name)) this.#events.set(name, []);
+    return this.#events.get(name);
+  }
 
   /** Waits until it has connected so many times and has upgraded, and sets `worker`. */
   async connected(count = 1) {

@@ -121,7 +121,7 @@ class Feeds {
   async flowing() {
     await this.#count();
     const isAhead = (client) => this.application.workers
-      .every((worker) => this.#numbersAt(client, worker).at(-1) >= this.#counts.get(worker));
+      .every((worker) => client.got('feed').findLast(([pid]) => pid === worker.pid)?.[1] >= this.#counts.get(worker));
     await each(this.clients, (client) => waitFor(() => isAhead(client), `new events of all workers at ${client.user}`));
   }
 
