@@ -79,7 +79,7 @@ function bundle(folder) {
 describe('a preload that serves no server', { concurrency: true }, () => {
   const forkingProject = () => makeProject({ 'app.cjs': application(), 'launcher.cjs': launcher('{ execArgv: [] }') });
   const cases = {
-    tsx: [() => makeProject({ 'app.cts': application() }), [tsx, 'app.cts'], /NODE_OPTIONS/],
+    tsx: [() => makeProject({ 'app.ts': application() }), [tsx, 'app.ts'], /NODE_OPTIONS/],
     'a launcher that forks without execArgv': [forkingProject, ['launcher.cjs'], /NODE_OPTIONS/],
     'an esbuild bundle': [() => bundle(makeProject({ 'app.cjs': application() })), ['bundle.cjs'], /attach/],
   };
@@ -108,17 +108,18 @@ describe('a preload that serves no server', { concurrency: true }, () => {
 
   itOnGossamer('is not reported where the server is served, also by a worker or by following a remedy', async (t) => {
     const folder = makeProject({
-      'app.cjs': application(), 'app.cts': application(), 'primary.cjs': primary(),
+      'app.cjs': application(), 'app.ts': application(), 'primary.cjs': primary(),
       'launcher.cjs': launcher('{ execArgv: [] }'), 'inheriting.cjs': launcher('{}'),
     });
     const bundled = bundle(makeProject({ 'app.cjs': application(`const io = new Server(server); ${attachCall}`) }));
     const quiet = { GOSSAMER_BROADCASTS: 'cluster' };
+    const noCompilerChild = { ESBUILD_WORKER_THREADS: '0' }; // Then gossamer is the only child of the application.
     const apps = {
       'one process': runNode(t, folder, [...preload, 'app.cjs']),
       'the primary of a cluster': runNode(t, folder, [...preload, 'primary.cjs'], quiet),
       'a launcher that passes on execArgv': runNode(t, folder, [...preload, 'inheriting.cjs']),
       'a launcher under NODE_OPTIONS': runNode(t, folder, ['launcher.cjs'], nodeOptions),
-      'tsx under NODE_OPTIONS': runNode(t, folder, [tsx, 'app.cts'], nodeOptions),
+      'tsx under NODE_OPTIONS': runNode(t, folder, [tsx, 'app.ts'], { ...nodeOptions, ...noCompilerChild }),
       'a bundle that calls attach()': runNode(t, bundled, [...preload, 'bundle.cjs']),
     };
     const sockets = await Promise.all(Object.values(apps).map((app) => assertServed(t, app)));

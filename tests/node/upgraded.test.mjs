@@ -6,7 +6,7 @@ import http from 'node:http';
 import https from 'node:https';
 import net from 'node:net';
 import { describe, it } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { createHttpTerminator } from 'http-terminator';
 import stoppable from 'stoppable';
 import { attach } from '../../gateway/node/index.cjs';
@@ -224,8 +224,9 @@ describe('http.Server', () => {
       const admin = new Server(server, { path: '/admin' });
       admin.on('connection', answerEcho);
       t.after(() => { admin.close(); });
-      // The answer shows that the second child runs, so its start does not count against the timer.
-      if (!isControl) await attach(admin).metrics();
+      const gossamer = isControl ? undefined : attach(admin);
+      await nextTurn();
+      await gossamer?.metrics(); // The second child now runs, so its start does not count against the timer.
       const accepted = [];
       server.on('upgrade', (request, socket) => accepted.push(socket));
       const clients = [await connect({ ...options, path: '/chat' }), await connected(t, url, { ...options, path: '/admin' })];
@@ -320,7 +321,7 @@ describe('http.Server', () => {
   }
 });
 
-describe('three workers', () => {
+describe('three workers', { concurrency: 2 }, () => {
   /** Returns a client whose WebSocket was accepted by another worker than its own. Plain socket.io needs the same worker. */
   async function upgradedElsewhere(app) {
     if (isControl) return app.client({ ...websocket, reconnection: false });
@@ -339,7 +340,10 @@ describe('three workers', () => {
     return assert.fail('each WebSocket came to the worker of its session');
   }
 
-  const closeServer = (worker) => worker.run((scope) => { scope.io.httpServer.close(() => { scope.isClosed = true; }); });
+  /** Begins `io.close()` or `server.close()` in a worker. */
+  const close = (worker, target) => worker.run((scope, target) => {
+    (target === 'io' ? scope.io : scope.io.httpServer).close(() => { scope.isClosed = true; });
+  }, target);
   const isClosed = (worker) => worker.run((scope) => Boolean(scope.isClosed));
 
   async function assertReached(client, senders) {
@@ -350,23 +354,27 @@ describe('three workers', () => {
     assert.equal(await client.ask('worker'), client.worker.pid);
   }
 
-  it('server.close() waits for its own client, whichever worker has accepted the WebSocket', staged(async (stage) => {
-    const app = await stage.app({ workers: 3 });
-    const client = await upgradedElsewhere(app);
-    await closeServer(client.worker);
-    await assertReached(client, app.workers);
-    assert.equal(await isClosed(client.worker), false);
-    client.socket.close();
-    await until(() => isClosed(client.worker), 'the callback of server.close()');
-  }));
+  for (const [scheme, settings] of Object.entries({ HTTP: { workers: 3 }, HTTPS: { workers: 3, pem: String(pem) } })) {
+    it(`server.close() waits for its own client, whichever worker has accepted it over ${scheme}`, staged(async (stage) => {
+      const app = await stage.app(settings);
+      const client = await upgradedElsewhere(app);
+      await close(client.worker, 'server');
+      await assertReached(client, app.workers);
+      assert.equal(await isClosed(client.worker), false);
+      client.socket.close();
+      await until(() => isClosed(client.worker), 'the callback of server.close()');
+    }));
 
-  it('server.close() neither waits for nor drops the client of another worker', staged(async (stage) => {
-    const app = await stage.app({ workers: 3 });
-    const client = await upgradedElsewhere(app);
-    for (const worker of app.workers.filter((other) => other !== client.worker)) {
-      await closeServer(worker);
-      await until(() => isClosed(worker), 'the callback of server.close()');
+    for (const target of ['server', 'io']) {
+      it(`${target}.close() neither waits for nor drops another worker's client over ${scheme}`, staged(async (stage) => {
+        const app = await stage.app(settings);
+        const client = await upgradedElsewhere(app);
+        for (const worker of app.workers.filter((other) => other !== client.worker)) {
+          await close(worker, target);
+          await until(() => isClosed(worker), `the callback of ${target}.close()`);
+        }
+        await assertReached(client, [client.worker]);
+      }));
     }
-    await assertReached(client, [client.worker]);
-  }));
+  }
 });

@@ -176,12 +176,13 @@ describe('two workers', () => {
 
   check('another worker\'s disconnectSockets spares a socket that a handler takes out of the room', async (pair) => {
     const { room, clients } = await threeInRoom(pair);
-    await pair.owner.run(({ socketOf }, first, last, room) => {
+    const ids = clients.map(({ id }) => id);
+    await pair.owner.run(({ socketOf }, [first, , last], room) => {
       socketOf(first).on('disconnect', () => socketOf(last).leave(room));
-    }, clients[0].id, clients[2].id, room);
+    }, ids, room);
     await pair.sender.run(({ io }, room) => io.in(room).disconnectSockets(), room);
     await waitFor(() => clients[1].disconnects.length > 0, 'the second disconnect');
-    assert.deepEqual(await pair.owner.fetchIds(idsOf(clients)), [clients[2].id]);
+    assert.deepEqual(await pair.owner.fetchIds(ids), [ids[2]]);
     await barrier([pair.sender], [clients[2]]);
   });
 
