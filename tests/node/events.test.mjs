@@ -329,7 +329,7 @@ describe('backpressure', () => {
       await standstill(() => sentCount);
       ws.resume();
       assert.ok(sentCount < partCount / 2, `${sentCount} of ${partCount} parts were sent to a client that reads nothing`);
-      await until(() => numbers.length === partCount || !receiver.connected, () => `all parts; got ${numbers.length}`);
+      for (const number of range(partCount)) await until(() => numbers.length > number, `the part ${number}`);
       assert.deepEqual(numbers, range(partCount));
     });
   }
