@@ -515,10 +515,12 @@ describe('a recovered client has exactly its events', concurrently, () => {
   for (const [name, before, away] of [
     ['before it leaves', [1, 2], []],
     ['while it is away', [], [1, 2]],
-    ['strings that look like offsets', ['999999', '1'], ['2']],
+    ['a string that looks like an early offset', ['word', '1'], ['2']],
+    ['a string that looks like a late offset', ['999999'], ['word']],
   ]) {
     it(`a deploy turns recovery on, and an old worker emits ${name}`, staged(async (stage) => {
-      const { deployment, home, other } = await startWithAdmin(stage, recovery);
+      const deployment = await Deployment.withWorkers(stage, 2, recovery);
+      const [home, other] = deployment.workers;
       const old = await deployment.forkServing();
       const workers = [home, other, old];
       await united(workers);

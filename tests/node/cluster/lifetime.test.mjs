@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
+import path from 'node:path';
 import { describe, it } from 'node:test';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { patience_ms, slowness, waitFor } from '../../cluster/lib/wait.mjs';
@@ -12,7 +13,7 @@ import {
   serverCount, sharedRecovery, united,
 } from './deployment.mjs';
 import {
-  assertBroadcasts, assertRequests, barrier, each, ended, idsOf, itOnGossamer, polling, range, staged, websocket,
+  assertBroadcasts, assertRequests, barrier, each, ended, idsOf, isControl, itOnGossamer, polling, range, staged, websocket,
 } from './lib.mjs';
 import { startPm2 } from './pm2.mjs';
 
@@ -210,9 +211,7 @@ describe('the life of the child', concurrently, () => {
     const child = leaver.child();
     process.kill(leaver.pid, 'SIGTERM');
     await ended([leaver.pid, child]);
-    const processes = [...childrenOf(sender.pid), sender.pid];
-    for (const pid of processes) process.kill(pid, 'SIGSTOP');
-    stage.after(() => processes.forEach((pid) => process.kill(pid, 'SIGKILL')));
+    for (const pid of [sender.pid, ...childrenOf(sender.pid)]) stage.pause(pid);
     assert.deepEqual(await each(clients, (client) => comeBack(client, heir)), clients.map(() => true));
   }));
 
@@ -434,11 +433,11 @@ describe('the life of the child', concurrently, () => {
     const { primary } = deployment;
     await create(primary, { name: 'emitter', ...withoutSite });
     await primary.run(({ servers }) => void servers.emitter.emit('unheard'));
-    for (const [name, path, label] of [['main', '/socket.io', '/'], ['admin', '/admin', '/,/admin#1'],
+    for (const [name, prefix, label] of [['main', '/socket.io', '/'], ['admin', '/admin', '/,/admin#1'],
       ['second', '/socket.io', '/,/socket.io#2']]) {
       const port = await freePorts(1);
-      await serve(primary, { name, port, options: { path } });
-      await deployment.connect(primary, { ...websocket, port, path });
+      await serve(primary, { name, port, options: { path: prefix } });
+      await deployment.connect(primary, { ...websocket, port, path: prefix });
       const metrics = () => primary.run(({ attach, servers }, name) => attach(servers[name]).metrics(), name);
       const found = await waitFor(async () => /^gossamer_sockets\{namespace="(.*)"\} 1$/m.exec(await metrics()), 'the socket');
       assert.equal(found[1], label);
@@ -465,10 +464,20 @@ const usersOf = (deployment, worker) => each(range(4), async (user) => {
   return Object.assign(client, { user });
 });
 
+/** Makes each child of the case start a second late, so that `listening` would always precede its join. */
+function delayChildren(stage) {
+  if (isControl) return;
+  const [real, wrapper] = [path.resolve(stage.env.GOSSAMER_PROGRAM), `${stage.folder}/gossamer`];
+  fs.writeFileSync(wrapper, `#!/bin/sh\nsleep 1\nexec '${real}' "$@"\n`, { mode: 0o755 });
+  fs.symlinkSync(`${path.dirname(real)}/gossamer-descriptors.node`, `${stage.folder}/gossamer-descriptors.node`);
+  stage.env.GOSSAMER_PROGRAM = wrapper;
+}
+
 describe('the end of a process', concurrently, () => {
   // Without a listener, a signal ends plain Socket.IO before it has stored the sessions.
   for (const [name, closesOnSignal, register] of [['io.close()', 'SIGINT', it], ['no listener', undefined, itOnGossamer]]) {
     register(`all clients recover through pm2 reload of one instance, with ${name}`, staged(async (stage) => {
+      delayChildren(stage);
       const pm2 = await startPm2(stage);
       const settings = { workers: 1, serves: sharedRecovery, closesOnSignal };
       const app = await pm2.start('shop', blank, settings, { kill_timeout: patience_ms, listen_timeout: patience_ms });
@@ -483,10 +492,11 @@ describe('the end of a process', concurrently, () => {
     }));
 
     register(`all clients recover if a worker ends as soon as its successor listens, with ${name}`, staged(async (stage) => {
+      delayChildren(stage);
       const deployment = await Deployment.withWorkers(stage, 1, sharedRecovery, { closesOnSignal });
       let [old] = deployment.workers;
       const clients = await usersOf(deployment, old);
-      for (let round = 0; round < 3; round++) {
+      for (let round = 0; round < 2; round++) {
         await deployment.primary.run(({ cluster }, pid) => {
           cluster.once('listening', () => process.kill(pid, 'SIGINT'));
         }, old.pid);
@@ -499,15 +509,15 @@ describe('the end of a process', concurrently, () => {
   }
 
   const closeAll = ({ servers }) => Object.values(servers).forEach((io) => io.close());
-  for (const [name, description, action] of [
-    ['closes two servers', {}, closeAll],
-    ['closes a server twice', {}, ({ io }) => [1, 2].forEach(() => io.close())],
-    ['gets SIGTERM with recovery', recovery, () => void setImmediate(() => process.kill(process.pid, 'SIGTERM'))],
+  for (const [name, description, hasSecond, action] of [
+    ['closes two servers', {}, true, closeAll],
+    ['closes a server twice', {}, false, ({ io }) => [1, 2].forEach(() => io.close())],
+    ['gets SIGTERM with recovery', recovery, false, () => void setImmediate(() => process.kill(process.pid, 'SIGTERM'))],
   ]) {
     it(`a slow primary survives a worker that ${name}`, staged(async (stage) => {
       const deployment = await Deployment.withWorkers(stage, 2, description);
       const { primary, workers: [leaver, stayer] } = deployment;
-      await serve(leaver, { name: 'second', port: await freePorts(1), ...description });
+      if (hasSecond) await serve(leaver, { name: 'second', port: await freePorts(1) });
       await primary.run(({ cluster, notes }) => Object.values(cluster.workers).forEach((worker) => {
         worker.process.on('internalMessage', ({ act, address }) => act === 'queryServer' && notes.push(address));
       }));

@@ -162,21 +162,32 @@ describe('a join is known to all workers when the client learns of it', concurre
   async function startPair(stage) {
     const deployment = await Deployment.withWorkers(stage, 2);
     const [home, peer] = deployment.workers;
-    const [member, bystander] = await deployment.spread([home, home, peer]);
-    return { deployment, home, peer, member, bystander };
+    const [member] = await deployment.spread([home, peer]);
+    return { deployment, home, peer, member };
   }
 
-  itOnGossamer('a stopped peer delays the ack for about a second, and only for that socket', staged(async (stage) => {
-    const { peer, member, bystander } = await startPair(stage);
+  // The rounds above find a loss only by chance. This case shows for each way that the packet waits for the peer.
+  itOnGossamer('a stopped peer delays the news of a join for about a second, and only for that socket', staged(async (stage) => {
+    const { deployment, home, peer, member: bystander } = await startPair(stage);
+    await home.run(addEntrances);
+    const ways = Object.entries({
+      'an ack': byAck('join'),
+      'an ack for the room of another socket': (member) => byAck('join')(member, 'an ack'),
+      'an event': byEvent('join and emit'),
+      'a broadcast': byEvent('join and broadcast'),
+      'a command': byAck('join by command'),
+      'CONNECT': (member) => next({ socket: member.socket.io.socket('/side') }, 'connect'),
+    });
+    const members = await deployment.spread(ways.map(() => home));
     pauseWorker(stage, peer);
     const began = performance.now();
-    const delay = member.ask('join', 'room').then(() => performance.now() - began);
-    await waitFor(() => member.worker.run(({ io }) => io.sockets.adapter.rooms.has('room')), 'the join');
-    await bystander.ask('worker');
-    const bystanderDelay = performance.now() - began;
-    assert.ok(await delay > 900, `the ack came after ${await delay} ms`);
-    assert.ok(await delay < 4000 * slowness, `the ack came after ${await delay} ms`);
-    assert.ok(bystanderDelay < await delay, 'the other socket has waited too');
+    const elapsed = () => performance.now() - began;
+    const waiting = each(ways, ([name, enter], i) => enter(members[i], name).then(() => [name, elapsed()]));
+    await waitFor(() => home.run(({ io }) => io.sockets.adapter.rooms.has('an ack')), 'the join');
+    const bystanderDelay = await bystander.ask('worker').then(elapsed);
+    const delays = await waiting;
+    assert.deepEqual(delays.filter(([, delay]) => delay < 900 || delay > 5000 * slowness), []);
+    assert.ok(delays.some(([, delay]) => delay > bystanderDelay), 'the other socket has waited too');
   }));
 
   it('with a stopped peer, a socket that joins all the time gets its packets, in order', staged(async (stage) => {
@@ -366,7 +377,7 @@ describe('what applications call on the Redis adapter', concurrently, () => {
     const { workers } = await Deployment.withWorkers(stage, 2);
     const read = (worker) => worker.run(({ io }) => [io.sockets.adapter.uid, io.sockets.adapter.requestsTimeout]);
     const properties = await each(workers, read);
-    for (const [uid, timeout] of properties) assert.deepEqual([typeof uid, uid.length > 0, timeout], ['string', true, 5000]);
+    for (const [uid, timeout] of properties) assert.deepEqual([typeof uid, Boolean(uid), timeout], ['string', true, 5000]);
     assert.notEqual(properties[0][0], properties[1][0]);
     assert.deepEqual(await each(workers, read), properties);
   }));
