@@ -1,0 +1,4 @@
+// Generated applications behave on gossamer as on plain socket.io.
+import { expectNoDifference } from './lib/seeds.mjs';
+
+expectNoDifference('gossamer');

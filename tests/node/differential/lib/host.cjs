@@ -1,0 +1,155 @@
+// The program that runs the generated applications, one after the other, alone or as workers. deployment.mjs controls it.
+'use strict';
+const cluster = require('node:cluster');
+const { once } = require('node:events');
+const http = require('node:http');
+const { createRequire } = require('node:module');
+const net = require('node:net');
+const { createInterface } = require('node:readline');
+const { setImmediate: nextTurn, setTimeout: sleep } = require('node:timers/promises');
+const { socketIoPackage } = require('../../variant.cjs');
+const { Scope } = require('./scope.cjs');
+
+const { port, controlPath, workerCount, redisPath, isGossamer } = JSON.parse(process.env.HOST_SETTINGS);
+const worker = Number(process.env.HOST_WORKER ?? 0);
+
+/** One run of one application. Its public methods are the commands of the control connection. */
+class Instance {
+  #scope;
+  #io;
+  #barrier;
+  #subscriber;
+  #server = http.createServer((_, response) => response.end(String(worker)));
+  /** What is known about each connection, by the key in its query. */
+  #connections = new Map();
+  /** Each batch has the messages of one connection that were dispatched without a tick between them. */
+  #batches = [];
+  #hasStopped = false;
+
+  async start({ source, path }, redis) {
+    this.#server.keepAliveTimeout = 0;
+    await once(this.#server.listen(port, '127.0.0.1'), 'listening');
+    this.#subscriber = redis?.[1];
+    this.#scope = new Scope(worker, Boolean(redis), (options) => this.#serve(options, path, redis));
+    this.#scope.run(source);
+  }
+
+  #serve(options, path, redis) {
+    const { Server } = require(socketIoPackage);
+    const adapter = redis && { adapter: require('@socket.io/redis-adapter').createAdapter(...redis, { key: path }) };
+    this.#io = new Server(this.#server, { ...options, ...adapter, path, serveClient: false, pingInterval: 3_600_000 });
+    this.#barrier = this.#io.of('/barrier').on('fence', (ack) => ack(worker));
+    this.#io.engine.on('connection', (conn) => {
+      const { key } = conn.request._query;
+      const connection = { conn, messageCount: 0, isClosed: false };
+      this.#connections.set(key, connection);
+      conn.on('close', () => { connection.isClosed = true; }).on('data', () => {
+        connection.messageCount++;
+        this.#countMessage(key);
+      });
+    });
+    return this.#io;
+  }
+
+  #countMessage(key) {
+    const last = this.#batches.at(-1);
+    if (last?.key === key && last.isOpen) return void last.messageCount++;
+    const batch = { key, messageCount: 1, isOpen: true };
+    this.#batches.push(batch);
+    process.nextTick(() => { batch.isOpen = false; });
+  }
+
+  fail(error) { this.#scope?.record('exceptions', [error.stack]); }
+
+  async countWorkers() { return 1 + (await this.#barrier.serverSideEmitWithAck('fence')).length; }
+
+  #isIdle(expected) {
+    return this.#scope.taskCount === 0 && expected.every(({ key, messageCount, isClosed, isUpgraded }) => {
+      const connection = this.#connections.get(key);
+      if (connection.isClosed) return true;
+      const { readyState, upgraded } = connection.conn;
+      return !isClosed && readyState === 'open' && connection.messageCount >= messageCount && (upgraded || !isUpgraded);
+    });
+  }
+
+  /** Waits until the application has handled all that the clients have done. A message starts its tasks within one turn. */
+  async idle(expected) {
+    for (let idleTurns = 0; idleTurns < 2 && !this.#hasStopped;) {
+      idleTurns = this.#isIdle(expected) ? idleTurns + 1 : 0;
+      await (idleTurns > 0 ? nextTurn() : sleep(1));
+    }
+    const closed = expected.map(({ key }) => key).filter((key) => this.#connections.get(key).isClosed);
+    return { activityCount: this.#scope.activityCount, closed };
+  }
+
+  /** The other workers and the clients get the fence after all that this worker has sent them. */
+  async fence(number) {
+    if (workerCount > 1) {
+      await this.#subscriber?.ping();
+      if (isGossamer) await require('../../../../gateway/node/index.cjs').attach(this.#io).synced();
+      await this.countWorkers();
+    }
+    this.#barrier.emit('fence', worker, number);
+  }
+
+  mark(namespaces) { for (const name of namespaces) this.#io.of(name).emit('mark', worker); }
+
+  takeBatches() { return this.#batches.splice(0); }
+
+  takeRecord() { return { entries: this.#scope.entries.splice(0), labels: this.#scope.labels.splice(0) }; }
+
+  async stop() {
+    this.#hasStopped = true;
+    const closed = new Promise((resolve) => { this.#io.close(resolve); });
+    this.#server.closeAllConnections();
+    await closed;
+  }
+}
+
+/** Counts the sessions that Engine.IO's own code opens. There are none on gossamer. */
+function countHandshakes() {
+  const { prototype } = createRequire(require.resolve(socketIoPackage))('engine.io').Server;
+  const { handshake } = prototype;
+  let count = 0;
+  prototype.handshake = function (...args) {
+    count++;
+    return handshake.apply(this, args);
+  };
+  return () => count;
+}
+
+async function connectToRedis() {
+  const clients = [0, 1].map(() => require('redis').createClient({ socket: { path: redisPath } }).setMaxListeners(0));
+  await Promise.all(clients.map((client) => client.connect()));
+  return clients;
+}
+
+async function work() {
+  const redis = redisPath && await connectToRedis();
+  let instance;
+  const commands = {
+    countHandshakes: countHandshakes(),
+    start: (settings) => (instance = new Instance()).start(settings, redis),
+  };
+  process.on('uncaughtException', (error) => {
+    console.error(error);
+    instance?.fail(error);
+  });
+  const control = net.connect(controlPath).on('close', () => process.exit());
+  const send = (message) => control.write(`${JSON.stringify(message)}\n`);
+  send({ worker, pid: process.pid });
+  createInterface(control).on('line', async (line) => {
+    const { number, command, argument } = JSON.parse(line);
+    try {
+      send({ number, result: await (commands[command] ? commands[command](argument) : instance[command](argument)) });
+    } catch (error) {
+      send({ number, failure: error.stack });
+    }
+  });
+}
+
+if (cluster.isPrimary && workerCount > 1) {
+  for (let index = 0; index < workerCount; index++) cluster.fork({ HOST_WORKER: index });
+} else {
+  work();
+}
