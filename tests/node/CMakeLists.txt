@@ -33,11 +33,13 @@ endforeach()
 
 # The suites of tests/clients. Their launchers remove the GOSSAMER_* variables, so the command names the program.
 set(server "SERVER_CMD=env ${program} node -r ../../gateway/node/register.cjs apps/conformance.mjs")
-foreach(name engine_io_v4 clients old_clients old_protocol compression recovery)
+foreach(name engine_io_v4 clients old_clients compression recovery)
   gossamer_node_test(${name} COMMAND ${node_test} ../clients/${name}.test.mjs ENVIRONMENT ${server})
 endforeach()
-# This table records how the socket.io-parser of tests/clients treats odd packets, and version 4.2.8 refuses two more of them.
-gossamer_node_test(golden_table COMMAND ${node_test} ../clients/golden_table.test.mjs ENVIRONMENT ${server} SOCKET_IO_RELEASE=latest)
+# These two record the exact answers of the socket.io in tests/clients, and other releases and parsers answer otherwise.
+foreach(name golden_table old_protocol)
+  gossamer_node_test(${name} COMMAND ${node_test} ../clients/${name}.test.mjs ENVIRONMENT ${server} SOCKET_IO_RELEASE=latest)
+endforeach()
 # The stricter cases of these two test gossamer's parsers, and a Node application keeps its own.
 foreach(name socket_io_v5 msgpack)
   gossamer_node_test(${name} COMMAND ${node_test} ../clients/${name}.test.mjs ENVIRONMENT ${server} STRICTER=0)
