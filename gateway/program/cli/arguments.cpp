@@ -22,6 +22,20 @@ int refuse(const CLI::App& command, const CLI::ParseError& wrong) {
   return 2;
 }
 
+std::string without_leading_zeros(std::string text) {
+  if (text.empty() || text.find_first_not_of("0123456789") != std::string::npos) return text;
+  return text.erase(0, std::min(text.find_first_not_of('0'), text.size() - 1));
+}
+
+void ignore_leading_zeros(CLI::App& command) {
+  for (CLI::Option* const option : command.get_options()) {
+    const std::string type = option->get_type_name();
+    if (type.starts_with("INT") || type.starts_with("UINT"))
+      option->transform(without_leading_zeros);
+  }
+  for (CLI::App* const subcommand : command.get_subcommands({})) ignore_leading_zeros(*subcommand);
+}
+
 CLI::Validator in_milliseconds(bool needs_unit) {
   return {[needs_unit](std::string& text) {
             if (needs_unit && (read_plain_count(text) || !read_milliseconds(text)))

@@ -12,6 +12,11 @@ namespace gossamer::cli {
 /// Prints the help if `wrong` asks for it, or else what is wrong. Returns the exit code, 0 or 2.
 [[nodiscard]] int refuse(const CLI::App& command, const CLI::ParseError& wrong);
 
+/// Prepares a number for CLI11, which reads one with a leading zero as octal.
+[[nodiscard]] std::string without_leading_zeros(std::string text);
+/// Does that for all integer options that a command and its subcommands have so far.
+void ignore_leading_zeros(CLI::App& command);
+
 /// Turns a duration with a unit into its milliseconds.
 [[nodiscard]] CLI::Validator in_milliseconds(bool needs_unit = false);
 

@@ -88,6 +88,7 @@ class bench_arguments {
            const CLI::Validator& check = {}) {
     auto* const one = app_.add_option(flag, to, help)->type_name(type)->check(check);
     one->group(group_)->allow_extra_args(false);
+    if constexpr (std::integral<T>) one->transform(without_leading_zeros);
   }
   void add_time(const char* flag, duration& to, double least, const char* help) {
     const auto set = [&to](const double& given) {

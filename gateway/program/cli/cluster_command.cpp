@@ -279,6 +279,7 @@ std::optional<int> run_cluster_command(int argc, char** argv) {
   app.add_option("--log-format", log_format,
                  "json: each line of the output is a JSON object (text)")
       ->check(CLI::IsMember({"text", "json"}));
+  ignore_leading_zeros(app);
   try {
     app.parse(static_cast<int>(dashes - argv) - 1, argv + 1);
   } catch (const CLI::ParseError& wrong) {

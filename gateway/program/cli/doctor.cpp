@@ -242,6 +242,7 @@ std::optional<int> run_doctor(int argc, char** argv) {
   app.add_option("--connections", facts.connections,
                  "how many are wanted; a browser holds several (100000)")
       ->check(CLI::Range(0, 100'000'000));
+  ignore_leading_zeros(app);
   try {
     app.parse(argc - 1, argv + 1);
   } catch (const CLI::ParseError& wrong) {

@@ -137,6 +137,7 @@ std::optional<int> run_init_command(int argc, char** argv) {
   app.add_option("--audience", what.audience, "the aud of your tokens (gossamer)");
   app.add_option("--state-dir", what.state_dir,
                  "the folder for bans (gossamer-state beside the file)");
+  ignore_leading_zeros(app);
   try {
     app.parse(argc - 1, argv + 1);
   } catch (const CLI::ParseError& wrong) {

@@ -203,6 +203,7 @@ std::optional<int> run_node_command(int argc, char** argv) {
       arguments.back().starts_with('-') && short_id::looks_like(arguments.back());
   if (has_such_id) arguments.insert(arguments.end() - 1, "--");
   std::reverse(arguments.begin(), arguments.end());  // as CLI11 wants them
+  ignore_leading_zeros(commands.app);
   try {
     commands.app.parse(std::move(arguments));
   } catch (const CLI::ParseError& wrong) {

@@ -104,6 +104,7 @@ std::optional<int> run_token_command(int argc, char** argv) {
       ->needs(user);
   const auto* const check =
       app.add_option("--check", text, "a token to check, or - for stdin")->excludes(user);
+  ignore_leading_zeros(app);
   try {
     app.parse(argc - 1, argv + 1);
   } catch (const CLI::ParseError& wrong) {

@@ -108,6 +108,7 @@ std::optional<int> run_trace_command(int argc, char** argv) {
       ->check(CLI::Range(1, INT_MAX));
   app.add_option("--node", what.node, "the node to ask; otherwise the first that answers");
   app.add_option("--dir", what.folder, "the option cluster_control_dir of the node");
+  ignore_leading_zeros(app);
   try {
     app.parse(argc - 1, argv + 1);
   } catch (const CLI::ParseError& wrong) {
