@@ -42,6 +42,9 @@ if [[ ! -x $program || $(ldd "$program" 2>&1) == *"not found"* ]]; then
     built+=("$documents/documents")
   fi
   cmake --build "$work/build/release" --target "${built[@]##*/}" --parallel "${CMAKE_BUILD_PARALLEL_LEVEL:-2}" >&2
+  # Since release 0.5, the program's target also builds the addon that a Node application needs beside it.
+  addon=gateway/gossamer-descriptors.node
+  if [[ -f $work/build/release/$addon ]]; then built=("$addon" "${built[@]}"); fi
   for file in "${built[@]}"; do mv "$work/build/release/$file" "${program%/*}/"; done
 fi
 echo "$program"
