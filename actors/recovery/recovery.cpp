@@ -60,6 +60,13 @@ socketio::frame_set with_offset(const nsp_core& nsp, const socketio::frame_set& 
   return longer;
 }
 
+bool shows_offset(const stored_event& event) {
+  const std::string offset = to_text(event.offset);
+  return std::ranges::any_of(event.frames.frames(), [&offset](const shared_frame& frame) {
+    return frame.payload().rfind(offset) != std::string_view::npos;
+  });
+}
+
 bool is_recoverable(disconnect_reason reason) {
   return reason != disconnect_reason::client_namespace_disconnect &&
          reason != disconnect_reason::server_namespace_disconnect &&
@@ -447,7 +454,10 @@ bool recovery::is_whole(lane_index here, const return_ticket& ticket) {
   auto* const session = mine.away.find(ticket.pid);
   if (session == nullptr || session->until <= mine.now() || has_ended(*session)) return false;
   if (server_.nodes != nullptr && server_.nodes->may_miss_messages()) return false;
-  return mine.log().confirm(session->tail, ticket.offset);
+  if (!mine.log().confirm(session->tail, ticket.offset)) return false;
+  if (!has_events_without_offsets) return true;
+  const stored_event* const doubtful = mine.events.first_sent_unconfirmed(session->tail);
+  return doubtful == nullptr || shows_offset(*doubtful);
 }
 
 bool recovery::finish_claim(lane_index here, const return_ticket& ticket) {

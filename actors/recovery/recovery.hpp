@@ -92,6 +92,15 @@ class recovery {
   /// Forgets everything. Call when no lane runs any more.
   void close();
 
+  /// Decides whether a session may leave this node, or arrive from another one. A session that may
+  /// not ends. Set it before clients come. Runs on: the session's lane.
+  std::function<bool(const nsp_core&, const socket_id&, std::span<const rooms::room_ptr>,
+                     const boost::json::object& data)>
+      may_change_node;
+  /// True if the parser cannot write an offset into every event. A client does not recover if it
+  /// may have received such an event last. Set it before clients come.
+  bool has_events_without_offsets = false;
+
   // -- other nodes. Any thread ------------------------------------------------------------------
 
   /// Lets sessions move between nodes, if the server has a service channel. Call it before clients

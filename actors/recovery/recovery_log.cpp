@@ -161,6 +161,18 @@ bool recovery_log::confirm(recovery_tail& tail, recovery_offset offset) {
   return true;
 }
 
+const stored_event* recovery_log::first_sent_unconfirmed(const recovery_tail& tail) const {
+  const std::uint64_t first = std::max(tail.begin_, tail.confirmed_);
+  if (first >= std::min(tail.sent_, tail.end_)) return nullptr;
+  const stored_event* event = nullptr;
+  std::uint64_t place = tail.end_;
+  each_newest_first(tail, [&](const entry& stored) {
+    event = stored.event.get();
+    return --place > first;
+  });
+  return event;
+}
+
 std::vector<event_ptr> recovery_log::resume(recovery_tail& tail) const {
   std::vector<event_ptr> missed(tail.end_ - std::max(tail.begin_, tail.confirmed_));
   auto next = missed.rbegin();

@@ -166,6 +166,8 @@ class recovery_log {
   [[nodiscard]] bool is_usable(recovery_tail& tail);
   /// Notes that the client is back with this offset. False if it would miss an event.
   [[nodiscard]] bool confirm(recovery_tail& tail, recovery_offset offset);
+  /// The event after the offset of `confirm`, or null if none was sent.
+  [[nodiscard]] const stored_event* first_sent_unconfirmed(const recovery_tail& tail) const;
   /// Returns the events after the offset of `confirm`. Later events are sent again.
   [[nodiscard]] std::vector<event_ptr> resume(recovery_tail& tail) const;
 

@@ -351,6 +351,13 @@ session_recovery::barrier_stamps recovery::node_side::as_in_log(
   return stamps;
 }
 
+bool recovery::node_side::may_change_node(const recovery_session& session,
+                                          const session_data& data) const {
+  const away_state& held = away_state::of(session);
+  return !owner_.may_change_node ||
+         owner_.may_change_node(held.nsp, session.id, held.rooms, data.untyped);
+}
+
 // A batch takes milliseconds, and the deliveries of many batches may be queued together.
 void recovery::node_side::end_slice_after(const session_batch& batch) {
   if (batch.sessions.size() > 1) home_.end_slice();
@@ -467,6 +474,7 @@ std::optional<session_recovery::session_states> recovery::node_side::take(
     owner_.forget(one.pid, one.id);
     const auto tail = part_.log().carry(session->tail, is_earlier);
     if (!tail || owner_.has_ended(*session)) continue;
+    if (!may_change_node(*session, away_state::of(*session).data)) continue;
     state.is_whole = true;
     writer.write(*tail, state);
     state.cursors = places_of(session->cursors);
@@ -557,7 +565,7 @@ void recovery::node_side::install(const session_batch& batch,
     auto* const session = part_.away.find(batch.sessions[i].pid);
     if (session == nullptr) continue;
     auto data = state.is_whole ? read_data(state.data, home_.log()) : std::nullopt;
-    if (!data) {
+    if (!data || !may_change_node(*session, *data)) {
       owner_.discard(part_.index, session->pid);
       continue;
     }

@@ -81,6 +81,8 @@ class recovery::node_side final : private session_recovery::session_handover::dr
                const session_recovery::transfer_cuts& cuts) override;
   void discard(const session_recovery::session_batch& batch) override;
   [[nodiscard]] session_recovery::offered_session offer(recovery_session& session);
+  [[nodiscard]] bool may_change_node(const recovery_session& session,
+                                     const session_data& data) const;
   void end_slice_after(const session_recovery::session_batch& batch);
   void note_offered(const std::vector<session_recovery::offered_session>& sessions);
   void write_events(const tail_writer& writer, session_recovery::session_states& to,

@@ -35,6 +35,7 @@ class stored_event;
 struct selection_job {
   nsp_core& nsp;
   bool whole_nsp = false;
+  bool skips_sockets = false;
   std::vector<rooms::room_ptr> rooms;
   // The room that is named after a socket's id.
   struct own_room {
@@ -59,6 +60,7 @@ struct selection_job {
   selection_job(nsp_core& in, const recipients& which, const void* actor = nullptr)
       : nsp(in),
         whole_nsp(which.sockets.rooms.empty()),
+        skips_sockets(which.skips_own_sockets),
         sender(which.sender),
         by_actor(actor),
         flags(which.flags),
@@ -97,6 +99,7 @@ struct selection_job {
   /// not change rooms.
   template <bool closing_too = false, bool connecting_too = false, class Visit>
   void each(lane_index here, Visit&& visit) const {
+    if (skips_sockets) return;
     const auto mark = next_mark();
     const auto exclude = [mark](rooms::member& who) { who.fan_out_mark = mark; };
     for (const auto& room : except) room->each(here, exclude);
@@ -149,7 +152,8 @@ struct selection_job {
   }
   [[nodiscard]] socket_core* find(lane_index here, const own_room& named) const {
     auto* socket = nsp.find(here, named.id);
-    return socket != nullptr && socket->has_old_name == named.old_name ? socket : nullptr;
+    if (socket == nullptr || socket->has_left_own_room) return nullptr;
+    return socket->has_old_name == named.old_name ? socket : nullptr;
   }
   [[nodiscard]] bool concerns(lane_index lane) const {
     if (whole_nsp) return nsp.shard(lane).count.load(std::memory_order_acquire) != 0;

@@ -124,6 +124,7 @@ error_code remove_access(const nsp_ref& nsp, const recipients& which, const comm
       server, revoking, delivery_cost, post_kind::control, choose,
       [revoking, what, when, act](const selection_job& job, lane_index here, std::uint64_t) {
         if (revoking != nullptr) revoking->discard(here, job);
+        if (const auto& announce = job.nsp.server().on_command) announce(job.nsp, what->to);
         const auto sockets = refs_of(job, here);
         dispatch_removal(job.nsp, here, *what, sockets);
         socket_endings endings;
@@ -159,7 +160,10 @@ error_code sockets_join(const nsp_ref& nsp, const recipients& which, std::vector
   };
   return on_receivers(
       server, sessions, delivery_cost, post_kind::control, choose,
-      [sessions, joined, when](const selection_job& job, lane_index here, std::uint64_t) {
+      [sessions, joined, when,
+       selected = server.on_command ? which.sockets.rooms : std::vector<std::string>()](
+          const selection_job& job, lane_index here, std::uint64_t) {
+        if (const auto& announce = job.nsp.server().on_command) announce(job.nsp, selected);
         if (sessions != nullptr) sessions->join(here, job, joined->all(), when.is_late);
         for (const auto& ref : refs_of(job, here)) {
           when.is_late ? join_late(ref, joined->names, when.from) : (void)join(ref, joined->names);

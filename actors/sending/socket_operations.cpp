@@ -18,6 +18,12 @@ bool names_own_room(const socket_ref& who, std::string_view room) {
   return who.has_old_name ? room == id_of(who) : room == who.id.text();
 }
 
+void set_in_own_room(socket_core& socket, bool is_member) {
+  if (!socket.nsp.server().lets_leave_own_room || socket.has_left_own_room != is_member) return;
+  socket.has_left_own_room = !is_member;
+  dispatch_room(socket, id_of(socket.ref()), is_member ? room_change::joined : room_change::left);
+}
+
 }  // namespace
 
 // By value like `leave`, which moves the names into its delivery.
@@ -32,6 +38,7 @@ error_code join(const socket_ref& who, std::vector<std::string> names) {
     promised.push_back(who.nsp->rooms().find_or_create(name));
     promised.back()->promise(who.home);
   }
+  const bool joins_own_room = promised.size() < names.size();
   // Withdraws the promises when the delivery has run or was refused.
   struct promise_keeper {
     std::vector<rooms::room_ptr> rooms;
@@ -47,11 +54,12 @@ error_code join(const socket_ref& who, std::vector<std::string> names) {
   auto keeper = std::make_shared<promise_keeper>(std::move(promised), who.home);
   return who.nsp->server().on_socket(
       who, cost_of(names), post_kind::control,
-      [keeper = std::move(keeper)](socket_core& socket) -> error_code {
+      [keeper = std::move(keeper), joins_own_room](socket_core& socket) -> error_code {
         // Also while `connecting`, because middleware may put a socket into rooms, and while
         // `closing`, because the socket may come back to its rooms.
         if (socket.state == socket_state::closed) return errc::disconnected;
         const turn_scope turn(room_turns(socket));
+        if (joins_own_room) set_in_own_room(socket, true);
         for (const auto& room : keeper->rooms) {
           if (socket.state == socket_state::closed) return errc::disconnected;  // by a handler
           const auto change = socket.enter_room(*room);
@@ -95,6 +103,7 @@ error_code remove_from_rooms(socket_core& socket, const std::vector<std::string>
   if (socket.state == socket_state::closed) return errc::disconnected;
   const turn_scope turn(room_turns(socket));
   for (const auto& name : names) {
+    if (names_own_room(socket.ref(), name)) set_in_own_room(socket, false);
     const auto room = socket.nsp.rooms().find(name);
     if (!room) continue;
     const auto change = room->leave(socket.home().index(), socket);

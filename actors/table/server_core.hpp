@@ -203,6 +203,11 @@ class server_core {
   /// Reads the ack id of another node's event, for a parser that cannot write a new one into it.
   /// Runs on: the service lane.
   std::function<std::uint32_t(const cluster::event_image&)> ack_id_in;
+  /// Gets the rooms that a command selects, before the command changes the sockets of a lane.
+  /// Runs on: that lane.
+  std::function<void(const nsp_core&, const std::vector<std::string>&)> on_command;
+  /// True if a socket can leave the room that is named after its id, as in Node.
+  bool lets_leave_own_room = false;
 
  private:
   struct slot {

@@ -167,9 +167,10 @@ class socket_core : public rooms::member {
   std::uint32_t generation = 0;  // of the slot
   std::uint32_t place = 0;       // in the namespace's list of this lane
   socket_state state : 2 = socket_state::connecting;
-  bool watches_outgoing : 1 = false;  // has any_outgoing handlers
-  bool has_old_name : 1 = false;      // `<namespace>#<id>`, as clients of revision 3 expect
-  bool recovered : 1 = false;         // continues an earlier session
+  bool watches_outgoing : 1 = false;   // has any_outgoing handlers
+  bool has_old_name : 1 = false;       // `<namespace>#<id>`, as clients of revision 3 expect
+  bool recovered : 1 = false;          // continues an earlier session
+  bool has_left_own_room : 1 = false;  // See `server_core::lets_leave_own_room`.
   socket_ending ending : 2 = socket_ending::none;
   const lane_index home_lane;  // the id does not always name it
   const std::uint16_t nsp_serial;

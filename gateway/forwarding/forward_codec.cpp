@@ -26,7 +26,7 @@ auto fields_of(Request& r) {
 
 }  // namespace
 
-bytes parameters_of(const session_request& r) {
+bytes parameters_of(const session_request& r, std::string_view entrance) {
   std::array<char, count + 1> all{};
   all[what] = static_cast<char>(r.what);
   all[octets] = static_cast<char>(r.octet_stream);
@@ -37,7 +37,12 @@ bytes parameters_of(const session_request& r) {
   all[base64] = static_cast<char>(r.asked.base64);
   all[jsonp] = static_cast<char>(r.asked.jsonp);
   all[confirms] = static_cast<char>(r.is_confirmed_later);
-  return bytes(std::string_view(all.data(), all.size()));
+  const std::string_view fixed(all.data(), all.size());
+  return entrance.empty() ? bytes(fixed) : bytes(std::string(fixed).append(entrance));
+}
+
+std::string_view entrance_in(std::string_view parameters) {
+  return parameters.substr(std::min(parameters.size(), confirms + 1));
 }
 
 std::optional<session_request> request_with(std::string_view parameters) {

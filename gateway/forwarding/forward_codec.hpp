@@ -15,7 +15,10 @@
 namespace gossamer::forwarding {
 
 /// Encodes the request, without the session's id, `from` and the body.
-[[nodiscard]] bytes parameters_of(const transport::session_request& r);
+[[nodiscard]] bytes parameters_of(const transport::session_request& r,
+                                  std::string_view entrance = {});
+/// The `entrance` of these parameters. It is empty if a release before 0.6 has written them.
+[[nodiscard]] std::string_view entrance_in(std::string_view parameters);
 [[nodiscard]] std::optional<transport::session_request> request_with(std::string_view parameters);
 
 /// Encodes what the 101 answer to a WebSocket upgrade needs, besides the parameters.

@@ -176,7 +176,7 @@ void session_forwarder::to_owner(const transport::engine& engine, std::optional<
   const session_id id = *request.asked.sid;
   auto pass =
       [this, stream, is_poll = request.what == kind::poll,
-       what = cluster::forward_request{stream, engine.path(), id, parameters_of(request),
+       what = cluster::forward_request{stream, engine.path(), id, parameters_of(request, entrance_),
                                        bytes(request.body)}](std::optional<node_id> at) mutable {
         shard& in = shard_of(stream);
         if (!at) {
@@ -316,7 +316,7 @@ void session_forwarder::join(const std::string& path, lane& home, http::connecti
   on.become(std::make_unique<transport::relay_front>(on, channel, home.now() + how.ping_timeout));
   session_request asked;
   asked.asked = request.asked;
-  const cluster::forward_request what{channel->stream, path, id, parameters_of(asked),
+  const cluster::forward_request what{channel->stream, path, id, parameters_of(asked, entrance_),
                                       upgrade_fields_of(request)};
   const std::lock_guard lock(shard_of(id).mutex);
   with_owner(*engine, id, [self = shared_from_this(), channel, what](std::optional<node_id> at) {
@@ -529,6 +529,9 @@ void session_forwarder::serve(const node_id& from, cluster::forward_request&& wh
   auto request = request_with(what.head.view());
   if (!request) return count(from, forward_refusal::malformed);
   if (request->what == kind::passed_on) return serve_confirmations(from, what.body.view());
+  if (const auto entrance = entrance_in(what.head.view());
+      !entrance.empty() && entrance != entrance_)
+    what.session = {};  // No session has this id.
   request->asked.sid = what.session;
   if (request->asked.upgrade()) return serve_websocket(from, what, *request);
   std::optional<std::string> body;

@@ -62,6 +62,9 @@ class session_forwarder final : public transport::session_nodes,
   /// True if nothing is on its way to clients at other nodes.
   [[nodiscard]] bool is_idle();
   void add(const std::shared_ptr<transport::engine>& engine);
+  /// Names the checks that this server's requests have passed. Its sessions are unknown to requests
+  /// from nodes with another name. Call it before the node joins its cluster.
+  void set_entrance(std::string name) { entrance_ = std::move(name); }
 
   /// The number of WebSockets on this node whose sessions are elsewhere.
   [[nodiscard]] std::size_t relayed() { return relays_.connections(); }
@@ -172,6 +175,7 @@ class session_forwarder final : public transport::session_nodes,
   lane_group& lanes_;
   const std::shared_ptr<cluster::session_channel> port_;
   const later call_later_;
+  std::string entrance_;
   mutable std::shared_mutex tables_mutex_;  // for the next two, which rarely change
   std::vector<std::weak_ptr<transport::engine>> engines_;
   std::map<node_id, std::shared_ptr<forward_counters>> sent_;

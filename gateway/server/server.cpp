@@ -6,6 +6,7 @@
 #include "gateway/server/option_table.hpp"
 #include "gateway/server/server_inside.hpp"
 #include "gateway/server/server_parts.hpp"
+#include "gateway/server/stop_sequence.hpp"
 #include "gossamer/waiting.hpp"
 
 #include <algorithm>
@@ -61,7 +62,9 @@ detail::server_inside server::inside() {
           parts_->engines.front().get(),
           &*parts_->http_server,
           &parts_->ready,
-          parts_->metrics.get()};
+          parts_->metrics.get(),
+          parts_->forwarder.get(),
+          [this](milliseconds at_most) { parts::stop_sequence(parts_, at_most).retire(); }};
 }
 
 nsp server::of(std::string_view name) const {

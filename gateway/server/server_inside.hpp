@@ -4,10 +4,14 @@
 
 #include "runtime/lanes/lane_group.hpp"
 
+#include <functional>
 #include <shared_mutex>
 
 namespace gossamer {
 
+namespace forwarding {
+class session_forwarder;
+}
 namespace http {
 class server;
 }
@@ -31,6 +35,10 @@ struct server_inside {
   http::server* connections = nullptr;
   readiness* ready = nullptr;
   ops::metrics* metrics = nullptr;
+  forwarding::session_forwarder* forwarder = nullptr;  // also null without a cluster
+  /// Closes the clients within the given time and hands their sessions over, but stays in the
+  /// cluster. Runs on: the thread that later calls `server::stop`.
+  std::function<void(milliseconds)> retire{};
 };
 
 }  // namespace detail

@@ -50,6 +50,13 @@ stop_report server::parts::stop_sequence::run() {
   return report;
 }
 
+void server::parts::stop_sequence::retire() {
+  stop_listening();
+  all_.registry.begin_handover();
+  close_sessions();
+  (void)all_.registry.finish_handover(at_most_);
+}
+
 void server::parts::stop_sequence::wait_for_balancers() {
   if (all_.settings.drain_delay.count() == 0 || !all_.ready.serves()) return;
   all_.ready.mark_will_drain();

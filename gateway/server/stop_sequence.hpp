@@ -27,6 +27,9 @@ class server::parts::stop_sequence {
 
   /// Call it at most once for a server.
   [[nodiscard]] stop_report run();
+  /// Takes only the steps up to the handover, so that the server can still send to other nodes. A
+  /// later sequence ends the server.
+  void retire();
 
  private:
   void wait_for_balancers();

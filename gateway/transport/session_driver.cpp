@@ -1,6 +1,7 @@
 #include "gateway/transport/session_driver.hpp"
 
 #include "actors/ports/heartbeat_listener.hpp"
+#include "actors/ports/poll_listener.hpp"
 #include "actors/ports/upgrade_listener.hpp"
 #include "gateway/engineio/base64.hpp"
 #include "gateway/engineio/jsonp.hpp"
@@ -453,6 +454,7 @@ using engineio::payload_form;
 void session_driver::poll_arrived(const request_key& from) {
   if (!session_.poll_waiting()) poll_ = from;
   execute(session_.poll_arrived(outbox_ == nullptr, home().now()), from);
+  if (auto* const to = dynamic_cast<detail::poll_listener*>(client_.get())) to->on_poll();
   rearm();
 }
 

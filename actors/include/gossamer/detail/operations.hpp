@@ -89,6 +89,8 @@ struct recipients {
   bool local = false;                // on this node only
   emit_flags flags;
   std::shared_ptr<const void> held;  // kept until all lanes have done their part
+  /// Leaves out this node's sockets, but not its sessions that are away.
+  bool skips_own_sockets = false;
 };
 
 /// The answers to a broadcast with acks.
