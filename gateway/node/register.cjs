@@ -1,33 +1,28 @@
 // The preload: `node -r socket.io-gossamer/register app.js` runs each Socket.IO server of the process on gossamer.
 //
-// A framework may bring its own socket.io, so this changes every copy that is loaded. Its ES module imports the same file.
+// A framework may bring its own socket.io, so this changes every copy that is loaded. Its ES module imports the same file. Until
+// then the preload loads little, because the application's other Node programs may inherit it.
 'use strict';
 const Module = require('node:module');
-const { attach } = require('./index.cjs');
+const { onConstruction, wrap } = require('./lib/internals.cjs');
 const { warn } = require('./lib/program.cjs');
-const { checkVersion, versionOf, wrap } = require('./lib/releases.cjs');
+const { checkVersion, isSupported, versionOf } = require('./lib/releases.cjs');
+const { noteSocketIo, watchPreload } = require('./lib/unserved.cjs');
 
 /** @param {NodeJS.Module | undefined} loaded */
 function prepare(loaded) {
   const version = versionOf(loaded);
   if (!loaded || !version) return;
+  noteSocketIo();
   const { prototype } = loaded.exports.Server ?? loaded.exports;
-  for (const name of ['attach', 'listen']) {
-    wrap(prototype, name, (io, original, args) => {
-      checkVersion(version, loaded);
-      attach(io);
-      return original.apply(io, args);
-    });
-  }
-  wrap(prototype, 'bind', (io, original, args) => {
-    if (args[0] !== io.eio) warn('this server has an engine of its own, such as uWebSockets.js, which gossamer does not replace');
-    return original.apply(io, args);
-  });
+  if (isSupported(version)) return onConstruction(prototype, require('./index.cjs').attach);
+  for (const name of ['attach', 'listen']) wrap(prototype, name, () => checkVersion(version, loaded));
 }
 
 if (/\bjest(\.js)?$/.test(process.argv[1] ?? '') || process.env.JEST_WORKER_ID) {
   warn('Jest loads modules by itself, so a server within a test runs on gossamer only if it calls attach(io)');
 }
+watchPreload(__filename);
 Object.values(require.cache).forEach(prepare);
 wrap(Module.prototype, 'load', (loading, original, args) => {
   const result = original.apply(loading, args);

@@ -4,7 +4,9 @@ import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import { it } from 'node:test';
 import messages from '../../gateway/node/lib/messages.cjs';
-import { nameOfNamespace, nameOfRoom, pack, roomOfName, unpack } from '../../gateway/node/lib/values.cjs';
+import {
+  nameOfNamespace, nameOfRoom, pack, packArguments, roomOfName, unpack, unpackArguments,
+} from '../../gateway/node/lib/values.cjs';
 import { Random } from '../nemesis/lib/random.mjs';
 import { fromRoot } from './project.mjs';
 
@@ -40,7 +42,8 @@ const fields = [
   {
     make: (random) => [flag(random), flag(random), some(random, 3, () => random.pick([text, bytes])(random))],
     write: (writer, [volatile, compress, frames]) => writer.packet(frames, { volatile, compress }),
-    read: (reader) => [reader.flag(), reader.flag(), reader.frames()],
+    read: (reader) => [reader.flag(), reader.flag(),
+      reader.list(() => reader.bytes()).map((frame) => (frame[0] === 0x34 ? frame.toString('utf8', 1) : frame.subarray(1)))],
   },
 ];
 
@@ -113,6 +116,7 @@ it('the numbers and the version are those of the C++ headers', () => {
   assert.deepEqual(messages.toChild, numbered(variant('from_app')));
   assert.deepEqual(messages.fromChild, numbered(variant('to_app')));
   assert.deepEqual(messages.commandKinds, numbered(enumerators('command_kind')));
+  assert.deepEqual(messages.tcpOptions, numbered(enumerators('tcp_option')));
   assert.deepEqual(messages.queryKinds, numbered(enumerators('query_kind')));
   assert.deepEqual(messages.reasons, enumerators('disconnect_reason').map((name) => name.replaceAll('_', ' ')));
   assert.deepEqual([messages.linkVersion], namesIn('link_version = "(.*?)"'));
@@ -157,6 +161,13 @@ function anyValue(random, depth) {
 property('a value survives pack and unpack', (random) => {
   const value = anyValue(random, random.between(0, 3));
   assert.deepEqual(unpack(pack(value)), value);
+});
+
+property('the arguments of an ack survive, and release 0.5 reads and writes the first one', (random) => {
+  const args = some(random, 4, () => anyValue(random, random.between(0, 2)));
+  assert.deepEqual(unpackArguments(packArguments(args)), args);
+  assert.deepEqual(unpack(packArguments(args)), args[0]);
+  assert.deepEqual(unpackArguments(pack(args[0])), [args[0]]);
 });
 
 it('pack keeps cycles, calls toJSON, drops functions and cuts deep values', () => {

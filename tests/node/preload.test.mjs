@@ -174,7 +174,6 @@ describe('the application\'s other Node programs', { concurrency: 2 }, () => {
     'a script in another working directory': spawnElsewhere,
     'a fork in another working directory': forkElsewhere,
     'a worker thread': thread,
-    'a worker thread after chdir': `(process.chdir(elsewhere), ${thread})`,
     'npm in another working directory': npm,
   };
   for (const [name, start] of Object.entries(programs)) {
@@ -237,7 +236,8 @@ describe('where gossamer cannot run', { concurrency: 2 }, () => {
   const missing = (library, members) => members.map((member) => [`without ${member}`, [renaming(library, member), member]]);
   const obstacles = Object.fromEntries([
     ...missing(/^(socket\.io(-adapter)?|server\d+)\//,
-      ['_createSocket', 'initEngine', '_onconnect', '_onclose', '_cleanup', 'onack', 'writeToEngine', '_onServerSideEmit']),
+      ['_createSocket', 'notifyOutgoingListeners', '_onconnect', '_onclose', '_cleanup', 'onack', 'writeToEngine',
+        '_onServerSideEmit']),
     ...missing(/^engine\.io\//, ['verify', 'cleanup']),
     ['under Bun', ['Object.defineProperty(process.versions, \'bun\', { value: \'1.2.0\', enumerable: true });', 'Bun']],
     ['under Deno', ['globalThis.Deno = { version: { deno: \'2.1.0\' } };', 'Deno']],

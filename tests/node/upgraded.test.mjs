@@ -13,7 +13,7 @@ import { attach } from '../../gateway/node/index.cjs';
 import { event, patience_ms, until, within } from '../clients/lib/server.mjs';
 import { exchange } from '../clients/lib/wire.mjs';
 import { each, staged } from './cluster/lib.mjs';
-import { Server, answerEcho, ask, connected, heardBy, isControl, serve } from './harness.mjs';
+import { Server, answerEcho, ask, connected, heardBy, isControl, itOnGossamer, serve } from './harness.mjs';
 import { makeProject, preload, runNode, urlOf } from './project.mjs';
 
 const pem = execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes',
@@ -333,7 +333,7 @@ describe('three workers', { concurrency: 2 }, () => {
       const hasAccepted = await each(app.workers,
         (worker) => worker.run(({ notes }, sid) => notes.some((url) => url.includes(sid)), client.socket.io.engine.id));
       const acceptor = app.workers[hasAccepted.indexOf(true)];
-      if (acceptor !== client.worker) return client;
+      if (acceptor !== client.worker) return Object.assign(client, { acceptor });
       client.socket.close();
       await app.shiftRoundRobin();
     }
@@ -365,7 +365,20 @@ describe('three workers', { concurrency: 2 }, () => {
       await until(() => isClosed(client.worker), 'the callback of server.close()');
     }));
 
-    for (const target of ['server', 'io']) {
+    // A worker that runs a client's TLS must not end before that client, unless the application closes Socket.IO itself.
+    if (settings.pem) {
+      itOnGossamer('server.close() waits for another worker\'s client whose TLS it runs', staged(async (stage) => {
+        const app = await stage.app(settings);
+        const client = await upgradedElsewhere(app);
+        await close(client.acceptor, 'server');
+        await assertReached(client, app.workers);
+        assert.equal(await isClosed(client.acceptor), false);
+        client.socket.close();
+        await until(() => isClosed(client.acceptor), 'the callback of server.close()');
+      }));
+    }
+
+    for (const target of settings.pem ? ['io'] : ['server', 'io']) {
       it(`${target}.close() neither waits for nor drops another worker's client over ${scheme}`, staged(async (stage) => {
         const app = await stage.app(settings);
         const client = await upgradedElsewhere(app);

@@ -1,15 +1,20 @@
 // Takes the place of Socket.IO's in-memory adapter. Its maps stay what the application reads, and the child does the fan-out.
 'use strict';
-const { randomInt } = require('node:crypto');
+const { randomInt, randomUUID } = require('node:crypto');
+const { emitServerEvent, notifyOutgoing, writeFrames } = require('./internals.cjs');
 const { wholeAnswer } = require('./large_answers.cjs');
-const { commandKinds, toChild } = require('./messages.cjs');
+const { asList, commandKinds, toChild } = require('./messages.cjs');
 const { firstClusterAckId, mirrorOf } = require('./mirror.cjs');
+const { watchesOutgoing } = require('./outgoing.cjs');
 const { offsetMarker } = require('./recovery.cjs');
-const { extendClassOf, wrap } = require('./releases.cjs');
 const { keepsBroadcastsLocal, within } = require('./settings.cjs');
-const { namesOfRooms, pack, unpack } = require('./values.cjs');
+const { namesOfRooms, pack, unpack, unpackArguments } = require('./values.cjs');
 
 /**
+ * @typedef {import('./child.cjs').Child} Child
+ * @typedef {import('./child.cjs').Outcome} Outcome
+ * @typedef {import('./internals.cjs').Socket} Socket
+ * @typedef {import('./messages.cjs').Writer} Writer
  * @typedef {import('./messages.cjs').PacketFlags & { local?: boolean, timeout?: number, expectSingleResponse?: boolean }} Flags
  * @typedef {{ rooms: Set<unknown>, except?: Set<unknown>, flags?: Flags }} Selection
  * @typedef {{ type: number, data: unknown[], id?: number, nsp?: string }} Packet
@@ -18,15 +23,19 @@ const { namesOfRooms, pack, unpack } = require('./values.cjs');
 
 const eventType = 2;
 const answerTimeoutMs = 5000;
+const roomsMax = 65_536;
+const uid = randomUUID().slice(0, 6);
+/** Up to so many tapped sockets are tested one by one, and not looked for among the receivers of a broadcast. */
+const fewTappedMax = 16;
+/** @type {Socket[]} */
+const noSockets = [];
 // The processes begin at random places, so two open requests to one client practically never have the same id.
 let ackCount = randomInt(firstClusterAckId);
 
-/** @type {(frames: unknown) => unknown[]} */
-const asList = (frames) => (Array.isArray(frames) ? frames : [frames]);
 /** @type {(missing: string[]) => Error} */
 const timeoutOf = (missing) => new Error(`timeout reached: no response from ${missing.join(', ') || 'the other servers'}`);
 
-/** @param {import('./releases.cjs').Socket} socket */
+/** @param {Socket} socket */
 function detailsOf({ id, handshake, rooms, data }) {
   const shown = { ...handshake };
   delete shown.sessionStore; // Some session middlewares put the sessions of all users there.
@@ -38,166 +47,267 @@ function detailsOf({ id, handshake, rooms, data }) {
  * @param {import('./bridge.cjs').Bridge} bridge
  */
 function adapterClass(InMemoryAdapter, bridge) {
+  const { lifetime } = bridge;
   const isAlwaysLocal = keepsBroadcastsLocal();
   /** @type {(flags: Flags) => boolean} */
   const staysLocal = (flags) => Boolean(flags.local || (isAlwaysLocal && !flags.expectSingleResponse));
+  /** @type {(isLocal?: boolean) => Child | undefined} */
+  const childFor = (isLocal) => bridge.servingChild ?? (isLocal ? undefined : bridge.childToTell());
 
-  // Existing adapters get this class too, so it has no constructor and no fields.
+  // Existing adapters get this class too, so it has no fields, and `init` does the work of a constructor.
   return class GossamerAdapter extends InMemoryAdapter {
-    /** Applications empty a room by deleting it from the map. */
+    /** @param {import('./internals.cjs').Namespace} nsp */
+    constructor(nsp) {
+      super(nsp);
+      this.init();
+    }
+
     init() {
+      /** @type {Set<Socket>} those whose sessions are tapped */
+      this.tapped ??= new Set();
+      /** @type {number} */
+      this.requestsTimeout ??= answerTimeoutMs;
+      // Applications empty a room by deleting it from the map.
       const value = (/** @type {unknown} */ room) => {
-        for (const id of this.rooms.get(room) ?? []) mirrorOf(this.nsp.sockets.get(id))?.changeRooms(false, [room]);
+        for (const id of this.rooms.get(room) ?? []) mirrorOf(this.nsp.sockets.get(id))?.changeRoom(false, room);
         return Map.prototype.delete.call(this.rooms, room);
       };
       Object.defineProperty(this.rooms, 'delete', { value, configurable: true });
     }
 
-    /** @type {(id: string, rooms: Set<unknown>) => void} */
-    addAll(id, rooms) {
-      mirrorOf(this.nsp.sockets.get(id))?.changeRooms(true, rooms);
-      super.addAll(id, rooms);
+    // -- rooms --
+
+    /**
+     * Socket.IO emits these two events right after each change, so the child has it before a listener can broadcast.
+     * @type {(name: string, ...args: any[]) => boolean}
+     */
+    emit(name, ...args) {
+      const joins = name === 'join-room';
+      if (joins || name === 'leave-room') mirrorOf(this.nsp.sockets.get(args[1]))?.changeRoom(joins, args[0]);
+      return super.emit(name, ...args);
     }
 
-    /** @type {(id: string, room: unknown) => void} */
+    /**
+     * The child may have a join of another node that this process has not seen yet.
+     * @type {(id: string, room: unknown) => void}
+     */
     del(id, room) {
-      mirrorOf(this.nsp.sockets.get(id))?.changeRooms(false, [room]);
+      if (!this.rooms.get(room)?.has(id)) mirrorOf(this.nsp.sockets.get(id))?.changeRoom(false, room);
       super.del(id, room);
     }
 
-    /** @type {(id: string) => void} */
-    delAll(id) {
-      mirrorOf(this.nsp.sockets.get(id))?.changeRooms(false, this.sids.get(id) ?? []);
-      super.delAll(id);
+    /** @type {(selection: Selection, socket: Socket) => boolean} */
+    selects({ rooms, except }, { id, adapter }) {
+      const isMember = (/** @type {unknown} */ room) => this.rooms.get(room)?.has(id);
+      return adapter === this && (rooms.size === 0 || [...rooms].some(isMember)) && ![...except ?? []].some(isMember);
+    }
+
+    /** @type {(selection: Selection) => Socket[]} */
+    select(selection) {
+      /** @type {Socket[]} */
+      const sockets = [];
+      this.apply(selection, (/** @type {Socket} */ socket) => sockets.push(socket));
+      return sockets;
+    }
+
+    /** @type {(selection: Selection) => Socket[]} */
+    selectTapped(selection) {
+      const { tapped = new Set() } = this;
+      if (tapped.size === 0) return noSockets;
+      if (tapped.size <= fewTappedMax) return [...tapped].filter((socket) => this.selects(selection, socket));
+      return this.select(selection).filter((socket) => tapped.has(socket));
     }
 
     /**
-     * Makes a change that the child has already made.
-     * @type {(id: string, room: unknown, joins: boolean) => void}
+     * True if the child would choose other receivers than Socket.IO: it is ahead by a command of another node, or it has
+     * sockets of a deleted namespace with this name, or a socket is in no room at all.
+     * @param {Child} child
      */
-    applyChange(id, room, joins) {
-      if (joins) super.addAll(id, new Set([room]));
-      else super.del(id, room);
+    differsFrom({ commands, socketCounts }) {
+      const { size } = this.nsp.sockets;
+      return commands.unappliedCount > 0 || (socketCounts.get(bridge.nameOf(this.nsp)) ?? 0) > size || this.sids.size < size;
     }
 
-    /** @type {(to: import('./messages.cjs').Writer, which: Selection, isLocal?: boolean) => import('./messages.cjs').Writer} */
-    writeSelection(to, { rooms, except }, isLocal) {
-      return to.text(bridge.nameOf(this.nsp)).texts(namesOfRooms(rooms)).texts(namesOfRooms(except)).flag(isLocal);
+    // -- events --
+
+    /** @type {(fields: Writer, selection: Selection, isLocal?: boolean) => Writer} */
+    writeSelection(fields, { rooms, except }, isLocal) {
+      return fields.text(bridge.nameOf(this.nsp)).texts(namesOfRooms(rooms)).texts(namesOfRooms(except)).flag(isLocal);
     }
 
-    /** @type {(packet: Packet, which: Selection) => void} */
-    broadcast(packet, which) {
+    /** @type {(packet: Packet, selection: Selection) => void} */
+    broadcast(packet, selection) {
       // With recovery, `socket.emit` comes here too. If it wants an ack, it is neither stored nor for other nodes.
-      if (packet.id !== undefined) return super.broadcast(packet, which);
-      const flags = which.flags ?? {};
+      if (packet.id !== undefined) return super.broadcast(packet, selection);
+      const flags = selection.flags ?? {};
       const isLocal = staysLocal(flags);
-      if (!bridge.child.isRunning && (isLocal || !bridge.hasCluster)) return;
+      const child = childFor(isLocal);
+      if (!child) return undefined;
+      const { link, hasRecovery } = child;
+      const isStored = hasRecovery && !flags.volatile;
       if (bridge.recovery && !flags.volatile) packet = { ...packet, data: [...packet.data, offsetMarker] };
       packet.nsp = this.nsp.name;
-      const frames = bridge.child.hasWatchers ? this.tellWatchers(packet, which) : asList(this.encoder.encode(packet));
-      this.writeSelection(bridge.child.link.begin(toChild.broadcast), which, isLocal).packet(frames, flags);
+      const frames = asList(this.encoder.encode(packet));
+      /** @type {(skipsOwnSockets: boolean) => void} */
+      const tellChild = (skipsOwnSockets) => {
+        this.writeSelection(link.begin(toChild.broadcast), selection, isLocal).flag(skipsOwnSockets).packet(frames, flags);
+      };
+      const tapped = this.selectTapped(selection);
+      // A listener of `onAnyOutgoing` may emit, which the receivers after its socket get first.
+      const choosesReceivers = this.differsFrom(child) || (!hasRecovery && tapped.some(watchesOutgoing));
+      if (choosesReceivers && !isStored) {
+        if (child.hasCluster && !isLocal) tellChild(true);
+        super.broadcast(packet, selection);
+        return link.flushEarly();
+      }
+      if (hasRecovery) for (const socket of tapped) notifyOutgoing(socket, packet);
+      const receivers = choosesReceivers ? this.select(selection).map((socket) => mirrorOf(socket)?.number ?? 0) : undefined;
+      tellChild(choosesReceivers);
+      if (receivers) link.atomically(() => link.begin(toChild.deliver).numbers(receivers).packet(frames, flags));
+      link.noteBroadcast(this, selection);
+      link.flushEarly();
+      if (hasRecovery || tapped.length === 0) return undefined;
+      const options = { preEncoded: true, volatile: flags.volatile, compress: flags.compress };
+      return tapped.forEach(({ client }) => writeFrames(client, frames, options));
+    }
+
+    /** @type {(flags: Flags) => boolean} */
+    mayAskRemoteClients(flags) {
+      return !staysLocal(flags) && bridge.servingChild?.hasCluster !== false;
     }
 
     /**
-     * Calls the listeners of `onAnyOutgoing` and `packetCreate`, and returns the frames.
-     * @type {(packet: Packet, which: Selection) => unknown[]}
+     * Sends an event with acks to the clients of the other nodes.
+     * @type {(data: unknown[], selection: Required<Selection>) => Promise<Outcome>}
      */
-    tellWatchers(packet, which) {
-      const options = { preEncoded: true, volatile: which.flags?.volatile, compress: which.flags?.compress };
-      const frames = asList(this._encode(packet, options));
-      this.apply(which, (/** @type {import('./releases.cjs').Socket} */ socket) => {
-        socket.notifyOutgoingListeners(packet);
-        if (socket.conn.isWatched) socket.conn.reportSent(frames, options);
-      });
-      return frames;
-    }
-
-    /**
-     * Sends an event with acks to the clients of the other nodes. Returns nothing if the event is not for those.
-     * @type {(data: unknown[], which: Required<Selection>) => Promise<import('./child.cjs').Outcome> | undefined}
-     */
-    askRemoteClients(data, which) {
-      if (!bridge.reachesPeers || staysLocal(which.flags)) return undefined;
+    askRemoteClients(data, selection) {
       const id = firstClusterAckId + (ackCount++ % firstClusterAckId);
       const frames = asList(this.encoder.encode({ type: eventType, data, nsp: this.nsp.name, id }));
-      return bridge.child.ask(toChild.askClients, (fields) => {
-        this.writeSelection(fields.number(within(which.flags.timeout)).number(id), which).packet(frames, which.flags);
-      });
+      const write = (/** @type {Writer} */ fields) => {
+        this.writeSelection(fields.number(within(selection.flags.timeout)).number(id), selection).packet(frames, selection.flags);
+      };
+      /** @type {Outcome} */
+      const outcome = { isComplete: true, items: [], missing: [] };
+      const child = bridge.childToTell(() => (outcome.isComplete = false));
+      if (!child) return Promise.resolve(outcome);
+      return child.ask(toChild.askClients, write)
+        .then(async (found) => ({ ...found, items: await this.completeAnswers(child, found.items) }))
+        .catch(() => ({ ...outcome, isComplete: false }));
     }
 
-    /** @type {(kind: number, which: Selection, rooms?: unknown[]) => void} */
-    sendCommand(kind, which, rooms) {
-      if (!bridge.hasCluster && !bridge.child.isRunning) return;
-      this.writeSelection(bridge.child.link.begin(toChild.command), which, which.flags?.local).number(kind)
-        .texts(namesOfRooms(rooms));
+    /**
+     * Socket.IO's emit does not come here for the clients of other nodes; see acks.cjs.
+     * @type {(packet: Packet, selection: Required<Selection>, onCount: (count: number) => void, ack: Function) => void}
+     */
+    broadcastWithAck(packet, selection, onCount, ack) {
+      super.broadcastWithAck(packet, selection, onCount, ack);
+      if (this.isAlone || !this.mayAskRemoteClients(selection.flags)) return;
+      Promise.all([this.askRemoteClients(packet.data, selection), this.serverCount()]).then(([{ isComplete, items }, count]) => {
+        // The child counts the clients of all other servers together.
+        for (let server = 1; server < count; server++) onCount(server > 1 ? 0 : items.length + Number(!isComplete));
+        for (const item of items) ack(unpackArguments(item)[0]);
+      }, () => {});
     }
 
-    /** @type {(which: Selection, rooms: unknown[]) => void} */
-    addSockets(which, rooms) {
-      this.sendCommand(commandKinds.join, which, rooms);
-      super.addSockets(which, rooms);
+    // -- commands --
+
+    /**
+     * The child passes a command to other nodes and to sessions that are away. Socket.IO changes this process's sockets.
+     * @type {(kind: number, selection: Selection, rooms?: unknown[]) => void}
+     */
+    sendCommand(kind, selection, rooms) {
+      const isLocal = selection.flags?.local;
+      const link = childFor(isLocal)?.link;
+      const selected = [...selection.rooms];
+      // A command can be repeated for a socket, so one that names too many rooms for a message is split.
+      for (let at = 0; link && (at === 0 || at < selected.length); at += roomsMax) {
+        const part = { rooms: new Set(selected.slice(at, at + roomsMax)), except: selection.except };
+        this.writeSelection(link.begin(toChild.command), part, isLocal).number(kind).texts(namesOfRooms(rooms));
+      }
     }
 
-    /** @type {(which: Selection, rooms: unknown[]) => void} */
-    delSockets(which, rooms) {
-      this.sendCommand(commandKinds.leave, which, rooms);
-      super.delSockets(which, rooms);
+    /** @type {(selection: Selection, rooms: unknown[]) => void} */
+    addSockets(selection, rooms) {
+      this.sendCommand(commandKinds.join, selection, rooms);
+      super.addSockets(selection, rooms);
     }
 
-    /** @type {(which: Selection, closes: boolean) => void} */
-    disconnectSockets(which, closes) {
-      this.sendCommand(closes ? commandKinds.disconnectAndClose : commandKinds.disconnect, which);
-      super.disconnectSockets(which, closes);
+    /** @type {(selection: Selection, rooms: unknown[]) => void} */
+    delSockets(selection, rooms) {
+      this.sendCommand(commandKinds.leave, selection, rooms);
+      super.delSockets(selection, rooms);
+    }
+
+    /** @type {(selection: Selection, closes: boolean) => void} */
+    disconnectSockets(selection, closes) {
+      this.sendCommand(closes ? commandKinds.disconnectAndClose : commandKinds.disconnect, selection);
+      super.disconnectSockets(selection, closes);
+    }
+
+    // -- other processes --
+
+    /** @type {(child: Child, message: { onlyCounts?: true, partOf?: string }, timeoutMs?: number) => Promise<Outcome>} */
+    tellPeers(child, message, timeoutMs = this.requestsTimeout) {
+      const payload = pack({ server: lifetime.name.text, nsp: this.nsp.name, ...message });
+      return child.ask(toChild.tellPeers, (fields) => fields.number(within(timeoutMs)).text(payload).flag(message.onlyCounts));
+    }
+
+    /**
+     * Fetches the large answers that other processes have only offered.
+     * @type {(child: Child, items: Buffer[], timeoutMs?: number) => Promise<Buffer[]>}
+     */
+    async completeAnswers(child, items, timeoutMs) {
+      const fetchPart = async (/** @type {string} */ partOf) => (await this.tellPeers(child, { partOf }, timeoutMs)).items[0];
+      const answers = [];
+      for (const item of items) answers.push(await wholeAnswer(item, fetchPart));
+      return answers;
     }
 
     /** @type {(message: object, timeoutMs?: number) => Promise<{ failure: Error | null, answers: any[] }>} */
-    async askPeers(message, timeoutMs = answerTimeoutMs) {
-      if (!bridge.reachesPeers) return { failure: null, answers: [] };
-      const ask = (/** @type {object} */ request) => {
-        const payload = pack({ server: bridge.name, nsp: this.nsp.name, ...request });
-        return bridge.child.ask(toChild.tellPeers, (fields) => fields.number(within(timeoutMs)).text(payload));
-      };
-      const { isComplete, missing, items } = await ask(message);
-      const answers = [];
-      for (const item of items) answers.push(unpack(await wholeAnswer(item, async (partOf) => (await ask({ partOf })).items[0])));
-      return { failure: isComplete ? null : timeoutOf(missing), answers };
+    async askPeers(message, timeoutMs) {
+      const child = lifetime.childToEmit();
+      if (!child) return { failure: null, answers: [] };
+      const { isComplete, missing, items } = await this.tellPeers(child, message, timeoutMs);
+      const answers = await this.completeAnswers(child, items, timeoutMs);
+      return { failure: isComplete ? null : timeoutOf(missing), answers: answers.map(unpack) };
+    }
+
+    /** @type {(message: object, timeoutMs?: number) => Promise<any[]>} rejects unless all peers answer */
+    async askAllPeers(message, timeoutMs) {
+      const { failure, answers } = await this.askPeers(message, timeoutMs);
+      if (failure) throw failure;
+      return answers;
     }
 
     /**
      * Executes the message of another process.
-     * @type {(message: { fetch?: Selection, event?: unknown[] }, answer?: (value: unknown) => void) => void}
+     * @type {(message: { fetch?: Selection, event?: unknown[], onlyRooms?: true }, answer?: (value: unknown) => void) => void}
      */
-    onPeerMessage({ fetch, event }, answer) {
-      if (event) return this.nsp._onServerSideEmit(answer ? [...event, answer] : event);
-      /** @type {object[]} */
-      const found = [];
-      if (fetch) this.apply(fetch, (/** @type {import('./releases.cjs').Socket} */ socket) => found.push(detailsOf(socket)));
-      answer?.(found);
+    onPeerMessage({ fetch, event, onlyRooms }, answer) {
+      if (event) emitServerEvent(this.nsp, answer ? [...event, answer] : event);
+      else if (onlyRooms) answer?.([{ rooms: [...this.rooms.keys()] }]);
+      else answer?.(fetch ? this.select(fetch).map(detailsOf) : []);
     }
 
     /**
      * All nodes are asked, so that two sockets which join a room at the same time cannot both miss the other.
-     * @type {(which: Selection) => Promise<{ id: string }[]>}
+     * @type {(selection: Selection) => Promise<{ id: string }[]>}
      */
-    fetchSockets(which) {
-      const local = super.fetchSockets(which);
-      if (which.flags?.local || !bridge.reachesPeers) return local;
-      const remote = this.askPeers({ fetch: { rooms: which.rooms, except: which.except } }, which.flags?.timeout);
-      return Promise.all([local, remote]).then(([own, { failure, answers }]) => {
-        if (failure) throw failure;
-        return own.concat(...answers);
-      });
+    fetchSockets(selection) {
+      const local = super.fetchSockets(selection);
+      if (selection.flags?.local || bridge.servingChild?.hasCluster === false) return local;
+      const remote = this.askAllPeers({ fetch: { rooms: selection.rooms, except: selection.except } }, selection.flags?.timeout);
+      return Promise.all([local, remote]).then(([own, answers]) => own.concat(...answers));
     }
 
     /** @type {(rooms: Set<unknown>) => Promise<Set<string>>} */
-    async sockets(rooms) {
-      return new Set((await this.fetchSockets({ rooms })).map(({ id }) => id));
+    sockets(rooms) {
+      if (bridge.servingChild?.hasCluster === false) return super.sockets(rooms);
+      return this.fetchSockets({ rooms }).then((sockets) => new Set(sockets.map(({ id }) => id)));
     }
 
     async serverCount() {
-      const { failure, answers } = await this.askPeers({});
-      if (failure) throw failure;
-      return answers.length + 1;
+      return (await this.askAllPeers({ onlyCounts: true })).length + 1;
     }
 
     /** @type {(event: unknown[]) => void} */
@@ -205,11 +315,56 @@ function adapterClass(InMemoryAdapter, bridge) {
       if (typeof event.at(-1) === 'function') {
         const ack = /** @type {Ack} */ (event.pop());
         this.askPeers({ event }).then(({ failure, answers }) => ack(failure, answers), (failure) => ack(failure, []));
-      } else if (bridge.hasCluster) {
-        const payload = pack({ server: bridge.name, nsp: this.nsp.name, event });
-        bridge.child.link.begin(toChild.tellPeers).number(0).number(0).text(payload);
+        return;
       }
+      const link = bridge.childToTell()?.link;
+      if (!link) return;
+      const payload = pack({ server: lifetime.name.text, nsp: this.nsp.name, event });
+      link.begin(toChild.tellPeers).number(0).number(0).text(payload).flag(false);
+      link.flushEarly();
     }
+
+    // -- what applications call on the Redis adapter --
+
+    get uid() {
+      return uid;
+    }
+
+    /** A process of release 0.5 answers with its sockets, which have the same member. */
+    async allRooms() {
+      const answers = await this.askAllPeers({ fetch: { rooms: new Set() }, onlyRooms: true });
+      return new Set([...this.rooms.keys(), ...answers.flat().flatMap(({ rooms }) => rooms)]);
+    }
+
+    /**
+     * Resolves when the process of the socket has executed the command.
+     * @type {(id: string, command: (selection: Selection) => void) => Promise<void>}
+     */
+    async commandSocket(id, command) {
+      const selection = { rooms: new Set([id]) };
+      const sockets = await this.fetchSockets(selection);
+      const except = new Set(sockets.map((socket) => socket.id));
+      if (!except.delete(id)) throw new Error(`timeout reached: no server has the socket ${id}`);
+      command({ ...selection, except });
+      await this.askAllPeers({});
+    }
+
+    /** @type {(id: string, room: unknown) => Promise<void>} */
+    remoteJoin(id, room) {
+      return this.commandSocket(id, (selection) => this.addSockets(selection, [room]));
+    }
+
+    /** @type {(id: string, room: unknown) => Promise<void>} */
+    remoteLeave(id, room) {
+      return this.commandSocket(id, (selection) => this.delSockets(selection, [room]));
+    }
+
+    /** @type {(id: string, closes?: boolean) => Promise<void>} */
+    remoteDisconnect(id, closes = false) {
+      return this.commandSocket(id, (selection) => this.disconnectSockets(selection, closes));
+    }
+
+    // -- recovery --
 
     /** @type {(session: { sid: string }) => void} */
     persistSession({ sid }) {
@@ -224,65 +379,4 @@ function adapterClass(InMemoryAdapter, bridge) {
   };
 }
 
-/**
- * Socket.IO's code asks the clients of this process, and the child those of the others. The child reports all its answers at the
- * end, so Socket.IO's timer must not end the whole request.
- * @param {any} operator
- * @param {Function} emit
- * @param {any[]} args
- */
-function emitWithAcks(operator, emit, args) {
-  const { adapter, rooms, exceptRooms: except, flags } = operator;
-  /** @type {Ack} */
-  const ack = args.pop();
-  const alone = Object.assign(Object.create(adapter), { serverCount: async () => 1 });
-  const local = new operator.constructor(alone, rooms, except, { ...flags, expectSingleResponse: false });
-  /** @type {Ack} */
-  const finish = (failure, all) => ack.call(operator, failure, flags.expectSingleResponse ? (failure ? null : all[0]) : all);
-  emit.call(local, ...args, /** @type {Ack} */ (failure, responses) => {
-    if (!remote) return finish(failure, responses);
-    remote.then(({ isComplete, items }) => process.nextTick(finish,
-      failure ?? (isComplete ? null : new Error('operation has timed out')), responses.concat(items.map(unpack))));
-  });
-  /** @type {Promise<import('./child.cjs').Outcome> | undefined} */
-  const remote = adapter.askRemoteClients(args, { rooms, except, flags });
-  return true;
-}
-
-/** @type {WeakMap<object, any[]>} */
-const defaultAdapters = new WeakMap();
-
-/**
- * The names of classes may not survive a bundler, so two unused servers show what the defaults are.
- * @param {import('./releases.cjs').Server} io
- * @returns {any[]} Socket.IO's adapters without and with recovery
- */
-function defaultAdaptersOf(io) {
-  let prototype = io;
-  while ('attachServe' in Object.getPrototypeOf(prototype)) prototype = Object.getPrototypeOf(prototype);
-  const known = defaultAdapters.get(prototype)
-    ?? [{}, { connectionStateRecovery: {} }].map((options) => new prototype.constructor(options).adapter());
-  defaultAdapters.set(prototype, known);
-  return known;
-}
-
-/**
- * Replaces the default adapter. The existing ones stay the same objects, because the application may listen to their events.
- * @param {import('./releases.cjs').Server} io
- * @param {import('./bridge.cjs').Bridge} bridge
- * @returns {Function} the class
- */
-function installAdapter(io, bridge) {
-  const defaults = defaultAdaptersOf(io);
-  const Adapter = adapterClass(defaults[0], bridge);
-  if (!defaults.includes(io.adapter())) return Adapter;
-  io._adapter = Adapter;
-  for (const { adapter } of io._nsps.values()) Object.setPrototypeOf(adapter, Adapter.prototype).init();
-  extendClassOf(io.local, (prototype) => wrap(prototype, 'emit', (operator, emit, args) => {
-    const hasAcks = typeof args[args.length - 1] === 'function' && operator.adapter.askRemoteClients;
-    return hasAcks ? emitWithAcks(operator, emit, args) : emit.apply(operator, args);
-  }));
-  return Adapter;
-}
-
-module.exports = { asList, installAdapter };
+module.exports = { adapterClass };

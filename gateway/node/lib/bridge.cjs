@@ -1,109 +1,97 @@
-// Connects one Socket.IO server with its child: starts it when the server listens, replaces it after a crash, and ends it.
+// Connects one Socket.IO server with gossamer: replaces its adapter, takes over its engines, and mirrors its sockets.
 'use strict';
-const { performance } = require('node:perf_hooks');
-const { setImmediate } = require('node:timers');
-const { asList, installAdapter } = require('./adapter.cjs');
-const { Child } = require('./child.cjs');
-const { Connection } = require('./connection.cjs');
+const { emitWithAck } = require('./acks.cjs');
+const { adapterClass } = require('./adapter.cjs');
+const { Connection, interceptWrites } = require('./connection.cjs');
 const { takeOver } = require('./engine.cjs');
+const { canPatch, httpServerOf, namespacesOf, patchClasses, setAdapterClass, wrap } = require('./internals.cjs');
 const { nextPart, offer } = require('./large_answers.cjs');
-const { queryKinds, toChild } = require('./messages.cjs');
-const { Mirror } = require('./mirror.cjs');
-const { warn } = require('./program.cjs');
+const { Lifetime } = require('./lifetime.cjs');
+const { asList, queryKinds, toChild } = require('./messages.cjs');
+const { Mirror, mirrorOf } = require('./mirror.cjs');
+const { warn, warnOnce } = require('./program.cjs');
 const { Recovery } = require('./recovery.cjs');
-const { extendClassOf, wrap } = require('./releases.cjs');
-const { flagsOf, groupFolder, hasCluster, isWorker } = require('./settings.cjs');
-const { addChild, removeChild, returnConnections } = require('./shutdown.cjs');
+const { flagsOf, logsInfo } = require('./settings.cjs');
+const { watchProcess } = require('./shutdown.cjs');
 const { nameOfNamespace, pack, unpack } = require('./values.cjs');
 
-/** @typedef {import('./releases.cjs').Engine} Engine */
-/** @typedef {import('./releases.cjs').Namespace} Namespace */
-
-const crashesMax = 3;
-const crashWindowMs = 60_000;
-const retryAfterMs = 10_000;
+/** @typedef {import('./internals.cjs').Engine} Engine */
+/** @typedef {import('./internals.cjs').Namespace} Namespace */
 
 /** @type {WeakMap<object, Bridge>} */
 const bridges = new WeakMap();
-/** @type {Set<string>} the names of this process's open servers */
-const serverNames = new Set();
 
-/**
- * All servers of a process join a configured cluster. Their paths and their order keep them apart there.
- * @param {string} path
- */
-function takeServerName(path) {
-  for (let count = 1; ; count++) {
-    const name = path === '/socket.io' && count === 1 ? '' : `${path}#${count}`;
-    if (!serverNames.has(name)) return serverNames.add(name) && name;
-  }
-}
+/** @type {import('./internals.cjs').ClassHooks} */
+const classHooks = {
+  createSocket(nsp, client, auth, create) {
+    const bridge = client.conn instanceof Connection ? bridges.get(nsp.server) : undefined;
+    return bridge ? bridge.createSocket(nsp, client, auth, create) : create(auth);
+  },
+  connect: (socket, connect) => (mirrorOf(socket) ? mirrorOf(socket)?.attach(connect) : connect()),
+  beforeClose: (socket, reason) => mirrorOf(socket)?.setReason(reason),
+  beforeCleanup: (socket) => mirrorOf(socket)?.detach(),
+  unknownAck: (socket, packet) => mirrorOf(socket)?.passAck(packet),
+  watchOutgoing: (socket) => mirrorOf(socket) && socket.conn.tap(),
+  emitWithAck,
+  interceptWrites,
+};
 
-/**
- * Replaces the method of Socket.IO's client, so that the child sends or drops the frames of a packet together.
- * @this {{ conn: Connection }}
- * @param {unknown} frames
- * @param {import('./messages.cjs').PacketFlags} flags
- */
-function writeToEngine(frames, flags) {
-  this.conn.sendFrames(asList(frames), flags);
-}
-
-/**
- * Applications exit as soon as `io.close()` has finished.
- * @type {(io: import('./releases.cjs').Server, close: Function, args: any[]) => Promise<void>}
- */
-async function closeWorker(io, close, [done]) {
-  const failure = await new Promise((resolve, reject) => close.call(io, resolve)?.catch(reject));
-  await returnConnections();
-  done?.(failure);
+/** @param {import('./internals.cjs').Server} io */
+function hasDefaultParser(io) {
+  return asList(io.encoder.encode({ type: 2, nsp: '/a', data: ['b', 'c'] })).join() === '2/a,["b","c"]';
 }
 
 class Bridge {
-  name = '';
-  hasCluster = hasCluster();
   /** @type {object | null} exists only while Socket.IO asks the adapter for it */
   claimedSession = null;
-  #io;
-  #program;
-  #onGap;
-  /** @type {Function} */
+  #release;
+  /** @type {any} */
   #Adapter;
   /** @type {Recovery | undefined} */
   #recovery;
-  /** @type {Map<Engine, import('node:net').Server>} the engines that have not closed; a server may have one for each port */
-  #engines = new Map();
-  /** @type {WeakMap<Namespace, string>} */
+  /** @type {WeakMap<Namespace, { server: string, name: string }>} */
   #names = new WeakMap();
-  /** @type {number[]} */
-  #crashTimes = [];
-  #retryAt = 0;
-  #folder = '';
-  #isChildUsed = false;
 
   /**
-   * @param {import('./releases.cjs').Server} io
+   * @param {import('./internals.cjs').Server} io
+   * @param {import('./internals.cjs').Release} release
    * @param {import('./program.cjs').Program} program
    * @param {(gap: import('../index.d.cts').Gap) => void} onGap
    */
-  constructor(io, program, onGap) {
-    this.#io = io;
-    this.#program = program;
-    this.#onGap = onGap;
-    this.child = this.#makeChild();
-    this.#Adapter = installAdapter(io, this);
-    if (this.owns(io.sockets.adapter)) this.#recovery = Recovery.of(io);
+  constructor(io, release, program, onGap) {
+    this.io = io;
+    this.onGap = onGap;
+    this.#release = release;
+    this.lifetime = new Lifetime(this, program);
+    this.#Adapter = adapterClass(release.defaultAdapters[0], this);
     bridges.set(io, this);
-    extendClassOf(io.sockets, (prototype) => wrap(prototype, '_createSocket', (nsp, create, [client, auth]) => {
-      const bridge = client.conn instanceof Connection ? bridges.get(nsp.server) : undefined;
-      return bridge ? bridge.#createSocket(nsp, create, client, auth) : create.call(nsp, client, auth);
-    }));
-    wrap(io, 'initEngine', (_, initEngine, args) => {
-      initEngine.apply(io, args);
-      this.#serve(io.engine, io.httpServer);
+    patchClasses(release, classHooks);
+    watchProcess();
+    if (release.defaultAdapters.includes(io.adapter())) this.#installAdapter();
+    wrap(io, 'bind', (_, bind, args) => {
+      const result = bind.apply(io, args);
+      if (canPatch(args[0])) this.#serve(args[0]);
+      else this.#withdraw();
+      return result;
     });
-    if (isWorker) wrap(io, 'close', closeWorker);
-    if (io.engine) this.#serve(io.engine, io.httpServer);
+    if (io.engine) this.#serve(io.engine);
+  }
+
+  /** The existing adapters stay the same objects, because the application may listen to their events. */
+  #installAdapter() {
+    setAdapterClass(this.io, this.#Adapter);
+    for (const { adapter } of namespacesOf(this.io).values()) Object.setPrototypeOf(adapter, this.#Adapter.prototype).init();
+    this.#recovery = Recovery.of(this.io);
+  }
+
+  #withdraw() {
+    warn('this server has an engine of its own, such as uWebSockets.js, which gossamer does not replace');
+    if (this.io.adapter() !== this.#Adapter) return;
+    const Adapter = this.#release.defaultAdapters[this.io.opts.connectionStateRecovery ? 1 : 0];
+    setAdapterClass(this.io, Adapter);
+    for (const nsp of namespacesOf(this.io).values()) {
+      Object.assign(Object.setPrototypeOf(nsp.adapter, Adapter.prototype), { ...new Adapter(nsp), ...nsp.adapter });
+    }
   }
 
   /** @param {unknown} adapter */
@@ -113,24 +101,45 @@ class Bridge {
 
   /** An adapter of the application does its own recovery. */
   get recovery() {
-    return this.#io._adapter === this.#Adapter ? this.#recovery : undefined;
+    return this.io.adapter() === this.#Adapter ? this.#recovery : undefined;
   }
 
-  get reachesPeers() {
-    return this.hasCluster && this.child.isRunning && this.#engines.size > 0;
+  get hasDefaultParser() {
+    return hasDefaultParser(this.io);
+  }
+
+  /** The child that has this server's clients, if any. */
+  get servingChild() {
+    return this.lifetime.serves ? this.lifetime.child : undefined;
+  }
+
+  /**
+   * The child for an event for other processes. It warns where `Lifetime.childToEmit` throws, because an emit cannot fail.
+   * @param {() => void} [onFailure]
+   */
+  childToTell(onFailure) {
+    try {
+      return this.lifetime.childToEmit();
+    } catch (failure) {
+      warnOnce(`events are lost: ${/** @type {Error} */ (failure).message}`);
+      onFailure?.();
+      return undefined;
+    }
   }
 
   /** @param {Namespace} nsp */
   nameOf(nsp) {
-    let name = this.#names.get(nsp);
-    if (!name) this.#names.set(nsp, (name = nameOfNamespace(this.name, nsp.name)));
-    return name;
+    const server = this.lifetime.name.text;
+    let known = this.#names.get(nsp);
+    if (known?.server !== server) this.#names.set(nsp, (known = { server, name: nameOfNamespace(server, nsp.name) }));
+    return known.name;
   }
 
   /** @param {number} kind */
   async query(kind) {
-    if (!this.child.isRunning) throw new Error('socket.io-gossamer: the server does not listen');
-    const { isComplete, items, missing } = await this.child.ask(toChild.query, (fields) => fields.number(kind));
+    const child = this.lifetime.isListening ? this.lifetime.childToServe() : this.servingChild;
+    if (!child) throw new Error('socket.io-gossamer: the server does not listen');
+    const { isComplete, items, missing } = await child.ask(toChild.query, (fields) => fields.number(kind));
     if (!isComplete) throw new Error(`socket.io-gossamer: no answer from ${missing.join(', ')}`);
     return items.map(String);
   }
@@ -140,125 +149,73 @@ class Bridge {
     return texts.flatMap((name, i) => (i % 3 === 0 ? [{ name, address: texts[i + 1], state: texts[i + 2] }] : []));
   }
 
-  /** Keeps the primary from giving connections to a worker that is about to end. */
-  stopAccepting() {
-    for (const server of this.#engines.values()) if (server.listening) server.close();
-  }
-
-  /**
-   * @param {Engine} engine
-   * @param {import('node:net').Server} server
-   */
-  #serve(engine, server) {
-    const open = () => {
-      if (this.#engines.size === 0 && process.env.GOSSAMER_CLUSTER_LISTEN) {
-        this.name = takeServerName(engine.opts.path.replace(/\/$/, ''));
-        this.#names = new WeakMap();
-      }
-      this.#engines.set(engine, server);
-    };
-    // A server whose connections come from elsewhere never listens, so its first request starts the child.
-    const runningChild = () => {
-      if (!this.#engines.has(engine)) {
-        if (!server.listening) return undefined;
-        if (this.#engines.size === 0) this.child = this.#makeChild();
-        open();
-      }
-      if (!this.child.isRunning && performance.now() >= this.#retryAt) this.#start();
-      return this.child.isRunning ? this.child : undefined;
-    };
-    const [first = engine] = this.#engines.keys();
+  /** @param {Engine} engine */
+  #serve(engine) {
+    const { lifetime } = this;
+    const server = httpServerOf(this.io, engine);
+    const [first = engine] = lifetime.engines.keys();
     const ignored = flagsOf(engine.opts).filter((flag) => !flagsOf(first.opts).includes(flag));
     if (ignored.length > 0) warn(`all ports of a server have the options of the first, and not ${ignored.join(' ')}`);
-    if (this.#engines.size === 0 && this.#isChildUsed) this.child = this.#makeChild();
-    open();
-    takeOver(engine, runningChild);
-    wrap(engine, 'cleanup', () => {
-      if (!this.#engines.delete(engine) || this.#engines.size > 0) return;
-      serverNames.delete(this.name);
-      this.#folder = '';
-      if (this.child.isRunning) this.child.link.end();
+    lifetime.open(engine, server);
+    takeOver(engine, {
+      // A server whose connections come from elsewhere never listens, so its first request starts the child.
+      childFor: ({ socket, _query: { sid } }) => {
+        if (!lifetime.engines.has(engine)) {
+          if (!server?.listening && (sid || !Reflect.get(socket, 'server')?.listening)) return undefined;
+          lifetime.open(engine, server);
+        }
+        return lifetime.childToServe();
+      },
+      isOfOtherEngine: (sid) => [...lifetime.engines.keys()]
+        .some((other) => other !== engine && Object.hasOwn(other.clients, sid)),
+      closed: () => lifetime.close(engine),
     });
     // The first port names the group of workers, so a second one must not start the child before that one listens.
-    if (this.#engines.size > 1) return;
-    server.prependListener('listening', runningChild);
-    if (server.listening) process.nextTick(runningChild); // The application may still set its adapter.
-  }
-
-  #makeChild() {
-    this.#isChildUsed = false;
-    const child = new Child({
-      ready: (isFirstWorker) => {
-        if (!isFirstWorker || !this.owns(this.#io.sockets.adapter) || process.env.GOSSAMER_BROADCASTS) return;
-        warn('the workers are one server: io.emit() reaches the clients of all. If each relays the same feed, use io.local');
-      },
-      gap: this.#onGap,
-      peerMessage: (payload, answer) => this.#onPeerMessage(unpack(payload), answer),
-      ended: (why, hasRefusedToStart) => {
-        removeChild(child);
-        if (child === this.child && this.#engines.size > 0) this.#onCrash(why, hasRefusedToStart);
-      },
+    if (!server || lifetime.engines.size > 1) return;
+    server.prependListener('listening', () => {
+      if (!lifetime.engines.has(engine)) lifetime.open(engine, server);
+      lifetime.onListening();
     });
-    return child;
+    // The application may still set its adapter.
+    if (server.listening) process.nextTick(() => lifetime.engines.has(engine) && lifetime.childToServe());
   }
 
-  #start() {
-    const [[engine, server]] = this.#engines;
-    if (this.#isChildUsed) this.child = this.#makeChild();
-    // A server that has stopped listening has no address, and its next child must join the same group.
-    const folder = groupFolder(server, engine.opts.path);
-    this.#folder ||= folder;
-    this.child.start(this.#program, this.#folder, flagsOf(engine.opts, this.recovery?.durationMs));
-    this.#isChildUsed = true;
-    addChild(this.child, this);
-  }
-
-  /**
-   * If the application survives the exception, its clients get 503 until a later start succeeds.
-   * @param {string} why
-   * @param {boolean} hasRefusedToStart
-   */
-  #onCrash(why, hasRefusedToStart) {
-    const now = performance.now();
-    this.#crashTimes = [...this.#crashTimes.filter((time) => time > now - crashWindowMs), now];
-    // A start is tried again too, because another worker may just have taken its port.
-    if (this.#crashTimes.length >= crashesMax) {
-      this.#retryAt = now + retryAfterMs;
-      const what = hasRefusedToStart ? 'cannot start' : `has crashed ${crashesMax} times in a minute`;
-      throw new Error(`socket.io-gossamer: ${this.#program.path} ${what} (${why}); its log on stderr has the cause`);
+  /** @param {boolean} isFirstWorker */
+  async onReady(isFirstWorker) {
+    if (isFirstWorker && this.owns(this.io.sockets.adapter) && !process.env.GOSSAMER_BROADCASTS) {
+      warn('the workers are one server: io.emit() reaches the clients of all. If each relays the same feed, use io.local');
     }
-    this.#start();
-    if (hasRefusedToStart) return;
-    warn(`the gossamer process has ended (${why}), so its clients reconnect to a new one`);
-    setImmediate(() => this.#onGap({ cause: 'restart', node: '', affectsClients: false }));
+    if (!logsInfo()) return;
+    const { place } = this.lifetime;
+    const members = await this.members().catch(() => []);
+    const names = members.filter(({ state }) => state === 'up').map(({ name }) => name);
+    warn(`gossamer serves ${place} ${names.length > 0 ? `with the workers ${names.join(', ')}` : 'without other workers'}`);
   }
 
   /**
-   * @param {{ server: string, nsp: string, partOf?: string }} message
+   * @param {Buffer} payload
    * @param {(payload: Buffer | string) => void} [answer]
    */
-  #onPeerMessage(message, answer) {
-    if (message.server !== this.name) return answer?.('');
+  onPeerMessage(payload, answer) {
+    /** @type {{ server: string, nsp: string, partOf?: string }} */
+    const message = unpack(payload);
+    if (message.server !== this.lifetime.name.text) return answer?.('');
     if (message.partOf) return answer?.(nextPart(message.partOf));
-    const adapter = this.#io._nsps.get(message.nsp)?.adapter;
+    const adapter = namespacesOf(this.io).get(message.nsp)?.adapter;
     if (!this.owns(adapter)) return answer?.('');
     return adapter.onPeerMessage(message, answer && ((/** @type {unknown} */ value) => answer(offer(pack(value)))));
   }
 
-  /**
-   * @param {Namespace} nsp
-   * @param {Function} create Socket.IO's own method
-   * @param {{ conn: Connection, writeToEngine: Function }} client
-   * @param {any} auth
-   */
-  async #createSocket(nsp, create, client, auth) {
-    const { conn } = client;
-    client.writeToEngine = writeToEngine;
+  /** @type {import('./internals.cjs').ClassHooks['createSocket']} */
+  async createSocket(nsp, client, auth, create) {
+    /** @type {Connection} */
+    const conn = client.conn;
+    conn.client = client;
     const isOwn = this.owns(nsp.adapter) && conn.protocol === 4;
     const ticket = (isOwn && this.recovery?.ticketOf(auth)) || '';
     const claimed = ticket ? await this.recovery?.claim(conn, this.nameOf(nsp), auth.pid, ticket) : undefined;
     this.claimedSession = claimed?.session ?? null;
-    const creating = create.call(nsp, client, claimed ? { offset: '', pid: auth.pid } : auth);
+    const creating = create(claimed ? { offset: '', pid: auth.pid } : auth);
     this.claimedSession = null;
     const socket = await creating;
     if (claimed) {

@@ -1,30 +1,98 @@
 // A session of the child, in the place of Engine.IO's socket. The application knows it as `socket.conn`.
+//
+// Usually the child sends broadcasts to the client by itself. A session is *tapped* once the application filters, watches or
+// paces its packets. All of them then pass through Socket.IO's and Engine.IO's own methods, and through a write buffer.
 'use strict';
 const { EventEmitter } = require('node:events');
 const { setImmediate } = require('node:timers');
-const { reasons, toChild } = require('./messages.cjs');
+const { endStandIn } = require('./accepted.cjs');
+const { checkClasses, watchMethod } = require('./filters.cjs');
+const { sessionPrototypeOf } = require('./internals.cjs');
+const { asList, reasons, toChild } = require('./messages.cjs');
+const { Output } = require('./output.cjs');
+const { Transport } = require('./transport.cjs');
 
 /**
  * @typedef {object} Handshake
- * @property {import('./releases.cjs').Engine} engine
- * @property {import('./releases.cjs').Request} request
+ * @property {import('./internals.cjs').Engine} engine
+ * @property {import('./internals.cjs').Request} request
  * @property {string} address
  * @property {string} [id] the result of the application's own `generateId`
  */
 
 /** Few applications listen to these events, and they cost time for each packet. */
-const packetEvents = new Set(['packet', 'packetCreate', 'message', 'flush', 'drain']);
+const inputEvents = new Set(['packet', 'message']);
+const outputEvents = new Set(['packetCreate', 'flush', 'drain']);
 const randomCharacters = 16;
+
+/** @type {ThisType<any> & Record<string, Function>} what Engine.IO's class does, for a bundle in which it cannot be found */
+const bundledSession = {
+  write(/** @type {unknown[]} */ ...args) {
+    this.sendPacket('message', ...args);
+    return this;
+  },
+  /** @type {(type: string, data: unknown, options: any, callback?: Function) => void} */
+  sendPacket(type, data, options = {}, callback = undefined) {
+    if (typeof options === 'function') [options, callback] = [{}, options];
+    if (this.readyState !== 'open') return;
+    const packet = { type, options: { ...options, compress: options.compress !== false }, data };
+    this.emit('packetCreate', packet);
+    this.writeBuffer.push(packet);
+    if (callback) this.packetsFn.push(callback);
+    this.flush();
+  },
+};
+bundledSession.send = bundledSession.write;
+
+/** @type {WeakMap<object, any>} by the class of an engine */
+const sessionPrototypes = new WeakMap();
+
+/**
+ * The application may have wrapped the methods of Engine.IO's class, so the sessions use those.
+ * @param {import('./internals.cjs').Engine} engine
+ */
+function engineMethodsOf(engine) {
+  if (!sessionPrototypes.has(engine.constructor)) {
+    const prototype = sessionPrototypeOf(engine);
+    if (prototype) for (const name of ['write', 'sendPacket']) watchMethod(prototype, name, () => {});
+    sessionPrototypes.set(engine.constructor, prototype ?? bundledSession);
+  }
+  return sessionPrototypes.get(engine.constructor);
+}
 
 class Connection extends EventEmitter {
   readyState = 'open';
   upgraded = false;
-  isWatched = false;
+  upgrading = false;
+  /** @type {import('./mirror.cjs').Mirror[]} those of its sockets that are connected */
+  mirrors = [];
+  /** @type {import('./internals.cjs').Client} is set with its first socket */
+  client;
+  /** @type {import('node:net').Socket | undefined} stands for its WebSocket in the HTTP server */
+  accepted;
+  /** @type {import('node:async_hooks').AsyncResource | undefined} that of the POST whose packets are arriving */
+  context;
+  /** The bytes of the client's messages, and one for each of its heartbeats. */
+  bytesRead = 0;
+  /** @type {(() => void) | undefined} is called for each message and heartbeat that passes through this process */
+  onTraffic;
   #number;
   #sessionId;
   #isWebSocket;
-  /** @type {import('node:net').Socket | undefined} */
-  #accepted;
+  #engineMethods;
+  #watchesInput = false;
+  #bytesWritten = 0;
+  #awaitsByteCount = false;
+  #heartbeatCount = 0;
+  /** It is false once the child has been told to close the session, or has closed it. */
+  #isLinked = true;
+  #isInOrder = false;
+  #lastTick = -1;
+  #tickSendCount = 0;
+  /** @type {Output | undefined} */
+  #output;
+  /** @type {Transport | undefined} */
+  #transport;
 
   /**
    * @param {import('./child.cjs').Child} child
@@ -38,6 +106,7 @@ class Connection extends EventEmitter {
     this.#number = number;
     this.#sessionId = sessionId;
     this.#isWebSocket = request._query.transport === 'websocket';
+    this.#engineMethods = engineMethodsOf(engine);
     this.id = id ?? sessionId;
     this.server = engine;
     this.request = request;
@@ -50,12 +119,7 @@ class Connection extends EventEmitter {
   }
 
   get transport() {
-    const name = this.#isWebSocket ? 'websocket' : 'polling';
-    return { name, sid: this.id, writable: this.readyState === 'open', close: () => this.end('transport close') };
-  }
-
-  get writeBuffer() {
-    return [];
+    return (this.#transport ??= new Transport(this, this.#isWebSocket ? 'websocket' : 'polling'));
   }
 
   /**
@@ -72,22 +136,51 @@ class Connection extends EventEmitter {
     child.updateKeepAlive();
     server.clients[this.id] = this;
     server.clientsCount++;
-    if (server.opts.initialPacket) this.send(server.opts.initialPacket);
+    if (checkClasses() || server.listenerCount('flush') + server.listenerCount('drain') > 0) this.tap();
+    const { initialPacket } = server.opts;
+    if (initialPacket && this.isTapped) this.send(initialPacket);
+    else if (initialPacket) this.sendFrames([initialPacket], {});
     server.emit('connection', this);
   }
 
   /**
-   * Ties the session to the socket of its WebSocket, which has no descriptor any more. So `server.close()` waits for the session,
-   * and an application that destroys its sockets ends it.
+   * Ties the session to the socket that stands for its WebSocket. So `server.close()` waits for the session, and an application
+   * that ends or destroys its sockets closes it.
    * @param {import('node:net').Socket} accepted
    */
   hold(accepted) {
-    if (this.readyState !== 'open' || (this.#isWebSocket && this.#accepted)) return void accepted.destroy();
-    this.#accepted?.destroy();
-    this.#accepted = accepted;
-    const ended = () => this.#accepted === accepted && this.end('transport close');
+    if (this.readyState !== 'open' || (this.#isWebSocket && this.accepted)) return void accepted.destroy();
+    this.accepted?.destroy();
+    this.accepted = accepted;
+    const ended = () => this.accepted === accepted && this.end('transport close');
     accepted.on('close', ended).on('finish', ended);
-    if (accepted.destroyed) process.nextTick(ended);
+    if (accepted.destroyed || accepted.writableFinished) process.nextTick(ended);
+  }
+
+  // -- tapping --
+
+  get isTapped() {
+    return this.#output !== undefined;
+  }
+
+  /** Taps the session. */
+  get output() {
+    if (this.#output) return this.#output;
+    this.child.link.begin(toChild.divert).number(this.#number);
+    this.#output = new Output(this, this.#countSendsOfTick() > 0 || !this.#isWebSocket);
+    for (const mirror of this.mirrors) mirror.noteTap();
+    return this.#output;
+  }
+
+  tap() {
+    void this.output;
+  }
+
+  /** Finds the filters of this session that `Object.defineProperty` has set. */
+  checkFilters() {
+    const hasFilter = Object.hasOwn(this, 'write') || Object.hasOwn(this, 'sendPacket')
+      || (this.client && Object.hasOwn(this.client, 'writeToEngine'));
+    if (hasFilter) this.tap();
   }
 
   /** @type {(name: string, listener: (...args: any[]) => void) => this} */
@@ -109,90 +202,227 @@ class Connection extends EventEmitter {
 
   /** @param {string} name */
   #noteListener(name) {
-    this.isWatched ||= packetEvents.has(name);
-    this.child.hasWatchers ||= name === 'packetCreate';
+    this.#watchesInput ||= inputEvents.has(name);
+    if (outputEvents.has(name)) this.tap();
+  }
+
+  /** With recovery, the child gives each event its offset, so even this process's events reach a tapped session through it. */
+  get #awaitsEvents() {
+    return this.#output !== undefined && this.child.hasRecovery && !this.#isInOrder;
   }
 
   /**
-   * @param {unknown[]} frames those of one packet of Socket.IO
+   * Writes behind the events that are still on their way through the child.
+   * @param {() => void} write
+   */
+  writeInOrder(write) {
+    if (!this.#awaitsEvents) write();
+    else if (this.readyState === 'open') this.child.afterRoundTrip(() => this.writeNow(write));
+  }
+
+  /**
+   * Writes what was emitted earlier, even if the session has begun to close since.
+   * @param {() => void} write
+   */
+  writeNow(write) {
+    if (!this.#isLinked) return;
+    const { readyState } = this;
+    this.readyState = 'open';
+    this.#isInOrder = true;
+    try {
+      write();
+    } finally {
+      this.#isInOrder = false;
+      if (readyState !== 'open') this.readyState = readyState;
+    }
+  }
+
+  // -- the members that Engine.IO's methods use --
+
+  get writeBuffer() {
+    return this.output.packets;
+  }
+
+  set writeBuffer(packets) {
+    this.output.packets = packets;
+  }
+
+  get packetsFn() {
+    return this.output.callbacks;
+  }
+
+  /** @param {unknown[]} args */
+  send(...args) {
+    return this.#engineMethods.send.apply(this, args);
+  }
+
+  /** @param {unknown[]} args */
+  write(...args) {
+    return this.#engineMethods.write.apply(this, args);
+  }
+
+  /** @param {unknown[]} args */
+  sendPacket(...args) {
+    return this.#engineMethods.sendPacket.apply(this, args);
+  }
+
+  flush() {
+    if (this.#isLinked) this.#output?.flush();
+  }
+
+  // -- traffic --
+
+  /**
+   * @param {any[]} frames those of one packet of Socket.IO, which the child sends or drops together
    * @param {import('./messages.cjs').PacketFlags} flags
    */
   sendFrames(frames, flags) {
-    if (this.readyState !== 'open') return;
-    this.child.link.send(this.#number, frames, flags);
-    if (this.isWatched) this.reportSent(frames, flags);
+    const { link } = this.child;
+    if (!this.#isLinked) return;
+    link.send(this.#number, frames, flags);
+    const tick = link.currentTick();
+    this.#tickSendCount = tick === this.#lastTick ? this.#tickSendCount + frames.length : frames.length;
+    this.#lastTick = tick;
+    this.#bytesWritten += frames[0]?.length ?? 0;
+    this.onTraffic?.();
   }
 
-  /**
-   * @param {unknown[]} frames
-   * @param {import('./messages.cjs').PacketFlags} flags
-   */
-  reportSent(frames, flags) {
-    const packets = frames.map((data) => ({ type: 'message', options: { ...flags, compress: flags.compress !== false }, data }));
-    for (const packet of packets) this.emit('packetCreate', packet);
-    this.emit('flush', packets);
-    if (this.listenerCount('drain') > 0) setImmediate(() => this.emit('drain'));
+  /** Only the child knows the broadcasts, so they count from the next call on. */
+  countBytesWritten() {
+    if (this.#isLinked && !this.#awaitsByteCount) this.child.link.begin(toChild.countBytes).number(this.#number);
+    this.#awaitsByteCount = true;
+    return this.#bytesWritten + this.#heartbeatCount;
   }
 
-  /**
-   * @param {unknown} data
-   * @param {import('./messages.cjs').PacketFlags | (() => void)} [options]
-   * @param {() => void} [callback]
-   */
-  send(data, options, callback) {
-    if (typeof options === 'function') [options, callback] = [{}, options];
-    this.sendFrames([data], options ?? {});
-    if (callback && this.readyState === 'open') setImmediate(callback);
-    return this;
+  /** @param {number} sizeBytes */
+  onBytesSent(sizeBytes) {
+    this.#awaitsByteCount = false;
+    this.#bytesWritten = Math.max(this.#bytesWritten, sizeBytes);
   }
 
-  /** @type {Connection['send']} */
-  write(data, options, callback) {
-    return this.send(data, options, callback);
+  /** @type {(option: number, value: number) => void} */
+  setTcpOption(option, value) {
+    const session = this.request._query.transport === 'websocket' ? String(this.#number) : this.#sessionId;
+    if (this.#isLinked) this.child.link.begin(toChild.setTcpOption).text(session).number(option).number(value);
   }
 
-  close() {
-    this.end('forced close');
-  }
-
-  /** @param {string} reason */
-  end(reason) {
-    if (this.readyState !== 'open') return;
-    this.child.link.begin(toChild.close).number(this.#number).number(reasons.indexOf(reason));
-    this.onClose(reason);
+  #countSendsOfTick() {
+    const { link } = this.child;
+    const broadcasts = this.#output && !this.child.hasRecovery ? [] : link.tickBroadcasts;
+    const received = broadcasts
+      .filter(({ adapter, selection }) => this.mirrors.some(({ socket }) => adapter.selects(selection, socket)));
+    return (link.currentTick() === this.#lastTick ? this.#tickSendCount : 0) + received.length;
   }
 
   /** @param {string | Buffer} message */
   onMessage(message) {
+    if (this.readyState !== 'open') return;
+    this.bytesRead += message.length;
+    this.onTraffic?.();
     const data = message || undefined; // Socket.IO would take an empty string for CONNECT.
-    if (this.isWatched) this.emit('packet', { type: 'message', data });
+    if (this.#watchesInput) this.emit('packet', { type: 'message', data });
     this.emit('data', data);
-    if (this.isWatched) this.emit('message', data);
+    if (this.#watchesInput) this.emit('message', data);
   }
 
   /** @param {boolean} isPong */
   onHeartbeat(isPong) {
+    if (this.readyState !== 'open') return;
+    if (isPong) this.bytesRead++;
+    else this.#heartbeatCount++;
+    this.onTraffic?.();
+    this.checkFilters();
     if (!isPong) return void this.emit('packetCreate', { type: 'ping', options: { compress: true } });
     this.emit('packet', { type: 'pong' });
     this.emit('heartbeat');
   }
 
+  onDrained() {
+    if (this.readyState === 'open') this.#output?.onDrained();
+  }
+
   onUpgrade() {
     this.#isWebSocket = this.upgraded = true;
-    this.emit('upgrade', this.transport);
+    this.#transport = undefined;
+    if (this.listenerCount('upgrade') > 0) this.emit('upgrade', this.transport);
+  }
+
+  // -- the end --
+
+  /**
+   * Engine.IO closes within this call, unless it still has something to write. On a WebSocket, that is each packet after the
+   * first one of a tick. With polling, the close packet needs a poll of its own.
+   * @param {boolean} [discards]
+   */
+  close(discards) {
+    const reason = 'forced close';
+    if (this.readyState !== 'open') return void (discards && this.onClose(reason));
+    const sendCount = discards ? 0 : this.#countSendsOfTick() + (this.#output?.packets.length ?? 0);
+    this.readyState = 'closing';
+    this.#unlink(reason);
+    if (sendCount <= (this.#isWebSocket ? 1 : 0)) this.onClose(reason);
+    else if (this.#isWebSocket) process.nextTick(() => this.onClose(reason));
+    else setImmediate(() => this.onClose(reason));
+  }
+
+  /** @param {string} reason */
+  end(reason) {
+    if (this.readyState === 'open') this.#unlink(reason);
+    this.onClose(reason);
+  }
+
+  /** @param {string} reason */
+  #unlink(reason) {
+    const tellChild = () => {
+      if (!this.#isLinked) return;
+      this.#output?.sendAll();
+      this.child.link.begin(toChild.close).number(this.#number).number(reasons.indexOf(reason));
+      this.#forget();
+    };
+    if (this.#awaitsEvents) this.child.afterRoundTrip(tellChild);
+    else tellChild();
+  }
+
+  #forget() {
+    this.#isLinked = false;
+    this.child.sessions.delete(this.#number);
+    this.child.updateKeepAlive();
+  }
+
+  /** @param {string} reason why the child has closed the session */
+  onLost(reason) {
+    this.#forget();
+    this.onClose(reason);
   }
 
   /** @param {string} reason */
   onClose(reason) {
-    if (this.readyState !== 'open') return;
+    if (this.readyState === 'closed') return;
     this.readyState = 'closed';
-    this.child.sessions.delete(this.#number);
-    this.child.updateKeepAlive();
     if (this.server.clients[this.id] === this) delete this.server.clients[this.id];
     this.server.clientsCount--;
-    this.#accepted?.destroy();
+    if (this.accepted) endStandIn(this.accepted);
     this.emit('close', reason);
   }
 }
 
-module.exports = { Connection };
+for (const name of ['write', 'sendPacket']) watchMethod(Connection.prototype, name, (conn) => conn.tap());
+
+/**
+ * Lets the clients of Socket.IO send a packet as a whole, unless their session is tapped.
+ * @param {any} prototype
+ * @param {string} name
+ */
+function interceptWrites(prototype, name) {
+  const original = prototype[name];
+  /** @type {(method: Function) => Function} */
+  const adapt = (method) => /** @this {any} */ function (/** @type {unknown} */ frames, /** @type {any} */ flags) {
+    const { conn } = this;
+    if (!(conn instanceof Connection)) return method.call(this, frames, flags);
+    if (conn.isTapped || method !== original) return conn.writeInOrder(() => method.call(this, frames, flags));
+    return conn.readyState === 'open' ? conn.sendFrames(asList(frames), flags) : undefined;
+  };
+  watchMethod(prototype, name, ({ conn }) => conn instanceof Connection && conn.tap(), adapt);
+}
+
+module.exports = { Connection, interceptWrites };

@@ -1,12 +1,20 @@
 // Takes over the transports of an Engine.IO server. Its own code still runs CORS, the middlewares and `allowRequest`.
 'use strict';
 const { EventEmitter } = require('node:events');
+const { hasCluster } = require('./groups.cjs');
+const { patchEngine, webSocketClassOf } = require('./internals.cjs');
+const { relayWebSocket } = require('./open_websocket.cjs');
 const { RelayedRequest } = require('./polling.cjs');
-const { wrap } = require('./releases.cjs');
-const { hasCluster } = require('./settings.cjs');
+const { warnOnce } = require('./program.cjs');
 
-/** @typedef {import('./releases.cjs').Request} Request */
-/** @typedef {(code?: number, context?: object) => void} Verdict */
+/** @typedef {import('./internals.cjs').Request} Request */
+/** @typedef {import('./internals.cjs').Verdict} Verdict */
+/**
+ * @typedef {object} Owner
+ * @property {(request: Request) => import('./child.cjs').Child | undefined} childFor
+ * @property {(sid: string) => boolean} isOfOtherEngine
+ * @property {() => void} closed
+ */
 
 const badRequest = 3;
 const unsupportedVersion = 5;
@@ -21,11 +29,23 @@ function refuseUpgrade(socket, status) {
   socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`, () => socket.destroy());
 }
 
+/** @param {import('./internals.cjs').Engine} engine */
+function warnOfUnusedOptions(engine) {
+  const { transports, wsEngine } = engine.opts;
+  if (!('shouldHandle' in wsEngine.prototype)) {
+    warnOnce('the gossamer process has the WebSockets, so the option wsEngine has no effect');
+  }
+  if (!transports.includes('webtransport')) return;
+  warnOnce('gossamer has no WebTransport, so clients use polling and WebSockets');
+  engine.onWebTransportSession = async (/** @type {{ close: () => void }} */ session) => session.close();
+}
+
 /**
- * @param {import('./releases.cjs').Engine} engine
- * @param {() => import('./child.cjs').Child | undefined} runningChild
+ * @param {import('./internals.cjs').Engine} engine
+ * @param {Owner} owner
  */
-function takeOver(engine, runningChild) {
+function takeOver(engine, { childFor, isOfOtherEngine, closed }) {
+  const WebSocket = webSocketClassOf(engine);
   /** @type {WeakMap<Request, string>} */
   const ownIds = new WeakMap();
   /** @type {(request: Request) => import('./connection.cjs').Handshake} */
@@ -35,19 +55,20 @@ function takeOver(engine, runningChild) {
   const accept = (request, isUpgrade, verdict) => {
     if (isUpgrade) return verdict(); // The engine goes on to call `handleUpgrade`.
     if (request.socket.destroyed) return;
-    const child = runningChild();
+    const child = childFor(request);
     if (child) return new RelayedRequest(child, describe(request), verdict).start();
     request.res.writeHead(503, { Connection: 'close' });
     request.res.end();
   };
 
-  wrap(engine, 'verify', (_, verify, [request, isUpgrade, verdict]) => {
+  /** @type {import('./internals.cjs').EngineHooks['verify']} */
+  const verify = (request, isUpgrade, verdict, verifyInEngine) => {
     const { sid, EIO } = request._query;
     const hasOwnIds = Object.hasOwn(engine, 'generateId');
     // Another node may have the session, and a closed one may still have packets for a poll.
     const asksChild = sid && !Object.hasOwn(engine.clients, sid) && (!isUpgrade || hasOwnIds || hasCluster());
-    if (asksChild) return accept(request, isUpgrade, verdict);
-    return verify.call(engine, request, isUpgrade, /** @type {Verdict} */ (code, context) => {
+    if (asksChild && !isOfOtherEngine(sid)) return accept(request, isUpgrade, verdict);
+    return verifyInEngine((code, context) => {
       if (code !== undefined) return verdict(code, context);
       if (!sid && EIO !== '4' && !engine.opts.allowEIO3) return verdict(unsupportedVersion, { protocol: 3 });
       if (sid || !hasOwnIds) return accept(request, isUpgrade, verdict);
@@ -56,17 +77,17 @@ function takeOver(engine, runningChild) {
         accept(request, isUpgrade, verdict);
       }, (error) => verdict(badRequest, { name: 'ID_GENERATION_ERROR', error }));
     });
-  });
+  };
 
-  engine.opts.wsEngine = class extends EventEmitter {
-    /** @type {(request: Request, socket: import('./upgrades.cjs').Accepted, head: Buffer) => void} */
+  class WebSocketServer extends EventEmitter {
+    /** @type {(request: Request, socket: import('./accepted.cjs').Accepted, head: Buffer) => void} */
     handleUpgrade(request, socket, head) {
       socket.on('error', ignore);
       if (request.method !== 'GET' || request.headers.upgrade?.toLowerCase() !== 'websocket') {
         return refuseUpgrade(socket, '400 Bad Request');
       }
-      const child = runningChild();
-      if (!child?.upgrades) return refuseUpgrade(socket, '503 Service Unavailable');
+      const child = childFor(request);
+      if (!child) return refuseUpgrade(socket, '503 Service Unavailable');
       /** @type {string[]} */
       const responseLines = [];
       this.emit('headers', responseLines, request);
@@ -74,8 +95,20 @@ function takeOver(engine, runningChild) {
     }
 
     close() {}
+  }
+
+  /** @type {import('./internals.cjs').EngineHooks['openWebSocket']} */
+  const openWebSocket = (request, websocket) => {
+    const child = childFor(request);
+    if (child) relayWebSocket(child, describe(request), websocket, WebSocket ?? websocket.constructor);
+    else websocket.close();
   };
-  engine.init();
+
+  warnOfUnusedOptions(engine);
+  engine.on('newListener', (/** @type {string} */ name) => {
+    if (name === 'flush' || name === 'drain') for (const conn of Object.values(engine.clients)) conn.tap();
+  });
+  patchEngine(engine, { verify, WebSocketServer, openWebSocket, closed });
 }
 
 module.exports = { takeOver };

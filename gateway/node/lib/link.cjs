@@ -1,18 +1,21 @@
-// The application's end of the link. It writes once in a turn of the event loop.
+// The application's end of the link. It writes at the end of each turn of the event loop. An emit also leaves at once, unless
+// another one has done so within `earlyIntervalMs`, because synchronous work may follow it.
 //
 // Limits: while more than `pauseBytes` wait for the child, the link is not read, so the child pauses its clients. An application
 // that goes on to `blockBytes` is blocked in its emit until half of that is left, because an emit can neither fail nor wait.
 'use strict';
-const { writeSync } = require('node:fs');
+const { readSync, writeSync } = require('node:fs');
 const { Socket } = require('node:net');
+const { performance } = require('node:perf_hooks');
 const { clearInterval, setImmediate, setInterval, setTimeout } = require('node:timers');
 const { BatchSplitter, Writer, toChild } = require('./messages.cjs');
-const { warn } = require('./program.cjs');
 
 const batchBytes = 64 << 10;
 const pauseBytes = 1 << 20;
 const blockBytes = 32 << 20;
 const silentSecondsMax = 30;
+const earlyIntervalMs = 1;
+const tickBroadcastsMax = 8;
 
 /** @type {unknown[]} */
 const repeatedFrames = [];
@@ -37,39 +40,41 @@ class Link {
   /** @type {Buffer[]} */
   #unsent = [];
   #unsentBytes = 0;
-  /** @type {Socket | undefined} */
+  /** @type {{ adapter: any, selection: object }[]} the latest broadcasts of this tick */
+  tickBroadcasts = [];
   #socket;
-  #fd = -1;
+  #fd;
+  #buffer = Buffer.allocUnsafe(batchBytes);
+  #batches = new BatchSplitter();
+  #listener;
   #willFlush = false;
   #willRetry = false;
   #isEnding = false;
-  #hasDropped = false;
   #holds = 0;
   #silentSeconds = 0;
+  #earlyWriteAt = -earlyIntervalMs;
+  #tick = 0;
+  #isInTick = false;
+  #holdsTick = false;
   /** @type {unknown[] | undefined} */
   #lastFrames;
 
   /**
-   * Until this call, up to `pauseBytes` of messages wait.
    * @param {number} fd
-   * @param {(batch: import('./messages.cjs').Reader) => void} receive
-   * @param {(failure?: Error) => void} ended
+   * @param {object} listener
+   * @param {(batch: import('./messages.cjs').Reader) => void} listener.receive
+   * @param {() => void} listener.beforeBlocking must make sure that the child runs
+   * @param {(failure?: Error) => void} listener.ended
    */
-  open(fd, receive, ended) {
-    const batches = new BatchSplitter();
-    const buffer = Buffer.allocUnsafe(batchBytes);
+  constructor(fd, listener) {
+    this.#fd = fd;
+    this.#listener = listener;
     const callback = (/** @type {number} */ size) => {
-      this.#silentSeconds = 0;
-      try {
-        batches.add(buffer.subarray(0, size), receive);
-      } catch (failure) {
-        socket.destroy(/** @type {Error} */ (failure));
-      }
+      this.#receive(size);
       return true;
     };
-    const options = { fd, readable: true, writable: true, onread: { buffer, callback } };
+    const options = { fd, readable: true, writable: true, onread: { buffer: this.#buffer, callback } };
     const socket = (this.#socket = new Socket(options).unref().resume());
-    this.#fd = fd;
     // It counts its calls and not the time, so that a blocked event loop does not count against the child.
     const watchdog = setInterval(() => ++this.#silentSeconds > silentSecondsMax && this.#giveUp(), 1000).unref();
     /** @type {Error | undefined} */
@@ -77,19 +82,47 @@ class Link {
     socket.on('error', (error) => (failure = 'syscall' in error ? undefined : error));
     socket.on('close', () => {
       clearInterval(watchdog);
-      ended(failure);
+      listener.ended(failure);
     });
-    this.flush();
+  }
+
+  /** @param {number} size of what has been read into the buffer */
+  #receive(size) {
+    this.#silentSeconds = 0;
+    try {
+      this.#batches.add(this.#buffer.subarray(0, size), this.#listener.receive);
+    } catch (failure) {
+      this.#socket.destroy(/** @type {Error} */ (failure));
+    }
+    this.#planFlush(); // So the answers leave in this turn, behind the callbacks of the messages.
+  }
+
+  /**
+   * Blocks the thread, and reads until a condition holds or the link ends.
+   * @param {() => boolean} holds
+   * @param {number} atMostMs
+   */
+  readUntil(holds, atMostMs) {
+    this.#listener.beforeBlocking();
+    blockUntil(() => {
+      try {
+        const size = readSync(this.#fd, this.#buffer);
+        this.#receive(size);
+        return size === 0 || holds();
+      } catch (failure) {
+        return /** @type {NodeJS.ErrnoException} */ (failure).code !== 'EAGAIN';
+      }
+    }, atMostMs);
   }
 
   #giveUp() {
-    this.#socket?.destroy(new Error(`it has not answered for ${silentSecondsMax} s`));
+    this.#socket.destroy(new Error(`it has not answered for ${silentSecondsMax} s`));
   }
 
   /** @param {boolean} isNeeded true if the link must keep the process alive */
   keepAlive(isNeeded) {
-    if (isNeeded) this.#socket?.ref();
-    else this.#socket?.unref();
+    if (isNeeded) this.#socket.ref();
+    else this.#socket.unref();
   }
 
   /**
@@ -98,11 +131,50 @@ class Link {
    */
   begin(kind) {
     if (this.#writer.size > batchBytes && this.#holds === 0) this.flush();
-    if (!this.#willFlush) {
-      this.#willFlush = true;
-      setImmediate(this.#endTurn);
-    }
+    this.#planFlush();
     return this.#writer.number(kind);
+  }
+
+  #planFlush() {
+    if (this.#willFlush) return;
+    this.#willFlush = true;
+    setImmediate(this.#endTurn);
+  }
+
+  /** Call it after the last field of an emit. */
+  flushEarly() {
+    if (this.#holds > 0 || this.#holdsTick) return;
+    const now = performance.now();
+    if (now - this.#earlyWriteAt < earlyIntervalMs) return;
+    this.#earlyWriteAt = now;
+    this.flush();
+  }
+
+  /** @returns {number} changes when Node has run its queue of `process.nextTick`, which is when a write of ws completes */
+  currentTick() {
+    if (!this.#isInTick) {
+      this.#isInTick = true;
+      process.nextTick(this.#endTick);
+    }
+    return this.#tick;
+  }
+
+  #endTick = () => {
+    this.#tick++;
+    this.#isInTick = this.#holdsTick = false;
+    if (this.tickBroadcasts.length > 0) this.tickBroadcasts = [];
+  };
+
+  /** Keeps the emits of this tick from leaving early, so that the child gets the tick's messages together. */
+  holdTick() {
+    this.currentTick();
+    this.#holdsTick = true;
+  }
+
+  /** @type {(adapter: object, selection: object) => void} */
+  noteBroadcast(adapter, selection) {
+    this.currentTick();
+    if (this.tickBroadcasts.push({ adapter, selection }) > tickBroadcastsMax) this.tickBroadcasts.shift();
   }
 
   /**
@@ -115,6 +187,7 @@ class Link {
     if (frames.length === 0) return;
     this.begin(toChild.send).number(session).packet(frames === this.#lastFrames ? repeatedFrames : frames, flags);
     this.#lastFrames = flags.preEncoded ? frames : undefined;
+    this.flushEarly();
   }
 
   /** @param {() => void} write makes messages between which the child must do nothing else */
@@ -135,7 +208,7 @@ class Link {
 
   flush() {
     if (this.#writer.size > 0) this.#enqueue(this.#writer.take());
-    if (!this.#socket || this.#unsentBytes === 0) return;
+    if (this.#unsentBytes === 0) return;
     if (this.#unsentBytes > blockBytes) this.drain(blockBytes / 2);
     this.#writeUnsent();
     if (this.#willRetry || this.#unsentBytes === 0) return;
@@ -148,12 +221,7 @@ class Link {
 
   /** @param {Buffer} batch */
   #enqueue(batch) {
-    if (!this.#socket && this.#unsentBytes > pauseBytes) {
-      if (!this.#hasDropped) warn('the server does not listen yet, so further events for the cluster are dropped until it does');
-      this.#hasDropped = true;
-      return;
-    }
-    const written = this.#socket && this.#unsentBytes === 0 ? this.#write(batch) : 0;
+    const written = this.#unsentBytes === 0 ? this.#write(batch) : 0;
     if (written === batch.length) return;
     this.#unsent.push(Buffer.from(batch.subarray(written)));
     this.#unsentBytes += batch.length - written;
@@ -165,7 +233,7 @@ class Link {
    */
   #write(data) {
     try {
-      return this.#socket?.writable ? writeSync(this.#fd, data) : data.length;
+      return this.#socket.writable ? writeSync(this.#fd, data) : data.length;
     } catch (failure) {
       const { code } = /** @type {NodeJS.ErrnoException} */ (failure);
       return code === 'EPIPE' || code === 'ECONNRESET' ? data.length : 0;
@@ -182,9 +250,9 @@ class Link {
       if (written < first.length) break;
     }
     if (this.#unsentBytes < before) this.#silentSeconds = 0;
-    if (this.#unsentBytes > pauseBytes) this.#socket?.pause();
-    else this.#socket?.resume();
-    if (this.#unsentBytes === 0 && this.#isEnding) this.#socket?.end();
+    if (this.#unsentBytes > pauseBytes) this.#socket.pause();
+    else this.#socket.resume();
+    if (this.#unsentBytes === 0 && this.#isEnding) this.#socket.end();
     return this.#unsentBytes < before;
   }
 
@@ -194,7 +262,8 @@ class Link {
    */
   drain(restBytes = 0) {
     if (this.#writer.size > 0) this.#enqueue(this.#writer.take());
-    while (this.#socket && this.#unsentBytes > restBytes) {
+    this.#listener.beforeBlocking();
+    while (this.#unsentBytes > restBytes) {
       if (!blockUntil(() => this.#writeUnsent(), 1000 * silentSecondsMax)) this.#giveUp();
     }
   }
@@ -209,7 +278,7 @@ class Link {
   /** Does the same for a process that is about to end. */
   close() {
     this.drain();
-    this.#socket?.destroy();
+    this.#socket.destroy();
   }
 }
 

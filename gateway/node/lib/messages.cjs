@@ -5,22 +5,23 @@ const { isAnyArrayBuffer } = require('node:util').types;
 /** @typedef {string | Uint8Array} Frame */
 /** @typedef {{ volatile?: boolean, compress?: boolean }} PacketFlags */
 
-const linkVersion = '1';
+const linkVersion = '2';
 const lengthBytes = 4;
 const textFrame = 0x34;
 const binaryFrame = 0x62;
 
 const toChild = Object.freeze({
-  send: 0, close: 1, attach: 2, claim: 3, save: 4, detach: 5, changeRooms: 6, askRooms: 7, watch: 8, clientAck: 9, declare: 10,
-  broadcast: 11, command: 12, askClients: 13, tellPeers: 14, answerPeer: 15, query: 16, request: 17, requestBody: 18,
-  requestAborted: 19, alive: 20,
+  send: 0, close: 1, attach: 2, claim: 3, save: 4, detach: 5, changeRoom: 6, divert: 7, awaitDrain: 8, clientAck: 9, declare: 10,
+  broadcast: 11, deliver: 12, command: 13, askClients: 14, tellPeers: 15, answerPeer: 16, query: 17, request: 18, requestBody: 19,
+  requestAborted: 20, alive: 21, retire: 22, credentials: 23, countBytes: 24, setTcpOption: 25,
 });
 const fromChild = Object.freeze({
-  text: 0, binary: 1, opened: 2, settled: 3, upgraded: 4, heartbeat: 5, closed: 6, response: 7, socketRooms: 8, disconnect: 9,
-  outgoing: 10, claimed: 11, peerMessage: 12, outcome: 13, gapFound: 14, ready: 15, alive: 16,
+  text: 0, binary: 1, opened: 2, settled: 3, upgraded: 4, heartbeat: 5, closed: 6, response: 7, command: 8, socketRooms: 9,
+  outgoing: 10, drained: 11, claimed: 12, peerMessage: 13, outcome: 14, gapFound: 15, ready: 16, alive: 17, bytesSent: 18,
 });
 const commandKinds = Object.freeze({ join: 0, leave: 1, disconnect: 2, disconnectAndClose: 3 });
-const queryKinds = Object.freeze({ metrics: 0, members: 1, synced: 2 });
+const tcpOptions = Object.freeze({ keepAliveSeconds: 0, noDelay: 1, reset: 2 });
+const queryKinds = Object.freeze({ metrics: 0, members: 1, synced: 2, roundTrip: 3 });
 const reasons = ['transport error', 'transport close', 'forced close', 'ping timeout', 'parse error', 'server shutting down',
   'forced server close', 'client namespace disconnect', 'server namespace disconnect'];
 
@@ -33,6 +34,9 @@ function asFrame(data) {
   if (ArrayBuffer.isView(data)) return new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
   return isAnyArrayBuffer(data) ? new Uint8Array(data) : String(data || '');
 }
+
+/** @type {(frames: unknown) => unknown[]} */
+const asList = (frames) => (Array.isArray(frames) ? frames : [frames]);
 
 /** Writes one batch after the other. */
 class Writer {
@@ -122,6 +126,13 @@ class Writer {
     return this;
   }
 
+  /** @param {number[]} values */
+  numbers(values) {
+    this.number(values.length);
+    for (const value of values) this.number(value);
+    return this;
+  }
+
   /**
    * @param {unknown[]} frames
    * @param {PacketFlags} flags
@@ -178,20 +189,18 @@ class Reader {
     return Buffer.from(this.buffer.subarray(this.#skip(this.number()), this.at));
   }
 
+  /**
+   * @template Item
+   * @param {() => Item} readItem
+   */
+  list(readItem) {
+    const items = [];
+    for (let left = this.number(); left > 0; left--) items.push(readItem());
+    return items;
+  }
+
   texts() {
-    const all = [];
-    for (let left = this.number(); left > 0; left--) all.push(this.text());
-    return all;
-  }
-
-  buffers() {
-    const all = [];
-    for (let left = this.number(); left > 0; left--) all.push(this.bytes());
-    return all;
-  }
-
-  frames() {
-    return this.buffers().map((frame) => (frame[0] === textFrame ? frame.toString('utf8', 1) : frame.subarray(1)));
+    return this.list(() => this.text());
   }
 }
 
@@ -226,5 +235,6 @@ class BatchSplitter {
 }
 
 module.exports = {
-  BatchSplitter, Reader, Writer, asFrame, commandKinds, fromChild, lengthBytes, linkVersion, queryKinds, reasons, toChild,
+  BatchSplitter, Reader, Writer, asFrame, asList, commandKinds, fromChild, lengthBytes, linkVersion, queryKinds, reasons,
+  tcpOptions, toChild,
 };

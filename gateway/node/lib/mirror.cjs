@@ -1,33 +1,33 @@
-// Keeps a socket of Socket.IO and its mirror in the child the same.
-//
-// Both sides change rooms: the application by `join` and `leave`, and the child by the commands of other nodes. The order in the
-// child counts. It reports a socket's rooms together with the number of the application's changes that it has seen.
+// Keeps a socket of Socket.IO and its mirror in the child the same. The child learns each change where Socket.IO makes it.
 'use strict';
+const { checkClasses } = require('./filters.cjs');
+const { isDynamic, namespacesOf } = require('./internals.cjs');
+const { offer } = require('./large_answers.cjs');
 const { reasons, toChild } = require('./messages.cjs');
-const { extendClassOf, wrap } = require('./releases.cjs');
-const { nameOfRoom, namesOfRooms, pack, roomOfName } = require('./values.cjs');
+const { nameOfRoom, namesOfRooms, packArguments, roomOfName } = require('./values.cjs');
 
-/** @typedef {import('./releases.cjs').Socket} Socket */
+/** @typedef {import('./internals.cjs').Socket} Socket */
 
 const mirrorKey = Symbol('mirror');
 /** The ack ids of other nodes' broadcasts begin here. They stay below 2^31, which all clients can hold. */
 const firstClusterAckId = 2 ** 30;
+/** A larger ack does not fit into a message between nodes. Release 0.5 cannot fetch an ack in parts. */
+const ackBytesMax = 15 << 20;
 
 /** @type {(socket: Socket) => Mirror | undefined} */
 const mirrorOf = (socket) => socket?.[mirrorKey];
 
 class Mirror {
-  /** @type {import('./child.cjs').Child} */
-  #child;
-  #number;
+  /** @type {import('./connection.cjs').Connection} */
+  #conn;
   #bridge;
   #id;
   #ticket;
-  #isAttached = false;
-  #changeCount = 0;
-  /** @type {Set<string> | undefined} the rooms that the application has changed since the list that is awaited or applied */
-  #touched;
-  reason = 'server namespace disconnect';
+  /** The name of its namespace in the child, while it is attached. */
+  #namespace = '';
+  /** @type {string | undefined} the room whose next change the child already has */
+  #knownChange;
+  #reason = 'server namespace disconnect';
 
   /**
    * @param {import('./bridge.cjs').Bridge} bridge
@@ -37,132 +37,114 @@ class Mirror {
    */
   constructor(bridge, socket, number, ticket) {
     this.socket = socket;
+    this.number = number;
     this.#bridge = bridge;
-    this.#child = socket.conn.child;
-    this.#number = number;
+    this.#conn = socket.conn;
     this.#ticket = ticket;
     // If middleware changes the id, the new one becomes an ordinary room.
     this.#id = socket.conn.protocol === 4 ? socket.id : '';
     socket[mirrorKey] = this;
-    extendClassOf(socket, extendSockets);
   }
 
   /** @param {number} kind */
   #begin(kind) {
-    return this.#child.link.begin(kind).number(this.#number);
+    return this.#conn.child.link.begin(kind).number(this.number);
   }
 
   /** @param {() => void} connect sends CONNECT, which no event of another node may precede */
   attach(connect) {
-    const { nsp, adapter, conn, pid, id } = this.socket;
-    const { link, namespaces, sockets } = this.#child;
+    const { nsp, adapter, pid, id } = this.socket;
+    const conn = this.#conn;
+    const { link, namespaces, sockets, socketCounts, hasCluster } = conn.child;
     const name = this.#bridge.nameOf(nsp);
     if (!namespaces.has(nsp)) {
       namespaces.add(nsp);
       // A dynamic namespace may have been cleaned up while the middleware decided.
-      const { _nsps: existing, parentNsps: parents } = nsp.server;
-      const isStatic = existing.get(nsp.name) === nsp && ![...parents.values()].some((parent) => parent.children.has(nsp));
-      if (isStatic) link.begin(toChild.declare).text(name);
+      if (namespacesOf(nsp.server).get(nsp.name) === nsp && !isDynamic(nsp)) link.begin(toChild.declare).text(name);
     }
+    checkClasses();
+    conn.checkFilters();
+    // The handlers of `connection` may join rooms and set filters, which must apply to the first event of another node.
+    if (hasCluster) link.holdTick();
+    process.nextTick(() => conn.checkFilters());
     const isOwn = this.#bridge.owns(adapter);
     const rooms = namesOfRooms(isOwn ? adapter.socketRooms(id) : []);
     this.#begin(toChild.attach).number(conn.number).text(name).text(this.#ticket).text(isOwn ? this.#id : '')
       .text((isOwn && pid) || '').texts(rooms);
-    this.#isAttached = true;
+    this.#namespace = name;
     this.#ticket = '';
-    sockets.set(this.#number, this);
-    link.atomically(() => {
-      if (this.socket._anyOutgoingListeners?.length > 0) this.watch();
-      connect();
-    });
+    this.#knownChange = this.#id || undefined;
+    sockets.set(this.number, this);
+    socketCounts.set(name, (socketCounts.get(name) ?? 0) + 1);
+    conn.mirrors = [...conn.mirrors, this];
+    if (conn.isTapped) this.noteTap();
+    link.atomically(connect);
+    this.#knownChange = undefined;
+  }
+
+  /** @param {string} reason why the socket is about to close */
+  setReason(reason) {
+    this.#reason = reason;
   }
 
   detach() {
-    if (this.#isAttached || this.socket.recovered) this.#begin(toChild.detach).number(Math.max(0, reasons.indexOf(this.reason)));
-    this.#isAttached = false;
-    this.#child.sockets.delete(this.#number);
+    const { sockets, socketCounts } = this.#conn.child;
+    const name = this.#namespace;
+    if (name || this.socket.recovered) this.#begin(toChild.detach).number(Math.max(0, reasons.indexOf(this.#reason)));
+    if (!name) return;
+    this.#namespace = '';
+    sockets.delete(this.number);
+    const count = Number(socketCounts.get(name)) - 1;
+    if (count > 0) socketCounts.set(name, count);
+    else socketCounts.delete(name);
+    this.#conn.mirrors = this.#conn.mirrors.filter((mirror) => mirror !== this);
+    this.socket.adapter.tapped?.delete(this.socket);
   }
 
-  /** @param {string} data */
-  save(data) {
-    this.#begin(toChild.save).text(data);
+  noteTap() {
+    this.socket.adapter.tapped?.add(this.socket);
   }
 
-  watch() {
-    this.#child.hasWatchers = true;
-    if (this.#isAttached) this.#begin(toChild.watch);
+  /** @type {(data: string, mayMove: boolean) => void} */
+  save(data, mayMove) {
+    this.#begin(toChild.save).text(data).flag(mayMove);
   }
 
   /** @param {{ id: number, data: unknown[] }} packet */
   passAck({ id, data }) {
     if (!Number.isInteger(id) || id < firstClusterAckId || id >= 2 * firstClusterAckId) return;
-    const payload = pack(data?.[0]);
+    const packed = packArguments(Array.isArray(data) ? data : []);
+    const payload = packed.length > ackBytesMax ? offer(packed) : packed;
     this.#begin(toChild.clientAck).number(id).text(payload);
   }
 
+  /** @type {(joins: boolean, room: unknown) => void} */
+  changeRoom(joins, room) {
+    if (!this.#namespace) return;
+    const name = nameOfRoom(room);
+    if (name === this.#knownChange) return void (this.#knownChange = undefined);
+    const { commands, hasCluster } = this.#conn.child;
+    if (hasCluster) commands.noteOwnChange(this.number, name);
+    this.#begin(toChild.changeRoom).flag(joins).text(name);
+  }
+
   /**
+   * Makes a change that the child has already made.
    * @param {boolean} joins
-   * @param {Iterable<unknown>} rooms
+   * @param {string} name
    */
-  changeRooms(joins, rooms) {
-    if (!this.#isAttached) return;
-    const names = namesOfRooms(rooms);
-    if (names.length === 1 && this.#id && names[0] === this.#id) return;
-    this.#changeCount++;
-    for (const name of names) this.#touched?.add(name);
-    this.#begin(toChild.changeRooms).flag(joins).texts(names);
-  }
-
-  /** @param {{ changeCount: number, isAnswer: boolean, names: string[] }} list */
-  onRooms({ changeCount, isAnswer, names }) {
-    const { adapter, id, rooms } = this.socket;
-    if (!this.#bridge.owns(adapter) || (this.#touched && !isAnswer)) return;
-    const touched = (this.#touched ??= new Set());
-    if (!isAnswer && changeCount !== this.#changeCount) return void this.#begin(toChild.askRooms);
-    const added = new Set(names);
+  follow(joins, name) {
+    const { socket } = this;
+    if (!this.#bridge.owns(socket.adapter)) return;
+    const room = name[0] === '\0' ? [...socket.rooms].find((own) => nameOfRoom(own) === name) ?? roomOfName(name) : name;
+    this.#knownChange = name;
     try {
-      for (const room of [...rooms]) {
-        const name = nameOfRoom(room);
-        if (!added.delete(name) && room !== id && !touched.has(name)) adapter.applyChange(id, room, false);
-      }
-      for (const name of added) {
-        if (this.#isAttached && !touched.has(name)) adapter.applyChange(id, roomOfName(name), true);
-      }
+      if (joins) socket.join([room]);
+      else socket.leave(room);
     } finally {
-      this.#touched = undefined;
+      this.#knownChange = undefined;
     }
   }
-
-  /** @param {import('./messages.cjs').Frame[]} frames an event of another node, which the client has already been sent */
-  onOutgoing(frames) {
-    const decoder = new this.socket.server._parser.Decoder();
-    let event;
-    decoder.on('decoded', (/** @type {unknown} */ packet) => (event = packet));
-    try {
-      for (const frame of frames) decoder.add(frame);
-    } catch (failure) {
-      this.socket._onerror(failure);
-    }
-    if (event) this.socket.notifyOutgoingListeners(event);
-  }
-}
-
-/** @param {object} prototype is shared with the sockets of servers that do not run on gossamer */
-function extendSockets(prototype) {
-  /** @type {(name: string, tell: (mirror: Mirror, argument: any) => void) => void} */
-  const before = (name, tell) => wrap(prototype, name, (socket, original, args) => {
-    if (socket[mirrorKey]) tell(socket[mirrorKey], args[0]);
-    return original.apply(socket, args);
-  });
-  before('_onclose', (mirror, reason) => (mirror.reason = reason));
-  before('_cleanup', (mirror) => mirror.detach());
-  before('onack', (mirror, packet) => mirror.socket.acks.has(packet.id) || mirror.passAck(packet));
-  before('onAnyOutgoing', (mirror) => mirror.watch());
-  before('prependAnyOutgoing', (mirror) => mirror.watch());
-  wrap(prototype, '_onconnect', (socket, original) => {
-    const connect = () => original.call(socket);
-    return socket[mirrorKey] ? socket[mirrorKey].attach(connect) : connect();
-  });
 }
 
 module.exports = { Mirror, firstClusterAckId, mirrorOf };

@@ -1,6 +1,7 @@
 // Relays the requests of long polling over the link.
 'use strict';
 const { clearTimeout, setImmediate, setTimeout } = require('node:timers');
+const { captureContext } = require('./context.cjs');
 const { toChild } = require('./messages.cjs');
 const { headersOf, pollingHeaders, targetOf } = require('./request_head.cjs');
 
@@ -46,6 +47,8 @@ class RelayedRequest {
   #held;
   /** @type {NodeJS.Timeout | undefined} */
   #bodyTimer;
+  /** @type {import('./connection.cjs').Connection | undefined} the session of a POST, if this process has it */
+  #conn;
 
   /**
    * @param {import('./child.cjs').Child} child
@@ -59,9 +62,10 @@ class RelayedRequest {
     this.#refuse = refuse;
     this.#response = request.res;
     request.res = null; // A session keeps its first request.
+    const context = captureContext();
     this.#number = child.expect((/** @type {Response | undefined} */ answer) => {
       if (this.#session && answer?.status === 200) this.#held = answer;
-      else this.#respond(answer);
+      else context.runInAsyncScope(this.#respond, this, answer);
     });
     if (!request._query.sid) {
       this.#session = child.expectSession(handshake, (_, id) => this.#respond(this.#held, id), () => this.#respond());
@@ -98,6 +102,9 @@ class RelayedRequest {
     });
     request.on('end', () => {
       clearTimeout(this.#bodyTimer);
+      // As in Engine.IO, the handlers of its packets run in the context of the request.
+      const { sid } = request._query;
+      if (!this.#isDone && Object.hasOwn(engine.clients, sid)) (this.#conn = engine.clients[sid]).context = captureContext();
       this.#send(Buffer.concat(chunks.splice(0)));
     });
     // The session must learn of a slow POST before a WebSocket can overtake it.
@@ -113,6 +120,7 @@ class RelayedRequest {
     if (this.#isDone) return false;
     this.#isDone = true;
     clearTimeout(this.#bodyTimer);
+    if (this.#conn) this.#conn.context = undefined;
     this.#child.settle(this.#number);
     if (this.#session) this.#child.settle(this.#session);
     return true;

@@ -9,6 +9,7 @@ const { getSystemErrorName } = require('node:util');
  * @property {(isPacket: number, fds: Buffer) => number} pair
  * @property {(path: Buffer) => number} connect
  * @property {(socket: number, fd: number, data: Buffer) => number} send
+ * @property {(signal: number, seconds: number) => number} guard
  * @typedef {{ path: string, addon: Addon }} Program
  */
 
@@ -39,7 +40,7 @@ function findProgram() {
 
 /** @returns {NodeJS.ProcessEnv} the environment without the variables that only this package reads */
 function programEnvironment() {
-  return { ...process.env, GOSSAMER_PROGRAM: undefined, GOSSAMER_BROADCASTS: undefined };
+  return { ...process.env, GOSSAMER_PROGRAM: undefined, GOSSAMER_BROADCASTS: undefined, GOSSAMER_GROUP: undefined };
 }
 
 /**
@@ -59,4 +60,13 @@ function warn(text) {
   process.stderr.write(`socket.io-gossamer: ${text}\n`);
 }
 
-module.exports = { findProgram, programEnvironment, socketPair, warn };
+/** @type {Set<string>} */
+const warnings = new Set();
+
+/** @param {string} text must not vary with what clients send */
+function warnOnce(text) {
+  if (!warnings.has(text)) warn(text);
+  warnings.add(text);
+}
+
+module.exports = { findProgram, programEnvironment, socketPair, warn, warnOnce };

@@ -1,15 +1,18 @@
 // Connection state recovery. The child stores the sessions and their events, and moves them between nodes.
+//
+// Limits: a session whose data exceeds `dataBytesMax`, or cannot be copied, recovers only in this process.
 'use strict';
 const { clearTimeout, setTimeout } = require('node:timers');
 const { asFrame, toChild } = require('./messages.cjs');
 const { mirrorOf } = require('./mirror.cjs');
-const { warn } = require('./program.cjs');
+const { warn, warnOnce } = require('./program.cjs');
 const { within } = require('./settings.cjs');
 const { pack, roomOfName, unpack } = require('./values.cjs');
 
 /** The child replaces this last argument of an event by its offset, with leading zeros. */
 const offsetMarker = 'gossamer-offs';
 const keptMax = 10_000;
+const dataBytesMax = 1 << 20;
 
 class Recovery {
   /** @type {Map<string, { data: unknown, saved: string, timer: NodeJS.Timeout }>} by private id */
@@ -21,7 +24,7 @@ class Recovery {
   }
 
   /**
-   * @param {import('./releases.cjs').Server} io
+   * @param {import('./internals.cjs').Server} io
    * @returns {Recovery | undefined}
    */
   static of(io) {
@@ -58,7 +61,11 @@ class Recovery {
         if (!found?.id) return resolve(undefined);
         const saved = found.data.toString();
         const kept = this.#forget(pid);
-        const { id, data } = unpack(Buffer.from(saved, 'base64'));
+        const { id, data, stays } = unpack(Buffer.from(saved, 'base64'));
+        if (stays && kept?.saved !== saved) {
+          child.link.begin(toChild.detach).number(number).number(0);
+          return resolve(undefined);
+        }
         const rooms = [id, ...found.rooms.map(roomOfName)];
         resolve({ number, session: { sid: id, pid, rooms, data: kept?.saved === saved ? kept.data : data, missedPackets: [] } });
       });
@@ -68,18 +75,21 @@ class Recovery {
 
   /**
    * A client that returns to this process gets the object itself as its data, as it does without gossamer.
-   * @param {import('./releases.cjs').Socket} socket
+   * @param {import('./internals.cjs').Socket} socket
    */
   save(socket) {
     const { id, pid, data } = socket;
-    if (!pid) return;
-    let saved;
+    // The child would go on to store the events for the room of the id.
+    if (!pid || !socket.rooms.has(id)) return;
+    let packed;
     try {
-      saved = pack({ id, data }).toString('base64');
+      packed = pack({ id, data }, dataBytesMax);
     } catch (failure) {
-      return warn(`a session will not recover, because its data cannot be copied: ${/** @type {Error} */ (failure).message}`);
+      const cause = failure instanceof RangeError ? 'exceeds 1 MiB' : 'cannot be copied';
+      warnOnce(`socket.data ${cause}, so such sessions recover only in their own process`);
     }
-    mirrorOf(socket)?.save(saved);
+    const saved = (packed ?? pack({ id, stays: true })).toString('base64');
+    mirrorOf(socket)?.save(saved, packed !== undefined);
     this.#forget(pid);
     if (this.#kept.size === keptMax) this.#forget(String(this.#kept.keys().next().value));
     this.#kept.set(pid, { data, saved, timer: setTimeout(this.#forget.bind(this, pid), this.durationMs).unref() });

@@ -7,7 +7,7 @@ const pollingHeaders = ['accept-encoding', 'content-type', 'user-agent', 'x-forw
 const upgradeHeaders = ['sec-websocket-key', 'sec-websocket-version', 'sec-websocket-protocol', 'sec-websocket-extensions',
   'x-forwarded-for'];
 
-/** @param {import('./releases.cjs').Request} request */
+/** @param {import('./internals.cjs').Request} request */
 function targetOf({ _query: query }) {
   const pairs = [];
   for (const name in query) {
@@ -17,7 +17,7 @@ function targetOf({ _query: query }) {
 }
 
 /**
- * @param {import('./releases.cjs').Request} request
+ * @param {import('./internals.cjs').Request} request
  * @param {string[]} names
  * @param {number} session the number of a new session, or 0
  * @returns {string[]} names and values in turn

@@ -7,11 +7,13 @@ const { closeSync } = require('node:fs');
 const { Socket } = require('node:net');
 const { constants } = require('node:os');
 const { setTimeout } = require('node:timers');
+const { markAnswered, replaceHandle, tie, uncount } = require('./accepted.cjs');
 const { Writer, lengthBytes } = require('./messages.cjs');
+const { pipe } = require('./piped.cjs');
 const { socketPair, warn } = require('./program.cjs');
 const { headersOf, targetOf, upgradeHeaders } = require('./request_head.cjs');
 
-/** @typedef {Socket & { _handle: any, encrypted?: boolean }} Accepted */
+/** @typedef {import('./accepted.cjs').Accepted} Accepted */
 
 const { EAGAIN } = constants.errno;
 const ETOOMANYREFS = 109; // Too many descriptors are on their way.
@@ -19,6 +21,7 @@ const packetBytesMax = 64 << 10;
 const retryMs = 100;
 const retriesMax = 200;
 const siblingKeptMs = 60_000;
+const sentToSibling = 1;
 
 /**
  * With `Connection: close`, a client whose upgrade fails cannot go on to send the child requests of its own.
@@ -27,44 +30,24 @@ const siblingKeptMs = 60_000;
  * @param {string[]} responseLines
  * @param {Buffer[]} early what the client has sent after its request
  */
-function packetOf({ request, address }, session, responseLines, early) {
+function requestOf({ request }, session, responseLines, early) {
   const headers = headersOf(request, upgradeHeaders, session);
   for (const line of responseLines) headers.push('x-gossamer-header', line);
   let head = `GET ${targetOf(request)} HTTP/1.1\r\nHost: node\r\nConnection: Upgrade, close\r\nUpgrade: websocket\r\n`;
   for (let i = 0; i < headers.length; i += 2) head += `${headers[i]}: ${headers[i + 1].replace(/[\r\n]/g, ' ')}\r\n`;
-  const bytes = Buffer.concat([Buffer.from(`${head}\r\n`), ...early]);
-  return new Writer(bytes.length + 100).number(session).text(address).text(bytes).take().subarray(lengthBytes);
+  return Buffer.concat([Buffer.from(`${head}\r\n`), ...early]);
 }
-
-/**
- * @param {Accepted} outer
- * @param {number} fd
- */
-function pipe(outer, fd) {
-  const inner = new Socket({ fd, readable: true, writable: true });
-  outer.setNoDelay?.(true);
-  outer.pipe(inner).pipe(outer);
-  outer.on('close', () => inner.destroySoon()).on('finish', () => outer.destroy());
-  inner.on('error', () => outer.destroy());
-  // The child may have closed a client that does not read, which the paused pipe would never notice.
-  outer.setTimeout?.(60_000);
-  outer.on('timeout', () => outer.writableLength > 0 && outer.destroy());
-}
-
-/** @type {ThisType<Socket> & Pick<Socket, 'address' | 'setTimeout'>} methods for a socket whose traffic Node does not see */
-const withoutDescriptor = {
-  address() {
-    return this.localAddress ? { address: this.localAddress, family: this.remoteFamily, port: this.localPort } : {};
-  },
-  setTimeout() {
-    return this;
-  },
-};
 
 class Upgrades {
   #addon;
   #own;
   #folder;
+  #serverName;
+  /** @type {Socket | undefined} stands for all WebSockets that the child relays to other hosts */
+  #relayed;
+  #isRelayedNew = false;
+  /** @type {Map<Accepted, Socket>} */
+  #piped = new Map();
   /** @type {Map<string, { fd: number }>} by the end of their session ids */
   #siblings = new Map();
 
@@ -72,16 +55,43 @@ class Upgrades {
    * @param {import('./program.cjs').Addon} addon
    * @param {number} fd leads to this worker's child
    * @param {string} folder
+   * @param {string} serverName
    */
-  constructor(addon, fd, folder) {
+  constructor(addon, fd, folder, serverName) {
     this.#addon = addon;
     this.#own = fd;
     this.#folder = folder;
+    this.#serverName = serverName;
   }
 
   close() {
     closeSync(this.#own);
     this.#own = -1;
+    this.#relayed?.destroy();
+  }
+
+  /** The server has closed. Clients of other workers stay for as long as this process, but nothing waits for them. */
+  onRetired() {
+    this.#relayed?.destroy();
+    for (const [outer, inner] of this.#piped) {
+      inner.unref();
+      uncount(outer.unref());
+    }
+  }
+
+  /**
+   * Notes a WebSocket whose bytes pass through this process, although another one has its session.
+   * @param {Accepted} outer
+   * @param {Socket} inner
+   */
+  notePiped(outer, inner) {
+    this.#piped.set(outer.on('close', () => this.#piped.delete(outer)), inner);
+  }
+
+  /** @param {number} count of the WebSockets that the child relays, which it reports each second */
+  onRelayedCount(count) {
+    if (count === 0 && !this.#isRelayedNew) this.#relayed?.destroy();
+    this.#isRelayedNew = false;
   }
 
   /**
@@ -95,39 +105,61 @@ class Upgrades {
     const { engine: { clients }, request: { _query: { sid } } } = handshake;
     const isPlain = socket instanceof Socket && !socket.encrypted && socket._handle?.fd >= 0;
     const joined = sid && Object.hasOwn(clients, sid) ? clients[sid] : undefined;
+    let conn = joined;
     const session = sid ? 0
-      : child.expectSession(handshake, (opened) => isPlain && opened.hold(socket), () => isPlain && socket.destroy());
+      : child.expectSession(handshake, (opened) => tie(socket, (conn = opened)), () => isPlain && socket.destroy());
+    const usePair = (/** @type {number} */ fd) => {
+      const inner = pipe(socket, fd, () => conn?.accepted === socket && conn);
+      if (!session && !joined) this.notePiped(socket, inner);
+    };
     const early = [head];
     socket.setTimeout?.(0);
+    if (!isPlain) markAnswered(socket);
     let result = -EAGAIN;
     for (let tries = 0; tries < retriesMax && (result === -EAGAIN || result === -ETOOMANYREFS); tries++) {
+      if (tries === 1) markAnswered(socket);
       if (tries > 0) await new Promise((resolve) => setTimeout(resolve, Math.min(2 ** tries, retryMs)));
       if (socket.readableLength > 0) early.push(socket.read());
-      const packet = packetOf(handshake, session, responseLines, early);
+      const packet = this.#packetOf(handshake, session, requestOf(handshake, session, responseLines, early));
       if (socket.destroyed || packet.length > packetBytesMax) break;
       const send = (/** @type {number} */ fd) => this.#send(joined ? '' : sid, fd, packet);
-      result = isPlain ? send(socket._handle.fd) : this.#sendPiped(socket, send);
+      result = isPlain ? send(socket._handle.fd) : this.#sendPair(send, usePair);
     }
-    if (result !== 0) child.settle(session);
-    if (result !== 0 || (isPlain && !session && !joined)) return void socket.destroy();
-    if (!isPlain) return;
-    // This must happen in the same turn, or Node would read the client's first frames.
-    if (session) {
-      const { localAddress, localPort } = socket;
-      Object.defineProperties(socket, { localAddress: { value: localAddress }, localPort: { value: localPort } });
-      Object.assign(socket, withoutDescriptor);
-    }
-    socket._handle.close();
-    socket._handle = null;
-    joined?.hold(socket);
+    if (result < 0) child.settle(session);
+    if (result < 0 || (isPlain && result === sentToSibling)) return void socket.destroy();
+    if (isPlain) replaceHandle(socket); // This must happen in the same turn, or Node would read the client's first frames.
+    if (joined) tie(socket, joined);
+    if (!isPlain || session || joined) return;
+    this.#relayed?.destroy();
+    this.#relayed = socket.on('finish', () => socket.destroy());
+    this.#isRelayedNew = true;
   }
 
   /**
-   * @param {Accepted} socket
-   * @param {(fd: number) => number} send
-   * @returns {number} 0, or a negative errno
+   * Opens a connection to the child that has the session. The caller writes the request itself.
+   * @param {import('./connection.cjs').Handshake} handshake
+   * @param {number} session
+   * @returns {Socket | undefined} nothing if the child takes no connection now
    */
-  #sendPiped(socket, send) {
+  connect(handshake, session) {
+    const packet = this.#packetOf(handshake, session, Buffer.alloc(0));
+    let socket;
+    this.#sendPair((fd) => this.#send(handshake.request._query.sid, fd, packet),
+      (fd) => (socket = new Socket({ fd, readable: true, writable: true })));
+    return socket;
+  }
+
+  /** @type {(handshake: import('./connection.cjs').Handshake, session: number, request: Buffer) => Buffer} */
+  #packetOf({ address, request: { _query: { sid = '' } } }, session, request) {
+    const writer = new Writer(request.length + 200);
+    return writer.number(session).text(address).text(request).text(this.#serverName).text(sid).take().subarray(lengthBytes);
+  }
+
+  /**
+   * @param {(fd: number) => number} send
+   * @param {(fd: number) => void} use gets the other end, unless the result is a negative errno
+   */
+  #sendPair(send, use) {
     let pair;
     try {
       pair = socketPair(this.#addon, 'stream');
@@ -137,7 +169,7 @@ class Upgrades {
     }
     const result = send(pair[1]);
     closeSync(pair[1]);
-    if (result === 0) pipe(socket, pair[0]);
+    if (result >= 0) use(pair[0]);
     else closeSync(pair[0]);
     return result;
   }
@@ -147,13 +179,15 @@ class Upgrades {
    * @param {string | undefined} sid
    * @param {number} fd
    * @param {Buffer} packet
+   * @returns {number} 0, `sentToSibling` or a negative errno
    */
   #send(sid, fd, packet) {
     const tag = this.#folder && /^[\w-]{16}([\w-]{4})$/.exec(sid ?? '')?.[1];
     const sibling = tag && (this.#siblings.get(tag) ?? this.#connect(tag));
     if (sibling) {
       const result = this.#addon.send(sibling.fd, fd, packet);
-      if (result === 0 || result === -EAGAIN) return result;
+      if (result === 0) return sentToSibling;
+      if (result === -EAGAIN) return result;
       this.#forget(tag, sibling);
     }
     return this.#addon.send(this.#own, fd, packet);

@@ -1,11 +1,16 @@
 // The forms in which the application's names and values reach the child and other processes.
 'use strict';
 const { createHash, randomUUID } = require('node:crypto');
+const { EventEmitter } = require('node:events');
+const { Server } = require('node:net');
+const { Stream } = require('node:stream');
+const { clearTimeout, setTimeout } = require('node:timers');
 const { types } = require('node:util');
 const v8 = require('node:v8');
 
 const roomLengthMax = 8192;
 const depthMax = 512;
+const valueBytes = 8; // Each value counts so much, besides its text or binary data.
 const needsEscape = /^\0|\p{Surrogate}/u;
 
 /** @type {WeakMap<object, string>} */
@@ -61,36 +66,98 @@ function nameOfNamespace(serverName, namespace) {
   return isUsual ? name : `/,,${digestOf(JSON.stringify([serverName, namespace]))}`;
 }
 
+const sampleTimer = setTimeout(() => {});
+clearTimeout(sampleTimer);
+
 /**
- * Copies a value as JSON would see it, but keeps binary data, dates, maps, sets and cycles.
+ * True for sockets, servers and the like, from which the whole process can be reached.
  * @param {any} value
- * @param {Map<object, unknown>} copies
- * @param {number} depth
- * @returns {unknown}
  */
-function plainCopy(value, copies, depth) {
-  if (typeof value === 'function' || typeof value === 'symbol' || depth > depthMax) return undefined;
-  if (typeof value !== 'object' || value === null) return value;
-  if (ArrayBuffer.isView(value) || types.isArrayBuffer(value) || types.isDate(value)) return value;
-  if (copies.has(value)) return copies.get(value);
-  const source = typeof value.toJSON === 'function' ? value.toJSON() : value;
-  /** @type {(item: unknown) => unknown} */
-  const inner = (item) => plainCopy(item, copies, depth + 1);
-  if (typeof source !== 'object' || source === null) return inner(source);
-  /** @type {any} */
-  const copy = types.isMap(source) ? new Map() : types.isSet(source) ? new Set()
-    : Array.isArray(source) ? [] : { __proto__: null };
-  copies.set(value, copy);
-  if (types.isMap(source)) for (const [key, item] of source) copy.set(inner(key), inner(item));
-  else if (types.isSet(source)) for (const item of source) copy.add(inner(item));
-  else if (Array.isArray(source)) for (const item of source) copy.push(inner(item));
-  else for (const [key, item] of Object.entries(source)) if (typeof item !== 'function') copy[key] = inner(item);
-  return copy;
+function isResource(value) {
+  if (!(value instanceof EventEmitter)) return value instanceof sampleTimer.constructor;
+  const isOfSocketIo = 'handshake' in value || 'fetchSockets' in value || 'sendPacket' in value || 'clientsCount' in value;
+  return isOfSocketIo || value instanceof Stream || value instanceof Server;
 }
 
-/** @type {(value: unknown) => Buffer} */
-const pack = (value) => v8.serialize(plainCopy(value, new Map(), 0));
+/** Copies a value as JSON would see it, but keeps binary data, dates, maps, sets and cycles. It leaves resources out. */
+class Copier {
+  /** @type {Map<object, unknown>} */
+  #copies = new Map();
+  #bytesLeft;
+
+  /** @param {number} bytesMax beyond which `copy` throws a RangeError */
+  constructor(bytesMax) {
+    this.#bytesLeft = bytesMax;
+  }
+
+  /** @param {number} sizeBytes */
+  #count(sizeBytes) {
+    if ((this.#bytesLeft -= sizeBytes) < 0) throw new RangeError('it is too large');
+  }
+
+  /**
+   * @param {any} value
+   * @param {number} [depth]
+   * @returns {unknown}
+   */
+  copy(value, depth = 0) {
+    this.#count(valueBytes + (typeof value === 'string' ? value.length : 0));
+    if (typeof value === 'function' || typeof value === 'symbol' || depth > depthMax) return undefined;
+    if (typeof value !== 'object' || value === null || types.isDate(value)) return value;
+    if (ArrayBuffer.isView(value) || types.isArrayBuffer(value)) {
+      this.#count(value.byteLength);
+      return value;
+    }
+    if (this.#copies.has(value)) return this.#copies.get(value);
+    const source = typeof value.toJSON === 'function' ? value.toJSON() : value;
+    /** @type {(item: unknown) => unknown} */
+    const inner = (item) => this.copy(item, depth + 1);
+    if (typeof source !== 'object' || source === null) return inner(source);
+    if (isResource(source)) return undefined;
+    /** @type {any} */
+    const copy = types.isMap(source) ? new Map() : types.isSet(source) ? new Set()
+      : Array.isArray(source) ? [] : { __proto__: null };
+    this.#copies.set(value, copy);
+    if (types.isMap(source)) for (const [key, item] of source) copy.set(inner(key), inner(item));
+    else if (types.isSet(source)) for (const item of source) copy.add(inner(item));
+    else if (Array.isArray(source)) for (const item of source) copy.push(inner(item));
+    else for (const [key, item] of Object.entries(source)) if (typeof item !== 'function') copy[key] = inner(item);
+    return copy;
+  }
+}
+
+/** @type {(value: unknown, bytesMax?: number) => Buffer} */
+const pack = (value, bytesMax = Infinity) => v8.serialize(new Copier(bytesMax).copy(value));
 /** @type {(bytes: Buffer) => any} */
 const unpack = (bytes) => v8.deserialize(bytes);
 
-module.exports = { nameOfNamespace, nameOfRoom, namesOfRooms, pack, roomOfName, unpack };
+/**
+ * The first argument is a value of its own, because release 0.5 reads and writes only that one.
+ * @param {unknown[]} args
+ */
+function packArguments(args) {
+  const serializer = new v8.DefaultSerializer();
+  const copier = new Copier(Infinity);
+  serializer.writeHeader();
+  serializer.writeValue(copier.copy(args[0]));
+  serializer.writeUint32(args.length);
+  for (const argument of args.slice(1)) serializer.writeValue(copier.copy(argument));
+  return serializer.releaseBuffer();
+}
+
+/** @param {Buffer} bytes */
+function unpackArguments(bytes) {
+  const deserializer = new v8.DefaultDeserializer(bytes);
+  deserializer.readHeader();
+  const args = [deserializer.readValue()];
+  let count;
+  try {
+    count = deserializer.readUint32();
+  } catch {
+    return args;
+  }
+  while (args.length < count) args.push(deserializer.readValue());
+  return args.slice(0, count);
+}
+
+module.exports = { nameOfNamespace, nameOfRoom, namesOfRooms, pack, packArguments, roomOfName, unpack, unpackArguments };

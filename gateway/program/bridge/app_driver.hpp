@@ -4,6 +4,7 @@
 #pragma once
 
 #include "gateway/program/bridge/app_cluster.hpp"
+#include "gateway/program/bridge/child.hpp"
 #include "gateway/program/bridge/passed_websockets.hpp"
 #include "gateway/program/bridge/relayed_requests.hpp"
 #include "gateway/server/server_inside.hpp"
@@ -23,27 +24,36 @@ class app_driver final : private app_link::receiver, private timer {
  public:
   /// The clients are closed if the application answers nothing for `silence_max`. Runs on: the main
   /// thread, before the node joins its cluster.
-  app_driver(server& io, const detail::server_inside& inside, std::string folder,
-             seconds silence_max);
+  app_driver(server& io, const detail::server_inside& inside, const child_arguments& arguments,
+             event_parts& parts, seconds silence_max);
 
   /// Begins to execute the application's messages. The result is ready after the last one. Runs on:
   /// the main thread.
   [[nodiscard]] std::future<void> start(bool is_first_worker);
+  /// Becomes readable when the application's server has closed. Runs on: any thread.
+  [[nodiscard]] int retired_fd() const { return retired_.get(); }
 
  private:
   void on_message(from_app::message& message) override;
+  [[nodiscard]] bool finish_message() override { return cluster_.finish_event(); }
   [[nodiscard]] bool has_space() const override { return !io_.wait_for_space({}); }
   void on_writable() override;
   void on_end(bool is_malformed) override;
   void on_timer(time_point now) override;
   void answer(const from_app::query& m);
+  void take_credentials(const from_app::credentials& m) const;
+  void stop_serving();
 
   server& io_;
   detail::server_core& core_;
   lane& home_;
   const ops::metrics& metrics_;
+  forwarding::session_forwarder* const forwarder_;
   const seconds silence_max_;
   seconds silence_{};
+  bool serves_;
+  event_parts& parts_;
+  const unique_fd retired_;
   app_link link_;
   relayed_requests requests_;
   passed_websockets websockets_;

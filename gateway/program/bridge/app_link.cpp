@@ -44,25 +44,36 @@ void app_link::read_some() {
   const detail::callback_scope scope(home_);
   const std::span<char> buffer = home_.read_buffer();
   for (int i = 0; i < reads_per_turn; ++i) {
-    is_reading_ = above_.has_space();
+    is_reading_ = execute_messages() && above_.has_space();
     if (!is_reading_) return home_.arm(*this, timer_wheel::tick);
     const auto size = ::recv(fd_, buffer.data(), buffer.size(), MSG_DONTWAIT);
-    if (size < 0 && (errno == EAGAIN || errno == EINTR)) return;
+    if (size < 0 && (errno == EAGAIN || errno == EINTR) && !in_.has_failed()) return;
     if (size > 0) in_.add({buffer.data(), static_cast<std::size_t>(size)});
-    is_executing_ = true;
-    while (auto message = in_.next()) above_.on_message(*message);
-    is_executing_ = false;
+    is_reading_ = execute_messages();
+    if (!is_reading_) return home_.arm(*this, timer_wheel::tick);
     if (size <= 0 || in_.has_failed()) {
       is_reading_ = false;
-      has_ended_ = true;
       return above_.on_end(in_.has_failed());
     }
     if (static_cast<std::size_t>(size) < buffer.size()) return;
   }
 }
 
+bool app_link::execute_messages() {
+  is_executing_ = true;
+  bool is_finished = above_.finish_message();
+  while (is_finished) {
+    auto message = in_.next();
+    if (!message) break;
+    above_.on_message(*message);
+    is_finished = above_.finish_message();
+  }
+  is_executing_ = false;
+  return is_finished;
+}
+
 void app_link::on_timer(time_point) {
-  is_reading_ = true;
+  read_some();
   update_interest();
 }
 

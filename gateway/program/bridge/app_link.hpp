@@ -24,6 +24,8 @@ class app_link final : private pollable, private flushable, private timer {
   class receiver {
    public:
     virtual void on_message(from_app::message& message) = 0;
+    /// Continues the last message. False if it needs more time; its views then stay valid.
+    [[nodiscard]] virtual bool finish_message() = 0;
     /// False while the application's messages must wait.
     [[nodiscard]] virtual bool has_space() const = 0;
     /// Sends what has been put off. Called at the end of a turn, unless the link is blocked.
@@ -50,7 +52,6 @@ class app_link final : private pollable, private flushable, private timer {
   [[nodiscard]] bool is_blocked() const { return is_blocked_; }
   [[nodiscard]] bool is_full() const { return out_.size_bytes() > queue_bytes_max; }
   [[nodiscard]] bool is_reading() const { return is_reading_; }
-  [[nodiscard]] bool has_ended() const { return has_ended_; }
   /// True while the application's own messages are being executed.
   [[nodiscard]] bool is_executing() const { return is_executing_; }
 
@@ -60,6 +61,8 @@ class app_link final : private pollable, private flushable, private timer {
   void flush() override;
   void on_timer(time_point now) override;
   void read_some();
+  /// False if a message is unfinished.
+  [[nodiscard]] bool execute_messages();
   void write_some();
   void update_interest();
 
@@ -75,7 +78,6 @@ class app_link final : private pollable, private flushable, private timer {
   bool is_blocked_ = false;
   bool is_executing_ = false;
   bool is_flushing_ = false;
-  bool has_ended_ = false;
 };
 
 }  // namespace gossamer::bridge

@@ -5,8 +5,7 @@
 
 #include "actors/socketio/frame_set.hpp"
 #include "actors/table/counters.hpp"
-#include "gateway/program/bridge/app_link.hpp"
-#include "gossamer/engine_session.hpp"
+#include "gateway/program/bridge/session_gate.hpp"
 
 #include <unordered_map>
 #include <vector>
@@ -14,8 +13,8 @@
 namespace gossamer::bridge {
 
 struct app_session {
-  engine_session& engine;
-  time_point opened_at = engine.home().now();
+  std::shared_ptr<session_gate> gate;
+  time_point opened_at = gate->home().now();
   std::vector<std::uint64_t> sockets{};
   bool was_disconnected = false;  // The application has ended its latest socket.
 };
@@ -31,26 +30,33 @@ class app_sessions final : public session_acceptor {
     ~listener() = default;
   };
 
-  app_sessions(app_link& link, detail::lane_counts& counts, listener& above)
-      : link_(link), counts_(counts), above_(above) {}
+  app_sessions(gate_context context, detail::lane_counts& counts, listener& above)
+      : context_(std::move(context)), link_(context_.link), counts_(counts), above_(above) {}
 
   /// Refuses a session that the application has not asked for.
   [[nodiscard]] std::unique_ptr<client> on_session(engine_session& session) override;
   void execute(const from_app::send& m);
   void execute(const from_app::close& m) const;
+  void execute(const from_app::divert& m) const;
+  void execute(const from_app::await_drain& m) const;
+  void execute(const from_app::count_bytes& m) const;
 
   /// Null if the session has closed.
   [[nodiscard]] app_session* find(std::uint64_t number) const;
   void close_all(disconnect_reason reason) const;
+  /// Refuses all further sessions.
+  void stop_accepting() { accepts_ = false; }
 
  private:
   class relay;
 
+  gate_context context_;
   app_link& link_;
   detail::lane_counts& counts_;
   listener& above_;
   std::unordered_map<std::uint64_t, app_session*> open_;
   socketio::frame_set last_sent_;
+  bool accepts_ = true;
 };
 
 }  // namespace gossamer::bridge

@@ -4,6 +4,8 @@
 #include "actors/client/end_socket.hpp"
 #include "actors/recovery/recovery.hpp"
 #include "actors/sending/acks.hpp"
+#include "actors/sending/lane_event.hpp"
+#include "gateway/program/bridge/opaque_events.hpp"
 #include "runtime/base/check.hpp"
 
 #include <algorithm>
@@ -13,42 +15,9 @@ namespace {
 
 constexpr lane_index only_lane{};
 constexpr std::string_view data_key = "data";
-
-/// Stands in for a session that has closed.
-class closed_session final : public engine_session {
- public:
-  explicit closed_session(const engine_session& of)
-      : home_(of.home()),
-        id_(of.id()),
-        revision_(of.revision()),
-        transport_(of.transport()),
-        handshake_(of.handshake()),
-        account_(of.account()) {}
-
-  [[nodiscard]] lane& home() const override { return home_; }
-  [[nodiscard]] const session_id& id() const override { return id_; }
-  [[nodiscard]] int revision() const override { return revision_; }
-  [[nodiscard]] transport_kind transport() const override { return transport_; }
-  [[nodiscard]] std::shared_ptr<const handshake_info> handshake() const override {
-    return handshake_;
-  }
-  [[nodiscard]] detail::account_id account() const override { return account_; }
-  send_status send(std::span<const shared_frame> /*frames*/) override {
-    return send_status::closed;
-  }
-  [[nodiscard]] bool ready_for_volatile() const override { return false; }
-  [[nodiscard]] std::size_t queued_bytes() const override { return 0; }
-  void check_budget() override {}
-  void close(disconnect_reason /*reason*/) override {}
-
- private:
-  lane& home_;
-  session_id id_;
-  int revision_;
-  transport_kind transport_;
-  std::shared_ptr<const handshake_info> handshake_;
-  detail::account_id account_;
-};
+constexpr std::string_view stays_key = "stays";
+/// Workers that relay the same feed are assumed to be less far apart than this.
+constexpr seconds feed_lag_max{60};
 
 void accept_any_name(std::string_view, const handshake&, const std::function<void(bool)>& answer) {
   answer(true);
@@ -58,30 +27,48 @@ void accept_any_name(std::string_view, const handshake&, const std::function<voi
 
 struct app_sockets::mirror final : detail::socket_owner {
   mirror(app_sockets& its_owner, std::uint64_t its_number, std::uint64_t its_session)
-      : owner(its_owner), number(its_number), session(its_session) {}
+      : owner(its_owner),
+        number(its_number),
+        session(its_session),
+        gate(owner.sessions_.find(session)->gate) {}
 
-  void disconnect(detail::socket_core& /*socket*/, bool close) override {
-    owner.report_rooms();
-    owner.link_.send(to_app::disconnect{number, close});
-    owner.end(*this, disconnect_reason::server_namespace_disconnect);
+  // The socket gets no more events of other nodes. It ends when the application detaches it.
+  void disconnect(detail::socket_core& socket, bool close) override {
+    socket.ending = std::max(socket.ending, detail::socket_ending::disconnect);
+    owner.reports_.add(number, socket,
+                       close ? command_kind::disconnect_and_close : command_kind::disconnect);
   }
-  void replace() override { core->session->close(disconnect_reason::transport_close); }
+  void replace() override { gate->close(disconnect_reason::transport_close); }
 
   app_sockets& owner;
   const std::uint64_t number;
   const std::uint64_t session;
+  const std::shared_ptr<session_gate> gate;
   detail::socket_core* core = nullptr;
-  std::uint64_t change_count = 0;
   bool is_saved = false;
   std::unique_ptr<detail::return_ticket> ticket;  // from its claim until it is attached
-  std::shared_ptr<engine_session> closed;
 };
 
-app_sockets::app_sockets(app_link& link, detail::server_core& server)
+app_sockets::app_sockets(app_link& link, detail::server_core& server, bool has_default_parser)
     : link_(link),
       server_(server),
       parent_(server.of(detail::nsp_matcher(accept_any_name))),
-      sessions_(link, server.counts(only_lane), *this) {}
+      home_(server.lanes().at(only_lane)),
+      reports_(link),
+      sessions_({link, home_, reports_, server.recovering != nullptr}, server.counts(only_lane),
+                *this),
+      local_events_(feed_lag_max) {
+  server.lets_leave_own_room = true;
+  server.on_command = [this](const auto&, const name_list& rooms) {
+    reports_.begin_command(rooms);
+  };
+  if (server.recovering == nullptr) return;
+  server.recovering->has_events_without_offsets = !has_default_parser;
+  server.recovering->may_change_node = [this](const auto& nsp, const socket_id& id, auto rooms,
+                                              const boost::json::object& data) {
+    return !data.contains(stays_key) && !has_local_events(nsp, id, rooms);
+  };
+}
 
 app_sockets::~app_sockets() = default;
 
@@ -103,7 +90,7 @@ app_sockets::mirror& app_sockets::add(std::uint64_t number, std::uint64_t sessio
   app_session& of = *sessions_.find(session);
   mirror& made = *(all_[number] = std::make_unique<mirror>(*this, number, session));
   entered.observer = this;
-  made.core = &detail::make_socket_actor(entered, made, of.engine);
+  made.core = &detail::make_socket_actor(entered, made, *made.gate);
   server_.enlist(*made.core);
   of.sockets.push_back(number);
   return made;
@@ -113,8 +100,8 @@ void app_sockets::execute(const from_app::attach& m) {
   if (sessions_.find(m.session) == nullptr) return;
   mirror* const claimed = find(m.socket);
   if (claimed != nullptr && claimed->ticket == nullptr) return;
-  detail::socket_core& socket =
-      *(claimed != nullptr ? *claimed : add(m.socket, m.session, enter(m.nsp))).core;
+  const mirror& admitted = claimed != nullptr ? *claimed : add(m.socket, m.session, enter(m.nsp));
+  detail::socket_core& socket = *admitted.core;
   std::optional<detail::recovery::resumed_session> back;
   if (claimed != nullptr) {
     back = server_.recovering->resume(socket, *std::exchange(claimed->ticket, nullptr));
@@ -129,6 +116,7 @@ void app_sockets::execute(const from_app::attach& m) {
   socket.state = detail::socket_state::connected;
   socket.nsp.add(socket);
   detail::counts_of(socket).sockets_admitted.add();
+  hold(admitted);
   is_own_change_ = true;
   if (!m.rooms.empty()) (void)detail::join(socket.ref(), m.rooms);
   is_own_change_ = false;
@@ -144,7 +132,7 @@ void app_sockets::execute(const from_app::claim& m) {
     return link_.send(to_app::claimed{m.socket});
   // A first CONNECT may have lain unread in a blocked application, while its client went elsewhere.
   const detail::return_ticket ticket{*presented.pid, presented.offset,
-                                     of->sockets.empty() ? of->opened_at : of->engine.home().now()};
+                                     of->sockets.empty() ? of->opened_at : home_.now()};
   detail::nsp_core& nsp = enter(m.nsp);
   const auto is_waiting = [this, session = m.session] {
     return sessions_.find(session) != nullptr;
@@ -176,7 +164,8 @@ void app_sockets::offer(mirror& returning) {
 // -- the end --------------------------------------------------------------------------------------
 
 void app_sockets::on_heartbeat(const app_session& session, bool is_pong) {
-  if (server_.recovering == nullptr) return;
+  // A ping overtakes the packets that are held or diverted, so its pong does not confirm them.
+  if (server_.recovering == nullptr || (!is_pong && !session.gate->is_direct())) return;
   for (const std::uint64_t number : session.sockets) {
     const detail::socket_core& socket = *find(number)->core;
     if (socket.is_open())
@@ -185,12 +174,8 @@ void app_sockets::on_heartbeat(const app_session& session, bool is_pong) {
 }
 
 void app_sockets::on_close(const app_session& session) {
-  if (session.sockets.empty()) return;
-  const auto closed = std::make_shared<closed_session>(session.engine);
   for (const std::uint64_t number : session.sockets) {
     mirror& one = *find(number);
-    one.closed = closed;
-    one.core->session = closed.get();
     if (one.core->is_open()) one.core->ending = detail::socket_ending::close_connection;
     if (one.core->state == detail::socket_state::connecting)
       end(one, disconnect_reason::transport_close);
@@ -201,6 +186,7 @@ void app_sockets::execute(const from_app::save& m) {
   mirror* const of = find(m.socket);
   if (of == nullptr) return;
   of->core->extra().data[data_key] = m.data;
+  if (!m.may_move) of->core->extra().data[stays_key] = true;
   of->is_saved = true;
 }
 
@@ -221,64 +207,82 @@ void app_sockets::end(mirror& which, disconnect_reason reason) {
   const session_id pid = lacks_data ? sessions->pid_of(*which.core) : session_id();
   detail::end_socket(*which.core, reason);
   if (lacks_data) sessions->discard(only_lane, pid);
-  changed_.erase(which.number);
+  reports_.forget(which.number);
 }
 
 void app_sockets::end_all() {
+  sessions_.stop_accepting();
   sessions_.close_all(disconnect_reason::server_shutting_down);
   while (!all_.empty()) end(*all_.begin()->second, disconnect_reason::server_shutting_down);
 }
 
 // -- rooms ----------------------------------------------------------------------------------------
 
-void app_sockets::execute(from_app::change_rooms& m) {
-  mirror* const of = find(m.socket);
-  if (of == nullptr) return;
-  ++of->change_count;
+void app_sockets::execute(const from_app::change_room& m) {
+  reports_.count_own_change();
+  const mirror* const member = find(m.socket);
+  if (member == nullptr) return;
   is_own_change_ = true;
-  (void)(m.joins ? detail::join : detail::leave)(of->core->ref(), std::move(m.rooms));
+  (void)(m.joins ? detail::join : detail::leave)(member->core->ref(), {std::string(m.room)});
   is_own_change_ = false;
 }
 
-void app_sockets::execute(const from_app::ask_rooms& m) {
-  if (const mirror* const of = find(m.socket)) send_rooms(*of, true);
+void app_sockets::on_joined(detail::socket_core& socket, std::string_view room) {
+  const auto& member = *static_cast<const mirror*>(socket.owner);
+  hold(member);
+  if (!is_own_change_) reports_.add(member.number, socket, command_kind::join, room);
 }
 
-void app_sockets::note_change(const detail::socket_core& socket) {
-  if (is_own_change_) return;
-  changed_.insert(static_cast<const mirror*>(socket.owner)->number);
-  link_.request_turn();
+void app_sockets::on_left(detail::socket_core& socket, std::string_view room) {
+  const auto& member = *static_cast<const mirror*>(socket.owner);
+  if (!is_own_change_) reports_.add(member.number, socket, command_kind::leave, room);
 }
 
-void app_sockets::report_rooms() {
-  for (const std::uint64_t number : std::exchange(changed_, {})) send_rooms(*find(number), false);
+void app_sockets::hold(const mirror& joiner) {
+  if (server_.nodes == nullptr || server_.nodes->is_alone() || !joiner.gate->hold(round_)) return;
+  if (held_in_round_.empty()) (void)home_.post([this] { confirm_joins(); });
+  held_in_round_.push_back(joiner.gate);
 }
 
-void app_sockets::send_rooms(const mirror& of, bool is_answer) {
-  to_app::socket_rooms list{of.number, of.change_count, is_answer};
-  for (const auto& one : of.core->memberships()) list.rooms.push_back(one.where->name());
-  link_.send(std::move(list));
+// The confirmation ends within `timeouts::publication`. A node that it lacks reports a later loss.
+void app_sockets::confirm_joins() {
+  server_.nodes->when_published(
+      [round = round_++, gates = std::exchange(held_in_round_, {})](const name_list&) {
+        for (const auto& gate : gates) gate->release(round);
+      });
 }
 
-// -- the events of other nodes --------------------------------------------------------------------
+// -- events ---------------------------------------------------------------------------------------
 
-void app_sockets::execute(const from_app::watch& m) {
-  const mirror* const which = find(m.socket);
-  if (which == nullptr || which->core->watches_outgoing || server_.nodes == nullptr) return;
-  const auto tell = [this, number = m.socket](const auto&, auto, const args_view& event) {
-    if (!link_.is_executing()) send_outgoing(number, event.attachments());
-  };
-  (void)detail::on_any_outgoing(which->core->ref(), tell, detail::position::last);
-}
-
-void app_sockets::send_outgoing(std::uint64_t number, std::span<const bytes> frames) {
-  if (link_.is_full()) return server_.on_gap({gap_cause::blocked_lane, {}, false}, 0);
-  to_app::outgoing event{number};
-  if (!std::ranges::equal(frames, last_outgoing_)) {
-    last_outgoing_.assign(frames.begin(), frames.end());
-    for (const bytes& one : frames) event.frames.push_back(one.view());
+// A socket that another node has disconnected still gets the event, as the application has not yet.
+void app_sockets::execute(const from_app::deliver& m) {
+  const socketio::frame_set frames = frames_of(m.packet);
+  std::optional<detail::lane_event> event;
+  for (const std::uint64_t number : m.sockets) {
+    const mirror* const receiver = find(number);
+    if (receiver == nullptr || receiver->core->state != detail::socket_state::connected) continue;
+    if (!event) event.emplace(server_.recovering, receiver->core->nsp, only_lane, frames, 0);
+    if (!event->record(*receiver->core)) continue;
+    server_.counts(only_lane).events_sent.add();
+    if (receiver->gate->send(event->frames().frames()) == send_status::over_limit)
+      receiver->gate->check_budget();
   }
-  link_.send(std::move(event));
+}
+
+void app_sockets::note_local_event(const socket_selection& receivers) {
+  if (server_.recovering == nullptr || server_.nodes == nullptr) return;
+  if (receivers.rooms.empty()) local_events_.add(receivers.nsp, std::nullopt, home_.now());
+  for (const std::string& room : receivers.rooms)
+    local_events_.add(receivers.nsp, room, home_.now());
+}
+
+bool app_sockets::has_local_events(const detail::nsp_core& nsp, const socket_id& id,
+                                   std::span<const rooms::room_ptr> rooms) const {
+  const auto has_events = [&](std::optional<std::string_view> room) {
+    return local_events_.has(nsp.name(), room, home_.now());
+  };
+  return has_events(std::nullopt) || has_events(id.text()) ||
+         std::ranges::any_of(rooms, [&](const auto& room) { return has_events(room->name()); });
 }
 
 void app_sockets::execute(const from_app::client_ack& m) {

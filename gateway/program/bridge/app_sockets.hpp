@@ -3,18 +3,18 @@
 //
 //     claim ──> connecting ── attach ──> connected ── its session closes ──> ending ── detach
 //
-// A socket outlives its session until the application has run its handlers and saved its data.
+// A socket outlives its session until the application has run its handlers and saved its data. A
+// command of another node takes effect here at once, and the application follows.
 //
 // Runs on: its lane.
-// Limits: changes of rooms wait as one mark for each socket while the link is blocked.
 #pragma once
 
 #include "actors/table/member_observer.hpp"
 #include "actors/table/server_core.hpp"
 #include "gateway/program/bridge/app_sessions.hpp"
+#include "gateway/program/bridge/local_events.hpp"
 
 #include <memory>
-#include <set>
 #include <unordered_map>
 
 namespace gossamer::bridge {
@@ -22,24 +22,24 @@ namespace gossamer::bridge {
 class app_sockets final : public app_sessions::listener, private detail::member_observer {
  public:
   /// Call it before the node joins its cluster. Runs on: any thread.
-  app_sockets(app_link& link, detail::server_core& server);
+  app_sockets(app_link& link, detail::server_core& server, bool has_default_parser);
   ~app_sockets();
 
   void execute(const from_app::attach& m);
   void execute(const from_app::claim& m);
   void execute(const from_app::save& m);
   void execute(const from_app::detach& m);
-  void execute(from_app::change_rooms& m);
-  void execute(const from_app::ask_rooms& m);
-  void execute(const from_app::watch& m);
+  void execute(const from_app::change_room& m);
+  void execute(const from_app::deliver& m);
   void execute(const from_app::client_ack& m);
   void execute(const from_app::declare& m) { (void)server_.of(m.nsp); }
 
   [[nodiscard]] app_sessions& sessions() { return sessions_; }
   /// The namespace of this name, which lasts until `server_core::leave`.
   [[nodiscard]] detail::nsp_core& enter(std::string_view name);
-  /// Tells the application the rooms that commands have changed.
-  void report_rooms();
+  [[nodiscard]] room_reports& reports() { return reports_; }
+  /// Keeps the selected sessions on this node for a while, and those of other nodes away.
+  void note_local_event(const socket_selection& receivers);
   /// The application has gone, and detaches no socket any more.
   void end_all();
 
@@ -49,12 +49,8 @@ class app_sockets final : public app_sessions::listener, private detail::member_
   void on_heartbeat(const app_session& session, bool is_pong) override;
   void on_close(const app_session& session) override;
   void on_connected(detail::socket_core& /*socket*/) override {}
-  void on_joined(detail::socket_core& socket, std::string_view /*room*/) override {
-    note_change(socket);
-  }
-  void on_left(detail::socket_core& socket, std::string_view /*room*/) override {
-    note_change(socket);
-  }
+  void on_joined(detail::socket_core& socket, std::string_view room) override;
+  void on_left(detail::socket_core& socket, std::string_view room) override;
   void on_closed(detail::socket_core& /*socket*/) override {}
   void on_joined_away(typed_data& /*of_session*/, std::string_view /*room*/) override {}
 
@@ -62,18 +58,23 @@ class app_sockets final : public app_sessions::listener, private detail::member_
   mirror& add(std::uint64_t number, std::uint64_t session, detail::nsp_core& entered);
   void offer(mirror& returning);
   void end(mirror& which, disconnect_reason reason);
-  void note_change(const detail::socket_core& socket);
-  void send_rooms(const mirror& of, bool is_answer);
-  void send_outgoing(std::uint64_t number, std::span<const bytes> frames);
+  /// Holds the session's later packets until the other nodes know the joins of this turn.
+  void hold(const mirror& joiner);
+  void confirm_joins();
+  [[nodiscard]] bool has_local_events(const detail::nsp_core& nsp, const socket_id& id,
+                                      std::span<const rooms::room_ptr> rooms) const;
 
   app_link& link_;
   detail::server_core& server_;
   detail::nsp_core& parent_;  // of the namespaces that are not declared
+  lane& home_;
+  room_reports reports_;
   app_sessions sessions_;
   std::unordered_map<std::uint64_t, std::unique_ptr<mirror>> all_;
-  std::set<std::uint64_t> changed_;
   bool is_own_change_ = false;  // The application knows the change that is being made.
-  std::vector<bytes> last_outgoing_;
+  local_events local_events_;
+  std::uint64_t round_ = 1;  // of the joins whose confirmation has not been asked for
+  std::vector<std::shared_ptr<session_gate>> held_in_round_;
 };
 
 }  // namespace gossamer::bridge

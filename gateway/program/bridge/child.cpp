@@ -9,6 +9,7 @@
 #include "gossamer/cluster.hpp"
 #include "runtime/net/node_address.hpp"
 
+#include <array>
 #include <csignal>
 #include <cstdlib>
 #include <fcntl.h>
@@ -17,6 +18,8 @@
 
 namespace gossamer::bridge {
 namespace {
+
+constexpr seconds stop_time{1};
 
 class child_server final : public server {
  public:
@@ -30,7 +33,6 @@ void adjust(options& how) {
   if (how.proxy_protocol)
     throw std::invalid_argument("proxy_protocol: the Node application accepts the connections");
   how.lanes = 1;
-  how.parser = opaque_parser();
   how.headers = add_response_headers;
   how.cookie.reset();
   how.serve_client = false;
@@ -52,45 +54,61 @@ void listen_for_operators(server& io, const std::string& configured) {
 }
 
 // The lane may be paused or stuck, so the main thread watches the link by itself.
-void wait_for_end(const std::future<void>& last_message) {
-  constexpr seconds rest_time_max{5};
-  pollfd link{link_fd, POLLRDHUP, 0};
-  while (::poll(&link, 1, -1) < 0 && errno == EINTR) {
+void run_until_link_closes(const app_driver& driver, const detail::server_inside& inside,
+                           std::optional<worker_group>& group, const logger& log) {
+  constexpr int repair_interval_ms = 250;
+  std::array<pollfd, 2> watched{{{link_fd, POLLRDHUP, 0}, {driver.retired_fd(), POLLIN, 0}}};
+  auto& [link, retired] = watched;
+  while (::poll(watched.data(), watched.size(), group ? repair_interval_ms : -1) < 0 ||
+         link.revents == 0) {
+    if (std::exchange(retired.revents, 0) != 0) {
+      retired.fd = -1;
+      inside.retire(stop_time);
+    }
+    if (group) group->repair(log);
   }
-  last_message.wait_for(rest_time_max);
 }
 
 }  // namespace
 
 std::optional<child_arguments> take_arguments(std::vector<std::string>& all) {
   if (all.empty() || all.front() != "bridge") return std::nullopt;
-  if (all.size() < 4 || ::fcntl(link_fd, F_SETFD, FD_CLOEXEC) != 0 ||
+  constexpr std::size_t argument_count = 7;
+  if (all.size() < 2 || ::fcntl(link_fd, F_SETFD, FD_CLOEXEC) != 0 ||
       ::fcntl(upgrades_fd, F_SETFD, FD_CLOEXEC) != 0)
     throw std::invalid_argument("only the npm package socket.io-gossamer starts `gossamer bridge`");
-  if (all[1] != link_version)
+  if (all[1] != link_version || all.size() < argument_count)
     throw std::invalid_argument(
         "this program and the package socket.io-gossamer are of different releases");
   // Process managers signal all processes of an application, which must be able to end first.
   for (const int signal : {SIGTERM, SIGINT, SIGHUP, SIGUSR2, SIGPIPE})
     (void)std::signal(signal, SIG_IGN);
-  child_arguments found{all[2], all[3]};
-  all.erase(all.begin(), all.begin() + 4);
+  child_arguments found{all[2], all[3], all[4], all[5], all[6] == "emit", all[6] == "serve-json"};
+  all.erase(all.begin(), all.begin() + argument_count);
   return found;
 }
 
 void serve(const child_arguments& given, options how, const std::string& ops_listen) {
   constexpr seconds silence_min{45};
+  constexpr seconds rest_time_max{5};
   detail::raise_fd_limit(how.log);
   adjust(how);
+  if (given.only_emits) how.connection_state_recovery.reset();
+  const auto parts = std::make_shared<event_parts>();
+  how.parser =
+      opaque_parser({given.has_default_parser, how.connection_state_recovery.has_value(), parts});
   std::optional<worker_group> group;
-  if (!given.folder.empty()) group.emplace(given.folder, given.application).configure(how.cluster);
+  if (!given.folder.empty()) {
+    group.emplace(given.folder, given.application, given.description)
+        .configure(how.cluster, given.only_emits);
+  }
   child_server io(how);
-  listen_for_operators(io, ops_listen);
+  if (!given.only_emits) listen_for_operators(io, ops_listen);
   auto inside = io.inside();
   inside.entered.unlock();
   // Nothing throws from here on, because the lane uses the driver until the process ends.
   app_driver driver(
-      io, inside, given.folder,
+      io, inside, given, *parts,
       std::max(silence_min, std::chrono::ceil<seconds>(how.ping_interval + how.ping_timeout)));
   if (!io.cluster().join()) std::quick_exit(EXIT_FAILURE);  // The log has the reason.
   try {
@@ -101,9 +119,11 @@ void serve(const child_arguments& given, options how, const std::string& ops_lis
   }
   inside.ready->await_others();
   inside.ready->mark_serving();
-  wait_for_end(driver.start(group && group->is_first()));
+  const auto last_message = driver.start(group && group->is_first());
+  run_until_link_closes(driver, inside, group, how.log);
+  last_message.wait_for(rest_time_max);
   if (group) group->withdraw();
-  how.log.info("stopped clean={}", io.stop({seconds(1)}).clean);
+  how.log.info("stopped clean={}", io.stop({stop_time}).clean);
   std::quick_exit(EXIT_SUCCESS);
 }
 

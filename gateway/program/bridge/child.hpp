@@ -1,7 +1,10 @@
 // The life of a Node application's child: it joins the other workers, serves until the link closes,
-// and stops in order.
+// and stops in order. When the application's server closes, it hands its sessions over and goes on
+// to send the application's events.
 //
-//     gossamer bridge VERSION FOLDER APPLICATION [options]
+//     gossamer bridge VERSION FOLDER APPLICATION SERVER DESCRIPTION ROLE [options]
+//
+// ROLE is `emit`, `serve` or, for a server with Socket.IO's default parser, `serve-json`.
 //
 // Only the package in gateway/node starts it, with the descriptors of app_driver.hpp.
 #pragma once
@@ -17,6 +20,10 @@ namespace gossamer::bridge {
 struct child_arguments {
   std::string folder;  // of the worker_group; empty for a process without a cluster
   std::string application;
+  std::string server;       // Sessions are unknown to the requests of a server with another name.
+  std::string description;  // of the worker_group
+  bool only_emits = false;
+  bool has_default_parser = false;
 };
 
 /// Removes the command and its arguments from the front. Empty if they are for something else.

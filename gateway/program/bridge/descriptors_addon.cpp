@@ -1,16 +1,19 @@
-// A Node-API addon with the three calls for Unix sockets that Node lacks. Each returns a negative
-// errno if it fails, and none blocks.
+// A Node-API addon with the calls for Unix sockets and signals that Node lacks. Each returns a
+// negative errno if it fails, and none blocks.
 //
 //     pair(isPacket, fds)       writes two connected sockets into the Buffer, as 32-bit integers
 //     connect(path)             returns a packet socket; the path is a Buffer
 //     send(socket, fd, data)    sends a packet with a descriptor
+//     guard(signal, seconds)    ends the process so long after the signal; 0 seconds withdraw that
 //
 // The declarations are those of version 1 of Node-API, whose ABI is stable. So the build needs no
 // headers of Node.
 #include <array>
 #include <cerrno>
+#include <csignal>
 #include <cstdint>
 #include <cstring>
+#include <ctime>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -89,6 +92,66 @@ int send_descriptor(const arguments& given) {
   return ::sendmsg(given.integer(0), &header, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : 0;
 }
 
+/// Node handles a signal in its event loop, which may be stuck. A timer therefore repeats the
+/// signal.
+struct signal_guard {
+  struct sigaction of_node {};
+  timer_t timer{};
+  bool has_timer = false;
+  int seconds = 0;
+};
+std::array<signal_guard, SIGTERM + 1> guards;
+
+void on_guarded_signal(int signal, siginfo_t* origin, void* /*context*/) {
+  const signal_guard& guard = guards[static_cast<std::size_t>(signal)];
+  if (origin->si_code == SI_TIMER) {
+    (void)std::signal(signal, SIG_DFL);
+    sigset_t only{};
+    ::sigemptyset(&only);
+    ::sigaddset(&only, signal);
+    ::pthread_sigmask(SIG_UNBLOCK, &only, nullptr);
+    (void)std::raise(signal);
+    ::_exit(128 + signal);  // The first process of a container survives its own signals.
+  }
+  const int saved_errno = errno;
+  itimerspec time{};
+  if (::timer_gettime(guard.timer, &time) == 0 &&
+      time.it_value.tv_sec + time.it_value.tv_nsec == 0) {
+    time.it_value.tv_sec = guard.seconds;
+    ::timer_settime(guard.timer, 0, &time, nullptr);
+  }
+  guard.of_node.sa_handler(signal);
+  errno = saved_errno;
+}
+
+int guard_signal(const arguments& given) {
+  const int signal = given.integer(0);
+  if (signal <= 0 || signal >= std::ssize(guards)) return -EINVAL;
+  signal_guard& guard = guards[static_cast<std::size_t>(signal)];
+  struct sigaction action {};
+  if (::sigaction(signal, nullptr, &action) != 0) return -errno;
+  const bool is_guarded = action.sa_sigaction == on_guarded_signal;
+  if (given.integer(1) <= 0) {
+    if (is_guarded) ::sigaction(signal, &guard.of_node, nullptr);
+    const itimerspec never{};
+    if (guard.has_timer) ::timer_settime(guard.timer, 0, &never, nullptr);
+    return 0;
+  }
+  if (is_guarded) return 0;
+  if ((action.sa_flags & SA_SIGINFO) != 0 || action.sa_handler == SIG_DFL ||
+      action.sa_handler == SIG_IGN)
+    return -EINVAL;  // The event loop does not handle the signal.
+  sigevent repeat{};
+  repeat.sigev_notify = SIGEV_SIGNAL;
+  repeat.sigev_signo = signal;
+  if (!guard.has_timer && ::timer_create(CLOCK_MONOTONIC, &repeat, &guard.timer) != 0)
+    return -errno;
+  guard = {action, guard.timer, true, given.integer(1)};
+  action.sa_flags |= SA_SIGINFO;
+  action.sa_sigaction = on_guarded_signal;
+  return ::sigaction(signal, &action, nullptr) == 0 ? 0 : -errno;
+}
+
 template <int (*Function)(const arguments&)>
 void define(napi_env env, napi_value exports, const char* name) {
   const auto call = [](napi_env in, napi_callback_info info) {
@@ -110,5 +173,6 @@ extern "C" napi_value napi_register_module_v1(napi_env env, napi_value exports) 
   define<make_pair>(env, exports, "pair");
   define<connect_to>(env, exports, "connect");
   define<send_descriptor>(env, exports, "send");
+  define<guard_signal>(env, exports, "guard");
   return exports;
 }

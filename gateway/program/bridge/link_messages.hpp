@@ -8,6 +8,7 @@
 #pragma once
 
 #include "gossamer/session.hpp"
+#include "runtime/base/field_codec.hpp"
 
 #include <cstdint>
 #include <string>
@@ -18,7 +19,7 @@
 namespace gossamer::bridge {
 
 /// The package refuses a program with another version.
-inline constexpr std::string_view link_version = "1";
+inline constexpr std::string_view link_version = "2";
 
 using text_list = std::vector<std::string_view>;
 using name_list = std::vector<std::string>;
@@ -43,8 +44,14 @@ struct socket_selection {
 struct passed_upgrade {
   std::uint64_t session = 0;  // 0 if it joins an existing one
   std::string_view address{};
-  std::string_view request{};
-  friend void fields(auto& io, passed_upgrade& m) { io(m.session, m.address, m.request); }
+  std::string_view request{};  // If it is empty, the request comes over the descriptor.
+  /// Names the Socket.IO server that has accepted it. It is empty if the worker runs release 0.5.
+  std::string_view server{};
+  std::string_view session_id{};  // of the session that it joins
+  friend void fields(auto& io, passed_upgrade& m) {
+    io(m.session, m.address, m.request);
+    wire::later_fields(io, m.server, m.session_id);
+  }
 };
 
 /// The header of a handshake that has the number of its session.
@@ -53,7 +60,8 @@ inline constexpr std::string_view session_header = "x-gossamer-session";
 inline constexpr std::string_view response_header = "x-gossamer-header";
 
 enum class command_kind : std::uint8_t { join, leave, disconnect, disconnect_and_close };
-enum class query_kind : std::uint8_t { metrics, members, synced };
+enum class tcp_option : std::uint8_t { keep_alive_seconds, no_delay, reset };
+enum class query_kind : std::uint8_t { metrics, members, synced, round_trip };
 
 namespace from_app {
 
@@ -97,7 +105,8 @@ struct claim {
 struct save {
   std::uint64_t socket = 0;
   std::string_view data{};
-  friend void fields(auto& io, save& m) { io(m.socket, m.data); }
+  bool may_move = true;  // It is false if the data stays in the application's process.
+  friend void fields(auto& io, save& m) { io(m.socket, m.data, m.may_move); }
 };
 
 struct detach {
@@ -106,22 +115,39 @@ struct detach {
   friend void fields(auto& io, detach& m) { io(m.socket, m.reason); }
 };
 
-struct change_rooms {
+/// Both sides count these messages; see `to_app::command`.
+struct change_room {
   std::uint64_t socket = 0;
   bool joins = false;
-  name_list rooms{};
-  friend void fields(auto& io, change_rooms& m) { io(m.socket, m.joins, m.rooms); }
+  std::string_view room{};
+  friend void fields(auto& io, change_room& m) { io(m.socket, m.joins, m.room); }
 };
 
-struct ask_rooms {
-  std::uint64_t socket = 0;
-  friend void fields(auto& io, ask_rooms& m) { io(m.socket); }
+/// From now on, the session's broadcasts come to the application as `outgoing`.
+struct divert {
+  std::uint64_t session = 0;
+  friend void fields(auto& io, divert& m) { io(m.session); }
 };
 
-/// Asks for `outgoing` messages.
-struct watch {
-  std::uint64_t socket = 0;
-  friend void fields(auto& io, watch& m) { io(m.socket); }
+/// Asks for one `drained`.
+struct await_drain {
+  std::uint64_t session = 0;
+  friend void fields(auto& io, await_drain& m) { io(m.session); }
+};
+
+/// Asks for one `bytes_sent`.
+struct count_bytes {
+  std::uint64_t session = 0;
+  friend void fields(auto& io, count_bytes& m) { io(m.session); }
+};
+
+/// A call of the application on the `net.Socket` of a WebSocket.
+struct set_tcp_option {
+  /// The number of a session that has begun with this WebSocket, in digits; otherwise its id.
+  std::string_view session{};
+  tcp_option option{};
+  std::uint16_t value = 0;
+  friend void fields(auto& io, set_tcp_option& m) { io(m.session, m.option, m.value); }
 };
 
 /// A client's answer to the `ask_clients` of another node.
@@ -140,10 +166,20 @@ struct declare {
 
 struct broadcast {
   socket_selection to{};
+  bool skips_own_sockets = false;  // The application has chosen its own receivers.
   encoded_packet packet{};
-  friend void fields(auto& io, broadcast& m) { io(m.to, m.packet); }
+  friend void fields(auto& io, broadcast& m) { io(m.to, m.skips_own_sockets, m.packet); }
 };
 
+/// Stores an event for recovery, and sends it to these sockets, which share a namespace.
+struct deliver {
+  std::vector<std::uint64_t> sockets{};
+  encoded_packet packet{};
+  friend void fields(auto& io, deliver& m) { io(m.sockets, m.packet); }
+};
+
+/// A command for other nodes and for sessions that are away. The application changes its own
+/// sockets one by one.
 struct command {
   socket_selection to{};
   command_kind what{};
@@ -168,7 +204,10 @@ struct tell_peers {
   std::uint64_t number = 0;  // 0 if it wants no answers
   std::uint32_t timeout_ms = 0;
   std::string_view payload{};
-  friend void fields(auto& io, tell_peers& m) { io(m.number, m.timeout_ms, m.payload); }
+  bool only_counts = false;  // The other children answer by themselves, with the same payload.
+  friend void fields(auto& io, tell_peers& m) {
+    io(m.number, m.timeout_ms, m.payload, m.only_counts);
+  }
 };
 
 struct answer_peer {
@@ -212,10 +251,24 @@ struct alive {
   friend void fields(auto& /*io*/, alive& /*m*/) {}
 };
 
+/// The server has closed. The child ends its sessions and hands them over, but still sends events.
+struct retire {
+  friend void fields(auto& /*io*/, retire& /*m*/) {}
+};
+
+/// The application has changed its user or group.
+struct credentials {
+  std::uint32_t user = 0;
+  std::uint32_t group = 0;
+  std::vector<std::uint32_t> groups{};
+  friend void fields(auto& io, credentials& m) { io(m.user, m.group, m.groups); }
+};
+
 using message =
-    std::variant<send, close, attach, claim, save, detach, change_rooms, ask_rooms, watch,
-                 client_ack, declare, broadcast, command, ask_clients, tell_peers, answer_peer,
-                 query, request, request_body, request_aborted, alive>;
+    std::variant<send, close, attach, claim, save, detach, change_room, divert, await_drain,
+                 client_ack, declare, broadcast, deliver, command, ask_clients, tell_peers,
+                 answer_peer, query, request, request_body, request_aborted, alive, retire,
+                 credentials, count_bytes, set_tcp_option>;
 
 }  // namespace from_app
 
@@ -270,29 +323,56 @@ struct response {
   friend void fields(auto& io, response& m) { io(m.number, m.status, m.headers, m.body); }
 };
 
-/// All rooms of a socket, after a command or as the answer to `ask_rooms`.
+struct socket_change {
+  std::uint64_t socket = 0;
+  command_kind kind{};
+  std::string room{};
+  friend void fields(auto& io, socket_change& m) { io(m.socket, m.kind, m.room); }
+};
+
+/// What a command of another node has changed. The application's own change of a room wins if it is
+/// not among the first `change_count`.
+struct command {
+  std::uint64_t change_count = 0;
+  name_list selected_rooms{};
+  std::vector<socket_change> changes{};
+  friend void fields(auto& io, command& m) { io(m.change_count, m.selected_rooms, m.changes); }
+};
+
+/// All rooms of a socket that commands have changed while the link was blocked.
 struct socket_rooms {
   std::uint64_t socket = 0;
-  std::uint64_t change_count = 0;  // the `change_rooms` that the list includes
-  bool is_answer = false;
+  std::uint64_t change_count = 0;
   text_list rooms{};
-  friend void fields(auto& io, socket_rooms& m) {
-    io(m.socket, m.change_count, m.is_answer, m.rooms);
-  }
+  friend void fields(auto& io, socket_rooms& m) { io(m.socket, m.change_count, m.rooms); }
 };
 
-/// A command has ended the socket.
-struct disconnect {
-  std::uint64_t socket = 0;
-  bool closes = false;
-  friend void fields(auto& io, disconnect& m) { io(m.socket, m.closes); }
+struct outgoing_frame {
+  bool is_binary = false;
+  std::string_view data{};
+  friend void fields(auto& io, outgoing_frame& m) { io(m.is_binary, m.data); }
 };
 
-/// Another node has sent the socket an event. Without frames, it is the last one again.
+/// A packet for a diverted session, which the application must send itself. Without frames, it is
+/// the last one again.
 struct outgoing {
-  std::uint64_t socket = 0;
-  text_list frames{};
-  friend void fields(auto& io, outgoing& m) { io(m.socket, m.frames); }
+  std::uint64_t session = 0;
+  bool is_foreign = false;  // It comes from another node, and is no replay.
+  bool compress = true;
+  std::vector<outgoing_frame> frames{};
+  friend void fields(auto& io, outgoing& m) { io(m.session, m.is_foreign, m.compress, m.frames); }
+};
+
+/// The kernel or a poll has taken all that was sent before `await_drain`.
+struct drained {
+  std::uint64_t session = 0;
+  friend void fields(auto& io, drained& m) { io(m.session); }
+};
+
+struct bytes_sent {
+  std::uint64_t session = 0;
+  std::uint64_t size_bytes = 0;
+  friend void fields(auto& io, bytes_sent& m) { io(m.session, m.size_bytes); }
 };
 
 struct claimed {
@@ -330,14 +410,17 @@ struct ready {
   friend void fields(auto& io, ready& m) { io(m.is_first_worker); }
 };
 
-/// Comes each second, and after many messages of clients.
+/// Comes each second, and after many messages of clients. Only the former has the two counts.
 struct alive {
-  friend void fields(auto& /*io*/, alive& /*m*/) {}
+  bool is_periodic = false;
+  std::uint64_t change_count = 0;   // No later `command` has a lower one.
+  std::uint64_t relayed_count = 0;  // of the WebSockets whose sessions are on other hosts
+  friend void fields(auto& io, alive& m) { io(m.is_periodic, m.change_count, m.relayed_count); }
 };
 
-using message =
-    std::variant<text, binary, opened, settled, upgraded, heartbeat, closed, response, socket_rooms,
-                 disconnect, outgoing, claimed, peer_message, outcome, gap_found, ready, alive>;
+using message = std::variant<text, binary, opened, settled, upgraded, heartbeat, closed, response,
+                             command, socket_rooms, outgoing, drained, claimed, peer_message,
+                             outcome, gap_found, ready, alive, bytes_sent>;
 
 }  // namespace to_app
 

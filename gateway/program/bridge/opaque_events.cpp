@@ -28,17 +28,21 @@ std::string offset_in(std::string_view json) {
 
 class frame_parser final : public parser {
  public:
+  explicit frame_parser(parser_settings settings) : settings_(std::move(settings)) {}
+
   void encode(const outgoing_packet& packet, message_list& out) const override {
     std::string offset = offset_in(packet.json);
-    for (const bytes& frame : packet.attachments) {
-      std::string_view content = content_of(frame.view());
-      std::string changed;
-      const auto at = offset.empty() ? std::string_view::npos : content.rfind(offset_marker);
-      if (at != std::string_view::npos) {
-        content = changed.assign(content).replace(at, offset.size(), offset);
-        offset.clear();
-      }
-      frame.view().starts_with('4') ? out.text(content) : out.binary(content);
+    const auto frames = packet.attachments.empty()
+                            ? settings_.parts->find(last_number_in(packet.json))
+                            : packet.attachments;
+    for (const bytes& frame : frames) {
+      const bool is_text = frame.view().starts_with('4');
+      const std::string_view content = content_of(frame.view());
+      const auto changed = !settings_.is_json ? replace_marker(content, offset)
+                           : is_text          ? set_last_argument(content, offset)
+                                              : std::nullopt;
+      if (changed) offset.clear();
+      is_text ? out.text(changed ? *changed : content) : out.binary(changed ? *changed : content);
     }
   }
   [[nodiscard]] result<std::optional<incoming_packet>> decode_text(
@@ -55,6 +59,26 @@ class frame_parser final : public parser {
     std::vector<bytes> all;
   };
 
+  static std::optional<std::string> replace_marker(std::string_view content,
+                                                   std::string_view offset) {
+    const auto place = offset.empty() ? std::string_view::npos : content.rfind(offset_marker);
+    if (place == std::string_view::npos) return std::nullopt;
+    return std::string(content).replace(place, offset.size(), offset);
+  }
+
+  /// Returns nothing if the packet of the default parser is right as it is.
+  [[nodiscard]] std::optional<std::string> set_last_argument(std::string_view content,
+                                                             std::string_view offset) const {
+    static const std::string marked_end = ",\"" + std::string(offset_marker) + "\"]";
+    const bool has_marker = content.ends_with(marked_end);
+    if (!content.ends_with(']') || (offset.empty() && (settings_.has_recovery || !has_marker)))
+      return std::nullopt;
+    content.remove_suffix(has_marker ? marked_end.size() : 1);
+    std::string changed(content);
+    if (!offset.empty()) changed.append(",\"").append(offset).append("\"");
+    return changed += ']';
+  }
+
   // Any frame may be the last one. Only `read_back` decodes, and it takes the last result.
   static std::optional<incoming_packet> with_frame(char kind, std::string_view content,
                                                    parser_memory_ptr& memory) {
@@ -66,12 +90,14 @@ class frame_parser final : public parser {
     }));
     return incoming_packet{packet_type::event, "/", {}, R"(["frames"])", frames};
   }
+
+  const parser_settings settings_;
 };
 
 }  // namespace
 
-std::shared_ptr<const parser> opaque_parser() {
-  return std::make_shared<frame_parser>();
+std::shared_ptr<const parser> opaque_parser(parser_settings settings) {
+  return std::make_shared<frame_parser>(std::move(settings));
 }
 
 socketio::frame_set frames_of(const encoded_packet& packet) {
@@ -93,6 +119,20 @@ cluster::event_image image_of(const from_app::ask_clients& request) {
           bytes(std::string(before_argument) + std::to_string(request.ack_id) + "]"),
           std::vector<bytes>(packet.frames.begin(), packet.frames.end()), packet.is_volatile,
           packet.compress};
+}
+
+cluster::event_image image_of_parts(std::string_view nsp, const encoded_packet& packet,
+                                    std::uint32_t ack_id, std::uint64_t key) {
+  const std::string json =
+      std::string(before_argument) + std::to_string(ack_id) + "," + std::to_string(key) + "]";
+  return {std::string(nsp), bytes(json), {}, packet.is_volatile, packet.compress};
+}
+
+std::uint64_t last_number_in(std::string_view json) {
+  std::uint64_t number = 0;
+  json.remove_prefix(json.rfind(',') + 1);
+  (void)std::from_chars(json.data(), json.data() + json.size(), number);
+  return number;
 }
 
 std::uint32_t ack_id_in(const cluster::event_image& image) {

@@ -2,6 +2,7 @@
 
 #include "gateway/http/socket_address.hpp"
 #include "gateway/http/trusted_proxies.hpp"
+#include "gateway/transport/answers.hpp"
 
 #include <array>
 #include <cstring>
@@ -9,8 +10,21 @@
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 namespace gossamer::bridge {
+namespace {
+
+ino_t inode_of(int fd) {
+  struct stat found {};
+  return ::fstat(fd, &found) == 0 ? found.st_ino : 0;
+}
+
+void set_option(int fd, int level, int name, int value) {
+  (void)::setsockopt(fd, level, name, &value, sizeof value);
+}
+
+}  // namespace
 
 void passed_websockets::add_source(unique_fd fd) {
   source& added = sources_.emplace_back(*this, std::move(fd));
@@ -19,7 +33,11 @@ void passed_websockets::add_source(unique_fd fd) {
 
 void passed_websockets::listen(node_tag tag) {
   constexpr std::size_t random_characters = 16;
-  if (folder_.empty() || tag_ == tag) return;
+  if (folder_.empty()) return;
+  const auto was_removed = [this] {
+    return listener_ && ::access(path_.c_str(), F_OK) != 0 && ::access(folder_.c_str(), W_OK) == 0;
+  };
+  if (tag_ == tag && !was_removed()) return;
   stop_listening();
   tag_ = tag;
   lane& home = server_.home();
@@ -81,7 +99,7 @@ void passed_websockets::receive(source& from) {
 
 void passed_websockets::adopt(const passed_upgrade& upgrade, unique_fd fd) {
   // The connection reads its request at the end of this turn.
-  if (upgrade.session != 0)
+  if (upgrade.session != 0 && (!upgrade.request.empty() || !fd))
     (void)server_.home().post(
         [this, number = upgrade.session] { link_.send(to_app::settled{number}); });
   if (!fd) {
@@ -90,8 +108,15 @@ void passed_websockets::adopt(const passed_upgrade& upgrade, unique_fd fd) {
           "a WebSocket is refused, because this process has too many open files");
     return;
   }
-  const int on = 1;
-  (void)::setsockopt(fd.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+  if (!upgrade.server.empty() && upgrade.server != server_name_) {
+    const auto refusal = transport::raw_refusal(
+        engineio::refuse(engineio::errc::unknown_sid, engineio::request_form::upgrade));
+    (void)::send(fd.get(), refusal.wire().data(), refusal.size_bytes(),
+                 MSG_DONTWAIT | MSG_NOSIGNAL);
+    return;
+  }
+  set_option(fd.get(), IPPROTO_TCP, TCP_NODELAY, 1);
+  remember(upgrade, fd.get());
   http::detached_connection passed{std::move(fd),
                                    http::read_peer(upgrade.address).value_or(http::peer_address()),
                                    std::string(upgrade.request)};
@@ -99,6 +124,31 @@ void passed_websockets::adopt(const passed_upgrade& upgrade, unique_fd fd) {
   if (most != 0 && server_.connections().count() >= most)
     return server_.turn_away(std::move(passed));
   server_.begin(std::move(passed), nullptr);
+}
+
+void passed_websockets::remember(const passed_upgrade& upgrade, int fd) {
+  std::string& session = sessions_by_fd_[fd];
+  if (const auto former = adopted_.find(session);
+      former != adopted_.end() && former->second.fd == fd)
+    adopted_.erase(former);
+  session =
+      upgrade.session == 0 ? std::string(upgrade.session_id) : std::to_string(upgrade.session);
+  adopted_[session] = {fd, inode_of(fd)};
+}
+
+void passed_websockets::execute(const from_app::set_tcp_option& m) const {
+  const auto found = adopted_.find(std::string(m.session));
+  if (found == adopted_.end() || inode_of(found->second.fd) != found->second.inode) return;
+  const int fd = found->second.fd;
+  if (m.option == tcp_option::no_delay) {
+    set_option(fd, IPPROTO_TCP, TCP_NODELAY, m.value);
+  } else if (m.option == tcp_option::keep_alive_seconds) {
+    set_option(fd, SOL_SOCKET, SO_KEEPALIVE, m.value == 0 ? 0 : 1);
+    if (m.value != 0) set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, m.value);
+  } else {
+    const sockaddr nowhere{AF_UNSPEC, {}};  // A TCP socket that connects to this sends a reset.
+    (void)::connect(fd, &nowhere, sizeof nowhere);
+  }
 }
 
 void add_response_headers(const http::request& upgrade, http::header_fields& to) {

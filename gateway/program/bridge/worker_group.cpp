@@ -8,14 +8,18 @@
 #include <array>
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fstream>
 #include <stdexcept>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <thread>
 
 namespace gossamer::bridge {
 namespace {
 
 namespace fs = std::filesystem;
+
+constexpr std::string_view emitter_mark = "-emitter-";
 
 template <class T>
 T value_or_throw(config::checked<T> found) {
@@ -45,13 +49,50 @@ bool remove_if_unused(const fs::path& path) {
   return true;
 }
 
-std::string with_suffix(std::string name, long number) {
-  constexpr std::size_t kept_bytes = 55;
+/// Other processes see the file with its whole content, or not at all. It is locked while open.
+unique_fd publish_file(const fs::path& path, std::string_view content) {
+  const fs::path draft = path.parent_path() / fmt::format("draft-{}", ::getpid());
+  unique_fd file = open_locked(draft, O_WRONLY | O_CREAT | O_TRUNC, LOCK_EX);
+  if (::write(file.get(), content.data(), content.size()) != std::ssize(content) ||
+      ::rename(draft.c_str(), path.c_str()) != 0) {
+    throw std::runtime_error(
+        fmt::format("cannot write {}: {}", path.string(), last_error().message()));
+  }
+  return file;
+}
+
+bool is_missing(const fs::path& path) {
+  return ::access(path.c_str(), F_OK) != 0 && errno == ENOENT;
+}
+
+/// Another user may have made the folder since it was removed.
+void make_private_folder(const fs::path& path) {
+  fs::create_directories(path.parent_path());
+  (void)::mkdir(path.c_str(), S_IRWXU);
+  struct stat found {};
+  if (::lstat(path.c_str(), &found) != 0 || !S_ISDIR(found.st_mode) ||
+      found.st_uid != ::geteuid() || (found.st_mode & (S_IRWXG | S_IRWXO)) != 0)
+    throw std::runtime_error(path.string() + " is not private to this user");
+}
+
+/// True if a worker listens in the folder. The kernel lists a socket even after its file has gone.
+bool has_listener(const fs::path& folder) {
+  std::ifstream table("/proc/net/unix");
+  const std::string prefix = " " + folder.string() + "/";
+  for (std::string line; std::getline(table, line);) {
+    if (line.find(prefix) != std::string::npos) return true;
+  }
+  return false;
+}
+
+std::string with_suffix(std::string name, std::string_view mark, long number) {
+  const std::size_t kept_bytes = 56 - mark.size();
   std::array<char, 256> machine{};
   if (name.empty())
     name = ::gethostname(machine.data(), machine.size() - 1) == 0 ? machine.data() : "worker";
   // The end of a long name, such as a pod's, is what tells it from others.
-  return fmt::format("{}-{}", name.substr(name.size() - std::min(name.size(), kept_bytes)), number);
+  return fmt::format("{}{}{}", name.substr(name.size() - std::min(name.size(), kept_bytes)), mark,
+                     number);
 }
 
 }  // namespace
@@ -60,22 +101,45 @@ std::uint16_t first_free_port(const std::string& host, std::uint16_t first) {
   return value_or_throw(supervisor::free_ports(host, first, 1, false, nullptr)).front();
 }
 
-worker_group::worker_group(fs::path folder, std::string application)
+bool names_emitter(std::string_view node_name) {
+  return node_name.substr(0, node_name.rfind('-') + 1).ends_with(emitter_mark);
+}
+
+worker_group::worker_group(fs::path folder, std::string application, std::string description)
     : folder_(std::move(folder)),
       application_(std::move(application)),
-      start_lock_(open_locked(folder_.parent_path() / "lock", O_RDWR | O_CREAT, LOCK_EX)) {
+      description_(std::move(description)) {
+  constexpr seconds repair_time_max{3};
+  make_private_folder(folder_.parent_path());
+  start_lock_ = open_locked(folder_.parent_path() / "lock", O_RDWR | O_CREAT, LOCK_EX);
   for (const auto& other : fs::directory_iterator(folder_.parent_path())) {
     if (other.is_directory()) remove_if_unused(other);
   }
   fs::create_directory(folder_);
   folder_lock_ = open_locked(folder_, O_RDONLY, LOCK_SH);
   read_members();
+  for (const auto until = clock::now() + repair_time_max;
+       (seeds_.empty() || lacks_secret()) && has_listener(folder_) && clock::now() < until;
+       read_members()) {
+    std::this_thread::sleep_for(milliseconds(20));
+  }
+}
+
+bool worker_group::lacks_secret() const {
+  return !description_.empty() && is_missing(folder_ / "secret");
+}
+
+fs::path worker_group::member_path() const {
+  return folder_ / fmt::format("member-{}", ::getpid());
 }
 
 void worker_group::read_members() {
+  seeds_.clear();
   for (const auto& file : fs::directory_iterator(folder_)) {
     if (!file.path().filename().string().starts_with("member-") || remove_if_unused(file)) continue;
-    const std::string text = read_text_file(file.path());
+    const auto content = read_small_file(file.path(), text_file_bytes_max);
+    if (!content) continue;  // The member has just withdrawn.
+    const std::string& text = *content;
     const std::string other = text.substr(text.find(' ') + 1);
     if (other != application_) {
       throw std::runtime_error(
@@ -87,7 +151,8 @@ void worker_group::read_members() {
   }
 }
 
-void worker_group::configure(cluster_options& how) const {
+void worker_group::configure(cluster_options& how, bool only_emits) {
+  const std::string_view mark = only_emits ? emitter_mark : "-";
   how.join.insert(how.join.end(), seeds_.begin(), seeds_.end());
   how.legacy_links = false;
   if (how.listen.empty()) {
@@ -95,10 +160,11 @@ void worker_group::configure(cluster_options& how) const {
     how.advertise = "auto";
     how.secret.clear();
     how.secret_file = value_or_throw(supervisor::own_secret_file(folder_));
+    secret_ = read_text_file(how.secret_file);
   }
   membership::address own = *net::parse_host_and_port(how.listen)->at;
   if (own.port == 0) {
-    how.name = with_suffix(how.name, ::getpid());
+    how.name = with_suffix(how.name, mark, ::getpid());
     how.state_dir.clear();
     return;
   }
@@ -107,7 +173,7 @@ void worker_group::configure(cluster_options& how) const {
   const std::uint16_t shared_port = own.port;
   own.port = first_free_port(net::parse_host_and_port(how.listen)->host, shared_port);
   if (own.port != shared_port) how.spare_listen = own.text();
-  how.name = with_suffix(how.name, own.port);
+  how.name = with_suffix(how.name, mark, own.port);
   if (!how.state_dir.empty()) how.state_dir += fmt::format("/{}", own.port);
   if (auto told = net::parse_host_and_port(how.advertise, shared_port); told && told->at) {
     told->at->port += own.port - shared_port;
@@ -116,16 +182,35 @@ void worker_group::configure(cluster_options& how) const {
 }
 
 void worker_group::announce(const std::string& address) {
-  const fs::path path = folder_ / fmt::format("member-{}", ::getpid());
-  member_lock_ = open_locked(path, O_WRONLY | O_CREAT | O_TRUNC, LOCK_EX);
-  const std::string text = address + " " + application_;
-  if (::write(member_lock_.get(), text.data(), text.size()) != std::ssize(text))
-    throw std::runtime_error(
-        fmt::format("cannot write {}: {}", path.string(), last_error().message()));
+  address_ = address;
+  write_files();
   start_lock_ = {};
 }
 
+// The member comes last, because a new worker that finds it reads the secret.
+void worker_group::write_files() {
+  if (!secret_.empty() && lacks_secret()) publish_file(folder_ / "secret", secret_);
+  if (!description_.empty()) publish_file(folder_ / "about", description_);
+  member_lock_ = publish_file(member_path(), address_ + " " + application_);
+}
+
+void worker_group::repair(const logger& log) {
+  const bool lacks_description = !description_.empty() && is_missing(folder_ / "about");
+  if (!is_missing(member_path()) && !lacks_secret() && !lacks_description) return;
+  try {
+    make_private_folder(folder_.parent_path());
+    fs::create_directory(folder_);
+    folder_lock_ = open_locked(folder_, O_RDONLY, LOCK_SH);
+    write_files();
+    log.info("the workers' folder {} was removed, and is written again", folder_.string());
+  } catch (const std::runtime_error& failure) {
+    if (!std::exchange(has_failed_to_repair_, true))
+      log.warn("the workers' folder was removed, so new workers may not join: {}", failure.what());
+  }
+}
+
 void worker_group::withdraw() {
+  ::unlink(member_path().c_str());
   member_lock_ = {};
 }
 

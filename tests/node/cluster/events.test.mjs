@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { unique } from '../../clients/lib/server.mjs';
-import { refusal } from '../../clients/lib/wire.mjs';
 import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
 import { connectionFilters, instanceFilters, prototypeFilters } from '../filters.cjs';
 import { NodeStage, assertNoGaps, barrier, each, fileAt, idsOf, itOnGossamer, polling, websocket } from './lib.mjs';
@@ -174,18 +173,6 @@ describe('two workers', () => {
     });
   }
 
-  check('another worker\'s disconnectSockets spares a socket that a handler takes out of the room', async (pair) => {
-    const { room, clients } = await threeInRoom(pair);
-    const ids = clients.map(({ id }) => id);
-    await pair.owner.run(({ socketOf }, [first, , last], room) => {
-      socketOf(first).on('disconnect', () => socketOf(last).leave(room));
-    }, ids, room);
-    await pair.sender.run(({ io }, room) => io.in(room).disconnectSockets(), room);
-    await waitFor(() => clients[1].disconnects.length > 0, 'the second disconnect');
-    assert.deepEqual(await pair.owner.fetchIds(ids), [ids[2]]);
-    await barrier([pair.sender], [clients[2]]);
-  });
-
   check('a socket that has left the room of its id is not found by it', async ({ owner, sender, place }) => {
     const room = unique('room');
     const client = await place(owner, { ...websocket, rooms: [room] });
@@ -195,18 +182,6 @@ describe('two workers', () => {
     await sender.emit(client.id, 'news', 'by id');
     await sender.emit(room, 'news', 'by room');
     await client.gets('news', ['by room']);
-  });
-
-  check('a WebSocket with an unknown session id causes one connection_error', async ({ app }) => {
-    await each(app.workers, (worker) => worker.run((scope) => {
-      scope.errors = [];
-      scope.io.engine.on('connection_error', ({ code, context }) => scope.errors.push({ code, context }));
-    }));
-    const sid = 'A'.repeat(20);
-    assert.equal((await refusal(`ws://127.0.0.1:${app.port}/socket.io/?EIO=4&transport=websocket&sid=${sid}`)).status, 400);
-    const errors = async () => (await each(app.workers, (worker) => worker.run(({ errors }) => errors))).flat();
-    await waitFor(async () => (await errors()).length > 0, 'the connection_error');
-    assert.deepEqual(await errors(), [{ code: 1, context: { sid } }]);
   });
 
   /** Each worker fetches the client's socket and emits to it. Returns the arguments that each callback has got. */

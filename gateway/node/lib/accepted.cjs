@@ -1,0 +1,194 @@
+// The `net.Socket` of a WebSocket whose descriptor the child has. It stays open, answered and counted for as long as its session.
+//
+// The socket keeps all of Node's own code, and gets a stand-in for its handle. If another worker has accepted the WebSocket, the
+// connection moves: its socket closes there, and a new one appears in the HTTP server of the worker that has the session.
+'use strict';
+const http = require('node:http');
+const { Socket } = require('node:net');
+const { setImmediate } = require('node:timers');
+const { tcpOptions } = require('./messages.cjs');
+const { warnOnce } = require('./program.cjs');
+
+/** @typedef {import('./connection.cjs').Connection} Connection */
+/** @typedef {Socket & { _handle: any, _server: any, server: any, encrypted?: boolean }} Accepted */
+
+/** The length of the shortest response to an upgrade. */
+const responseBytes = 129;
+const isDone = 1;
+const usualIdleSeconds = 7200;
+const idleSecondsMax = 32_767;
+
+class StandInHandle {
+  fd = -1;
+  reading = true;
+  writeQueueSize = 0;
+  /** @type {Connection | undefined} */
+  conn;
+  #requestBytes;
+  #local;
+  #remote;
+
+  /** @param {Socket} addressed has the addresses */
+  constructor(addressed) {
+    this.#requestBytes = addressed.bytesRead;
+    this.#local = addressed.address?.();
+    this.#remote = { address: addressed.remoteAddress, family: addressed.remoteFamily, port: addressed.remotePort };
+  }
+
+  get bytesRead() {
+    return this.#requestBytes + (this.conn?.bytesRead ?? 0);
+  }
+
+  get bytesWritten() {
+    return responseBytes + (this.conn?.countBytesWritten() ?? 0);
+  }
+
+  /** @param {object} address */
+  getsockname(address) {
+    return Object.assign(address, this.#local) && 0;
+  }
+
+  /** @param {object} address */
+  getpeername(address) {
+    return Object.assign(address, this.#remote) && 0;
+  }
+
+  /** @type {(isOn: boolean, idleSeconds: number) => number} */
+  setKeepAlive(isOn, idleSeconds) {
+    this.conn?.setTcpOption(tcpOptions.keepAliveSeconds, isOn ? Math.min(idleSeconds || usualIdleSeconds, idleSecondsMax) : 0);
+    return 0;
+  }
+
+  /** @param {boolean} isOn */
+  setNoDelay(isOn) {
+    this.conn?.setTcpOption(tcpOptions.noDelay, Number(isOn));
+    return 0;
+  }
+
+  shutdown() {
+    return isDone;
+  }
+
+  /** @param {() => void} [done] */
+  close(done) {
+    if (done) setImmediate(done);
+  }
+}
+for (const name of ['readStart', 'readStop', 'ref', 'unref']) {
+  Object.defineProperty(StandInHandle.prototype, name, { value: () => 0 });
+}
+
+/** @type {ThisType<Accepted> & Record<string, Function | null>} */
+const standInMethods = {
+  _writev: null,
+  /** @type {(data: Buffer | string, encoding: string, done: () => void) => void} */
+  _write(data, _, done) {
+    if (data.length > 0) warnOnce('the gossamer process has the WebSockets, so a write to the net.Socket of one is dropped');
+    done();
+  },
+  resetAndDestroy() {
+    this._handle?.conn?.setTcpOption(tcpOptions.reset, 0);
+    return this.destroy();
+  },
+  /** @type {(timeoutMs: number, listener?: () => void) => Socket} */
+  setTimeout(timeoutMs, listener) {
+    Socket.prototype.setTimeout.call(this, timeoutMs, listener);
+    watchTraffic(this);
+    return this;
+  },
+};
+
+/**
+ * A socket with a timeout must see all traffic, because that restarts its timer.
+ * @param {Accepted} socket
+ */
+function watchTraffic(socket) {
+  const { conn } = socket._handle ?? {};
+  if (!conn || !socket.timeout) return;
+  conn.tap();
+  conn.onTraffic = () => socket.timeout && Socket.prototype.setTimeout.call(socket, socket.timeout);
+}
+
+/**
+ * Closes the socket's descriptor in this process.
+ * @param {Accepted} socket
+ */
+function replaceHandle(socket) {
+  const handle = new StandInHandle(socket);
+  socket._handle.close();
+  Object.assign(socket, standInMethods)._handle = handle;
+}
+
+/**
+ * Until the child has answered an upgrade, other listeners of `upgrade` must not take it for abandoned.
+ * @param {Socket} socket
+ */
+function markAnswered(socket) {
+  const prototype = Object.getPrototypeOf(socket);
+  const get = () => Reflect.get(prototype, 'bytesWritten', socket) || responseBytes;
+  Object.defineProperty(socket, 'bytesWritten', { get, configurable: true });
+}
+
+/**
+ * @param {Accepted} socket
+ * @param {Connection} conn
+ */
+function tie(socket, conn) {
+  if (socket._handle instanceof StandInHandle) socket._handle.conn = conn;
+  watchTraffic(socket);
+  conn.hold(socket);
+}
+
+/** @type {unknown[] | undefined} the listeners by which Node's own servers read their connections */
+let serverListeners;
+
+/**
+ * Counts a session whose WebSocket another worker has accepted as a connection of this worker's HTTP server.
+ * @param {Connection} conn
+ */
+function adopt(conn) {
+  const first = /** @type {Accepted} */ (conn.request.socket);
+  const { server } = first;
+  if (typeof server?._connections !== 'number') return;
+  const socket = /** @type {Accepted} */ (new Socket({ allowHalfOpen: true }));
+  Object.assign(socket, standInMethods)._handle = new StandInHandle(first);
+  socket.server = socket._server = server;
+  server._connections++;
+  socket.on('error', () => {});
+  tie(socket, conn);
+  if (!(server instanceof http.Server) && !first.encrypted) return;
+  if (first.encrypted) {
+    serverListeners ??= [require('node:https').createServer(), require('node:http2').createSecureServer()]
+      .flatMap((sample) => [...sample.listeners('connection'), ...sample.listeners('secureConnection')]);
+  }
+  const isOwn = (/** @type {unknown} */ listener) => listener === Reflect.get(http, '_connectionListener')
+    || serverListeners?.includes(listener);
+  for (const listener of [...server.rawListeners('connection'), ...server.rawListeners('secureConnection')]) {
+    if (!isOwn(listener)) listener.call(server, socket);
+  }
+}
+
+/**
+ * Lets `server.close()` finish although this socket is open.
+ * @param {Socket} socket
+ */
+function uncount(socket) {
+  const counted = Reflect.get(socket, '_parent') ?? socket; // The server counts the socket below TLS.
+  const { _server: server } = counted;
+  if (!server) return;
+  counted._server = null;
+  server._connections--;
+  server._emitCloseIfDrained();
+}
+
+/**
+ * Ends the socket of a session that has closed, with the events `end`, `finish` and `close`.
+ * @param {Socket} socket
+ */
+function endStandIn(socket) {
+  if (socket.destroyed || !(/** @type {Accepted} */ (socket)._handle instanceof StandInHandle)) return;
+  socket.push(null);
+  socket.end().resume();
+}
+
+module.exports = { adopt, endStandIn, markAnswered, replaceHandle, tie, uncount };

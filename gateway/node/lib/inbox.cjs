@@ -1,0 +1,161 @@
+// Reads the child's messages, and executes them in their order.
+//
+// On ws, each read of a connection is a callback of its own, so one client's ticks and microtasks finish before the next client's
+// event. Here, each run of one client's events gets such a callback, and so does each other message. An ack or a close begins a
+// new run, because Socket.IO would let it overtake the events before it. No callback has the async context of another client.
+'use strict';
+const { setImmediate } = require('node:timers');
+const { fromChild, reasons, toChild } = require('./messages.cjs');
+const { deliverOutgoing } = require('./outgoing.cjs');
+
+/**
+ * @typedef {import('./messages.cjs').Reader} Reader
+ * @typedef {{ session: number, packets: (string | Buffer)[], takesEvents: boolean }} Run
+ */
+
+/** @type {(packet: string | Buffer) => boolean} */
+const isEvent = (packet) => packet[0] === '2' || packet[0] === '5';
+
+/** @type {(conn: import('./connection.cjs').Connection, packets: (string | Buffer)[]) => void} */
+function deliver(conn, packets) {
+  for (const packet of packets) {
+    try {
+      conn.onMessage(packet);
+    } catch (thrown) {
+      // The exception of a listener must not cost the client its further packets.
+      process.nextTick(() => {
+        throw thrown;
+      });
+    }
+  }
+}
+
+class Inbox {
+  #child;
+  /** @type {Run | undefined} the latest message, if it is a run that still waits */
+  #lastRun;
+  /** @type {import('./outgoing.cjs').Outgoing} */
+  #lastOutgoing = { frames: [] };
+
+  /** @param {import('./child.cjs').Child} child */
+  constructor(child) {
+    this.#child = child;
+  }
+
+  /** @param {Reader} batch */
+  receive = (batch) => {
+    while (batch.at < batch.end) {
+      const kind = batch.number();
+      if (kind <= fromChild.binary) {
+        this.#addPacket(batch.number(), kind === fromChild.text ? batch.text() : batch.bytes());
+      } else {
+        this.#lastRun = undefined;
+        setImmediate(this.#read(kind, batch));
+      }
+    }
+  };
+
+  /**
+   * Binary data may be of any kind, and shares its run with its neighbours as in Engine.IO.
+   * @param {number} session
+   * @param {string | Buffer} packet
+   */
+  #addPacket(session, packet) {
+    const run = this.#lastRun;
+    if (run?.session === session
+      && ((run.takesEvents && isEvent(packet)) || typeof packet !== 'string' || typeof run.packets.at(-1) !== 'string')) {
+      run.packets.push(packet);
+    } else {
+      this.#lastRun = { session, packets: [packet], takesEvents: isEvent(packet) };
+      setImmediate(this.#execute, this.#lastRun);
+    }
+  }
+
+  /** @param {Run} run */
+  #execute = (run) => {
+    if (this.#lastRun === run) this.#lastRun = undefined;
+    const conn = this.#child.sessions.get(run.session);
+    if (conn?.context) conn.context.runInAsyncScope(deliver, null, conn, run.packets);
+    else if (conn) deliver(conn, run.packets);
+  };
+
+  /**
+   * @param {number} kind
+   * @param {Reader} fields
+   * @returns {() => void} what executes the message
+   */
+  #read(kind, fields) {
+    const child = this.#child;
+    const { commands, listener } = child;
+    switch (kind) {
+      case fromChild.ready:
+        child.isReady = true;
+        return listener.ready.bind(null, fields.flag());
+      case fromChild.alive: return child.onAlive.bind(child, fields.flag(), fields.number(), fields.number());
+      case fromChild.gapFound: {
+        const cause = /** @type {import('../index.d.cts').Gap['cause']} */ (fields.text());
+        return listener.gap.bind(null, { cause, node: fields.text(), affectsClients: fields.flag() });
+      }
+      case fromChild.command:
+        return commands.prepare(fields.number(), fields.texts(),
+          fields.list(() => ({ socket: fields.number(), kind: fields.number(), room: fields.text() })));
+      case fromChild.socketRooms: return commands.prepareRooms(fields.number(), fields.number(), fields.texts());
+      default: return this.#readNumbered(kind, fields.number(), fields);
+    }
+  }
+
+  /**
+   * @param {number} kind
+   * @param {number} number that of a request or a session
+   * @param {Reader} fields
+   * @returns {() => void}
+   */
+  #readNumbered(kind, number, fields) {
+    const child = this.#child;
+    /** @type {(answer?: import('./child.cjs').Answer) => () => void} */
+    const settle = (answer) => () => child.settle(number, answer);
+    /** @type {(action: (conn: import('./connection.cjs').Connection) => void) => () => void} */
+    const withSession = (action) => () => {
+      const conn = child.sessions.get(number);
+      if (conn) action(conn);
+    };
+    switch (kind) {
+      case fromChild.settled: return settle();
+      case fromChild.response: return settle({ status: fields.number(), headers: fields.texts(), body: fields.bytes() });
+      case fromChild.claimed: return settle({ id: fields.text(), rooms: fields.texts(), data: fields.bytes() });
+      case fromChild.outcome:
+        return settle({ isComplete: fields.flag(), items: fields.list(() => fields.bytes()), missing: fields.texts() });
+      case fromChild.peerMessage: {
+        const answer = (/** @type {Buffer | string} */ data) => child.link.begin(toChild.answerPeer).number(number).text(data);
+        return child.listener.peerMessage.bind(null, fields.bytes(), number ? answer : undefined);
+      }
+      case fromChild.opened: {
+        const id = fields.text();
+        return () => child.settle(number, id) || child.link.begin(toChild.close).number(number).number(0);
+      }
+      case fromChild.upgraded: return withSession((conn) => child.onUpgrade(conn));
+      case fromChild.drained: return withSession((conn) => conn.onDrained());
+      case fromChild.bytesSent: {
+        const sizeBytes = fields.number();
+        return withSession((conn) => conn.onBytesSent(sizeBytes));
+      }
+      case fromChild.heartbeat: {
+        const isPong = fields.flag();
+        return withSession((conn) => conn.onHeartbeat(isPong));
+      }
+      case fromChild.closed: {
+        const reason = reasons[fields.number()];
+        return withSession((conn) => conn.onLost(reason));
+      }
+      case fromChild.outgoing: {
+        const flags = { isForeign: fields.flag(), compress: fields.flag() };
+        const frames = fields.list(() => (fields.flag() ? fields.bytes() : fields.text()));
+        const outgoing = (this.#lastOutgoing = frames.length > 0 ? { frames } : this.#lastOutgoing);
+        return withSession((conn) => deliverOutgoing(conn, outgoing, flags));
+      }
+      default: throw new RangeError(`it has sent a message of the unknown kind ${kind}`);
+    }
+  }
+}
+
+module.exports = { Inbox };

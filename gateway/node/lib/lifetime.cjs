@@ -1,0 +1,232 @@
+// Decides when a server has a child, and for what.
+//
+//     no child ── listens, or gets a request ──> serves ── closes ──> only emits ── is idle ──> no child
+//         └── emits in a cluster ───────────────────────────────────────────┘
+//
+// Without a cluster, the child ends when the server closes. A child that only emits is replaced when the server listens.
+'use strict';
+const { performance } = require('node:perf_hooks');
+const { setImmediate } = require('node:timers');
+const { Child } = require('./child.cjs');
+const { withoutContext } = require('./context.cjs');
+const { ServerName, groupToEmit, groupToServe, hasMembers, isWorker, mayHavePeers, textOfAddress } = require('./groups.cjs');
+const { toChild } = require('./messages.cjs');
+const { warn, warnOnce } = require('./program.cjs');
+const { flagsOf } = require('./settings.cjs');
+const { addChild, isEnding, removeChild } = require('./shutdown.cjs');
+
+/**
+ * @typedef {import('./internals.cjs').Engine} Engine
+ * @typedef {import('node:net').Server} HttpServer
+ */
+
+const crashesMax = 3;
+const crashWindowMs = 60_000;
+const retryAfterMs = 10_000;
+const idleSecondsMax = 3;
+const joinWaitMs = 5000;
+
+class Lifetime {
+  /** @type {Child | undefined} takes the server's messages */
+  child;
+  /** True if the child has the server's clients. */
+  serves = false;
+  /** @type {Map<Engine, HttpServer | undefined>} the engines that have not closed; a server may have one for each port */
+  engines = new Map();
+  #bridge;
+  #program;
+  /** @type {ServerName | undefined} */
+  #name;
+  /** @type {import('./groups.cjs').Group | undefined} where the server has had clients */
+  #group;
+  /** @type {Child | undefined} has been told to end, and still runs */
+  #predecessor;
+  /** @type {number[]} */
+  #crashTimes = [];
+  #retryAt = 0;
+  #idleSeconds = 0;
+  #hasSearched = false;
+
+  /**
+   * @param {import('./bridge.cjs').Bridge} bridge
+   * @param {import('./program.cjs').Program} program
+   */
+  constructor(bridge, program) {
+    this.#bridge = bridge;
+    this.#program = program;
+  }
+
+  get name() {
+    return (this.#name ??= new ServerName(this.#bridge.io.path(), false));
+  }
+
+  get isListening() {
+    const [server] = this.engines.values();
+    return Boolean(server?.listening);
+  }
+
+  /** Where the server listens, for the operator. */
+  get place() {
+    const [server] = this.engines.values();
+    const address = server?.address();
+    return address ? `${this.name.key} at ${textOfAddress(address)}` : this.name.key;
+  }
+
+  /**
+   * @param {Engine} engine
+   * @param {HttpServer} [server] is missing if the application passes the requests to the engine
+   */
+  open(engine, server) {
+    if (this.engines.size === 0) {
+      this.#name?.release();
+      this.#name = new ServerName(engine.opts.path ?? this.#bridge.io.path(), true);
+      this.#group = undefined;
+    }
+    this.engines.set(engine, server);
+  }
+
+  /** @param {Engine} engine */
+  close(engine) {
+    if (!this.engines.delete(engine) || this.engines.size > 0) return;
+    this.name.release();
+    const { child } = this;
+    if (!child || !this.serves) return;
+    this.serves = false;
+    this.#idleSeconds = 0;
+    if (!child.hasCluster) this.child = undefined;
+    const retire = () => {
+      if (!child.hasCluster) return child.link.end();
+      child.link.begin(toChild.retire);
+      addChild(child, undefined);
+      child.upgrades.onRetired();
+    };
+    // The last packets of tapped sessions may still be on their way through the child.
+    if (child.sessions.size > 0) child.afterRoundTrip(retire);
+    else retire();
+  }
+
+  /** Keeps the primary from giving connections to a worker that is about to end. */
+  stopAccepting() {
+    for (const server of this.engines.values()) if (server?.listening) server.close();
+  }
+
+  /** @returns {Child | undefined} nothing while the child cannot start */
+  childToServe() {
+    if (!this.serves && this.#mayStart()) this.#startServing();
+    if (!this.serves || isEnding()) return undefined;
+    this.child?.followCredentials();
+    return this.child;
+  }
+
+  /**
+   * A process manager stops the old worker as soon as this one listens, and that worker's sessions need a node to go to. So
+   * `listening` waits until the child has joined.
+   */
+  onListening() {
+    const child = this.childToServe();
+    if (!child?.hasRecovery || child.isReady || !isWorker || !hasMembers(String(this.#group?.folder))) return;
+    withoutContext(() => child.link.readUntil(() => child.isReady, joinWaitMs));
+  }
+
+  /**
+   * The child for a message to other processes. Throws if there may be some, but they cannot be reached.
+   * @returns {Child | undefined} nothing if there are none
+   */
+  childToEmit() {
+    this.#idleSeconds = 0;
+    if (!this.child && !this.#hasSearched && this.#group?.folder !== '' && mayHavePeers()) {
+      if (!this.#mayStart()) throw new Error('the gossamer process does not run, so other processes cannot be reached');
+      if (this.isListening) this.#startServing();
+      else this.#startEmitting();
+    }
+    return this.child?.hasCluster ? this.child : undefined;
+  }
+
+  #mayStart() {
+    return !isEnding() && performance.now() >= this.#retryAt;
+  }
+
+  #startServing() {
+    const [[engine, server]] = this.engines;
+    const { recovery, hasDefaultParser } = this.#bridge;
+    // A server that has stopped listening has no address, and its next child must join the same group.
+    this.#group ??= groupToServe(this.name, server?.address());
+    this.#dismiss();
+    this.#start(this.#group, hasDefaultParser ? 'serve-json' : 'serve', flagsOf(engine.opts, recovery?.durationMs));
+  }
+
+  #startEmitting() {
+    const group = this.#group ?? groupToEmit(this.name);
+    if (group) return this.#start(group, 'emit', []);
+    // Without workers, one search is enough for all emits of this tick.
+    this.#hasSearched = true;
+    process.nextTick(() => (this.#hasSearched = false));
+  }
+
+  /** Ends a child that only emits. One that has open requests ends after them. */
+  #dismiss() {
+    const { child } = this;
+    this.child = undefined;
+    if (!child) return;
+    this.#predecessor = child;
+    if (!child.hasOpenRequests) child.link.end();
+  }
+
+  /** @type {(group: import('./groups.cjs').Group, role: import('./child.cjs').Plan['role'], flags: string[]) => void} */
+  #start(group, role, flags) {
+    const bridge = this.#bridge;
+    const serves = role !== 'emit';
+    const hasRecovery = serves && bridge.recovery !== undefined;
+    const plan = { program: this.#program, group, serverName: `server ${this.name.text}`, role, flags, hasRecovery };
+    /** @type {Child} */
+    const child = withoutContext(() => new Child(plan, {
+      ready: (isFirstWorker) => child === this.child && this.serves && bridge.onReady(isFirstWorker),
+      gap: (gap) => child === this.child && this.serves && bridge.onGap(gap),
+      peerMessage: (payload, answer) => (this.serves ? bridge.onPeerMessage(payload, answer) : answer?.('')),
+      second: () => this.#onSecond(child),
+      ended: (cause, hasRefusedToStart) => this.#onEnd(child, cause, hasRefusedToStart),
+    }, this.#predecessor));
+    this.child = child;
+    this.serves = serves;
+    this.#predecessor = undefined;
+    addChild(child, serves ? bridge : undefined);
+  }
+
+  /** @param {Child} child */
+  #onSecond(child) {
+    if (child.hasOpenRequests || !child.isReady) return;
+    if (child !== this.child) child.link.end();
+    else if (!this.serves && ++this.#idleSeconds > idleSecondsMax) this.#dismiss();
+  }
+
+  /**
+   * If the application survives the exception, its clients get 503 until a later start succeeds.
+   * @param {Child} child
+   * @param {string} cause
+   * @param {boolean} hasRefusedToStart
+   */
+  #onEnd(child, cause, hasRefusedToStart) {
+    removeChild(child);
+    if (child === this.#predecessor) this.#predecessor = undefined;
+    if (child !== this.child || isEnding()) return;
+    const { serves } = this;
+    this.child = undefined;
+    this.serves = false;
+    const now = performance.now();
+    this.#crashTimes = [...this.#crashTimes.filter((time) => time > now - crashWindowMs), now];
+    const hasGivenUp = this.#crashTimes.length >= crashesMax;
+    if (hasGivenUp) this.#retryAt = now + retryAfterMs;
+    if (!serves) return warnOnce('the gossamer process has ended early, so some events for other processes may be lost');
+    if (hasGivenUp) {
+      const fault = hasRefusedToStart ? 'cannot start' : `has crashed ${crashesMax} times in a minute`;
+      throw new Error(`socket.io-gossamer: ${this.#program.path} ${fault} (${cause}); its log on stderr has the cause`);
+    }
+    // A start is tried again too, because another worker may just have taken its port.
+    this.#startServing();
+    if (hasRefusedToStart) return;
+    warn(`the gossamer process has ended (${cause}), so its clients reconnect to a new one`);
+    setImmediate(() => this.#bridge.onGap({ cause: 'restart', node: '', affectsClients: false }));
+  }
+}
+
+module.exports = { Lifetime };

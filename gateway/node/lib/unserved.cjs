@@ -1,0 +1,110 @@
+// Says so when the preload serves no server, because a launcher, a bundler or a loader has kept socket.io out of its sight.
+//
+// The application's other Node programs may inherit the preload. They get no warning, and must find it from any folder.
+'use strict';
+const channels = require('node:diagnostics_channel');
+const { createRequire } = require('node:module');
+const { Server } = require('node:net');
+const path = require('node:path');
+const { setTimeout } = require('node:timers');
+const { isMainThread } = require('node:worker_threads');
+const { wrap } = require('./internals.cjs');
+const { warn } = require('./program.cjs');
+
+const launchWaitMs = 2000;
+const preloadOption = /(?<=(?:^|\s)(?:-r|--require|--import)[\s=]+)("(?:[^"\\]|\\.)*"|\S+)/g;
+const byOptions = 'start it with NODE_OPTIONS="-r socket.io-gossamer/register"';
+const byAttach = 'call attach(io) of socket.io-gossamer, and keep that package outside the bundle';
+
+let hasServer = false;
+let hasSocketIo = false;
+let hasWarned = false;
+
+/** @param {string} text */
+function warnIfUnserved(text) {
+  if (!hasServer && !hasWarned) warn(`the preload serves no server in this process. ${text}`);
+  hasWarned ||= !hasServer;
+}
+
+/**
+ * Replaces the preload's name by its full path, wherever other Node programs inherit it.
+ * @param {string} preload that path
+ * @returns {{ isInEnvironment: boolean, isInArguments: boolean }}
+ */
+function pinPreload(preload) {
+  const { resolve } = createRequire(path.resolve('any.js'));
+  const isPreload = (/** @type {string} */ name) => {
+    try {
+      return resolve(name) === preload;
+    } catch {
+      return false;
+    }
+  };
+  const found = { isInEnvironment: false, isInArguments: false };
+  const options = process.env.NODE_OPTIONS?.replace(preloadOption, (name) => {
+    if (!isPreload(name.replace(/^"|"$/g, ''))) return name;
+    found.isInEnvironment = true;
+    return /[\s"\\]/.test(preload) ? JSON.stringify(preload) : preload;
+  });
+  if (found.isInEnvironment) process.env.NODE_OPTIONS = options;
+  process.execArgv.forEach((argument, i, all) => {
+    const [, flag = '', name] = /^(--require=|--import=)?(.*)$/s.exec(argument) ?? [];
+    if (!(flag || ['-r', '--require', '--import'].includes(all[i - 1])) || !isPreload(name)) return;
+    found.isInArguments = true;
+    all[i] = flag + preload;
+  });
+  return found;
+}
+
+const warnOfBundle = () => warnIfUnserved(`Its socket.io is bundled, or another loader has loaded it: ${byAttach}`);
+
+/** @param {any} message */
+function onResponse({ request, response }) {
+  if (response.statusCode === 200 && /[?&]EIO=\d/.test(request.url)) warnOfBundle();
+}
+
+/**
+ * Engine.IO listens to `listening` with a bound `init`. The application may still call `attach`.
+ * @param {import('node:net').Server} server
+ */
+function checkLater(server) {
+  const hasEngine = () => server.listeners('listening').some(({ name }) => name === 'bound init');
+  setTimeout(() => hasEngine() && warnOfBundle(), launchWaitMs).unref();
+}
+
+/** @param {string} preload the full path of register.cjs */
+function watchPreload(preload) {
+  const { isInEnvironment, isInArguments } = pinPreload(preload);
+  if (!isMainThread) return;
+  channels.subscribe('http.server.response.finish', onResponse);
+  wrap(Server.prototype, 'listen', (server, listen, args) => {
+    if (!hasServer) checkLater(server);
+    return listen.apply(server, args);
+  });
+  if (isInEnvironment || !isInArguments) return;
+  let hasPassedItOn = false;
+  channels.subscribe('child_process', (/** @type {any} */ { process: spawned }) => process.nextTick(() => {
+    if (spawned.spawnargs?.some((/** @type {string} */ argument) => argument.endsWith(preload))) hasPassedItOn = true;
+    else if (/(^|\/)node[^/]*$/.test(spawned.spawnfile)) setTimeout(warnOfLauncher, launchWaitMs).unref();
+  }));
+  function warnOfLauncher() {
+    if (hasSocketIo) return;
+    warnIfUnserved(`It has started another Node program without the preload. If that has the server, ${byOptions}`);
+  }
+  process.on('exit', () => {
+    if (hasPassedItOn || process.send) return;
+    warnIfUnserved(`If a launcher starts the application, ${byOptions}. If socket.io is bundled, ${byAttach}`);
+  });
+}
+
+function noteSocketIo() {
+  hasSocketIo = true;
+}
+
+function noteServer() {
+  if (hasServer) return;
+  hasServer = true;
+  channels.unsubscribe('http.server.response.finish', onResponse);
+}
+
+module.exports = { noteServer, noteSocketIo, watchPreload };
