@@ -77,7 +77,8 @@ for (const transport of transports) {
     assert.equal((await request(`${url}${target(transport)}&sid=${'a'.repeat(20)}`)).status, 400);
     const oldProtocol = url + target(transport).replace('EIO=4', 'EIO=3');
     // Engine.IO accepts this WebSocket and then writes its HTTP error into it, whereas gossamer refuses the upgrade.
-    if (isControl && transport === 'websocket') assert.match((await event(new WebSocket(oldProtocol), 'error'))[0].code, /^WS_ERR_/);
+    const isAccepted = isControl && transport === 'websocket';
+    if (isAccepted) assert.match((await event(new WebSocket(oldProtocol), 'error'))[0].code, /^WS_ERR_/);
     else assert.equal((await request(oldProtocol)).status, 400);
     await until(() => codes.length >= 2, () => `two errors, but the codes are ${codes}`);
     assert.deepEqual(codes.sort(), [1, 5]);

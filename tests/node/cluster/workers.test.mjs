@@ -23,7 +23,7 @@ const roomsOf = ({ worker, id }) => worker.run(({ socketOf }, id) => [...socketO
 const copyOf = (value) => (isControl ? JSON.parse(JSON.stringify(value)) : value);
 
 /**
- * The clients for which the commands of `sender` keep their place among its events. With gossamer these are all, as in one process.
+ * The clients for which the commands of `sender` keep their place among its events. With gossamer, these are all of them.
  * The Redis adapter applies a command to the sender's own sockets only when the command returns from Redis.
  */
 const orderedFor = (sender, list) => list.filter(({ worker }) => !isControl || worker !== sender);
