@@ -18,7 +18,7 @@ const defects = {
   late_leave: { fits: ({ actual }) => /EVENT|onAnyOutgoing/.test(actual) },
   shared_context: { needs: /first visitor/, fits: ({ actual }) => /first visitor/.test(actual) },
   lost_replay: { needs: /connectionStateRecovery/, fits: ({ title }) => title.includes('returns') },
-  ignored_except: { workerCount: 3, fits: ({ actual }) => /EVENT|onAnyOutgoing/.test(actual) },
+  ignored_except: { workerCount: 3, needs: /nsp\.except\('a'\)\.emit/, fits: ({ actual }) => /EVENT|onAnyOutgoing/.test(actual) },
 };
 
 function scenariosFor({ needs = /./, workerCount = 1 }) {

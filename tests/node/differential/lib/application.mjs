@@ -23,6 +23,14 @@ const filters = [
   ],
 ];
 
+// A recovering socket misses what Socket.IO broadcasts between its replay and its CONNECT, whereas gossamer promises exactly its
+// events. So with recovery, the code that runs in between ends at these lines, before it can broadcast.
+const recoveryGuards = {
+  'create-room': 'if (!nsp.sockets.has(room)) return;',
+  'join-room': 'if (!nsp.sockets.has(id)) return;',
+  middleware: 'if (socket.recovered) return next();',
+};
+
 export class Application {
   /** The names of the events whose handlers end within the ticks and microtasks of their event, and disconnect nobody. */
   atomicEvents = ['atomic 1', 'atomic 2', 'atomic 3'];
@@ -72,6 +80,8 @@ export class Application {
 
   get #local() { return this.#commandsWorkers ? '.local' : ''; }
 
+  #recoveryGuard(name) { return this.hasRecovery && recoveryGuards[name] ? [fixed(recoveryGuards[name])] : []; }
+
   #forSomeClients(name, children) {
     const names = this.#random.shuffled(this.#clientNames).slice(0, this.#random.between(1, 3));
     return block(`if (['${names.join(`', '`)}'].includes(${name})) {`, children);
@@ -92,6 +102,7 @@ export class Application {
       const joins = event === 'join-room' && !this.hasRecovery;
       return block(`nsp.adapter.on('${event}', task(async (room, id) => {`, [
         statement(`see('${event}', nsp.name, room, id);`),
+        ...this.#recoveryGuard(event),
         ...random.maybe(70, () => statement(`nsp${this.#local}.to(room).emit('${event}', origin(), room, id);`)),
         ...random.maybe(joins ? 30 : 0, () => statement(`if (room === 'a') nsp.sockets.get(id)?.join('b');`)),
         ...this.#statements.list(this.#listenerPlace, 0, 1),
@@ -113,6 +124,7 @@ export class Application {
       fixed('const { nsp, handshake: { query: { name } } } = socket;'),
       ...random.maybe(15, () => this.#filter()),
       ...random.maybe(50, () => statement('socket.data.name = name;')),
+      ...this.#recoveryGuard('middleware'),
       ...this.#statements.list(place, 0, 2),
       ...random.maybe(25, () => statement(`if (name === '${random.pick(this.#clientNames)}' && nsp.name !== '/') ${refusal}`)),
       fixed(random.chance(30) ? 'storage.run(name, next);' : 'next();'),
