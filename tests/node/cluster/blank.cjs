@@ -112,6 +112,8 @@ async function main() {
       control.send(v8.serialize({ number, failure: failure.stack }));
     }
   });
+  // A test that is killed must not leave its application behind.
+  control.on('close', () => process.exit(1));
 }
 
 main();
