@@ -1,10 +1,25 @@
 // Broadcasts with acks. Socket.IO's code asks the clients of this process, and the child those of the others.
 'use strict';
+const { setTimeout: sleep } = require('node:timers/promises');
 const { unpackArguments } = require('./values.cjs');
 
 /** @typedef {import('./child.cjs').Outcome} Outcome */
 
 const timedOut = () => new Error('operation has timed out');
+
+/**
+ * The child ends a request once the clients that have not answered are gone. Socket.IO reports them only at the timeout.
+ * @param {any} operator
+ * @param {unknown[]} event
+ * @param {number} timeoutMs
+ * @returns {Promise<Outcome>}
+ */
+async function askRemoteClients({ adapter, rooms, exceptRooms: except, flags }, event, timeoutMs) {
+  const deadlineMs = performance.now() + timeoutMs;
+  const outcome = await adapter.askRemoteClients(event, { rooms, except, flags: { ...flags, timeout: timeoutMs } });
+  const restMs = deadlineMs - performance.now();
+  return outcome.isComplete || !(restMs > 0 && restMs < 2 ** 31) ? outcome : sleep(restMs, outcome);
+}
 
 /**
  * The emit of a fetched socket, whose ack is called as that of a socket of this process: with all arguments, and with an error in
@@ -14,13 +29,11 @@ const timedOut = () => new Error('operation has timed out');
  * @param {Function} ack
  */
 function askOne(operator, event, ack) {
-  const { adapter, rooms, exceptRooms: except, flags } = operator;
+  const { adapter, rooms, flags } = operator;
   const hasTimeout = flags.timeout !== undefined;
   const own = adapter.nsp.sockets.get(rooms.values().next().value);
   if (own) return (hasTimeout ? own.timeout(flags.timeout) : own).emit(...event, ack);
-  /** @type {Promise<Outcome>} */
-  const asked = adapter.askRemoteClients(event, { rooms, except, flags: { ...flags, timeout: flags.timeout ?? Infinity } });
-  asked.then(({ isComplete, items: [answer] }) => process.nextTick(() => {
+  askRemoteClients(operator, event, flags.timeout ?? Infinity).then(({ isComplete, items: [answer] }) => process.nextTick(() => {
     const args = answer ? unpackArguments(answer) : [];
     if (hasTimeout) ack.apply(operator, answer || isComplete ? [null, ...args] : [timedOut()]);
     else if (answer) ack.apply(operator, args);
@@ -46,8 +59,7 @@ function emitWithAck(operator, emit, args) {
       responses.concat(items.map((item) => unpackArguments(item)[0])))));
   };
   emit.call(new operator.constructor(alone, rooms, except, flags), ...event, onOwnAnswers);
-  /** @type {Promise<Outcome> | undefined} */
-  const remote = adapter.mayAskRemoteClients(flags) ? adapter.askRemoteClients(event, { rooms, except, flags }) : undefined;
+  const remote = adapter.mayAskRemoteClients(flags) ? askRemoteClients(operator, event, flags.timeout) : undefined;
   return true;
 }
 

@@ -1,7 +1,7 @@
 // Takes the place of Socket.IO's in-memory adapter. Its maps stay what the application reads, and the child does the fan-out.
 'use strict';
 const { randomInt, randomUUID } = require('node:crypto');
-const { emitServerEvent, notifyOutgoing, writeFrames } = require('./internals.cjs');
+const { emitServerEvent, notifyOutgoing } = require('./internals.cjs');
 const { wholeAnswer } = require('./large_answers.cjs');
 const { asList, commandKinds, toChild } = require('./messages.cjs');
 const { firstClusterAckId, mirrorOf } = require('./mirror.cjs');
@@ -83,7 +83,9 @@ function adapterClass(InMemoryAdapter, bridge) {
      */
     emit(name, ...args) {
       const joins = name === 'join-room';
-      if (joins || name === 'leave-room') mirrorOf(this.nsp.sockets.get(args[1]))?.changeRoom(joins, args[0]);
+      const [room, id] = args;
+      const isChange = (joins || name === 'leave-room') && joins === Boolean(this.rooms.get(room)?.has(id));
+      if (isChange) mirrorOf(this.nsp.sockets.get(id))?.changeRoom(joins, room);
       return super.emit(name, ...args);
     }
 
@@ -119,13 +121,14 @@ function adapterClass(InMemoryAdapter, bridge) {
     }
 
     /**
-     * True if the child would choose other receivers than Socket.IO: it is ahead by a command of another node, or it has
-     * sockets of a deleted namespace with this name, or a socket is in no room at all.
+     * True if the child would choose other receivers than Socket.IO: it is ahead by a command of another node, a socket is just
+     * connecting or closing, it has sockets of a deleted namespace with this name, or a socket is in no room at all.
      * @param {Child} child
      */
-    differsFrom({ commands, socketCounts }) {
+    differsFrom({ commands, connectingCount, socketCounts }) {
       const { size } = this.nsp.sockets;
-      return commands.unappliedCount > 0 || (socketCounts.get(bridge.nameOf(this.nsp)) ?? 0) > size || this.sids.size < size;
+      return commands.unappliedCount + connectingCount > 0 || (socketCounts.get(bridge.nameOf(this.nsp)) ?? 0) !== size
+        || this.sids.size < size;
     }
 
     // -- events --
@@ -154,21 +157,26 @@ function adapterClass(InMemoryAdapter, bridge) {
       };
       const tapped = this.selectTapped(selection);
       // A listener of `onAnyOutgoing` may emit, which the receivers after its socket get first.
-      const choosesReceivers = this.differsFrom(child) || (!hasRecovery && tapped.some(watchesOutgoing));
+      const hasWatchers = tapped.some(watchesOutgoing);
+      const choosesReceivers = this.differsFrom(child) || (hasWatchers && !hasRecovery);
       if (choosesReceivers && !isStored) {
         if (child.hasCluster && !isLocal) tellChild(true);
         super.broadcast(packet, selection);
         return link.flushEarly();
       }
-      if (hasRecovery) for (const socket of tapped) notifyOutgoing(socket, packet);
-      const receivers = choosesReceivers ? this.select(selection).map((socket) => mirrorOf(socket)?.number ?? 0) : undefined;
+      if (hasWatchers || choosesReceivers) for (const socket of this.select(selection)) notifyOutgoing(socket, packet);
       tellChild(choosesReceivers);
-      if (receivers) link.atomically(() => link.begin(toChild.deliver).numbers(receivers).packet(frames, flags));
+      if (choosesReceivers) {
+        const receivers = this.select(selection).map((socket) => mirrorOf(socket)?.number ?? 0);
+        link.atomically(() => link.begin(toChild.deliver).numbers(receivers).packet(frames, flags));
+      }
       link.noteBroadcast(this, selection);
       link.flushEarly();
       if (hasRecovery || tapped.length === 0) return undefined;
-      const options = { preEncoded: true, volatile: flags.volatile, compress: flags.compress };
-      return tapped.forEach(({ client }) => writeFrames(client, frames, options));
+      // Socket.IO's own method writes to the tapped sockets, so their filters get the options that they know.
+      const apply = (/** @type {Selection} */ _, /** @type {(socket: Socket) => void} */ write) => tapped.forEach(write);
+      const ofTapped = Object.assign(Object.create(this), { apply, encoder: { encode: () => frames } });
+      return super.broadcast.call(ofTapped, packet, selection);
     }
 
     /** @type {(flags: Flags) => boolean} */

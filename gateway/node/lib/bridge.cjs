@@ -4,15 +4,16 @@ const { emitWithAck } = require('./acks.cjs');
 const { adapterClass } = require('./adapter.cjs');
 const { Connection, interceptWrites } = require('./connection.cjs');
 const { takeOver } = require('./engine.cjs');
+const { isWorker } = require('./groups.cjs');
 const { canPatch, httpServerOf, namespacesOf, patchClasses, setAdapterClass, wrap } = require('./internals.cjs');
 const { nextPart, offer } = require('./large_answers.cjs');
 const { Lifetime } = require('./lifetime.cjs');
-const { asList, queryKinds, toChild } = require('./messages.cjs');
+const { queryKinds, toChild } = require('./messages.cjs');
 const { Mirror, mirrorOf } = require('./mirror.cjs');
 const { warn, warnOnce } = require('./program.cjs');
 const { Recovery } = require('./recovery.cjs');
 const { flagsOf, logsInfo } = require('./settings.cjs');
-const { watchProcess } = require('./shutdown.cjs');
+const { closeWorker, watchProcess } = require('./shutdown.cjs');
 const { nameOfNamespace, pack, unpack } = require('./values.cjs');
 
 /** @typedef {import('./internals.cjs').Engine} Engine */
@@ -35,11 +36,6 @@ const classHooks = {
   emitWithAck,
   interceptWrites,
 };
-
-/** @param {import('./internals.cjs').Server} io */
-function hasDefaultParser(io) {
-  return asList(io.encoder.encode({ type: 2, nsp: '/a', data: ['b', 'c'] })).join() === '2/a,["b","c"]';
-}
 
 class Bridge {
   /** @type {object | null} exists only while Socket.IO asks the adapter for it */
@@ -74,6 +70,7 @@ class Bridge {
       else this.#withdraw();
       return result;
     });
+    if (isWorker) wrap(io, 'close', closeWorker);
     if (io.engine) this.#serve(io.engine);
   }
 
@@ -105,7 +102,7 @@ class Bridge {
   }
 
   get hasDefaultParser() {
-    return hasDefaultParser(this.io);
+    return !this.io.opts.parser;
   }
 
   /** The child that has this server's clients, if any. */

@@ -1,7 +1,7 @@
 // One child process, with the sessions, sockets and requests that end with it.
 'use strict';
 const { spawn } = require('node:child_process');
-const { closeSync, readFileSync } = require('node:fs');
+const { closeSync } = require('node:fs');
 const { setImmediate } = require('node:timers');
 const { adopt } = require('./accepted.cjs');
 const { Commands } = require('./commands.cjs');
@@ -12,7 +12,8 @@ const { applicationName } = require('./groups.cjs');
 const { Inbox } = require('./inbox.cjs');
 const { Link, blockUntil } = require('./link.cjs');
 const { linkVersion, queryKinds, toChild } = require('./messages.cjs');
-const { programEnvironment, socketPair } = require('./program.cjs');
+const { isAlive, programEnvironment, socketPair } = require('./program.cjs');
+const { isEnding } = require('./shutdown.cjs');
 const { Upgrades } = require('./upgrades.cjs');
 const { pack } = require('./values.cjs');
 
@@ -49,6 +50,8 @@ class Child {
   sockets = new Map();
   /** @type {Map<string, number>} by the name of their namespace in the child */
   socketCounts = new Map();
+  /** The sockets that the child has, and that Socket.IO has not yet put into the rooms of their ids. */
+  connectingCount = 0;
   /** @type {WeakSet<object>} the namespaces that have had a socket */
   namespaces = new WeakSet();
   commands = new Commands(this.sockets);
@@ -139,6 +142,7 @@ class Child {
     this.isRunning = false;
     this.upgrades.close();
     classFilterListeners.delete(this.#tapAll);
+    if (isEnding()) return; // Without gossamer, no handler would run after a fatal signal.
     for (const number of this.#waiting.keys()) setImmediate(() => this.settle(number));
     for (const session of this.sessions.values()) setImmediate(() => session.onLost('transport error'));
     this.listener.ended(cause, hasRefusedToStart);
@@ -148,13 +152,7 @@ class Child {
   waitForExit() {
     const { pid, exitCode, signalCode } = this.#process ?? {};
     if (exitCode !== null || signalCode !== null) return;
-    blockUntil(() => {
-      try {
-        return /\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'latin1'));
-      } catch {
-        return true;
-      }
-    }, exitWaitMs);
+    blockUntil(() => !isAlive(Number(pid)), exitWaitMs);
   }
 
   #tapAll = () => {

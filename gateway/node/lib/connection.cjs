@@ -152,7 +152,12 @@ class Connection extends EventEmitter {
     if (this.readyState !== 'open' || (this.#isWebSocket && this.accepted)) return void accepted.destroy();
     this.accepted?.destroy();
     this.accepted = accepted;
-    const ended = () => this.accepted === accepted && this.end('transport close');
+    const ended = () => {
+      if (this.accepted !== accepted) return;
+      if (this.#isWebSocket) return this.end('transport close');
+      this.accepted = undefined; // The upgrade has failed, and the client goes on polling.
+      endStandIn(accepted);
+    };
     accepted.on('close', ended).on('finish', ended);
     if (accepted.destroyed || accepted.writableFinished) process.nextTick(ended);
   }
@@ -169,6 +174,8 @@ class Connection extends EventEmitter {
     this.child.link.begin(toChild.divert).number(this.#number);
     this.#output = new Output(this, this.#countSendsOfTick() > 0 || !this.#isWebSocket);
     for (const mirror of this.mirrors) mirror.noteTap();
+    // Until the child knows, the events of other nodes bypass the filter.
+    if (this.mirrors.length > 0 && this.child.hasCluster) this.child.link.flushNow();
     return this.#output;
   }
 
@@ -216,8 +223,10 @@ class Connection extends EventEmitter {
    * @param {() => void} write
    */
   writeInOrder(write) {
-    if (!this.#awaitsEvents) write();
-    else if (this.readyState === 'open') this.child.afterRoundTrip(() => this.writeNow(write));
+    if (!this.#awaitsEvents) return void write();
+    if (this.readyState !== 'open') return;
+    this.#countSends(1);
+    this.child.afterRoundTrip(() => this.writeNow(write));
   }
 
   /**
@@ -277,12 +286,9 @@ class Connection extends EventEmitter {
    * @param {import('./messages.cjs').PacketFlags} flags
    */
   sendFrames(frames, flags) {
-    const { link } = this.child;
     if (!this.#isLinked) return;
-    link.send(this.#number, frames, flags);
-    const tick = link.currentTick();
-    this.#tickSendCount = tick === this.#lastTick ? this.#tickSendCount + frames.length : frames.length;
-    this.#lastTick = tick;
+    this.child.link.send(this.#number, frames, flags);
+    this.#countSends(frames.length);
     this.#bytesWritten += frames[0]?.length ?? 0;
     this.onTraffic?.();
   }
@@ -304,6 +310,13 @@ class Connection extends EventEmitter {
   setTcpOption(option, value) {
     const session = this.request._query.transport === 'websocket' ? String(this.#number) : this.#sessionId;
     if (this.#isLinked) this.child.link.begin(toChild.setTcpOption).text(session).number(option).number(value);
+  }
+
+  /** @param {number} count */
+  #countSends(count) {
+    const tick = this.child.link.currentTick();
+    this.#tickSendCount = count + (tick === this.#lastTick ? this.#tickSendCount : 0);
+    this.#lastTick = tick;
   }
 
   #countSendsOfTick() {

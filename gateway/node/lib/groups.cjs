@@ -6,6 +6,7 @@ const { createHash } = require('node:crypto');
 const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
+const { isAlive } = require('./program.cjs');
 
 const cluster = /** @type {import('node:cluster').Cluster} */ (/** @type {unknown} */ (require('node:cluster')));
 
@@ -109,7 +110,7 @@ function groupToServe(name, address) {
  */
 function hasMembers(folder) {
   try {
-    return fs.readdirSync(folder).some((file) => file.startsWith('member-') && fs.existsSync(`/proc/${file.slice(7)}/fd/3`));
+    return fs.readdirSync(folder).some((file) => isAlive(Number(/^member-(\d+)$/.exec(file)?.[1])));
   } catch {
     return false;
   }

@@ -1,7 +1,7 @@
 // Decides when a server has a child, and for what.
 //
 //     no child ── listens, or gets a request ──> serves ── closes ──> only emits ── is idle ──> no child
-//         └── emits in a cluster ───────────────────────────────────────────┘
+//     no child ── emits in a cluster ──> only emits
 //
 // Without a cluster, the child ends when the server closes. A child that only emits is replaced when the server listens.
 'use strict';
@@ -208,7 +208,7 @@ class Lifetime {
   #onEnd(child, cause, hasRefusedToStart) {
     removeChild(child);
     if (child === this.#predecessor) this.#predecessor = undefined;
-    if (child !== this.child || isEnding()) return;
+    if (child !== this.child) return;
     const { serves } = this;
     this.child = undefined;
     this.serves = false;

@@ -150,6 +150,11 @@ class Link {
     this.flush();
   }
 
+  /** Call it after a message that must not wait for the end of the turn. */
+  flushNow() {
+    if (this.#holds === 0 && !this.#holdsTick) this.flush();
+  }
+
   /** @returns {number} changes when Node has run its queue of `process.nextTick`, which is when a write of ws completes */
   currentTick() {
     if (!this.#isInTick) {

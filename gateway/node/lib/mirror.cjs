@@ -69,7 +69,7 @@ class Mirror {
     process.nextTick(() => conn.checkFilters());
     const isOwn = this.#bridge.owns(adapter);
     const rooms = namesOfRooms(isOwn ? adapter.socketRooms(id) : []);
-    this.#begin(toChild.attach).number(conn.number).text(name).text(this.#ticket).text(isOwn ? this.#id : '')
+    this.#begin(toChild.attach).number(conn.number).text(name).text(this.#ticket).text(isOwn && id === this.#id ? id : '')
       .text((isOwn && pid) || '').texts(rooms);
     this.#namespace = name;
     this.#ticket = '';
@@ -78,8 +78,13 @@ class Mirror {
     socketCounts.set(name, (socketCounts.get(name) ?? 0) + 1);
     conn.mirrors = [...conn.mirrors, this];
     if (conn.isTapped) this.noteTap();
-    link.atomically(connect);
-    this.#knownChange = undefined;
+    conn.child.connectingCount++;
+    try {
+      link.atomically(connect);
+    } finally {
+      conn.child.connectingCount--;
+      this.#knownChange = undefined;
+    }
   }
 
   /** @param {string} reason why the socket is about to close */

@@ -1,6 +1,6 @@
 // Finds the gossamer program, and loads the addon beside it.
 'use strict';
-const { realpathSync } = require('node:fs');
+const { readFileSync, realpathSync } = require('node:fs');
 const path = require('node:path');
 const { getSystemErrorName } = require('node:util');
 
@@ -9,6 +9,7 @@ const { getSystemErrorName } = require('node:util');
  * @property {(isPacket: number, fds: Buffer) => number} pair
  * @property {(path: Buffer) => number} connect
  * @property {(socket: number, fd: number, data: Buffer) => number} send
+ * @property {(socket: number) => number} unread
  * @property {(signal: number, seconds: number) => number} guard
  * @typedef {{ path: string, addon: Addon }} Program
  */
@@ -55,6 +56,15 @@ function socketPair(addon, type) {
   return fds;
 }
 
+/** @param {number} pid */
+function isAlive(pid) {
+  try {
+    return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'latin1'));
+  } catch {
+    return false;
+  }
+}
+
 /** @param {string} text */
 function warn(text) {
   process.stderr.write(`socket.io-gossamer: ${text}\n`);
@@ -69,4 +79,4 @@ function warnOnce(text) {
   warnings.add(text);
 }
 
-module.exports = { findProgram, programEnvironment, socketPair, warn, warnOnce };
+module.exports = { findProgram, isAlive, programEnvironment, socketPair, warn, warnOnce };

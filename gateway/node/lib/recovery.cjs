@@ -7,7 +7,7 @@ const { asFrame, toChild } = require('./messages.cjs');
 const { mirrorOf } = require('./mirror.cjs');
 const { warn, warnOnce } = require('./program.cjs');
 const { within } = require('./settings.cjs');
-const { pack, roomOfName, unpack } = require('./values.cjs');
+const { nameOfRoom, namesOfRooms, pack, roomOfName, unpack } = require('./values.cjs');
 
 /** The child replaces this last argument of an event by its offset, with leading zeros. */
 const offsetMarker = 'gossamer-offs';
@@ -15,7 +15,7 @@ const keptMax = 10_000;
 const dataBytesMax = 1 << 20;
 
 class Recovery {
-  /** @type {Map<string, { data: unknown, saved: string, timer: NodeJS.Timeout }>} by private id */
+  /** @type {Map<string, { data: unknown, rooms: unknown[], saved: string, timer: NodeJS.Timeout }>} by private id */
   #kept = new Map();
 
   /** @param {unknown} durationMs */
@@ -61,12 +61,16 @@ class Recovery {
         if (!found?.id) return resolve(undefined);
         const saved = found.data.toString();
         const kept = this.#forget(pid);
-        const { id, data, stays } = unpack(Buffer.from(saved, 'base64'));
+        const { id, data, stays, rooms: formerRooms = [id] } = unpack(Buffer.from(saved, 'base64'));
         if (stays && kept?.saved !== saved) {
           child.link.begin(toChild.detach).number(number).number(0);
           return resolve(undefined);
         }
-        const rooms = [id, ...found.rooms.map(roomOfName)];
+        // The child knows which rooms the session has now, but not their order.
+        const names = new Set([id, ...found.rooms]);
+        const own = new Map(kept?.rooms.map((room) => [nameOfRoom(room), room]));
+        const rooms = [...new Set([...formerRooms.filter((/** @type {string} */ name) => names.has(name)), ...names])]
+          .map((name) => (own.has(name) ? own.get(name) : roomOfName(name)));
         resolve({ number, session: { sid: id, pid, rooms, data: kept?.saved === saved ? kept.data : data, missedPackets: [] } });
       });
       child.link.begin(toChild.claim).number(number).number(sessionNumber).text(namespace).text(ticket);
@@ -81,18 +85,20 @@ class Recovery {
     const { id, pid, data } = socket;
     // The child would go on to store the events for the room of the id.
     if (!pid || !socket.rooms.has(id)) return;
+    const rooms = [...socket.rooms];
+    const session = { id, rooms: namesOfRooms(rooms) };
     let packed;
     try {
-      packed = pack({ id, data }, dataBytesMax);
+      packed = pack({ ...session, data }, dataBytesMax);
     } catch (failure) {
       const cause = failure instanceof RangeError ? 'exceeds 1 MiB' : 'cannot be copied';
       warnOnce(`socket.data ${cause}, so such sessions recover only in their own process`);
     }
-    const saved = (packed ?? pack({ id, stays: true })).toString('base64');
+    const saved = (packed ?? pack({ ...session, stays: true })).toString('base64');
     mirrorOf(socket)?.save(saved, packed !== undefined);
     this.#forget(pid);
     if (this.#kept.size === keptMax) this.#forget(String(this.#kept.keys().next().value));
-    this.#kept.set(pid, { data, saved, timer: setTimeout(this.#forget.bind(this, pid), this.durationMs).unref() });
+    this.#kept.set(pid, { data, rooms, saved, timer: setTimeout(this.#forget.bind(this, pid), this.durationMs).unref() });
   }
 
   /** @param {string} pid */

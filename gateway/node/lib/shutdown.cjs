@@ -5,7 +5,8 @@
 // because the application could change it until then.
 'use strict';
 const { constants } = require('node:os');
-const { setImmediate } = require('node:timers');
+const { setImmediate, setTimeout } = require('node:timers');
+const { isMainThread } = require('node:worker_threads');
 const { isWorker } = require('./groups.cjs');
 const { findProgram } = require('./program.cjs');
 
@@ -16,9 +17,33 @@ const signals = ['SIGTERM', 'SIGINT'];
 /** @type {Set<NodeJS.Signals>} those for which the application had a listener at the end of the last tick, or has one now */
 const handledSignals = new Set();
 const stuckSecondsMax = 5;
+const primaryWaitMs = 1000;
+/** Marks the listeners of all copies of this package, which are not those of the application. */
+const ownKey = Symbol.for('socket.io-gossamer');
 let isWatching = false;
-let isUpdating = false;
 let hasFinished = false;
+
+/**
+ * A connection that the primary has sent to a worker hangs if the worker ends without an answer. Once the primary has read that
+ * the worker has stopped listening, it sends no more, and the next turn of the event loop returns the last one.
+ */
+async function returnConnections() {
+  const isUnread = () => process.connected && findProgram().addon.unread(Reflect.get(process.channel ?? {}, 'fd') ?? -1) > 0;
+  for (let waitedMs = 0; waitedMs < primaryWaitMs && isUnread(); waitedMs++) {
+    await new Promise((resolve) => setTimeout(resolve, 1));
+  }
+  await new Promise((resolve) => setImmediate(() => setImmediate(resolve)));
+}
+
+/**
+ * Takes the place of `io.close()` in a worker, because applications exit as soon as that has finished.
+ * @type {(io: import('./internals.cjs').Server, close: Function, args: any[]) => Promise<void>}
+ */
+async function closeWorker(io, close, [done]) {
+  const failure = await new Promise((resolve, reject) => close.call(io, resolve)?.catch(reject));
+  await returnConnections();
+  done?.(failure);
+}
 
 // A container ends with its first process, so that process waits. A worker waits only if its child has sessions to hand over.
 function finish() {
@@ -49,44 +74,48 @@ function finishIfRaisedAgain(signal) {
   process.nextTick(() => (process.kill = kill));
 }
 
+/** @type {(signal: NodeJS.Signals, seconds: number) => void} ends a process whose event loop ignores the signal for so long */
+function guard(signal, seconds) {
+  if (isMainThread) findProgram().addon.guard(constants.signals[signal], seconds);
+}
+
 /** @param {NodeJS.Signals} signal */
 function onSignal(signal) {
-  findProgram().addon.guard(constants.signals[signal], 0);
+  guard(signal, 0);
+  process.nextTick(updateListeners);
   if (handledSignals.has(signal)) return finishIfRaisedAgain(signal);
   finish();
   const end = () => {
     process.kill(process.pid, signal);
     process.exit(128 + constants.signals[signal]); // The first process of a container survives its own signals.
   };
-  // A connection that the primary has sent meanwhile hangs unless the worker returns it, which takes one turn of the event loop.
-  if (isWorker) setImmediate(() => setImmediate(end));
+  if (isWorker) returnConnections().then(end);
   else end();
 }
 
 /** Makes `finish` the last listener of `exit`, and `onSignal` the first one of each signal. */
 function updateListeners() {
   if (hasFinished) return;
-  isUpdating = true;
   process.off('exit', finish).on('exit', finish);
   const hasSessions = [...running].some(([child, bridge]) => bridge && child.hasRecovery && child.hasCluster);
   for (const signal of signals) {
     const listeners = process.listeners(signal);
-    if (listeners.some((listener) => listener !== onSignal)) handledSignals.add(signal);
+    const ownCount = listeners.findIndex((listener) => !(ownKey in listener));
+    if (ownCount >= 0) handledSignals.add(signal);
     else handledSignals.delete(signal);
-    if (!hasSessions || listeners[0] !== onSignal) process.off(signal, onSignal);
-    if (hasSessions && listeners[0] !== onSignal) process.prependOnceListener(signal, onSignal);
-    const isGuarded = hasSessions && !handledSignals.has(signal);
-    findProgram().addon.guard(constants.signals[signal], isGuarded ? stuckSecondsMax : 0);
+    const isFirst = listeners.slice(0, ownCount < 0 ? undefined : ownCount).includes(onSignal);
+    if (!hasSessions || !isFirst) process.off(signal, onSignal);
+    if (hasSessions && !isFirst) process.prependOnceListener(signal, onSignal);
+    if (hasSessions || listeners.includes(onSignal)) guard(signal, hasSessions && ownCount < 0 ? stuckSecondsMax : 0);
   }
-  isUpdating = false;
 }
 
-/** @type {(name: any, isAdded: boolean) => void} */
-function onListenerChange(name, isAdded) {
-  if (isUpdating || (name !== 'exit' && !signals.includes(name))) return;
+/** @type {(name: any, listener: Function, isAdded: boolean) => void} */
+function onListenerChange(name, listener, isAdded) {
+  if (ownKey in (Reflect.get(listener, 'listener') ?? listener) || (name !== 'exit' && !signals.includes(name))) return;
   if (isAdded && name !== 'exit') {
     handledSignals.add(name);
-    findProgram().addon.guard(constants.signals[/** @type {NodeJS.Signals} */ (name)], 0);
+    guard(name, 0);
   }
   process.nextTick(updateListeners);
 }
@@ -95,9 +124,10 @@ function onListenerChange(name, isAdded) {
 function watchProcess() {
   if (isWatching) return;
   isWatching = true;
+  for (const listener of [finish, onSignal]) Reflect.set(listener, ownKey, true);
   process.on('exit', finish);
-  process.on('newListener', (name) => onListenerChange(name, true));
-  process.on('removeListener', (name) => onListenerChange(name, false));
+  process.on('newListener', (name, listener) => onListenerChange(name, listener, true));
+  process.on('removeListener', (name, listener) => onListenerChange(name, listener, false));
 }
 
 /**
@@ -115,4 +145,4 @@ function removeChild(child) {
   updateListeners();
 }
 
-module.exports = { addChild, isEnding: () => hasFinished, removeChild, watchProcess };
+module.exports = { addChild, closeWorker, isEnding: () => hasFinished, removeChild, watchProcess };

@@ -109,7 +109,7 @@ class Upgrades {
     const session = sid ? 0
       : child.expectSession(handshake, (opened) => tie(socket, (conn = opened)), () => isPlain && socket.destroy());
     const usePair = (/** @type {number} */ fd) => {
-      const inner = pipe(socket, fd, () => conn?.accepted === socket && conn);
+      const inner = pipe(socket, fd, () => conn?.accepted === socket && conn.transport.name === 'websocket' && conn);
       if (!session && !joined) this.notePiped(socket, inner);
     };
     const early = [head];

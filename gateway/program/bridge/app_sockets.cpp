@@ -113,6 +113,7 @@ void app_sockets::execute(const from_app::attach& m) {
     if (pid && server_.recovering != nullptr)
       server_.recovering->begin(socket, detail::ticket_of(m.ticket).offset, *pid);
   }
+  socket.has_left_own_room = m.id != socket.id.text();  // Any other id is an ordinary room.
   socket.state = detail::socket_state::connected;
   socket.nsp.add(socket);
   detail::counts_of(socket).sockets_admitted.add();

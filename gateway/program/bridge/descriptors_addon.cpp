@@ -4,6 +4,7 @@
 //     pair(isPacket, fds)       writes two connected sockets into the Buffer, as 32-bit integers
 //     connect(path)             returns a packet socket; the path is a Buffer
 //     send(socket, fd, data)    sends a packet with a descriptor
+//     unread(socket)            returns 0 if the peer of a Unix socket has read all that was sent
 //     guard(signal, seconds)    ends the process so long after the signal; 0 seconds withdraw that
 //
 // The declarations are those of version 1 of Node-API, whose ABI is stable. So the build needs no
@@ -14,6 +15,8 @@
 #include <cstdint>
 #include <cstring>
 #include <ctime>
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -90,6 +93,11 @@ int send_descriptor(const arguments& given) {
   rights->cmsg_len = CMSG_LEN(sizeof fd);
   std::memcpy(CMSG_DATA(rights), &fd, sizeof fd);
   return ::sendmsg(given.integer(0), &header, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : 0;
+}
+
+int count_unread(const arguments& given) {
+  int size_bytes = 0;
+  return ::ioctl(given.integer(0), SIOCOUTQ, &size_bytes) == 0 ? size_bytes : -errno;
 }
 
 /// Node handles a signal in its event loop, which may be stuck. A timer therefore repeats the
@@ -173,6 +181,7 @@ extern "C" napi_value napi_register_module_v1(napi_env env, napi_value exports) 
   define<make_pair>(env, exports, "pair");
   define<connect_to>(env, exports, "connect");
   define<send_descriptor>(env, exports, "send");
+  define<count_unread>(env, exports, "unread");
   define<guard_signal>(env, exports, "guard");
   return exports;
 }

@@ -1,47 +1,17 @@
 // Which processes form a cluster: under pm2, and on several hosts.
 import assert from 'node:assert/strict';
-import fs from 'node:fs';
 import { test } from 'node:test';
-import { within } from '../../clients/lib/poll.mjs';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { secret } from '../../cluster/lib/stage.mjs';
-import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { waitFor } from '../../cluster/lib/wait.mjs';
 import {
-  assertBroadcasts, assertRequests, barrier, each, ended, fileAt, isControl, itOnGossamer, linked, preload, script, staged,
+  assertBroadcasts, assertRequests, barrier, each, ended, isControl, itOnGossamer, linked, script, staged,
 } from './lib.mjs';
-
-// The first two variables turn off pm2's update checks, and the third one its monitoring agent.
-const offline = { PM2_DISCRETE_MODE: 'true', PM2_DISABLE_VERSION_CHECK: 'true', PM2_NO_INTERACTION: 'true' };
-
-/** Starts pm2's daemon as a child of the test, so that it cannot outlive the test. */
-async function startPm2(stage) {
-  const home = `${stage.folder}/pm2`;
-  const options = { name: 'pm2', cwd: stage.folder, env: { ...offline, PM2_HOME: home } };
-  fs.mkdirSync(home);
-  fs.writeFileSync(`${home}/module_conf.json`, '{}');
-  const daemon = stage.spawn([process.execPath, fileAt('../node_modules/pm2/lib/Daemon.js')], options, 'SIGTERM');
-  await daemon.waitFor(() => fs.existsSync(`${home}/rpc.sock`) && fs.existsSync(`${home}/pub.sock`), 'the sockets');
-  async function command(...args) {
-    const cli = stage.spawn([process.execPath, fileAt('../node_modules/pm2/bin/pm2'), ...args], options);
-    assert.equal((await within(patience_ms, cli.ended, `pm2 ${args[0]}`)).code, 0, cli.output);
-  }
-  async function start(name) {
-    const app = Object.assign(await stage.prepare({ workers: 2 }), { process: daemon });
-    const [file, log] = [`${home}/${name}.json`, `${home}/${name}.log`];
-    const entry = { name, script, env: app.env, node_args: preload, exec_mode: 'cluster', instances: 2 };
-    fs.writeFileSync(file, JSON.stringify({ apps: [{ ...entry, error_file: log, merge_logs: true, vizion: false }] }));
-    // The launcher looks for crashes in the output of its processes.
-    stage.spawn(['tail', '-n', '+1', '-F', log], { name });
-    await command('start', file);
-    await app.listening();
-    return app;
-  }
-  return { command, start };
-}
+import { startPm2 } from './pm2.mjs';
 
 test('two applications under one pm2 never merge, also through pm2 reload', staged(async (stage) => {
   const pm2 = await startPm2(stage);
-  const apps = [await pm2.start('shop'), await pm2.start('chat')];
+  const apps = [await pm2.start('shop', script, { workers: 2 }), await pm2.start('chat', script, { workers: 2 })];
   await each(apps, (app) => linked(app.workers));
   const groups = await each(apps, (app) => app.spread());
   async function assertApart() {

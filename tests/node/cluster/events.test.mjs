@@ -1,5 +1,6 @@
 // What another worker sends or commands passes through the filters and listeners of the worker that has the socket.
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { unique } from '../../clients/lib/server.mjs';
 import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
@@ -38,7 +39,7 @@ function twoWorkers(options) {
       return clients.at(-1);
     }
     try {
-      await body({ ...pair, place });
+      await body({ ...pair, place, folder: stage.folder });
       await assertNoGaps(pair.app.workers);
     } finally {
       for (const { socket } of clients) socket.close();
@@ -55,6 +56,7 @@ describe('two workers', () => {
       const clients = [await place(owner), await place(owner), await place(sender)];
       for (const { socket } of clients) socket.on('asked', (word, ack) => ack(word));
       await installFilter(owner, name, clients[0].id);
+      await owner.synced();
       const bytes = Buffer.from([1, 2]);
       const answers = await sender.run(({ io }, ids, bytes, ms) => {
         io.emit('news', 'secret for all');
@@ -68,6 +70,24 @@ describe('two workers', () => {
       assert.deepEqual(answers.sort(), words.sort());
     });
   }
+
+  check('a filter applies while the worker that has just set it is busy', async ({ owner, sender, place, folder }) => {
+    const [client, witness] = [await place(owner), await place(sender)];
+    const flag = `${folder}/busy`;
+    const work = owner.run((scope, file, id, flag, ms) => {
+      const fs = process.mainModule.require('node:fs');
+      scope.removeFilter = process.mainModule.require(file).instanceFilters['conn.write'](scope.socketOf(id));
+      fs.writeFileSync(flag, '');
+      for (const end = Date.now() + ms; fs.existsSync(flag) && Date.now() < end;);
+    }, fileAt('../filters.cjs'), client.id, flag, patience_ms);
+    await waitFor(() => fs.existsSync(flag), 'the filter');
+    await sender.run(({ io }) => void io.emit('news', 'secret'));
+    await waitFor(() => witness.got('news').length > 0, 'the event');
+    fs.rmSync(flag);
+    await work;
+    await barrier([sender], [client]);
+    assert.deepEqual(client.got('news'), ['masked']);
+  });
 
   for (const [way, options] of Object.entries({ websocket, polling, upgraded: {} })) {
     check(`a filter that begins amid a stream keeps its order, and loses nothing, ${way}`, async ({ owner, sender, place }) => {
