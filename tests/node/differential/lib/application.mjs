@@ -122,7 +122,7 @@ export class Application {
     const refusal = `return next(Object.assign(new Error('refused'), { data: { name } }));`;
     return block('parent.use(task(async (socket, next) => {', [
       fixed('const { nsp, handshake: { query: { name } } } = socket;'),
-      ...random.maybe(15, () => this.#filter()),
+      ...random.maybe(15, () => block('if (!socket.recovered) {', [this.#filter()])),
       ...random.maybe(50, () => statement('socket.data.name = name;')),
       ...this.#recoveryGuard('middleware'),
       ...this.#statements.list(place, 0, 2),

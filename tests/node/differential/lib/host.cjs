@@ -1,5 +1,6 @@
 // The program that runs the generated applications, one after the other, alone or as workers. deployment.mjs controls it.
 'use strict';
+const { AsyncResource } = require('node:async_hooks');
 const cluster = require('node:cluster');
 const { once } = require('node:events');
 const http = require('node:http');
@@ -141,7 +142,9 @@ async function work() {
   createInterface(control).on('line', async (line) => {
     const { number, command, argument } = JSON.parse(line);
     try {
-      send({ number, result: await (commands[command] ? commands[command](argument) : instance[command](argument)) });
+      const execute = () => (commands[command] ? commands[command](argument) : instance[command](argument));
+      // Without a scope of its own, a handler's `enterWith` would stay on the control connection and reach the next application.
+      send({ number, result: await new AsyncResource('command').runInAsyncScope(execute) });
     } catch (error) {
       send({ number, failure: error.stack });
     }
