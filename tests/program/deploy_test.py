@@ -367,6 +367,8 @@ class Doctor(Case):
             told = run('doctor', '--pid', str(server.process.pid), '--connections', '600')
             self.assertIn('BAD  700 open files at most. 600 connections need 800: LimitNOFILE=800', told.stdout)
             self.assertEqual(told.returncode, 1)
+            padded = run('doctor', '--pid', f'0{server.process.pid}', '--connections', '0600')
+            self.assertIn('600 connections need 800', padded.stdout)
             self.assertIn('ok   700 open files', run('doctor', '--pid', str(server.process.pid), '--connections', '300').stdout)
         self.assertIn('no process', run('doctor', '--pid', str(server.process.pid)).stderr)
         self.assertEqual(run('doctor', '--pids', '1').returncode, 2)

@@ -30,6 +30,23 @@ void check_packet(const encoded_packet& packet) {
   GOSSAMER_CHECK(encode(R"(["frames","z1"])").size_bytes() == sent.size_bytes());
 }
 
+/// The default parser's events get their offsets whatever their text is.
+void check_json(const encoded_packet& packet) {
+  static const auto json_parser = opaque_parser({true, true});
+  const std::vector<bytes> frames(packet.frames.begin(), packet.frames.end());
+  const auto encoded = socketio::encode_packet(packet_type::event, {"/", json_parser.get()}, {},
+                                               R"(["frames","z1"])", frames);
+  GOSSAMER_CHECK(encoded.frames().size() == frames.size());
+}
+
+void check_parts(std::string_view input) {
+  event_parts parts;
+  for (const event_part& part :
+       wire::read_fields<std::vector<event_part>>(input).value_or(std::vector<event_part>())) {
+    if (!parts.add(part, {})) GOSSAMER_CHECK(part.index >= part.count);
+  }
+}
+
 std::vector<bytes> messages_in(std::string_view input, std::size_t piece_bytes) {
   std::vector<bytes> all;
   batch_reader reader;
@@ -37,8 +54,10 @@ std::vector<bytes> messages_in(std::string_view input, std::size_t piece_bytes) 
     reader.add(input.substr(at, piece_bytes));
     while (const auto message = reader.next()) {
       all.push_back(wire::write_message(*message));
-      if (const auto* const event = std::get_if<from_app::broadcast>(&*message))
+      if (const auto* const event = std::get_if<from_app::broadcast>(&*message)) {
         check_packet(event->packet);
+        check_json(event->packet);
+      }
       if (const auto* const asked = std::get_if<from_app::ask_clients>(&*message))
         GOSSAMER_CHECK(ack_id_in(image_of(*asked)) == asked->ack_id);
     }
@@ -53,5 +72,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view input(reinterpret_cast<const char*>(data), size);
   GOSSAMER_CHECK(messages_in(input, size) == messages_in(input, 1 + size % 7));
   (void)wire::read_fields<passed_upgrade>(input);
+  check_parts(input);
   return 0;
 }

@@ -64,6 +64,19 @@ TEST_F(RecoveryLog, ReturnsTheEventsOfOneTailAfterAnOffset) {
   EXPECT_FALSE(log.since(tail, 777));
 }
 
+TEST_F(RecoveryLog, FindsTheEventThatAClientMayHaveReceivedAfterItsOffset) {
+  const auto first = log.emit({&tail});
+  const auto second = log.emit({&tail});
+  recovery_log::disconnected(tail);
+  (void)log.emit({&tail});
+
+  ASSERT_TRUE(log.confirm(tail, first));
+  ASSERT_NE(log.first_sent_unconfirmed(tail), nullptr);
+  EXPECT_EQ(log.first_sent_unconfirmed(tail)->offset, second);
+  ASSERT_TRUE(log.confirm(tail, second));
+  EXPECT_EQ(log.first_sent_unconfirmed(tail), nullptr);
+}
+
 TEST_F(RecoveryLog, ForgetsOldEventsButNotTheLastOffset) {
   const auto first = log.emit({&tail});
   const auto last = log.emit({&tail});
