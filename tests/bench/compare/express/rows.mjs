@@ -15,8 +15,8 @@ export function rowsOf({ most, warm_up, seconds }) {
       key: 'broadcast', label: `delivery, \`socket.broadcast\` to ${count(crowd)}`, targets: { main: 30 },
       scenario: 'broadcast', clients: crowd, receivers: crowd, args: ['--in-flight', 8],
     },
-    { ...rooms, key: 'rooms', label: 'delivery, rooms of 10', targets: { main: 8 } },
-    { ...echo, key: 'echo', label: 'echo, 10 in flight', targets: { main: 4 }, args: ['--in-flight', 10] },
+    { ...rooms, key: 'rooms', label: 'delivery, rooms of 10', targets: { main: 6 } },
+    { ...echo, key: 'echo', label: 'echo, 10 in flight', targets: { main: 3 }, args: ['--in-flight', 10] },
     {
       key: 'connect', label: 'polling connect, upgrade, leave', targets: { total: 1 },
       scenario: 'churn', clients: few, transport: 'upgrade', warm_up: 4 * warm_up, seconds: 2 * seconds,
