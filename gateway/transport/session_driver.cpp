@@ -1,5 +1,6 @@
 #include "gateway/transport/session_driver.hpp"
 
+#include "actors/ports/fault_listener.hpp"
 #include "actors/ports/heartbeat_listener.hpp"
 #include "actors/ports/poll_listener.hpp"
 #include "actors/ports/upgrade_listener.hpp"
@@ -428,6 +429,10 @@ void session_driver::end_client() {
   // on_close may close the session again, so `client_` is empty before the call.
   client& ended = *client_;
   owner_.free_later(std::move(client_));
+  if (reason() == disconnect_reason::transport_error) {
+    if (auto* const listener = dynamic_cast<detail::fault_listener*>(&ended))
+      listener->on_fault(engineio::text(session_.cause()));
+  }
   ended.on_close(reason());
 }
 

@@ -8,7 +8,7 @@ import { Worker } from 'node:worker_threads';
 import { attach } from '../../gateway/node/index.cjs';
 import { event, patience_ms, until, within } from '../clients/lib/server.mjs';
 import { Polling, refusal } from '../clients/lib/wire.mjs';
-import { connectionFilters, instanceFilters, mask, prototypeFilters, rareFilters, wrap } from './filters.cjs';
+import { adapterFilters, connectionFilters, instanceFilters, mask, prototypeFilters, rareFilters, wrap } from './filters.cjs';
 import { Server, answerEcho, ask, client, connected, heardBy, isControl, serve, transports } from './harness.mjs';
 import { fromRoot } from './project.mjs';
 
@@ -429,6 +429,26 @@ describe('filters', () => {
     assert.deepEqual(await sendEveryKind(io, clients), clients.map(() => everyKind('masked')));
   });
 
+  for (const [way, options] of Object.entries(ways)) {
+    it(`transport.send masks all events of a ${way} client`, async (t) => {
+      const { io, connect } = await serve(t);
+      const receiver = await connect(options);
+      await heardBy(receiver);
+      wrap(socketOf(io, receiver).conn.transport, 'send');
+      assert.deepEqual(await sendEveryKind(io, [receiver]), [everyKind('masked')]);
+    });
+  }
+
+  for (const [name, install] of Object.entries(adapterFilters)) {
+    it(`${name} chooses the receivers of a broadcast`, async (t) => {
+      const { io, connect } = await serve(t);
+      const clients = await connectEach(connect, [websocket, { ...websocket, auth: { isMuted: true } }]);
+      t.after(install(io.sockets.adapter));
+      io.emit('news', 1);
+      assert.deepEqual(await Promise.all(clients.map(heardBy)), [[['news', 1]], []]);
+    });
+  }
+
   it('conn.send filters its own callers, and Socket.IO is not one of them', async (t) => {
     const { io, connect } = await serve(t);
     const receiver = await connect(websocket);
@@ -600,6 +620,28 @@ describe('an emit sees the rooms and sockets as they are at that moment', () => 
     assert.deepEqual(await valuesHeardBy(clients), [['all'], ['by id', 'all'], ['all']]);
   });
 
+  const edits = {
+    'deletes an id from a set': [(rooms, ids) => rooms.get('all').delete(ids[0]), [['neither'], ['all'], ['all']]],
+    'clears a set': [(rooms) => rooms.get('all').clear(), [['neither'], ['neither'], ['neither']]],
+    'deletes a room': [(rooms) => rooms.delete('all'), [['neither'], ['neither'], ['neither']]],
+    'clears the map': [(rooms) => rooms.clear(), [['neither'], ['neither'], ['neither']]],
+    'replaces a set': [(rooms, ids) => rooms.set('all', new Set([ids[1]])), [['neither'], ['all'], ['neither']]],
+    'fills a new set': [(rooms, ids) => rooms.set('new', new Set()).get('new').add(ids[2]), [['all'], ['all'], ['all', 'new']]],
+    'renames a room, and then edits it': [(rooms, ids) => {
+      rooms.set('new', rooms.get('all')).delete('all');
+      rooms.get('new').delete(ids[0]);
+    }, [['neither'], ['new'], ['new']]],
+  };
+  for (const [name, [edit, expected]] of Object.entries(edits)) {
+    it(`the application ${name} in adapter.rooms`, async (t) => {
+      const { io, adapter, clients } = await serveThree(t);
+      edit(adapter.rooms, clients.map(({ id }) => id));
+      for (const room of ['all', 'new']) io.to(room).emit('news', room);
+      io.except(['all', 'new']).emit('news', 'neither');
+      assert.deepEqual(await valuesHeardBy(clients), expected);
+    });
+  }
+
   it('a namespace that is deleted from io._nsps stays apart from a new one of its name', async (t) => {
     const { io, url, connect } = await serve(t);
     const deleted = io.of('/game').on('connection', answerEcho);
@@ -693,6 +735,44 @@ describe('conn.close()', () => {
       assert.deepEqual(outcome, { steps, heard: ['first'] });
     });
   }
+});
+
+describe('the engine', () => {
+  for (const [transport, pattern] of [['websocket', /Max payload size exceeded/], ['polling', /payload too large/]]) {
+    it(`disconnect describes an event over maxHttpBufferSize, ${transport}`, async (t) => {
+      const { io, connect } = await serve(t, { maxHttpBufferSize: 1000 });
+      const sender = await connect({ transports: [transport] });
+      const ended = new Promise((resolve) => socketOf(io, sender).on('disconnect', (...args) => resolve(args)));
+      sender.emit('large', 'x'.repeat(2000));
+      const [reason, description] = await within(patience_ms, ended, 'the disconnect');
+      assert.equal(reason, 'transport error');
+      assert.match(description.message, pattern);
+    });
+  }
+
+  it('uses the generateId of its class', async (t) => {
+    const { io, connect } = await serve(t);
+    const prototype = Object.getPrototypeOf(io.engine);
+    prototype.generateId = () => 'own';
+    t.after(() => delete prototype.generateId);
+    assert.equal(socketOf(io, await connect(websocket)).conn.id, 'own');
+  });
+
+  it('reports an upgrade, and then the packets and the end of the new transport', async (t) => {
+    const { io, connect } = await serve(t);
+    const steps = [];
+    io.engine.on('connection', (conn) => {
+      conn.on('upgrading', ({ name }) => steps.push(`upgrading to ${name}`)).on('upgrade', (transport) => {
+        steps.push(`is open: ${transport.socket.readyState === transport.socket.OPEN}`);
+        transport.on('packet', ({ data }) => data?.includes('echo') && steps.push('echo')).on('close', () => steps.push('close'));
+      });
+    });
+    const socket = await connect();
+    await ask(socket, 'echo', 0);
+    socket.io.engine.transport.ws.terminate();
+    await until(() => steps.includes('close'), 'the end');
+    assert.deepEqual(steps, ['upgrading to websocket', 'is open: true', 'echo', 'close']);
+  });
 });
 
 describe('connection_error', () => {

@@ -12,6 +12,7 @@ const withoutFrame = (options) => ({ ...options, wsPreEncodedFrame: undefined })
 const argumentFilters = {
   write: (data, options, ...rest) => [mask(data), withoutFrame(options), ...rest],
   sendPacket: (type, data, options, ...rest) => [type, mask(data), withoutFrame(options), ...rest],
+  send: (packets) => [packets.map(({ type, data, options }) => ({ type, data: mask(data), options: withoutFrame(options) }))],
   writeToEngine: (packets, options) => [[packets].flat().map(mask), withoutFrame(options)],
 };
 
@@ -57,4 +58,25 @@ const prototypeFilters = {
   'writeToEngine of the Client class': () => wrap(requireInSocketIo('./client').Client.prototype, 'writeToEngine'),
 };
 
-module.exports = { connectionFilters, instanceFilters, mask, prototypeFilters, rareFilters, wrap };
+/** Each takes an adapter, keeps its broadcasts from the sockets with `auth.isMuted`, and returns the function that removes it. */
+const adapterFilters = {
+  'adapter.apply': (adapter) => {
+    const { apply } = adapter;
+    adapter.apply = (selection, visit) =>
+      apply.call(adapter, selection, (socket) => socket.handshake.auth.isMuted || visit(socket));
+    return () => delete adapter.apply;
+  },
+  'broadcast of the Adapter class': () => {
+    const { prototype } = requireInSocketIo('socket.io-adapter').Adapter;
+    const originals = { broadcast: prototype.broadcast, broadcastWithAck: prototype.broadcastWithAck };
+    for (const [name, original] of Object.entries(originals)) {
+      prototype[name] = function (packet, selection, ...rest) {
+        const muted = [...this.nsp.sockets.values()].filter(({ handshake }) => handshake.auth.isMuted).map(({ id }) => id);
+        return original.call(this, packet, { ...selection, except: new Set([...selection.except, ...muted]) }, ...rest);
+      };
+    }
+    return () => Object.assign(prototype, originals);
+  },
+};
+
+module.exports = { adapterFilters, connectionFilters, instanceFilters, mask, prototypeFilters, rareFilters, wrap };

@@ -6,7 +6,7 @@ import { describe, it } from 'node:test';
 import { buildSync } from 'esbuild';
 import { event, patience_ms, until, within } from '../clients/lib/server.mjs';
 import { Process, program, temporaryFolder } from '../cluster/lib/launcher.mjs';
-import { ask, assertHeldByChild, connected, heardBy, isControl, itOnGossamer } from './harness.mjs';
+import { ask, assertHeldByChild, client, connected, heardBy, isControl, itOnGossamer } from './harness.mjs';
 import { childrenOf, fromRoot, makeProject, preload, runNode, urlOf } from './project.mjs';
 
 const websocket = { transports: ['websocket'] };
@@ -368,4 +368,28 @@ describe('io.bind(new Engine())', { concurrency: 2 }, () => {
     await event(socket.emit('close'), 'disconnect');
     assert.deepEqual(await exitOf(app), { code: 0, signal: null });
   });
+});
+
+describe('what gossamer cannot do causes a warning', { concurrency: true }, () => {
+  const recovering = 'const io = new Server(server, { connectionStateRecovery: {} });';
+  const onConnection = (action, creation = 'const io = new Server(server);') =>
+    `${creation} io.on('connection', (socket) => { ${action} });`;
+  const drop = 'setImmediate(() => socket.conn.close());';
+  const cases = {
+    'pause() of a WebSocket': [onConnection('socket.request.socket.pause();'), /pause\(\)/],
+    'a close code': [onConnection('setImmediate(() => socket.conn.transport.socket.close(4401));'), /close codes/],
+    'a later change of an option': [onConnection('io.engine.opts.pingInterval = 1234;'), /is ignored: ping-interval$/],
+    'recovery outside the room of the id': [onConnection(`socket.leave(socket.id); ${drop}`, recovering), /its own id/],
+    'recovery with a wrapped adapter': [
+      onConnection(`socket.adapter.apply = socket.adapter.apply.bind(socket.adapter); ${drop}`, recovering), /wraps the/,
+    ],
+    'an emit that reaches nobody': [onConnection('new Server().emit("news"); setImmediate(process.exit);'), /reach nobody/],
+  };
+  for (const [name, [setup, pattern]] of Object.entries(cases)) {
+    itOnGossamer(name, async (t) => {
+      const app = runNode(t, makeProject({ 'app.cjs': application(setup) }), [...preload, 'app.cjs']);
+      client(t, await urlOf(app), websocket);
+      await warningOf(app, pattern);
+    });
+  }
 });

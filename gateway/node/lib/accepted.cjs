@@ -86,6 +86,10 @@ const standInMethods = {
     if (data.length > 0) warnOnce('the gossamer process has the WebSockets, so a write to the net.Socket of one is dropped');
     done();
   },
+  pause() {
+    warnOnce('the gossamer process has the WebSockets, so pause() does not hold back the events of a client');
+    return this;
+  },
   resetAndDestroy() {
     this._handle?.conn?.setTcpOption(tcpOptions.reset, 0);
     return this.destroy();

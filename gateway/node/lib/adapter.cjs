@@ -1,14 +1,17 @@
 // Takes the place of Socket.IO's in-memory adapter. Its maps stay what the application reads, and the child does the fan-out.
 'use strict';
 const { randomInt, randomUUID } = require('node:crypto');
+const { isOwnMethod } = require('./filters.cjs');
 const { emitServerEvent, notifyOutgoing } = require('./internals.cjs');
 const { wholeAnswer } = require('./large_answers.cjs');
 const { asList, commandKinds, toChild } = require('./messages.cjs');
 const { firstClusterAckId, mirrorOf } = require('./mirror.cjs');
 const { watchesOutgoing } = require('./outgoing.cjs');
 const { offsetMarker } = require('./recovery.cjs');
+const { watchRooms } = require('./rooms.cjs');
 const { keepsBroadcastsLocal, within } = require('./settings.cjs');
 const { namesOfRooms, pack, unpack, unpackArguments } = require('./values.cjs');
+const { askThroughPeers, messageOf, receiveBroadcast } = require('./wrapped_adapter.cjs');
 
 /**
  * @typedef {import('./child.cjs').Child} Child
@@ -18,6 +21,8 @@ const { namesOfRooms, pack, unpack, unpackArguments } = require('./values.cjs');
  * @typedef {import('./messages.cjs').PacketFlags & { local?: boolean, timeout?: number, expectSingleResponse?: boolean }} Flags
  * @typedef {{ rooms: Set<unknown>, except?: Set<unknown>, flags?: Flags }} Selection
  * @typedef {{ type: number, data: unknown[], id?: number, nsp?: string }} Packet
+ * @typedef {import('./wrapped_adapter.cjs').Broadcast} Broadcast
+ * @typedef {{ fetch?: Selection, event?: unknown[], broadcast?: Broadcast, onlyRooms?: true }} PeerMessage
  * @typedef {(failure: Error | null, responses: any) => void} Ack
  */
 
@@ -48,6 +53,8 @@ function detailsOf({ id, handshake, rooms, data }) {
  */
 function adapterClass(InMemoryAdapter, bridge) {
   const { lifetime } = bridge;
+  const inMemory = InMemoryAdapter.prototype;
+  const [ownApply, ownBroadcast] = ['apply', 'broadcast'].map((name) => isOwnMethod(inMemory, name) && inMemory[name]);
   const isAlwaysLocal = keepsBroadcastsLocal();
   /** @type {(flags: Flags) => boolean} */
   const staysLocal = (flags) => Boolean(flags.local || (isAlwaysLocal && !flags.expectSingleResponse));
@@ -67,27 +74,16 @@ function adapterClass(InMemoryAdapter, bridge) {
       this.tapped ??= new Set();
       /** @type {number} */
       this.requestsTimeout ??= answerTimeoutMs;
-      // Applications empty a room by deleting it from the map.
-      const value = (/** @type {unknown} */ room) => {
-        for (const id of this.rooms.get(room) ?? []) mirrorOf(this.nsp.sockets.get(id))?.changeRoom(false, room);
-        return Map.prototype.delete.call(this.rooms, room);
-      };
-      Object.defineProperty(this.rooms, 'delete', { value, configurable: true });
+      if (Object.hasOwn(this.rooms, 'set')) return;
+      watchRooms(this.rooms, (joins, room, id) => mirrorOf(this.nsp.sockets.get(id))?.changeRoom(joins, room));
+    }
+
+    /** True if the application has wrapped a method of the in-memory adapter; see wrapped_adapter.cjs. */
+    get isWrapped() {
+      return this.apply !== ownApply || inMemory.broadcast !== ownBroadcast;
     }
 
     // -- rooms --
-
-    /**
-     * Socket.IO emits these two events right after each change, so the child has it before a listener can broadcast.
-     * @type {(name: string, ...args: any[]) => boolean}
-     */
-    emit(name, ...args) {
-      const joins = name === 'join-room';
-      const [room, id] = args;
-      const isChange = (joins || name === 'leave-room') && joins === Boolean(this.rooms.get(room)?.has(id));
-      if (isChange) mirrorOf(this.nsp.sockets.get(id))?.changeRoom(joins, room);
-      return super.emit(name, ...args);
-    }
 
     /**
      * The child may have a join of another node that this process has not seen yet.
@@ -144,6 +140,10 @@ function adapterClass(InMemoryAdapter, bridge) {
       if (packet.id !== undefined) return super.broadcast(packet, selection);
       const flags = selection.flags ?? {};
       const isLocal = staysLocal(flags);
+      if (this.isWrapped) {
+        if (!isLocal) this.notifyPeers(messageOf(this, packet, selection));
+        return super.broadcast(packet, selection);
+      }
       const child = childFor(isLocal);
       if (!child) return undefined;
       const { link, hasRecovery } = child;
@@ -189,6 +189,7 @@ function adapterClass(InMemoryAdapter, bridge) {
      * @type {(data: unknown[], selection: Required<Selection>) => Promise<Outcome>}
      */
     askRemoteClients(data, selection) {
+      if (this.isWrapped) return askThroughPeers(this, { type: eventType, data }, selection);
       const id = firstClusterAckId + (ackCount++ % firstClusterAckId);
       const frames = asList(this.encoder.encode({ type: eventType, data, nsp: this.nsp.name, id }));
       const write = (/** @type {Writer} */ fields) => {
@@ -289,10 +290,11 @@ function adapterClass(InMemoryAdapter, bridge) {
 
     /**
      * Executes the message of another process.
-     * @type {(message: { fetch?: Selection, event?: unknown[], onlyRooms?: true }, answer?: (value: unknown) => void) => void}
+     * @type {(message: PeerMessage, answer?: (value: unknown) => void) => void}
      */
-    onPeerMessage({ fetch, event, onlyRooms }, answer) {
+    onPeerMessage({ fetch, event, broadcast, onlyRooms }, answer) {
       if (event) emitServerEvent(this.nsp, answer ? [...event, answer] : event);
+      else if (broadcast) receiveBroadcast(inMemory, this, broadcast, answer);
       else if (onlyRooms) answer?.([{ rooms: [...this.rooms.keys()] }]);
       else answer?.(fetch ? this.select(fetch).map(detailsOf) : []);
     }
@@ -320,14 +322,16 @@ function adapterClass(InMemoryAdapter, bridge) {
 
     /** @type {(event: unknown[]) => void} */
     serverSideEmit(event) {
-      if (typeof event.at(-1) === 'function') {
-        const ack = /** @type {Ack} */ (event.pop());
-        this.askPeers({ event }).then(({ failure, answers }) => ack(failure, answers), (failure) => ack(failure, []));
-        return;
-      }
+      if (typeof event.at(-1) !== 'function') return this.notifyPeers({ event });
+      const ack = /** @type {Ack} */ (event.pop());
+      this.askPeers({ event }).then(({ failure, answers }) => ack(failure, answers), (failure) => ack(failure, []));
+    }
+
+    /** @param {PeerMessage} message gets no answer */
+    notifyPeers(message) {
       const link = bridge.childToTell()?.link;
       if (!link) return;
-      const payload = pack({ server: lifetime.name.text, nsp: this.nsp.name, event });
+      const payload = pack({ server: lifetime.name.text, nsp: this.nsp.name, ...message });
       link.begin(toChild.tellPeers).number(0).number(0).text(payload).flag(false);
       link.flushEarly();
     }

@@ -209,7 +209,7 @@ class Bridge {
     const conn = client.conn;
     conn.client = client;
     const isOwn = this.owns(nsp.adapter) && conn.protocol === 4;
-    const ticket = (isOwn && this.recovery?.ticketOf(auth)) || '';
+    const ticket = (isOwn && !nsp.adapter.isWrapped && this.recovery?.ticketOf(auth)) || '';
     const claimed = ticket ? await this.recovery?.claim(conn, this.nameOf(nsp), auth.pid, ticket) : undefined;
     this.claimedSession = claimed?.session ?? null;
     const creating = create(claimed ? { offset: '', pid: auth.pid } : auth);

@@ -39,6 +39,8 @@ const { pack } = require('./values.cjs');
 
 const exitWaitMs = 10_000;
 const deliveryWaitMs = 2000;
+/** A job may emit to the workers of a pm2 application to which it does not belong. */
+const anyApplication = '*';
 let lastNumber = 0;
 
 const credentialsText = () => `${process.getuid?.()}:${process.getgid?.()}`;
@@ -112,7 +114,8 @@ class Child {
     }
     this.#predecessor = undefined;
     const { program, group, serverName, role, flags } = this.#plan;
-    const args = ['bridge', linkVersion, group.folder, applicationName(), serverName, group.description, role, ...flags];
+    const application = role === 'emit' ? anyApplication : applicationName();
+    const args = ['bridge', linkVersion, group.folder, application, serverName, group.description, role, ...flags];
     const env = { GOSSAMER_LOG_LEVEL: 'warn', GOSSAMER_OPS_LISTEN: '', ...programEnvironment() };
     // pm2 collects only what passes through process.stderr. A detached child does not get the terminal's signals.
     const spawned = (this.#process = spawn(program.path, args,
@@ -188,6 +191,11 @@ class Child {
   onUpgrade(conn) {
     if (!conn.accepted) adopt(conn);
     conn.onUpgrade();
+  }
+
+  /** The flags with which the process has started. */
+  get flags() {
+    return this.#plan.flags;
   }
 
   nextNumber() {

@@ -24,6 +24,17 @@ const { Transport } = require('./transport.cjs');
 const inputEvents = new Set(['packet', 'message']);
 const outputEvents = new Set(['packetCreate', 'flush', 'drain']);
 const randomCharacters = 16;
+/** @type {Map<string | undefined, string>} Engine.IO's texts, as far as it has one for the cause */
+const faultDescriptions = new Map([
+  ['websocket_error', 'Max payload size exceeded, or invalid WebSocket frame'],
+  ['poll_aborted', 'poll connection closed prematurely'],
+  ['poll_overlap', 'overlap from client'],
+  ['post_overlap', 'data request overlap from client'],
+  ['post_aborted', 'data request connection closed prematurely'],
+  ['bad_content', 'invalid content'],
+  ['wrong_heartbeat', 'invalid heartbeat direction'],
+  ['slow_client', 'the client reads too slowly'],
+]);
 
 /** @type {ThisType<any> & Record<string, Function>} what Engine.IO's class does, for a bundle in which it cannot be found */
 const bundledSession = {
@@ -72,6 +83,8 @@ class Connection extends EventEmitter {
   accepted;
   /** @type {import('node:async_hooks').AsyncResource | undefined} that of the POST whose packets are arriving */
   context;
+  /** @type {string | undefined} why this process has aborted one of its requests */
+  fault;
   /** The bytes of the client's messages, and one for each of its heartbeats. */
   bytesRead = 0;
   /** @type {(() => void) | undefined} is called for each message and heartbeat that passes through this process */
@@ -333,9 +346,15 @@ class Connection extends EventEmitter {
     this.bytesRead += message.length;
     this.onTraffic?.();
     const data = message || undefined; // Socket.IO would take an empty string for CONNECT.
-    if (this.#watchesInput) this.emit('packet', { type: 'message', data });
+    if (this.#watchesInput || this.#transport) this.#emitPacket({ type: 'message', data });
     this.emit('data', data);
     if (this.#watchesInput) this.emit('message', data);
+  }
+
+  /** @param {{ type: string, data?: unknown }} packet */
+  #emitPacket(packet) {
+    this.emit('packet', packet);
+    this.#transport?.emit('packet', packet);
   }
 
   /** @param {boolean} isPong */
@@ -346,7 +365,7 @@ class Connection extends EventEmitter {
     this.onTraffic?.();
     this.checkFilters();
     if (!isPong) return void this.emit('packetCreate', { type: 'ping', options: { compress: true } });
-    this.emit('packet', { type: 'pong' });
+    this.#emitPacket({ type: 'pong' });
     this.emit('heartbeat');
   }
 
@@ -355,9 +374,12 @@ class Connection extends EventEmitter {
   }
 
   onUpgrade() {
+    const isWatched = this.listenerCount('upgrading') + this.listenerCount('upgrade') > 0;
+    const transport = isWatched ? new Transport(this, 'websocket') : undefined;
+    this.emit('upgrading', transport);
     this.#isWebSocket = this.upgraded = true;
-    this.#transport = undefined;
-    if (this.listenerCount('upgrade') > 0) this.emit('upgrade', this.transport);
+    this.#transport = transport;
+    this.emit('upgrade', transport);
   }
 
   // -- the end --
@@ -402,20 +424,25 @@ class Connection extends EventEmitter {
     this.child.updateKeepAlive();
   }
 
-  /** @param {string} reason why the child has closed the session */
-  onLost(reason) {
+  /**
+   * @param {string} reason why the child has closed the session
+   * @param {string} [fault] the child's name for the cause of a transport error
+   */
+  onLost(reason, fault) {
     this.#forget();
-    this.onClose(reason);
+    const description = this.fault ?? faultDescriptions.get(fault);
+    this.onClose(reason, fault && description ? new Error(description) : undefined);
   }
 
-  /** @param {string} reason */
-  onClose(reason) {
+  /** @type {(reason: string, description?: Error) => void} */
+  onClose(reason, description) {
     if (this.readyState === 'closed') return;
     this.readyState = 'closed';
     if (this.server.clients[this.id] === this) delete this.server.clients[this.id];
     this.server.clientsCount--;
     if (this.accepted) endStandIn(this.accepted);
-    this.emit('close', reason);
+    this.emit('close', reason, description);
+    this.#transport?.emit('close');
   }
 }
 

@@ -1,6 +1,7 @@
 // Takes over the transports of an Engine.IO server. Its own code still runs CORS, the middlewares and `allowRequest`.
 'use strict';
 const { EventEmitter } = require('node:events');
+const { isOwnMethod } = require('./filters.cjs');
 const { hasCluster } = require('./groups.cjs');
 const { patchEngine, webSocketClassOf } = require('./internals.cjs');
 const { relayWebSocket } = require('./open_websocket.cjs');
@@ -29,6 +30,16 @@ function refuseUpgrade(socket, status) {
   socket.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`, () => socket.destroy());
 }
 
+/**
+ * @param {import('./internals.cjs').Engine} engine
+ * @returns {unknown} the method of Engine.IO's base class, unless the application has replaced it there
+ */
+function defaultGenerateIdOf(engine) {
+  let base = engine;
+  while ('generateId' in Object.getPrototypeOf(base)) base = Object.getPrototypeOf(base);
+  return isOwnMethod(base, 'generateId') && base.generateId;
+}
+
 /** @param {import('./internals.cjs').Engine} engine */
 function warnOfUnusedOptions(engine) {
   const { transports, wsEngine } = engine.opts;
@@ -46,6 +57,7 @@ function warnOfUnusedOptions(engine) {
  */
 function takeOver(engine, { childFor, isOfOtherEngine, closed }) {
   const WebSocket = webSocketClassOf(engine);
+  const ownGenerateId = defaultGenerateIdOf(engine);
   /** @type {WeakMap<Request, string>} */
   const ownIds = new WeakMap();
   /** @type {(request: Request) => import('./connection.cjs').Handshake} */
@@ -64,7 +76,7 @@ function takeOver(engine, { childFor, isOfOtherEngine, closed }) {
   /** @type {import('./internals.cjs').EngineHooks['verify']} */
   const verify = (request, isUpgrade, verdict, verifyInEngine) => {
     const { sid, EIO } = request._query;
-    const hasOwnIds = Object.hasOwn(engine, 'generateId');
+    const hasOwnIds = engine.generateId !== ownGenerateId;
     // Another node may have the session, and a closed one may still have packets for a poll.
     const asksChild = sid && !Object.hasOwn(engine.clients, sid) && (!isUpgrade || hasOwnIds || hasCluster());
     if (asksChild && !isOfOtherEngine(sid)) return accept(request, isUpgrade, verdict);

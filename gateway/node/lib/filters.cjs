@@ -23,6 +23,12 @@ function checkClasses() {
 }
 
 /**
+ * False for a wrapper, because the text of a method that is written in its class begins with its name.
+ * @type {(prototype: any, name: string) => boolean}
+ */
+const isOwnMethod = (prototype, name) => Function.prototype.toString.call(prototype[name]).startsWith(`${name}(`);
+
+/**
  * Watches a method of a class, and the same method of its objects.
  * @param {any} prototype
  * @param {string} name
@@ -30,8 +36,7 @@ function checkClasses() {
  * @param {(method: Function) => Function} [adapt] makes the method that is stored, also of the present one
  */
 function watchMethod(prototype, name, onFilter, adapt = (method) => method) {
-  // The text of a method that is written in its class begins with its name.
-  if (!Function.prototype.toString.call(prototype[name]).startsWith(`${name}(`)) noteClassFilter();
+  if (!isOwnMethod(prototype, name)) noteClassFilter();
   let method = adapt(prototype[name]);
   classChecks.push(() => prototype[name] !== method);
   Object.defineProperty(prototype, name, {
@@ -49,4 +54,4 @@ function watchMethod(prototype, name, onFilter, adapt = (method) => method) {
   });
 }
 
-module.exports = { checkClasses, classFilterListeners: listeners, watchMethod };
+module.exports = { checkClasses, classFilterListeners: listeners, isOwnMethod, watchMethod };

@@ -150,6 +150,7 @@ function groupToEmit(name) {
   if (isClear) return matching[0];
   if (matching.length === 0 && (!chosen || groups.length === 0)) return undefined;
   const addresses = groups.map(({ address }) => address || 'no port').sort().join(', ');
+  if (matching.length === 0) throw new Error(`GOSSAMER_GROUP is ${chosen}, but the workers listen at ${addresses}`);
   throw new Error(`a server that does not listen cannot tell which workers of ${name.key} it belongs to (${addresses}), `
     + 'so it reaches none. Name the port of one group in GOSSAMER_GROUP, or give each its own path');
 }

@@ -144,8 +144,8 @@ class Inbox {
         return withSession((conn) => conn.onHeartbeat(isPong));
       }
       case fromChild.closed: {
-        const reason = reasons[fields.number()];
-        return withSession((conn) => conn.onLost(reason));
+        const [reason, fault] = [reasons[fields.number()], fields.text()];
+        return withSession((conn) => conn.onLost(reason, fault));
       }
       case fromChild.outgoing: {
         const flags = { isForeign: fields.flag(), compress: fields.flag() };

@@ -6,7 +6,7 @@
 // Without a cluster, the child ends when the server closes. A child that only emits is replaced when the server listens.
 'use strict';
 const { performance } = require('node:perf_hooks');
-const { setImmediate } = require('node:timers');
+const { setImmediate, setTimeout } = require('node:timers');
 const { Child } = require('./child.cjs');
 const { withoutContext } = require('./context.cjs');
 const { ServerName, groupToEmit, groupToServe, hasMembers, isWorker, mayHavePeers, textOfAddress } = require('./groups.cjs');
@@ -25,6 +25,18 @@ const crashWindowMs = 60_000;
 const retryAfterMs = 10_000;
 const idleSecondsMax = 3;
 const joinWaitMs = 5000;
+const unheardWaitMs = 10_000;
+
+/** @type {Set<Lifetime>} the servers that have emitted, and have never had an engine or a child */
+const unheard = new Set();
+
+function warnOfUnheard() {
+  process.off('exit', warnOfUnheard);
+  if (unheard.size === 0) return;
+  unheard.clear();
+  warnOnce('a server that does not listen has emitted, but its events reach nobody: no worker with the same primary, pm2 name '
+    + 'and path runs. To reach other processes, give all of them the variables of a cluster, such as GOSSAMER_CLUSTER_LISTEN');
+}
 
 class Lifetime {
   /** @type {Child | undefined} takes the server's messages */
@@ -46,6 +58,7 @@ class Lifetime {
   #retryAt = 0;
   #idleSeconds = 0;
   #hasSearched = false;
+  #hasBeenUsed = false;
 
   /**
    * @param {import('./bridge.cjs').Bridge} bridge
@@ -83,6 +96,21 @@ class Lifetime {
       this.#group = undefined;
     }
     this.engines.set(engine, server);
+    this.#noteUse();
+  }
+
+  #noteUse() {
+    this.#hasBeenUsed = true;
+    unheard.delete(this);
+  }
+
+  /** An application may emit while it starts, so the warning waits for an engine or for workers. */
+  #noteUnheard() {
+    if (unheard.size === 0) {
+      process.off('exit', warnOfUnheard).on('exit', warnOfUnheard);
+      setTimeout(warnOfUnheard, unheardWaitMs).unref();
+    }
+    unheard.add(this);
   }
 
   /** @param {Engine} engine */
@@ -139,6 +167,7 @@ class Lifetime {
       if (this.isListening) this.#startServing();
       else this.#startEmitting();
     }
+    if (!this.#hasBeenUsed) this.#noteUnheard();
     return this.child?.hasCluster ? this.child : undefined;
   }
 
@@ -188,12 +217,22 @@ class Lifetime {
     }, this.#predecessor));
     this.child = child;
     this.serves = serves;
+    this.#noteUse();
     this.#predecessor = undefined;
     addChild(child, serves ? bridge : undefined);
   }
 
   /** @param {Child} child */
+  #checkOptions(child) {
+    const [engine] = this.engines.keys();
+    const changed = flagsOf(engine.opts).filter((flag) => !child.flags.includes(flag) && !flag.includes('recovery'));
+    const names = changed.map((flag) => flag.slice(2, flag.indexOf('='))).join(', ');
+    if (names) warnOnce(`options are read when the server listens, so a later change is ignored: ${names}`);
+  }
+
+  /** @param {Child} child */
   #onSecond(child) {
+    if (child === this.child && this.serves) this.#checkOptions(child);
     if (child.hasOpenRequests || !child.isReady) return;
     if (child !== this.child) child.link.end();
     else if (!this.serves && ++this.#idleSeconds > idleSecondsMax) this.#dismiss();

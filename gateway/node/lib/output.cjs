@@ -72,10 +72,8 @@ class Output {
     this.packets = [];
     this.#bufferedBytes = 0;
     for (const callback of this.callbacks.splice(0)) this.#sentCallbacks.push(callback);
-    for (const packet of packets) {
-      this.unconfirmedBytes += sizeOf(packet);
-      if (packet.type === 'message') conn.sendFrames([packet.data], { compress: packet.options?.compress });
-    }
+    for (const packet of packets) this.unconfirmedBytes += sizeOf(packet);
+    conn.transport.send(packets);
   }
 
   #emitDrain() {

@@ -95,15 +95,17 @@ class RelayedRequest {
     const { maxHttpBufferSize, maxBufferedChunks = 10_000, httpRequestBodyTimeout = 30_000 } = engine.opts;
     /** @type {Buffer[]} */
     const chunks = [];
+    const { sid } = request._query;
     let size = 0;
     request.on('data', (chunk) => {
       if (this.#isDone) return;
-      if ((size += chunk.length) > maxHttpBufferSize || chunks.push(chunk) > maxBufferedChunks) this.#abort(413);
+      if ((size += chunk.length) <= maxHttpBufferSize && !(chunks.push(chunk) > maxBufferedChunks)) return;
+      if (Object.hasOwn(engine.clients, sid)) engine.clients[sid].fault = 'payload too large';
+      this.#abort(413);
     });
     request.on('end', () => {
       clearTimeout(this.#bodyTimer);
       // As in Engine.IO, the handlers of its packets run in the context of the request.
-      const { sid } = request._query;
       if (!this.#isDone && Object.hasOwn(engine.clients, sid)) (this.#conn = engine.clients[sid]).context = captureContext();
       this.#send(Buffer.concat(chunks.splice(0)));
     });

@@ -22,7 +22,8 @@ function installedPath() {
   try {
     return path.join(require.resolve(`${name}/package.json`), '../bin/gossamer');
   } catch (cause) {
-    throw new Error(`socket.io-gossamer: the package ${name}, which has the gossamer program, is not installed`, { cause });
+    throw new Error(`socket.io-gossamer: the package ${name}, which has the gossamer program, is not installed. `
+      + 'Install the .tgz file that `deploy/package.sh --npm` builds, or set GOSSAMER_PROGRAM', { cause });
   }
 }
 

@@ -83,8 +83,10 @@ class Recovery {
    */
   save(socket) {
     const { id, pid, data } = socket;
+    if (!pid) return;
+    if (socket.adapter.isWrapped) return warnOnce('sessions do not recover, because the application wraps the in-memory adapter');
     // The child would go on to store the events for the room of the id.
-    if (!pid || !socket.rooms.has(id)) return;
+    if (!socket.rooms.has(id)) return warnOnce('a socket that has left the room of its own id does not recover its session');
     const rooms = [...socket.rooms];
     const session = { id, rooms: namesOfRooms(rooms) };
     let packed;

@@ -1,12 +1,17 @@
 // What the application finds at `socket.conn.transport`. The child has the real transport.
 'use strict';
 const { EventEmitter } = require('node:events');
+const { watchMethod } = require('./filters.cjs');
 const { warnOnce } = require('./program.cjs');
 
-const webSocketStates = { open: 1, closed: 3 };
+const webSocketStates = { CONNECTING: 0, OPEN: 1, CLOSING: 2, CLOSED: 3 };
+
+const warnOfCloseCodes = () => warnOnce('the gossamer process has the WebSockets, so their close codes are always 1005');
 
 /** Stands in for the object of the package ws. */
 class WebSocketView extends EventEmitter {
+  protocol = '';
+  extensions = '';
   #conn;
 
   /** @param {import('./connection.cjs').Connection} conn */
@@ -14,7 +19,10 @@ class WebSocketView extends EventEmitter {
     super();
     this.#conn = conn;
     conn.once('close', () => this.emit('close', 1005, Buffer.alloc(0)));
-    this.on('newListener', (name) => name === 'close' || name === 'error' || this.send());
+    this.on('newListener', (name, listener) => {
+      if (name === 'close' && listener.length > 0) warnOfCloseCodes();
+      if (name !== 'close' && name !== 'error') this.send();
+    });
   }
 
   get _socket() {
@@ -22,7 +30,7 @@ class WebSocketView extends EventEmitter {
   }
 
   get readyState() {
-    return this.#conn.readyState === 'open' ? webSocketStates.open : webSocketStates.closed;
+    return this.#conn.readyState === 'open' ? webSocketStates.OPEN : webSocketStates.CLOSED;
   }
 
   get bufferedAmount() {
@@ -37,7 +45,17 @@ class WebSocketView extends EventEmitter {
     this.send();
   }
 
-  close() {
+  pause() {
+    this._socket.pause();
+  }
+
+  resume() {
+    this._socket.resume();
+  }
+
+  /** @param {number} [code] */
+  close(code) {
+    if (code !== undefined) warnOfCloseCodes();
     this.#conn.end('transport close');
   }
 
@@ -45,6 +63,7 @@ class WebSocketView extends EventEmitter {
     this.close();
   }
 }
+Object.assign(WebSocketView.prototype, webSocketStates);
 
 class Transport extends EventEmitter {
   supportsBinary = true;
@@ -76,9 +95,22 @@ class Transport extends EventEmitter {
     return this.name === 'websocket' ? (this.#socket ??= new WebSocketView(this.#conn)) : undefined;
   }
 
+  /** @param {import('./output.cjs').EnginePacket[]} packets leave together, so that one poll takes all of them */
+  send(packets) {
+    const { link } = this.#conn.child;
+    link.atomically(() => {
+      for (const { type, data, options } of packets) {
+        if (type === 'message') this.#conn.sendFrames([data], { compress: options?.compress });
+      }
+    });
+    link.flushEarly();
+  }
+
   close() {
     this.#conn.end('transport close');
   }
 }
+
+watchMethod(Transport.prototype, 'send', (transport) => transport.writable); // Reading that taps the session.
 
 module.exports = { Transport };

@@ -75,7 +75,7 @@ clearTimeout(sampleTimer);
  */
 function isResource(value) {
   if (!(value instanceof EventEmitter)) return value instanceof sampleTimer.constructor;
-  const isOfSocketIo = 'handshake' in value || 'fetchSockets' in value || 'sendPacket' in value || 'clientsCount' in value;
+  const isOfSocketIo = ['onAnyOutgoing', 'fetchSockets', 'sendPacket', 'generateId'].some((method) => method in value);
   return isOfSocketIo || value instanceof Stream || value instanceof Server;
 }
 
@@ -113,6 +113,7 @@ class Copier {
     /** @type {(item: unknown) => unknown} */
     const inner = (item) => this.copy(item, depth + 1);
     if (typeof source !== 'object' || source === null) return inner(source);
+    if (types.isBoxedPrimitive(source)) return inner(source.valueOf());
     if (isResource(source)) return undefined;
     /** @type {any} */
     const copy = types.isMap(source) ? new Map() : types.isSet(source) ? new Set()

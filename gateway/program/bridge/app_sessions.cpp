@@ -1,5 +1,6 @@
 #include "gateway/program/bridge/app_sessions.hpp"
 
+#include "actors/ports/fault_listener.hpp"
 #include "actors/ports/heartbeat_listener.hpp"
 #include "actors/ports/poll_listener.hpp"
 #include "actors/ports/upgrade_listener.hpp"
@@ -11,6 +12,7 @@
 namespace gossamer::bridge {
 
 class app_sessions::relay final : public client,
+                                  public detail::fault_listener,
                                   public detail::heartbeat_listener,
                                   public detail::poll_listener,
                                   public detail::upgrade_listener {
@@ -32,12 +34,13 @@ class app_sessions::relay final : public client,
   void on_drain() override { state_.gate->on_drain(); }
   void on_ping() override { tell_heartbeat(false); }
   void on_pong() override { tell_heartbeat(true); }
+  void on_fault(std::string_view cause) override { fault_ = cause; }
   void on_close(disconnect_reason reason) override {
     const detail::callback_scope scope(state_.gate->home());
     state_.gate->on_close();
     owner_.open_.erase(number_);
     owner_.above_.on_close(state_);
-    owner_.link_.send(to_app::closed{number_, reason});
+    owner_.link_.send(to_app::closed{number_, reason, fault_});
   }
 
  private:
@@ -53,6 +56,7 @@ class app_sessions::relay final : public client,
   app_sessions& owner_;
   const std::uint64_t number_;
   app_session state_;
+  std::string_view fault_;
 };
 
 std::unique_ptr<client> app_sessions::on_session(engine_session& session) {

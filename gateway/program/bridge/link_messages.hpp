@@ -312,7 +312,8 @@ struct heartbeat {
 struct closed {
   std::uint64_t session = 0;
   disconnect_reason reason{};
-  friend void fields(auto& io, closed& m) { io(m.session, m.reason); }
+  std::string_view fault;  // the cause of a transport error, if it is known
+  friend void fields(auto& io, closed& m) { io(m.session, m.reason, m.fault); }
 };
 
 struct response {

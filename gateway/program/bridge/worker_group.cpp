@@ -20,6 +20,8 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::string_view emitter_mark = "-emitter-";
+/// A process that only emits gives this as its application.
+constexpr std::string_view any_application = "*";
 
 template <class T>
 T value_or_throw(config::checked<T> found) {
@@ -141,7 +143,9 @@ void worker_group::read_members() {
     if (!content) continue;  // The member has just withdrawn.
     const std::string& text = *content;
     const std::string other = text.substr(text.find(' ') + 1);
-    if (other != application_) {
+    // A process that only emits takes the workers' name, because release 0.5 refuses any other.
+    if (application_ == any_application) application_ = other;
+    if (other != application_ && other != any_application) {
       throw std::runtime_error(
           fmt::format("the applications '{}' and '{}' have the same GOSSAMER_CLUSTER_LISTEN; give "
                       "each its own port and secret",

@@ -45,7 +45,7 @@ class worker_group {
   [[nodiscard]] std::filesystem::path member_path() const;
 
   const std::filesystem::path folder_;
-  const std::string application_;
+  std::string application_;
   const std::string description_;
   std::string address_;
   std::string secret_;  // It is empty if the operator has configured one.

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { unique } from '../../clients/lib/server.mjs';
 import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
-import { connectionFilters, instanceFilters, prototypeFilters } from '../filters.cjs';
+import { adapterFilters, connectionFilters, instanceFilters, prototypeFilters } from '../filters.cjs';
 import { NodeStage, assertNoGaps, barrier, each, fileAt, idsOf, itOnGossamer, polling, websocket } from './lib.mjs';
 
 /** Installs a filter of filters.cjs for a socket, or without an id for the next connection. The scope gets `removeFilter`. */
@@ -68,6 +68,25 @@ describe('two workers', () => {
       assert.deepEqual(clients.map((client) => client.got('news')),
         words.map((word) => [`${word} for all`, `${word} for some`, { text: word, bytes }]));
       assert.deepEqual(answers.sort(), words.sort());
+    });
+  }
+
+  for (const name of Object.keys(adapterFilters)) {
+    check(`${name} chooses the receivers of another worker's events and questions`, async ({ app, sender, owner, place }) => {
+      const clients = [await place(owner), await place(owner, { ...websocket, auth: { isMuted: true } }), await place(sender)];
+      for (const { socket } of clients) socket.on('asked', (ack) => ack(socket.id));
+      await each(app.workers, (worker) => worker.run((scope, file, name) => {
+        scope.removeFilter = process.mainModule.require(file).adapterFilters[name](scope.io.sockets.adapter);
+      }, fileAt('../filters.cjs'), name));
+      const bytes = Buffer.from([1, 2]);
+      const answers = await sender.run(({ io }, bytes, ms) => {
+        io.emit('news', { bytes });
+        return io.timeout(ms).emitWithAck('asked');
+      }, bytes, patience_ms);
+      await each(app.workers, removeFilter);
+      await barrier(app.workers, clients);
+      assert.deepEqual(clients.map((client) => client.got('news')), [[{ bytes }], [], [{ bytes }]]);
+      assert.deepEqual(answers.sort(), [clients[0].id, clients[2].id].sort());
     });
   }
 

@@ -200,6 +200,18 @@ describe('the life of the child', concurrently, () => {
     await assertRequests([job], clients);
   }));
 
+  itOnGossamer('a job emits to the workers of a pm2 application, with the same variables', staged(async (stage) => {
+    const variables = await clusterVariables();
+    const ofPm2 = { ...variables, pm_id: '0', namespace: 'default', name: 'shop' };
+    const host = await Deployment.withWorkers(stage, 1, {}, { env: ofPm2 });
+    const clients = await host.spread(host.workers);
+    const { primary: job } = await Deployment.start(stage, { env: variables });
+    await create(job, withoutSite);
+    await assertBroadcasts([job], clients);
+    const successor = await host.forkServing();
+    await assertBroadcasts([job], [await host.connect(successor)]);
+  }));
+
   itOnGossamer('a process that only emits takes no sessions', staged(async (stage) => {
     const deployment = await Deployment.withWorkers(stage, 2, sharedRecovery);
     const [leaver, heir] = deployment.workers;
@@ -278,6 +290,7 @@ describe('the life of the child', concurrently, () => {
     assert.equal(await sender.run(({ io }) => io.fetchSockets().then(({ length }) => length, () => 0)), 0);
     await barrier(deployment.workers, clients);
     assert.deepEqual(clients[0].got('news'), []);
+    assert.match((await deployment.warnings(sender)).join(), /GOSSAMER_GROUP is \d+, but the workers/);
   }));
 
   it('a worker that awaits fetchSockets before listen gets the answer of the cluster', staged(async (stage) => {
