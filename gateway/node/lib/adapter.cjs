@@ -153,7 +153,8 @@ function adapterClass(InMemoryAdapter, bridge) {
       const frames = asList(this.encoder.encode(packet));
       /** @type {(skipsOwnSockets: boolean) => void} */
       const tellChild = (skipsOwnSockets) => {
-        this.writeSelection(link.begin(toChild.broadcast), selection, isLocal).flag(skipsOwnSockets).packet(frames, flags);
+        this.writeSelection(link.begin(toChild.broadcast), selection, isLocal).flag(skipsOwnSockets).flag(bridge.isReportingGap)
+          .packet(frames, flags);
       };
       const tapped = this.selectTapped(selection);
       // A listener of `onAnyOutgoing` may emit, which the receivers after its socket get first.

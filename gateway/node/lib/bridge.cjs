@@ -40,6 +40,9 @@ const classHooks = {
 class Bridge {
   /** @type {object | null} exists only while Socket.IO asks the adapter for it */
   claimedSession = null;
+  /** A local broadcast of a gap's listener is no part of a feed, so it ties no session to this process. */
+  isReportingGap = false;
+  #emitGap;
   #release;
   /** @type {any} */
   #Adapter;
@@ -56,7 +59,7 @@ class Bridge {
    */
   constructor(io, release, program, onGap) {
     this.io = io;
-    this.onGap = onGap;
+    this.#emitGap = onGap;
     this.#release = release;
     this.lifetime = new Lifetime(this, program);
     this.#Adapter = adapterClass(release.defaultAdapters[0], this);
@@ -175,6 +178,16 @@ class Bridge {
     });
     // The application may still set its adapter.
     if (server.listening) process.nextTick(() => lifetime.engines.has(engine) && lifetime.childToServe());
+  }
+
+  /** @param {import('../index.d.cts').Gap} gap */
+  onGap(gap) {
+    this.isReportingGap = true;
+    try {
+      this.#emitGap(gap);
+    } finally {
+      this.isReportingGap = false;
+    }
   }
 
   /** @param {boolean} isFirstWorker */

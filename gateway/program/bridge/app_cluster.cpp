@@ -150,7 +150,7 @@ void app_cluster::receive_broadcast(const args& message) {
 }
 
 void app_cluster::broadcast(from_app::broadcast& m, std::uint64_t key) {
-  if (m.to.is_local && !m.packet.is_volatile) sockets_.note_local_event(m.to);
+  if (m.to.is_local && !m.packet.is_volatile && !m.reports_gap) sockets_.note_local_event(m.to);
   detail::recipients to = recipients_of(m.to);
   to.flags.is_volatile = m.packet.is_volatile;
   to.flags.compress = m.packet.compress;

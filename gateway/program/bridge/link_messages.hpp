@@ -167,8 +167,11 @@ struct declare {
 struct broadcast {
   socket_selection to{};
   bool skips_own_sockets = false;  // The application has chosen its own receivers.
+  bool reports_gap = false;        // It is no part of a feed that all workers relay.
   encoded_packet packet{};
-  friend void fields(auto& io, broadcast& m) { io(m.to, m.skips_own_sockets, m.packet); }
+  friend void fields(auto& io, broadcast& m) {
+    io(m.to, m.skips_own_sockets, m.reports_gap, m.packet);
+  }
 };
 
 /// Stores an event for recovery, and sends it to these sockets, which share a namespace.
