@@ -6,7 +6,7 @@
 namespace gossamer::bridge {
 namespace {
 
-class EventParts : public testing::Test {
+class large_events : public testing::Test {
  protected:
   /// Adds these parts of the event, and returns the result for the last one.
   bool add(std::uint64_t key, std::initializer_list<std::uint32_t> indexes) {
@@ -22,7 +22,7 @@ class EventParts : public testing::Test {
   const time_point now{};
 };
 
-TEST_F(EventParts, KeepsTheFramesFromTheLastDataUntilTheEnd) {
+TEST_F(large_events, KeepsTheFramesFromTheLastDataUntilTheEnd) {
   ASSERT_EQ(event_parts::cut(joined, 1, 0).count, 3U);
   EXPECT_TRUE(add(1, {0, 1}));
   EXPECT_TRUE(parts.find(1).empty());
@@ -36,7 +36,7 @@ TEST_F(EventParts, KeepsTheFramesFromTheLastDataUntilTheEnd) {
   EXPECT_TRUE(parts.find(1).empty());
 }
 
-TEST_F(EventParts, KeepsTheEventsOfTwoSendersApart) {
+TEST_F(large_events, KeepsTheEventsOfTwoSendersApart) {
   for (const std::uint32_t index : {0U, 1U, 2U}) EXPECT_TRUE(add(1, {index}) && add(2, {index}));
 
   EXPECT_TRUE(add(1, {3}));
@@ -44,7 +44,7 @@ TEST_F(EventParts, KeepsTheEventsOfTwoSendersApart) {
   EXPECT_EQ(parts.find(2).size(), 2U);
 }
 
-TEST_F(EventParts, ReportsEachEventThatLacksAPartOnceAtItsEnd) {
+TEST_F(large_events, ReportsEachEventThatLacksAPartOnceAtItsEnd) {
   EXPECT_TRUE(add(1, {1, 2}));
   EXPECT_FALSE(add(1, {3}));
   EXPECT_TRUE(add(2, {0, 2}));
@@ -53,7 +53,7 @@ TEST_F(EventParts, ReportsEachEventThatLacksAPartOnceAtItsEnd) {
   EXPECT_FALSE(add(3, {0, 1, 3}));
 }
 
-TEST_F(EventParts, DropsThePartsOfASilentSender) {
+TEST_F(large_events, DropsThePartsOfASilentSender) {
   EXPECT_TRUE(add(1, {0, 1, 2}));
   parts.expire(now + event_parts::silence_max);
   EXPECT_FALSE(parts.find(1).empty());

@@ -129,7 +129,7 @@ export class Connection {
   /** Answers the questions of its connected sockets, and says whether there were any. */
   answer() {
     const questions = this.questions.splice(0).filter(({ nsp }) => this.sockets.has(nsp));
-    const answerTo = (values) => [[this.client.name, ...values.slice(0, 1)], ...values];
+    const answerTo = (values) => [[this.client.name, ...values], ...values];
     this.#send(questions.map(({ nsp, id, values }) => ({ type: PacketType.ACK, nsp, id, data: answerTo(values) })));
     return questions.length > 0;
   }

@@ -44,10 +44,11 @@ class Scope {
         object[method] = (...args) => wrapper(original, ...args);
       },
       // The Redis adapter passes on only the first argument of a remote ack, but gossamer promises all, as from a local socket.
-      // A client's further arguments are the values of the question, so this adds what the adapter has dropped.
+      // A client's first argument repeats its further ones behind its name, so this adds what the adapter has dropped.
       askPeer(peer, event, ...values) {
-        const dropped = usesRedis && !peer.server ? values : [];
-        peer.timeout(never).emit(event, origin(), ...values, (...answer) => seeAnswer(event, peer.id, [...answer, ...dropped]));
+        const droppedFrom = ([, first]) => (usesRedis && !peer.server && first ? first.slice(1) : []);
+        peer.timeout(never).emit(event, origin(), ...values,
+          (...answer) => seeAnswer(event, peer.id, [...answer, ...droppedFrom(answer)]));
       },
     };
   }
