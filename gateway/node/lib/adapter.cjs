@@ -60,6 +60,8 @@ function adapterClass(InMemoryAdapter, bridge) {
   const staysLocal = (flags) => Boolean(flags.local || (isAlwaysLocal && !flags.expectSingleResponse));
   /** @type {(isLocal?: boolean) => Child | undefined} */
   const childFor = (isLocal) => bridge.servingChild ?? (isLocal ? undefined : bridge.childToTell());
+  /** @type {(nsp: import('./internals.cjs').Namespace, message: object) => Buffer} what `Bridge.onPeerMessage` reads */
+  const payloadOf = (nsp, message) => pack({ server: lifetime.name.text, nsp: nsp.name, ...message });
 
   // Existing adapters get this class too, so it has no fields, and `init` does the work of a constructor.
   return class GossamerAdapter extends InMemoryAdapter {
@@ -258,7 +260,7 @@ function adapterClass(InMemoryAdapter, bridge) {
 
     /** @type {(child: Child, message: { onlyCounts?: true, partOf?: string }, timeoutMs?: number) => Promise<Outcome>} */
     tellPeers(child, message, timeoutMs = this.requestsTimeout) {
-      const payload = pack({ server: lifetime.name.text, nsp: this.nsp.name, ...message });
+      const payload = payloadOf(this.nsp, message);
       return child.ask(toChild.tellPeers, (fields) => fields.number(within(timeoutMs)).text(payload).flag(message.onlyCounts));
     }
 
@@ -332,7 +334,7 @@ function adapterClass(InMemoryAdapter, bridge) {
     notifyPeers(message) {
       const link = bridge.childToTell()?.link;
       if (!link) return;
-      const payload = pack({ server: lifetime.name.text, nsp: this.nsp.name, ...message });
+      const payload = payloadOf(this.nsp, message);
       link.begin(toChild.tellPeers).number(0).number(0).text(payload).flag(false);
       link.flushEarly();
     }

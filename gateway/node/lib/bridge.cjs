@@ -154,7 +154,8 @@ class Bridge {
     const { lifetime } = this;
     const server = httpServerOf(this.io, engine);
     const [first = engine] = lifetime.engines.keys();
-    const ignored = flagsOf(engine.opts).filter((flag) => !flagsOf(first.opts).includes(flag));
+    const usedFlags = flagsOf(first.opts);
+    const ignored = flagsOf(engine.opts).filter((flag) => !usedFlags.includes(flag));
     if (ignored.length > 0) warn(`all ports of a server have the options of the first, and not ${ignored.join(' ')}`);
     lifetime.open(engine, server);
     takeOver(engine, {

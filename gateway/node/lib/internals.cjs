@@ -184,6 +184,20 @@ function sessionPrototypeOf(engine) {
     .find((loaded) => loaded?.filename?.endsWith('engine.io.js') && exportsClass(loaded.exports))?.exports.Socket?.prototype;
 }
 
+/**
+ * Throws if the server's parser refuses the frames.
+ * @param {Server} io
+ * @param {unknown[]} frames those of one packet
+ * @returns {any} nothing if the packet is incomplete
+ */
+function decodePacket(io, frames) {
+  let packet;
+  const decoder = new io._parser.Decoder();
+  decoder.on('decoded', (/** @type {unknown} */ decoded) => (packet = decoded));
+  for (const frame of frames) decoder.add(frame);
+  return packet;
+}
+
 /** @type {(engine: Engine) => boolean} false for that of uWebSockets.js */
 const canPatch = (engine) => typeof engine.handleUpgrade === 'function' && engine.constructor.name !== 'uServer';
 /** @type {(engine: Engine) => any} the class of the package ws, unless the application has chosen another package */
@@ -196,8 +210,6 @@ const namespacesOf = (io) => io._nsps;
 const isDynamic = (nsp) => [...nsp.server.parentNsps.values()].some((parent) => parent.children.has(nsp));
 /** @type {(io: Server, Adapter: Function) => void} leaves the existing adapters as they are */
 const setAdapterClass = (io, Adapter) => void (io._adapter = Adapter);
-/** @type {(io: Server) => any} */
-const makeDecoder = (io) => new io._parser.Decoder();
 /** @type {(nsp: Namespace, event: unknown[]) => void} */
 const emitServerEvent = (nsp, event) => nsp._onServerSideEmit(event);
 /** @type {(socket: Socket, failure: unknown) => void} */
@@ -208,6 +220,6 @@ const notifyOutgoing = (socket, packet) => socket.notifyOutgoingListeners(packet
 const writeFrames = (client, frames, options) => client.writeToEngine(frames, options);
 
 module.exports = {
-  canPatch, emitServerEvent, httpServerOf, inspect, isDynamic, makeDecoder, namespacesOf, notifyOutgoing, onConstruction,
+  canPatch, decodePacket, emitServerEvent, httpServerOf, inspect, isDynamic, namespacesOf, notifyOutgoing, onConstruction,
   patchClasses, patchEngine, reportError, sessionPrototypeOf, setAdapterClass, webSocketClassOf, wrap, writeFrames,
 };

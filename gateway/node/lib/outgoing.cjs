@@ -1,7 +1,7 @@
 // Sends a packet that the child has diverted, because its session is tapped: an event of another node, a replay, or an event that
 // has got its offset for recovery.
 'use strict';
-const { makeDecoder, notifyOutgoing, reportError, writeFrames } = require('./internals.cjs');
+const { decodePacket, notifyOutgoing, reportError, writeFrames } = require('./internals.cjs');
 
 /** @typedef {{ frames: import('./messages.cjs').Frame[], packet?: { nsp: string } }} Outgoing All its receivers share it. */
 
@@ -13,14 +13,10 @@ const watchesOutgoing = (socket) => socket.listenersAnyOutgoing().length > 0;
  * @param {Outgoing} outgoing
  */
 function notify(watchers, outgoing) {
-  if (!outgoing.packet) {
-    const decoder = makeDecoder(watchers[0].server);
-    decoder.on('decoded', (/** @type {{ nsp: string }} */ packet) => (outgoing.packet = packet));
-    try {
-      for (const frame of outgoing.frames) decoder.add(frame);
-    } catch (failure) {
-      reportError(watchers[0], failure);
-    }
+  try {
+    outgoing.packet ??= decodePacket(watchers[0].server, outgoing.frames);
+  } catch (failure) {
+    reportError(watchers[0], failure);
   }
   for (const socket of watchers) if (socket.nsp.name === outgoing.packet?.nsp) notifyOutgoing(socket, outgoing.packet);
 }

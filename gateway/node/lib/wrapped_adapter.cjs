@@ -4,7 +4,7 @@
 // passes it to the in-memory adapter. The child neither fans these events out nor stores them for recovery.
 'use strict';
 const { clearTimeout, setTimeout } = require('node:timers');
-const { makeDecoder } = require('./internals.cjs');
+const { decodePacket } = require('./internals.cjs');
 const { asFrame, asList } = require('./messages.cjs');
 const { warnOnce } = require('./program.cjs');
 const { within } = require('./settings.cjs');
@@ -45,15 +45,12 @@ async function askThroughPeers(adapter, packet, selection) {
  * @returns {Packet | undefined} nothing if the parser refuses it, as a client would
  */
 function decode(io, frames) {
-  let packet;
-  const decoder = makeDecoder(io);
-  decoder.on('decoded', (/** @type {Packet} */ decoded) => (packet = decoded));
   try {
-    for (const frame of frames) decoder.add(typeof frame === 'string' ? frame : Buffer.from(frame));
+    return decodePacket(io, frames.map((frame) => (typeof frame === 'string' ? frame : Buffer.from(frame))));
   } catch {
     warnOnce('a broadcast of another process is dropped, because the parser refuses it');
+    return undefined;
   }
-  return packet;
 }
 
 /**
