@@ -166,16 +166,16 @@ time_point presence_driver::turn(time_point now) {
   std::unique_lock lock(mutex_);
   if (is_closed_) return time_point::max();
   if (limiter_.wake() <= now) core_.want_publication();
-  auto todo = core_.tick(now);
-  const auto publication = todo.published ? publication_of(*todo.published, now) : nullptr;
+  auto orders = core_.tick(now);
+  const auto publication = orders.published ? publication_of(*orders.published, now) : nullptr;
   // A publication that the limiter has asked for is part of the tracker's time.
   const time_point due =
       limiter_.wake() <= now ? core_.wake() : std::min(core_.wake(), limiter_.wake());
   lock.unlock();
-  for (const auto& [to, message] : todo.messages) send(to, encode(message));
+  for (const auto& [to, message] : orders.messages) send(to, encode(message));
   if (publication != nullptr) {
     publish(publication);
-    call_handlers(std::move(*todo.published));
+    call_handlers(std::move(*orders.published));
   }
   return due;
 }

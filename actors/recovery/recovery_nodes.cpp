@@ -103,12 +103,12 @@ std::optional<node::leftover> recovery::node_service::left_over() const {
 // them as a gap.
 void recovery::node_service::settle_cursors(recovery& owner) {
   auto& server = owner.server_;
-  auto todo = cursors.take();
-  for (auto& [origin, query] : todo.queries) server.nodes->send_to(origin, std::move(query));
-  for (const node_id& origin : todo.gaps) {
+  auto orders = cursors.take();
+  for (auto& [origin, query] : orders.queries) server.nodes->send_to(origin, std::move(query));
+  for (const node_id& origin : orders.gaps) {
     if (server.on_gap) server.on_gap({gap_cause::partition, server.nodes->name_of(origin)}, 0);
   }
-  if (!todo.lacks_removals && (todo.gaps.empty() || !server.gaps_end_sessions)) return;
+  if (!orders.lacks_removals && (orders.gaps.empty() || !server.gaps_end_sessions)) return;
   for (std::size_t i = 0; i < owner.parts_.size(); ++i) {
     lane_part& part = *owner.parts_[i];
     if (part.will_close_ended.exchange(true)) continue;

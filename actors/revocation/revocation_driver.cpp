@@ -211,14 +211,14 @@ void revocation_driver::begin_sync() {
 time_point revocation_driver::turn(time_point now) {
   std::unique_lock lock(mutex_);
   if (is_closed_) return time_point::max();
-  auto todo = core_.tick(now, wall_microseconds());
+  auto orders = core_.tick(now, wall_microseconds());
   callbacks due;
-  if (!todo.revoked.empty()) {
-    due.emplace_back([handlers = handlers_, users = std::move(todo.revoked)] {
+  if (!orders.revoked.empty()) {
+    due.emplace_back([handlers = handlers_, users = std::move(orders.revoked)] {
       for (const auto& handler : handlers) std::ranges::for_each(users, handler);
     });
   }
-  for (auto& missing : todo.ended_calls) {
+  for (auto& missing : orders.ended_calls) {
     spread_.push_back({std::move(calls_.front()), std::move(missing)});
     calls_.pop_front();
   }
@@ -232,7 +232,7 @@ time_point revocation_driver::turn(time_point now) {
       checks_.empty() ? core_.wake() : std::min(core_.wake(), checks_.front().until);
   lock.unlock();
   run_on_first_lane(std::move(due));
-  for (const auto& [to, message] : todo.messages) send(to, encode(message));
+  for (const auto& [to, message] : orders.messages) send(to, encode(message));
   return std::min(wake, sync_at_);
 }
 

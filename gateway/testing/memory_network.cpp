@@ -75,9 +75,9 @@ class memory_network::endpoint final : public node::node_network {
   // There are no keys, and no connections with counters.
   void describe(node::cluster_view&) const override {}
 
-  void transmit(const membership::actions& todo) override {
-    for (const auto& each : todo.datagrams) send_packet(each.to, each.payload, channel::datagram);
-    for (const auto& each : todo.reliables) send_packet(each.to, each.payload, channel::link);
+  void transmit(const membership::actions& orders) override {
+    for (const auto& each : orders.datagrams) send_packet(each.to, each.payload, channel::datagram);
+    for (const auto& each : orders.reliables) send_packet(each.to, each.payload, channel::link);
   }
   void transmit(const membership::member_record& to, const cluster::batch_parts& parts) override {
     std::string batch;

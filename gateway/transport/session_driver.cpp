@@ -235,8 +235,8 @@ void session_driver::receive(channel from, const packet& in, const request_key& 
   if (is_pong && open_pings_ != 0 && --open_pings_ == 0) {
     if (auto* const to = dynamic_cast<detail::heartbeat_listener*>(client_.get())) to->on_pong();
   }
-  const effects todo = session_.receive(from, in, home().now());
-  if (!todo.contains(effect::deliver)) return execute(todo, request);
+  const effects orders = session_.receive(from, in, home().now());
+  if (!orders.contains(effect::deliver)) return execute(orders, request);
   source_scope source;
   if (!deliver(in)) execute(session_.receive_garbage(from), request);
   if (source.charged().size_bytes == 0 || !session_.open()) return;
@@ -307,8 +307,8 @@ void session_driver::websocket_oversize() {
 }
 
 bool session_driver::takes_probe(websocket_stream& probe, const engineio::request& asked) {
-  const effects todo = session_.websocket_arrived(home().now());
-  if (!todo.contains(effect::accept_probe)) return false;
+  const effects orders = session_.websocket_arrived(home().now());
+  if (!orders.contains(effect::accept_probe)) return false;
   websocket_ = &probe;
   websocket_base64_ = asked.base64;
   probe.attach(*this);
@@ -331,8 +331,8 @@ void session_driver::websocket_destroyed(websocket_stream& which) {
 
 // ---- what the session says ----
 
-void session_driver::execute(const effects& todo, const request_key& request) {
-  for (const effect what : todo) execute(what, request);
+void session_driver::execute(const effects& orders, const request_key& request) {
+  for (const effect what : orders) execute(what, request);
 }
 
 void session_driver::execute(effect what, const request_key& request) {
@@ -464,10 +464,10 @@ void session_driver::poll_arrived(const request_key& from) {
 }
 
 bool session_driver::post_begins(const request_key& from, bool octet_stream) {
-  const effects todo = session_.post_arrived(octet_stream);
-  const bool refused = todo.contains(effect::refuse_request);
+  const effects orders = session_.post_arrived(octet_stream);
+  const bool refused = orders.contains(effect::refuse_request);
   if (!refused) post_ = from;
-  execute(todo, from);
+  execute(orders, from);
   return !refused;
 }
 

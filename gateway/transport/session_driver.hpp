@@ -121,7 +121,7 @@ class session_driver final : public websocket_session, private timer, private fl
   void end_post(unread_post& post);
   void websocket_packet(const engineio::packet& in);
   [[nodiscard]] bool deliver(const engineio::packet& in);
-  void execute(const engineio::effects& todo, const request_key& request);
+  void execute(const engineio::effects& orders, const request_key& request);
   void execute(engineio::effect what, const request_key& request);
   void answer_poll(engineio::effect how);
   [[nodiscard]] engineio::payload_form answer_form(engineio::effect how) const;

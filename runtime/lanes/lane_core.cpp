@@ -61,10 +61,10 @@ bool lane_core::turn_once() {
 }
 
 void lane_core::drop_rest() noexcept {
-  todo.append(box.close());
+  backlog.append(box.close());
   box_closed.store(true);
   std::size_t dropped = 0;
-  while (const auto each = todo.pop_front()) {
+  while (const auto each = backlog.pop_front()) {
     if (each->cost_bytes != 0) ++dropped;  // markers of drain_lanes cost nothing
   }
   dropped_at_exit.store(dropped);
@@ -92,7 +92,7 @@ std::optional<time_point> lane_core::next_due() noexcept {
 }
 
 bool lane_core::has_work() noexcept {
-  if (!todo.empty() || !dirty.empty()) return true;
+  if (!backlog.empty() || !dirty.empty()) return true;
   if (silence.wanted() && paused_on == 0) return true;
   const auto due = next_due();
   if (!due) return false;
@@ -152,7 +152,7 @@ void lane_core::report_fds() {
 }
 
 void lane_core::run_deliveries() {
-  todo.append(box.take());
+  backlog.append(box.take());
   const auto stop_at = self.now() + delivery_slice;
   std::size_t cost = 0;
   slice_has_ended = false;
@@ -162,7 +162,7 @@ void lane_core::run_deliveries() {
       if (read_clock() > stop_at) break;
       checked_at = slice_count + 1;
     }
-    auto next = todo.pop_front();
+    auto next = backlog.pop_front();
     if (!next) break;
     accepted[static_cast<std::size_t>(delivery_list::kind_of(*next))].add();
     cost += next->cost_bytes;

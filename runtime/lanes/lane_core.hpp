@@ -94,7 +94,7 @@ struct lane_core {
   std::span<epoll_event> batch;  // what of it has not been reported yet
 
   inbox box;
-  delivery_list todo;
+  delivery_list backlog;
   bool slice_has_ended = false;
   std::size_t slice_count = 0;  // the deliveries of this turn
   lane_jobs* jobs = nullptr;

@@ -61,10 +61,10 @@ actions swim::await_name(time_point now) {
     return finish(now);
   }
   const auto former = std::exchange(name_wait_, std::nullopt)->members;
-  actions todo = rejoin(now);
+  actions orders = rejoin(now);
   for (const address& one : former) offer_to(one, next_guess(), now);
-  for (auto& one : std::exchange(out_, {}).reliables) todo.reliables.push_back(std::move(one));
-  return todo;
+  for (auto& one : std::exchange(out_, {}).reliables) orders.reliables.push_back(std::move(one));
+  return orders;
 }
 
 void swim::hear_name_holder(const message& m) {

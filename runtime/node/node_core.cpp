@@ -160,10 +160,10 @@ const membership::member* node_core::living_at(const address& at) const {
   return m != nullptr && m->is_live() ? m : nullptr;
 }
 
-void node_core::execute(time_point now, const membership::actions& todo) {
-  swim_wake_ = todo.wake;
-  transport_.transmit(todo);
-  for (const membership::notice& n : todo.notices) on_member(now, n);
+void node_core::execute(time_point now, const membership::actions& orders) {
+  swim_wake_ = orders.wake;
+  transport_.transmit(orders);
+  for (const membership::notice& n : orders.notices) on_member(now, n);
 }
 
 void node_core::on_member(time_point now, const membership::notice& n) {
@@ -365,10 +365,10 @@ void node_core::update_unsent(time_point now) {
 
 void node_core::publish_metadata(time_point now) {
   const std::uint64_t before = self().incarnation;
-  const auto todo = swim_.set_metadata(now, metadata_of(version_, unlinked_.size(), unsent_));
+  const auto orders = swim_.set_metadata(now, metadata_of(version_, unlinked_.size(), unsent_));
   own_updates_ += self().incarnation - before;
   metadata_known_at_ = now + gossip_takes_;
-  execute(now, todo);
+  execute(now, orders);
 }
 
 const membership::member* node_core::yields() const {
@@ -515,17 +515,17 @@ void node_core::abandon(const void* owner) {
 
 // -- turns ----------------------------------------------------------------------------------------
 
-void node_core::execute(time_point now, const directory::actions& todo) {
-  directory_wake_ = todo.wake;
+void node_core::execute(time_point now, const directory::actions& orders) {
+  directory_wake_ = orders.wake;
   exchange_.set_directory_head(directory_.head());
-  for (const directory::send& s : todo.sends) {
+  for (const directory::send& s : orders.sends) {
     // A frame without a deadline has no time either, or the peer would take its wait for a fault.
     const time_point issued_at = s.deadline == time_point::max() ? time_point{} : now;
     const cluster::layer_message frame{cluster::layer::directory, s.frame, issued_at};
     // It fails only for a node that is no member, or that can read nothing of this one.
     (void)exchange_.send_by(s.to, frame, s.deadline, now);
   }
-  listener_.on_directory(todo);
+  listener_.on_directory(orders);
 }
 
 void node_core::notice_pause(time_point now) {
@@ -561,13 +561,13 @@ void node_core::settle(time_point now) {
 
 void node_core::settle_exchange(time_point now) {
   while (exchange_.wake() <= now) {
-    auto todo = exchange_.take(now);
-    for (const cluster::link_notice& n : todo.notices) on_link(now, n);
-    if (todo.has_missed_removals) services_.missed_removals();
-    deliver_all(now, todo.deliveries);
-    for (auto& one : todo.requests) one.call_requester();
-    for (auto& one : todo.acks) one.call_requester();
-    for (const auto& b : todo.batches) {
+    auto orders = exchange_.take(now);
+    for (const cluster::link_notice& n : orders.notices) on_link(now, n);
+    if (orders.has_missed_removals) services_.missed_removals();
+    deliver_all(now, orders.deliveries);
+    for (auto& one : orders.requests) one.call_requester();
+    for (auto& one : orders.acks) one.call_requester();
+    for (const auto& b : orders.batches) {
       if (const auto* m = swim_.find(b.to)) transport_.transmit(m->record, b.parts);
     }
   }

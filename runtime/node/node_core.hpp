@@ -57,7 +57,7 @@ class node_core {
   class transport {
    public:
     /// Sends the datagrams, and the packets for links.
-    virtual void transmit(const membership::actions& todo) = 0;
+    virtual void transmit(const membership::actions& orders) = 0;
     /// The batch may be lost if there is no link.
     virtual void transmit(const membership::member_record& to,
                           const cluster::batch_parts& batch) = 0;
@@ -182,7 +182,7 @@ class node_core {
     listener_.on_other_scope(who, its_scope);
   }
   /// Executes what a call of `directory()` has returned.
-  void execute(time_point now, const directory::actions& todo);
+  void execute(time_point now, const directory::actions& orders);
   [[nodiscard]] directory::room_directory& directory() { return directory_; }
   [[nodiscard]] const directory::room_directory& directory() const { return directory_; }
   [[nodiscard]] cluster::exchange& exchange() { return exchange_; }
@@ -232,7 +232,7 @@ class node_core {
   void say_goodbye_if_due(time_point now);
   void restart_protocols(time_point now, const cluster::link_notice& n);
   void report_gaps();
-  void execute(time_point now, const membership::actions& todo);
+  void execute(time_point now, const membership::actions& orders);
   void on_member(time_point now, const membership::notice& n);
   void on_down(time_point now, const node_id& who);
   void on_gone(time_point now, const membership::notice& n);

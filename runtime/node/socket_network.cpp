@@ -162,9 +162,9 @@ void socket_network::on_transfer(const address& at, bool incoming, bool outgoing
 
 // -- what the node asks for -----------------------------------------------------------------------
 
-void socket_network::transmit(const membership::actions& todo) {
-  for (const auto& each : todo.datagrams) gossip_->send(each.to, envelope_.seal(each.payload));
-  for (const auto& each : todo.reliables) links_->send_packet(each.to, each.payload);
+void socket_network::transmit(const membership::actions& orders) {
+  for (const auto& each : orders.datagrams) gossip_->send(each.to, envelope_.seal(each.payload));
+  for (const auto& each : orders.reliables) links_->send_packet(each.to, each.payload);
 }
 
 void socket_network::transmit(const member_record& to, const cluster::batch_parts& batch) {

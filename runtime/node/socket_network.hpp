@@ -48,7 +48,7 @@ class socket_network final : public node_network,
   void member_changed(const membership::address& at) override;
   void lanes_changed(bool all_turn, bool one_is_dead) override;
   void describe(cluster_view& view) const override;
-  void transmit(const membership::actions& todo) override;
+  void transmit(const membership::actions& orders) override;
   void transmit(const membership::member_record& to, const cluster::batch_parts& batch) override;
   void close_link(const membership::member_record& to, error_code why) override;
 

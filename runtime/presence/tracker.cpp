@@ -161,21 +161,21 @@ time_point tracker::publication_due(time_point now) {
 tracker::effects tracker::tick(time_point now) {
   if (!met_at_ && roster_.has_joined) met_at_ = now;
   if (is_new_ && met_at_) is_new_ = awaits_users() && now < *met_at_ + first_sync_max;
-  effects todo;
+  effects orders;
   if (publication_due(now) <= now) {
-    todo.published = users_.publish(now);
+    orders.published = users_.publish(now);
     is_wanted_ = false;
     pending_since_.reset();
     next_publication_ = now + publish_interval;
   }
   wake_ = publication_due(now);
   for (auto& [id, one] : peers_) {
-    if (auto answer = next_receipt(one.in, now)) todo.messages.emplace_back(id, *answer);
+    if (auto answer = next_receipt(one.in, now)) orders.messages.emplace_back(id, *answer);
     if (auto changes = next_update(one.out, now))
-      todo.messages.emplace_back(id, std::move(*changes));
+      orders.messages.emplace_back(id, std::move(*changes));
     wake_ = std::min({wake_, one.in.ask_at.value_or(wake_), one.out.retry_at.value_or(wake_)});
   }
-  return todo;
+  return orders;
 }
 
 void tracker::audit() const {

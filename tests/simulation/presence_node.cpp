@@ -80,11 +80,11 @@ void presence_node::settle() {
   do {
     wired_node::settle();
     service_->has_news = false;
-    const auto todo = tracker_.tick(now());
-    for (const auto& [to, message] : todo.messages)
+    const auto orders = tracker_.tick(now());
+    for (const auto& [to, message] : orders.messages)
       hub().send(presence_service, to, encode(message));
-    if (todo.published) {
-      for (const auto& change : *todo.published) apply(change);
+    if (orders.published) {
+      for (const auto& change : *orders.published) apply(change);
       tracker_.audit();
       heard_.published(*this);
     }

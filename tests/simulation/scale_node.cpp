@@ -182,13 +182,13 @@ void scale_node::settle() {
 }
 
 void scale_node::tick_tracker() {
-  const auto todo = tracker_.tick(now());
-  for (const auto& [to, message] : todo.messages) {
+  const auto orders = tracker_.tick(now());
+  for (const auto& [to, message] : orders.messages) {
     own_core().flush_interest(now());
     hub().send(presence_service::name, to, encode(message));
   }
-  if (!todo.published) return;
-  for (const auto& change : *todo.published) {
+  if (!orders.published) return;
+  for (const auto& change : *orders.published) {
     if (change.room.starts_with(team_prefix_)) tally_.awaited_count -= std::ssize(change.joined);
   }
 }

@@ -130,9 +130,9 @@ void session_load::heard(const node_id& from, cluster::message& what) {
 }
 
 void session_load::settle_cursors() {
-  auto todo = cursors_.take();
-  if (!todo.queries.empty()) cursors_.audit();
-  for (auto& [origin, query] : todo.queries) {
+  auto orders = cursors_.take();
+  if (!orders.queries.empty()) cursors_.audit();
+  for (auto& [origin, query] : orders.queries) {
     for (const auto& room : query.rooms) query.room_keys.push_back(key_of_room(room).hash);
     if (origin == node_.self()) {
       cursors_.receive(origin, node_.gaps().answer(origin, query));
@@ -142,7 +142,7 @@ void session_load::settle_cursors() {
       (void)node_.exchange().send(origin, query, cluster::priority::control, node_.now());
     }
   }
-  if (todo.gaps.empty()) return;
+  if (orders.gaps.empty()) return;
   const auto lacks_events = [](const auto& one) {
     return one->state == session_recovery::cursor_state::lacks_events;
   };

@@ -196,18 +196,18 @@ void supervision::start(supervised_node& which, time_point now) {
   which.obstacle.clear();
   which.restarts = which.starts++;
   const supervised_node& sibling = (is_other(which) ? nodes_ : others_)[index_of(which)];
-  out_.todo.push_back({command::kind::start, which.process, sibling.runs()});
+  out_.commands.push_back({command::kind::start, which.process, sibling.runs()});
 }
 
 void supervision::terminate(supervised_node& which, time_point now) {
   change(which, phase::leaving, now);
   which.act_at = now + settings_.leave_time;
-  out_.todo.push_back({command::kind::terminate, which.process});
+  out_.commands.push_back({command::kind::terminate, which.process});
 }
 
 void supervision::kill(supervised_node& which) {
   which.act_at = time_point::max();
-  out_.todo.push_back({command::kind::kill, which.process});
+  out_.commands.push_back({command::kind::kill, which.process});
 }
 
 void supervision::ready(supervised_node& which, time_point now) {

@@ -95,7 +95,7 @@ struct line {
   std::string text;
 };
 struct command_list {
-  std::vector<command> todo;
+  std::vector<command> commands;
   std::vector<line> said;
   std::optional<int> exit_code;  // set when no process is left and none will be started
   time_point wake = time_point::max();

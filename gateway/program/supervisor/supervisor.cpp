@@ -181,7 +181,7 @@ void supervisor::execute(const command_list& what) {
   }
   wake_ = what.wake;
   if (what.exit_code) exit_code_ = what.exit_code;
-  for (const command& one : what.todo) {
+  for (const command& one : what.commands) {
     const pid_t pid = processes_[one.process].pid;
     if (one.what == command::kind::start) {
       processes_[one.process].is_beside = one.is_beside;

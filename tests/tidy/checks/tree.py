@@ -74,14 +74,14 @@ class tree:
     @cache
     def closure(self, name):
         """The file and every file of ours that it includes, directly or not."""
-        seen, todo = {name}, [name]
-        while todo:
-            here = todo.pop()
+        seen, unvisited = {name}, [name]
+        while unvisited:
+            here = unvisited.pop()
             for _, _, what in self.includes(here):
                 found = self.resolve(here, what)
                 if found and found not in seen:
                     seen.add(found)
-                    todo.append(found)
+                    unvisited.append(found)
         return sorted(seen)
 
     @cache

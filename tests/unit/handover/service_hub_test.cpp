@@ -45,8 +45,8 @@ struct hub_node final : node::node_core::transport, node::node_core::listener {
     hub.add("s", service);
   }
 
-  void transmit(const membership::actions& todo) override {
-    for (const auto& one : todo.reliables) {
+  void transmit(const membership::actions& orders) override {
+    for (const auto& one : orders.reliables) {
       other->arrived.emplace_back([this, packet = one.payload] {
         other->core.receive_packet(now, core.self().at, packet, membership::channel::link);
       });

@@ -31,10 +31,10 @@ class core_network {
       core.change_interest(network.now, {room, {}}, directory::joiner::members, true);
     }
 
-    void transmit(const membership::actions& todo) override {
-      for (const auto& one : todo.datagrams)
+    void transmit(const membership::actions& orders) override {
+      for (const auto& one : orders.datagrams)
         send(one.to, one.payload, membership::channel::datagram);
-      for (const auto& one : todo.reliables) send(one.to, one.payload, membership::channel::link);
+      for (const auto& one : orders.reliables) send(one.to, one.payload, membership::channel::link);
     }
     void transmit(const membership::member_record& to, const cluster::batch_parts& parts) override {
       ++batch_count;

@@ -46,14 +46,14 @@ struct nodes {
     }
   }
   void tick(std::size_t who) {
-    const auto todo = all[who].tick(now);
+    const auto orders = all[who].tick(now);
     EXPECT_GT(all[who].wake(), now);
-    for (const auto& [to, message] : todo.messages) {
+    for (const auto& [to, message] : orders.messages) {
       const bytes sent = encode(message);
       sizes.push_back(sent.size());
       if (!loses()) flying.emplace_back(who, to.low, sent);
     }
-    for (const auto& change : todo.published.value_or(std::vector<presence_change>())) {
+    for (const auto& change : orders.published.value_or(std::vector<presence_change>())) {
       for (const auto& one : change.joined) heard[who].push_back("+" + one.user);
       for (const auto& one : change.updated) heard[who].push_back("=" + one.user);
       for (const auto& one : change.left) heard[who].push_back("-" + one);

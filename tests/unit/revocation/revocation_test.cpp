@@ -105,9 +105,9 @@ struct network {
       ASSERT_GT(node.wake(), now);
     }
     now += 50ms;
-    for (const auto& [from, todo] : all) {
-      ended.insert(ended.end(), todo.ended_calls.begin(), todo.ended_calls.end());
-      for (const auto& [to, what] : todo.messages) {
+    for (const auto& [from, orders] : all) {
+      ended.insert(ended.end(), orders.ended_calls.begin(), orders.ended_calls.end());
+      for (const auto& [to, what] : orders.messages) {
         ++message_count;
         if (const auto* const got = std::get_if<pull_answer>(&what))
           pulled_count += got->entries.size();
