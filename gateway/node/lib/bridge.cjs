@@ -5,7 +5,7 @@ const { adapterClass } = require('./adapter.cjs');
 const { Connection, interceptWrites } = require('./connection.cjs');
 const { takeOver } = require('./engine.cjs');
 const { isWorker } = require('./groups.cjs');
-const { canPatch, httpServerOf, namespacesOf, patchClasses, setAdapterClass, wrap } = require('./internals.cjs');
+const { canPatch, httpServerOf, namespacesOf, patchClasses, sessionOf, setAdapterClass, wrap } = require('./internals.cjs');
 const { nextPart, offer } = require('./large_answers.cjs');
 const { Lifetime } = require('./lifetime.cjs');
 const { queryKinds, toChild } = require('./messages.cjs');
@@ -167,8 +167,7 @@ class Bridge {
         }
         return lifetime.childToServe();
       },
-      isOfOtherEngine: (sid) => [...lifetime.engines.keys()]
-        .some((other) => other !== engine && Object.hasOwn(other.clients, sid)),
+      isOfOtherEngine: (sid) => [...lifetime.engines.keys()].some((other) => other !== engine && sessionOf(other, sid)),
       closed: () => lifetime.close(engine),
     });
     // The first port names the group of workers, so a second one must not start the child before that one listens.

@@ -3,7 +3,7 @@
 const { EventEmitter } = require('node:events');
 const { isOwnMethod } = require('./filters.cjs');
 const { hasCluster } = require('./groups.cjs');
-const { patchEngine, webSocketClassOf } = require('./internals.cjs');
+const { patchEngine, sessionOf, webSocketClassOf } = require('./internals.cjs');
 const { relayWebSocket } = require('./open_websocket.cjs');
 const { RelayedRequest } = require('./polling.cjs');
 const { warnOnce } = require('./program.cjs');
@@ -78,7 +78,7 @@ function takeOver(engine, { childFor, isOfOtherEngine, closed }) {
     const { sid, EIO } = request._query;
     const hasOwnIds = engine.generateId !== ownGenerateId;
     // Another node may have the session, and a closed one may still have packets for a poll.
-    const asksChild = sid && !Object.hasOwn(engine.clients, sid) && (!isUpgrade || hasOwnIds || hasCluster());
+    const asksChild = sid && !sessionOf(engine, sid) && (!isUpgrade || hasOwnIds || hasCluster());
     if (asksChild && !isOfOtherEngine(sid)) return accept(request, isUpgrade, verdict);
     return verifyInEngine((code, context) => {
       if (code !== undefined) return verdict(code, context);

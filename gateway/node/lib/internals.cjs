@@ -204,6 +204,8 @@ const canPatch = (engine) => typeof engine.handleUpgrade === 'function' && engin
 const webSocketClassOf = (engine) => engine.ws?.options?.WebSocket;
 /** @type {(io: Server, engine: Engine) => import('node:net').Server | undefined} nothing for a bound engine */
 const httpServerOf = (io, engine) => (engine === io.eio ? io.httpServer : undefined);
+/** @type {(engine: Engine, sid?: string) => import('./connection.cjs').Connection | undefined} a client may send any sid */
+const sessionOf = ({ clients }, sid) => (sid && Object.hasOwn(clients, sid) ? clients[sid] : undefined);
 /** @type {(io: Server) => Map<string, Namespace>} */
 const namespacesOf = (io) => io._nsps;
 /** @type {(nsp: Namespace) => boolean} */
@@ -221,5 +223,5 @@ const writeFrames = (client, frames, options) => client.writeToEngine(frames, op
 
 module.exports = {
   canPatch, decodePacket, emitServerEvent, httpServerOf, inspect, isDynamic, namespacesOf, notifyOutgoing, onConstruction,
-  patchClasses, patchEngine, reportError, sessionPrototypeOf, setAdapterClass, webSocketClassOf, wrap, writeFrames,
+  patchClasses, patchEngine, reportError, sessionOf, sessionPrototypeOf, setAdapterClass, webSocketClassOf, wrap, writeFrames,
 };

@@ -4,6 +4,7 @@
 //
 // Limits: a side is not read while more than `unsentBytesMax` wait for the other one.
 'use strict';
+const { sessionOf } = require('./internals.cjs');
 const { headersOf, targetOf } = require('./request_head.cjs');
 
 const unsentBytesMax = 1 << 20;
@@ -45,7 +46,8 @@ function relayWebSocket(child, handshake, outer, WebSocket) {
     child.settle(session);
     return void outer.close();
   }
-  if (sid && Object.hasOwn(engine.clients, sid)) hold(engine.clients[sid]);
+  const joined = sessionOf(engine, sid);
+  if (joined) hold(joined);
   else if (sid) child.upgrades.notePiped(/** @type {import('./accepted.cjs').Accepted} */ (request.socket), socket);
   const fields = headersOf(request, ['x-forwarded-for'], session);
   const headers = Object.fromEntries(fields.flatMap((name, i) => (i % 2 === 0 ? [[name, fields[i + 1]]] : [])));

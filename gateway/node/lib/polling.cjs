@@ -2,6 +2,7 @@
 'use strict';
 const { clearTimeout, setImmediate, setTimeout } = require('node:timers');
 const { captureContext } = require('./context.cjs');
+const { sessionOf } = require('./internals.cjs');
 const { toChild } = require('./messages.cjs');
 const { headersOf, pollingHeaders, targetOf } = require('./request_head.cjs');
 
@@ -100,13 +101,15 @@ class RelayedRequest {
     request.on('data', (chunk) => {
       if (this.#isDone) return;
       if ((size += chunk.length) <= maxHttpBufferSize && !(chunks.push(chunk) > maxBufferedChunks)) return;
-      if (Object.hasOwn(engine.clients, sid)) engine.clients[sid].fault = 'payload too large';
+      const conn = sessionOf(engine, sid);
+      if (conn) conn.fault = 'payload too large';
       this.#abort(413);
     });
     request.on('end', () => {
       clearTimeout(this.#bodyTimer);
       // As in Engine.IO, the handlers of its packets run in the context of the request.
-      if (!this.#isDone && Object.hasOwn(engine.clients, sid)) (this.#conn = engine.clients[sid]).context = captureContext();
+      this.#conn = this.#isDone ? undefined : sessionOf(engine, sid);
+      if (this.#conn) this.#conn.context = captureContext();
       this.#send(Buffer.concat(chunks.splice(0)));
     });
     // The session must learn of a slow POST before a WebSocket can overtake it.

@@ -8,6 +8,7 @@ const { Socket } = require('node:net');
 const { constants } = require('node:os');
 const { setTimeout } = require('node:timers');
 const { markAnswered, replaceHandle, tie, uncount } = require('./accepted.cjs');
+const { sessionOf } = require('./internals.cjs');
 const { Writer, lengthBytes } = require('./messages.cjs');
 const { pipe } = require('./piped.cjs');
 const { socketPair, warn } = require('./program.cjs');
@@ -102,9 +103,9 @@ class Upgrades {
    * @param {string[]} responseLines
    */
   async pass(child, handshake, socket, head, responseLines) {
-    const { engine: { clients }, request: { _query: { sid } } } = handshake;
+    const { engine, request: { _query: { sid } } } = handshake;
     const isPlain = socket instanceof Socket && !socket.encrypted && socket._handle?.fd >= 0;
-    const joined = sid && Object.hasOwn(clients, sid) ? clients[sid] : undefined;
+    const joined = sessionOf(engine, sid);
     let conn = joined;
     const session = sid ? 0
       : child.expectSession(handshake, (opened) => tie(socket, (conn = opened)), () => isPlain && socket.destroy());
