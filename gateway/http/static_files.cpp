@@ -101,6 +101,23 @@ bool is_cycle(const fs::path& directory, const fs::path& relative) {
   return false;
 }
 
+/// Leads from the path `base` to the path `target` (RFC 3986, 4.2). It begins with a dot, so that
+/// no name is taken for a scheme.
+std::string relative_reference(std::string_view base, std::string_view target) {
+  // Clients disagree about the depth of a path with empty segments or dot segments.
+  for (const std::string_view segment : {"//", "/./", "/../"}) {
+    if (base.find(segment) != std::string_view::npos) return std::string(target);
+  }
+  const std::string_view common(base.begin(), std::ranges::mismatch(base, target).in1);
+  const std::size_t folder_bytes = common.rfind('/') + 1;
+  std::string reference;
+  for (const char c : base.substr(folder_bytes)) {
+    if (c == '/') reference += "../";
+  }
+  if (reference.empty()) reference = "./";
+  return reference.append(target.substr(folder_bytes));
+}
+
 }  // namespace
 
 std::string_view content_type_of(std::string_view file_name) {
@@ -129,13 +146,17 @@ std::optional<std::string> link_target_within(const std::string& directory,
   return target.string();
 }
 
+response path_redirect(unsigned status, std::string_view path, const request& wanted) {
+  if (path.starts_with("//")) return plain_response(404);  // it would name another host
+  std::string location = relative_reference(wanted.path(), path);
+  if (!wanted.query().empty()) location.append("?").append(wanted.query());
+  response redirect = plain_response(status);
+  redirect.headers.add("Location", url_encoded(location));
+  return redirect;
+}
+
 response folder_redirect(const request& wanted) {
-  if (wanted.path().starts_with("//")) return plain_response(404);  // it would name another host
-  response moved = plain_response(301);
-  moved.headers.add("Location",
-                    url_encoded(fmt::format("{}/{}{}", wanted.path(),
-                                            wanted.query().empty() ? "" : "?", wanted.query())));
-  return moved;
+  return path_redirect(301, std::string(wanted.path()) + '/', wanted);
 }
 
 std::size_t static_files::stored_file::bytes() const {

@@ -33,6 +33,9 @@ namespace gossamer::http {
 
 /// True for a name that begins with a dot, except `.well-known` (RFC 8615).
 [[nodiscard]] bool is_hidden_name(std::string_view name);
+/// A redirect to another path of this server, with the request's query. Its `Location` is relative,
+/// so the client keeps a prefix that a proxy has removed.
+[[nodiscard]] response path_redirect(unsigned status, std::string_view path, const request& wanted);
 /// 301 to the request's path with a slash, because an index page's links are relative to its
 /// folder.
 [[nodiscard]] response folder_redirect(const request& wanted);

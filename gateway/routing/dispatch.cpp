@@ -89,17 +89,13 @@ void report_on(lane& home, std::string_view name, const std::exception_ptr& thro
   }
 }
 
-response redirect_to(std::string path, const request& wanted) {
-  if (path.starts_with("//")) return plain_response(404);  // it would name another host
-  if (!wanted.query().empty()) path.append("?").append(wanted.query());
-  auto moved = plain_response(308);
-  moved.headers.add("Location", url_encoded(path));
-  return moved;
+response redirect_to(std::string_view path, const request& wanted) {
+  return path_redirect(308, path, wanted);
 }
 
 response canonical_redirect(const request& wanted) {
   auto location = canonical_path(wanted.path());
-  return location ? redirect_to(std::move(*location), wanted) : plain_response(404);
+  return location ? redirect_to(*location, wanted) : plain_response(404);
 }
 
 route_choice dispatch::choose(std::shared_ptr<const table> routes, const request& head) {
@@ -249,7 +245,7 @@ bool dispatch::runs_mounted(const std::shared_ptr<routed_state>& state, const st
   if (const auto* const files = dynamic_cast<const static_files*>(&handler)) {
     if (!files->has(*head_)) return false;
     auto guarded = guarded_spelling(plan_, one.scope, path_reading::index_page);
-    state->deliver_file(guarded ? redirect_to(std::move(*guarded), *head_) : files->answer(*head_));
+    state->deliver_file(guarded ? redirect_to(*guarded, *head_) : files->answer(*head_));
     return true;
   }
   if (exchange_ == nullptr) return state->deliver(plain_response(501)), true;

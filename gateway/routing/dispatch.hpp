@@ -106,7 +106,7 @@ class dispatch final : public request_handler, public std::enable_shared_from_th
 void report_on(lane& home, std::string_view name, const std::exception_ptr& thrown);
 
 /// 308 to this path, with the request's query.
-[[nodiscard]] response redirect_to(std::string path, const request& wanted);
+[[nodiscard]] response redirect_to(std::string_view path, const request& wanted);
 /// 308 to the canonical form of a path, or 404 if it has none. See is_canonical_path.
 [[nodiscard]] response canonical_redirect(const request& wanted);
 

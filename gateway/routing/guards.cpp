@@ -142,6 +142,8 @@ seen_path path_seen_by(const plan& of, const scope_chain& chain, path_reading ho
   }
   if (how != path_reading::index_page && differs_in_last_slash(of, chain))
     rest = rest.empty() ? "/" : "";
+  if (how == path_reading::served_file && rest.starts_with('/'))
+    append_parameter(seen, std::exchange(rest, {}).substr(1), true, how);
   while (rest.starts_with('/')) seen.segments.push_back({std::string(take_segment(rest))});
   if (how == path_reading::index_page && !seen.segments.empty()) {
     seen.segments.back() = {"index.html", tolerance::none, true};
@@ -256,6 +258,7 @@ class guard_search {
 /// False if the function tells this path from all others.
 bool has_other_spellings(const plan& of, const scope_chain& chain, path_reading how) {
   if (how == path_reading::index_page) return of.path.ends_with('/');
+  if (how == path_reading::served_file) return true;
   if (how == path_reading::text && differs_in_last_slash(of, chain)) return true;
   return std::ranges::any_of(chain, [&](std::uint32_t number) {
     const scope& one = of.scopes[number];

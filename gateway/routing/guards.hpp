@@ -27,6 +27,7 @@ enum class path_reading : std::uint8_t {
   floats,       // the same, and numbers are rounded to a float, so that `1.00000001` is `1`
   file_names,   // it appends a parameter to a folder's path, so `//`, `.` and `..` are resolved
   rooted_path,  // the same, but `..` does not leave that folder
+  served_file,  // it decodes all that follows its mount path
   index_page,   // the last slash stands for `/index.html`
 };
 

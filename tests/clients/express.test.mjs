@@ -10,6 +10,13 @@ import { it } from 'node:test';
 import { NOT_FOUND, expressOf, generator } from './express/tables.mjs';
 import { startProgram } from './lib/server.mjs';
 
+/** Where a redirect from `base` leads. Unlike `new URL`, it leaves the spelling of the segments as it is. */
+function resolved(base, location) {
+  if (location.startsWith('/')) return location;
+  const [, parents, rest] = /^((?:\.\.\/)*)(?:\.\/)?(.*)$/.exec(location);
+  return [...base.split('?')[0].split('/').slice(0, -1 - parents.length / '../'.length), rest].join('/');
+}
+
 const seed = Number(process.env.SEED ?? 1);
 const tableCount = Number(process.env.TABLES ?? 100);
 const requestsEach = 60;
@@ -71,8 +78,9 @@ it(`agrees with Express on ${tableCount * requestsEach} requests of seed ${seed}
       // Express serves a spelling that skips an earlier function. The two must agree on the one that gossamer redirects to.
       for (let hops = 0; ours.status === 308 && hops < 3; hops++) {
         statuses.add(308);
-        assert.equal(meaningOf(ours.location), meaningOf(request.path));
-        request.path = ours.location;
+        const target = resolved(request.path, ours.location);
+        assert.equal(meaningOf(target), meaningOf(request.path));
+        request.path = target;
         [theirs, ours] = await askBoth();
       }
       // No spelling passes all functions of a table that has both `y` and `Y`. And gossamer refuses a parameter that a

@@ -76,6 +76,14 @@ class Operators(Case):
                 server.line('cannot listen on 127.0.0.1:9464 for operators')
                 self.assertEqual(server.stop(), 0)
 
+    def test_redirect_to_the_admin_ui_below_the_prefix_of_a_proxy(self):
+        ops = self.folder / 'ops'
+        self.file('index.html', 'the page')
+        with Running('--listen=127.0.0.1:0', f'--ops-listen=unix:{ops}', '--admin-ui-password=correct horse',
+                     f'--admin-ui-dir={self.folder}') as server:
+            self.assertIn('Location: ./admin/?a=1', self.ask(ops, '/admin?a=1').splitlines())
+            self.assertEqual(server.stop(), 0)
+
 
 class PublicProbes(Case):
     APPS = (('--app=chat',), ('--app=backend', '--auth-anonymous', '--api-key=the-key-of-the-api-in-this-test-file'))

@@ -76,7 +76,9 @@ TEST_F(DiskFiles, AFolderWithoutItsSlashIsRedirected) {
   ASSERT_TRUE(io.serve_directory("/été", root / "www/sub"));
   for (const std::string at :
        {"/disk/sub", "/memory/sub", "/mounted/sub", "/top", "/%C3%A9t%C3%A9"}) {
-    EXPECT_EQ(ask("GET " + at + "?a=1").header("Location"), at + "/?a=1");
+    const std::string location = ask("GET " + at + "?a=1").header("Location");
+    EXPECT_EQ(resolved(at, location), at + "/?a=1");
+    EXPECT_EQ(resolved("/proxy" + at, location), "/proxy" + at + "/?a=1");
     EXPECT_EQ(said("GET " + at + "/"), "200 0123456789");
   }
 }
@@ -95,7 +97,7 @@ TEST_F(DiskFiles, NothingOutsideOrBehindAGuardIsReachable) {
   }
   EXPECT_EQ(ask("GET /sent/" + (root / "secret").string()).status, 404U);
   EXPECT_EQ(ask("GET /disk//private/a").status, 404U);
-  EXPECT_EQ(ask("GET /disk/%70rivate%2Fa").header("Location"), "/disk/private/a");
+  EXPECT_EQ(ask("GET /disk/%70rivate%2Fa").header("Location"), "./private/a");
 }
 
 TEST_F(DiskFiles, ALargeNewFileKeepsItsPlaceAmongAnswers) {

@@ -65,7 +65,7 @@ class guarded_site : public web {
     for (int hops = 0; hops < 4; ++hops) {
       const auto got = ask("GET " + target);
       if (got.status != 308) return std::to_string(got.status) + " " + got.body;
-      target = got.header("Location");
+      target = resolved(target, got.header("Location"));
     }
     return "a loop";
   }
@@ -122,10 +122,10 @@ TEST_F(RouteGuards, HoldForEverySpelling) {
 }
 
 TEST_F(RouteGuards, GetTheRequestByARedirectOrElseItIsRefused) {
-  EXPECT_EQ(ask("GET /files/%70rivate/a?x=1").header("Location"), "/files/private/a?x=1");
-  EXPECT_EQ(ask("GET /files/private%2Fa").header("Location"), "/files/private/a");
-  EXPECT_EQ(ask("GET /team/%61dmin/keys").header("Location"), "/team/admin/keys");
-  EXPECT_EQ(ask("GET /app/SECRET/page").header("Location"), "/app/secret/page");
+  EXPECT_EQ(ask("GET /files/%70rivate/a?x=1").header("Location"), "../private/a?x=1");
+  EXPECT_EQ(ask("GET /files/private%2Fa").header("Location"), "./private/a");
+  EXPECT_EQ(ask("GET /team/%61dmin/keys").header("Location"), "../admin/keys");
+  EXPECT_EQ(ask("GET /app/SECRET/page").header("Location"), "../secret/page");
   EXPECT_THAT(said("GET /account/01/keys"), HasSubstr("write the path as /account/1/keys"));
   for (const char* const path :
        {"/docs/private%2Fa", "/files//private/a", "/files/x/../private/a"}) {

@@ -276,8 +276,10 @@ class web_files : public web {
   /// The status after all redirects.
   unsigned follow(std::string target) {
     auto got = ask("GET " + target);
-    for (int hops = 0; got.status / 100 == 3 && hops < 3; ++hops)
-      got = ask("GET " + got.header("Location"));
+    for (int hops = 0; got.status / 100 == 3 && hops < 3; ++hops) {
+      target = resolved(target, got.header("Location"));
+      got = ask("GET " + target);
+    }
     return got.status;
   }
   void expect_guarded() {
@@ -319,6 +321,28 @@ TEST_F(HttpFiles, NoSpellingPassesAGuardThatIsARoute) {
   EXPECT_EQ(said("GET /files/a%20b%40%c3%a9.txt"), "200 open");
 }
 
+TEST_F(HttpFiles, NoSpellingTellsWhichNamesExistBehindAGuard) {
+  app.use("/:any/private", [] { return error(403); });
+  app.use("/memory", serve_static(folder));
+  app.use("/disk", serve_files(folder));
+  app.use("/ids", serve_static(folder));
+  app.get("/ids/:id", [] { return "an id"; });
+  app.use("/pages", serve_files(folder));
+  app.get("/pages/*", [] { return "the fallback"; });
+  ASSERT_TRUE(io.serve_directory("/directory", folder));
+  app.on_not_found([] { return "no page"; });
+  for (const std::string mount : {"/memory/", "/disk/", "/ids/", "/pages/", "/directory/"}) {
+    for (const char* spelling : {"private%2f", "private%2F", "%70rivate/", "/private/",
+                                 "%2Fprivate/", "private%2F/", "./private/"}) {
+      const std::string request = "GET " + mount + spelling;
+      EXPECT_EQ(said(request + "index.html"), said(request + "missing.html")) << request;
+    }
+  }
+  EXPECT_EQ(follow("/disk/private%2fmissing.html"), 403U);
+  EXPECT_EQ(said("GET /ids/group%2Fname"), "200 an id");
+  EXPECT_EQ(said("GET /disk/open%2Fmissing.html"), "404 no page");
+}
+
 TEST_F(HttpFiles, AFolderDoesNotPassTheGuardOfItsIndexPage) {
   app.use("/:any/private/index.html", [] { return error(403); });
   app.use("/middleware", serve_static(folder));
@@ -337,7 +361,7 @@ TEST_F(HttpFiles, RedirectsAFolderAndPassesOtherRequestsOn) {
   app.use("/files", serve_static(folder));
   app.on_not_found(
       [](const routed_request& request) { return "no " + std::string(request.path()); });
-  EXPECT_EQ(ask("GET /files/private?a=1").header("Location"), "/files/private/?a=1");
+  EXPECT_EQ(ask("GET /files/private?a=1").header("Location"), "./private/?a=1");
   EXPECT_EQ(said("GET /files/private/"), "200 secret");
   EXPECT_EQ(said("POST /files/private/"), "404 no /files/private/");
   EXPECT_EQ(said("GET /files/none"), "404 no /files/none");

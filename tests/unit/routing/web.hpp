@@ -14,6 +14,15 @@ namespace gossamer::http {
 using ::testing::HasSubstr;
 using ::testing::Not;
 
+/// Where a client goes that has asked for `target`, and is redirected to `location`.
+inline std::string resolved(std::string target, std::string_view location) {
+  if (!location.starts_with('.')) return std::string(location);
+  target.erase(target.rfind('/', target.find('?')));
+  for (; location.starts_with("../"); location.remove_prefix(3)) target.erase(target.rfind('/'));
+  if (location.starts_with("./")) location.remove_prefix(2);
+  return target.append("/").append(location);
+}
+
 class web : public ::testing::Test {
  protected:
   void TearDown() override { (void)io.stop({.at_most = std::chrono::milliseconds(100)}); }
