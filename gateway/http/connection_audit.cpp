@@ -1,6 +1,7 @@
 #include "gateway/http/connection_audit.hpp"
 
 #include "gateway/http/connection_registry.hpp"
+#include "gateway/http/descriptor_share.hpp"
 
 #include <algorithm>
 
@@ -28,7 +29,7 @@ void connection_audit::on_timer(time_point) {
                     !one.open(), &one});
   });
   const auto evicted = pool_.ledger.report(home.index(), std::move(held), within);
-  if (pool_.ledger.total() >= capacity - capacity / 16)
+  if (pool_.ledger.total() >= capacity - spare_share(capacity))
     pool_.largest = pool_.ledger.largest(within.account_min).value_or(connection_pool::nobody);
   home.arm(*this,
            std::clamp<duration>(20 * (home.read_clock() - began), milliseconds(50), seconds(1)));

@@ -234,7 +234,10 @@ void listener::on_accepted(unique_fd connection, const socket_address& from) {
 
 void listener::on_exhausted() {
   owner_.per_lane_.front()->count_accept_pause();
-  owner_.audit_connections(std::min(capacity_, owner_.connection_count() / 16 * 15));
+  // Other files have taken the spare descriptors, so the connections give up that share of theirs.
+  const std::size_t kept_count =
+      spare_share(owner_.connection_count()) * (descriptors_per_spare - 1);
+  owner_.audit_connections(std::min(capacity_, kept_count));
 }
 
 void listener::hand_out(detached_connection&& accepted) {
@@ -243,7 +246,7 @@ void listener::hand_out(detached_connection&& accepted) {
   if (now >= capacity_) owner_.audit_connections(capacity_);
   const auto displaces_another = [&] {
     const account_id largest = owner_.descriptors_.largest;
-    return now < most + most / 16 && largest != connection_pool::nobody &&
+    return now < most + spare_share(most) && largest != connection_pool::nobody &&
            largest != address_account(accepted.peer.bytes());
   };
   const bool full = most != 0 && now >= most && !displaces_another();

@@ -2,7 +2,9 @@
 import fs from 'node:fs';
 
 const spare_files = 1000; // for all that is not a client
-const clients_share = 15 / 16; // of the file limit; gossamer closes connections beyond it
+const descriptor_rules = fs.readFileSync(new URL('../../../gateway/http/descriptor_share.hpp', import.meta.url), 'utf8');
+// gossamer closes connections beyond this share of the file limit.
+const clients_share = 1 - 1 / Number(/descriptors_per_spare = (\d+);/.exec(descriptor_rules)[1]);
 const scale_deliveries = 20_000; // a second, whatever the number of clients
 
 export const count = (number) => number.toLocaleString('en-US');
