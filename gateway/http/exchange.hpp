@@ -48,8 +48,6 @@ class exchange {
   [[nodiscard]] std::uint64_t number() const { return number_; }
   /// True once the body has arrived. Until then only the head of the request is complete.
   [[nodiscard]] bool complete() const { return complete_; }
-  /// True if the request was aborted with 413, because its body exceeds the limit of its route.
-  [[nodiscard]] bool is_too_large() const { return too_large_; }
   /// Do not call it after drop_request().
   [[nodiscard]] request& req() { return *request_; }
   [[nodiscard]] const request& req() const { return *request_; }
@@ -87,7 +85,6 @@ class exchange {
   std::uint32_t place_;  // the position among the requests of its connection
   bool upgrade_;
   bool complete_ = false;
-  bool too_large_ = false;
 };
 
 }  // namespace gossamer::http

@@ -259,7 +259,7 @@ void http_protocol::refuse(refusal why) {
   part_.options().log.debug("http request refused peer={} reason={}", connection_.peer().ip(),
                             text(why));
   no_more_requests_ = true;
-  if (why == refusal::body_too_large) incoming_->exchange->too_large_ = true;
+  if (why == refusal::body_too_large) incoming_->handler->on_body_too_large();
   abort_incoming();
   response refused;
   refused.status = status_of(why);

@@ -54,6 +54,7 @@ class request_dispatcher final : public http::route_table {
       route->on_body(std::move(incoming));
     }
     void on_abort(std::uint64_t number) override { route_->on_abort(number); }
+    void on_body_too_large() override { route_->on_body_too_large(); }
 
    private:
     const std::shared_ptr<http::request_handler> route_;

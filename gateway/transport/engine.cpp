@@ -87,6 +87,10 @@ void engine::on_abort(std::uint64_t number) {
   front_of(*lane::current()).on_abort(number);
 }
 
+void engine::on_body_too_large() {
+  log_oversize(*lane::current());
+}
+
 void engine::answer(const lane& here, session_answer&& with) {
   if (with.to.none()) return;
   if (with.to.front == other_node) {

@@ -41,6 +41,7 @@ class engine final : public http::request_handler, public engine_base {
   void on_head(const std::shared_ptr<http::exchange>& incoming) override;
   void on_body(std::shared_ptr<http::exchange> incoming) override;
   void on_abort(std::uint64_t number) override;
+  void on_body_too_large() override;
 
   [[nodiscard]] engine_stats stats() const;
   void add_to(engine_stats& sum) const;

@@ -147,7 +147,6 @@ void front::on_abort(std::uint64_t number) {
   const auto gone = waiting_.extract(number);
   if (!gone) return;
   const waiting_request& asks = gone.mapped();
-  if (asks.exchange->is_too_large()) engine_.log_oversize(home_);
   if (asks.at_owner) tell_owner(number, asks.asked, session_request::kind::aborted);
 }
 

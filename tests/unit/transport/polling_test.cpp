@@ -326,6 +326,23 @@ TEST(TransportPolling, LogsAChunkedBodyOverTheLimit) {
             "a client's message is refused, because it exceeds max_http_buffer_size=100");
 }
 
+TEST(TransportPolling, LogsABodyOverTheLimitWithoutASession) {
+  const std::string chunk = "40\r\n" + std::string(0x40, '4') + "\r\n";
+  const std::string bodies[] = {"Content-Length: 101\r\n\r\n",
+                                "Transfer-Encoding: chunked\r\n\r\n" + chunk + chunk};
+  for (const std::string sid : {"", "unknown"}) {
+    for (const std::string& body : bodies) {
+      test_server server(with([](auto& o) { o.max_http_buffer_size = 100; }));
+      auto client = server.connect();
+      client.send("POST " + url("polling", sid) + " HTTP/1.1\r\nHost: a\r\n" + body);
+      EXPECT_EQ(client.answer().status, 413U);
+      std::string line = server.log.next();
+      if (line.starts_with("request refused")) line = server.log.next();
+      EXPECT_EQ(line, "a client's message is refused, because it exceeds max_http_buffer_size=100");
+    }
+  }
+}
+
 TEST(TransportPolling, RefusesAnOctetStream) {
   test_server server;
   auto client = server.connect();

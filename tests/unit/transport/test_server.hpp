@@ -111,6 +111,7 @@ class noted_engine final : public http::request_handler {
     served_->on_body(std::move(incoming));
   }
   void on_abort(std::uint64_t number) override { served_->on_abort(number); }
+  void on_body_too_large() override { served_->on_body_too_large(); }
 
  private:
   std::shared_ptr<engine> served_;

@@ -29,6 +29,8 @@ class request_handler {
   /// The client has gone or its body was refused, before there was an answer. `number` is that of
   /// the exchange, which has ended.
   virtual void on_abort(std::uint64_t /*number*/) {}
+  /// A body exceeds the limit, and the client gets 413, even if the handler has answered the head.
+  virtual void on_body_too_large() {}
   /// True if a client that has ended its side of the stream still gets the answer. Otherwise it
   /// counts as gone.
   [[nodiscard]] virtual bool answers_half_closed() const { return false; }
