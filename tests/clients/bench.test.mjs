@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
+import consumers from 'node:stream/consumers';
 import { after, describe, it } from 'node:test';
 import { bench, startBench, startNode } from './lib/bench.mjs';
 import { freePorts } from './lib/ports.mjs';
@@ -75,6 +76,31 @@ describe('the scenarios', () => {
     run.child.kill('SIGINT');
     await run.done;
     assert.deepEqual(seen.sort(), ['ack', 'io', 'polling', 'pong', 't0,1,2,127.0.0.9', 'websocket']);
+  });
+
+  it('fill in the variables of a namespace, a query and a header', async (t) => {
+    const { io, url } = await startNode(t);
+    const handshakes = [];
+    io.of(/^\/team/).on('connection', ({ nsp, handshake: { auth, query, headers } }) => {
+      handshakes.push([nsp.name, query.user, headers['x-user'], headers['x-run'] === auth.run, headers['x-form']].join());
+    });
+    const result = await bench('idle', `${url}/team\${client%2}?user=\${client}`, '--clients', 3, '--auth={"run":"${run}"}',
+      '--header=X-User: u${client}', '--header=X-Run: ${run}', '--header=X-Form: ${other}');
+    assert.equal(result.code, 0);
+    assert.deepEqual(handshakes.sort(), ['/team0,0,u0,true,${other}', '/team0,2,u2,true,${other}', '/team1,1,u1,true,${other}']);
+    assert.equal((await startBench(['idle', url, '--header=X-User: ${client % 0}']).done).code, 2);
+  });
+
+  it('fill in the variables of an HTTP request', async (t) => {
+    const requests = new Set();
+    const answer = async (request, response) => {
+      requests.add([request.url, request.headers['x-user'], request.headers['content-type'], await consumers.text(request)].join());
+      response.end();
+    };
+    const { url } = await startNode(t, { answer });
+    assertClean(await bench('http', `${url}/u\${client}?n=\${client}`, '--clients', 2,
+      '--header=X-User: ${client}', '--body=[${client}]'));
+    assert.deepEqual([...requests].sort(), ['/u0?n=0,0,application/json,[0]', '/u1?n=1,1,application/json,[1]']);
   });
 
   it('leave no session behind', async (t) => {

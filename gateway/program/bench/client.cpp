@@ -1,5 +1,6 @@
 #include "gateway/program/bench/client.hpp"
 
+#include "gateway/program/bench/script.hpp"
 #include "gateway/websocket/client_frames.hpp"
 
 #include <fmt/format.h>
@@ -13,6 +14,12 @@ constexpr std::size_t cookies_max = 20;
 
 }  // namespace
 
+std::vector<std::string> client_context::headers_of(std::size_t client_number) const {
+  std::vector<std::string> headers = how.headers;
+  for (auto& header : headers) header = request_text(std::move(header), client_number, run);
+  return headers;
+}
+
 client::client(const client_context& in, listener& to, std::size_t number, std::size_t slot)
     : in_(in), listener_(to), number_(number), slot_(slot), websocket_(in.loop, in.counts, *this) {
   if (in.how.over == transport::websocket) return;
@@ -24,7 +31,8 @@ void client::start(std::string auth) {
   cookies_.clear();
   fragments_.clear();
   client_session::driver& self = *this;
-  session_.emplace(self, in_.how.over, server(0).at.path, std::move(auth));
+  session_.emplace(self, in_.how.over, request_text(server(0).at.path, number_, in_.run),
+                   std::move(auth));
   session_->start();
 }
 
@@ -63,11 +71,11 @@ const target& client::server(std::size_t connection_number) const {
 
 std::string client::head(std::string_view method, const target& to, bool is_websocket) const {
   const auto& sid = session_->sid();
-  const auto resource =
-      fmt::format("{}?{}{}EIO=4&transport={}{}{}", in_.how.engine_path, to.at.query,
-                  to.at.query.empty() ? "" : "&", is_websocket ? "websocket" : "polling",
-                  sid.empty() ? "" : "&sid=", sid);
-  auto text = request_head(method, resource, to, in_.how.headers);
+  const auto resource = fmt::format(
+      "{}?{}{}EIO=4&transport={}{}{}", request_text(in_.how.engine_path, number_, in_.run),
+      request_text(to.at.query, number_, in_.run), to.at.query.empty() ? "" : "&",
+      is_websocket ? "websocket" : "polling", sid.empty() ? "" : "&sid=", sid);
+  auto text = request_head(method, resource, to, in_.headers_of(number_));
   std::string_view before = "Cookie: ";
   for (const auto& [name, pair] : cookies_) text.append(std::exchange(before, "; ")).append(pair);
   return cookies_.empty() ? text : text + "\r\n";

@@ -20,6 +20,10 @@ struct client_context {
   const network& net;
   event_loop& loop;
   tally& counts;
+  std::uint32_t run;  // the value of `${run}`
+
+  /// The headers of the settings, with the variables of this client.
+  [[nodiscard]] std::vector<std::string> headers_of(std::size_t client_number) const;
 };
 
 class client final : private client_session::driver, private connection::owner {

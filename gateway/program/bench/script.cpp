@@ -215,6 +215,12 @@ std::string auth_text(const std::optional<json::value>& form, std::size_t client
   return form ? json::serialize(filled(*form, built_in(client, run))) : "";
 }
 
+std::string request_text(std::string form, std::size_t client, std::uint32_t run) {
+  if (!refers_to(form, "client") && !refers_to(form, "run")) return form;
+  const json::value text = filled(json::string(form), built_in(client, run));
+  return text.is_string() ? std::string(text.get_string()) : json::serialize(text);
+}
+
 script read_script(std::string_view text, const std::string& file_name) {
   try {
     return script_reader(file_name).read(toml::parse(plain_text(text), file_name));

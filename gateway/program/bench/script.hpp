@@ -47,6 +47,11 @@ struct script {
 [[nodiscard]] std::string auth_text(const std::optional<boost::json::value>& form,
                                     std::size_t client, std::uint32_t run);
 
+/// A part of a request, such as a header, with the built-in variables. A `form` that refers to
+/// neither `client` nor `run` stays as it is, because its `${` may be meant for the server.
+/// Errors: see `filled`.
+[[nodiscard]] std::string request_text(std::string form, std::size_t client, std::uint32_t run);
+
 /// Errors: throws std::invalid_argument, which names the file, the line and what is wrong.
 [[nodiscard]] script read_script(std::string_view text, const std::string& file_name);
 

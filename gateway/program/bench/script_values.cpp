@@ -68,6 +68,14 @@ json::value filled(const json::value& form, const json::object& variables) {
   return copy;
 }
 
+bool refers_to(std::string_view form, std::string_view name) {
+  for (auto begin = form.find("${"); begin != std::string_view::npos; begin = form.find("${")) {
+    form.remove_prefix(begin + 2);
+    if (stripped(form.substr(0, form.find_first_of("%}$"))) == name) return true;
+  }
+  return false;
+}
+
 bool matches(const json::value& pattern, const json::value& got) {
   if (pattern.is_string() && pattern.get_string() == "*") return true;
   if (const auto* const items = pattern.if_array()) {

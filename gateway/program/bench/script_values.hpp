@@ -5,6 +5,8 @@
 
 #include <boost/json/value.hpp>
 
+#include <string_view>
+
 namespace gossamer::bench {
 
 /// Replaces `${name}` and `${name % N}` in all strings. If that is the whole string, the value
@@ -12,6 +14,9 @@ namespace gossamer::bench {
 /// variable or a malformed reference.
 [[nodiscard]] boost::json::value filled(const boost::json::value& form,
                                         const boost::json::object& variables);
+
+/// True if `form` has `${name}` or `${name % N}`, escaped or not.
+[[nodiscard]] bool refers_to(std::string_view form, std::string_view name);
 
 /// `got` may have more members and further elements than `pattern`. The string `*` matches
 /// anything.

@@ -25,7 +25,7 @@ std::unique_ptr<scenario> scenario_for(const client_context& in, assignment part
 
 worker::worker(const settings& how, const network& net, assignment part,
                const std::atomic<time_point>& ends_at)
-    : in_{how, net, loop_, counts_},
+    : in_{how, net, loop_, counts_, part.run},
       scenario_(scenario_for(in_, std::move(part))),
       ends_at_(ends_at),
       thread_([this] { run(); }) {}

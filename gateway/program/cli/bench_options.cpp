@@ -235,6 +235,7 @@ class bench_arguments {
     if (!how_.engine_path.ends_with('/')) how_.engine_path += '/';
     if (how_.body.starts_with('@')) how_.body = content_of(how_.body.substr(1));
     if (has("--body") && !has("--method")) how_.method = "POST";
+    check_variables();
     name_json_body();
     for (const bench::url& each : how_.urls) {
       if (how_.what == scenario_kind::http ||
@@ -250,12 +251,21 @@ class bench_arguments {
     how_.verifies_tls = !is_insecure_;
   }
 
+  /// Throws for a wrong reference, before any client starts.
+  void check_variables() const {
+    std::vector<std::string> forms = how_.headers;
+    forms.insert(forms.end(), {how_.engine_path, how_.body});
+    for (const bench::url& address : how_.urls)
+      forms.insert(forms.end(), {address.path, address.query});
+    for (auto& form : forms) (void)bench::request_text(std::move(form), 0, 0);
+  }
+
   void name_json_body() {
     const auto is_type = [](std::string_view one) {
       return equal_ignoring_case(one.substr(0, 13), "Content-Type:");
     };
     boost::json::error_code failed;
-    if (boost::json::parse(how_.body, failed).is_structured() &&
+    if (boost::json::parse(bench::request_text(how_.body, 0, 0), failed).is_structured() &&
         std::ranges::none_of(how_.headers, is_type)) {
       how_.headers.emplace_back("Content-Type: application/json");
     }
