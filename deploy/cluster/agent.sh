@@ -53,6 +53,17 @@ exit_on_loss() {
   exit 3
 }
 
+# start COMMAND...: runs the supervisor with an empty log, and waits until its nodes are ready.
+start() {
+  : > "$log"
+  RUNTIME_DIRECTORY=$state/run STATE_DIRECTORY=$state setsid "$@" > "$log" 2>&1 < /dev/null &
+  local pid=$!
+  # pid_of does not know the child until it has become the program.
+  echo "$pid" > "$state/pid" && wait_for "$start_time" 0 ' nodes are up' '^error: ' kill -0 "$pid" && return 0
+  "$BASH" -c "kill $pid" 2> /dev/null || true
+  return 1
+}
+
 case ${1:?} in
   up)
     program=$2
@@ -66,14 +77,16 @@ case ${1:?} in
     mkdir -p "$state/run"
     printf '%s\n' "$secret" > "$state/secret"
     [[ ! -e $log ]] || mv "$log" "$log.1"
-    : > "$log"
-    RUNTIME_DIRECTORY=$state/run STATE_DIRECTORY=$state \
-      setsid "$program" cluster --secret-file "$state/secret" "$@" > "$log" 2>&1 < /dev/null &
-    pid=$!
-    echo "$pid" > "$state/pid"
-    # pid_of does not know the child until it has become the program.
-    wait_for "$start_time" 0 ' nodes are up' '^error: ' kill -0 "$pid" || { "$BASH" -c "kill $pid" 2> /dev/null || true; exit 1; }
-    echo "up, pid $(pid_of)"
+    if failure=$(start "$program" cluster --secret-file "$state/secret" "$@" 2>&1); then
+      echo "up, pid $(pid_of)"
+    elif grep -q 'cluster_secret.*together with --secret-file' "$log"; then
+      # Only the program knows all sources of its configuration. It refuses a second secret before it starts any node.
+      start "$program" cluster "$@" || exit 1
+      echo "up, pid $(pid_of), with the cluster_secret of its configuration"
+    else
+      echo "$failure" >&2
+      exit 1
+    fi
     ;;
   status)
     pid=$(pid_of) || { echo "down"; exit 1; }

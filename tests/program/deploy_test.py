@@ -53,6 +53,17 @@ class Scripts(Case):
         secret.chmod(0o644)
         self.assertIn('others may read it: chmod 600', self.call('up', code=1))
 
+    def test_start_and_replace_nodes_with_the_configuration_of_init(self):
+        config = self.folder / 'gossamer.toml'
+        self.assertEqual(run('init', str(config), '--nodes=2', f'--state-dir={self.folder}/bans').returncode, 0)
+        port = free_ports(8)
+        hosts = self.file('hosts', f'host=local port={port} cluster-port={port + 1} ops-port={port + 3} '
+                                   f'flags="--config {config} --drain-delay 0 --lanes 1"\n')
+        self.addCleanup(self.call, 'down')
+        self.assertRegex(self.call('up', '--inventory', hosts), r'local: up, pid \d+, with the cluster_secret of its configuration\n$')
+        self.assertIn('all nodes were replaced', self.call('roll', '--inventory', hosts))
+        self.assertRegex(self.call('status', '--inventory', hosts), r'(?m)^node2\S* .* up ')
+
     def test_wait_for_a_process_that_becomes_the_program_late(self):
         self.addCleanup(self.call, 'down')
         # For a second, the arguments of this process do not show what it will be.
