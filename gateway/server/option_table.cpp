@@ -50,8 +50,8 @@ constexpr allowed_values domain_name{
     .words = "up to 255 characters without blanks",
     .accepts = [](std::string_view text) { return is_label(text, 255); }};
 constexpr allowed_values scope{
-    .words = "up to 100 characters without blanks",
-    .accepts = [](std::string_view text) { return is_label(text, 100); }};
+    .words = "up to 1024 characters without blanks",
+    .accepts = [](std::string_view text) { return is_label(text, 1024); }};
 constexpr allowed_values gap_policy{
     .words = "notify or reconnect",
     .accepts = [](std::string_view text) { return text == "notify" || text == "reconnect"; }};
