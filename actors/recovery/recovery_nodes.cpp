@@ -307,7 +307,14 @@ void recovery::node_side::finish_turn() {
       end_claim(number, false);
     }
   }
-  if (when_left_ && core_.has_left()) std::exchange(when_left_, nullptr)();
+  if (std::exchange(dropped_count_, 0) >= dropped_per_turn_max) {
+    // `reserve_batch` has held back the other sessions, and the next turn asks for them.
+    owner_.service_->on_progress();
+    home_.end_slice();
+    post([](session_handover& core, time_point now) { core.tick(now); });
+  } else if (when_left_ && core_.has_left()) {
+    std::exchange(when_left_, nullptr)();
+  }
   auto due = std::min({core_.wake(), try_again_at_, expire_received_at_});
   if (!clients_.empty()) due = std::min(due, clients_.begin()->second.since + timeouts::fetch());
   if (due != time_point::max()) home_.arm(*this, due);
@@ -420,12 +427,14 @@ session_batch recovery::node_side::reserve_batch(std::size_t count) {
   std::size_t passed = 0;  // of other namespaces
   std::size_t events = 0;
   part_.away.each([&](recovery_session& session) {
+    if (dropped_count_ >= dropped_per_turn_max) return false;
     auto& held = away_state::of(session);
     if (held.claimed) return true;
     if (nsp != nullptr && &held.nsp != nsp) return ++passed < count;
     if (owner_.has_ended(session) || !part_.log().is_usable(session.tail) ||
         !can_move(held.data, home_.log())) {
       useless.push_back(session.pid);
+      ++dropped_count_;
       return true;
     }
     if (std::exchange(nsp, &held.nsp) == nullptr) batch.nsp = held.nsp.name();
@@ -440,7 +449,10 @@ session_batch recovery::node_side::reserve_batch(std::size_t count) {
 }
 
 void recovery::node_side::release(const session_batch& batch, bool for_good) {
-  if (for_good) return discard(batch);
+  if (for_good) {
+    dropped_count_ += batch.sessions.size();
+    return discard(batch);
+  }
   for (const auto& one : batch.sessions) {
     const auto* const session = part_.away.find(one.pid);
     if (session == nullptr) continue;

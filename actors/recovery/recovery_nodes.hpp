@@ -51,6 +51,9 @@ class recovery::node_side final : private session_recovery::session_handover::dr
   void clear();
 
  private:
+  /// A leaving lane ends about so many sessions that no node takes, and then does its other work.
+  static constexpr std::size_t dropped_per_turn_max = 1000;
+
   struct waiting_client {
     nsp_core* nsp;
     return_ticket ticket;
@@ -110,6 +113,7 @@ class recovery::node_side final : private session_recovery::session_handover::dr
   time_point try_again_at_ = time_point::max();
   time_point expire_received_at_ = time_point::max();
   std::function<void()> when_left_;
+  std::size_t dropped_count_ = 0;  // in this turn
 };
 
 class recovery::node_service final : public node::service_driver {

@@ -74,7 +74,8 @@ class session_handover {
     [[nodiscard]] virtual std::variant<offered_session, fetch_result> reserve(
         const session_claim& claim) = 0;
     /// Reserves and describes at most `count` sessions that nobody has claimed. The batch is empty
-    /// if no such session is left.
+    /// if no such session is left. A driver may also pause with an empty batch; it then calls
+    /// `tick` before it trusts `has_left`.
     [[nodiscard]] virtual session_batch reserve_batch(std::size_t count) = 0;
     /// Ends the reservation. With `for_good` no node takes the sessions, and they end.
     virtual void release(const session_batch& batch, bool for_good) = 0;

@@ -1,7 +1,10 @@
 // Test servers of one cluster share entities, presence, key owners and sessions, as real nodes do.
+#include "runtime/lanes/lane.hpp"
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <deque>
 #include <gossamer/cluster.hpp>
 #include <gossamer/entities.hpp>
@@ -219,6 +222,77 @@ TEST_P(TestCluster, HasNoGapAfterAQuietTime) {
   EXPECT_EQ(gaps, 0);
   vote_for_all(last(), 1);
   nodes.clear();
+}
+
+/// The data of a session, which can move to another node without its `lifetime`.
+struct movable_data {
+  int value = 0;
+  std::shared_ptr<void> lifetime;
+};
+BOOST_DESCRIBE_STRUCT(movable_data, (), (value))
+
+struct unmovable_data {
+  std::shared_ptr<void> lifetime;
+};
+
+template <class Data>
+void expect_stop_in_several_turns() {
+  constexpr std::size_t session_count = 2100;
+  std::size_t ended_count = 0;
+  std::size_t streak = 0;  // of sessions that have ended while other work waited
+  std::size_t longest_streak = 0;
+  const auto on_end = [&](void*) {
+    ++ended_count;
+    if (streak++ == 0 && lane::current() != nullptr)
+      (void)lane::current()->post([&streak] { streak = 0; });
+    longest_streak = std::max(longest_streak, streak);
+  };
+  world all;
+  options settings = application::options_of("last");
+  settings.lanes = 1;
+  server io(all, settings);
+  io.on("enter", [&](socket sender) {
+    sender.data<Data>().lifetime = std::shared_ptr<void>(nullptr, on_end);
+    sender.emit("welcome");
+  });
+  for (std::size_t i = 0; i < session_count; ++i) {
+    auto visitor = io.connect();
+    visitor.emit("enter");
+    visitor.drop();
+  }
+  ASSERT_EQ(ended_count, 0U);
+
+  EXPECT_TRUE(io.stop().clean);
+
+  EXPECT_EQ(ended_count, session_count);
+  EXPECT_LE(longest_streak, session_count / 2);
+}
+
+TEST(TestClusterStop, EndsSessionsThatNoNodeTakesInSeveralTurns) {
+  expect_stop_in_several_turns<movable_data>();
+}
+
+TEST(TestClusterStop, EndsSessionsThatCannotMoveInSeveralTurns) {
+  expect_stop_in_several_turns<unmovable_data>();
+}
+
+TEST(TestClusterScope, LetsAServerJoinThoseWithAFormerPath) {
+  for (const std::string& former_path :
+       {std::string("/socket.io/"), "/" + std::string(1023, 'p')}) {
+    world all;
+    options old_options = application::options_of("old");
+    old_options.path = former_path;
+    options new_options = application::options_of("new");
+    new_options.cluster.scope = former_path;
+    server old_server(all, old_options);
+    server new_server(all, new_options);
+    auto receiver = new_server.connect();
+
+    (void)old_server.sockets().emit("said", 1);
+    all.run();
+
+    EXPECT_EQ(receiver.expect("said").get<int>(), 1);
+  }
 }
 
 TEST(TestClusterNames, MayBeMissingOrEqual) {
