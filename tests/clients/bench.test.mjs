@@ -94,7 +94,8 @@ describe('the scenarios', () => {
   it('fill in the variables of an HTTP request', async (t) => {
     const requests = new Set();
     const answer = async (request, response) => {
-      requests.add([request.url, request.headers['x-user'], request.headers['content-type'], await consumers.text(request)].join());
+      const body = await consumers.text(request);
+      requests.add([request.url, request.headers['x-user'], request.headers['content-type'], body].join());
       response.end();
     };
     const { url } = await startNode(t, { answer });
