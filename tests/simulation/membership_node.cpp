@@ -124,15 +124,15 @@ std::string membership_node::dressed(std::string payload) const {
   return payload.append("\xc8\x05later", 7);
 }
 
-void membership_node::execute(actions orders, time_point now) {
-  wake_ = orders.wake;
-  for (auto& d : orders.datagrams) {
+void membership_node::execute(actions todo, time_point now) {
+  wake_ = todo.wake;
+  for (auto& d : todo.datagrams) {
     env_.send_datagram(d.to, envelope_.seal(dressed(std::move(d.payload))));
   }
-  for (auto& r : orders.reliables) {
+  for (auto& r : todo.reliables) {
     env_.send_link(r.to, std::string(1, membership_bytes) + dressed(std::move(r.payload)));
   }
-  for (const notice& n : orders.notices) {
+  for (const notice& n : todo.notices) {
     if (n.kind == notice_kind::left_cluster) stopped_ = true;
     if (on_notice_) on_notice_(*this, n);
   }

@@ -69,7 +69,7 @@ class membership_node final : public node {
   [[nodiscard]] static membership::aead_key key(std::uint8_t number);
 
  private:
-  void execute(membership::actions orders, time_point now);
+  void execute(membership::actions todo, time_point now);
   void greet(time_point now);
   [[nodiscard]] std::string dressed(std::string payload) const;
 

@@ -167,10 +167,10 @@ void wired_node::leave(time_point now) {
 
 // -- effects --------------------------------------------------------------------------------------
 
-void wired_node::transmit(const membership::actions& orders) {
-  for (const auto& d : orders.datagrams) env_.send_datagram(d.to, envelope_.seal(d.payload));
-  for (const auto& r : orders.reliables) send_link(r.to, packet_mark + r.payload);
-  for (const auto& n : orders.notices) stopped_ |= n.kind == membership::notice_kind::left_cluster;
+void wired_node::transmit(const membership::actions& todo) {
+  for (const auto& d : todo.datagrams) env_.send_datagram(d.to, envelope_.seal(d.payload));
+  for (const auto& r : todo.reliables) send_link(r.to, packet_mark + r.payload);
+  for (const auto& n : todo.notices) stopped_ |= n.kind == membership::notice_kind::left_cluster;
 }
 
 /// An unwell node cuts its links.

@@ -78,7 +78,7 @@ class wired_node : public node,
   [[nodiscard]] random_source& random() { return env_.random(); }
   [[nodiscard]] time_point now() const { return now_; }
   [[nodiscard]] const wired_options& options() const { return options_; }
-  void execute(const directory::actions& orders) { core_.execute(now_, orders); }
+  void execute(const directory::actions& todo) { core_.execute(now_, todo); }
   [[nodiscard]] directory::room_directory& directory() { return core_.directory(); }
   [[nodiscard]] cluster::exchange& exchange() { return core_.exchange(); }
   [[nodiscard]] gossamer::node::gap_detector& gaps() { return core_.gaps(); }
@@ -106,7 +106,7 @@ class wired_node : public node,
   [[nodiscard]] virtual time_point load_wake() const = 0;
 
  private:
-  void transmit(const membership::actions& orders) final;
+  void transmit(const membership::actions& todo) final;
   void transmit(const membership::member_record& to, const cluster::batch_parts& batch) final;
   void close_link(const membership::member_record& to, error_code why) final;
   void on_lost(const node_id&) final {}  // Only the services have streams here.

@@ -88,9 +88,9 @@ class driver {
     --members_[room];
     done(core_.leave(now_, {mixed(room + 1), {}}, joiner::members));
   }
-  void done(actions orders) {
-    wake_ = orders.wake;
-    for (const send& s : orders.sends) {
+  void done(actions todo) {
+    wake_ = todo.wake;
+    for (const send& s : todo.sends) {
       GOSSAMER_CHECK(s.frame.size() <= frame_bytes_max);
       GOSSAMER_CHECK(decode(s.frame.view()).has_value());
     }

@@ -74,14 +74,14 @@ class tree:
     @cache
     def closure(self, name):
         """The file and every file of ours that it includes, directly or not."""
-        seen, unvisited = {name}, [name]
-        while unvisited:
-            here = unvisited.pop()
+        seen, todo = {name}, [name]
+        while todo:
+            here = todo.pop()
             for _, _, what in self.includes(here):
                 found = self.resolve(here, what)
                 if found and found not in seen:
                     seen.add(found)
-                    unvisited.append(found)
+                    todo.append(found)
         return sorted(seen)
 
     @cache

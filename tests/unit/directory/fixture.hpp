@@ -154,12 +154,12 @@ class cluster {
     return p > 0 && static_cast<double>(random_.below(1'000'000)) < p * 1e6;
   }
 
-  void execute(std::size_t at, actions orders) {
-    nodes_[at]->wake = orders.wake;
-    for (const notice& n : orders.notices) ++nodes_[at]->notices[n.kind];
+  void execute(std::size_t at, actions todo) {
+    nodes_[at]->wake = todo.wake;
+    for (const notice& n : todo.notices) ++nodes_[at]->notices[n.kind];
     auto& recounted = nodes_[at]->recounted;
-    recounted.insert(recounted.end(), orders.recounted.begin(), orders.recounted.end());
-    for (const send& s : orders.sends) {
+    recounted.insert(recounted.end(), todo.recounted.begin(), todo.recounted.end());
+    for (const send& s : todo.sends) {
       const std::size_t to = s.to.high - 1;
       if (chance(faults.loss)) continue;
       deliver_later(at, to, s);

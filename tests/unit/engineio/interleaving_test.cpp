@@ -157,9 +157,9 @@ class world {
     if (n == probe_mark) in = {ping, packet::form::text, "probe"};
     if (n == upgrade_mark) in = {upgrade, packet::form::text, ""};
     if (n == pong_mark) in = {pong, packet::form::text, ""};
-    const effects orders = session_.receive(from, in, now_);
-    if (orders.contains(effect::deliver)) server_got_.push_back(n);
-    execute(orders);
+    const effects todo = session_.receive(from, in, now_);
+    if (todo.contains(effect::deliver)) server_got_.push_back(n);
+    execute(todo);
   }
   void answer(bool with_outbox) {
     ASSERT_TRUE(poll_out_);
@@ -167,8 +167,8 @@ class world {
     answer_ = numbers{};
     if (with_outbox) answer_->swap(outbox_);
   }
-  void execute(const effects& orders) {
-    for (const effect e : orders) {
+  void execute(const effects& todo) {
+    for (const effect e : todo) {
       switch (e) {
         case effect::send_ping: server_puts(ping_mark); break;
         case effect::answer_poll: answer(true); break;
