@@ -72,7 +72,8 @@ outcome<history_page> page_of(const room_history::reply& answer, std::string_vie
   };
   std::uint64_t offset = answer.last - entries.size();
   for (const auto& one : entries) add(decode_entry(one, room, head.position_at(++offset)));
-  if (answer.page == nullptr) return page;
+  if (answer.page == nullptr || !page) return page;
+  page->has_more = answer.page->has_more;
   for (const auto& one : answer.page->rows)
     add(decode_entry(room_history::entry_of(one), room, room_history::position_of(one.id),
                      room_history::position_of(one.replaces),

@@ -11,7 +11,8 @@ stored_history::stored_history(history_options how, std::shared_ptr<store_servic
                                lane_group& lanes, std::shared_ptr<cluster::service_channel> nodes)
     : history_driver(std::move(how), true, lanes, std::move(nodes)),
       store_(std::move(store)),
-      calls_(limits_of(how_), how_.entry_bytes_max, kernel_random().next()) {
+      calls_(limits_of(how_), how_.entry_bytes_max, kernel_random().next()),
+      rules_(how_.rooms, limits_of(how_)) {
   service_lane().log().info(
       "history: the store keeps it. If it was in memory until now, nothing is imported, and those "
       "positions get a reset");
@@ -96,7 +97,7 @@ void stored_history::write(std::vector<storage::log_write> all) {
   query([this, all = std::move(all)](storage::session& in) { return in.write(how_.nsp, all); },
         [this](auto receipts, auto failed) {
           if (failed) return calls_.fail_write(*failed, service_lane().now());
-          const auto news = calls_.end_write(std::move(receipts));
+          const auto news = calls_.end_write(std::move(receipts), service_lane().now());
           for (const auto& one : news) feeds_.publish(one);
           const std::lock_guard lock(mutex_);
           for (const auto& one : news) status_.stored.published += one.row.content.empty() ? 0 : 1;
@@ -117,25 +118,38 @@ void stored_history::read(std::vector<storage::log_range> all) {
       });
 }
 
-// The result is the room after which the next batch begins, or nothing after the last room.
-void stored_history::remove_old() {
+std::optional<std::string> stored_history::remove_old(storage::session& session,
+                                                      const std::string& after) const {
+  auto rooms = session.rooms(how_.nsp, after, room_history::removal_rooms_max);
+  auto next = rooms.size() < room_history::removal_rooms_max ? std::nullopt
+                                                             : std::optional(rooms.back().room);
+  // A pattern that is missing from the options must not cost its rooms their entries.
+  std::erase_if(rooms, [this](const auto& summary) { return !has_history(how_, summary.room); });
+  const auto due = room_history::removals_for(rooms, rules_);
+  return !due.empty() && session.remove(how_.nsp, due) ? after : next;
+}
+
+void stored_history::maintain() {
   static constexpr milliseconds batch_pause{50};
+  static constexpr milliseconds retry_pause{1000};
   static constexpr milliseconds pass_pause{10'000};
-  remove_at_ = time_point::max();
+  maintain_at_ = time_point::max();
   query(
-      [this, after = removed_up_to_](storage::session& in) -> std::optional<std::string> {
-        auto rooms = in.rooms(how_.nsp, after, room_history::removal_rooms_max);
-        auto next = rooms.size() < room_history::removal_rooms_max
-                        ? std::nullopt
-                        : std::optional(rooms.back().room);
-        // A pattern that is missing from the options must not cost its rooms their entries.
-        std::erase_if(rooms, [this](const auto& one) { return !has_history(how_, one.room); });
-        const auto due = room_history::removals_for(rooms, limits_of(how_));
-        return !due.empty() && in.remove(how_.nsp, due) ? after : next;
+      [this, after = removed_up_to_, removes = is_first_node_,
+       log = service_lane().log()](storage::session& session) {
+        for (const std::string& warning : rules_.compare(session.rules(how_.nsp)))
+          log.warn("history: {}", warning);
+        if (const auto rows = rules_.unrecorded(); !rows.empty())
+          session.record_rules(how_.nsp, rows);
+        rules_.set_recorded();
+        return removes ? remove_old(session, after) : std::nullopt;
       },
       [this](const std::optional<std::string>& next, auto failed) {
         if (!failed) removed_up_to_ = next.value_or("");
-        remove_at_ = service_lane().now() + (next ? batch_pause : pass_pause);
+        const bool may_retry = failed == storage::fault::unreachable;
+        maintain_at_ = service_lane().now() + (may_retry ? retry_pause
+                                               : next    ? batch_pause
+                                                         : pass_pause);
       });
 }
 
@@ -148,8 +162,8 @@ time_point stored_history::turn(time_point now) {
     query([this, all = std::move(all)](storage::session& in) { return in.read(how_.nsp, all); },
           [this](const auto& parts, auto) { feeds_.end_compare(parts); });
   }
-  if (is_first_node_ && now >= remove_at_) remove_old();
-  return std::min({calls_wake, feeds_.wake(), is_first_node_ ? remove_at_ : time_point::max()});
+  if (now >= maintain_at_) maintain();
+  return std::min({calls_wake, feeds_.wake(), maintain_at_});
 }
 
 }  // namespace gossamer::detail

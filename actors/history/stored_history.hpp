@@ -1,5 +1,5 @@
 // A history in the server's store. It drives the `stored_calls` and `stored_feeds` of one
-// namespace, and the node with the lowest id deletes its old entries.
+// namespace. Each node records its rules, and the node with the lowest id deletes old entries.
 //
 // Runs on: the service lane, except for the constructor.
 #pragma once
@@ -7,8 +7,10 @@
 #include "actors/history/history_driver.hpp"
 #include "actors/store/store_service.hpp"
 #include "runtime/history/stored_feeds.hpp"
+#include "runtime/history/stored_rules.hpp"
 
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace gossamer::detail {
@@ -49,15 +51,21 @@ class stored_history final : public history_driver, private room_history::stored
   void query(Work work, Done done);
   void write(std::vector<storage::log_write> all);
   void read(std::vector<storage::log_range> all);
-  void remove_old();
+  /// Compares the rules with the store, and on the first node deletes one batch of old entries.
+  void maintain();
+  /// Returns the room after which the next batch begins, or nothing after the last room.
+  /// Runs on: a thread of the store.
+  [[nodiscard]] std::optional<std::string> remove_old(storage::session& session,
+                                                      const std::string& after) const;
 
   const std::shared_ptr<store_service> store_;
   room_history::stored_calls calls_;
   room_history::stored_feeds feeds_{*this};
+  room_history::stored_rules rules_;  // Only the query of `maintain` uses it.
   bool knows_members_ = false;
   bool is_first_node_ = false;
   bool has_ended_calls_ = false;
-  time_point remove_at_{};
+  time_point maintain_at_{};
   std::string removed_up_to_;
 };
 

@@ -195,7 +195,9 @@ void revocation_driver::begin_sync() {
   static constexpr milliseconds retry_pause{250};
   sync_at_ = time_point::max();
   store_->run(
-      [this](storage::session& in) { sync_->run(in, store_->sessions.status().lost_sessions); },
+      [this, answers_calls = !spread_.empty()](storage::session& session) {
+        sync_->run(session, store_->sessions.status().lost_sessions, answers_calls);
+      },
       [this, self = shared_from_this(),
        count = spread_.size()](std::optional<storage::fault> failed) {
         const std::lock_guard lock(mutex_);

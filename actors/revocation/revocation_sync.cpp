@@ -4,14 +4,16 @@
 
 namespace gossamer::detail {
 
-void revocation_sync::run(storage::session& in, std::uint64_t lost_sessions) {
+void revocation_sync::run(storage::session& in, std::uint64_t lost_sessions, bool answers_calls) {
   if (std::exchange(lost_sessions_, lost_sessions) != lost_sessions || !stored_ || !read(in)) {
     stored_.emplace(active_max_, list_.kind.key_bytes_max);
     last_number_ = 0;
     last_key_.reset();
     (void)read(in);
   }
-  if (write(in) && !read(in)) stored_.reset();
+  const bool has_written = write(in);
+  if (has_written && !read(in)) stored_.reset();
+  if (!has_written && answers_calls) in.flush();
   if (clock::now() < remove_at_) return;
   remove_at_ = clock::now() + std::chrono::hours(1);
   in.remove_revocations(list_.kind.name, revocation::entry_table::ended_time_max);

@@ -20,8 +20,9 @@ class revocation_sync {
       : list_(list), active_max_(active_max) {}
 
   /// It reads the whole list again if `lost_sessions` has changed, or a backup has been restored.
+  /// With `answers_calls` it always commits, because the standby may lack what it has only read.
   /// Errors: throws `storage::error`.
-  void run(storage::session& in, std::uint64_t lost_sessions);
+  void run(storage::session& in, std::uint64_t lost_sessions, bool answers_calls);
 
  private:
   /// False if the store has lost the newest entry of the read before.

@@ -3,6 +3,14 @@
 #include <algorithm>
 
 namespace gossamer::detail {
+namespace {
+
+bool is_outage(storage::fault kind) {
+  return kind == storage::fault::unreachable || kind == storage::fault::interrupted ||
+         kind == storage::fault::unusable;
+}
+
+}  // namespace
 
 void session_pool::use(const work& what) {
   // A start, or the loss of a single connection, should fail no call.
@@ -18,36 +26,109 @@ void session_pool::use(const work& what) {
   run(what);
 }
 
-std::unique_ptr<storage::session> session_pool::take_idle() {
-  for (std::unique_lock lock(mutex_); !idle_.empty(); ++status_.lost_sessions) {
-    auto last = std::move(idle_.back());
-    idle_.pop_back();
-    lock.unlock();
-    if (last->is_open()) return last;
-    last.reset();
-    lock.lock();
+session_pool::session_ptr session_pool::acquire() {
+  std::unique_lock lock(mutex_);
+  const time_point now = clock::now();
+  const bool was_up = status_.is_up;
+  const auto self = waiters_.emplace_back(std::this_thread::get_id());
+  if (waiters_.size() > std::max<std::size_t>(idle_.size(), session_count_ == 0 ? 1 : 0) &&
+      now >= limited_until_ && !std::exchange(is_growing_, true))
+    (void)connector_.run([this] { grow(); });
+  const bool is_in_time = changed_.wait_until(lock, now + storage::query_timeout, [&] {
+    return (was_up && outage_) ||
+           (waiters_.front() == self && (!idle_.empty() || session_count_ == 0));
+  });
+  std::erase(waiters_, self);
+  if (!waiters_.empty()) changed_.notify_all();
+  if (was_up && outage_) throw storage::error(*outage_);
+  if (!is_in_time) {
+    ++status_.errors;
+    throw storage::error(storage::fault::unreachable, "all connections of this node are busy");
   }
-  return nullptr;
+  if (idle_.empty()) {
+    ++session_count_;
+    return nullptr;
+  }
+  auto session = std::move(idle_.back());
+  idle_.pop_back();
+  return session;
 }
 
-void session_pool::run(const work& what) try {
-  auto session = take_idle();
-  if (session == nullptr) session = database_->connect();
-  const auto put_back = [&] {
-    const std::lock_guard lock(mutex_);
-    ++status_.queries;
+void session_pool::release(session_ptr session) {
+  const std::lock_guard lock(mutex_);
+  ++(session == nullptr ? status_.lost_sessions : status_.queries);
+  if (session == nullptr || (clock::now() < limited_until_ && session_count_ > limited_count_)) {
+    --session_count_;
+  } else {
     idle_.push_back(std::move(session));
-  };
+  }
+  changed_.notify_all();
+}
+
+void session_pool::run(const work& what) {
+  session_ptr session;
+  while ((session = acquire()) != nullptr && !session->is_open()) {
+    session.reset();
+    release(nullptr);
+  }
   try {
+    if (session == nullptr) session = database_->connect();
     what(*session);
-  } catch (const storage::error&) {
-    put_back();
+  } catch (const storage::error& failed) {
+    if (session != nullptr && (is_outage(failed.kind) || !session->is_open())) session.reset();
+    note(failed);
+    release(std::move(session));
+    throw;
+  } catch (...) {
+    release(nullptr);
     throw;
   }
-  put_back();
-} catch (const storage::error& failed) {
-  note(failed);
-  throw;
+  release(std::move(session));
+}
+
+void session_pool::grow() try {
+  std::unique_lock lock(mutex_);
+  while (waiters_.size() > idle_.size() && clock::now() >= limited_until_) {
+    lock.unlock();
+    auto session = database_->connect();
+    lock.lock();
+    idle_.push_back(std::move(session));
+    ++session_count_;
+    // The next check shows whether the database has a connection left for other nodes.
+    checked_at_ = {};
+    changed_.notify_all();
+  }
+  is_growing_ = false;
+} catch (const storage::error& refusal) {
+  note_refusal(refusal);
+  const std::lock_guard lock(mutex_);
+  is_growing_ = false;
+}
+
+void session_pool::check_server() {
+  try {
+    database_->check_server();
+  } catch (const storage::error& refusal) {
+    note_refusal(refusal);
+  }
+  const std::lock_guard lock(mutex_);
+  is_checking_ = false;
+  checked_at_ = clock::now();
+}
+
+// Poolers refuse a surplus connection in many ways, or never answer it, so all of that counts.
+void session_pool::note_refusal(const storage::error& refusal) {
+  const bool may_be_full = refusal.kind == storage::fault::unreachable;
+  std::unique_lock lock(mutex_);
+  const std::size_t count = std::max<std::size_t>(session_count_ / (may_be_full ? 2 : 1), 1);
+  limited_count_ = count;
+  limited_until_ = clock::now() + seconds(may_be_full ? 30 : 1);
+  const bool is_up = status_.is_up;
+  lock.unlock();
+  shrink_to(count);
+  if (is_up && log_limiter_.lets("refused", clock::now()))
+    log_.warn("a further connection has failed, so this node goes on with {}: {}", count,
+              refusal.what());
 }
 
 // The other sessions of a database that has gone silent would each take a timeout to fail.
@@ -56,9 +137,7 @@ void session_pool::note(const storage::error& failed) {
   std::unique_lock lock(mutex_);
   ++status_.errors;
   const bool was_up = status_.is_up;
-  const bool is_outage =
-      !was_up || failed.kind <= fault::interrupted || failed.kind == fault::unusable;
-  if (is_outage) {
+  if (!was_up || is_outage(failed.kind)) {
     if (was_up) outage_began_ = clock::now();
     status_.is_up = false;
     ++status_.lost_sessions;
@@ -66,22 +145,27 @@ void session_pool::note(const storage::error& failed) {
     if (failed.kind == fault::interrupted) outage_->kind = fault::unreachable;
   }
   lock.unlock();
-  if (is_outage) clear();
+  if (is_outage(failed.kind)) shrink_to(0);
   if (log_limiter_.lets(text_of(failed.kind), clock::now())) log_.warn("{}", failed.what());
 }
 
 void session_pool::probe() try {
   constexpr std::size_t samples_max = 4;
+  constexpr seconds check_interval{10};
   storage::identity found;
   run([&](storage::session& in) {
     found = in.identify();
     if (found.id != database_->id)
       throw storage::error(storage::fault::unusable, "the database now has another store");
   });
+  log_new_warnings();
   const std::lock_guard lock(mutex_);
+  if (clock::now() >= checked_at_ + check_interval && !std::exchange(is_checking_, true))
+    (void)connector_.run([this] { check_server(); });
   if (std::exchange(outage_, std::nullopt)) {
     if (log_limiter_.lets("back", clock::now())) log_.info("the store answers again");
     clock_leads_.clear();
+    limited_until_ = {};
   }
   if (clock_leads_.size() == samples_max) clock_leads_.pop_front();
   clock_leads_.push_back(static_cast<std::int64_t>(found.now - wall_microseconds()));
@@ -99,10 +183,27 @@ void session_pool::set_admitted(bool is_admitted) {
   changed_.notify_all();
 }
 
-void session_pool::clear() {
-  std::unique_lock lock(mutex_);
-  const auto ended = std::exchange(idle_, {});
-  lock.unlock();
+void session_pool::log_new_warnings() {
+  const auto earlier = std::exchange(warnings_, database_->warnings());
+  for (const std::string& warning : warnings_) {
+    if (std::ranges::count(earlier, warning) == 0) log_.warn("store: {}", warning);
+  }
+}
+
+void session_pool::shrink_to(std::size_t count) {
+  std::vector<session_ptr> surplus;  // These close after the mutex is released.
+  const std::lock_guard lock(mutex_);
+  for (; session_count_ > count && !idle_.empty(); --session_count_) {
+    surplus.push_back(std::move(idle_.back()));
+    idle_.pop_back();
+  }
+  changed_.notify_all();
+}
+
+void session_pool::close() {
+  (void)connector_.close(clock::now());
+  connector_.clear();
+  shrink_to(0);
 }
 
 store_status session_pool::status() const {

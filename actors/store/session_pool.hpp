@@ -3,9 +3,15 @@
 // After a lost connection only `probe` tries the database, so that other work fails quickly instead
 // of waiting for one timeout after the other.
 //
-// Runs on: any thread; `use` and `probe` block. Limits: one session for each thread that uses it.
+// Work that finds all sessions busy waits for its turn, while another session is opened in the
+// background. So a database that refuses further connections only slows the work down. The pool
+// then also gives up half of its sessions for a while, because another node may have none.
+//
+// Runs on: any thread; `use` and `probe` block. Limits: one session for each thread that uses it,
+// and one more connection while it checks the server.
 #pragma once
 
+#include "actors/handlers/blocking_pool.hpp"
 #include "gossamer/log.hpp"
 #include "runtime/lanes/log_limiter.hpp"
 #include "runtime/store/database.hpp"
@@ -16,6 +22,8 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <string>
+#include <thread>
 #include <vector>
 
 namespace gossamer::detail {
@@ -43,27 +51,50 @@ class session_pool {
   void probe();
   /// The store is that of the cluster, or is not. `use` fails unless it is.
   void set_admitted(bool is_admitted);
-  /// Ends the idle sessions.
-  void clear();
+  /// Ends all sessions. Call it when no thread uses the pool any more.
+  void close();
   [[nodiscard]] store_status status() const;
 
  private:
-  [[nodiscard]] std::unique_ptr<storage::session> take_idle();
+  using session_ptr = std::unique_ptr<storage::session>;
+
+  /// Returns an idle session, or null if the pool has none at all and the caller must open one.
+  /// Either must be given to `release`.
+  [[nodiscard]] session_ptr acquire();
+  /// Takes null for a session that is lost.
+  void release(session_ptr session);
+  void shrink_to(std::size_t count);
   void run(const work& what);
   void note(const storage::error& failed);
+  void log_new_warnings();
+  // These run on `connector_`.
+  void grow();
+  void check_server();
+  void note_refusal(const storage::error& refusal);
 
   const std::shared_ptr<database> database_;
   const logger log_;
   log_limiter log_limiter_;
+  std::vector<std::string> warnings_;  // Only `probe` uses it.
 
   mutable std::mutex mutex_;  // guards the members below
   std::condition_variable changed_;
-  std::vector<std::unique_ptr<storage::session>> idle_;
+  std::vector<session_ptr> idle_;
+  std::size_t session_count_ = 0;  // It includes the sessions that are in use.
+  std::deque<std::thread::id> waiters_;
+  bool is_growing_ = false;
+  /// Until this time the pool adds no session, and keeps at most `limited_count_`.
+  time_point limited_until_{};
+  std::size_t limited_count_ = 0;
+  bool is_checking_ = false;
+  time_point checked_at_ = clock::now();
   store_status status_;
   std::optional<storage::error> outage_;
   time_point outage_began_ = clock::now();
   std::optional<bool> is_admitted_;
   std::deque<std::int64_t> clock_leads_;
+
+  blocking_pool connector_{1};  // It is the last member, because its thread uses the others.
 };
 
 }  // namespace gossamer::detail

@@ -36,7 +36,7 @@ void store_service::close() {
   for (blocking_pool* const one : {&threads_, &prober_, &entity_pool})
     (void)one->close(clock::now());
   for (blocking_pool* const one : {&threads_, &prober_, &entity_pool}) one->clear();
-  sessions.clear();
+  sessions.close();
 }
 
 void store_service::probe() {

@@ -133,7 +133,7 @@ std::atomic<bool> has_other_store{false};
 
 std::shared_ptr<gossamer::detail::database> store_of(const config::settings& from) {
   if (!from.has_store()) return nullptr;
-  auto opened = gossamer::open_store(config::store_url_of(from));
+  auto opened = gossamer::open_store([from] { return config::store_url_of(from); });
   opened->on_other_store = [] {
     has_other_store = true;
     ::kill(::getpid(), SIGTERM);

@@ -101,6 +101,13 @@ history_room history_room::number_from(std::uint64_t least) const {
 history_room history_room::replaces(std::string_view position) const {
   history_room changed = *this;
   changed.replaces_ = position;
+  changed.is_deletion_ = false;
+  return changed;
+}
+
+history_room history_room::deletes(std::string_view position) const {
+  history_room changed = replaces(position);
+  changed.is_deletion_ = true;
   return changed;
 }
 
@@ -136,16 +143,19 @@ task<outcome<history_receipt>> history_room::append(std::string_view event,
          "the event's name is reserved or too long, or its arguments are nested too deeply"});
   room_history::stored_event stored{image.json, std::move(image.attachments), {}};
   // A client may repeat its request on another socket, so `except` is no part of the digest.
+  std::string target = (is_deletion_ ? "deletes " : "") + replaces_.value_or("");
   const std::uint64_t digest =
-      key_hash_ == 0 ? 0 : nonzero_hash(replaces_.value_or("").append(encode(stored).view()));
+      key_hash_ == 0 ? 0 : nonzero_hash(target.append(encode(stored).view()));
   stored.except = except_;
   const auto replaced = replaces_ ? checked_position(*replaces_, room_) : room_history::position();
   if (replaces_ && replaced.offset == 0)
     return refused_call<history_receipt>(
         *detail::failure_of(room_history::reply_status::not_found));
-  return write_log(
-      *driver_,
-      {history_op::append, room_, {0, key_hash_, digest, number_min_, encode(stored)}, replaced});
+  return write_log(*driver_, {.op = history_op::append,
+                              .room = room_,
+                              .added = {0, key_hash_, digest, number_min_, encode(stored)},
+                              .at = replaced,
+                              .is_deletion = is_deletion_});
 }
 
 task<outcome<history_receipt>> history_room::forget() const {

@@ -61,39 +61,73 @@ IF cardinality($1) > 2 AND 0 = ALL($12) AND 0 = ALL($7) THEN RETURN QUERY
 END IF;
 )";
 
+// A server that has become read-only may no longer get the commits of other nodes. A commit whose
+// wait for the standby is cancelled says so only by a warning, which must therefore be sent.
+constexpr std::string_view preamble = R"(
+IF current_setting('transaction_read_only') = 'on' THEN
+  RAISE read_only_sql_transaction USING MESSAGE = 'the server is read-only'; END IF;
+IF current_setting('client_min_messages') = 'error' THEN
+  PERFORM set_config('client_min_messages', 'warning', true); END IF;
+)";
+
+/// How long the rooms of a commit wait for the lock of one of them.
+constexpr milliseconds room_lock_timeout{250};
+
+// If a locked room has just had an entry, the lock is probably that of another node's commit, and
+// worth the wait. Otherwise a node could lose a busy room to the others time and again.
+std::string skipping_locked_rooms(const routine& called, const std::string& steps) {
+  return fmt::format(
+      R"(IF a3 IS DISTINCT FROM locked_room THEN BEGIN
+PERFORM set_config('lock_timeout', '1', true);
+PERFORM set_config('lock_timeout', '{}', true) FROM gossamer.rooms WHERE nsp = a2 AND name = a3
+  AND abs(extract(epoch FROM clock_timestamp()) * 1000000 - time_us) < 1000000;
+{}CONTINUE;
+EXCEPTION WHEN lock_not_available THEN locked_room := a3; END; END IF;
+{}
+)",
+      room_lock_timeout.count(), steps,
+      in_plpgsql(called, {step_kind::result, 0, std::string(called.if_locked)}));
+}
+
 // All steps of a stable function see one snapshot. Each query has one right index, but a plan that
 // is made while the tables are small would scan them.
-postgresql_function function_for(const routine& what) {
+postgresql_function function_for(const routine& called, on_lock mode) {
   std::string steps;
-  for (const routine_step& one : what.steps) steps += in_plpgsql(what, one) + "\n";
-  const std::string parameters = column_list(what.arguments, "${0}");
+  for (const routine_step& step : called.steps) steps += in_plpgsql(called, step) + "\n";
+  if (mode == on_lock::skip_room) steps = skipping_locked_rooms(called, steps);
+  const milliseconds timeout = called.if_locked.empty() ? lock_timeout : room_lock_timeout;
+  const std::string parameters = column_list(called.arguments, "${0}");
   const std::string text =
       fmt::format(R"(({}) RETURNS TABLE ({}) LANGUAGE plpgsql {}
-SET lock_timeout = '{}s' SET plan_cache_mode = force_generic_plan SET jit = off
+SET lock_timeout = {} SET plan_cache_mode = force_generic_plan SET jit = off
 SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off AS $$
-DECLARE now_us bigint := extract(epoch FROM clock_timestamp()) * 1000000; {};
-BEGIN {}FOR {} IN SELECT * FROM unnest({}) LOOP
+DECLARE now_us bigint := extract(epoch FROM clock_timestamp()) * 1000000; locked_room bytea; {};
+BEGIN {}{}FOR {} IN SELECT * FROM unnest({}) LOOP
 {}END LOOP; END $$;
 )",
-                  column_list(what.arguments, "{1}[]"), column_list(what.results, "r{0} {1}"),
-                  what.writes ? "VOLATILE" : "STABLE", lock_timeout.count(),
-                  replace_all(column_list(what.arguments, "a{0} {1}"), ",", ";"),
-                  what.name == "write" ? plain_writes : "", column_list(what.arguments, "a{0}"),
-                  parameters, steps);
-  const std::string name = fmt::format("{}_{:08x}", what.name, siphash({}, text) >> 32U);
+                  column_list(called.arguments, "{1}[]"), column_list(called.results, "r{0} {1}"),
+                  called.writes ? "VOLATILE" : "STABLE", timeout.count(),
+                  replace_all(column_list(called.arguments, "a{0} {1}"), ",", ";"), preamble,
+                  called.name == "write" && mode == on_lock::fail ? plain_writes : "",
+                  column_list(called.arguments, "a{0}"), parameters, steps);
+  const std::string name = fmt::format("{}_{:08x}", called.name, siphash({}, text) >> 32U);
   return {name, "CREATE OR REPLACE FUNCTION gossamer." + name + text,
           fmt::format("SELECT * FROM gossamer.{}({})", name, parameters)};
 }
 
 }  // namespace
 
-const std::map<std::string_view, postgresql_function>& postgresql_functions() {
-  static const auto all = [] {
-    std::map<std::string_view, postgresql_function> made;
-    for (const routine& one : all_routines()) made[one.name] = function_for(one);
-    return made;
+const function_table& postgresql_functions() {
+  static const auto functions = [] {
+    function_table table;
+    for (const routine& called : all_routines()) {
+      table[{called.name, on_lock::fail}] = function_for(called, on_lock::fail);
+      if (!called.if_locked.empty())
+        table[{called.name, on_lock::skip_room}] = function_for(called, on_lock::skip_room);
+    }
+    return table;
   }();
-  return all;
+  return functions;
 }
 
 }  // namespace gossamer::storage

@@ -8,6 +8,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace gossamer::storage {
 
@@ -17,7 +18,12 @@ struct postgresql_function {
   std::string call;    // the statement that calls it
 };
 
-/// By the names of their routines.
-[[nodiscard]] const std::map<std::string_view, postgresql_function>& postgresql_functions();
+/// A routine with `if_locked` has a function for each of these. The second is slower, because each
+/// row of arguments is a subtransaction.
+enum class on_lock : std::uint8_t { fail, skip_room };
+
+/// The key has the name of the routine.
+using function_table = std::map<std::pair<std::string_view, on_lock>, postgresql_function>;
+[[nodiscard]] const function_table& postgresql_functions();
 
 }  // namespace gossamer::storage

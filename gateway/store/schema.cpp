@@ -43,6 +43,21 @@ CREATE TABLE IF NOT EXISTS gossamer.revocations (
   PRIMARY KEY (list, key), UNIQUE (list, number));
 )";
 
+// Release 0.5 neither creates nor uses these tables.
+constexpr std::string_view added_tables = R"(
+CREATE TABLE IF NOT EXISTS gossamer.deletions (
+  room bigint NOT NULL, seq bigint NOT NULL, PRIMARY KEY (room, seq));
+CREATE TABLE IF NOT EXISTS gossamer.rules (
+  nsp bytea NOT NULL, pattern bytea NOT NULL, is_rule bigint NOT NULL,
+  size bigint NOT NULL, age_us bigint NOT NULL,
+  PRIMARY KEY (nsp, pattern, is_rule));
+)";
+
+// This is 1 for a row of `entries` that is a deletion, and otherwise NULL. With EXISTS, PostgreSQL
+// might read the deletions of all rooms.
+constexpr std::string_view deletion_mark = R"(CASE WHEN replaces_seq IS NOT NULL THEN (SELECT 1
+    FROM gossamer.deletions AS d WHERE d.room = gossamer.entries.room AND d.seq = gossamer.entries.seq) END)";
+
 /// A column of the room whose namespace and name are the arguments 2 and 3.
 std::string of_room(std::string_view column) {
   return fmt::format("(SELECT {} FROM gossamer.rooms WHERE nsp = ?2 AND name = ?3)", column);
@@ -54,7 +69,8 @@ std::string entries_of_room() {
 
 // Arguments: 1 index, 2 namespace, 3 room, 4 key, 5 digest, 6 call, 7 least number, 8 and 9 the
 // offset and time of the entry to replace, 10 event, 11 extra, 12 has checks, 13 only finds,
-// 14 forgets, 15 counts towards the size. Results: index, `write_status`, and the receipt.
+// 14 forgets, 15 counts towards the size, 16 is a deletion.
+// Results: index, `write_status`, and the receipt.
 //
 // The checks lock the room first.
 // A `forget` erases the newest entries itself, and leaves the rest to the removal in batches.
@@ -68,7 +84,7 @@ routine write_routine() {
   return {
       "write",
       true,
-      "ibbiiiiiibbiiii",
+      "ibbiiiiiibbiiiii",
       "iiiiiiiiii",
       {{change, 12, R"(INSERT INTO gossamer.rooms AS r (nsp, name) VALUES (?2, ?3)
             ON CONFLICT (nsp, name) DO UPDATE SET seq = r.seq)"},
@@ -90,6 +106,12 @@ routine write_routine() {
             time_us = greatest(r.time_us + 1, now_us()), ordinal = r.ordinal + ?15,
             number = greatest(r.number + 1, ?7) * (1 - ?14),
             forgotten_seq = CASE ?14 WHEN 1 THEN r.seq + 1 ELSE r.forgotten_seq END)"},
+       // Restoring a dump of release 0.5 may leave the marks of later entries behind.
+       {change, 8,
+        "DELETE FROM gossamer.deletions WHERE room = " + of_room("id") +
+            " AND seq = " + of_room("seq")},
+       {change, 16, R"(INSERT INTO gossamer.deletions
+            SELECT id, seq FROM gossamer.rooms WHERE nsp = ?2 AND name = ?3)"},
        {result, 0,
         R"(
           INSERT INTO gossamer.entries
@@ -100,7 +122,8 @@ routine write_routine() {
             CASE WHEN ?8 <> 0 THEN (SELECT coalesce(original_us, replaces_us)
               FROM gossamer.entries AS e WHERE e.room = id AND e.seq = ?8) END
           FROM gossamer.rooms WHERE nsp = ?2 AND name = ?3 RETURNING ?1, 0, )" +
-            receipt}}};
+            receipt}},
+      "SELECT ?1, 4, 0, 0, 0, 0, 0, 0, 0, 0"};
 }
 
 // The first offset from argument 6 on that is within the size and the age. Any number of hidden
@@ -128,15 +151,15 @@ std::string page_query(const std::string& condition, std::string_view order) {
       SELECT ?1, 2, time_us, seq, previous_us, number, ordinal, replaces_us, replaces_seq,
         CASE WHEN total - size < ?9 THEN (SELECT event {2}) END,
         CASE WHEN total - size < ?9 AND has_extra THEN (SELECT extra {2}) END,
-        original_us, original_seq
+        original_us, original_seq, is_deletion
       FROM (SELECT *, sum(size) OVER (ORDER BY seq {1} ROWS UNBOUNDED PRECEDING) AS total
         FROM (SELECT room, time_us, seq, previous_us, number, ordinal, replaces_us, replaces_seq,
             length(event) + coalesce(length(extra), 0) AS size, length(extra) > 0 AS has_extra,
-            original_us, original_seq
+            original_us, original_seq, {4} AS is_deletion
           FROM {3} AND event IS NOT NULL AND {0} ORDER BY seq {1} LIMIT ?8) AS kept) AS page)",
                      condition, order,
                      "FROM gossamer.entries AS e WHERE e.room = page.room AND e.seq = page.seq",
-                     entries_of_room());
+                     entries_of_room(), order == "ASC" ? deletion_mark : "0");
 }
 
 // Arguments: 1 index, 2 namespace, and the members of `log_range`. Results: index, then 0 and the
@@ -144,23 +167,26 @@ std::string page_query(const std::string& condition, std::string_view order) {
 routine read_routine() {
   const std::string in_room = entries_of_room();
   const std::string anchor =
-      "SELECT ?1, 1, time_us, seq, previous_us, number, ordinal, 0, 0, NULL, NULL, 0, 0 FROM " +
+      "SELECT ?1, 1, time_us, seq, previous_us, number, ordinal, 0, 0, NULL, NULL, 0, 0, 0 FROM " +
       in_room;
   return {"read",
           false,
-          "ibbiiiiiiii",
-          "iiiiiiiiibbii",
+          "ibbiiiiiiiii",
+          "iiiiiiiiibbiii",
           {{result, 0, R"(
           SELECT ?1, 0, time_us, seq, ordinal, forgotten_seq, now_us(),
             CASE WHEN ?7 > 0 THEN coalesce((SELECT e.seq FROM gossamer.entries AS e
-              WHERE e.room = r.id ORDER BY e.seq LIMIT 1), seq + 1) END, 0, NULL, NULL, 0, 0
+              WHERE e.room = r.id ORDER BY e.seq LIMIT 1), seq + 1) END, 0, NULL, NULL, 0, 0, 0
           FROM gossamer.rooms AS r WHERE nsp = ?2 AND name = ?3)"},
            {result, 4, anchor + " AND seq = ?4"},
            {result, 5,
             anchor + " AND seq > coalesce((SELECT seq FROM " + in_room +
                 " AND time_us < ?5 ORDER BY seq DESC LIMIT 1), 0) ORDER BY seq LIMIT 1"},
            {result, 6, page_query("seq >= " + first_kept_query(), "ASC")},
-           {result, 7, page_query("seq < ?7 AND seq > " + of_room("forgotten_seq"), "DESC")}}};
+           {result, 7,
+            page_query(fmt::format("seq < ?7 AND seq > {} AND coalesce({}, 0) * ?12 <> 1",
+                                   of_room("forgotten_seq"), deletion_mark),
+                       "DESC")}}};
 }
 
 std::vector<routine> removal_routines() {
@@ -188,8 +214,21 @@ std::vector<routine> removal_routines() {
          "DELETE FROM " + entries_of_room() +
              " AND seq < ?1 AND time_us <= ?6 AND (ordinal <= ?4 OR time_us <= ?5 OR seq <= " +
              of_room("forgotten_seq") + ")"},
+        {change, 0,
+         "DELETE FROM gossamer.deletions WHERE room = " + of_room("id") +
+             " AND seq < coalesce((SELECT seq FROM " + entries_of_room() +
+             " ORDER BY seq LIMIT 1), ?1)"},
         {result, 0,
-         "SELECT 1 WHERE ?1 = (SELECT seq FROM " + entries_of_room() + " ORDER BY seq LIMIT 1)"}}}};
+         "SELECT 1 WHERE ?1 = (SELECT seq FROM " + entries_of_room() + " ORDER BY seq LIMIT 1)"}},
+       "SELECT 1 WHERE false"},
+      {"rules",
+       false,
+       "b",
+       "biii",
+       {{result, 0, "SELECT pattern, is_rule, size, age_us FROM gossamer.rules WHERE nsp = ?1"}}},
+      {"record_rules", true, "bbiii", "i", {{change, 0, R"(
+          INSERT INTO gossamer.rules VALUES (?1, ?2, ?3, ?4, ?5)
+          ON CONFLICT (nsp, pattern, is_rule) DO UPDATE SET size = ?4, age_us = ?5)"}}}};
 }
 
 // A state may be large, so it is read after the commit that raises the fence.
@@ -228,6 +267,7 @@ std::vector<routine> revocation_routines() {
           VALUES (?1, ?2, ?3, ?4, (SELECT revocation_number FROM gossamer.meta))
           ON CONFLICT (list, key) DO UPDATE SET at_us = ?3, until_us = ?4, number = excluded.number
           WHERE (r.at_us, r.until_us) < (?3, ?4))"}}},
+      {"flush", true, "i", "i", {{change, 0, "UPDATE gossamer.meta SET version = version"}}},
       {"revocations", false, "bii", "biii", {{result, 0, R"(
           SELECT key, at_us, until_us, number FROM gossamer.revocations
           WHERE list = ?1 AND number > ?2 ORDER BY number LIMIT ?3)"}}},
@@ -246,6 +286,10 @@ std::string create_tables() {
       "{}INSERT INTO gossamer.meta SELECT {}, {}, 0 WHERE NOT EXISTS (SELECT 1 FROM "
       "gossamer.meta);\n",
       tables, schema_version, kernel_random().next() >> 1U | 1U);
+}
+
+std::string create_added_tables() {
+  return std::string(added_tables);
 }
 
 void check_version(std::uint64_t version) {

@@ -17,8 +17,10 @@ namespace gossamer::storage {
 
 inline constexpr std::uint64_t schema_version = 1;
 
-/// The statements that create what is missing of the tables, with a new random id.
+/// The statements that create the five tables which every store has, with a new random id.
 [[nodiscard]] std::string create_tables();
+/// The statements that create `deletions` and `rules`, which a store of release 0.5 lacks.
+[[nodiscard]] std::string create_added_tables();
 /// Errors: throws `storage::error` unless this release knows the version.
 void check_version(std::uint64_t version);
 
@@ -41,6 +43,9 @@ struct routine {
   std::string_view arguments;
   std::string_view results;
   std::vector<routine_step> steps;
+  /// If this query is given, the arguments 2 and 3 name a room, and the rows of one room follow
+  /// each other. For a room that another program has locked, it runs in place of the steps.
+  std::string_view if_locked{};
 };
 
 /// Each routine serves the function of `session` that has its name.

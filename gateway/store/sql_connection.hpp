@@ -7,7 +7,6 @@
 #include "runtime/store/database.hpp"
 
 #include <cstdint>
-#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -31,15 +30,10 @@ class sql_connection {
  public:
   virtual ~sql_connection() = default;
   [[nodiscard]] virtual bool is_open() = 0;
-  /// Returns the rows of all steps.
-  virtual std::vector<sql_row> run(const routine& what, std::span<const sql_row> arguments) = 0;
+  /// Returns the rows of all steps. `expects_locks` saves the first wait for a locked room.
+  virtual std::vector<sql_row> run(const routine& called, std::span<const sql_row> arguments,
+                                   bool expects_locks) = 0;
 };
-
-/// Without `may_create`, missing tables are an error.
-[[nodiscard]] std::unique_ptr<sql_connection> connect_sqlite(const std::string& path,
-                                                             bool may_create);
-[[nodiscard]] std::unique_ptr<sql_connection> connect_postgresql(const std::string& url,
-                                                                 bool may_create);
 
 /// Replaces each `from`, for the differences between the dialects.
 [[nodiscard]] inline std::string replace_all(std::string text, std::string_view from,

@@ -38,7 +38,8 @@ sql_row arguments_of(std::size_t index, const bytes& nsp, const log_write& one) 
           flag(one.may_repeat || one.only_finds || replaces || one.content.empty()),
           flag(one.only_finds),
           flag(one.content.empty()),
-          flag(!replaces)};
+          flag(!replaces),
+          flag(one.is_deletion)};
 }
 
 log_row log_row_in(const sql_row& r) {
@@ -48,6 +49,7 @@ log_row log_row_in(const sql_row& r) {
                r[6].number,
                {r[7].number, r[8].number}};
   made.original = {r[11].number, r[12].number};
+  made.is_deletion = r[13].number != 0;
   if (r[9].data.empty()) return made;
   room_history::stored_event event{r[9].data, {}, {}};
   wire::field_reader extra(r[10].data.view());
@@ -68,6 +70,8 @@ class sql_session final : public session {
     return {rows[0][1].number, rows[0][2].number};
   }
 
+  void flush() override { run_once("flush", {schema_version}); }
+
   std::vector<log_receipt> write(std::string_view nsp, std::span<const log_write> all) override {
     const bytes in(nsp);
     std::vector<sql_row> arguments;
@@ -75,7 +79,8 @@ class sql_session final : public session {
     // All nodes lock rooms in the same order, so they cannot deadlock.
     std::ranges::stable_sort(arguments, {}, [](const sql_row& one) { return one[2].data.view(); });
     std::vector<log_receipt> receipts(all.size());
-    for (const sql_row& r : run("write", arguments))
+    const bool expects_locks = std::ranges::any_of(all, &log_write::was_locked);
+    for (const sql_row& r : run("write", arguments, expects_locks))
       receipts.at(r[0].number) = {static_cast<write_status>(r[1].number),
                                   {.id = {r[2].number, r[3].number},
                                    .previous_time = r[4].number,
@@ -92,7 +97,7 @@ class sql_session final : public session {
     for (const log_range& one : all)
       arguments.push_back({arguments.size(), in, bytes(one.room), one.anchor_offset,
                            bounded(one.anchor_time), bounded(one.from), bounded(one.before),
-                           one.count, one.bytes_max, one.size, one.age});
+                           one.count, one.bytes_max, one.size, one.age, flag(one.skips_deletions)});
     std::vector<log_part> parts(all.size());
     for (std::size_t i = 0; i < all.size(); ++i) parts[i].anchor_time = all[i].anchor_time;
     for (const sql_row& r : run("read", arguments)) {
@@ -125,6 +130,22 @@ class sql_session final : public session {
       arguments.push_back(
           {one.end, bytes(nsp), bytes(one.room), one.ordinal, one.time, one.spared_after});
     return !run("remove", arguments).empty();
+  }
+
+  std::vector<rule_row> rules(std::string_view nsp) override {
+    std::vector<rule_row> recorded;
+    for (const sql_row& row : run_once("rules", {bytes(nsp)}))
+      recorded.push_back(
+          {std::string(row[0].data.view()), row[1].number != 0, row[2].number, row[3].number});
+    return recorded;
+  }
+
+  void record_rules(std::string_view nsp, std::span<const rule_row> rows) override {
+    std::vector<sql_row> arguments;
+    for (const rule_row& rule : rows)
+      arguments.push_back(
+          {bytes(nsp), bytes(rule.pattern), flag(rule.is_rule), rule.size, rule.age});
+    run("record_rules", arguments);
   }
 
   entity_row load(std::string_view type, std::string_view key, std::uint64_t fence) override {
@@ -176,8 +197,10 @@ class sql_session final : public session {
   }
 
  private:
-  std::vector<sql_row> run(std::string_view name, std::span<const sql_row> arguments) {
-    return link_->run(*std::ranges::find(all_routines(), name, &routine::name), arguments);
+  std::vector<sql_row> run(std::string_view name, std::span<const sql_row> arguments,
+                           bool expects_locks = false) {
+    return link_->run(*std::ranges::find(all_routines(), name, &routine::name), arguments,
+                      expects_locks);
   }
   std::vector<sql_row> run_once(std::string_view name, const sql_row& arguments) {
     return run(name, {&arguments, 1});

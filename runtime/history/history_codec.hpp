@@ -51,6 +51,8 @@ struct request {
   std::uint64_t term = 0;
   std::uint64_t repeated_after = 0;  // microseconds since the call; 0 in the first attempt
   std::uint64_t began = 0;  // microseconds of the caller's steady clock; 0 from release 0.4
+  /// The caller sets this for a replacement that is a deletion. No node sends it.
+  bool is_deletion = false;
 };
 
 enum class reply_status : std::uint8_t {

@@ -66,6 +66,10 @@ class reader_set {
     /// In a `reader_table`, the first fetch that began after the reader gave its position. With a
     /// store, the last one that it has had since then, or 0.
     std::uint64_t fetch_ = 0;
+    /// With a store, the reader's first page ends at this offset, and so leaves out the deletions
+    /// up to it. It is 0 for a reader that began at a position.
+    std::uint64_t first_page_end_ = 0;
+    std::uint64_t last_skipped_ = 0;  // the offset of the latest deletion that was left out
   };
   struct cached_entry {
     entry value;

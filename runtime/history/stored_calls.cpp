@@ -37,7 +37,9 @@ reply_status status_of(const request& what, const storage::log_receipt& got) {
 
 void stored_calls::call(request what, reply_handler done, time_point now) {
   const bool is_write = what.op <= operation::find;
-  if ((is_write ? write_bytes_ : reads_.size() * call_overhead_bytes) > bytes_max)
+  if ((is_write ? write_bytes_ : reads_.size() * call_overhead_bytes) > bytes_max ||
+      (is_write && write_bytes_ > locked_bytes_max && locked_rooms_.contains(what.room) &&
+       written_rooms_.contains(what.room)))
     return done({.status = reply_status::overloaded, .cause = "too many calls wait for the store"});
   open_call made{std::move(what), std::move(done), now, ++last_number_};
   const std::string& room = made.what.room;
@@ -45,13 +47,15 @@ void stored_calls::call(request what, reply_handler done, time_point now) {
     // The hashes of publishers' keys are odd. Ids that follow each other share pages of the index.
     made.what.added.call = (seed_ + made.number) << 1U;
     write_bytes_ += cost_of_write(made.what);
-    last_writes_[room] = made.number;
+    room_writes& pending = written_rooms_[room];
+    if (pending.count++ == 0) pending.ended_number = made.number - 1;
+    pending.last_number = made.number;
     return writes_.push_back(std::move(made));
   }
   // Readers get the entries of these writes as pushes.
-  if (const auto last = last_writes_.find(room);
-      last != last_writes_.end() && made.what.op < operation::resume)
-    made.awaited_write = last->second;
+  if (const auto pending = written_rooms_.find(room);
+      pending != written_rooms_.end() && made.what.op < operation::resume)
+    made.awaited_write = pending->second.last_number;
   made.range = range_for(made.what, limits_.of(room), entry_bytes_max_);
   reads_.push_back(std::move(made));
 }
@@ -76,73 +80,112 @@ bool stored_calls::follows_read(const open_call& write) const {
 }
 
 std::vector<storage::log_write> stored_calls::begin_write(time_point now) {
-  std::vector<storage::log_write> all;
-  if (writing_count_ != 0 || now < write_at_) return all;
+  std::vector<storage::log_write> batch;
+  if (!commit_.empty() || now < write_at_) return batch;
   std::size_t size_bytes = 0;
-  for (const open_call& one : writes_) {
-    if (follows_read(one)) break;
-    const entry& added = one.what.added;
-    all.push_back({one.what.room,
-                   added.id != 0 ? added.id : added.call,
-                   added.digest,
-                   added.call,
-                   added.number,
-                   {one.what.at.epoch, one.what.at.offset},
-                   added.content,
-                   added.id != 0 || one.may_be_applied,
-                   one.what.op == operation::find});
+  for (auto write = writes_.begin(); write != writes_.end(); ++write) {
+    const request& change = write->what;
+    const auto locked = locked_rooms_.find(change.room);
+    const bool was_locked = locked != locked_rooms_.end();
+    if (was_locked && now < locked->second) continue;
+    if (follows_read(*write)) break;
+    // Only the first write of a locked room is tried.
+    if (was_locked) locked->second = now + retry_pause;
+    const entry& added = change.added;
+    batch.push_back({.room = change.room,
+                     .key = added.id != 0 ? added.id : added.call,
+                     .digest = added.digest,
+                     .call = added.call,
+                     .number_min = added.number,
+                     .replaces = {change.at.epoch, change.at.offset},
+                     .content = added.content,
+                     .may_repeat = added.id != 0 || write->may_be_applied,
+                     .only_finds = change.op == operation::find,
+                     .is_deletion = change.is_deletion,
+                     .was_locked = was_locked});
+    write->is_committing = true;
+    commit_.push_back(write);
     size_bytes += added.content.size();
-    if (one.number <= alone_until_ || all.size() == commit_calls_max ||
+    if (write->number <= alone_until_ || batch.size() == commit_calls_max ||
         size_bytes >= commit_bytes_max)
       break;
   }
-  writing_count_ = all.size();
-  return all;
+  return batch;
 }
 
-void stored_calls::pop_write() {
-  const open_call& first = writes_.front();
-  write_bytes_ -= cost_of_write(first.what);
-  if (const auto last = last_writes_.find(first.what.room); last->second == first.number)
-    last_writes_.erase(last);
-  writes_.pop_front();
+void stored_calls::erase_write(call_list::iterator write) {
+  write_bytes_ -= cost_of_write(write->what);
+  const auto pending = written_rooms_.find(write->what.room);
+  pending->second.ended_number = std::max(pending->second.ended_number, write->number);
+  if (--pending->second.count == 0) written_rooms_.erase(pending);
+  writes_.erase(write);
 }
 
-std::vector<stored_push> stored_calls::end_write(std::vector<storage::log_receipt> receipts) {
-  GOSSAMER_CHECK(receipts.size() == writing_count_);
-  writing_count_ = 0;
-  std::vector<stored_push> news;
-  for (storage::log_receipt& got : receipts) {
-    const request& what = writes_.front().what;
-    const reply_status status = status_of(what, got);
-    answer(writes_.front(),
-           {.status = status, .page = std::make_shared<const stored_page>(stored_page{{got.row}})});
-    // An entry of an earlier attempt may have been erased since.
-    if (got.status == storage::write_status::added) got.row.content = what.added.content;
-    got.row.replaces = {what.at.epoch, what.at.offset};
-    if (status <= reply_status::repeated) news.push_back({what.room, std::move(got.row)});
-    pop_write();
+void stored_calls::expire_writes(time_point began_by, storage::fault cause, bool only_locked) {
+  for (auto next = writes_.begin(); next != writes_.end() && next->began <= began_by;) {
+    const auto write = next++;
+    if (only_locked && !locked_rooms_.contains(write->what.room)) continue;
+    write->may_be_applied |= write->is_committing;
+    fail(*write, cause);
+    if (!write->is_committing) erase_write(write);
   }
-  while (!writes_.empty() && !writes_.front().done) pop_write();
-  return news;
+}
+
+std::vector<stored_push> stored_calls::end_write(std::vector<storage::log_receipt> receipts,
+                                                 time_point now) {
+  constexpr seconds lock_memory{60};
+  GOSSAMER_CHECK(receipts.size() == commit_.size());
+  std::vector<stored_push> pushes;
+  bool has_met_lock = false;
+  for (std::size_t i = 0; i < receipts.size(); ++i) {
+    storage::log_receipt& receipt = receipts[i];
+    const auto write = commit_[i];
+    const request& change = write->what;
+    if (receipt.status == storage::write_status::locked) {
+      write->is_committing = false;
+      locked_rooms_[change.room] = now + retry_pause;
+      has_met_lock = true;
+      continue;
+    }
+    locked_rooms_.erase(change.room);
+    const reply_status status = status_of(change, receipt);
+    answer(*write, {.status = status,
+                    .page = std::make_shared<const stored_page>(stored_page{{receipt.row}})});
+    // An entry of an earlier attempt may have been erased since.
+    if (receipt.status == storage::write_status::added) receipt.row.content = change.added.content;
+    receipt.row.replaces = {change.at.epoch, change.at.offset};
+    if (status <= reply_status::repeated) pushes.push_back({change.room, std::move(receipt.row)});
+    erase_write(write);
+  }
+  commit_.clear();
+  if (has_met_lock) {
+    expire_writes(now - retry_time_max, storage::fault::locked, true);
+    std::erase_if(locked_rooms_, [&](const auto& room) { return room.second + lock_memory < now; });
+  }
+  return pushes;
 }
 
 void stored_calls::fail_write(storage::fault why, time_point now) {
-  const std::size_t count = std::exchange(writing_count_, 0);
-  const bool tries_each = why == storage::fault::rejected && count > 1;
-  if (tries_each) alone_until_ = writes_[count - 1].number;
-  for (std::size_t i = 0; i < count; ++i) {
-    writes_[i].may_be_applied |= why == storage::fault::interrupted;
-    if (!is_transient(why) && !tries_each) fail(writes_[i], why);
+  const bool tries_each = why == storage::fault::rejected && commit_.size() > 1;
+  if (tries_each) alone_until_ = commit_.back()->number;
+  for (const auto write : std::exchange(commit_, {})) {
+    write->is_committing = false;
+    write->may_be_applied |= why == storage::fault::interrupted;
+    if (!is_transient(why) && !tries_each) fail(*write, why);
+    if (!write->done) erase_write(write);
   }
-  if (is_transient(why)) write_at_ = now + retry_pause;
-  for (; !writes_.empty() && (!writes_.front().done ||
-                              (is_transient(why) && writes_.front().began + retry_time_max <= now));
-       pop_write())
-    fail(writes_.front(), why);
+  if (!is_transient(why)) return;
+  write_at_ = now + retry_pause;
+  expire_writes(now - retry_time_max, why);
 }
 
 // -- reads ----------------------------------------------------------------------------------------
+
+bool stored_calls::follows_write(const open_call& read) const {
+  if (read.awaited_write == 0) return false;
+  const auto pending = written_rooms_.find(read.what.room);
+  return pending != written_rooms_.end() && pending->second.ended_number < read.awaited_write;
+}
 
 bool stored_calls::is_due(time_point now) const {
   if (is_reading_ || now < read_at_) return false;
@@ -158,7 +201,7 @@ std::vector<storage::log_range> stored_calls::begin_read(time_point now) {
   std::size_t row_count = 0;
   bool has_only_joins = true;
   for (open_call& one : reads_) {
-    if (!writes_.empty() && writes_.front().number <= one.awaited_write) continue;
+    if (follows_write(one)) continue;
     const auto [place, is_new] =
         places.try_emplace({one.what.op, one.what.at.epoch, one.range}, all.size());
     if (is_new) {
@@ -208,15 +251,11 @@ void stored_calls::fail_read(storage::fault why, time_point now) {
 
 time_point stored_calls::tick(time_point now) {
   constexpr milliseconds check_interval{250};
-  for (std::size_t i = 0; i < writes_.size() && writes_[i].began + timeout <= now; ++i) {
-    writes_[i].may_be_applied |= i < writing_count_;
-    fail(writes_[i], storage::fault::interrupted);
-  }
-  while (writing_count_ == 0 && !writes_.empty() && !writes_.front().done) pop_write();
+  expire_writes(now - timeout, storage::fault::interrupted);
   for (; !reads_.empty() && reads_.front().began + timeout <= now; reads_.pop_front())
     fail(reads_.front(), storage::fault::interrupted);
   if (now == time_point::max() || (writes_.empty() && reads_.empty())) return time_point::max();
-  time_point next = now + check_interval;
+  time_point next = now + (locked_rooms_.empty() ? check_interval : retry_pause);
   for (const time_point one : {write_at_, read_at_, join_at_}) {
     if (one > now) next = std::min(next, one);
   }

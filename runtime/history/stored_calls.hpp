@@ -3,6 +3,7 @@
 // One commit and one query are under way at a time, and each takes all calls that wait. A query
 // begins after its reads have arrived, so they never get an entry that was erased before. A read
 // waits for the earlier writes of its room, and a write that erases waits for the earlier reads.
+// If another program has locked a room, only that room's writes stay behind.
 //
 // Pure. Limits: a call is `overloaded` if `bytes_max` of its kind wait. It is repeated for
 // `retry_time_max`, and ends after `timeout`.
@@ -11,7 +12,6 @@
 #include "runtime/history/stored_page.hpp"
 #include "runtime/store/database.hpp"
 
-#include <deque>
 #include <list>
 #include <map>
 #include <optional>
@@ -38,6 +38,8 @@ class stored_calls {
                 retry_time_max + storage::lock_timeout < timeout);
   static constexpr milliseconds retry_pause{100};
   static constexpr std::size_t bytes_max = std::size_t{64} << 20U;
+  /// A write to a locked room is `overloaded` earlier, so that it leaves space for other rooms.
+  static constexpr std::size_t locked_bytes_max = bytes_max / 8;
   /// The queries for joining readers come so far apart, after a burst of `join_burst`.
   static constexpr milliseconds join_interval{100};
   static constexpr int join_burst = 30;
@@ -51,7 +53,8 @@ class stored_calls {
   /// The next commit, or nothing. One of the next two functions ends it.
   [[nodiscard]] std::vector<storage::log_write> begin_write(time_point now);
   /// Returns what the readers must learn.
-  [[nodiscard]] std::vector<stored_push> end_write(std::vector<storage::log_receipt> receipts);
+  [[nodiscard]] std::vector<stored_push> end_write(std::vector<storage::log_receipt> receipts,
+                                                   time_point now);
   void fail_write(storage::fault why, time_point now);
 
   /// The same for the next query.
@@ -70,14 +73,26 @@ class stored_calls {
     time_point began;
     std::uint64_t number = 0;
     bool may_be_applied = false;
+    bool is_committing = false;
     std::uint64_t awaited_write = 0;
     storage::log_range range{};
     std::optional<std::size_t> part{};  // its place in the query that is under way
   };
 
+  using call_list = std::list<open_call>;
+  /// The writes of one room that have not ended.
+  struct room_writes {
+    std::size_t count = 0;
+    std::uint64_t last_number = 0;
+    std::uint64_t ended_number = 0;  // The room's writes up to this number have ended.
+  };
+
+  [[nodiscard]] bool follows_write(const open_call& read) const;
   [[nodiscard]] bool follows_read(const open_call& write) const;
   [[nodiscard]] bool is_due(time_point now) const;
-  void pop_write();
+  void erase_write(call_list::iterator write);
+  /// Fails the writes that began by this time. With `only_locked`, it spares the other rooms.
+  void expire_writes(time_point began_by, storage::fault cause, bool only_locked = false);
   void drop_answered_reads();
   static void answer(open_call& one, reply with);
   static void fail(open_call& one, storage::fault why);
@@ -86,13 +101,14 @@ class stored_calls {
   const std::size_t entry_bytes_max_;
   const std::uint64_t seed_;
   std::uint64_t last_number_ = 0;
-  std::deque<open_call> writes_;
-  std::unordered_map<std::string, std::uint64_t> last_writes_;  // by room
+  call_list writes_;
+  std::vector<call_list::iterator> commit_;  // the writes of the commit that is under way
+  std::unordered_map<std::string, room_writes> written_rooms_;
+  std::unordered_map<std::string, time_point> locked_rooms_;  // with the time of the next attempt
   std::size_t write_bytes_ = 0;
-  std::size_t writing_count_ = 0;
   std::uint64_t alone_until_ = 0;  // The writes up to this number are committed one by one.
   time_point write_at_{};
-  std::list<open_call> reads_;
+  call_list reads_;
   bool is_reading_ = false;
   time_point read_at_{};
   time_point join_at_{};

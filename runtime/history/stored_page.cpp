@@ -65,7 +65,7 @@ log_range range_for(const request& what, const retention& kept, std::size_t entr
   constexpr std::uint64_t fetch_bytes_max = std::uint64_t{64} << 10U;
   constexpr std::uint64_t entry_overhead = 256;
   log_range made{.room = what.room,
-                 .count = std::min(what.count, page_entries_max),
+                 .count = std::min(what.count, page_entries_max + (is_for_readers(what) ? 0 : 1)),
                  .size = kept.size,
                  .age = kept.age};
   made.bytes_max = is_for_readers(what)
@@ -77,8 +77,10 @@ log_range range_for(const request& what, const retention& kept, std::size_t entr
     made.bytes_max = 0;
   } else if (what.op == operation::read_last || (what.op == operation::fetch && what.count != 0)) {
     made.before = unlimited;
+    made.skips_deletions = true;
   } else if (what.op == operation::read_before) {
     made.anchor_offset = made.before = offset;
+    made.skips_deletions = true;
   } else if (what.op == operation::read_at) {
     made.before = offset + 1;
   } else {
@@ -120,16 +122,21 @@ std::optional<reply> reply_to(const request& what, log_range& range, log_part fo
              (what.op == operation::read_at && position_of(one.id) != what.at);
     });
     if (!rows.empty()) start = position_of(rows.front().previous());
-    if (is_for_readers(what) && !rows.empty() && rows.front().content.empty()) rows.clear();
+    // A reader gets a page with gaps by reading forwards, and so learns which ones are deletions.
+    if (is_for_readers(what) && !rows.empty() &&
+        (is_cut(rows.front()) || rows.back().id.offset - start.offset != rows.size()))
+      rows.clear();
   }
   // Somebody has deleted or erased the newest rows by hand, so the reader would never get further.
   if (is_for_readers(what) && range.from != 0 && status == reply_status::ok && rows.empty() &&
       std::exchange(start, newest) != newest)
     status = reply_status::entries_removed;
-  std::erase_if(rows, is_cut);
-  return reply{
-      .status = status,
-      .page = std::make_shared<const stored_page>(stored_page{std::move(rows), newest, start})};
+  // The range has one row more than a page takes, to show whether there are more.
+  if (rows.size() > page_entries_max) (range.from != 0 ? rows.back() : rows.front()).content = {};
+  const bool has_more = std::erase_if(rows, is_cut) != 0;
+  return reply{.status = status,
+               .page = std::make_shared<const stored_page>(
+                   stored_page{std::move(rows), newest, start, has_more})};
 }
 
 }  // namespace gossamer::room_history

@@ -30,6 +30,7 @@ struct stored_page {
   /// For a fetch: the rows are all that follow this position up to the last of them. If the reply
   /// is not `ok`, there are none, and the reader continues here.
   position start{};
+  bool has_more = false;  // A limit of pages has cut it short of the count that was asked for.
 };
 
 /// The range's time is by this node's clock; the caller converts it for the store.

@@ -189,14 +189,18 @@ bool stored_readers::place(reader& who, const reply& answer) {
   const position start = answer.page->start;
   const bool is_ok = answer.status == reply_status::ok;
   if (is_ok && !before.has_start()) return true;
-  if (is_ok && before.cursor && start.offset >= before.began &&
+  // A reader that now asks for all entries since a position needs the deletions as well.
+  const std::uint64_t began = std::max(before.began, before.last ? 0 : who.last_skipped_);
+  if (is_ok && before.cursor && start.offset >= began &&
       (before.last || start.offset <= before.cursor->offset)) {
     who.state = {.cursor = before.cursor, .began = before.began};
+    if (!before.last) who.first_page_end_ = 0;
     return false;
   }
   who.state = {.cursor = start, .began = start.offset};
-  if (is_ok &&
-      !(before.cursor && start.offset < before.began && before.cursor->offset > before.began))
+  who.first_page_end_ = before.last ? answer.page->newest.offset : 0;
+  who.last_skipped_ = 0;
+  if (is_ok && !(before.cursor && start.offset < began && before.cursor->offset > before.began))
     return true;
   driver_.reset(*feed_of(who).room, who, answer.status);
   return false;
@@ -218,7 +222,18 @@ void stored_readers::advance(reader& who, open_fetch& from, time_point now) {
     driver_.send(*in.room, what, std::array{&who});
     return !is_interrupted() && driver_.is_writable(who);
   };
-  if (place(who, from.answer) && !std::ranges::all_of(*from.entries, send)) return;
+  const auto& rows = from.answer.page->rows;
+  const std::size_t row_count = place(who, from.answer) ? rows.size() : 0;
+  for (std::size_t i = 0; i < row_count; ++i) {
+    const storage::log_row& row = rows[i];
+    if (row.is_deletion && row.id.offset <= who.first_page_end_) {
+      ++steps_;
+      who.state.cursor = position_of(row.id);
+      who.last_skipped_ = row.id.offset;
+    } else if (!send((*from.entries)[i])) {
+      return;
+    }
+  }
   if (is_interrupted() || who.state.cursor != from.answer.page->newest) return;
   for (auto next = in.recent.find(who.state.cursor->offset + 1);
        next != in.recent.end() && next->second.previous == who.state.cursor &&

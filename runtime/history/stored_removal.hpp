@@ -3,7 +3,7 @@
 // Pure.
 #pragma once
 
-#include "runtime/history/log_head.hpp"
+#include "runtime/history/stored_rules.hpp"
 #include "runtime/store/log_rows.hpp"
 
 #include <algorithm>
@@ -19,10 +19,10 @@ inline constexpr std::size_t removal_entries_max = 2000;
 
 /// One batch for up to `removal_rooms_max` rooms.
 [[nodiscard]] inline std::vector<storage::log_removal> removals_for(
-    std::span<const storage::room_summary> rooms, const log_limits& limits) {
+    std::span<const storage::room_summary> rooms, const stored_rules& rules) {
   std::vector<storage::log_removal> all;
   for (const auto& [room, head, oldest] : rooms) {
-    const retention kept = limits.of(room);
+    const retention kept = rules.kept_in(room);
     const storage::log_removal one{
         room, oldest.id.offset, head.ordinal - std::min(head.ordinal, kept.size),
         head.now - std::min(head.now, kept.age), head.now - stored_time_min};

@@ -96,6 +96,8 @@ class session {
   /// False if the connection is known to be lost. It does not block.
   [[nodiscard]] virtual bool is_open() = 0;
   [[nodiscard]] virtual identity identify() = 0;
+  /// Commits a change without effect. Afterwards a synchronous standby has all that was read.
+  virtual void flush() = 0;
 
   /// These two return one result for each request. The writes of a room keep their order.
   [[nodiscard]] virtual std::vector<log_receipt> write(std::string_view nsp,
@@ -108,6 +110,9 @@ class session {
                                                         std::size_t count) = 0;
   /// True if a room has lost all entries before its `end`, and has more.
   [[nodiscard]] virtual bool remove(std::string_view nsp, std::span<const log_removal> all) = 0;
+  [[nodiscard]] virtual std::vector<rule_row> rules(std::string_view nsp) = 0;
+  /// Each row replaces the one with the same `pattern` and `is_rule`.
+  virtual void record_rules(std::string_view nsp, std::span<const rule_row> rows) = 0;
 
   /// These follow the rules of `entity_options`.
   [[nodiscard]] virtual entity_row load(std::string_view type, std::string_view key,
@@ -135,6 +140,10 @@ class database {
   virtual ~database() = default;
   /// The first session creates the schema if it is missing. All later ones reach the same store.
   [[nodiscard]] virtual std::unique_ptr<storage::session> connect() = 0;
+  /// Logs in once more. If the URL no longer leads to the server of the sessions, they are closed.
+  virtual void check_server() = 0;
+  /// The settings that endanger the data, as the latest connections have found them.
+  [[nodiscard]] virtual std::vector<std::string> warnings() const = 0;
 
   /// The store's id, or 0 before the first session.
   std::atomic<std::uint64_t> id{0};

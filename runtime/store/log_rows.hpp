@@ -35,6 +35,7 @@ struct log_row {
   bytes content{};  // an encoded `room_history::stored_event`
   /// If the replaced entry has itself replaced one, this is the first of that chain.
   entry_id original{};
+  bool is_deletion = false;  // Only a read sets it.
 
   [[nodiscard]] entry_id previous() const { return {previous_time, id.offset - 1}; }
 };
@@ -50,9 +51,12 @@ struct log_write {
   /// If this is false and the key exists, the whole commit fails.
   bool may_repeat = false;
   bool only_finds = false;
+  bool is_deletion = false;  // It marks a replacement that first pages leave out.
+  bool was_locked = false;   // The room's last write has had the status `locked`.
 };
 
-enum class write_status : std::uint8_t { added, found, not_found, already_replaced };
+/// After `locked`, the room's later writes in the same commit have that status too.
+enum class write_status : std::uint8_t { added, found, not_found, already_replaced, locked };
 
 /// The entry that was added or found, without its content.
 struct log_receipt {
@@ -76,6 +80,7 @@ struct log_range {
   std::uint64_t bytes_max = 0;  // The rows that follow so much content come without theirs.
   std::uint64_t size = 0;
   std::uint64_t age = 0;
+  bool skips_deletions = false;  // It applies only together with `before`.
   auto operator<=>(const log_range&) const = default;
 };
 
@@ -108,6 +113,15 @@ struct log_removal {
   std::uint64_t ordinal = 0;
   std::uint64_t time = 0;
   std::uint64_t spared_after = 0;  // Entries after this time stay in any case.
+};
+
+/// A size and an age that a node was explicitly given for a pattern of rooms. 0 means no limit.
+struct rule_row {
+  std::string pattern;
+  bool is_rule = false;  // False if the limits are the general options of the history.
+  std::uint64_t size = 0;
+  std::uint64_t age = 0;
+  bool operator==(const rule_row&) const = default;
 };
 
 }  // namespace gossamer::storage

@@ -129,8 +129,8 @@ function(gossamer_release commit)
 
   gossamer_distinct_api_examples(sources ${tree})
   if(sources)
-    gossamer_test(compat_${commit} ${sources} LIBS gossamer::testing gossamer::redis_emitter gossamer_tokens OpenSSL::SSL
-      LABEL gateway TIER full)
+    gossamer_test(compat_${commit} ${sources} LIBS gossamer::testing gossamer::redis_emitter gossamer_tokens gossamer_store
+      OpenSSL::SSL LABEL gateway TIER full)
     target_include_directories(compat_${commit} BEFORE PRIVATE ${tree})
     set_target_properties(compat_${commit} PROPERTIES UNITY_BUILD_MODE GROUP)
   endif()

@@ -44,6 +44,9 @@ struct history_page {
   std::string position;                // of the room's newest entry
   bool complete = true;
   std::string reason{};  // if it is not complete: entries_removed or unknown_position
+  /// The page has ended at 16 MiB or 10,000 entries, short of its count. Read on with `since` from
+  /// its last entry if it came from `since`, and otherwise with `before` from its first.
+  bool has_more = false;
 };
 
 }  // namespace gossamer

@@ -47,6 +47,9 @@ class history_room {
   /// `publish` also erases the entry at this position. Errors: needs_store; not_found;
   /// already_replaced.
   [[nodiscard]] history_room replaces(std::string_view position) const;
+  /// As `replaces`, but the new entry is a deletion. Live members, `since` and `replay_since` get
+  /// it, while `last`, `before` and `replay_last` leave it out.
+  [[nodiscard]] history_room deletes(std::string_view position) const;
 
   /// Adds an entry, and ends when all copies or the store have it. Errors: too_large; key_reused
   /// for a key of another entry; bad_arguments for an event that clients could not get.
@@ -99,6 +102,7 @@ class history_room {
   std::string room_;
   std::string except_;
   std::optional<std::string> replaces_;
+  bool is_deletion_ = false;
   std::uint64_t key_hash_ = 0;
   std::uint64_t number_min_ = 0;
 };

@@ -7,6 +7,7 @@
 // docs/store.md has the guarantees.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -22,5 +23,8 @@ class database;
 /// Errors: throws std::invalid_argument for a bad URL, a wrong password, a missing right, a file
 /// that is no store, or the schema of a later release. The text never repeats the URL.
 [[nodiscard]] std::shared_ptr<detail::database> open_store(const std::string& url);
+/// The same for a password that changes. Each new connection to PostgreSQL calls `read_url`, on any
+/// thread, but never on two at once. If a later call throws, the last URL stays and the log warns.
+[[nodiscard]] std::shared_ptr<detail::database> open_store(std::function<std::string()> read_url);
 
 }  // namespace gossamer

@@ -43,7 +43,8 @@ class command_reader {
  private:
   [[nodiscard]] bool has_field(std::string_view name) const {
     const route op = into_.op;
-    if (op == route::publish && (name == "event" || name == "args" || name == "replaces"))
+    if (op == route::publish &&
+        (name == "event" || name == "args" || name == "replaces" || name == "deletes"))
       return true;
     if (op >= route::presence) return name == "room";
     if (op == route::revoke) return name == "user" || name == "until";
@@ -66,7 +67,12 @@ class command_reader {
       return in_.string(into_.room) &&
              (is_room_name(into_.room) || in_.fail("must have 1 to 255 bytes"));
     }
-    if (name == "replaces") return in_.string(into_.replaces.emplace());
+    if (name == "replaces" || name == "deletes") {
+      if (into_.replaces && into_.is_deletion != (name == "deletes"))
+        return in_.fail("give only one of replaces and deletes");
+      into_.is_deletion = name == "deletes";
+      return in_.string(into_.replaces.emplace());
+    }
     if (name == "user") return tokens::read_user(in_, into_.user);
     if (name == "until") return read_until(in_, into_.until.emplace());
     if (name == "to") return (has_to_ = read_rooms(in_, into_.to, true));

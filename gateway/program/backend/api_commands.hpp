@@ -57,6 +57,7 @@ struct command {
   std::optional<double> until{};  // seconds since 1970
   history_range range{};
   std::optional<std::string> replaces{};
+  bool is_deletion = false;  // The position in `replaces` was given as `deletes`.
 
   [[nodiscard]] bool selects_nobody() const { return !all && to.empty(); }
   [[nodiscard]] bool bars_rooms() const { return op == route::leave && until; }

@@ -9,7 +9,9 @@ namespace gossamer::backend {
 namespace {
 
 history_room room_for(const context& app, const command& one) {
-  return one.replaces ? app.past->of(one.room).replaces(*one.replaces) : app.past->of(one.room);
+  history_room room = app.past->of(one.room);
+  if (!one.replaces) return room;
+  return one.is_deletion ? room.deletes(*one.replaces) : room.replaces(*one.replaces);
 }
 
 http::error error_of_history(const failure& why) {

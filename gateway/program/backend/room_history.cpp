@@ -36,6 +36,7 @@ task<outcome<history_page>> replay(const context& app, const socket& who, const 
 std::string finish_page(object_writer& out, const history_page& page) {
   out.add("complete", page.complete);
   if (!page.complete) out.add("reason", page.reason);
+  if (page.has_more) out.add("more", true);
   return out.finish();
 }
 

@@ -22,7 +22,7 @@ namespace gossamer::backend {
                                                  const std::string& room,
                                                  const history_range& start);
 
-/// Adds `complete` and perhaps `reason`, and finishes the object.
+/// Adds `complete`, and perhaps `reason` and `more`, and finishes the object.
 [[nodiscard]] std::string finish_page(object_writer& out, const history_page& page);
 /// A JSON array.
 [[nodiscard]] std::string entries_json(const history_page& page);

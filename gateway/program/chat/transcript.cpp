@@ -105,7 +105,9 @@ gossamer::task<gossamer::outcome<page_answer>> transcript::follow(gossamer::sock
   const auto page = co_await reading;
   if (std::ranges::count(who.rooms(), members_of(room)) != 0) {
     who.join(readers_of(room));
-    if (page) (void)log.replay_since(who, page->position);
+    // A socket that reads the room already must not jump over deletions, which the page lacks.
+    const bool keeps_position = io_.has_store() && log.position_of(who);
+    if (page && !keeps_position) (void)log.replay_since(who, page->position);
   }
   if (!page) co_return page.error();
   co_return messages_in(*page, io_.has_store());
@@ -136,7 +138,8 @@ gossamer::task<gossamer::outcome<message>> transcript::change(gossamer::socket w
   if (!author || *author != key) co_return not_yours();
   message changed{said->id, room, said->from, text, said->time};
   (text.empty() ? changed.deleted : changed.edited) = true;
-  auto publishing = log.replaces(position).publish("message-changed", changed, key);
+  const auto replacing = text.empty() ? log.deletes(position) : log.replaces(position);
+  auto publishing = replacing.publish("message-changed", changed, key);
   const auto stored = co_await publishing;
   if (!stored) co_return in_chat_words(stored.error());
   changed.position = stored->position;

@@ -5,7 +5,8 @@
 #include "gateway/http/tls.hpp"
 #include "gateway/outbound/url.hpp"
 #include "gateway/program/config/secret_files.hpp"
-#include "gossamer/store.hpp"
+#include "gateway/store/postgresql_url.hpp"
+#include "gateway/store/sql_connector.hpp"
 #include "gossamer/tokens.hpp"
 #include "runtime/base/small_file.hpp"
 #include "runtime/discovery/seed_source.hpp"
@@ -100,6 +101,22 @@ void load_cluster_files(const cluster_options& of, file_checks& into) {
   }
 }
 
+void add_store_warnings(const storage::sql_connector& connector, std::vector<finding>& findings) {
+  for (const std::string& warning : connector.warnings())
+    findings.push_back({false, "the store is not safe", warning});
+}
+
+void examine_postgresql(const std::string& url, std::vector<finding>& findings) try {
+  const auto connector = storage::connector_for([url] { return url; });
+  findings.push_back({true,
+                      fmt::format("store is usable: {} admits the role, which has all rights",
+                                  connector->examine()),
+                      {}});
+  add_store_warnings(*connector, findings);
+} catch (const std::exception& failed) {
+  findings.push_back({false, "store is not usable", failed.what()});
+}
+
 void load_store_files(const config::settings& of, file_checks& into) {
   constexpr std::string_view sqlite = "sqlite:";
   std::string url = of.store;
@@ -108,9 +125,11 @@ void load_store_files(const config::settings& of, file_checks& into) {
     if (const auto wrong = config::effective_settings().apply({{"store", {url}, "its content"}}))
       throw std::runtime_error(wrong->text);
   });
+  if (storage::is_postgresql_url(url)) examine_postgresql(url, into.all);
   if (!url.starts_with(sqlite)) return;
-  into.load("store", url.substr(sqlite.size()), [&of](const std::string& path) {
+  into.load("store", url.substr(sqlite.size()), [&](const std::string& path) {
     namespace fs = std::filesystem;
+    const auto connector = storage::connector_for([url] { return url; });
     const fs::path folder = fs::absolute(path).parent_path() / "";
     // The server creates its state folder.
     const std::string& state = of.server.cluster.state_dir;
@@ -118,8 +137,8 @@ void load_store_files(const config::settings& of, file_checks& into) {
       require_access(folder, W_OK);
     if (!fs::exists(path)) return;
     require_access(path, R_OK | W_OK);
-    // An empty file would get its tables.
-    if (fs::file_size(path) != 0) (void)open_store("sqlite:" + path);
+    (void)connector->examine();
+    add_store_warnings(*connector, into.all);
   });
 }
 

@@ -1,6 +1,7 @@
 // The options of the program: the server's and its own.
 #include "gateway/program/config/config.hpp"
 #include "gateway/program/config/program_log.hpp"
+#include "gateway/store/postgresql_url.hpp"
 
 #include <algorithm>
 
@@ -52,8 +53,7 @@ constexpr allowed_values parsers{
     .words = "default or msgpack",
     .accepts = [](std::string_view text) { return text == "default" || text == "msgpack"; }};
 bool is_store_url(std::string_view text) {
-  return text.starts_with("sqlite:") || text.starts_with("postgres://") ||
-         text.starts_with("postgresql://");
+  return text.starts_with("sqlite:") || storage::is_postgresql_url(text);
 }
 constexpr allowed_values store_url{
     .words = "sqlite:PATH, a postgresql:// URL, or empty",

@@ -67,7 +67,7 @@ TABLE = {
     "gateway/server": ("...", ("asio", "beast", "openssl", "json", "thread")),
     "gateway/outbound": (("runtime/base",), ("web", "thread")),
     "gateway/tokens": ("...", ("json", "openssl", "thread")),
-    "gateway/store": ("...", ("thread",)),
+    "gateway/store": ("...", ("openssl", "thread")),
     "gateway/testing": ("...", ("json", "thread")),
     "gateway/program/chat": ("...", ("digest",)),
     "gateway/program/bench": ("...", ("beast", "openssl", "json", "programs", "thread")),

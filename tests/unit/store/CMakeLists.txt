@@ -1,5 +1,7 @@
 if(TARGET gossamer_store)
-  gossamer_test(stored_history_test stored_history_test.cpp LIBS gossamer_store COST 10)
+  gossamer_test(stored_history_test stored_history_test.cpp postgresql_url_test.cpp session_pool_test.cpp
+    sqlite_checkpoints_test.cpp stored_rules_test.cpp LIBS gossamer_store PkgConfig::sqlite COST 10)
+  gossamer_threads(stored_history_test)
 else()
   gossamer_skipped(stored_history_test "needs SQLite and libpq")
 endif()

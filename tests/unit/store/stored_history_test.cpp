@@ -89,7 +89,7 @@ struct test_node final : stored_feeds::driver, reader_set::driver {
       in.pending.emplace_back([this, got = in.happens(8) ? std::vector<storage::log_receipt>()
                                                          : in.database.write("/", all)] {
         if (got.empty() || in.happens(8)) return calls.fail_write(fault::interrupted, in.now);
-        for (const auto& one : calls.end_write(got)) feeds.publish(one);
+        for (const auto& one : calls.end_write(got, in.now)) feeds.publish(one);
       });
     }
     if (const auto all = calls.begin_read(in.now); !all.empty()) {
@@ -214,6 +214,20 @@ TEST_F(StoredHistory, APageBeginsAtTheOldestKeptEntryAndIsWhole) {
   }
 }
 
+TEST(StoredPage, APageThatEndsAtTheLimitOfEntriesSaysThatThereIsMore) {
+  const request last{.op = operation::read_last, .count = 2 * page_entries_max};
+  for (const std::uint64_t count : {page_entries_max, page_entries_max + 1}) {
+    auto range = range_for(last, {unlimited, unlimited}, 1);
+    storage::log_part found{{{count, count}, count}};
+    for (std::uint64_t i = 1; i <= std::min(count, range.count); ++i)
+      found.rows.push_back({.id = {i, i}, .content = bytes(std::string_view("x"))});
+    const auto page = reply_to(last, range, found).value().page;
+    EXPECT_EQ(page->rows.size(), page_entries_max);
+    EXPECT_EQ(page->rows.back().id.offset, count);
+    EXPECT_EQ(page->has_more, count > page_entries_max);
+  }
+}
+
 TEST(StoredPage, AClockThatWasSetBackGivesANewMemberNoOldEntries) {
   constexpr wall_time now = 100 * wall_second;
   const request join{.op = operation::fetch, .from_time = now};
@@ -261,11 +275,50 @@ TEST_F(StoredCalls, AReadStaysBetweenThePublishAndTheForgetAroundIt) {
   call({operation::append, "a"});
   EXPECT_TRUE(calls.begin_read(now).empty());
   ASSERT_EQ(calls.begin_write(now).size(), 1U);
-  (void)calls.end_write({{}});
+  (void)calls.end_write({{}}, now);
   EXPECT_TRUE(calls.begin_write(now).empty());
   ASSERT_EQ(calls.begin_read(now).size(), 1U);
   calls.end_read({{}});
   EXPECT_EQ(calls.begin_write(now).size(), 1U);
+}
+
+TEST_F(StoredCalls, ALockedRoomHoldsUpNoOtherAndKeepsItsOrder) {
+  using enum storage::write_status;
+  for (const char* const room : {"a", "b", "a"}) call(publish_request(room));
+  for (const char* const room : {"a", "b"})
+    call({.op = operation::read_last, .room = room, .count = 1});
+  const auto first = calls.begin_write(now);
+  EXPECT_EQ(calls.end_write({{locked}, {added, {}, 0, first.at(1).call}, {locked}}, now).size(),
+            1U);
+  EXPECT_EQ(answers, std::vector{reply_status::ok});
+  const auto ranges = calls.begin_read(now);
+  ASSERT_EQ(ranges.size(), 1U);
+  EXPECT_EQ(ranges[0].room, "b");
+  EXPECT_TRUE(calls.begin_write(now).empty());
+
+  const time_point later = now + stored_calls::retry_pause;
+  for (const std::size_t index : {0U, 2U}) {
+    const auto batch = calls.begin_write(later);
+    ASSERT_EQ(batch.size(), 1U);
+    EXPECT_EQ(batch[0].call, first.at(index).call);
+    EXPECT_EQ(batch[0].was_locked, index == 0);
+    (void)calls.end_write({{added, {}, 0, batch[0].call}}, later);
+  }
+  EXPECT_EQ(answers, std::vector(3, reply_status::ok));
+}
+
+TEST_F(StoredCalls, ALockedRoomCannotFillTheQueueAndFailsWithoutDoubt) {
+  call(publish_request("a"));
+  (void)calls.begin_write(now);
+  (void)calls.end_write({{storage::write_status::locked}}, now);
+  for (int i = 0; i < 70; ++i) call(publish_request("a", 1 << 20));
+  EXPECT_EQ(std::exchange(answers, {}), std::vector(62, reply_status::overloaded));
+  const time_point later = now + stored_calls::retry_time_max;
+  ASSERT_EQ(calls.begin_write(later).size(), 1U);
+  call(publish_request("b"));
+  (void)calls.end_write({{storage::write_status::locked}}, later);
+  EXPECT_EQ(answers, std::vector(9, reply_status::unavailable));
+  EXPECT_EQ(calls.begin_write(later).at(0).room, "b");
 }
 
 TEST_F(StoredCalls, TheQueueIsBounded) {

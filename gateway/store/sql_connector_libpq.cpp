@@ -1,0 +1,141 @@
+// A store in PostgreSQL. No query depends on the state of its connection, so a pooler such as
+// PgBouncer may run each transaction on another one.
+//
+// All connections of a node lead to one server: the one that its latest login has reached.
+#include "gateway/store/postgresql_functions.hpp"
+#include "gateway/store/postgresql_setup.hpp"
+#include "gateway/store/sql_connector.hpp"
+
+#include <fmt/format.h>
+#include <mutex>
+
+namespace gossamer::storage {
+namespace {
+
+class postgresql_connection final : public sql_connection {
+ public:
+  explicit postgresql_connection(libpq_handle handle) : link(std::move(handle)) {}
+
+  bool is_open() override { return !server.expired() && link.is_open(); }
+
+  std::vector<sql_row> run(const routine& called, std::span<const sql_row> arguments,
+                           bool expects_locks) override {
+    const auto call = [&](on_lock mode) {
+      return link.call(postgresql_functions().at({called.name, mode}).call, called, arguments);
+    };
+    try {
+      if (!expects_locks) return call(on_lock::fail);
+    } catch (const error& failed) {
+      if (failed.kind != fault::locked || called.if_locked.empty()) throw;
+    }
+    return call(on_lock::skip_room);
+  }
+
+  postgresql_link link;
+  server_facts facts;
+  std::weak_ptr<const void> server;  // It expires when the node has moved on.
+};
+
+class postgresql_connector final : public sql_connector {
+ public:
+  postgresql_connector(std::string url, url_reader read_url)
+      : read_url_(std::move(read_url)), url_(std::move(url)) {}
+
+  std::unique_ptr<sql_connection> connect(bool may_create) override {
+    auto connection = reach_primary();
+    postgresql_link& link = connection->link;
+    if (const std::string migration = plan_migration(link, may_create); !migration.empty())
+      link.execute(migration);
+    if (may_create && connection->facts.samples_payloads) {
+      hide_payloads(link);
+      set_warnings(greet_server(link).warnings);
+    }
+    return connection;
+  }
+
+  std::string examine() override {
+    const auto connection = reach_primary();
+    (void)plan_migration(connection->link, true);
+    return "PostgreSQL " + connection->facts.version;
+  }
+
+  void check_server() override { (void)reach_primary(); }
+
+  [[nodiscard]] std::vector<std::string> warnings() const override {
+    const std::lock_guard lock(mutex_);
+    std::vector<std::string> texts = warnings_;
+    if (!url_warning_.empty()) texts.push_back(url_warning_);
+    return texts;
+  }
+
+ private:
+  void set_warnings(std::vector<std::string> texts) {
+    const std::lock_guard lock(mutex_);
+    warnings_ = std::move(texts);
+  }
+
+  // A file may be missing or empty for a moment while it is replaced.
+  std::string current_url() {
+    const std::lock_guard lock(mutex_);
+    try {
+      url_ = read_url_();
+      url_warning_.clear();
+    } catch (const std::exception& failed) {
+      url_warning_ = fmt::format("the last URL stays in use: {}", failed.what());
+    }
+    return url_;
+  }
+
+  std::unique_ptr<postgresql_connection> reach_primary() try {
+    for (postgresql_url url = url_for_libpq(current_url());;) {
+      auto connection =
+          std::make_unique<postgresql_connection>(log_in(url, !has_tried_.exchange(true)));
+      connection->facts = greet_server(connection->link);
+      if (adopt_server(*connection)) return connection;
+      if (!drop_first_host(connection->link.handle(), url))
+        throw error(fault::unreachable,
+                    "the server is a former primary on an older timeline, which lacks later "
+                    "commits; to use it all the same, restart all nodes");
+    }
+  } catch (const no_primary&) {
+    const std::lock_guard lock(mutex_);
+    start_time_.reset();
+    throw;
+  }
+
+  /// Returns false for a server that a promoted standby has succeeded.
+  bool adopt_server(postgresql_connection& connection) {
+    const auto is_current = [&] {
+      return start_time_ != nullptr && *start_time_ == connection.facts.start_time;
+    };
+    std::unique_lock lock(mutex_);
+    if (!is_current()) {
+      lock.unlock();
+      const timeline found = timeline_of(connection.link);
+      lock.lock();
+      if (found.system_id == timeline_.system_id && found.number < timeline_.number) return false;
+      timeline_ = found;
+      if (!is_current()) start_time_ = std::make_shared<std::string>(connection.facts.start_time);
+    }
+    connection.server = start_time_;
+    warnings_ = connection.facts.warnings;
+    return true;
+  }
+
+  const url_reader read_url_;
+  std::atomic<bool> has_tried_{false};
+  mutable std::mutex mutex_;  // guards the members below
+  std::string url_;
+  std::string url_warning_;
+  std::vector<std::string> warnings_;
+  std::shared_ptr<const std::string> start_time_;  // of the current server, if there is one
+  timeline timeline_;
+};
+
+}  // namespace
+
+std::unique_ptr<sql_connector> postgresql_connector_for(std::string url, url_reader read_url) {
+  return std::make_unique<postgresql_connector>(std::move(url), std::move(read_url));
+}
+
+}  // namespace gossamer::storage

@@ -1,0 +1,58 @@
+#include "gateway/store/sqlite_files.hpp"
+
+#include <algorithm>
+#include <array>
+#include <fcntl.h>
+#include <filesystem>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+
+namespace gossamer::storage {
+namespace {
+
+file_id id_of_file(const std::string& path) {
+  struct stat status {};
+  if (::stat(path.c_str(), &status) != 0) return std::nullopt;
+  return std::pair(status.st_dev, status.st_ino);
+}
+
+}  // namespace
+
+// SQLite keeps the other two files beside the target of a symbolic link.
+sqlite_paths::sqlite_paths(std::string path) : database_(std::move(path)) {
+  std::error_code failed;
+  std::string target = std::filesystem::canonical(database_, failed);
+  if (failed) target = database_;
+  log_ = target + "-wal";
+  index_ = target + "-shm";
+}
+
+sqlite_files sqlite_paths::files() const {
+  return {id_of_file(database_), id_of_file(log_), id_of_file(index_)};
+}
+
+std::vector<std::string> sqlite_paths::warnings() const {
+  // These are NFS, the two drivers of SMB, Ceph and 9P.
+  constexpr std::array<std::uint32_t, 5> network_types{0x6969, 0xFF534D42, 0xFE534D42, 0xC36400,
+                                                       0x1021997};
+  std::vector<std::string> texts;
+  struct statx status {};
+  (void)::statx(AT_FDCWD, database_.c_str(), 0, STATX_NLINK, &status);
+  if ((status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
+    texts.push_back(
+        database_ +
+        " is mounted alone, but the latest commits are in a file beside it; mount its folder");
+  if (status.stx_nlink > 1)
+    texts.push_back(
+        database_ +
+        " has several hard links, and using two of them corrupts it; remove the others");
+  struct statfs volume {};
+  (void)::statfs(database_.c_str(), &volume);
+  if (std::ranges::count(network_types, static_cast<std::uint32_t>(volume.f_type)) != 0)
+    texts.push_back(database_ +
+                    " is on a network file system, and using it from two hosts corrupts it; use a "
+                    "local disk or PostgreSQL");
+  return texts;
+}
+
+}  // namespace gossamer::storage

@@ -1,0 +1,39 @@
+// Finds out whether the three files of a SQLite database are still those that a connection has
+// opened. SQLite goes on committing to a file that has been deleted or replaced.
+//
+// No function opens a file, because closing a descriptor would end all locks of this process on it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace gossamer::storage {
+
+/// The device and the inode, or nothing for a missing file.
+using file_id = std::optional<std::pair<std::uint64_t, std::uint64_t>>;
+
+struct sqlite_files {
+  file_id database;
+  file_id log;    // PATH-wal
+  file_id index;  // PATH-shm
+  bool operator==(const sqlite_files&) const = default;
+};
+
+class sqlite_paths {
+ public:
+  explicit sqlite_paths(std::string path);
+
+  [[nodiscard]] sqlite_files files() const;
+  /// The ways in which this place could separate the database from its log or its locks.
+  [[nodiscard]] std::vector<std::string> warnings() const;
+
+ private:
+  std::string database_;
+  std::string log_;
+  std::string index_;
+};
+
+}  // namespace gossamer::storage

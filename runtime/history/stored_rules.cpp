@@ -1,0 +1,106 @@
+#include "runtime/history/stored_rules.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <iterator>
+#include <tuple>
+
+namespace gossamer::room_history {
+namespace {
+
+using storage::rule_row;
+
+auto rank_of(const rule_row& rule) {
+  return std::tuple(rule.is_rule, !rule.pattern.ends_with('*'), rule.pattern.size());
+}
+
+/// Null if no rule covers the room.
+const rule_row* highest_rule(std::span<const rule_row> rules, std::string_view room) {
+  const rule_row* highest = nullptr;
+  for (const rule_row& rule : rules) {
+    if (matches_room({&rule.pattern, 1}, room) &&
+        (highest == nullptr || rank_of(rule) > rank_of(*highest)))
+      highest = &rule;
+  }
+  return highest;
+}
+
+bool is_lower_limit(std::uint64_t limit, std::uint64_t other) {
+  return limit != 0 && (other == 0 || limit < other);
+}
+
+std::string text_of_rule(const rule_row& rule) {
+  return fmt::format(
+      "\"{} size={} age={}\"", rule.pattern,
+      rule.size == 0 ? "unlimited" : std::to_string(rule.size),
+      rule.age == 0 ? "unlimited" : fmt::format("{}s", (rule.age - 1) / wall_second + 1));
+}
+
+}  // namespace
+
+stored_rules::stored_rules(std::vector<std::string> patterns, log_limits limits)
+    : patterns_(std::move(patterns)), limits_(std::move(limits)) {
+  const auto add = [this](const std::string& pattern, bool is_rule, const retention& kept) {
+    // A longer pattern matches no room of a store, and would not fit into an index.
+    if (pattern.size() <= storage::name_bytes_max + 1)
+      own_.push_back({pattern, is_rule, kept.size == unlimited ? 0 : kept.size,
+                      kept.age == unlimited ? 0 : kept.age});
+  };
+  for (const retention_rule& rule : limits_.rules) add(rule.pattern, true, rule.kept);
+  if (const log_limits defaults; limits_.size == defaults.size && limits_.age == defaults.age)
+    return;
+  for (const std::string& pattern : patterns_) {
+    if (rule_for(limits_.rules, pattern) == nullptr)
+      add(pattern, false, {limits_.size, limits_.age});
+  }
+}
+
+std::vector<std::string> stored_rules::compare(std::vector<rule_row> recorded) {
+  recorded_ = std::move(recorded);
+  // Taken as a name, a pattern stands for those of its rooms that no longer pattern covers.
+  std::vector<std::string> rooms = patterns_;
+  for (const rule_row& rule : recorded_) rooms.push_back(rule.pattern);
+  const auto earlier = std::exchange(warnings_, {});
+  for (const std::string& room : rooms) {
+    const rule_row* const stored = highest_rule(recorded_, room);
+    if (stored == nullptr || !matches_room(patterns_, room)) continue;
+    const rule_row* const own = highest_rule(own_, room);
+    if (!may_trim(room)) {
+      warnings_.insert(fmt::format(
+          "the store has recorded {}, and this node has no such rule. It shows these rooms by its "
+          "own limits, but does not trim them. Give it a rule with that pattern",
+          text_of_rule(*stored)));
+    } else if (is_lower_limit(own->size, stored->size) || is_lower_limit(own->age, stored->age)) {
+      warnings_.insert(
+          fmt::format("this node's {} keeps less than the recorded {}, so it deletes older entries "
+                      "for all nodes",
+                      text_of_rule(*own), text_of_rule(*stored)));
+    }
+  }
+  std::vector<std::string> new_warnings;
+  std::ranges::set_difference(warnings_, earlier, std::back_inserter(new_warnings));
+  return new_warnings;
+}
+
+std::vector<rule_row> stored_rules::unrecorded() const {
+  std::vector<rule_row> rows;
+  for (const rule_row& own : own_) {
+    const auto stored = std::ranges::find_if(recorded_, [&own](const rule_row& rule) {
+      return rule.pattern == own.pattern && rule.is_rule == own.is_rule;
+    });
+    if (stored == recorded_.end() || (!has_recorded_ && *stored != own)) rows.push_back(own);
+  }
+  return rows;
+}
+
+bool stored_rules::may_trim(std::string_view room) const {
+  const rule_row* const stored = highest_rule(recorded_, room);
+  const rule_row* const own = highest_rule(own_, room);
+  return stored == nullptr || (own != nullptr && rank_of(*own) >= rank_of(*stored));
+}
+
+retention stored_rules::kept_in(std::string_view room) const {
+  return may_trim(room) ? limits_.of(room) : retention{unlimited, unlimited};
+}
+
+}  // namespace gossamer::room_history

@@ -1,0 +1,61 @@
+// Many threads share the sessions of a database that grants only some.
+#include "actors/store/session_pool.hpp"
+
+#include "gossamer/store.hpp"
+
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <thread>
+
+namespace gossamer::detail {
+namespace {
+
+struct limited_database final : database {
+  limited_database(const std::string& url, int count) : real(open_store(url)), free_count(count) {
+    id = real->id.load();
+  }
+  std::unique_ptr<storage::session> connect() override {
+    if (--free_count < 0) throw storage::error(storage::fault::unreachable, "too many clients");
+    return real->connect();
+  }
+  void check_server() override {}
+  [[nodiscard]] std::vector<std::string> warnings() const override { return {}; }
+
+  std::shared_ptr<database> real;
+  std::atomic<int> free_count;
+};
+
+TEST(SessionPool, ARefusedConnectionFailsNoWork) {
+  std::string folder = testing::TempDir() + "poolXXXXXX";
+  const std::string url = "sqlite:" + std::string(::mkdtemp(folder.data())) + "/db";
+  for (const int limit : {1, 4}) {
+    const auto limited = std::make_shared<limited_database>(url, limit);
+    session_pool pool(limited, logger());
+    pool.set_admitted(true);
+    pool.probe();
+    const time_point deadline = clock::now() + seconds(60);
+    const auto identify = [](storage::session& session) {
+      (void)session.identify();
+      std::this_thread::yield();
+    };
+    std::vector<std::jthread> threads(8);
+    for (std::jthread& thread : threads) {
+      thread = std::jthread([&] {
+        for (int after_refusal = 0; after_refusal < 20 && clock::now() < deadline;) {
+          ASSERT_NO_THROW(pool.use(identify));
+          if (limited->free_count < 0) ++after_refusal;
+        }
+      });
+    }
+    threads.clear();
+    pool.close();
+    EXPECT_LT(limited->free_count, 0);
+    EXPECT_TRUE(pool.status().is_up);
+    EXPECT_EQ(pool.status().errors, 0U);
+  }
+  std::filesystem::remove_all(folder);
+}
+
+}  // namespace
+}  // namespace gossamer::detail
