@@ -29,14 +29,14 @@ export interface Failure {
 
 export type Answer<Fields = unknown> = ({ ok: true; error?: undefined } & Fields) | { ok?: undefined; error: Failure };
 
-/** Where the replay of a room's history begins: with so many of its latest entries, or after a position. */
+/** Where the replay of a room's history begins: with so many of its latest entries, without deletions, or after a position. */
 export type Start = { last: number; since?: undefined } | { since: string; last?: undefined };
 
 /** The argument that follows an entry's own ones, in a listener on the socket. */
 export interface EntryMeta {
   room: string;
   position: string;
-  /** The position of an earlier entry that this one replaces. */
+  /** The position of an earlier entry that this one replaces or deletes. */
   replaces?: string;
   /** The first position of the chain, if the replaced entry had replaced one too. */
   original?: string;
@@ -46,7 +46,7 @@ export interface SubscribedEntry {
   position: string;
   event: string;
   args: unknown[];
-  /** The position of an earlier entry that this one replaces. */
+  /** The position of an earlier entry that this one replaces or deletes. */
   replaces?: string;
   /** The first position of the chain, if the replaced entry had replaced one too. */
   original?: string;
@@ -60,6 +60,8 @@ export interface Entry extends SubscribedEntry {
 export interface Page {
   /** The oldest comes first. */
   entries: Entry[];
+  /** The server has cut the page at 16 MiB, and the client could not read the rest. So it is short, but not the last one. */
+  more?: boolean;
   complete: boolean;
   reason?: 'entries_removed' | 'unknown_position';
 }

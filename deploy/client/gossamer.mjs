@@ -158,6 +158,15 @@ class Outbox {
 }
 
 /**
+ * Whether the server has ended the page at its bound of bytes, so that another page continues it.
+ * @param {Page} page
+ */
+const isCut = (page) => page.more === true && page.entries.length > 0;
+
+/** @type {(entries: SubscribedEntry[]) => string[]} */
+const erasedBy = (entries) => entries.flatMap((entry) => [entry.replaces ?? [], entry.original ?? []].flat());
+
+/**
  * One subscription. A socket has a single live stream for each room, so a subscriber reads its own past in pages, and then
  * continues in that stream. Positions are opaque: they are only compared for equality.
  */
@@ -180,6 +189,8 @@ class Subscriber {
     this.waiting = [];
     /** @type {Set<string>} The replay has covered these positions, but the live stream may still bring them. */
     this.covered = new Set();
+    /** @type {Set<string>} The live stream may also bring these entries, which were erased before the replay ended. */
+    this.erased = new Set();
     /** @type {(answer: Answer) => void} */
     this.settle = () => {};
     /** @type {Promise<Answer>} */
@@ -191,7 +202,7 @@ class Subscriber {
     if (this.phase === 'replaying' && this.waiting.push(entry) > replayEntriesMax) {
       this.pause();
       this.resume();
-    } else if (this.phase === 'live' && !this.covered.has(entry.position)) {
+    } else if (this.phase === 'live' && !this.covered.has(entry.position) && !this.erased.has(entry.position)) {
       this.covered.clear();
       this.deliver(entry);
     }
@@ -238,17 +249,15 @@ class Subscriber {
       // A subscription that ends at once, as in React's StrictMode, costs no read.
       await undefined;
       const past = await (this.since ? this.readSince(this.since, signal) : this.readLast(signal));
-      const covered = past.complete ? await this.findCovered(past.entries, live, signal) : [];
+      const known = [...(this.since ? [this.since] : []), ...past.entries.map(({ position }) => position)];
+      const coming = past.complete ? await this.readComing(known, live, signal) : undefined;
       if (signal.aborted) return;
       if (!past.complete) return this.reset();
       for (const entry of past.entries) if (!signal.aborted) this.deliver(entry);
       if (signal.aborted) return;
-      this.since = this.since || live;
-      // The live stream may still have entries that were erased before the replay.
-      this.covered = new Set([...covered, ...past.entries.flatMap((one) => [one.replaces ?? [], one.original ?? []].flat())]);
-      this.waiting.splice(0, this.waiting.map(({ position }) => this.covered.has(position)).lastIndexOf(true) + 1);
-      this.phase = 'live';
-      for (const entry of this.waiting.splice(0)) this.receive(entry);
+      // A later replay must not bring the deletions at the room's end, which this one has left out.
+      if (!this.since || (coming?.complete && coming.entries.length === 0)) this.since = live;
+      this.goLive(known, past.entries, coming?.entries ?? []);
       this.settle({ ok: true });
     } catch (refusal) {
       if (!signal.aborted) this.end(/** @type {Failure} */ (refusal));
@@ -257,13 +266,28 @@ class Subscriber {
 
   /**
    * The live stream continues after `live`, which may be before the end of the replay, and even before its start.
-   * @type {(past: SubscribedEntry[], live: string | undefined, signal: AbortSignal) => Promise<string[]>}
+   * Pages of `last` also lack the deletions that the stream brings. Returns what follows `live`, unless the replay shows that.
+   * @type {(known: string[], live: string | undefined, signal: AbortSignal) => Promise<Page | undefined>}
    */
-  async findCovered(past, live, signal) {
-    const known = [...(this.since ? [this.since] : []), ...past.map(({ position }) => position)];
-    if (!live || known.length === 0 || known.includes(live)) return known;
-    const coming = (await this.readSince(live, signal)).entries.map(({ position }) => position);
-    return [...known, ...coming.slice(0, coming.indexOf(known[known.length - 1]) + 1)];
+  async readComing(known, live, signal) {
+    const end = known[known.length - 1];
+    if (!live || !end || live === end || (this.since && known.includes(live))) return undefined;
+    return this.waiting.some(({ position }) => position === end) ? undefined : this.readSince(live, signal);
+  }
+
+  /**
+   * Continues in the live stream, after the last of the positions that the application knows.
+   * @type {(known: string[], past: SubscribedEntry[], coming: SubscribedEntry[]) => void}
+   */
+  goLive(known, past, coming) {
+    this.covered = new Set([...known, ...erasedBy(past)]);
+    this.erased = new Set(erasedBy(coming));
+    /** @type {(entries: SubscribedEntry[]) => number} */
+    const coveredCount = (entries) => entries.map(({ position }) => this.covered.has(position)).lastIndexOf(true) + 1;
+    for (const { position } of coming.slice(0, coveredCount(coming))) this.covered.add(position);
+    this.waiting.splice(0, coveredCount(this.waiting));
+    this.phase = 'live';
+    for (const entry of this.waiting.splice(0)) this.receive(entry);
   }
 
   /** @type {(signal: AbortSignal) => Promise<Page>} */
@@ -275,7 +299,7 @@ class Subscriber {
       const limit = Math.min(count - entries.length, pageEntriesMax);
       const page = await this.read(entries.length > 0 ? { before: entries[0].position, limit } : { last: limit }, signal);
       entries.unshift(...page.entries);
-      if (page.entries.length < limit) break;
+      if (page.entries.length < limit && !isCut(page)) break;
     }
     return { entries, complete: true };
   }
@@ -287,7 +311,7 @@ class Subscriber {
     while (entries.length <= replayEntriesMax) {
       const page = await this.read({ since: entries[entries.length - 1]?.position ?? since, limit: pageEntriesMax }, signal);
       entries.push(...page.entries);
-      if (!page.complete || page.entries.length < pageEntriesMax) return { entries, complete: page.complete };
+      if (!page.complete || (page.entries.length < pageEntriesMax && !isCut(page))) return { entries, complete: page.complete };
     }
     return { entries, complete: false };
   }
@@ -298,7 +322,7 @@ class Subscriber {
    */
   async read(range, signal) {
     for (let attempt = 0; !signal.aborted; attempt++) {
-      const answer = await this.client.history(this.room, range);
+      const answer = await this.client.askIfOnline('history', this.room, range);
       if (!answer.error) return answer;
       if (!temporaryCodes.has(answer.error.code)) throw answer.error;
       if (!signal.aborted) this.client.tell('warning', answer.error);
@@ -418,8 +442,27 @@ class SocketClient {
   }
 
   /** @type {Client['history']} */
-  history(room, range = {}) {
-    return this.askIfOnline('history', room, range);
+  async history(room, range = {}) {
+    /** @type {{since?: string, before?: string, last?: number, limit?: number}} */
+    const { since, before, last, limit } = { ...range };
+    const count = Math.min(last ?? Infinity, limit ?? Infinity, pageEntriesMax);
+    /** @type {Answer<Page>} */
+    let page = await this.askIfOnline('history', room, range);
+    while (page.ok && isCut(page) && page.entries.length < count) {
+      /** @type {Page} */
+      const { entries, complete, reason } = page;
+      const start = since ? { since: entries[entries.length - 1].position } : { before: entries[0].position };
+      /** @type {Answer<Page>} */
+      const rest = await this.askIfOnline('history', room, { ...start, limit: count - entries.length });
+      // The page keeps its `more`, so the application meets the error or the hole with its next read.
+      if (rest.error || (since && !rest.complete)) break;
+      const joined = since ? [...entries, ...rest.entries] : [...rest.entries, ...entries];
+      // Unlike `before`, `last` is complete although older entries have expired.
+      const keepsVerdict = !complete || (!before && rest.reason === 'entries_removed');
+      const verdict = keepsVerdict ? { complete, ...(reason && { reason }) } : rest;
+      page = { ok: true, ...verdict, ...(rest.more && { more: true }), entries: joined };
+    }
+    return page;
   }
 
   /** @type {Client['position']} */

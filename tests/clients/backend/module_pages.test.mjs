@@ -317,6 +317,74 @@ describe('subscriptions', () => {
     for (const one of both) await one.has(3, 4, 5);
   });
 
+  scene('they and history() go on after a page that was cut', async (stage) => {
+    const node = await stage.start({ ...history, history_size: 9, user_history_reads_max: 0 });
+    const positions = await publish(node, 'doc:1', ...range(0, 11));
+    const { socket, client } = open(stage, node);
+    await answerOf(client.join('doc:1'));
+    // Pages end at two entries here. tests/store has the server's own cut.
+    const ask = socket.emitWithAck.bind(socket);
+    async function askForCutPage(verb, room, fields) {
+      const page = await ask(verb, room, fields);
+      const entries = fields.since ? page.entries.slice(0, 2) : page.entries.slice(-2);
+      return page.entries.length > 2 ? { ...page, entries, more: true } : page;
+    }
+    socket.emitWithAck = askForCutPage;
+    for (const start of [{ last: 7 }, { since: positions[3] }]) await follow(client, 'doc:1', start).has(...range(4, 11));
+    async function read(fields) {
+      const { entries, more, reason } = await answerOf(client.history('doc:1', fields));
+      return [...entries.map(({ args }) => args[0]), more ?? [], reason ?? []].flat();
+    }
+    assert.deepEqual(await read(), range(2, 11));
+    assert.deepEqual(await read({ last: 5 }), range(6, 11));
+    assert.deepEqual(await read({ before: positions[9], limit: 5 }), range(4, 9));
+    assert.deepEqual(await read({ before: positions[9] }), [...range(2, 9), 'entries_removed']);
+    assert.deepEqual(await read({ since: positions[0], limit: 5 }), [...range(2, 7), 'entries_removed']);
+    socket.emitWithAck = inTurn(askForCutPage, async () => ({ error: { code: 'too_fast' } }));
+    assert.deepEqual(await read({ last: 5 }), [9, 10, true]);
+  });
+
+  const startWithStore = (stage) =>
+    stage.start({ ...history, store: `sqlite:${stage.folder}/store.db`, user_history_reads_max: 0 });
+  const remove = (node, deletes, value) => api(node, 'publish', { room: 'doc:1', event: 'message', args: [value], deletes });
+
+  scene('only those that were there or resume get a deletion', async (stage) => {
+    const node = await startWithStore(stage);
+    const positions = await publish(node, 'doc:1', 1, 2, 3, 4);
+    let absence;
+    const { client, interrupt } = open(stage, node, { fetchToken: () => Promise.resolve(absence).then(() => token()) });
+    const early = follow(client, 'doc:1', { last: 2 });
+    await early.has(3, 4);
+    await remove(node, positions[3], -4);
+    await early.has(3, 4, -4);
+    const [late, resumed] = [{ last: 2 }, { since: positions[2] }].map((start) => follow(client, 'doc:1', start));
+    await Promise.all([late.has(2, 3), resumed.has(-4)]);
+    // A join with a start makes each subscription continue from its own position.
+    await answerOf(client.join('doc:1', { since: client.position('doc:1') }));
+    await interrupt(() => (absence = remove(node, positions[2], -3)));
+    await Promise.all([early.has(3, 4, -4, -3), late.has(2, 3, -3), resumed.has(-4, -3)]);
+  });
+
+  scene('a late live stream repeats nothing, although it has deletions that the replay lacks', async (stage) => {
+    const node = await startWithStore(stage);
+    const { socket, client } = open(stage, node);
+    await publish(node, 'doc:1', 1);
+    await answerOf(client.join('doc:1'));
+    const [packets, receive] = [[], socket.onevent.bind(socket)];
+    socket.onevent = (packet) => packets.push(packet);
+    const positions = await publish(node, 'doc:1', 2, 3, 4);
+    await becomes(() => packets.length, 3);
+    await remove(node, positions[0], -2);
+    await publish(node, 'doc:1', 5);
+    await remove(node, positions[2], -4);
+    const [whole, latest] = [{ last: 9 }, { last: 1 }].map((start) => follow(client, 'doc:1', start));
+    await Promise.all([whole.has(1, 3, 5), latest.has(5)]);
+    socket.onevent = receive;
+    for (const packet of packets) receive(packet);
+    await publish(node, 'doc:1', 6);
+    await Promise.all([whole.has(1, 3, 5, -4, 6), latest.has(5, -4, 6)]);
+  });
+
   for (const recovers of [false, true]) {
     scene(`those that begin amid publishes and breaks miss nothing, ${recovers ? 'with' : 'without'} recovery`, async (stage) => {
       const options = { ...history, history_size: 1000, user_history_reads_max: 0, connection_state_recovery: recovers };
