@@ -127,7 +127,20 @@ describe('chat page with a store', () => {
     await shows(page, textsOf(said));
   });
 
-  it('keeps the messages and their authors through Ctrl-C, and shows a change that it has missed', async () => {
+  it('keeps no text that was deleted before it joins again, however far it has scrolled back', async () => {
+    const said = await write(numbered(70));
+    const page = await enter('Donald', 1);
+    await scrollToStart(page);
+    await shows(page, textsOf(said));
+    await page.evaluate(() => { socket.disconnect(); });
+    await write([69, 40, 3].map((index) => ['delete', said.splice(index, 1)[0].position]));
+    await page.evaluate(() => { socket.connect(); });
+    await page.waitForSelector('#state[data-state=online]', { state: 'attached' });
+    await scrollToStart(page);
+    await shows(page, textsOf(said));
+  });
+
+  it('keeps the messages and their authors through Ctrl-C, and drops a message that was deleted meanwhile', async () => {
     const [other] = await write([['message', 'soon gone']]);
     const page = await enter('Barbara', 1);
     await submit(page, 'before the stop');
@@ -136,10 +149,10 @@ describe('chat page with a store', () => {
     await startCluster();
     await write([['delete', other.position]]);
     await page.evaluate(() => { socket.connect(); });
-    await shows(page, ['Message deleted', 'before the stop']);
+    await shows(page, ['before the stop']);
     await page.reload();
     await press(page, 'before the stop', 'Edit');
     await submit(page, 'after the stop');
-    await shows(await enter('Tony', 2), ['Message deleted', 'after the stop']);
+    await shows(await enter('Tony', 2), ['after the stop']);
   });
 });

@@ -31,7 +31,7 @@ describe('the chat with a store', () => {
       assert.deepEqual([message.id, message.time, message.from, message.text, message[mark]],
         [last.id, last.time, last.from, text, true]);
       assert.deepEqual((await told)[0], message);
-      assert.deepEqual((await enter()).joined.history, [message]);
+      assert.deepEqual((await enter()).joined.history, name === 'delete' ? [] : [message]);
       await refused('not_found', author, name, room, last.position, ...args);
       last = message;
     }
@@ -77,6 +77,17 @@ describe('the chat with a store', () => {
     while (pages.at(-1).earlier && pages.length < 5) pages.push(await good(reader, 'earlier', room, pages.at(-1).earlier));
     assert.deepEqual(pages.map((page) => page.history), [[said[2], ...said.slice(71)], said.slice(21, 71),
       [said[0], said[1], ...said.slice(3, 21)]]);
+  });
+
+  it('leaves deleted messages out of the first page and of earlier ones', async () => {
+    const said = await sendAll(server.url, room, key, numbered(40));
+    const deleteAll = (messages) => sendAll(server.url, room, key, messages.map(({ position }) => ['delete', position]));
+    await deleteAll(said.splice(5, 30));
+    said.push(...await sendAll(server.url, room, key, numbered(55)));
+    await deleteAll(said.splice(-3));
+    const reader = await enter();
+    const { history, earlier } = await good(reader, 'earlier', room, reader.joined.earlier);
+    assert.deepEqual([reader.joined.history, history, earlier], [said.slice(-50), said.slice(0, -50), undefined]);
   });
 
   it('refuses bad arguments, and rooms that the socket has left', async () => {

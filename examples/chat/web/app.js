@@ -152,13 +152,18 @@ function take(room, message) {
   }
 }
 
-/** Takes the server's messages. Older ones stay only if these continue them, so the log has no hole. */
+/**
+ * Takes the server's messages. Older ones stay only if these continue them, so the log has no hole. With a store they never stay,
+ * because the server's messages do not tell which of them were deleted meanwhile. Scrolling back loads the others again.
+ */
 function merge(room, messages, earlier) {
   const first = messages.find(isOriginal);
   const continues = !room.wasReset && first && includes(room.items, first);
   room.wasReset = false;
-  if (!continues) Object.assign(room, { earlier, firstId: Infinity });
-  room.items = room.items.filter((item) => item.state || (continues && (item.note || item.id < first.id || includes(messages, item))));
+  if (stored || !continues) Object.assign(room, { earlier, firstId: first?.id ?? Infinity });
+  const notesStart = continues && earlier ? room.items.indexOf(find(room.items, first)) : 0;
+  const stays = (item, i) => (item.note ? i >= notesStart : item.deleted || includes(messages, item) || (!stored && item.id < first.id));
+  room.items = room.items.filter((item, i) => item.state || (continues && stays(item, i)));
   for (const message of messages) take(room, message);
 }
 

@@ -44,7 +44,7 @@ both('extended', 'in the chat, only the author edits and deletes, also after a r
   assert.ok(last.id > kept.id);
   await until(() => argumentsOf(bob, 'message-changed').length >= 2 && argumentsOf(ada, 'message').length > 0, 'the events');
   assert.deepEqual([argumentsOf(bob, 'message-changed'), argumentsOf(ada, 'message-changed')], [[edited, deleted], []]);
-  assert.deepEqual((await person(stage, b)).joined.history.sort((x, y) => x.id - y.id), [edited, deleted, kept, last]);
+  assert.deepEqual((await person(stage, b)).joined.history.sort((x, y) => x.id - y.id), [edited, kept, last]);
   for (const text of ['mistaek', 'regretted', adasKey]) assert.ok(!await database.contains(text), text);
 });
 
