@@ -23,7 +23,7 @@ def list_in(body, name):
 
 
 def invents_position(body):
-    return any(isinstance(body.get(name), str) for name in ('since', 'before', 'replaces'))
+    return any(isinstance(body.get(name), str) for name in ('since', 'before', 'replaces', 'deletes'))
 
 
 def bars_too_much(body):

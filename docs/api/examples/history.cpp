@@ -2,6 +2,7 @@
 #include "tests/unit/api/site.hpp"
 
 #include <filesystem>
+#include <fstream>
 #include <gossamer/entities.hpp>
 #include <gossamer/history.hpp>
 #include <gossamer/store.hpp>
@@ -68,14 +69,17 @@ TEST_F(ApiHistory, ReadsAndForgets) {
     // example: history_room::last, history_room::before, history_room::since, history_entry::as
     // example: history_room::forget, history_page::entries, history_page::position
     // example: history_page::complete, history_page::reason, history_entry::position
+    // example: history_page::has_more
     const auto newest = co_await lobby.last(1);
     const auto older = co_await lobby.before(newest.value().entries.at(0).position, 50);
     for (const auto& entry : older.value().entries) texts += entry.as(said).value_or("");
+    const bool is_last_page = older->entries.size() < 50 && !older->has_more;
 
     (void)co_await lobby.forget();
     const auto later = co_await lobby.since(newest->position);
     if (!later.value().complete) texts += ' ' + later->reason;
     // end
+    EXPECT_TRUE(is_last_page);
     // example: history_room::check, history_room::position_of
     const std::optional<gossamer::failure> wrong = lobby.check("a position from a client");
     const std::optional<std::string> sent_so_far = lobby.position_of(s);
@@ -126,7 +130,7 @@ struct stored_tally {
 BOOST_DESCRIBE_STRUCT(stored_tally, (), (count, picture))
 
 std::string run_with_store(const std::string& file) {
-  // example: open_store, options::store, server::has_store, entity_options::uses_store
+  // example: open_store, server::has_store, entity_options::uses_store
   // example: history_options::rules, history_rule::rooms, history_rule::size, history_rule::age
   gossamer::options how;
   how.store = gossamer::open_store("sqlite:" + file);
@@ -165,6 +169,38 @@ TEST(ApiStore, OutlivesItsServer) {
   ASSERT_NE(::mkdtemp(folder.data()), nullptr);
   EXPECT_EQ(run_with_store(folder + "/db"), R"(["2 1"])");
   EXPECT_EQ(run_with_store(folder + "/db"), R"(["4 2"])");
+  std::filesystem::remove_all(folder);
+}
+
+std::string run_with_url_file(const std::string& url_file) {
+  // example: options::store
+  gossamer::options options;
+  options.store = gossamer::open_store([url_file] {
+    std::string url;
+    std::getline(std::ifstream(url_file), url);
+    return url;
+  });
+  // end
+  gossamer::server io(options);
+  const history past(io, {.rooms = {"lobby"}});
+  io.on("run", [lobby = past.of("lobby")]() -> task<std::string> {
+    // example: history_room::deletes
+    const auto spam = co_await lobby.publish("said", "buy now");
+    (void)co_await lobby.deletes(spam.value().position).publish("deleted");
+    const auto latest = co_await lobby.last(20);               // This has neither entry.
+    const auto missed = co_await lobby.since(spam->position);  // This has the deletion.
+    // end
+    EXPECT_TRUE(latest.value().entries.empty());
+    co_return missed.value().entries.at(0).event;
+  });
+  return client(io).ask(R"(["run"])");
+}
+
+TEST(ApiStore, ReadsItsUrlAndLeavesDeletionsOutOfAFirstPage) {
+  std::string folder = ::testing::TempDir() + "storeXXXXXX";
+  ASSERT_NE(::mkdtemp(folder.data()), nullptr);
+  std::ofstream(folder + "/url") << "sqlite:" << folder << "/db\n";
+  EXPECT_EQ(run_with_url_file(folder + "/url"), R"(["deleted"])");
   std::filesystem::remove_all(folder);
 }
 

@@ -1,12 +1,13 @@
 // Publishing, reading and replaying, while the database works.
 import assert from 'node:assert/strict';
 import { comeBack, goAway, sign } from '../../clients/backend/lib.mjs';
+import { answerOf, open } from '../../clients/backend/module_lib.mjs';
 import { until } from '../../clients/lib/server.mjs';
 import {
   ask, awkwardTexts, call, entry, hears, isRepeat, key, killAll, member, publish, publishMany, range, reaches, read, reader,
   refusal, resets, room, said, startNode, startNodes, stopAll, succeeds, unlimited, valuesOf,
 } from '../lib/calls.mjs';
-import { both } from '../lib/runner.mjs';
+import { both, sqlite } from '../lib/runner.mjs';
 
 both('default', 'entries, positions and keys survive a kill and a stop of all nodes', async (stage, database) => {
   const [[a, b], began] = [await startNodes(stage, database, 2), Date.now()];
@@ -114,15 +115,35 @@ const replaysAndPages = (count) => async (stage, database) => {
 both('extended', '3,000 entries page in both directions, and replay while more arrive', replaysAndPages(3000));
 both('long', '50,000 entries page in both directions, and replay while more arrive', replaysAndPages(50_000));
 
-both('extended', 'a page ends at 16 MiB, and a replay does not', async (stage, database) => {
+both('extended', 'a page ends at 16 MiB and says that there is more, and a replay goes on', async (stage, database) => {
   const node = await startNode(stage, database, unlimited);
   const at = await publishMany(node, room, range(320).map((n) => `${n}`.padEnd(60_000)), 10);
-  const first = (await read(node, room, { since: at[0], limit: 1000 })).map(Number);
-  const last = (await read(node, room, { last: 1000 })).map(Number);
+  async function numbersOf(fields, more) {
+    const page = await succeeds(node, 'history', { room, limit: 1000, ...fields });
+    assert.deepEqual([fields, page.more, page.complete], [fields, more, true]);
+    return valuesOf(page).map(Number);
+  }
+  const [first, last] = [await numbersOf({ since: at[0] }, true), await numbersOf({ last: 1000 }, true)];
   for (const { length } of [first, last]) assert.ok(Math.abs(length - 2 ** 24 / 60_000) < 3, `a page has ${length} entries`);
   assert.deepEqual([first, last], [range(first.length + 1).slice(1), range(320).slice(-last.length)]);
+  assert.deepEqual([...first, ...await numbersOf({ since: at[first.at(-1)] })], range(320).slice(1));
+  assert.deepEqual([...await numbersOf({ before: at[last[0]] }), ...last], range(320));
+  assert.deepEqual(await numbersOf({ last: last.length }), last, 'a page that has its count is not cut');
   const client = await reader(stage, node, room, { since: at[0] });
   assert.deepEqual([said(client).map(Number), resets(client)], [range(320).slice(1), []]);
+});
+
+sqlite('long', 'the client module goes on after a page that ends at 16 MiB', async (stage, database) => {
+  const node = await startNode(stage, database, { history_entry_bytes_max: 600_000 });
+  const [since] = await publish(node, room, ...range(40).map((n) => `${n}`.padEnd(500_000)));
+  const { socket, client } = open(stage, node);
+  for (const start of [{ since }, { last: 39 }]) {
+    const numbers = [];
+    await answerOf(client.subscribe(room, { ...start, onEntry: ({ args }) => numbers.push(Number(args[0])) }).ready);
+    assert.deepEqual(numbers, range(40).slice(1));
+  }
+  const { more, complete, entries } = await ask(socket, 'gossamer:history', room, {});
+  assert.deepEqual([more, complete, entries.length < 39, socket.ends], [true, true, true, []]);
 });
 
 both('extended', 'clients that return together share their queries', async (stage, database) => {

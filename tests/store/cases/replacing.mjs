@@ -1,8 +1,10 @@
-// Entries that replace earlier ones.
+// Entries that replace or delete earlier ones.
 import assert from 'node:assert/strict';
+import { sign } from '../../clients/backend/lib.mjs';
+import { until } from '../../clients/lib/server.mjs';
 import {
-  ask, call, entry, hears, isRepeat, key, killAll, publish, range, read, reader, refusal, replace, room, startNode, startNodes,
-  succeeds, unlimited,
+  ask, call, entry, hears, isRepeat, key, killAll, member, publish, publishMany, range, read, reader, refusal, replace, resets,
+  room, said, startNode, startNodes, succeeds, unlimited, valuesOf,
 } from '../lib/calls.mjs';
 import { both, plain } from '../lib/runner.mjs';
 
@@ -99,11 +101,97 @@ both('extended', 'pages and replays cross a long run of erased entries', async (
   await hears(await reader(stage, node, room, { last: 2 }), ['first', 299]);
 });
 
-plain('default', 'no store: a replacement is refused', async (stage) => {
+/** Deletes the entries in one batch, and returns the positions of the deletions. */
+async function deleteAll(node, positions) {
+  const commands = positions.map((deletes) => entry(room, 'deleted', { op: 'publish', deletes }));
+  return (await succeeds(node, 'batch', { commands })).positions;
+}
+
+const leavesDeletionsOut = (length) => async (stage, database) => {
+  const [a, b] = await startNodes(stage, database, 2);
+  const live = await reader(stage, b, room);
+  const texts = range(55).map((n) => `${n}`.padEnd(length));
+  const at = await publishMany(a, room, texts.slice(0, 50));
+  await hears(live, texts.slice(0, 50));
+  const deletions = await deleteAll(a, at.slice(20, 35));
+  await publishMany(a, room, texts.slice(50));
+  deletions.push(...await deleteAll(a, at.slice(35)));
+  const kept = [...texts.slice(0, 20), ...texts.slice(50)];
+  const missed = [...Array(15).fill('deleted'), ...texts.slice(50), ...Array(15).fill('deleted')];
+  for (const [fields, values] of [
+    [{}, kept], [{ last: 20 }, kept.slice(-20)], [{ before: deletions[29], limit: 20 }, kept.slice(-20)],
+    [{ since: at[19] }, missed],
+  ]) {
+    for (const page of [await succeeds(b, 'history', { room, ...fields }), await ask(live, 'gossamer:history', room, fields)])
+      assert.deepEqual([fields, valuesOf(page), page.more], [fields, values, undefined]);
+  }
+  const [joiner, resumer] = await Promise.all([{ last: 20 }, { since: at[19] }].map((start) => reader(stage, b, room, start)));
+  const granted = stage.open(b, { token: await sign({ sub: 'ada', rooms: [room] }), history: { [room]: { last: 20 } } });
+  for (const client of [joiner, granted]) await hears(client, kept.slice(-20));
+  assert.ok((await ask(joiner, 'gossamer:join', room, { last: 20 })).complete);
+
+  const { position } = await succeeds(a, 'publish', entry(room, 'deleted later', { deletes: at[19] }));
+  for (const [client, values] of [
+    [joiner, kept.slice(-20)], [granted, kept.slice(-20)], [resumer, missed], [live, [...texts.slice(0, 50), ...missed]],
+  ]) {
+    await hears(client, [...values, 'deleted later']);
+    assert.deepEqual(client.events.at(-1)[2], { room, position, replaces: at[19] });
+  }
+};
+both('default', 'after 30 deletions, a new reader gets 20 messages, and the others get the deletions', leavesDeletionsOut(1));
+both('extended', 'a first page over 64 KiB leaves deletions out too', leavesDeletionsOut(12_000));
+
+both('long', 'a reader gets the deletion of a message that its running replay has sent', async (stage, database) => {
+  const node = await startNode(stage, database, unlimited);
+  const at = await publishMany(node, room, range(200).map((n) => `${n}`.padEnd(60_000)), 10);
+  await deleteAll(node, [at[199]]);
+  const client = await member(stage, node);
+  const { ws } = client.io.engine.transport;
+  client.once('said', () => ws.pause()).emit('gossamer:join', room, { last: 200 });
+  await until(() => said(client).length > 0, 'the first entry');
+  await succeeds(node, 'publish', entry(room, -1, { deletes: at[0] }));
+  ws.resume();
+  await until(() => said(client).includes(-1), 'the deletion');
+  assert.deepEqual([said(client).map(Number), resets(client)], [[...range(199), -1], []]);
+});
+
+both('extended', 'a deletion has the errors of a replacement, lasts, and may leave a room empty', async (stage, database) => {
+  const first = await startNode(stage, database);
+  const [original] = await publish(first, room, 'draft');
+  const deletes = await replace(first, room, original, 'regretted');
+  for (const [fields, expected] of [
+    [{ deletes, replaces: deletes }, '400 bad_request'], [{ deletes: 5 }, '400 bad_request'],
+    [{ deletes: '' }, '400 bad_position'], [{ deletes, room: 'chat:2' }, '400 bad_position'],
+    [{ deletes: original }, '409 already_replaced'],
+  ]) {
+    const commands = [entry(room, 9, { op: 'publish', ...fields })];
+    const answers = [await call(first, 'publish', entry(room, 9, fields)), await call(first, 'batch', { commands })];
+    assert.deepEqual([fields, ...answers.map(refusal)], [fields, expected, expected]);
+  }
+  const deletion = ['publish', entry(room, 'deleted', { deletes, replaces: null }), key('k')];
+  const { position } = await succeeds(first, ...deletion);
+  assert.ok(!await database.contains('regretted'));
+  await killAll(stage);
+
+  const node = await startNode(stage, database);
+  assert.equal((await succeeds(node, ...deletion)).position, position);
+  assert.deepEqual([await read(node, room), await read(node, room, { before: position })], [[], []]);
+  const [joiner, resumer] = [await reader(stage, node, room, { last: 20 }), await reader(stage, node, room, { since: original })];
+  assert.deepEqual([joiner.events, joiner.joined], [[], { ok: true, position, complete: true }]);
+  assert.deepEqual(resumer.events, [['said', 'deleted', { room, position, replaces: deletes, original }]]);
+  await replace(node, room, position, 'restored');
+  await hears(joiner, ['restored']);
+  assert.deepEqual(await read(node, room), ['restored']);
+  assert.equal(refusal(await call(node, 'publish', entry(room, 'deleted', { replaces: deletes }), key('k'))), '422 key_reused');
+});
+
+plain('default', 'no store: a replacement and a deletion are refused', async (stage) => {
   const node = await startNode(stage, {});
-  const [replaces] = await publish(node, room, 0);
-  assert.equal(refusal(await call(node, 'publish', entry(room, 1, { replaces }))), '400 needs_store');
-  const commands = [entry(room, 1, { op: 'publish' }), entry(room, 2, { op: 'publish', replaces })];
-  assert.equal(refusal(await call(node, 'batch', { commands })), '400 needs_store');
+  const [position] = await publish(node, room, 0);
+  for (const fields of [{ replaces: position }, { deletes: position }]) {
+    assert.equal(refusal(await call(node, 'publish', entry(room, 1, fields))), '400 needs_store');
+    const commands = [entry(room, 1, { op: 'publish' }), entry(room, 2, { op: 'publish', ...fields })];
+    assert.equal(refusal(await call(node, 'batch', { commands })), '400 needs_store');
+  }
   assert.deepEqual(await read(node, room), [0]);
 });
