@@ -97,6 +97,7 @@ nav:
       - Configuration and monitoring: operations.md
       - Cluster: cluster.md
       - Store: store.md
+      - Store in SQL: store-sql.md
       - Load balancers: balancers.md
       - Containers: containers.md
       - AWS: aws.md
