@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { event, unique } from '../../clients/lib/server.mjs';
+import { waitFor } from '../../cluster/lib/wait.mjs';
 import { startPostgres } from './postgres.mjs';
 import { run, tool, toolEnvironment } from './tools.mjs';
 
@@ -29,13 +30,13 @@ class Database {
     return this.sql(`BEGIN; UPDATE @rooms SET ${times}; UPDATE @entries SET ${times}, ${shifted('replaces_us')}; COMMIT`);
   }
 
-  /** Makes all writers wait. Resolves to the function that releases them. */
-  async lock() {
+  /** Makes all writers wait, or holds the locks of a `statement` without output. Resolves to the function that releases them. */
+  async lock(statement = this.lockStatement) {
     const holder = spawn(this.shell[0], this.shell.slice(1), { env: toolEnvironment, stdio: ['pipe', 'pipe', 'inherit'] });
     const ended = once(holder, 'exit');
     const release = () => holder.stdin.end() && ended;
     this.stage.after(release);
-    holder.stdin.write(this.#expand(`${this.lockStatement}; SELECT 'locked'`));
+    holder.stdin.write(this.#expand(`${statement}; SELECT 'locked'`));
     await event(holder.stdout, 'data');
     return release;
   }
@@ -82,6 +83,26 @@ export class PostgresDatabase extends Database {
   /** The URL with other parts, such as `{ port }`. */
   urlWith(parts) { return Object.assign(new URL(this.url), parts).href; }
 
+  /** Creates a role with the owner's rights and password, and with these options of CREATE ROLE. */
+  async createRole(options = '', username = unique('role')) {
+    await this.server.sql(`CREATE ROLE "${username}" LOGIN PASSWORD '${this.server.password}' ${options} IN ROLE gossamer`);
+    return { username, url: this.urlWith({ username }) };
+  }
+
+  #backends(condition) { return `pg_stat_activity WHERE datname = '${this.name}' AND usename <> 'postgres' AND ${condition}`; }
+
+  /** Counts the backends that serve nodes or poolers, and meet a condition on pg_stat_activity. */
+  countBackends(condition) { return this.count(this.#backends(condition)); }
+
+  /** Waits until some backends meet the condition, and then until their queries have ended. */
+  async awaitEndOfQueries(condition) {
+    const latestStart = () => this.sql(`SELECT max(query_start) FROM ${this.#backends(condition)}`);
+    const earlier = `${condition} AND query_start <= '${await waitFor(latestStart, `a query with ${condition}`)}'`;
+    await waitFor(async () => await this.countBackends(earlier) === 0, `the end of the queries with ${condition}`);
+  }
+
+  closeConnections() { return this.sql(`SELECT pg_terminate_backend(pid, 30000) FROM ${this.#backends('true')}`); }
+
   /** Leaves out the commands of psql, which have a random key and which older versions do not know. */
   async dump(...flags) {
     return (await run([...this.server.client('pg_dump', this.url), ...flags])).replace(/^\\(un)?restrict .*\n/gm, '');
@@ -104,9 +125,9 @@ export async function createDatabase(stage, kind, options = '') {
   return new PostgresDatabase(stage, server, await server.createDatabase(options));
 }
 
-/** A database on a PostgreSQL of its own. */
-export async function ownPostgres(stage) {
-  const server = await startPostgres();
+/** A database on a PostgreSQL of its own, with these settings of postgresql.conf. */
+export async function ownPostgres(stage, settings = {}) {
+  const server = await startPostgres({ settings });
   stage.after(server.stop);
   return new PostgresDatabase(stage, server);
 }

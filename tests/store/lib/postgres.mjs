@@ -1,4 +1,5 @@
 // Runs the distribution's PostgreSQL in a temporary folder, as root or as another user. It ends with this process.
+import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
@@ -50,11 +51,36 @@ class Postgres {
 
   async initialise() {
     await run([...this.asOwner, `${this.bin}/initdb`, '-D', this.data, '-U', 'postgres', '-E', 'UTF8', '--no-locale', '-N']);
-    fs.writeFileSync(`${this.data}/pg_hba.conf`, 'local all all trust\nhost all all all scram-sha-256\n');
+    fs.writeFileSync(`${this.data}/pg_hba.conf`,
+      'local all all trust\nlocal replication all trust\nhost all all all scram-sha-256\n');
     await this.start();
     await this.sql(`CREATE ROLE gossamer LOGIN PASSWORD '${this.password}'; CREATE DATABASE gossamer OWNER gossamer`,
       this.#urlOf('postgres'));
   }
+
+  /** Changes a setting for all connections. `value` is written as SHOW prints it. The `settings` of the start cannot change. */
+  configure = async (name, value) => {
+    await this.sql(`ALTER SYSTEM SET ${name} = '${value}'; SELECT pg_reload_conf()`);
+    await until(async () => await this.sql(`SHOW ${name}`) === value, `${name} = ${value}`);
+  };
+
+  /** Resolves to a new standby, for which each commit waits from now on. It replicates through the Unix socket. */
+  startStandby = async (port) => {
+    const { host, prefix, settings, password } = this;
+    const standby = new Postgres({ host, port: port ?? await freePorts(1), prefix, settings, password });
+    await run([
+      ...standby.asOwner, `${this.bin}/pg_basebackup`, '-h', this.folder, '-p', String(this.port), '-U', 'postgres',
+      '-D', standby.data, '--write-recovery-conf', '--checkpoint=fast', '--no-sync',
+    ]);
+    await standby.start();
+    await this.configure('synchronous_standby_names', '*');
+    const state = () => this.sql('SELECT state, sync_state FROM pg_stat_replication');
+    await until(async () => await state() === 'streaming|sync', 'a synchronous standby');
+    return standby;
+  };
+
+  /** Makes this standby a primary. Its earlier primary is not told. */
+  promote = async () => { assert.equal(await this.sql('SELECT pg_promote()'), 't'); };
 
   /** Starts the server with the same data and port, unless it runs, and waits until it accepts connections. */
   start = async () => {

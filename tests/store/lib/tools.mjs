@@ -51,3 +51,13 @@ export function serverAccount() {
   fs.chownSync(folder, nobody, nobody);
   return { folder, asOwner: [...tied, `--reuid=${nobody}`, `--regid=${nobody}`, '--clear-groups'] };
 }
+
+/** Resolves to the files `key` and `certificate`, which is self-signed for 127.0.0.1. The servers' user can read them. */
+export async function createCertificate({ folder, asOwner } = serverAccount()) {
+  const [key, certificate] = [`${folder}/key.pem`, `${folder}/certificate.pem`];
+  await run([
+    ...asOwner, 'openssl', 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '1',
+    '-subj', '/CN=127.0.0.1', '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', key, '-out', certificate,
+  ]);
+  return { key, certificate };
+}
