@@ -147,6 +147,32 @@ const postgresOnly = {
     const die = () => sleep(1000).then(() => trial.kill('n2'));
     await trial.round(() => isolated(() => die().then(takeOver)).then(() => trial.start('n2')));
   },
+
+  /** The primary changes in both directions. After a switchover, the old one still answers during the audit. */
+  async switchovers(trial) {
+    await trial.begin(three, { setup: 'replicated' });
+    for (const [kind, time_ms] of [['switchover', 0], ['switchover', 3000], ['failover', 0]]) {
+      await trial.database.renewStandby();
+      await trial.round(() => trial.disturbDatabase(kind, three, hold(time_ms)).then(() => writeAt(trial, 'n0')));
+    }
+    // The load has ended before this switchover, so no failed write tells n1 and n2 of it.
+    await trial.database.renewStandby();
+    await trial.round(async () => {
+      await trial.workload.stop();
+      await trial.disturbDatabase('switchover', three, hold(0));
+      await trial.logs.touch(trial.boot('n0'));
+    });
+  },
+
+  /** No call may fail in the first and the last round, which have no fault. */
+  async tls_pooler(trial) {
+    await trial.begin(three, { setup: 'pooled' });
+    await trial.logs.addBallast(trial.boot('n0'), 256 << 10); // Each audit reads these entries, which fill whole TLS records.
+    await trial.round(hold(5000));
+    for (const kind of ['kill_pooler', 'kill']) await trial.round(() => trial.disturbDatabase(kind, three, hold(1000)));
+    await trial.round(() => trial.disturbDatabase('no_answers', ['n2'], () => trial.refusals(['n2'])));
+    await trial.round(hold(5000));
+  },
 };
 
 export const storePlans = { postgres: { ...common, ...postgresOnly }, sqlite: common };

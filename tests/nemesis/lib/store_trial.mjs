@@ -34,10 +34,10 @@ export class StoreTrial extends Trial {
     ].join(', ');
   }
 
-  /** All nodes start at once on an empty database. */
-  async begin(slots, { hasRecovery = true } = {}) {
+  /** All nodes start at once on an empty database. `setup` is its name in databases.mjs. */
+  async begin(slots, { hasRecovery = true, setup = this.history.store } = {}) {
     this.history.hasRecovery = hasRecovery;
-    this.database = await databases[this.history.store](this);
+    this.database = await databases[setup](this);
     await Promise.all(slots.map((slot) => this.launch(slot).ready()));
     await this.together();
     this.history.baseline = (await this.usage()).map((one) => ({ ...one, descriptors: one.descriptors + connectionsMax }));
