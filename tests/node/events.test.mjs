@@ -400,6 +400,19 @@ describe('filters', () => {
     });
   }
 
+  for (const [name, install] of Object.entries(rareFilters)) {
+    it(`${name} masks what its connection handler emits`, async (t) => {
+      const { io, connect } = await serve(t);
+      io.on('connection', (socket) => {
+        install(socket);
+        (socket.handshake.auth.isDirect ? socket : io.to(socket.id)).emit('welcome', 'secret');
+      });
+      for (const isDirect of [true, false]) {
+        assert.deepEqual(await heardBy(await connect({ ...websocket, auth: { isDirect } })), [['welcome', 'masked']]);
+      }
+    });
+  }
+
   for (const [name, install] of Object.entries({ ...instanceFilters, ...prototypeFilters })) {
     it(`${name} applies exactly from its installation to its removal`, async (t) => {
       const { io, connect } = await serve(t);

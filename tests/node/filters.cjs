@@ -4,6 +4,7 @@ const { createRequire } = require('node:module');
 const { socketIoPackage } = require('./variant.cjs');
 
 const requireInSocketIo = createRequire(require.resolve(socketIoPackage));
+const requireInEngineIo = createRequire(requireInSocketIo.resolve('engine.io'));
 const mask = (data) => (typeof data === 'string' ? data.replaceAll('secret', 'masked') : data);
 
 /** A broadcast carries a finished WebSocket frame in its options, which Engine.IO would send in place of the data. */
@@ -13,6 +14,7 @@ const argumentFilters = {
   write: (data, options, ...rest) => [mask(data), withoutFrame(options), ...rest],
   sendPacket: (type, data, options, ...rest) => [type, mask(data), withoutFrame(options), ...rest],
   send: (packets) => [packets.map(({ type, data, options }) => ({ type, data: mask(data), options: withoutFrame(options) }))],
+  onPacket: (packet) => [{ ...packet, data: mask(packet.data) }],
   writeToEngine: (packets, options) => [[packets].flat().map(mask), withoutFrame(options)],
 };
 
@@ -51,6 +53,10 @@ const rareFilters = {
   'packetCreate, added by prependListener': ({ conn }) => editPackets(conn, 'prependListener'),
 };
 
+/** The prototypes of Engine.IO's transports. */
+const transportPrototypes = () =>
+  [requireInEngineIo('./transports/polling').Polling.prototype, requireInEngineIo('./transports/websocket').WebSocket.prototype];
+
 /** These apply to all sockets of the process. */
 const prototypeFilters = {
   'write of Engine.IO\'s Socket class': () => wrap(requireInSocketIo('engine.io').Socket.prototype, 'write'),
@@ -79,4 +85,6 @@ const adapterFilters = {
   },
 };
 
-module.exports = { adapterFilters, connectionFilters, instanceFilters, mask, prototypeFilters, rareFilters, wrap };
+module.exports = {
+  adapterFilters, connectionFilters, instanceFilters, mask, prototypeFilters, rareFilters, transportPrototypes, wrap,
+};

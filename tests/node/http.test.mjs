@@ -183,6 +183,41 @@ it('good, refused and reset upgrades leave no descriptor in either process', asy
   assert.equal(await ask(bystander, 'echo', 1), 1);
 });
 
+it('after io.engine.close(), polling goes on, and WebSockets get 503 until the server listens again', async (t) => {
+  const { io, server, port, url, connect } = await serve(t);
+  const closed = event(await connect({ transports: ['websocket'] }), 'disconnect');
+  io.engine.close();
+  await closed;
+  assert.equal((await refusal(url + target('websocket'))).status, 503);
+  const poller = await connected(t, url, { transports: ['polling'] });
+  for (const query of ['', `&sid=${poller.io.engine.id}`]) {
+    assert.equal((await refusal(url + target('websocket') + query)).status, 503);
+  }
+  assert.equal(await ask(poller, 'echo', 1), 1);
+  server.close().closeAllConnections();
+  await event(server, 'close');
+  await event(server.listen(port, '127.0.0.1'), 'listening');
+  assert.equal(await ask(await connected(t, url, { transports: ['websocket'] }), 'echo', 2), 2);
+});
+
+it('a client that sends a close packet over its WebSocket ends with "transport close"', async (t) => {
+  const { io, url } = await serve(t);
+  const opened = event(io.engine, 'connection');
+  const wire = await Wire.open(url + target('websocket'));
+  const [conn] = await opened;
+  const closed = event(conn, 'close');
+  await wire.next();
+  wire.send('1');
+  // Engine.IO ignores the packet, and waits for the end of the WebSocket. gossamer closes at once.
+  if (isControl) {
+    wire.send('40');
+    assert.match(await wire.next(), /^40/);
+    wire.close();
+  }
+  await wire.closed();
+  assert.equal((await closed)[0], 'transport close');
+});
+
 itOnGossamer('a client that polls without reading leaves one response in Node', async (t) => {
   const { io, server, port, url } = await serve(t);
   const path = '/socket.io/?EIO=4&transport=polling';

@@ -370,6 +370,36 @@ describe('io.bind(new Engine())', { concurrency: 2 }, () => {
   });
 });
 
+const loadFilters = `const { transportPrototypes, wrap } = require('${fromRoot('tests/node/filters.cjs')}');`;
+
+// A filter on a class affects its process for good, so each case has its own.
+describe('a wrapper on the classes of Engine.IO\'s transports masks the events of all clients', { concurrency: 2 }, () => {
+  const wrappers = {
+    send: 'transportPrototypes().forEach((prototype) => wrap(prototype, "send"))',
+    onPacket: 'wrap(Object.getPrototypeOf(transportPrototypes()[0]), "onPacket")',
+  };
+  for (const [name, install] of Object.entries(wrappers)) {
+    for (const isLate of [false, true]) {
+      it(`${name}, wrapped ${isLate ? 'after they have connected' : 'before the server is created'}`, async (t) => {
+        const setup = `${loadFilters} ${isLate ? '' : install};
+          const io = new Server(server);
+          io.on('connection', (socket) => socket.on('wrap', (ack) => ack(void ${install})));`;
+        const app = runNode(t, makeProject({ 'app.cjs': application(setup) }), [...preload, 'app.cjs']);
+        const url = await urlOf(app);
+        const clients = [await assertServed(t, app)];
+        for (const options of [{ transports: ['polling'] }, {}]) clients.push(await connected(t, url, options));
+        if (isLate) await ask(clients[0], 'wrap');
+        for (const sender of clients) {
+          await ask(sender, 'say', 'secret');
+          for (const receiver of clients) assert.deepEqual(await heardBy(receiver), [['all', 'masked'], ['room', 'masked']]);
+          assert.deepEqual(await ask(sender, 'echo', ['secret', Buffer.from([1])]), ['masked', Buffer.from([1])]);
+        }
+        assert.deepEqual(warningsOf(app), []);
+      });
+    }
+  }
+});
+
 describe('what gossamer cannot do causes a warning', { concurrency: true }, () => {
   const recovering = 'const io = new Server(server, { connectionStateRecovery: {} });';
   const onConnection = (action, creation = 'const io = new Server(server);') =>
@@ -382,6 +412,16 @@ describe('what gossamer cannot do causes a warning', { concurrency: true }, () =
     'recovery outside the room of the id': [onConnection(`socket.leave(socket.id); ${drop}`, recovering), /its own id/],
     'recovery with a wrapped adapter': [
       onConnection(`socket.adapter.apply = socket.adapter.apply.bind(socket.adapter); ${drop}`, recovering), /wraps the/,
+    ],
+    'a wrapper of a method that handles encoded data': [
+      `${loadFilters} wrap(transportPrototypes()[0], 'doWrite'); ${onConnection('')}`, /transport\.doWrite is never called/,
+    ],
+    'the same on one transport': [onConnection('socket.conn.transport.onData = () => {};'), /transport\.onData is never called/],
+    'a transport of the application': [`${onConnection('')} io.engine.createTransport = () => {};`, /own websocket transport/],
+    'a late filter that calls no setter': [
+      onConnection(`const { write } = socket.conn;
+        Object.defineProperty(Object.getPrototypeOf(socket.conn), 'write', { value(...args) { write.apply(this, args); } });`),
+      /noticed late/,
     ],
     'an emit that reaches nobody': [onConnection('new Server().emit("news"); setImmediate(process.exit);'), /reach nobody/],
   };

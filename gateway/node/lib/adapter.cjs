@@ -1,7 +1,6 @@
 // Takes the place of Socket.IO's in-memory adapter. Its maps stay what the application reads, and the child does the fan-out.
 'use strict';
 const { randomInt, randomUUID } = require('node:crypto');
-const { isOwnMethod } = require('./filters.cjs');
 const { emitServerEvent, notifyOutgoing } = require('./internals.cjs');
 const { wholeAnswer } = require('./large_answers.cjs');
 const { asList, commandKinds, toChild } = require('./messages.cjs');
@@ -11,7 +10,7 @@ const { offsetMarker } = require('./recovery.cjs');
 const { watchRooms } = require('./rooms.cjs');
 const { keepsBroadcastsLocal, within } = require('./settings.cjs');
 const { namesOfRooms, pack, unpack, unpackArguments } = require('./values.cjs');
-const { askThroughPeers, messageOf, receiveBroadcast } = require('./wrapped_adapter.cjs');
+const { askThroughPeers, messageOf, receiveBroadcast, viewOf, watchAdapterClass } = require('./wrapped_adapter.cjs');
 
 /**
  * @typedef {import('./child.cjs').Child} Child
@@ -22,7 +21,7 @@ const { askThroughPeers, messageOf, receiveBroadcast } = require('./wrapped_adap
  * @typedef {{ rooms: Set<unknown>, except?: Set<unknown>, flags?: Flags }} Selection
  * @typedef {{ type: number, data: unknown[], id?: number, nsp?: string }} Packet
  * @typedef {import('./wrapped_adapter.cjs').Broadcast} Broadcast
- * @typedef {{ fetch?: Selection, event?: unknown[], broadcast?: Broadcast, onlyRooms?: true }} PeerMessage
+ * @typedef {{ fetch?: Selection, event?: unknown[], broadcast?: Broadcast, onlyRooms?: true, probe?: true }} PeerMessage
  * @typedef {(failure: Error | null, responses: any) => void} Ack
  */
 
@@ -54,7 +53,7 @@ function detailsOf({ id, handshake, rooms, data }) {
 function adapterClass(InMemoryAdapter, bridge) {
   const { lifetime } = bridge;
   const inMemory = InMemoryAdapter.prototype;
-  const [ownApply, ownBroadcast] = ['apply', 'broadcast'].map((name) => isOwnMethod(inMemory, name) && inMemory[name]);
+  const [ownApply, ownBroadcast, ownBroadcastWithAck] = watchAdapterClass(inMemory);
   const isAlwaysLocal = keepsBroadcastsLocal();
   /** @type {(flags: Flags) => boolean} */
   const staysLocal = (flags) => Boolean(flags.local || (isAlwaysLocal && !flags.expectSingleResponse));
@@ -82,7 +81,20 @@ function adapterClass(InMemoryAdapter, bridge) {
 
     /** True if the application has wrapped a method of the in-memory adapter; see wrapped_adapter.cjs. */
     get isWrapped() {
-      return this.apply !== ownApply || inMemory.broadcast !== ownBroadcast;
+      return this.apply !== ownApply || inMemory.broadcast !== ownBroadcast || inMemory.broadcastWithAck !== ownBroadcastWithAck;
+    }
+
+    get inMemory() {
+      return inMemory;
+    }
+
+    /**
+     * Another process may lack the wrapper, and its events must not go from the child straight to the clients.
+     * @param {import('./filters.cjs').Discovery} discovery
+     */
+    tapIfWrapped(discovery) {
+      if (!this.isWrapped || !bridge.servingChild?.hasCluster || this.tapped?.size === this.nsp.sockets.size) return;
+      for (const socket of this.nsp.sockets.values()) if (mirrorOf(socket)) socket.conn.noteFilter(discovery);
     }
 
     // -- rooms --
@@ -140,14 +152,21 @@ function adapterClass(InMemoryAdapter, bridge) {
     broadcast(packet, selection) {
       // With recovery, `socket.emit` comes here too. If it wants an ack, it is neither stored nor for other nodes.
       if (packet.id !== undefined) return super.broadcast(packet, selection);
-      const flags = selection.flags ?? {};
-      const isLocal = staysLocal(flags);
-      if (this.isWrapped) {
-        if (!isLocal) this.notifyPeers(messageOf(this, packet, selection));
-        return super.broadcast(packet, selection);
+      const isLocal = staysLocal(selection.flags ?? {});
+      if (!this.isWrapped) return this.broadcastByChild(packet, selection, isLocal);
+      if (!isLocal) {
+        this.notifyPeers(messageOf(this, packet, selection));
+        bridge.oldPeers.search(this);
       }
+      return super.broadcast(packet, selection);
+    }
+
+    /** @type {(packet: Packet, selection: Selection, isLocal: boolean) => void} */
+    broadcastByChild(packet, selection, isLocal) {
+      const flags = selection.flags ?? {};
       const child = childFor(isLocal);
       if (!child) return undefined;
+      child.checkNewestSession();
       const { link, hasRecovery } = child;
       const isStored = hasRecovery && !flags.volatile;
       if (bridge.recovery && !flags.volatile) packet = { ...packet, data: [...packet.data, offsetMarker] };
@@ -177,8 +196,7 @@ function adapterClass(InMemoryAdapter, bridge) {
       link.flushEarly();
       if (hasRecovery || tapped.length === 0) return undefined;
       // Socket.IO's own method writes to the tapped sockets, so their filters get the options that they know.
-      const apply = (/** @type {Selection} */ _, /** @type {(socket: Socket) => void} */ write) => tapped.forEach(write);
-      const ofTapped = Object.assign(Object.create(this), { apply, encoder: { encode: () => frames } });
+      const ofTapped = Object.assign(viewOf(this, (_, write) => tapped.forEach(write)), { encoder: { encode: () => frames } });
       return super.broadcast.call(ofTapped, packet, selection);
     }
 
@@ -295,9 +313,10 @@ function adapterClass(InMemoryAdapter, bridge) {
      * Executes the message of another process.
      * @type {(message: PeerMessage, answer?: (value: unknown) => void) => void}
      */
-    onPeerMessage({ fetch, event, broadcast, onlyRooms }, answer) {
+    onPeerMessage({ fetch, event, broadcast, onlyRooms, probe }, answer) {
       if (event) emitServerEvent(this.nsp, answer ? [...event, answer] : event);
-      else if (broadcast) receiveBroadcast(inMemory, this, broadcast, answer);
+      else if (broadcast) receiveBroadcast(this, broadcast, answer);
+      else if (probe) answer?.(true);
       else if (onlyRooms) answer?.([{ rooms: [...this.rooms.keys()] }]);
       else answer?.(fetch ? this.select(fetch).map(detailsOf) : []);
     }

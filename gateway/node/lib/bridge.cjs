@@ -15,6 +15,7 @@ const { Recovery } = require('./recovery.cjs');
 const { flagsOf, logsInfo } = require('./settings.cjs');
 const { closeWorker, watchProcess } = require('./shutdown.cjs');
 const { nameOfNamespace, pack, unpack } = require('./values.cjs');
+const { OldPeers } = require('./wrapped_adapter.cjs');
 
 /** @typedef {import('./internals.cjs').Engine} Engine */
 /** @typedef {import('./internals.cjs').Namespace} Namespace */
@@ -42,6 +43,7 @@ class Bridge {
   claimedSession = null;
   /** A local broadcast of a gap's listener is no part of a feed, so it ties no session to this process. */
   isReportingGap = false;
+  oldPeers = new OldPeers();
   #emitGap;
   #release;
   /** @type {any} */
@@ -99,6 +101,11 @@ class Bridge {
     return adapter instanceof this.#Adapter;
   }
 
+  /** @param {import('./filters.cjs').Discovery} discovery */
+  checkAdapters(discovery) {
+    for (const { adapter } of namespacesOf(this.io).values()) if (this.owns(adapter)) adapter.tapIfWrapped(discovery);
+  }
+
   /** An adapter of the application does its own recovery. */
   get recovery() {
     return this.io.adapter() === this.#Adapter ? this.#recovery : undefined;
@@ -139,6 +146,7 @@ class Bridge {
   async query(kind) {
     const child = this.lifetime.isListening ? this.lifetime.childToServe() : this.servingChild;
     if (!child) throw new Error('socket.io-gossamer: the server does not listen');
+    if (kind === queryKinds.synced) child.hasUnsyncedFilter = false;
     const { isComplete, items, missing } = await child.ask(toChild.query, (fields) => fields.number(kind));
     if (!isComplete) throw new Error(`socket.io-gossamer: no answer from ${missing.join(', ')}`);
     return items.map(String);

@@ -12,20 +12,23 @@ const { applicationName } = require('./groups.cjs');
 const { Inbox } = require('./inbox.cjs');
 const { Link, blockUntil } = require('./link.cjs');
 const { linkVersion, queryKinds, toChild } = require('./messages.cjs');
-const { isAlive, programEnvironment, socketPair } = require('./program.cjs');
+const { isAlive, programEnvironment, socketPair, warnOnce } = require('./program.cjs');
 const { isEnding } = require('./shutdown.cjs');
 const { Upgrades } = require('./upgrades.cjs');
 const { pack } = require('./values.cjs');
+const { adapterListeners } = require('./wrapped_adapter.cjs');
 
 /**
  * @typedef {{ isComplete: boolean, items: Buffer[], missing: string[] }} Outcome
  * @typedef {{ id: string, rooms: string[], data: Buffer }} Claim
  * @typedef {{ status: number, headers: string[], body: Buffer }} Response
  * @typedef {Outcome | Claim | Response | string} Answer
+ * @typedef {import('./filters.cjs').Discovery} Discovery
  * @typedef {object} Listener
  * @property {(isFirstWorker: boolean) => void} ready
  * @property {(gap: import('../index.d.cts').Gap) => void} gap
  * @property {(payload: Buffer, answer?: (payload: Buffer | string) => void) => void} peerMessage
+ * @property {(discovery: Discovery) => void} checkAdapters is called when the application may have wrapped them
  * @property {() => void} second is called once a second while the child runs
  * @property {(cause: string, hasRefusedToStart: boolean) => void} ended
  * @typedef {object} Plan
@@ -56,9 +59,13 @@ class Child {
   connectingCount = 0;
   /** @type {WeakSet<object>} the namespaces that have had a socket */
   namespaces = new WeakSet();
+  /** @type {Connection | undefined} the last one that has got a socket in this tick */
+  newestSession;
   commands = new Commands(this.sockets);
   isRunning = true;
   isReady = false;
+  /** True if the application has set a filter late, and has not called `synced` since. */
+  hasUnsyncedFilter = false;
   /** @type {Map<number, (answer: any) => void>} */
   #waiting = new Map();
   #plan;
@@ -91,6 +98,7 @@ class Child {
     this.link = new Link(link[0],
       { receive: new Inbox(this).receive, beforeBlocking: () => this.#spawn(), ended: (failure) => this.#onLinkEnd(failure) });
     classFilterListeners.add(this.#tapAll);
+    adapterListeners.add(listener.checkAdapters);
     this.#predecessor = predecessor;
     if (predecessor) predecessor.#whenDelivered().then(() => this.#spawn(true));
     else this.#spawn();
@@ -145,6 +153,7 @@ class Child {
     this.isRunning = false;
     this.upgrades.close();
     classFilterListeners.delete(this.#tapAll);
+    adapterListeners.delete(this.listener.checkAdapters);
     if (isEnding()) return; // Without gossamer, no handler would run after a fatal signal.
     for (const number of this.#waiting.keys()) setImmediate(() => this.settle(number));
     for (const session of this.sessions.values()) setImmediate(() => session.onLost('transport error'));
@@ -158,9 +167,30 @@ class Child {
     blockUntil(() => !isAlive(Number(pid)), exitWaitMs);
   }
 
-  #tapAll = () => {
-    for (const session of this.sessions.values()) session.tap();
+  /** @param {Discovery} discovery */
+  #tapAll = (discovery) => {
+    for (const session of this.sessions.values()) session.noteFilter(discovery);
   };
+
+  /** A handler of `connection` may set a filter by `Object.defineProperty`, and emit at once. */
+  checkNewestSession() {
+    this.newestSession?.checkFilters();
+  }
+
+  /**
+   * Warns of a filter for a session to which the child has been sending events by itself.
+   * @param {Discovery} discovery
+   */
+  noteLateFilter(discovery) {
+    if (discovery === 'search') {
+      return warnOnce('a filter that Object.defineProperty has set was noticed late, so events may have bypassed it. '
+        + 'Assign the method, or set it before the client connects');
+    }
+    if (!this.hasCluster || this.hasUnsyncedFilter) return;
+    this.hasUnsyncedFilter = true;
+    this.afterRoundTrip(() => this.hasUnsyncedFilter && warnOnce('a filter was set after its socket had connected, so events of '
+      + 'other workers can bypass it for a moment. Set it in the connection handler, or await gossamer.synced() after it'));
+  }
 
   /** An application that listens as root may give that up afterwards, and its child must not keep it. */
   followCredentials() {
@@ -184,6 +214,7 @@ class Child {
     this.upgrades.onRelayedCount(relayedCount);
     this.followCredentials();
     checkClasses();
+    this.listener.checkAdapters('search');
     this.listener.second();
   }
 

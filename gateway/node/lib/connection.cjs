@@ -6,11 +6,12 @@
 const { EventEmitter } = require('node:events');
 const { setImmediate } = require('node:timers');
 const { endStandIn } = require('./accepted.cjs');
-const { checkClasses, watchMethod } = require('./filters.cjs');
+const { checkClasses, watchAbsent, watchMethod, watchUnused } = require('./filters.cjs');
 const { sessionPrototypeOf } = require('./internals.cjs');
 const { asList, reasons, toChild } = require('./messages.cjs');
 const { Output } = require('./output.cjs');
 const { Transport } = require('./transport.cjs');
+const { transportClassesOf, wrapsOnPacket } = require('./transport_classes.cjs');
 
 /**
  * @typedef {object} Handshake
@@ -22,7 +23,6 @@ const { Transport } = require('./transport.cjs');
 
 /** Few applications listen to these events, and they cost time for each packet. */
 const inputEvents = new Set(['packet', 'message']);
-const outputEvents = new Set(['packetCreate', 'flush', 'drain']);
 const randomCharacters = 16;
 /** @type {Map<string | undefined, string>} Engine.IO's texts, as far as it has one for the cause */
 const faultDescriptions = new Map([
@@ -66,6 +66,7 @@ function engineMethodsOf(engine) {
   if (!sessionPrototypes.has(engine.constructor)) {
     const prototype = sessionPrototypeOf(engine);
     if (prototype) for (const name of ['write', 'sendPacket']) watchMethod(prototype, name, () => {});
+    if (prototype) watchUnused(prototype, 'conn', ['onPacket', 'flush']);
     sessionPrototypes.set(engine.constructor, prototype ?? bundledSession);
   }
   return sessionPrototypes.get(engine.constructor);
@@ -89,6 +90,8 @@ class Connection extends EventEmitter {
   bytesRead = 0;
   /** @type {(() => void) | undefined} is called for each message and heartbeat that passes through this process */
   onTraffic;
+  /** The batch of the link that tells the child of its first socket. From then on, the child may send it events. */
+  firstBatchNumber = Infinity;
   #number;
   #sessionId;
   #isWebSocket;
@@ -120,6 +123,7 @@ class Connection extends EventEmitter {
     this.#sessionId = sessionId;
     this.#isWebSocket = request._query.transport === 'websocket';
     this.#engineMethods = engineMethodsOf(engine);
+    this.transportClasses = transportClassesOf(engine);
     this.id = id ?? sessionId;
     this.server = engine;
     this.request = request;
@@ -196,11 +200,19 @@ class Connection extends EventEmitter {
     void this.output;
   }
 
+  /** @param {import('./filters.cjs').Discovery} discovery */
+  noteFilter(discovery) {
+    const isLate = !this.isTapped && this.mirrors.length > 0 && this.child.link.batchNumber > this.firstBatchNumber;
+    this.tap();
+    if (isLate) this.child.noteLateFilter(discovery);
+  }
+
   /** Finds the filters of this session that `Object.defineProperty` has set. */
   checkFilters() {
     const hasFilter = Object.hasOwn(this, 'write') || Object.hasOwn(this, 'sendPacket')
-      || (this.client && Object.hasOwn(this.client, 'writeToEngine'));
-    if (hasFilter) this.tap();
+      || (this.client && Object.hasOwn(this.client, 'writeToEngine'))
+      || (this.#transport && Object.hasOwn(this.#transport, 'send'));
+    if (hasFilter) this.noteFilter('search');
   }
 
   /** @type {(name: string, listener: (...args: any[]) => void) => this} */
@@ -223,7 +235,8 @@ class Connection extends EventEmitter {
   /** @param {string} name */
   #noteListener(name) {
     this.#watchesInput ||= inputEvents.has(name);
-    if (outputEvents.has(name)) this.tap();
+    if (name === 'packetCreate') this.noteFilter('assignment');
+    else if (name === 'flush' || name === 'drain') this.tap();
   }
 
   /** With recovery, the child gives each event its offset, so even this process's events reach a tapped session through it. */
@@ -346,15 +359,24 @@ class Connection extends EventEmitter {
     this.bytesRead += message.length;
     this.onTraffic?.();
     const data = message || undefined; // Socket.IO would take an empty string for CONNECT.
-    if (this.#watchesInput || this.#transport) this.#emitPacket({ type: 'message', data });
-    this.emit('data', data);
-    if (this.#watchesInput) this.emit('message', data);
+    if (this.#usesTransport) this.transport.onPacket({ type: 'message', data });
+    else this.receive({ type: 'message', data });
   }
 
-  /** @param {{ type: string, data?: unknown }} packet */
-  #emitPacket(packet) {
-    this.emit('packet', packet);
-    this.#transport?.emit('packet', packet);
+  /** True if the application may watch or filter the client's packets at the transport. */
+  get #usesTransport() {
+    const { polling, websocket } = this.transportClasses;
+    return this.#transport !== undefined || this.isTapped || wrapsOnPacket(this.#isWebSocket ? websocket : polling);
+  }
+
+  /** @param {import('./output.cjs').EnginePacket} packet has passed the transport */
+  receive(packet) {
+    if (this.readyState !== 'open') return;
+    if (this.#watchesInput) this.emit('packet', packet);
+    if (packet.type === 'pong') this.emit('heartbeat');
+    if (packet.type !== 'message') return;
+    this.emit('data', packet.data);
+    if (this.#watchesInput) this.emit('message', packet.data);
   }
 
   /** @param {boolean} isPong */
@@ -365,8 +387,8 @@ class Connection extends EventEmitter {
     this.onTraffic?.();
     this.checkFilters();
     if (!isPong) return void this.emit('packetCreate', { type: 'ping', options: { compress: true } });
-    this.#emitPacket({ type: 'pong' });
-    this.emit('heartbeat');
+    if (this.#usesTransport) this.transport.onPacket({ type: 'pong' });
+    else this.receive({ type: 'pong' });
   }
 
   onDrained() {
@@ -446,7 +468,8 @@ class Connection extends EventEmitter {
   }
 }
 
-for (const name of ['write', 'sendPacket']) watchMethod(Connection.prototype, name, (conn) => conn.tap());
+for (const name of ['write', 'sendPacket']) watchMethod(Connection.prototype, name, (conn) => conn.noteFilter('assignment'));
+watchAbsent(Connection.prototype, 'conn', ['onPacket']);
 
 /**
  * Lets the clients of Socket.IO send a packet as a whole, unless their session is tapped.
@@ -459,10 +482,11 @@ function interceptWrites(prototype, name) {
   const adapt = (method) => /** @this {any} */ function (/** @type {unknown} */ frames, /** @type {any} */ flags) {
     const { conn } = this;
     if (!(conn instanceof Connection)) return method.call(this, frames, flags);
+    conn.child.checkNewestSession();
     if (conn.isTapped || method !== original) return conn.writeInOrder(() => method.call(this, frames, flags));
     return conn.readyState === 'open' ? conn.sendFrames(asList(frames), flags) : undefined;
   };
-  watchMethod(prototype, name, ({ conn }) => conn instanceof Connection && conn.tap(), adapt);
+  watchMethod(prototype, name, ({ conn }) => conn instanceof Connection && conn.noteFilter('assignment'), adapt);
 }
 
 module.exports = { Connection, interceptWrites };

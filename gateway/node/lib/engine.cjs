@@ -92,13 +92,16 @@ function takeOver(engine, { childFor, isOfOtherEngine, closed }) {
   };
 
   class WebSocketServer extends EventEmitter {
+    /** The engine makes a new object when its server listens again. */
+    #isClosed = false;
+
     /** @type {(request: Request, socket: import('./accepted.cjs').Accepted, head: Buffer) => void} */
     handleUpgrade(request, socket, head) {
       socket.on('error', ignore);
       if (request.method !== 'GET' || request.headers.upgrade?.toLowerCase() !== 'websocket') {
         return refuseUpgrade(socket, '400 Bad Request');
       }
-      const child = childFor(request);
+      const child = this.#isClosed ? undefined : childFor(request);
       if (!child) return refuseUpgrade(socket, '503 Service Unavailable');
       /** @type {string[]} */
       const responseLines = [];
@@ -106,7 +109,9 @@ function takeOver(engine, { childFor, isOfOtherEngine, closed }) {
       child.upgrades.pass(child, describe(request), socket, head, responseLines);
     }
 
-    close() {}
+    close() {
+      this.#isClosed = true;
+    }
   }
 
   /** @type {import('./internals.cjs').EngineHooks['openWebSocket']} */

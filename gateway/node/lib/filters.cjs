@@ -3,22 +3,26 @@
 // Such a filter must see every packet, so the sessions that it covers are tapped; see connection.cjs. An assignment is noticed at
 // once. `Object.defineProperty` calls no setter, so `checkClasses` looks for it when a socket connects, and each second.
 'use strict';
+const { warnOnce } = require('./program.cjs');
 
-/** @type {(() => boolean)[]} each says whether a method of a class is no longer the known one */
+/** @typedef {'assignment' | 'search'} Discovery A search finds a filter that may have been set some time ago. */
+
+/** @type {(() => void)[]} each looks whether a method of a class is no longer the known one */
 const classChecks = [];
-/** @type {Set<() => void>} */
+/** @type {Set<(discovery: Discovery) => void>} */
 const listeners = new Set();
 let hasClassFilter = false;
 
-function noteClassFilter() {
+/** @param {Discovery} discovery */
+function noteClassFilter(discovery) {
   if (hasClassFilter) return;
   hasClassFilter = true;
-  for (const listener of listeners) listener();
+  for (const listener of listeners) listener(discovery);
 }
 
 /** @returns {boolean} true if a filter covers all sessions */
 function checkClasses() {
-  if (classChecks.some((hasChanged) => hasChanged())) noteClassFilter();
+  for (const check of classChecks) check();
   return hasClassFilter;
 }
 
@@ -29,29 +33,62 @@ function checkClasses() {
 const isOwnMethod = (prototype, name) => Function.prototype.toString.call(prototype[name]).startsWith(`${name}(`);
 
 /**
- * Watches a method of a class, and the same method of its objects.
+ * Reports each assignment to a method of a class, or to the same method of one of its objects.
  * @param {any} prototype
  * @param {string} name
- * @param {(owner: any) => void} onFilter gets the object on which the application has replaced the method
+ * @param {(owner: any) => void} listener gets the prototype or the object
  * @param {(method: Function) => Function} [adapt] makes the method that is stored, also of the present one
  */
-function watchMethod(prototype, name, onFilter, adapt = (method) => method) {
-  if (!isOwnMethod(prototype, name)) noteClassFilter();
+function onAssignment(prototype, name, listener, adapt = (method) => method) {
   let method = adapt(prototype[name]);
-  classChecks.push(() => prototype[name] !== method);
   Object.defineProperty(prototype, name, {
     configurable: true,
     get: () => method,
     set(filter) {
-      if (this === prototype) {
-        method = adapt(filter);
-        noteClassFilter();
-      } else {
-        Object.defineProperty(this, name, { value: adapt(filter), configurable: true, enumerable: true, writable: true });
-        onFilter(this);
-      }
+      if (this === prototype) method = adapt(filter);
+      else Object.defineProperty(this, name, { value: adapt(filter), configurable: true, enumerable: true, writable: true });
+      listener(this);
     },
   });
 }
 
-module.exports = { checkClasses, classFilterListeners: listeners, isOwnMethod, watchMethod };
+/**
+ * Watches a method of a class, and the same method of its objects.
+ * @param {any} prototype
+ * @param {string} name
+ * @param {(owner: any) => void} onFilter gets the object on which the application has replaced the method
+ * @param {(method: Function) => Function} [adapt]
+ */
+function watchMethod(prototype, name, onFilter, adapt) {
+  if (!isOwnMethod(prototype, name)) noteClassFilter('search');
+  onAssignment(prototype, name, (owner) => (owner === prototype ? noteClassFilter('assignment') : onFilter(owner)), adapt);
+  const method = prototype[name];
+  classChecks.push(() => prototype[name] === method || noteClassFilter('search'));
+}
+
+/** @type {(ownerName: string, name: string) => void} */
+const warnOfUnused = (ownerName, name) => warnOnce(`a wrapper of ${ownerName}.${name} is never called, because the gossamer `
+  + 'process does that work. Filter packets in transport.send and transport.onPacket, and requests in io.engine.use()');
+
+/**
+ * Warns of wrappers on methods of Engine.IO that never run.
+ * @type {(prototype: any, ownerName: string, names: string[]) => void}
+ */
+function watchUnused(prototype, ownerName, names) {
+  for (const name of names.filter((candidate) => typeof prototype[candidate] === 'function')) {
+    const method = isOwnMethod(prototype, name) && prototype[name];
+    classChecks.push(() => prototype[name] === method || warnOfUnused(ownerName, name));
+  }
+}
+
+/**
+ * Does the same for a class of this package, which lacks these methods of its model.
+ * @type {(prototype: object, ownerName: string, names: string[]) => void}
+ */
+function watchAbsent(prototype, ownerName, names) {
+  for (const name of names) onAssignment(prototype, name, () => warnOfUnused(ownerName, name));
+}
+
+module.exports = {
+  checkClasses, classFilterListeners: listeners, isOwnMethod, onAssignment, watchAbsent, watchMethod, watchUnused,
+};

@@ -35,7 +35,7 @@ class Inbox {
   /** @type {Run | undefined} the latest message, if it is a run that still waits */
   #lastRun;
   /** @type {import('./outgoing.cjs').Outgoing} */
-  #lastOutgoing = { frames: [] };
+  #lastOutgoing = { frames: [], sessions: new Set() };
 
   /** @param {import('./child.cjs').Child} child */
   constructor(child) {
@@ -150,7 +150,8 @@ class Inbox {
       case fromChild.outgoing: {
         const flags = { isForeign: fields.flag(), compress: fields.flag() };
         const frames = fields.list(() => (fields.flag() ? fields.bytes() : fields.text()));
-        const outgoing = (this.#lastOutgoing = frames.length > 0 ? { frames } : this.#lastOutgoing);
+        const outgoing = (this.#lastOutgoing = frames.length > 0 ? { frames, sessions: new Set() } : this.#lastOutgoing);
+        if (flags.isForeign) outgoing.sessions.add(number);
         return withSession((conn) => deliverOutgoing(conn, outgoing, flags));
       }
       default: throw new RangeError(`it has sent a message of the unknown kind ${kind}`);

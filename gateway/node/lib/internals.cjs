@@ -1,5 +1,5 @@
 // The private members of socket.io and engine.io that this package reads or replaces. No other file names one, except for the
-// members of a session that connection.cjs provides. `inspect` checks all of them on a server of its own before any is used.
+// members of a session and of its transport. `inspect` checks all of them on a server of its own before any is used.
 'use strict';
 const { EventEmitter } = require('node:events');
 const http = require('node:http');
@@ -25,7 +25,7 @@ const privateMembers = {
   Client: ['writeToEngine'],
   Adapter: ['apply', 'encoder'],
   BroadcastOperator: ['adapter', 'exceptRooms', 'flags', 'rooms'],
-  Engine: ['cleanup', 'clients', 'init', 'onWebSocket', 'opts', 'verify'],
+  Engine: ['cleanup', 'clients', 'createTransport', 'init', 'onWebSocket', 'opts', 'verify'],
 };
 
 /** @type {WeakMap<object, Release>} by the prototype of its servers */
@@ -169,7 +169,10 @@ function patchEngine(engine, hooks) {
   wrap(engine, 'verify', (_, verify, [request, isUpgrade, verdict]) =>
     hooks.verify(request, isUpgrade, verdict, (ownVerdict) => verify.call(engine, request, isUpgrade, ownVerdict)));
   wrap(engine, 'onWebSocket', (_, __, [request, , websocket]) => hooks.openWebSocket(request, websocket));
-  wrap(engine, 'cleanup', hooks.closed);
+  wrap(engine, 'cleanup', (_, cleanup) => {
+    cleanup.call(engine);
+    hooks.closed();
+  });
   engine.opts.wsEngine = hooks.WebSocketServer;
   engine.init();
 }
@@ -182,6 +185,20 @@ function sessionPrototypeOf(engine) {
   const exportsClass = (/** @type {any} */ exported) => exported.Server?.prototype && engine instanceof exported.Server;
   return Object.values(require.cache ?? {})
     .find((loaded) => loaded?.filename?.endsWith('engine.io.js') && exportsClass(loaded.exports))?.exports.Socket?.prototype;
+}
+
+/**
+ * Engine.IO does not export its class for polling, so this makes a transport that leads nowhere.
+ * @param {Engine} engine
+ * @param {string} name
+ * @returns {unknown} nothing if code of the application needs a real request for that
+ */
+function transportPrototypeOf(engine, name) {
+  try {
+    return Object.getPrototypeOf(engine.createTransport(name, { _query: {}, headers: {}, websocket: new EventEmitter() }));
+  } catch {
+    return undefined;
+  }
 }
 
 /**
@@ -223,5 +240,6 @@ const writeFrames = (client, frames, options) => client.writeToEngine(frames, op
 
 module.exports = {
   canPatch, decodePacket, emitServerEvent, httpServerOf, inspect, isDynamic, namespacesOf, notifyOutgoing, onConstruction,
-  patchClasses, patchEngine, reportError, sessionOf, sessionPrototypeOf, setAdapterClass, webSocketClassOf, wrap, writeFrames,
+  patchClasses, patchEngine, reportError, sessionOf, sessionPrototypeOf, setAdapterClass, transportPrototypeOf, webSocketClassOf,
+  wrap, writeFrames,
 };

@@ -212,6 +212,7 @@ class Lifetime {
       ready: (isFirstWorker) => child === this.child && this.serves && bridge.onReady(isFirstWorker),
       gap: (gap) => child === this.child && this.serves && bridge.onGap(gap),
       peerMessage: (payload, answer) => (this.serves ? bridge.onPeerMessage(payload, answer) : answer?.('')),
+      checkAdapters: (discovery) => child.hasCluster && bridge.checkAdapters(discovery),
       second: () => this.#onSecond(child),
       ended: (cause, hasRefusedToStart) => this.#onEnd(child, cause, hasRefusedToStart),
     }, this.#predecessor));

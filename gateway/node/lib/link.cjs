@@ -42,6 +42,8 @@ class Link {
   #unsentBytes = 0;
   /** @type {{ adapter: any, selection: object }[]} the latest broadcasts of this tick */
   tickBroadcasts = [];
+  /** The number of the batch that is being written. */
+  batchNumber = 0;
   #socket;
   #fd;
   #buffer = Buffer.allocUnsafe(batchBytes);
@@ -226,6 +228,7 @@ class Link {
 
   /** @param {Buffer} batch */
   #enqueue(batch) {
+    this.batchNumber++;
     const written = this.#unsentBytes === 0 ? this.#write(batch) : 0;
     if (written === batch.length) return;
     this.#unsent.push(Buffer.from(batch.subarray(written)));

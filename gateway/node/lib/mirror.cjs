@@ -66,11 +66,18 @@ class Mirror {
     conn.checkFilters();
     // The handlers of `connection` may join rooms and set filters, which must apply to the first event of another node.
     if (hasCluster) link.holdTick();
-    process.nextTick(() => conn.checkFilters());
+    conn.child.checkNewestSession();
+    conn.child.newestSession = conn;
+    process.nextTick(() => {
+      conn.child.newestSession = undefined;
+      conn.checkFilters();
+    });
     const isOwn = this.#bridge.owns(adapter);
+    if (isOwn && hasCluster && adapter.isWrapped) conn.tap();
     const rooms = namesOfRooms(isOwn ? adapter.socketRooms(id) : []);
     this.#begin(toChild.attach).number(conn.number).text(name).text(this.#ticket).text(isOwn && id === this.#id ? id : '')
       .text((isOwn && pid) || '').texts(rooms);
+    conn.firstBatchNumber = Math.min(conn.firstBatchNumber, link.batchNumber);
     this.#namespace = name;
     this.#ticket = '';
     this.#knownChange = this.#id || undefined;

@@ -1,8 +1,11 @@
 // What the application finds at `socket.conn.transport`. The child has the real transport.
 'use strict';
 const { EventEmitter } = require('node:events');
-const { watchMethod } = require('./filters.cjs');
+const { watchAbsent, watchMethod } = require('./filters.cjs');
 const { warnOnce } = require('./program.cjs');
+const { absentMethods, wrapsOnPacket, wrapsSend } = require('./transport_classes.cjs');
+
+/** @typedef {import('./output.cjs').EnginePacket} EnginePacket */
 
 const webSocketStates = { CONNECTING: 0, OPEN: 1, CLOSING: 2, CLOSED: 3 };
 
@@ -81,6 +84,7 @@ class Transport extends EventEmitter {
     this.name = name;
     this.sid = conn.id;
     this.protocol = conn.protocol;
+    this.on('packet', (packet) => conn.receive(packet));
   }
 
   get readyState() {
@@ -91,12 +95,41 @@ class Transport extends EventEmitter {
     return this.#conn.readyState === 'open' && this.#conn.output.isWritable;
   }
 
+  /** Engine.IO's `send` sets this, but the child decides it. */
+  set writable(_) {}
+
   get socket() {
     return this.name === 'websocket' ? (this.#socket ??= new WebSocketView(this.#conn)) : undefined;
   }
 
-  /** @param {import('./output.cjs').EnginePacket[]} packets leave together, so that one poll takes all of them */
+  /** @param {EnginePacket} packet */
+  onPacket(packet) {
+    const engineClass = this.#conn.transportClasses[this.name];
+    if (wrapsOnPacket(engineClass)) engineClass?.prototype.onPacket.call(this, packet);
+    else this.emit('packet', packet);
+  }
+
+  /** @param {EnginePacket[]} packets */
   send(packets) {
+    const engineClass = this.#conn.transportClasses[this.name];
+    if (wrapsSend(engineClass)) engineClass?.prototype.send.call(this, packets);
+    else this.#sendToChild(packets);
+  }
+
+  /** A wrapper ends in Engine.IO's own `send`, which gives the packets to this parser. The child encodes them. */
+  get parser() {
+    return {
+      encodePacket: (/** @type {EnginePacket} */ packet) => this.#sendToChild([packet]),
+      encodePayload: (/** @type {EnginePacket[]} */ packets) => this.#sendToChild(packets),
+    };
+  }
+
+  _canSendPreEncodedFrame() {
+    return false;
+  }
+
+  /** @param {EnginePacket[]} packets leave together, so that one poll takes all of them */
+  #sendToChild(packets) {
     const { link } = this.#conn.child;
     link.atomically(() => {
       for (const { type, data, options } of packets) {
@@ -109,8 +142,12 @@ class Transport extends EventEmitter {
   close() {
     this.#conn.end('transport close');
   }
-}
 
-watchMethod(Transport.prototype, 'send', (transport) => transport.writable); // Reading that taps the session.
+  static {
+    watchMethod(this.prototype, 'send', (transport) => transport.#conn.noteFilter('assignment'));
+    watchMethod(this.prototype, 'onPacket', () => {});
+    watchAbsent(this.prototype, 'transport', absentMethods);
+  }
+}
 
 module.exports = { Transport };

@@ -5,7 +5,7 @@ import { after, before, describe, it } from 'node:test';
 import { unique } from '../../clients/lib/server.mjs';
 import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
 import { adapterFilters, connectionFilters, instanceFilters, prototypeFilters } from '../filters.cjs';
-import { NodeStage, assertNoGaps, barrier, each, fileAt, idsOf, itOnGossamer, polling, websocket } from './lib.mjs';
+import { NodeStage, assertNoGaps, barrier, each, fileAt, idsOf, isControl, itOnGossamer, polling, websocket } from './lib.mjs';
 
 /** Installs a filter of filters.cjs for a socket, or without an id for the next connection. The scope gets `removeFilter`. */
 const installFilter = (worker, name, id) => worker.run((scope, file, name, id) => {
@@ -14,6 +14,11 @@ const installFilter = (worker, name, id) => worker.run((scope, file, name, id) =
   if (id) install(scope.socketOf(id));
   else scope.io.engine.once('connection', (scope.installLater = (conn) => install({ conn })));
 }, fileAt('../filters.cjs'), name, id);
+
+const wrapAdapter = (worker, name) => worker.run((scope, file, name) => {
+  scope.removeFilter = process.mainModule.require(file).adapterFilters[name](scope.io.sockets.adapter);
+  return scope.synced();
+}, fileAt('../filters.cjs'), name);
 
 const removeFilter = (worker) => worker.run((scope) => {
   if (scope.installLater) scope.io.engine.off('connection', scope.installLater);
@@ -75,9 +80,7 @@ describe('two workers', () => {
     check(`${name} chooses the receivers of another worker's events and questions`, async ({ app, sender, owner, place }) => {
       const clients = [await place(owner), await place(owner, { ...websocket, auth: { isMuted: true } }), await place(sender)];
       for (const { socket } of clients) socket.on('asked', (ack) => ack(socket.id));
-      await each(app.workers, (worker) => worker.run((scope, file, name) => {
-        scope.removeFilter = process.mainModule.require(file).adapterFilters[name](scope.io.sockets.adapter);
-      }, fileAt('../filters.cjs'), name));
+      await each(app.workers, (worker) => wrapAdapter(worker, name));
       const bytes = Buffer.from([1, 2]);
       const answers = await sender.run(({ io }, bytes, ms) => {
         io.emit('news', { bytes });
@@ -262,6 +265,64 @@ describe('two workers', () => {
   });
 });
 
+// A filter on a class taps all later sessions of its worker, which would hide the faults that these cases look for.
+describe('two workers that have had no filter on a class', () => {
+  const check = twoWorkers({});
+  const muted = { ...websocket, auth: { isMuted: true } };
+
+  for (const name of Object.keys(adapterFilters)) {
+    check(`${name} chooses the receivers of a worker that lacks it`, async ({ app, sender, owner, place }) => {
+      const clients = [await place(owner), await place(owner, muted)];
+      await wrapAdapter(owner, name);
+      clients.push(await place(owner, polling), await place(owner, muted));
+      for (const { socket } of clients) socket.on('asked', (_, ack) => ack(socket.id));
+      const bytes = Buffer.from([1, 2]);
+      const unmutedIds = idsOf([clients[0], clients[2]]);
+      const answers = await sender.run(({ io }, ids, bytes, ms) => {
+        io.emit('news', { bytes });
+        io.timeout(ms).emit('asked', 'all', () => {});
+        return io.to(ids).timeout(ms).emitWithAck('asked', 'some');
+      }, unmutedIds, bytes, patience_ms);
+      await removeFilter(owner);
+      await barrier([sender], clients);
+      const everything = [{ bytes }, 'all', 'some'];
+      assert.deepEqual(clients.map((client) => [...client.got('news'), ...client.got('asked')]),
+        [everything, [], everything, []]);
+      assert.deepEqual(answers.sort(), unmutedIds);
+      if (!isControl) await app.process.says('Wrap the adapter in all processes');
+    });
+  }
+
+  check('a late filter causes a warning, unless synced() follows it', async ({ app, owner, place }) => {
+    const warning = 'a filter was set after its socket had connected';
+    await owner.run(async ({ io, socketOf, synced }, id) => {
+      io.once('connection', ({ conn }) => conn.on('packetCreate', () => {}));
+      socketOf(id).conn.on('packetCreate', () => {});
+      await synced();
+    }, (await place(owner)).id);
+    await place(owner);
+    const client = await place(owner);
+    await owner.run(() => console.error('both filters are set'));
+    await app.process.says('both filters are set');
+    assert.ok(!app.process.output.includes(warning));
+    await installFilter(owner, 'conn.write', client.id);
+    await app.process.says(warning);
+  }, itOnGossamer);
+
+  check('a wrapped adapter warns of a worker that answers as release 0.5 does', async ({ app, owner, sender }) => {
+    await owner.run((scope) => {
+      const { adapter } = scope.io.sockets;
+      adapter.onPeerMessage = (_, answer) => answer?.([]);
+      scope.removeFilter = () => delete adapter.onPeerMessage;
+    });
+    await wrapAdapter(sender, 'adapter.apply');
+    await sender.emit([], 'news', 1);
+    await app.process.says('workers of release 0.5 miss the broadcasts');
+    assert.equal(await sender.run(({ io }) => io.timeout(50).emitWithAck('asked').catch(({ message }) => message)),
+      'operation has timed out');
+  }, itOnGossamer);
+});
+
 describe('two workers with recovery', () => {
   const check = twoWorkers({ connectionStateRecovery: {} });
 
@@ -272,6 +333,28 @@ describe('two workers with recovery', () => {
     await waitFor(() => worker.run(({ socketOf }, id) => !socketOf(id), id), 'the disconnect');
     await worker.synced();
   }
+
+  check('a session recovers the events of a worker that wraps its adapter', async ({ owner, sender, place }) => {
+    const [client, witness] = [await place(owner), await place(owner)];
+    const ids = idsOf([client, witness]);
+    await barrier([owner], [client]);
+    await drop(client);
+    await wrapAdapter(sender, 'adapter.apply');
+    await sender.emit(ids, 'missed', 1);
+    await witness.gets('missed', [1]);
+    // A port of the owner's own brings the client back to it.
+    const port = await owner.run(({ io }) => new Promise((resolve) => {
+      const door = process.mainModule.require('node:http').createServer().on('upgrade', (...args) => {
+        io.engine.handleUpgrade(...args);
+        door.close();
+      });
+      door.listen({ port: 0, host: '127.0.0.1', exclusive: true }, () => resolve(door.address().port));
+    }));
+    client.socket.io.uri = `http://127.0.0.1:${port}`;
+    client.socket.connect();
+    await client.connected(2);
+    assert.deepEqual([client.connects, client.got('missed')], [[false, true], [1]]);
+  });
 
   for (const name of Object.keys({ ...connectionFilters, ...prototypeFilters })) {
     check(`${name} masks the events that another worker replays`, async ({ app, owner, place }) => {
