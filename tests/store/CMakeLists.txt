@@ -9,4 +9,5 @@ gossamer_suite(store_extended COMMAND node store.mjs --tier extended {filter} EN
   TIER extended)
 gossamer_suite(store_full_disk COMMAND node full_disk.mjs {filter} ENVIRONMENT ${programs} COST 10 TIER extended)
 gossamer_long(store PART clients COMMAND node store.mjs --repeat 2 {filter} ENVIRONMENT ${programs})
+gossamer_long(store_roll PART upgrades COMMAND node roll.mjs {filter} ENVIRONMENT ${programs})
 gossamer_threads(store)

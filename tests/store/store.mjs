@@ -2,7 +2,13 @@
 //
 //   node store.mjs [--tier default|extended|long] [--jobs N] [--repeat N] [FILTER...]
 import './cases/faults.mjs';
+import './cases/failover.mjs';
+import './cases/contention.mjs';
+import './cases/connecting.mjs';
+import './cases/sqlite_files.mjs';
 import './cases/retention.mjs';
+import './cases/upgrade.mjs';
+import './cases/recipes.mjs';
 import './cases/entities.mjs';
 import './cases/operation.mjs';
 import './cases/revocations.mjs';

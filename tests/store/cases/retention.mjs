@@ -69,3 +69,27 @@ both('extended', 'hidden rows are deleted once they are five minutes old, and no
   await publish(node, 'brief:1', 'next');
   await hears(client, ['next']);
 });
+
+const explicitLimits = { rule: { history_rules: 'chat:* size=unlimited age=unlimited' }, options: unlimited };
+for (const [kind, limits] of Object.entries(explicitLimits)) {
+  both('extended', `a node without the recorded ${kind} trims nothing, and a shorter rule is logged`, async (stage, database) => {
+    const production = await startNode(stage, database, limits);
+    const [deletes] = await publishMany(production, room, range(150));
+    await succeeds(production, 'publish', entry(room, 'gone', { deletes }));
+    await publish(production, room, 'last');
+    // Any node deletes the rows of a forgotten room, so their end shows that a pass has run.
+    await publish(production, 'chat:2', 0);
+    await succeeds(production, 'forget', { room: 'chat:2' });
+    await stopAll(stage);
+    await age(database, 120);
+    const trial = await startNode(stage, database);
+    await trial.says(/chat:\* size=unlimited age=unlimited.*has no such rule/);
+    await eventually(async () => await database.count('@entries') < 154, 'a pass');
+    assert.deepEqual([await database.count('@entries'), await database.count('@deletions')], [152, 1]);
+    await stopAll(stage);
+    const shorter = await startNode(stage, database, { history_rules: 'chat:* size=1 age=unlimited' });
+    await shorter.says(/size=1 .*keeps less than/);
+    await eventually(async () => await database.count('@entries') === 1, 'the deletion');
+    assert.deepEqual([await read(shorter, room), await database.count('@deletions')], [['last'], 0]);
+  });
+}
