@@ -91,10 +91,10 @@ std::vector<std::string> warnings_in(const postgresql_link::text_row& row) {
         "a crash or a failover empties the unlogged tables {}; run ALTER TABLE ... SET LOGGED",
         row.at("unlogged")));
   if (row.at("samples") == "t")
-    warnings.push_back(
-        fmt::format("erased text can stay readable in pg_stats. Run this as the tables' owner; it "
-                    "locks them while it rebuilds one index: {} {}",
-                    alter_payloads("SET STATISTICS 0"), alter_payloads("TYPE bytea")));
+    warnings.push_back(fmt::format(
+        "erased text can stay readable in pg_stats. If this remains after a node's start, run the "
+        "following as the tables' owner, which locks them while it rebuilds one index: {} {}",
+        alter_payloads("SET STATISTICS 0"), alter_payloads("TYPE bytea")));
   return warnings;
 }
 

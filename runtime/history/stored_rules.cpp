@@ -29,6 +29,10 @@ bool is_lower_limit(std::uint64_t limit, std::uint64_t other) {
   return limit != 0 && (other == 0 || limit < other);
 }
 
+bool keeps_less(const rule_row& rule, const rule_row& other) {
+  return is_lower_limit(rule.size, other.size) || is_lower_limit(rule.age, other.age);
+}
+
 std::string text_of_rule(const rule_row& rule) {
   return fmt::format(
       "\"{} size={} age={}\"", rule.pattern,
@@ -66,11 +70,12 @@ std::vector<std::string> stored_rules::compare(std::vector<rule_row> recorded) {
     if (stored == nullptr || !matches_room(patterns_, room)) continue;
     const rule_row* const own = highest_rule(own_, room);
     if (!may_trim(room)) {
-      warnings_.insert(fmt::format(
-          "the store has recorded {}, and this node has no such rule. It shows these rooms by its "
-          "own limits, but does not trim them. Give it a rule with that pattern",
-          text_of_rule(*stored)));
-    } else if (is_lower_limit(own->size, stored->size) || is_lower_limit(own->age, stored->age)) {
+      warnings_.insert(
+          fmt::format("the store has recorded {}, and this node has no such rule. It shows these "
+                      "rooms by its own limits, but does not trim them. If the rule is right, give "
+                      "it to this node; otherwise delete it from the table rules",
+                      text_of_rule(*stored)));
+    } else if (keeps_less(*own, *stored)) {
       warnings_.insert(
           fmt::format("this node's {} keeps less than the recorded {}, so it deletes older entries "
                       "for all nodes",
@@ -88,7 +93,9 @@ std::vector<rule_row> stored_rules::unrecorded() const {
     const auto stored = std::ranges::find_if(recorded_, [&own](const rule_row& rule) {
       return rule.pattern == own.pattern && rule.is_rule == own.is_rule;
     });
-    if (stored == recorded_.end() || (!has_recorded_ && *stored != own)) rows.push_back(own);
+    if (stored == recorded_.end() ||
+        (*stored != own && (!has_recorded_ || !keeps_less(own, *stored))))
+      rows.push_back(own);
   }
   return rows;
 }

@@ -26,7 +26,8 @@ class stored_rules {
   /// Takes the rows of the store, and returns the warnings that the last comparison did not have.
   [[nodiscard]] std::vector<std::string> compare(std::vector<storage::rule_row> recorded);
   /// The rows that the node should write. Before `set_recorded`, these are all that differ, and
-  /// afterwards only the missing ones. So two nodes do not overwrite each other for ever.
+  /// afterwards only those that are missing or keep more. So two nodes do not overwrite each
+  /// other for ever.
   [[nodiscard]] std::vector<storage::rule_row> unrecorded() const;
   void set_recorded() { has_recorded_ = true; }
 

@@ -29,15 +29,17 @@ TEST(StoredRules, TheDefaultsAreNotRecorded) {
   EXPECT_TRUE(stored_rules({"chat:*"}, {}).unrecorded().empty());
 }
 
-TEST(StoredRules, ANodeOverwritesARuleOnlyOnceButRestoresAMissingOne) {
-  stored_rules rules({"chat:*"}, {unlimited, unlimited});
-  const rule_rows own{{"chat:*", false, 0, 0}};
-  EXPECT_TRUE(rules.compare({{"chat:*", false, 7, 0}, {"other:*", true, 0, 0}}).empty());
+TEST(StoredRules, ANodeLowersARuleOnlyOnceButAlwaysRestoresItsOwn) {
+  stored_rules rules({"chat:*"}, {50, unlimited});
+  const rule_rows own{{"chat:*", false, 50, 0}};
+  EXPECT_EQ(rules.compare({{"chat:*", false, 70, 0}, {"other:*", true, 0, 0}}).size(), 1U);
   EXPECT_EQ(rules.unrecorded(), own);
   rules.set_recorded();
   EXPECT_TRUE(rules.unrecorded().empty());
-  (void)rules.compare({});
-  EXPECT_EQ(rules.unrecorded(), own);
+  for (const rule_rows& recorded : {rule_rows(), rule_rows{{"chat:*", false, 5, 0}}}) {
+    EXPECT_TRUE(rules.compare(recorded).empty());
+    EXPECT_EQ(rules.unrecorded(), own);
+  }
 }
 
 }  // namespace
