@@ -27,7 +27,7 @@ class fleet_of_three : public testing::Test {
   explicit fleet_of_three(settings how = {{"a", "b", "c"}}) : core(std::move(how)) {}
 
   void take(const command_list& what) {
-    for (const command& one : what.todo) {
+    for (const command& one : what.commands) {
       constexpr std::array<const char*, 3> words{"start ", "terminate ", "kill "};
       done.push_back(words.at(static_cast<std::size_t>(one.what)) +
                      core.nodes()[one.process % 3].name + (one.process < 3 ? "" : "'") +
@@ -483,7 +483,7 @@ std::string roll_of_only_node(settings how, int members, std::optional<exit_stat
   const time_point now{};
   std::string done;
   const auto take = [&done](const command_list& what) {
-    for (const command& one : what.todo) {
+    for (const command& one : what.commands) {
       done += one.what == command::kind::start ? " start" : " end";
       done += one.process == 0 ? " a" : " a'";
     }
