@@ -75,7 +75,8 @@ void session_pool::run(const work& what) {
     if (session == nullptr) session = database_->connect();
     what(*session);
   } catch (const storage::error& failed) {
-    if (session != nullptr && (is_outage(failed.kind) || !session->is_open())) session.reset();
+    // During an outage each probe logs in anew, because the URL may lead elsewhere by now.
+    if (is_outage(failed.kind) || !status().is_up) session.reset();
     note(failed);
     release(std::move(session));
     throw;
@@ -137,7 +138,8 @@ void session_pool::note(const storage::error& failed) {
   std::unique_lock lock(mutex_);
   ++status_.errors;
   const bool was_up = status_.is_up;
-  if (!was_up || is_outage(failed.kind)) {
+  const bool is_down = !was_up || is_outage(failed.kind);
+  if (is_down) {
     if (was_up) outage_began_ = clock::now();
     status_.is_up = false;
     ++status_.lost_sessions;
@@ -145,13 +147,14 @@ void session_pool::note(const storage::error& failed) {
     if (failed.kind == fault::interrupted) outage_->kind = fault::unreachable;
   }
   lock.unlock();
-  if (is_outage(failed.kind)) shrink_to(0);
+  if (is_down) shrink_to(0);
   if (log_limiter_.lets(text_of(failed.kind), clock::now())) log_.warn("{}", failed.what());
 }
 
 void session_pool::probe() try {
   constexpr std::size_t samples_max = 4;
   constexpr seconds check_interval{10};
+  drop_lost_sessions();
   storage::identity found;
   run([&](storage::session& in) {
     found = in.identify();
@@ -166,6 +169,8 @@ void session_pool::probe() try {
     if (log_limiter_.lets("back", clock::now())) log_.info("the store answers again");
     clock_leads_.clear();
     limited_until_ = {};
+    // A login cancels the queries that were given up.
+    checked_at_ = {};
   }
   if (clock_leads_.size() == samples_max) clock_leads_.pop_front();
   clock_leads_.push_back(static_cast<std::int64_t>(found.now - wall_microseconds()));
@@ -198,6 +203,21 @@ void session_pool::shrink_to(std::size_t count) {
     idle_.pop_back();
   }
   changed_.notify_all();
+}
+
+// Work takes the latest session, so it may never come upon an older one that is lost.
+void session_pool::drop_lost_sessions() {
+  for (std::unique_lock lock(mutex_); idle_.size() > 1; ++status_.lost_sessions, --session_count_) {
+    auto oldest = std::move(idle_.front());
+    idle_.erase(idle_.begin());
+    lock.unlock();
+    if (!oldest->is_open()) oldest.reset();
+    lock.lock();
+    changed_.notify_all();
+    if (oldest == nullptr) continue;
+    idle_.insert(idle_.begin(), std::move(oldest));
+    return;
+  }
 }
 
 void session_pool::close() {

@@ -64,6 +64,7 @@ class session_pool {
   /// Takes null for a session that is lost.
   void release(session_ptr session);
   void shrink_to(std::size_t count);
+  void drop_lost_sessions();
   void run(const work& what);
   void note(const storage::error& failed);
   void log_new_warnings();

@@ -95,11 +95,11 @@ postgresql_function function_for(const routine& called, on_lock mode) {
   std::string steps;
   for (const routine_step& step : called.steps) steps += in_plpgsql(called, step) + "\n";
   if (mode == on_lock::skip_room) steps = skipping_locked_rooms(called, steps);
-  const milliseconds timeout = called.if_locked.empty() ? lock_timeout : room_lock_timeout;
+  const milliseconds timeout = mode == on_lock::wait ? lock_timeout : room_lock_timeout;
   const std::string parameters = column_list(called.arguments, "${0}");
   const std::string text =
       fmt::format(R"(({}) RETURNS TABLE ({}) LANGUAGE plpgsql {}
-SET lock_timeout = {} SET plan_cache_mode = force_generic_plan SET jit = off
+SET lock_timeout = {} SET plan_cache_mode = force_generic_plan SET jit = off SET row_security = off
 SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off AS $$
 DECLARE now_us bigint := extract(epoch FROM clock_timestamp()) * 1000000; locked_room bytea; {};
 BEGIN {}{}FOR {} IN SELECT * FROM unnest({}) LOOP
@@ -108,7 +108,7 @@ BEGIN {}{}FOR {} IN SELECT * FROM unnest({}) LOOP
                   column_list(called.arguments, "{1}[]"), column_list(called.results, "r{0} {1}"),
                   called.writes ? "VOLATILE" : "STABLE", timeout.count(),
                   replace_all(column_list(called.arguments, "a{0} {1}"), ",", ";"), preamble,
-                  called.name == "write" && mode == on_lock::fail ? plain_writes : "",
+                  called.name == "write" && mode != on_lock::skip_room ? plain_writes : "",
                   column_list(called.arguments, "a{0}"), parameters, steps);
   const std::string name = fmt::format("{}_{:08x}", called.name, siphash({}, text) >> 32U);
   return {name, "CREATE OR REPLACE FUNCTION gossamer." + name + text,
@@ -121,9 +121,10 @@ const function_table& postgresql_functions() {
   static const auto functions = [] {
     function_table table;
     for (const routine& called : all_routines()) {
-      table[{called.name, on_lock::fail}] = function_for(called, on_lock::fail);
-      if (!called.if_locked.empty())
-        table[{called.name, on_lock::skip_room}] = function_for(called, on_lock::skip_room);
+      for (const on_lock mode : {on_lock::wait, on_lock::wait_briefly, on_lock::skip_room}) {
+        if (mode == on_lock::wait || !called.if_locked.empty())
+          table[{called.name, mode}] = function_for(called, mode);
+      }
     }
     return table;
   }();

@@ -18,9 +18,9 @@ struct postgresql_function {
   std::string call;    // the statement that calls it
 };
 
-/// A routine with `if_locked` has a function for each of these. The second is slower, because each
-/// row of arguments is a subtransaction.
-enum class on_lock : std::uint8_t { fail, skip_room };
+/// A routine with `if_locked` has a function for each of these, and the others only for the first.
+/// `skip_room` is slower, because each row of arguments is a subtransaction.
+enum class on_lock : std::uint8_t { wait, wait_briefly, skip_room };
 
 /// The key has the name of the routine.
 using function_table = std::map<std::pair<std::string_view, on_lock>, postgresql_function>;

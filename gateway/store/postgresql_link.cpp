@@ -1,14 +1,12 @@
 #include "gateway/store/postgresql_link.hpp"
 
 #include <array>
-#include <atomic>
 #include <fmt/format.h>
-#include <future>
 #include <libpq-fe.h>
 #include <openssl/ssl.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <thread>
+#include <utility>
 
 namespace gossamer::storage {
 namespace {
@@ -81,30 +79,6 @@ bool has_decrypted_bytes(PGconn* connection) {
   return tls != nullptr && SSL_pending(tls) > 0;
 }
 
-// A backend that waits does not notice that its client has gone. PQcancel has no timeout, so it
-// gets a thread. The caller waits for a moment, because a pooler passes the request on only while
-// the connection is open.
-void cancel_query(PGconn* connection) {
-  constexpr int threads_max = 32;
-  constexpr milliseconds wait_max{250};
-  static std::atomic<int> thread_count{0};
-  if (thread_count >= threads_max) return;
-  std::packaged_task<void()> cancelling(
-      [request = std::shared_ptr<PGcancel>(PQgetCancel(connection), PQfreeCancel)] {
-        std::array<char, 256> message{};
-        ++thread_count;
-        (void)PQcancel(request.get(), message.data(), static_cast<int>(message.size()));
-        --thread_count;
-      });
-  const auto cancelled = cancelling.get_future();
-  try {
-    std::thread(std::move(cancelling)).detach();
-  } catch (const std::system_error&) {
-    return;  // The process is at its limit of threads.
-  }
-  (void)cancelled.wait_for(wait_max);
-}
-
 }  // namespace
 
 // The name of the server's function is the same in all languages.
@@ -137,14 +111,14 @@ std::vector<sql_row> postgresql_link::call(const std::string& statement, const r
     sizes.push_back(static_cast<int>(array.size()));
   }
   const std::vector<int> binary(values.size(), 1);
-  const query_result answer =
-      finish(PQsendQueryParams(handle(), statement.c_str(), static_cast<int>(values.size()),
-                               nullptr, values.data(), sizes.data(), binary.data(), 1));
+  const query_result answer = finish(
+      PQsendQueryParams(handle(), (query_mark + statement).c_str(), static_cast<int>(values.size()),
+                        nullptr, values.data(), sizes.data(), binary.data(), 1));
   return rows_in_result(answer.get(), called.results);
 }
 
 postgresql_link::text_row postgresql_link::execute(const std::string& statements) {
-  const query_result answer = finish(PQsendQuery(handle(), statements.c_str()));
+  const query_result answer = finish(PQsendQuery(handle(), (query_mark + statements).c_str()));
   text_row row;
   for (int i = 0; i < PQnfields(answer.get()); ++i)
     row[PQfname(answer.get(), i)] =
@@ -157,7 +131,6 @@ void postgresql_link::fail() const {
 }
 
 void postgresql_link::give_up() {
-  cancel_query(handle());
   // The kernel must not deliver this query after a partition, when its caller has given up.
   const linger discard{1, 0};
   (void)::setsockopt(PQsocket(handle()), SOL_SOCKET, SO_LINGER, &discard, sizeof discard);

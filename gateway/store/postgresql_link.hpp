@@ -1,7 +1,7 @@
 // Runs queries on one connection of libpq, each as a transaction of its own.
 //
 // Runs on: one thread at a time, which it blocks.
-// Limits: a query that is silent for `query_timeout` is given up, and cancelled on the server.
+// Limits: a query that is silent for `query_timeout` is given up. The next login cancels it.
 // Errors: throws `storage::error`. It is `interrupted` unless the outcome is certain.
 #pragma once
 
@@ -17,6 +17,9 @@
 struct pg_result;
 
 namespace gossamer::storage {
+
+/// Each query begins with this, so that nodes recognise it in pg_stat_activity.
+inline constexpr const char* query_mark = "/*gossamer*/";
 
 class postgresql_link {
  public:

@@ -4,9 +4,12 @@
 #include "runtime/base/system_authorities.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <libpq-fe.h>
+#include <netdb.h>
 #include <sstream>
 
 namespace gossamer::storage {
@@ -57,23 +60,33 @@ fault fault_of_login(std::string_view whole_message) {
   return is_rejected_by_server || is_rejected_by_libpq ? fault::unusable : fault::unreachable;
 }
 
-// The message has a line for each address, and indented lines of advice.
-bool shows_no_primary(const std::string& message) {
-  std::istringstream lines(message);
-  bool has_read_only = false;
-  for (std::string line; std::getline(lines, line);) {
-    if (has_any_of(line, {"session is read-only", "hot standby mode"})) {
-      has_read_only = true;
-    } else if (!line.starts_with('\t') && !has_any_of(line, {"refused", "Cannot assign"})) {
-      return false;
-    }
+std::vector<std::string> items_of_list(const std::string& list) {
+  std::vector<std::string> items;
+  std::istringstream stream(list + ",");
+  for (std::string item; std::getline(stream, item, ',');) items.push_back(item);
+  return items;
+}
+
+/// The result has one empty address for a Unix socket or an unknown name.
+std::vector<std::string> addresses_of_host(const std::string& host) {
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  if (host.find_first_of("/@") == 0 || ::getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0)
+    return {""};
+  std::vector<std::string> addresses;
+  for (const addrinfo* entry = found; entry != nullptr; entry = entry->ai_next) {
+    std::array<char, NI_MAXHOST> text{};
+    if (::getnameinfo(entry->ai_addr, entry->ai_addrlen, text.data(), text.size(), nullptr, 0,
+                      NI_NUMERICHOST) == 0)
+      addresses.emplace_back(text.data());
   }
-  return has_read_only;
+  ::freeaddrinfo(found);
+  return addresses;
 }
 
 [[noreturn]] void refuse_login(const postgresql_url& url, const std::string& message, fault kind) {
   std::string details = in_one_line(message);
-  if (shows_no_primary(message)) throw no_primary(details);
   // A secret may be mounted after the start. libpq ignores some missing files, and fails later.
   for (const char* const name : {"sslrootcert", "sslcert", "sslkey", "passfile"}) {
     const auto file = url.parameters.find(name);
@@ -106,6 +119,10 @@ postgresql_url url_for_libpq(std::string_view text) {
   auto parts = take_options(PQconninfoParse(url.base.c_str(), nullptr));
   if (parts.empty() || parts["port"].find_first_not_of("0123456789, ") != std::string::npos)
     throw error(fault::unusable, "its URL has a malformed host or port");
+  // libpq would judge by what the server announces, and PgBouncer keeps that after a promotion.
+  if (std::string& role = url.parameters["target_session_attrs"];
+      role == "read-write" || role == "primary")
+    role = "any";
   // Before version 16, libpq takes this word for the name of a file.
   if (std::string& authorities = url.parameters["sslrootcert"]; authorities == "system") {
     const char* file = std::getenv("SSL_CERT_FILE");
@@ -125,7 +142,7 @@ libpq_handle log_in(const postgresql_url& url, bool needs_cause) {
       "connect_timeout", "target_session_attrs", "fallback_application_name",
       "keepalives_idle", "keepalives_interval",  "keepalives_count",
       "dbname"};
-  std::vector<const char*> values{"3", "read-write", "gossamer", "5", "2", "3", url.base.c_str()};
+  std::vector<const char*> values{"3", "any", "gossamer", "5", "2", "3", url.base.c_str()};
   for (const auto& [name, value] : url.parameters) {
     names.push_back(name.c_str());
     values.push_back(value.c_str());
@@ -145,18 +162,36 @@ libpq_handle log_in(const postgresql_url& url, bool needs_cause) {
   return connection;
 }
 
-bool drop_first_host(pg_conn* connection, postgresql_url& url) {
+// A name may have its addresses in another order each time, so all its other ones stay.
+bool skip_address(pg_conn* connection, postgresql_url& url) {
   auto options = take_options(PQconninfo(connection));
-  bool has_dropped = false;
-  for (const std::string name : {"host", "hostaddr", "port"}) {
-    const std::size_t comma = options[name].find(',');
-    if (comma == std::string::npos) continue;
-    std::string rest = options[name].substr(comma + 1);
-    if (rest.empty() && name != "port") return false;
-    url.parameters[name] = rest.empty() ? "5432" : std::move(rest);
-    has_dropped = true;
+  auto hosts = items_of_list(options["host"]);
+  auto addresses = items_of_list(options["hostaddr"]);
+  auto ports = items_of_list(options["port"]);
+  hosts.resize(std::max(hosts.size(), addresses.size()));
+  addresses.resize(hosts.size());
+  ports.resize(hosts.size(), std::string(ports.front()));
+  std::map<std::string, std::vector<std::string>> remaining;
+  bool has_skipped = false;
+  for (std::size_t i = 0; i < hosts.size(); ++i) {
+    const std::string& host = hosts[i].empty() ? addresses[i] : hosts[i];
+    const bool is_current =
+        host == PQhost(connection) && (ports[i].empty() || ports[i] == PQport(connection));
+    if (!has_skipped && !is_current) continue;
+    for (const std::string& address :
+         addresses[i].empty() ? addresses_of_host(host) : std::vector{addresses[i]}) {
+      if (is_current && (address.empty() || address == PQhostaddr(connection))) {
+        has_skipped = true;
+        continue;
+      }
+      remaining["host"].push_back(host);
+      remaining["hostaddr"].push_back(address);
+      remaining["port"].push_back(ports[i].empty() ? "5432" : ports[i]);
+    }
   }
-  return has_dropped;
+  for (const auto& [name, items] : remaining)
+    url.parameters[name] = fmt::to_string(fmt::join(items, ","));
+  return has_skipped && !remaining.empty();
 }
 
 }  // namespace gossamer::storage

@@ -21,7 +21,8 @@ constexpr std::string_view is_payload =
 // hours. Behind a pooler they would stay for other programs; a pooler announces a pid of its own.
 constexpr std::string_view greeting = R"(
     SELECT current_setting('server_version') AS version,
-      extract(epoch FROM pg_postmaster_start_time()) AS start_time,
+      concat_ws(' ', extract(epoch FROM pg_postmaster_start_time()), current_database(),
+        current_setting('synchronous_commit')) AS identity, EXISTS (SELECT {3}) AS has_abandoned,
       current_setting('transaction_read_only') AS read_only, current_setting('fsync') AS fsync,
       current_setting('synchronous_commit') AS synchronous_commit,
       current_setting('synchronous_standby_names') AS standbys,
@@ -37,6 +38,7 @@ constexpr std::string_view greeting = R"(
 constexpr std::string_view survey = R"(
     SELECT count(*) FILTER (WHERE relname NOT IN ('deletions', 'rules')) AS first_tables,
       count(*) AS all_tables,
+      string_agg(relname, ', ') FILTER (WHERE row_security_active(c.oid)) AS filtered,
       string_agg(relname, ', ') FILTER (WHERE NOT (
         has_table_privilege(c.oid, 'SELECT') AND has_table_privilege(c.oid, 'INSERT') AND
         has_table_privilege(c.oid, 'UPDATE') AND has_table_privilege(c.oid, 'DELETE'))) AS denied,
@@ -64,6 +66,26 @@ constexpr const char* copy_grants = R"(
           CASE given.grantee WHEN 0 THEN 'PUBLIC' ELSE given.grantee::regrole::text END);
       END LOOP; END $$;)";
 
+// A backend that waits does not notice that its node has gone. A request of PQcancel would be lost
+// with the node or the network, and an unfinished one crashes PgBouncer 1.18. The function is open
+// to a role even if the view pg_stat_activity is not.
+std::string abandoned_queries() {
+  constexpr milliseconds age = query_timeout - milliseconds(200);
+  return fmt::format(R"(FROM pg_stat_get_activity(NULL) WHERE state = 'active' AND query LIKE '{}%'
+      AND pg_get_userbyid(usesysid) = session_user AND pid <> pg_backend_pid()
+      AND query_start < now() - interval '{} ms' AND wait_event_type IS DISTINCT FROM 'Client')",
+                     query_mark, age.count());
+}
+
+/// Returns nothing if the server refuses the query, as managed ones do with some functions.
+std::optional<postgresql_link::text_row> try_query(postgresql_link& link,
+                                                   const std::string& query) try {
+  return link.execute(query);
+} catch (const error& failed) {
+  if (is_transient(failed.kind)) throw;
+  return std::nullopt;
+}
+
 std::string alter_payloads(std::string_view change) {
   return fmt::format(
       "ALTER TABLE gossamer.entries ALTER event {0}, ALTER extra {0}; ALTER TABLE "
@@ -84,17 +106,18 @@ std::vector<std::string> warnings_in(const postgresql_link::text_row& row) {
   if (mode == "off" || (mode == "local" && !row.at("standbys").empty()))
     warnings.push_back(
         fmt::format("the role has synchronous_commit = {}, so a {} can lose answered writes; run "
-                    "ALTER ROLE ... SET synchronous_commit = on",
+                    "ALTER ROLE ... SET synchronous_commit = on, and let a pooler reconnect",
                     mode, mode == "off" ? "crash" : "failover"));
   if (!row.at("unlogged").empty())
     warnings.push_back(fmt::format(
         "a crash or a failover empties the unlogged tables {}; run ALTER TABLE ... SET LOGGED",
         row.at("unlogged")));
   if (row.at("samples") == "t")
-    warnings.push_back(fmt::format(
-        "erased text can stay readable in pg_stats. If this remains after a node's start, run the "
-        "following as the tables' owner, which locks them while it rebuilds one index: {} {}",
-        alter_payloads("SET STATISTICS 0"), alter_payloads("TYPE bytea")));
+    warnings.push_back(
+        fmt::format("erased text can stay readable in pg_stats. If this remains after a node's "
+                    "start, drop your views on the payloads, and run the following as the tables' "
+                    "owner, which locks them while it rebuilds one index: {} {}",
+                    alter_payloads("SET STATISTICS 0"), alter_payloads("TYPE bytea")));
   return warnings;
 }
 
@@ -106,19 +129,28 @@ server_facts greet_server(postgresql_link& link) {
     throw error(fault::unusable,
                 fmt::format("the server is PostgreSQL {}, and the oldest version that works is {}",
                             version, oldest_version));
-  const auto row =
-      link.execute(fmt::format(greeting, our_tables, is_payload, PQbackendPID(link.handle())));
-  if (row.at("read_only") == "on") throw no_primary("the server is read-only");
-  return {row.at("version"), row.at("start_time"), warnings_in(row), row.at("samples") == "t"};
+  const auto row = link.execute(fmt::format(greeting, our_tables, is_payload,
+                                            PQbackendPID(link.handle()), abandoned_queries()));
+  if (row.at("has_abandoned") == "t")
+    try_query(link, "SELECT pg_cancel_backend(pid) " + abandoned_queries());
+  return {row.at("version"), row.at("identity"), row.at("read_only") == "on", warnings_in(row),
+          row.at("samples") == "t"};
 }
 
-timeline timeline_of(postgresql_link& link) try {
-  const auto row = link.execute(R"(SELECT system_identifier,
+bool has_foreign_locks(postgresql_link& link) {
+  const auto row = try_query(link, fmt::format(R"(SELECT EXISTS (
+      SELECT FROM pg_locks LEFT JOIN pg_stat_activity USING (pid)
+      WHERE relation IN ('gossamer.rooms'::regclass, 'gossamer.entries'::regclass)
+        AND mode NOT IN ('AccessShareLock', 'ShareUpdateExclusiveLock')
+        AND coalesce(query, '') NOT LIKE '{}%'))",
+                                               query_mark));
+  return !row || row->at("exists") == "t";
+}
+
+timeline timeline_of(postgresql_link& link) {
+  const auto row = try_query(link, R"(SELECT system_identifier,
       substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8) AS number FROM pg_control_system())");
-  return {row.at("system_identifier"), row.at("number")};
-} catch (const error& failed) {
-  if (is_transient(failed.kind)) throw;
-  return {};
+  return row ? timeline{row->at("system_identifier"), row->at("number")} : timeline();
 }
 
 std::string plan_migration(postgresql_link& link, bool may_create) {
@@ -129,6 +161,11 @@ std::string plan_migration(postgresql_link& link, bool may_create) {
                 "permission denied: the role needs SELECT, INSERT, UPDATE and DELETE on these "
                 "tables of the schema gossamer: " +
                     found.at("denied"));
+  if (!found.at("filtered").empty())
+    throw error(fault::denied,
+                "row-level security may hide rows from this role; turn it off, or use the owner of "
+                "these tables: " +
+                    found.at("filtered"));
   if (!is_new) {
     const auto meta =
         link.execute(waiting_at_most(lock_timeout) + "SELECT max(version) FROM gossamer.meta");
@@ -146,12 +183,24 @@ std::string plan_migration(postgresql_link& link, bool may_create) {
           "permission denied: the role needs EXECUTE on the functions of the schema gossamer");
     if (functions.find(function.name) == std::string::npos) missing += function.create;
   }
-  if (missing.empty()) return missing;
+  if (missing.empty()) return {};
   if (found.at("creates") != "t")
     throw error(fault::denied,
                 "permission denied: at a release's first start, the role needs CREATE on the "
                 "schema gossamer, or on the database if that schema is missing");
   return waiting_at_most(lock_timeout) + begin_migration + missing;
+}
+
+// A lock on the table must not keep a node from connecting.
+void repair_sequence(postgresql_link& link) try {
+  link.execute(waiting_at_most(milliseconds(50)) + R"(
+      SELECT setval(ids, greatest(nextval(ids), last_id))
+      FROM pg_get_serial_sequence('gossamer.rooms', 'id') AS ids,
+        (SELECT max(id) FROM gossamer.rooms) AS used(last_id)
+      WHERE CASE WHEN has_sequence_privilege(ids, 'SELECT') AND has_sequence_privilege(ids, 'UPDATE')
+        THEN coalesce(pg_sequence_last_value(ids), 0) < last_id END)");
+} catch (const error& failed) {
+  if (failed.kind == fault::interrupted) throw;
 }
 
 // Only a change of its type lets an owner drop the statistics of a column. That locks the table and

@@ -116,7 +116,14 @@ postgresql_url read_postgresql_url(std::string_view text,
     refuse_url("must be one line that begins with postgresql://");
   text.remove_prefix(text.find("://") + 3);
   postgresql_url url{"postgresql://"};
-  if (const std::size_t end = text.substr(0, text.find('/')).rfind('@'); end != no_place) {
+  // A password may have a raw `?`, and a parameter a raw `@`.
+  std::size_t authority_end = text.find('/');
+  for (const std::string& name : known_names) {
+    const std::size_t parameter =
+        std::min(text.find("?" + name + "="), text.find("&" + name + "="));
+    if (parameter != no_place) authority_end = std::min(authority_end, text.rfind('?', parameter));
+  }
+  if (const std::size_t end = text.substr(0, authority_end).rfind('@'); end != no_place) {
     (void)decoded_part(text.substr(0, end), "the user or the password");
     for (const char letter : text.substr(0, end))
       url.base += letter == '@' ? "%40" : std::string(1, letter);

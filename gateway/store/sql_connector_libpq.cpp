@@ -7,6 +7,7 @@
 #include "gateway/store/sql_connector.hpp"
 
 #include <fmt/format.h>
+#include <libpq-fe.h>
 #include <mutex>
 
 namespace gossamer::storage {
@@ -23,10 +24,18 @@ class postgresql_connection final : public sql_connection {
     const auto call = [&](on_lock mode) {
       return link.call(postgresql_functions().at({called.name, mode}).call, called, arguments);
     };
-    try {
-      if (!expects_locks) return call(on_lock::fail);
-    } catch (const error& failed) {
-      if (failed.kind != fault::locked || called.if_locked.empty()) throw;
+    if (called.if_locked.empty()) return call(on_lock::wait);
+    // The commits of other nodes may be slow, but they end, so only they are worth a long wait.
+    // A brief wait loses its place in the lock's queue, so the next commits do without one.
+    while (!expects_locks) {
+      const bool waits_long = clock::now() < waits_long_until_;
+      try {
+        return call(waits_long ? on_lock::wait : on_lock::wait_briefly);
+      } catch (const error& failed) {
+        if (failed.kind != fault::locked) throw;
+      }
+      if (waits_long || has_foreign_locks(link)) break;
+      waits_long_until_ = clock::now() + seconds(30);
     }
     return call(on_lock::skip_room);
   }
@@ -34,6 +43,9 @@ class postgresql_connection final : public sql_connection {
   postgresql_link link;
   server_facts facts;
   std::weak_ptr<const void> server;  // It expires when the node has moved on.
+
+ private:
+  time_point waits_long_until_{};
 };
 
 class postgresql_connector final : public sql_connector {
@@ -46,6 +58,7 @@ class postgresql_connector final : public sql_connector {
     postgresql_link& link = connection->link;
     if (const std::string migration = plan_migration(link, may_create); !migration.empty())
       link.execute(migration);
+    repair_sequence(link);
     if (may_create && connection->facts.samples_payloads) {
       hide_payloads(link);
       set_warnings(greet_server(link).warnings);
@@ -86,38 +99,50 @@ class postgresql_connector final : public sql_connector {
     return url_;
   }
 
-  std::unique_ptr<postgresql_connection> reach_primary() try {
-    for (postgresql_url url = url_for_libpq(current_url());;) {
-      auto connection =
-          std::make_unique<postgresql_connection>(log_in(url, !has_tried_.exchange(true)));
+  std::unique_ptr<postgresql_connection> reach_primary() {
+    constexpr int servers_max = 64;
+    postgresql_url url = url_for_libpq(current_url());
+    std::string causes;
+    for (int i = 0; i < servers_max; ++i) {
+      std::unique_ptr<postgresql_connection> connection;
+      try {
+        connection =
+            std::make_unique<postgresql_connection>(log_in(url, !has_tried_.exchange(true)));
+      } catch (const error& failed) {
+        if (causes.empty()) throw;
+        throw error(failed.kind, causes + "at the next address, " + failed.what());
+      }
       connection->facts = greet_server(connection->link);
       if (adopt_server(*connection)) return connection;
-      if (!drop_first_host(connection->link.handle(), url))
-        throw error(fault::unreachable,
-                    "the server is a former primary on an older timeline, which lacks later "
-                    "commits; to use it all the same, restart all nodes");
+      causes += fmt::format(
+          "{} port {} {}; ", PQhost(connection->link.handle()), PQport(connection->link.handle()),
+          connection->facts.is_read_only ? "is read-only"
+                                         : "is a former primary on an older timeline, which lacks "
+                                           "later commits and should be stopped");
+      if (!skip_address(connection->link.handle(), url)) break;
     }
-  } catch (const no_primary&) {
-    const std::lock_guard lock(mutex_);
-    start_time_.reset();
-    throw;
+    throw error(fault::unreachable, causes + "no other server of the URL answers");
   }
 
-  /// Returns false for a server that a promoted standby has succeeded.
+  /// Returns false for a server that is read-only, or that a promoted standby has succeeded.
   bool adopt_server(postgresql_connection& connection) {
     const auto is_current = [&] {
-      return start_time_ != nullptr && *start_time_ == connection.facts.start_time;
+      return identity_ != nullptr && *identity_ == connection.facts.identity;
     };
     std::unique_lock lock(mutex_);
+    if (connection.facts.is_read_only) {
+      if (is_current()) identity_.reset();
+      return false;
+    }
     if (!is_current()) {
       lock.unlock();
       const timeline found = timeline_of(connection.link);
       lock.lock();
       if (found.system_id == timeline_.system_id && found.number < timeline_.number) return false;
       timeline_ = found;
-      if (!is_current()) start_time_ = std::make_shared<std::string>(connection.facts.start_time);
+      if (!is_current()) identity_ = std::make_shared<std::string>(connection.facts.identity);
     }
-    connection.server = start_time_;
+    connection.server = identity_;
     warnings_ = connection.facts.warnings;
     return true;
   }
@@ -128,7 +153,7 @@ class postgresql_connector final : public sql_connector {
   std::string url_;
   std::string url_warning_;
   std::vector<std::string> warnings_;
-  std::shared_ptr<const std::string> start_time_;  // of the current server, if there is one
+  std::shared_ptr<const std::string> identity_;  // of the current server, if there is one
   timeline timeline_;
 };
 

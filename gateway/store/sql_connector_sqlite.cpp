@@ -3,12 +3,10 @@
 #include "gateway/store/sqlite_checkpoints.hpp"
 #include "gateway/store/sqlite_files.hpp"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <map>
 #include <mutex>
 #include <sqlite3.h>
-#include <sys/stat.h>
 #include <system_error>
 
 namespace gossamer::storage {
@@ -49,7 +47,6 @@ class sqlite_connection final : public sql_connection {
         nullptr);
     db_.reset(opened);
     check(code);
-    paths_ = sqlite_paths(path);  // The target of a link may be new.
     if (sqlite3_db_readonly(opened, "main") != 0)
       throw error(fault::denied, path_ + ": this user has no permission to write the file");
     sqlite3_busy_handler(
@@ -67,16 +64,12 @@ class sqlite_connection final : public sql_connection {
     checkpoints_.emplace(opened);
   }
 
-  // Commits to a deleted log exist only as long as a connection has it open.
   ~sqlite_connection() override {
     const sqlite_files present = paths_.files();
     if (files == nullptr || present == *files || present.database != files->database) return;
-    const int mode =
-        present.log == files->log ? SQLITE_CHECKPOINT_FULL : SQLITE_CHECKPOINT_TRUNCATE;
-    lock_deadline_ = clock::now() + lock_timeout;
-    while (sqlite3_wal_checkpoint_v2(db_.get(), "main", mode, nullptr, nullptr) == SQLITE_BUSY &&
-           await_lock(lock_deadline_)) {
-    }
+    statements_.clear();
+    unsaved->add(std::move(db_), present.log == files->log);
+    (void)unsaved->save();
   }
 
   /// True if another connection has the database open with a write-ahead log. This one is of no
@@ -91,7 +84,8 @@ class sqlite_connection final : public sql_connection {
   /// a store that this release knows.
   [[nodiscard]] std::string missing_tables(bool may_create) const {
     const sql_row counts = first_row(R"(SELECT count(*), sum(name = 'gossamer.meta'),
-        sum(name IN ('gossamer.deletions', 'gossamer.rules')) FROM sqlite_master)",
+        sum(name IN ('gossamer.deletions', 'gossamer.rules')) FROM sqlite_master
+        WHERE name NOT GLOB '_litestream_*')",
                                      "iii");
     const bool is_store = counts[1].number != 0;
     if (!is_store && (counts[0].number != 0 || !may_create))
@@ -146,8 +140,9 @@ class sqlite_connection final : public sql_connection {
     throw;
   }
 
-  /// The connections of a node share this object. It is null until the file is prepared.
+  /// The connections of a node share these objects. They are null until the file is prepared.
   std::shared_ptr<const sqlite_files> files;
+  std::shared_ptr<deleted_logs> unsaved;
 
  private:
   using statement = std::unique_ptr<sqlite3_stmt, decltype(&sqlite3_finalize)>;
@@ -221,10 +216,8 @@ class sqlite_connector final : public sql_connector {
 
   std::unique_ptr<sql_connection> connect(bool may_create) override {
     const std::lock_guard lock(mutex_);
-    // SQLite would let all users read the file. Closing a descriptor would end this process's
-    // locks.
-    if (may_create) (void)::mknod(path_.c_str(), S_IFREG | S_IRUSR | S_IWUSR, 0);
     await_matching_files();
+    if (may_create) sqlite_paths(path_).create_database();
     auto connection = std::make_unique<sqlite_connection>(path_, may_create);
     const sqlite_files opened = connection->prepare_file(may_create);
     auto shared = open_files_.lock();
@@ -232,6 +225,7 @@ class sqlite_connector final : public sql_connector {
     if (*shared != opened || !opened.log || !opened.index)
       throw error(fault::locked, path_ + " or its log has just been removed");
     connection->files = std::move(shared);
+    connection->unsaved = unsaved_;
     database_ = opened.database;
     return connection;
   }
@@ -254,6 +248,10 @@ class sqlite_connector final : public sql_connector {
   // A database is corrupted by the log of another one, and by two logs at once.
   void await_matching_files() const {
     const sqlite_paths paths(path_);
+    if (!database_ && paths.has_only_log())
+      throw error(fault::unusable, path_ +
+                                       " is empty, but its -wal is not; restore the file, or "
+                                       "delete the -wal to begin a new store");
     for (const time_point deadline = clock::now() + lock_timeout;;) {
       const sqlite_files present = paths.files();
       if (database_ && present.database != database_)
@@ -261,7 +259,15 @@ class sqlite_connector final : public sql_connector {
                     path_ +
                         " has been removed or replaced while in use. Move it back; or stop all "
                         "nodes, and delete the old -wal and -shm before they open another file");
-      if (const auto open_files = open_files_.lock()) {
+      const auto open_files = open_files_.lock();
+      if (!unsaved_->save()) {
+        if (await_lock(deadline)) continue;
+        throw error(fault::locked,
+                    path_ +
+                        " has lost its -wal or -shm, and a reader or a full disk keeps this node "
+                        "from saving the commits; do not stop the node before that has ended");
+      }
+      if (open_files != nullptr) {
         if (*open_files == present) return;
       } else if (!present.database || (present.log && present.index) ||
                  !sqlite_connection(path_, false).is_shared()) {
@@ -274,6 +280,7 @@ class sqlite_connector final : public sql_connector {
   }
 
   const std::string path_;
+  const std::shared_ptr<deleted_logs> unsaved_ = std::make_shared<deleted_logs>();
   std::mutex mutex_;  // guards the members below
   file_id database_;  // as the first connection has found it
   std::weak_ptr<const sqlite_files> open_files_;

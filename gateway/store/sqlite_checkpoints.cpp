@@ -67,4 +67,22 @@ void sqlite_checkpoints::copy_log() {
     std::this_thread::sleep_for(patience);
 }
 
+// Emptying a deleted log keeps other old connections from copying it again over later commits.
+void deleted_logs::add(sqlite_handle connection, bool is_log_present) {
+  sqlite3_busy_timeout(connection.get(), 100);
+  const std::lock_guard lock(mutex_);
+  connections_.emplace_back(std::move(connection),
+                            is_log_present ? SQLITE_CHECKPOINT_FULL : SQLITE_CHECKPOINT_TRUNCATE);
+}
+
+bool deleted_logs::save() {
+  const std::lock_guard lock(mutex_);
+  for (; !connections_.empty(); connections_.pop_back()) {
+    const auto& [connection, mode] = connections_.back();
+    const int code = sqlite3_wal_checkpoint_v2(connection.get(), "main", mode, nullptr, nullptr);
+    if (code == SQLITE_BUSY || code == SQLITE_FULL) return false;
+  }
+  return true;
+}
+
 }  // namespace gossamer::storage

@@ -11,6 +11,9 @@
 #include "runtime/base/time.hpp"
 
 #include <memory>
+#include <mutex>
+#include <utility>
+#include <vector>
 
 struct sqlite3;
 
@@ -42,6 +45,20 @@ class sqlite_checkpoints {
   int log_frames_ = 0;  // the log's length after this connection's latest commit
   int due_frames_ = usual_frames;
   int held_up_at_ = -1;  // A reader has held the last checkpoint up at this frame.
+};
+
+/// Commits to a deleted log exist only as long as a connection has it open. So this keeps such
+/// connections until their log is in the database, which a reader can delay. Runs on: any thread.
+class deleted_logs {
+ public:
+  /// `is_log_present` says that only the log's index has been deleted.
+  void add(sqlite_handle connection, bool is_log_present);
+  /// Makes one attempt, and returns true if no connection is left.
+  [[nodiscard]] bool save();
+
+ private:
+  std::mutex mutex_;
+  std::vector<std::pair<sqlite_handle, int>> connections_;  // with the mode of the checkpoint
 };
 
 }  // namespace gossamer::storage

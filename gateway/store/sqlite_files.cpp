@@ -20,11 +20,26 @@ file_id id_of_file(const std::string& path) {
 
 // SQLite keeps the other two files beside the target of a symbolic link.
 sqlite_paths::sqlite_paths(std::string path) : database_(std::move(path)) {
-  std::error_code failed;
-  std::string target = std::filesystem::canonical(database_, failed);
-  if (failed) target = database_;
-  log_ = target + "-wal";
-  index_ = target + "-shm";
+  constexpr int links_max = 40;
+  std::error_code ignored;
+  std::filesystem::path target = database_;
+  for (int i = 0; i < links_max && is_symlink(target, ignored); ++i)
+    target = target.parent_path() / read_symlink(target, ignored);
+  target_ = target;
+  log_ = target_ + "-wal";
+  index_ = target_ + "-shm";
+}
+
+bool sqlite_paths::has_only_log() const {
+  const auto has_content = [](const std::string& path) {
+    struct stat status {};
+    return ::stat(path.c_str(), &status) == 0 && status.st_size != 0;
+  };
+  return has_content(log_) && id_of_file(database_) && !has_content(database_);
+}
+
+void sqlite_paths::create_database() const {
+  (void)::mknod(target_.c_str(), S_IFREG | S_IRUSR | S_IWUSR, 0);
 }
 
 sqlite_files sqlite_paths::files() const {

@@ -27,11 +27,16 @@ class sqlite_paths {
   explicit sqlite_paths(std::string path);
 
   [[nodiscard]] sqlite_files files() const;
+  /// True if the log has content and the database is an empty file. SQLite would delete that log.
+  [[nodiscard]] bool has_only_log() const;
+  /// Creates a missing database as an empty file. SQLite itself would let all users read it.
+  void create_database() const;
   /// The ways in which this place could separate the database from its log or its locks.
   [[nodiscard]] std::vector<std::string> warnings() const;
 
  private:
   std::string database_;
+  std::string target_;  // where the database is if its path is a symbolic link
   std::string log_;
   std::string index_;
 };

@@ -125,3 +125,13 @@ postgres('extended', 'a connection limit of 3 is enough for three busy nodes', a
 // PgBouncer accepts each login, and lets the first query wait for a free connection.
 postgres('extended', 'a connection limit of PgBouncer in session mode fails no call', async (stage, database) =>
   servesBursts(stage, { url: await startPgBouncer(stage, database, { pool_mode: 'session', default_pool_size: 1 }) }, 1));
+
+postgres('long', 'slow commits of three nodes to one room fail no publish', async (stage, database) => {
+  const nodes = await startNodes(stage, database, 3);
+  await database.sql(`CREATE FUNCTION public.slow() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+      IF current_setting('test.has_slept', true) IS DISTINCT FROM 'on' THEN
+        PERFORM set_config('test.has_slept', 'on', true), pg_sleep(0.4); END IF; RETURN NULL; END $$;
+    CREATE CONSTRAINT TRIGGER slow AFTER INSERT ON @entries INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION public.slow()`);
+  await Promise.all(range(18).map((i) => publish(nodes[i % 3], room, ...range(5))));
+  assert.equal(await database.count('@entries'), 90);
+});

@@ -1,12 +1,13 @@
 // PostgreSQL servers that stop being the primary, and commits that are not as durable as they seem.
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import { waitFor } from '../../cluster/lib/wait.mjs';
 import {
   ask, ban, call, entry, failsInTime, hears, isRepeat, key, optionsFor, publish, reaches, read, reader, room, startDocuments,
   startNode, startNodes, succeeds, succeedsSoon, valuesOf, visitor,
 } from '../lib/calls.mjs';
 import { ownPostgres, PostgresDatabase } from '../lib/databases.mjs';
-import { Relay } from '../lib/proxies.mjs';
+import { Relay, startPgBouncer } from '../lib/proxies.mjs';
 import { plain } from '../lib/runner.mjs';
 
 const waitsForStandby = `wait_event = 'SyncRep'`;
@@ -23,9 +24,11 @@ const withStandby = (name, run) => plain('extended', `postgres: ${name}`, async 
 /** Makes the node open several connections. One that it opened later would lead to the new primary by itself. */
 async function fillPool(node, database) {
   const release = await database.lock('BEGIN; LOCK @rooms, @revocations');
-  const answers = Promise.all([read(node, 'chat:2'), publish(node, 'chat:3', 0), succeeds(node, ...ban('other'))]);
-  await waitFor(async () => await database.countBackends(`wait_event_type = 'Lock'`) >= 3, 'three waiting backends');
-  await Promise.all([release(), answers]);
+  const requests = [['history', { room: 'chat:2' }], ['publish', entry('chat:3', 0)], ban('other')];
+  await Promise.all([
+    ...requests.map((request) => succeedsSoon(node, ...request)),
+    waitFor(async () => await database.countBackends(`wait_event_type = 'Lock'`) >= 3, 'three waiting backends').then(release),
+  ]);
 }
 
 withStandby('after a switchover, a node that only reads serves no page of the old primary', async (stage, servers) => {
@@ -155,4 +158,30 @@ plain('extended', 'postgres: a start warns of each setting that can lose commits
   await database.sql('ALTER ROLE gossamer RESET synchronous_commit; ALTER TABLE @entries SET UNLOGGED');
   await database.server.configure('fsync', 'off');
   await assertWarnings('fsync', 'unlogged');
+});
+
+withStandby('a standby is passed over, and used through its PgBouncer once it is promoted', async (stage, { primary, standby }) => {
+  const url = await startPgBouncer(stage, standby);
+  const { host } = new URL(url);
+  const node = await startNode(stage, { url: url.replace(host, `${host},${new URL(primary.url).host}`) });
+  await publish(node, room, 'before');
+  await primary.server.kill();
+  await standby.server.promote();
+  await succeedsSoon(node, 'publish', entry(room, 'after'), key('k'));
+  assert.deepEqual(await read(node, room), ['before', 'after']);
+});
+
+plain('extended', 'postgres: open connections end for a new synchronous_commit, and for another database', async (stage) => {
+  const database = await ownPostgres(stage, { fsync: 'off', synchronous_commit: 'off' });
+  const store_file = stage.file('url', database.url);
+  await (await startNode(stage, database)).stop();
+  const copy = new PostgresDatabase(stage, database.server, await database.server.createDatabase('TEMPLATE gossamer'));
+  const node = await startNode(stage, {}, { store_file });
+  await fillPool(node, database);
+  const changedAt = await database.sql('ALTER ROLE gossamer SET synchronous_commit = on; SELECT now()');
+  await waitFor(async () => await database.countBackends(`backend_start < '${changedAt}'`) === 0, 'new connections');
+  fs.writeFileSync(store_file, copy.url);
+  await waitFor(async () => await database.countBackends('true') === 0, 'the move');
+  await publish(node, room, 'moved on');
+  assert.ok(await copy.contains('moved on'));
 });

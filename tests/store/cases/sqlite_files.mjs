@@ -38,6 +38,7 @@ for (const kind of ['file', 'symbolic link']) {
     const [path, backup] = [kind === 'file' ? database.file : `${database.file}.link`, `${database.file}.backup`];
     if (kind !== 'file') fs.symlinkSync(database.file, path);
     const node = await startNode(stage, { url: `sqlite:${path}` });
+    assert.equal(fs.statSync(database.file).mode & 0o777, 0o600);
     await database.backup();
     await publish(node, room, 0);
     const content = fs.readFileSync(backup);
@@ -57,4 +58,17 @@ sqlite('extended', 'a second hard link gets a warning', async (stage, database) 
   const node = await startNode(stage, database);
   fs.linkSync(database.file, `${database.file}.second`);
   await node.says(/warn.*hard links/i);
+});
+
+sqlite('extended', 'a deleted log is saved once the transaction of a reader has ended', async (stage, database) => {
+  const node = await startNode(stage, database);
+  await publish(node, room, 0);
+  // Like a killed program, this reader makes no checkpoint at its end.
+  const release = await database.lock('.output /dev/null\n.dbconfig no_ckpt_on_close on\nBEGIN; SELECT * FROM @rooms;\n.output\n');
+  await publish(node, room, 1, 2);
+  fs.rmSync(`${database.file}-wal`);
+  await failsInTime(node, 'history', { room });
+  await release();
+  await succeedsSoon(node, 'publish', entry(room, 3), key('k'));
+  assert.deepEqual([await read(node, room), await database.sql('PRAGMA integrity_check')], [range(4), 'ok']);
 });

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import { unique } from '../../clients/lib/server.mjs';
 import { get } from '../../cluster/lib/launcher.mjs';
 import {
-  entry, key, optionsFor, publish, read, refusesToStart, room, startNode, stopAll, succeedsSoon,
+  entry, failsInTime, key, killAll, optionsFor, publish, read, refusesToStart, room, startNode, stopAll, succeedsSoon,
 } from '../lib/calls.mjs';
 import { SqliteDatabase } from '../lib/databases.mjs';
 import { Relay } from '../lib/proxies.mjs';
@@ -144,4 +144,30 @@ both('extended', 'a store_file without exactly one URL is refused', async (stage
   for (const store_file of [`${stage.folder}/absent`, stage.folder, url])
     await refusesToStart(stage, { store_file }, /store.file/i);
   await refusesToStart(stage, { store: url, store_file: stage.file('url', `${url}2`) }, /store.file/i);
+});
+
+postgres('extended', 'row-level security is refused, because it would hide entries and revocations', async (stage, database) => {
+  const node = await startNode(stage, database);
+  await publish(node, room, 0);
+  await database.sql('ALTER TABLE @entries ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY');
+  await failsInTime(node, 'history', { room });
+  await refusesToStart(stage, optionsFor(database), /row-level security.*entries/);
+});
+
+postgres('extended', 'a sequence that logical replication has left behind is repaired', async (stage, database) => {
+  await fill(stage, database);
+  await database.sql('ALTER TABLE @rooms ALTER id RESTART');
+  const node = await startNode(stage, database);
+  await publish(node, 'chat:new', 0);
+  assert.deepEqual([await read(node, room), await read(node, 'chat:new')], [['kept'], [0]]);
+});
+
+sqlite('extended', 'an emptied file beside its log is refused, and the log stays', async (stage, database) => {
+  await publish(await startNode(stage, database), room, 'kept');
+  await killAll(stage);
+  const content = fs.readFileSync(database.file);
+  fs.truncateSync(database.file);
+  await refusesToStart(stage, optionsFor(database), /is empty, but its -wal/);
+  fs.writeFileSync(database.file, content);
+  await assertOpens(stage, { store: database.url });
 });

@@ -26,6 +26,7 @@ TEST(PostgresqlUrl, TranslatesOtherDialects) {
            {"postgresql+asyncpg://h/d?ssl=require", "postgresql://h/d sslmode=require"},
            {"jdbc:postgresql://h/d?user=a@b&ssl=true", "postgresql://h/d sslmode=require user=a@b"},
            {"postgres://h/d?sslmode=verify-ca&ssl=true", "postgresql://h/d sslmode=verify-ca"},
+           {"postgres://a@h?password=b@c", "postgresql://a@h password=b@c"},
            {"postgres://a@b:c?#@@h/d", "postgresql://a%40b:c?#%40@h/d"},
            {"postgres://h?schema=public&pgbouncer=true&connection_limit=1", "postgresql://h"},
            {"postgres://h/d?options=endpoint=e", "postgresql://h/d options=endpoint=e"},
