@@ -180,6 +180,7 @@ plain('extended', 'postgres: open connections end for a new synchronous_commit, 
   await fillPool(node, database);
   const changedAt = await database.sql('ALTER ROLE gossamer SET synchronous_commit = on; SELECT now()');
   await waitFor(async () => await database.countBackends(`backend_start < '${changedAt}'`) === 0, 'new connections');
+  await publish(node, room, 'before'); // The node has a connection again, so only the move can end the last one.
   fs.writeFileSync(store_file, copy.url);
   await waitFor(async () => await database.countBackends('true') === 0, 'the move');
   await publish(node, room, 'moved on');
