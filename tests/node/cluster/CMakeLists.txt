@@ -13,6 +13,5 @@ gossamer_threads(node_cluster_workers node_cluster_recovery)
 
 # The suites faults and flow test only gossamer itself, so they have no control.
 foreach(name workers setups discovery recovery events lifetime isolation unity)
-  gossamer_suite(node_cluster_${name}_control COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT CONTROL=1
-    LABEL cluster TIER extended PROCESSORS 2 COST 20)
+  gossamer_long(node_cluster_${name}_control PART node_controls COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT CONTROL=1)
 endforeach()
