@@ -5,15 +5,17 @@
 #include <fcntl.h>
 #include <filesystem>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <sys/vfs.h>
 
 namespace gossamer::storage {
 namespace {
 
+// It asks for no times. Since Linux 6.13, reading them makes the next write update the inode.
 file_id id_of_file(const std::string& path) {
-  struct stat status {};
-  if (::stat(path.c_str(), &status) != 0) return std::nullopt;
-  return std::pair(status.st_dev, status.st_ino);
+  struct statx status {};
+  if (::statx(AT_FDCWD, path.c_str(), 0, STATX_INO, &status) != 0) return std::nullopt;
+  return std::pair(makedev(status.stx_dev_major, status.stx_dev_minor), status.stx_ino);
 }
 
 }  // namespace
