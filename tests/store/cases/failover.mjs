@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import { waitFor } from '../../cluster/lib/wait.mjs';
 import {
   ask, ban, call, entry, failsInTime, hears, isRepeat, key, optionsFor, publish, reaches, read, reader, room, startDocuments,
-  startNode, startNodes, succeeds, succeedsSoon, valuesOf, visitor,
+  startNode, startNodes, succeedsSoon, valuesOf, visitor,
 } from '../lib/calls.mjs';
 import { ownPostgres, PostgresDatabase } from '../lib/databases.mjs';
 import { Relay, startPgBouncer } from '../lib/proxies.mjs';
@@ -160,7 +160,7 @@ plain('extended', 'postgres: a start warns of each setting that can lose commits
   await assertWarnings('fsync', 'unlogged');
 });
 
-withStandby('a standby is passed over, and used through its PgBouncer once it is promoted', async (stage, { primary, standby }) => {
+withStandby('a standby is passed over, and used through PgBouncer after its promotion', async (stage, { primary, standby }) => {
   const url = await startPgBouncer(stage, standby);
   const { host } = new URL(url);
   const node = await startNode(stage, { url: url.replace(host, `${host},${new URL(primary.url).host}`) });

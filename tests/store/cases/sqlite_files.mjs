@@ -64,7 +64,8 @@ sqlite('extended', 'a deleted log is saved once the transaction of a reader has 
   const node = await startNode(stage, database);
   await publish(node, room, 0);
   // Like a killed program, this reader makes no checkpoint at its end.
-  const release = await database.lock('.output /dev/null\n.dbconfig no_ckpt_on_close on\nBEGIN; SELECT * FROM @rooms;\n.output\n');
+  const release = await database.lock(
+    '.output /dev/null\n.dbconfig no_ckpt_on_close on\nBEGIN; SELECT * FROM @rooms;\n.output\n');
   await publish(node, room, 1, 2);
   fs.rmSync(`${database.file}-wal`);
   await failsInTime(node, 'history', { room });
