@@ -178,8 +178,10 @@ plain('extended', 'postgres: open connections end for a new synchronous_commit, 
   const copy = new PostgresDatabase(stage, database.server, await database.server.createDatabase('TEMPLATE gossamer'));
   const node = await startNode(stage, {}, { store_file });
   await fillPool(node, database);
-  const changedAt = await database.sql('ALTER ROLE gossamer SET synchronous_commit = on; SELECT now()');
-  await waitFor(async () => await database.countBackends(`backend_start < '${changedAt}'`) === 0, 'new connections');
+  // A backend that is still logging in may get the new setting, and then rightly stays.
+  const pids = await database.sql(`SELECT string_agg(pid::text, ',') FROM pg_stat_activity
+    WHERE usename = 'gossamer' AND query <> ''; ALTER ROLE gossamer SET synchronous_commit = on`);
+  await waitFor(async () => await database.countBackends(`pid IN (${pids})`) === 0, 'new connections');
   await publish(node, room, 'before'); // The node has a connection again, so only the move can end the last one.
   fs.writeFileSync(store_file, copy.url);
   await waitFor(async () => await database.countBackends('true') === 0, 'the move');
