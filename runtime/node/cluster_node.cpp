@@ -283,7 +283,8 @@ cluster_view cluster_node::view() const {
   std::set<std::string_view> reached{self().name};  // A node and its replacement count once.
   for (const auto* m : core_.swim().live()) {
     all.members.push_back(view_of(*m));
-    if (!core_.exchange().is_held(m->record.id)) reached.insert(m->record.name);
+    if (!core_.exchange().is_held(m->record.id) && !names_emitter(m->record.name))
+      reached.insert(m->record.name);
   }
   all.reached_count = reached.size();
   for (const node_id& id : core_.swim().gone())

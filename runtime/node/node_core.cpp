@@ -323,7 +323,10 @@ void node_core::on_link(time_point now, const cluster::link_notice& n) {
       if (!lives) break;
       transport_.close_link(m->record, {});
       break;
-    case link_event::missing: metadata_changed_ |= lives && unlinked_.insert(n.peer).second; break;
+    case link_event::missing:
+      if (lives && !names_emitter(m->record.name))
+        metadata_changed_ |= unlinked_.insert(n.peer).second;
+      break;
     case link_event::restored: metadata_changed_ |= unlinked_.erase(n.peer) != 0; break;
     case link_event::hold_ended:
       if (m != nullptr) gaps_.abandoned_by(now, m->record);
@@ -453,14 +456,19 @@ std::vector<node_id> node_core::interested(time_point now,
 // longer is a fault, and its member must not hold up requests.
 std::vector<node_id> node_core::to_ask(time_point now, std::span<const directory::room_key> rooms,
                                        bool follows_join) {
+  const auto is_emitter = [this](const node_id& id) {
+    const auto* const peer = swim_.find(id);
+    return peer != nullptr && names_emitter(peer->record.name);
+  };
   std::vector<node_id> ids = interested(now, rooms);
+  std::erase_if(ids, is_emitter);
   const std::uint64_t join = follows_join
                                  ? directory_.last_join()
                                  : directory_.last_join(rooms, now - timeouts::late_join());
   if (join == 0) return ids;
   const std::vector<node_id> silent = exchange_.silent_since(now - silent_after_);
   for (const node_id& id : others()) {
-    if (!directory_.has(id, join) &&
+    if (!directory_.has(id, join) && !is_emitter(id) &&
         std::ranges::count(ids, id) + std::ranges::count(silent, id) == 0)
       ids.push_back(id);
   }
