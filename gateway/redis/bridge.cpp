@@ -46,6 +46,7 @@ bridge::bridge(lane_group& lanes, const bridge_settings& how, std::shared_ptr<wr
       home_(lanes.service()),
       writer_(std::move(by)),
       namespace_as_socket_id_(how.namespace_as_socket_id),
+      is_passive_(how.is_passive),
       interest_(interest),
       counters_(counters),
       deliver_(std::move(deliver)),
@@ -53,18 +54,27 @@ bridge::bridge(lane_group& lanes, const bridge_settings& how, std::shared_ptr<wr
       log_(lanes.options().log),
       connection_(home_, how.where, how.tls,
                   fmt::format("{}-beat#{}", writer_->key(), writer_->uids().own()), *this) {
-  // `of(id)` of old emitters meant a socket. Its id has 20 characters.
-  const std::string any_id(short_id::length, '?');
-  for (const char* const slash : {"/", ""}) {
-    const auto pattern = fmt::format("{}#{}{}#*", literal(writer_->key()), slash, any_id);
-    subscriptions_[pattern] = {"", subscription::kind::events};
-    connection_.subscribe_pattern(pattern);
+  const std::string key = literal(writer_->key());
+  if (is_passive_) {
+    subscribe_pattern(key + "#*#*", subscription::kind::events);
+    subscribe_pattern(key + "-request#*#", subscription::kind::requests);
+    subscribe_pattern(key + "-gossamer#*#", subscription::kind::barriers);
+  } else {
+    // `of(id)` of old emitters meant a socket. Its id has 20 characters.
+    const std::string any_id(short_id::length, '?');
+    for (const char* const slash : {"/", ""})
+      subscribe_pattern(fmt::format("{}#{}{}#*", key, slash, any_id), subscription::kind::events);
   }
   if (how.old_emitters) {
     const auto channel = writer_->key() + "#emitter";
     subscriptions_[channel] = {"", subscription::kind::old_events};
     connection_.subscribe(channel);
   }
+}
+
+void bridge::subscribe_pattern(const std::string& pattern, subscription::kind kind) {
+  subscriptions_[pattern] = {"", kind};
+  connection_.subscribe_pattern(pattern);
 }
 
 bridge::~bridge() {
@@ -105,6 +115,7 @@ void bridge::on_down(const std::string& reason) {
 }
 
 void bridge::add_namespace(const std::string& name) {
+  if (is_passive_) return;
   auto& channels = channels_of_[name];
   const auto add = [&](const std::string& channel, subscription::kind of) {
     if (!channels.insert(channel).second) return;
@@ -166,7 +177,13 @@ void bridge::on_message(std::string_view subscribed, std::string_view channel,
     }
     return;
   }
-  const subscription on = found->second;
+  subscription on = found->second;
+  if (is_passive_ && on.of == subscription::kind::events)
+    return hear_event_of_any_namespace(channel, payload);
+  if (is_passive_) {
+    const std::size_t name_begin = channel.find('#', writer_->key().size()) + 1;
+    on.nsp = channel.substr(name_begin, channel.size() - name_begin - 1);
+  }
   switch (on.of) {
     case subscription::kind::events: return hear_event(on, channel, payload);
     case subscription::kind::old_events: return hear_old_event(channel, payload);
@@ -199,8 +216,31 @@ void bridge::check_format(std::string_view uid, std::string_view payload) {
       uid == "emitter" ? "an emitter" : "another server", is_json ? "JSON" : "msgpack");
 }
 
+void bridge::hear_event_of_any_namespace(std::string_view channel, std::string_view payload) {
+  auto event = read_event(payload, number_mark);
+  if (!event) return malformed(channel, payload);
+  // The channel is P#N#room#. Some emitters leave out the slash of N, and both may contain #.
+  const std::string name = event->image.nsp.substr(1);
+  std::string_view room = channel.substr(std::min(writer_->key().size() + 1, channel.size()));
+  if (room.starts_with('/')) room.remove_prefix(1);
+  if (!room.starts_with(name + "#")) return;
+  room.remove_prefix(name.size() + 1);
+  if (room.ends_with('#')) room.remove_suffix(1);
+  // Old emitters publish once for each room, and name all rooms each time.
+  const auto& rooms = event->to.rooms;
+  if (!room.empty() && rooms.size() > 1 && rooms.front() != room &&
+      rooms.front() != std::string(number_mark).append(room))
+    return;
+  if (namespace_as_socket_id_ && means_socket(name)) {
+    event->image.nsp = "/";
+    event->to.rooms = {name};
+  }
+  (void)deliver(cluster::broadcast{std::move(event->image), std::move(event->to), {}},
+                payload.size());
+}
+
 void bridge::hear_old_event(std::string_view channel, std::string_view payload) {
-  auto event = read_event(payload);
+  auto event = read_event(payload, number_prefix());
   if (!event) return malformed(channel, payload);
   (void)deliver(cluster::broadcast{std::move(event->image), std::move(event->to), {}},
                 payload.size());
@@ -263,7 +303,8 @@ bool bridge::deliver(cluster::message what, std::size_t size) {
     ++counters_.refused;
     missed_(gap_cause::blocked_lane);
     if (log_limiter_.lets("full", home_.now())) {
-      log_.warn("redis: events are dropped, because a handler holds a lane");
+      log_.warn("redis: events are dropped, because {}",
+                is_passive_ ? "the application is too slow" : "a handler holds a lane");
     }
     return false;
   }
@@ -283,7 +324,7 @@ void bridge::handled(const cluster::message_place& which) {
 }
 
 void bridge::hear_request(const std::string& nsp, std::string_view payload) {
-  auto heard = read_request(payload);
+  auto heard = read_request(payload, number_prefix());
   if (heard.is_of_old_adapter) {
     if (log_limiter_.lets("old", home_.now())) {
       log_.warn(
@@ -298,7 +339,7 @@ void bridge::hear_request(const std::string& nsp, std::string_view payload) {
   const auto size = payload.size();
   const cluster::request_id id{last_ + 1};
   const auto asked = [&](cluster::message query) {
-    if (r.id.empty()) return;
+    if (r.id.empty() || is_passive_) return;
     forget_old_requests();
     if (asked_here_.size() >= requests_max) return (void)++counters_.refused;
     asked_here_[id] = {{r.type, r.uid, r.id}, nsp, {r.id}, home_.now() + r.timeout + answers_take};
@@ -486,7 +527,7 @@ std::vector<std::string> bridge::count_command(const std::string& nsp) const {
 
 /// Every server has the main namespace.
 void bridge::count_known_servers() {
-  if (!counters_.up) return;
+  if (!counters_.up || is_passive_) return;
   connection_.command(count_command("/"), [this](const reply& found) {
     const auto count = others_in(found);
     if (!count) return;
@@ -669,7 +710,9 @@ void bridge::publish_barrier(const cluster::barrier_request& asked) {
   std::string payload;
   wire::put_fixed(payload, asked.source_number, number_bytes);
   wire::put_fixed(payload, asked.target_number, number_bytes);
-  publish({writer_->fleet_channels(asked.nsp).front(), std::move(payload)});
+  publish({is_passive_ ? fmt::format("{}-gossamer#{}#", writer_->key(), asked.nsp)
+                       : writer_->fleet_channels(asked.nsp).front(),
+           std::move(payload)});
 }
 
 // The numbers are random, so only their own node knows them.

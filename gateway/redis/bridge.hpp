@@ -14,6 +14,9 @@
 // less those that listen on a channel of this cluster. It does so each second, so that it knows
 // whether a request leaves some out while Redis is away.
 //
+// A *passive* bridge only hears events and commands, for all namespaces. It subscribes by patterns,
+// which no adapter counts, and publishes nothing but its heartbeats and barriers.
+//
 // Runs on: the service lane, except where marked.
 // Limits: `held_max` bytes that lanes have not handled. Events beyond it are dropped and counted,
 // and so are messages over `message_max`, since reading one takes up to 24 times its size.
@@ -49,6 +52,7 @@ struct bridge_settings {
   tls_context tls;
   bool namespace_as_socket_id = false;
   bool old_emitters = false;
+  bool is_passive = false;
 };
 
 class bridge final : private connection::owner, private timer {
@@ -58,6 +62,8 @@ class bridge final : private connection::owner, private timer {
   static constexpr std::size_t requests_max = 4'096;
   /// Stands for all servers that are heard through Redis.
   static constexpr node_id others{0x7265646973, 0};
+  /// A passive bridge puts this before a room that is a number, because Node tells 7 from "7".
+  static constexpr std::string_view number_mark = "\xfe";
 
   using receiver = std::function<void(const cluster::receipt&, cluster::message)>;
   /// Messages from Redis are lost.
@@ -90,7 +96,7 @@ class bridge final : private connection::owner, private timer {
 
  private:
   struct subscription {
-    std::string nsp;  // empty: of names that look like ids of sockets, or for old_events
+    std::string nsp;  // It is empty if the subscription is not for one namespace.
     enum class kind : std::uint8_t { events, old_events, requests, responses, barriers } of{};
   };
   struct incoming_request {  // by another server
@@ -116,6 +122,9 @@ class bridge final : private connection::owner, private timer {
   void on_published(bool is_confirmed) noexcept override;
   void on_timer(time_point now) override;
 
+  void subscribe_pattern(const std::string& pattern, subscription::kind kind);
+  [[nodiscard]] std::string_view number_prefix() const { return is_passive_ ? number_mark : ""; }
+  void hear_event_of_any_namespace(std::string_view channel, std::string_view payload);
   void hear_old_event(std::string_view channel, std::string_view payload);
   /// True if an old emitter has named a socket where the namespace belongs.
   [[nodiscard]] bool means_socket(std::string_view name) const;
@@ -156,6 +165,7 @@ class bridge final : private connection::owner, private timer {
   lane& home_;
   const std::shared_ptr<writer> writer_;
   const bool namespace_as_socket_id_;
+  const bool is_passive_;
   const room_interest& interest_;
   bridge_counters& counters_;
   const receiver deliver_;

@@ -40,6 +40,11 @@ bridged_adapter::bridged_adapter(lane_group& lanes, std::shared_ptr<cluster::ada
 
 // -- life -----------------------------------------------------------------------------------------
 
+void bridged_adapter::make_passive(bridge::receiver translator) {
+  settings_.is_passive = true;
+  translator_ = std::move(translator);
+}
+
 void bridged_adapter::open(const std::function<std::shared_ptr<writer>()>& make_writer) {
   bool is_first = false;
   opened_([&] {
@@ -52,6 +57,7 @@ void bridged_adapter::open(const std::function<std::shared_ptr<writer>()>& make_
     self->bridge_ = std::make_unique<bridge>(
         self->lanes_, self->settings_, self->writer_, self->interest_, self->counters_,
         [adapter = self.get()](const auto& of, auto what) {
+          if (adapter->translator_) return adapter->translator_(of, std::move(what));
           adapter->deliver(of, std::move(what));
         },
         [adapter = self.get()](gap_cause why) { adapter->report(why); });
@@ -155,17 +161,17 @@ cluster::adapter::count bridged_adapter::watch(std::string_view nsp, std::string
 }
 
 bool bridged_adapter::is_alone() const noexcept {
-  return !is_open_ && (inner_ == nullptr || inner_->is_alone());
+  return !publishes() && (inner_ == nullptr || inner_->is_alone());
 }
 
 bool bridged_adapter::publishes_alone() noexcept {
-  return !is_open_ && (inner_ == nullptr || inner_->publishes_alone());
+  return !publishes() && (inner_ == nullptr || inner_->publishes_alone());
 }
 
 // -- to others ------------------------------------------------------------------------------------
 
 error_code bridged_adapter::send(cluster::message what, cluster::priority how) {
-  auto text = is_open_ ? writer_->text_of(what) : std::nullopt;
+  auto text = publishes() ? writer_->text_of(what) : std::nullopt;
   const error_code failed = inner_ == nullptr ? error_code() : inner_->send(std::move(what), how);
   if (text && failed != cluster::errc::link_full) {  // after that error the caller may try again
     const auto size = text->channel.size() + text->payload.size();
@@ -190,7 +196,7 @@ std::function<void(Outcome)> bridged_adapter::shared_by_two(std::function<void(O
 }
 
 error_code bridged_adapter::ask(cluster::message query, duration timeout, outcome_handler done) {
-  const bool by_redis = is_open_;
+  const bool by_redis = publishes();
   if (inner_ != nullptr && !by_redis)
     return inner_->ask(std::move(query), timeout, std::move(done));
   const auto each = shared_by_two<cluster::request_outcome>(std::move(done));
@@ -209,7 +215,7 @@ error_code bridged_adapter::ask(cluster::message query, duration timeout, outcom
 }
 
 error_code bridged_adapter::ask(cluster::broadcast_ack query, acks_handler done) {
-  const bool by_redis = is_open_;
+  const bool by_redis = publishes();
   if (inner_ != nullptr && !by_redis) return inner_->ask(std::move(query), std::move(done));
   const auto each = shared_by_two<cluster::ack_outcome>(std::move(done));
   if (inner_ == nullptr) {
@@ -254,6 +260,14 @@ void bridged_adapter::deliver(const cluster::receipt& of, cluster::message what)
   const std::lock_guard lock(receiving_);
   if (receiver_ != nullptr) return receiver_->receive(of, std::move(what));
   if (bridge_ != nullptr) bridge_->handled(of.place);
+}
+
+void bridged_adapter::resume(const cluster::receipt& receipt,
+                             std::optional<cluster::message> message) {
+  post([this, receipt, message = std::move(message)](bridge& source) mutable {
+    if (!message) return source.handled(receipt.place);
+    deliver(receipt, std::move(*message));
+  });
 }
 
 void bridged_adapter::send_to(const node_id& to, cluster::message what) {

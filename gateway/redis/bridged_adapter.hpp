@@ -34,6 +34,11 @@ class bridged_adapter final : public cluster::adapter,
 
   /// `inner` may be null.
   bridged_adapter(lane_group& lanes, std::shared_ptr<cluster::adapter> inner, bridge_settings how);
+  /// Makes the bridge passive, and gives each of its messages to `translator`, on the service lane.
+  /// The server gets it only through `resume`. Call it before `open`.
+  void make_passive(bridge::receiver translator);
+  /// Call it once for each message of the translator, in their order. An empty message is dropped.
+  void resume(const cluster::receipt& receipt, std::optional<cluster::message> message);
   /// Connects to Redis, with the writer that `make_writer` makes now. Later calls do nothing.
   void open(const std::function<std::shared_ptr<writer>()>& make_writer);
   /// Waits until Redis has confirmed all messages, or until this time, and ends the connection. Not
@@ -69,6 +74,8 @@ class bridged_adapter final : public cluster::adapter,
   /// In order, on the service lane.
   void post(command what, std::size_t bytes = 0);
   void run();
+  /// True if the server's messages and requests go to Redis too.
+  [[nodiscard]] bool publishes() const { return is_open_ && !settings_.is_passive; }
   void on_timer(time_point now) override;
   void report(gap_cause why);
   void deliver(const cluster::receipt& of, cluster::message what);
@@ -78,7 +85,8 @@ class bridged_adapter final : public cluster::adapter,
   const std::shared_ptr<lane> service_;
   const std::shared_ptr<lane> first_;
   lane_group& lanes_;
-  const bridge_settings settings_;
+  bridge_settings settings_;
+  bridge::receiver translator_;
   once opened_;
   std::shared_ptr<writer> writer_;  // set before `is_open_`
   /// From `open` to `close`, also while Redis is away: the bridge counts what is lost then.

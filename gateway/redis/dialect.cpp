@@ -38,8 +38,8 @@ std::optional<cluster::event_image> image_in(const packed_map& packet) {
   return image;
 }
 
-cluster::selection selection_in(const packed_map& opts) {
-  return {opts.texts("rooms"), opts.texts("except")};
+cluster::selection selection_in(const packed_map& opts, std::string_view number_prefix) {
+  return {opts.texts("rooms", number_prefix), opts.texts("except", number_prefix)};
 }
 
 /// With `as_numbers_too`, as `packed_writer::rooms`.
@@ -97,7 +97,7 @@ std::string key_or_default(std::string key) {
 
 // -- events ---------------------------------------------------------------------------------------
 
-std::optional<heard_event> read_event(std::string_view payload) {
+std::optional<heard_event> read_event(std::string_view payload, std::string_view number_prefix) {
   const packed all(payload);
   const auto parts = all.items();
   if (parts.size() != 2 && parts.size() != 3) return std::nullopt;
@@ -107,7 +107,7 @@ std::optional<heard_event> read_event(std::string_view payload) {
   if (!image) return std::nullopt;
   found.image = std::move(*image);
   const packed_map opts(parts.back());
-  found.to = selection_in(opts);
+  found.to = selection_in(opts, number_prefix);
   milliseconds ignored{0};
   read_flags(opts.map("flags"), found.image, ignored);
   return found;
@@ -177,7 +177,7 @@ std::string emitter_text(const cluster::event_image& image, const cluster::selec
 
 // -- requests -------------------------------------------------------------------------------------
 
-heard_request read_request(std::string_view payload) {
+heard_request read_request(std::string_view payload, std::string_view number_prefix) {
   const packed all(payload);
   const packed_map from(all.top());
   if (from.has("requestid")) return {{}, true};
@@ -191,8 +191,8 @@ heard_request read_request(std::string_view payload) {
                      found.type == request_type::disconnect;
   if (moves && !from.has_map("opts") && !from.has("sid")) return {};  // it would mean everybody
   const auto opts = from.map("opts");
-  found.which = selection_in(opts);
-  found.rooms = from.texts("rooms");
+  found.which = selection_in(opts, number_prefix);
+  found.rooms = from.texts("rooms", number_prefix);
   found.close = from.flag("close").value_or(false);
   // The forms of adapter 6 for one socket.
   if (const auto sid = from.text("sid")) found.which.rooms = {*sid};

@@ -41,7 +41,9 @@ struct heard_event {
   cluster::event_image image;
   cluster::selection to;
 };
-[[nodiscard]] std::optional<heard_event> read_event(std::string_view payload);
+/// Here and in `read_request`, the name of a room that is a number begins with `number_prefix`.
+[[nodiscard]] std::optional<heard_event> read_event(std::string_view payload,
+                                                    std::string_view number_prefix = {});
 [[nodiscard]] std::string event_text(std::string_view uid, const cluster::event_image& image,
                                      const cluster::selection& to);
 
@@ -79,7 +81,8 @@ struct heard_request {
   std::optional<request> what;
   bool is_of_old_adapter = false;  // up to 5.x, with other numbers
 };
-[[nodiscard]] heard_request read_request(std::string_view payload);
+[[nodiscard]] heard_request read_request(std::string_view payload,
+                                         std::string_view number_prefix = {});
 /// Without a uid it is that of an emitter. Empty if its values are too deep; do not send that.
 [[nodiscard]] std::string request_text(const request& what);
 

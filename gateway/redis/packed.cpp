@@ -248,10 +248,13 @@ std::vector<packed_value> packed_map::items(std::string_view key) const {
   return items_of(object_of(find(key)));
 }
 
-std::vector<std::string> packed_map::texts(std::string_view key) const {
+std::vector<std::string> packed_map::texts(std::string_view key,
+                                           std::string_view number_prefix) const {
   std::vector<std::string> all;
   const auto add = [&](const object& one) {
-    all.push_back(packed_value(&one).text().value_or(std::string(no_text)));
+    auto name = packed_value(&one).text();
+    if (name && one.type != msgpack::type::STR) name->insert(0, number_prefix);
+    all.push_back(std::move(name).value_or(std::string(no_text)));
   };
   const object& of = object_of(find(key));
   if (of.type == msgpack::type::ARRAY) {

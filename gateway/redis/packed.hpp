@@ -65,8 +65,9 @@ class packed_map {
   [[nodiscard]] std::vector<packed_value> items(std::string_view key) const;
   /// The texts in a list or a map, without repetitions in a row; one text is a list of itself.
   /// Anything else, as "" or null, is an empty one. An item that is no text becomes `no_text`:
-  /// without it, nobody could mean everybody.
-  [[nodiscard]] std::vector<std::string> texts(std::string_view key) const;
+  /// without it, nobody could mean everybody. The text of a number begins with `number_prefix`.
+  [[nodiscard]] std::vector<std::string> texts(std::string_view key,
+                                               std::string_view number_prefix = {}) const;
   static constexpr std::string_view no_text = "\xff";  // no client can name a room so
 
  private:
