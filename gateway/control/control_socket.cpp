@@ -103,12 +103,18 @@ control_socket::control_socket(lane_group& lanes, const server_source& servers, 
     }
     response.send(lines);
   });
+  routes_.get("/application", [servers](const auto&, auto& response) {
+    const auto all = servers();
+    response.send(all.empty() ? "" : all.front().has.application->identity);
+  });
   routes_.post("/emit", [servers](const auto& request, auto& response) {
     const auto what = from_json<emit_request>(request.body());
     if (!what) return response.status(400).send(what.error().message() + "\n");
     const auto all = servers();
     if (all.empty()) return response.status(409).send("the node has no server yet\n");
-    all.front().has.emit(*what, [response](const outcome<std::size_t>& count) mutable {
+    const inventory& first = all.front().has;
+    const emit_function& emit = first.application->emit ? first.application->emit : first.emit;
+    emit(*what, [response](const outcome<std::size_t>& count) mutable {
       if (!count) return response.status(409).send(count.error().message + "\n");
       response.send(fmt::format("sent to {} socket{}\n", *count, *count == 1 ? "" : "s"));
     });

@@ -51,6 +51,16 @@ struct emit_request {
 };
 BOOST_DESCRIBE_STRUCT(emit_request, (), (nsp, to, except, event, values))
 
+/// `done` gets the number of selected sockets in the cluster, or why the event is not sent.
+using emit_function =
+    std::function<void(const emit_request&, std::function<void(outcome<std::size_t>)> done)>;
+
+/// They are empty unless the server is the child of a Node application.
+struct application_hooks {
+  std::string identity;  // It is the same for the workers of a host that act as one server.
+  emit_function emit;    // It takes the place of the server's own.
+};
+
 /// One server of a node. Any thread.
 struct inventory {
   std::function<std::vector<nsp_entry>()> namespaces;
@@ -61,8 +71,8 @@ struct inventory {
       shed{};
   /// See `trace_service::poll`. Runs on: the service lane.
   std::function<std::optional<std::string>(const tracing::trace_filter&)> trace{};
-  /// `done` gets the number of selected sockets in the cluster, or why the event is not sent.
-  std::function<void(const emit_request&, std::function<void(outcome<std::size_t>)> done)> emit{};
+  emit_function emit{};
+  const application_hooks* application = nullptr;
 };
 inline constexpr milliseconds shed_time{1000};
 

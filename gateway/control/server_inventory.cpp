@@ -8,8 +8,6 @@ namespace {
 // It runs on a lane, because a broadcast may call the application's parser and handlers.
 void emit_and_count(const detail::server_core& of, const emit_request& what,
                     const std::function<void(outcome<std::size_t>)>& done) {
-  if (of.ack_id_in)
-    return done(failure{"not_supported", "only a Node application itself can encode its events"});
   const detail::nsp_ref nsp = of.find_ref(what.nsp.starts_with('/') ? what.nsp : '/' + what.nsp);
   if (nsp.core == nullptr) return done(failure{"not_found", "the node has no such namespace"});
   const args values = socketio::args_in(bytes(what.values), {});

@@ -1,16 +1,21 @@
 // The explicit way to run a Socket.IO server on gossamer. index.d.cts describes it.
 'use strict';
 const { EventEmitter } = require('node:events');
+const { setTimeout: delay } = require('node:timers/promises');
 const { Bridge } = require('./lib/bridge.cjs');
 const { obstacleFor, runWithout } = require('./lib/fallback.cjs');
 const { canPatch, inspect } = require('./lib/internals.cjs');
 const { queryKinds } = require('./lib/messages.cjs');
-const { findProgram, warn } = require('./lib/program.cjs');
+const { mirrorOf } = require('./lib/mirror.cjs');
+const { findProgram, warn, warnOnce } = require('./lib/program.cjs');
 const { checkRelease } = require('./lib/releases.cjs');
 const { noteServer } = require('./lib/unserved.cjs');
 
 // All copies of this package share the key, so that a server gets one child.
 const handleKey = Symbol.for('socket.io-gossamer');
+const configureKey = Symbol.for('socket.io-gossamer.configure');
+const readinessWaitMs = 2000;
+const userLengthMax = 1024;
 
 class Gossamer extends EventEmitter {
   /** @type {Bridge | undefined} */
@@ -40,18 +45,51 @@ class Gossamer extends EventEmitter {
   async synced() {
     await this.#bridge?.query(queryKinds.synced);
   }
+
+  async isReady() {
+    const bridge = this.#bridge;
+    if (!bridge) return true;
+    // A server whose connections come from elsewhere has no child before its first client.
+    const child = bridge.lifetime.mayServe ? bridge.lifetime.childToServe() : bridge.servingChild;
+    if (!child?.isReady) return false;
+    const answer = bridge.query(queryKinds.obstacle).then(([obstacle]) => obstacle === '', () => false);
+    return Promise.race([answer, delay(readinessWaitMs, false, { ref: false })]);
+  }
+
+  async delivered() {
+    if (!this.#bridge) throw new Error('socket.io-gossamer: this server runs without gossamer, so it reaches no other process');
+    await this.#bridge.lifetime.delivered();
+  }
+
+  /** @type {(socket: import('./lib/internals.cjs').Socket, user: unknown) => void} */
+  setUser(socket, user) {
+    if (!socket?.nsp) throw new TypeError('socket.io-gossamer: setUser() needs a socket of this process');
+    // A client may have chosen the value, so none must throw.
+    const isName = ['string', 'number', 'bigint'].includes(typeof user) && user !== '';
+    if (isName) mirrorOf(socket)?.setUser(String(user).slice(0, userLengthMax));
+    else if (user) warnOnce('setUser() ignores a user that is neither a string nor a number');
+  }
+
+  /** @param {import('./index.d.cts').Options} options */
+  [configureKey]({ redisKey }) {
+    if (redisKey !== undefined) this.#bridge?.lifetime.redis.setKey(redisKey);
+  }
 }
 
 /**
  * @param {import('./lib/internals.cjs').Server} io
+ * @param {import('./index.d.cts').Options} [options]
  * @returns {Gossamer}
  */
-function attach(io) {
+function attach(io, options) {
   if (!io?.[handleKey]) checkRelease(io);
   if (io.engine && !canPatch(io.engine)) throw new Error('socket.io-gossamer cannot replace an engine such as uWebSockets.js');
-  if (io[handleKey]) return io[handleKey];
-  if (io.engine?.clientsCount > 0) throw new Error('socket.io-gossamer: call attach() before the first client connects');
-  return Object.defineProperty(io, handleKey, { value: new Gossamer(io) })[handleKey];
+  if (!io[handleKey]) {
+    if (io.engine?.clientsCount > 0) throw new Error('socket.io-gossamer: call attach() before the first client connects');
+    Object.defineProperty(io, handleKey, { value: new Gossamer(io) });
+  }
+  if (options) io[handleKey][configureKey](options);
+  return io[handleKey];
 }
 
 module.exports = { attach };

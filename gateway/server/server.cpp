@@ -64,7 +64,15 @@ detail::server_inside server::inside() {
           &parts_->ready,
           parts_->metrics.get(),
           parts_->forwarder.get(),
-          [this](milliseconds at_most) { parts::stop_sequence(parts_, at_most).retire(); }};
+          [this](milliseconds at_most) { parts::stop_sequence(parts_, at_most).retire(); },
+          parts_->bridge.get(),
+          &parts_->traces->events,
+          &parts_->application,
+          [this] {
+            const std::lock_guard lock(parts_->listening);
+            parts_->connect_redis();
+            parts_->open_single_control();
+          }};
 }
 
 nsp server::of(std::string_view name) const {

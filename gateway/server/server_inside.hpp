@@ -9,6 +9,9 @@
 
 namespace gossamer {
 
+namespace control {
+struct application_hooks;
+}
 namespace forwarding {
 class session_forwarder;
 }
@@ -17,6 +20,12 @@ class server;
 }
 namespace ops {
 class metrics;
+}
+namespace redis {
+class bridged_adapter;
+}
+namespace tracing {
+class recorder;
 }
 namespace transport {
 class engine;
@@ -39,6 +48,13 @@ struct server_inside {
   /// Closes the clients within the given time and hands their sessions over, but stays in the
   /// cluster. Runs on: the thread that later calls `server::stop`.
   std::function<void(milliseconds)> retire{};
+  redis::bridged_adapter* redis_adapter = nullptr;  // also null without Redis
+  tracing::recorder* traces = nullptr;
+  /// Set them before `open`, and before the node joins its cluster.
+  control::application_hooks* application = nullptr;
+  /// Connects to Redis and opens the control socket, for a server that never calls `listen`.
+  /// Runs on: a thread that is not a lane.
+  std::function<void()> open{};
 };
 
 }  // namespace detail

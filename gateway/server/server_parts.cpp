@@ -189,6 +189,7 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given)
 control::inventory server::parts::inventory() {
   auto made = control::inventory_of(core.table(), runtime->lanes().size());
   made.trace = [this](const tracing::trace_filter& what) { return traces->poll(what); };
+  made.application = &application;
   return made;
 }
 

@@ -98,6 +98,7 @@ struct server::parts {
   std::unique_ptr<server> admins;  // from `serve_admin_ui` until the operators' port closes
   std::shared_ptr<admin_ui::reporter> admin_reports;
   std::shared_ptr<tracing::trace_service> traces;
+  control::application_hooks application;
   std::optional<control::control_socket> single_control;  // without a cluster, once it listens
 
   const int wake_fd;  // readable after the first `stop` or signal

@@ -11,7 +11,7 @@ namespace {
 using detail::nsp_core;
 using detail::socket_core;
 
-/// Backend mode keeps the user there.
+/// Backend mode and the child of a Node application keep the user there.
 std::string_view user_in_data(const socket_core& socket) {
   const auto* const user =
       socket.extras == nullptr ? nullptr : socket.extras->data.if_contains("user");
@@ -225,6 +225,12 @@ void recorder::each_watch(const Visit& visit) {
   for (const auto& one : own.all) visit(one);
 }
 
+bool recorder::follows(const socket_core& socket) {
+  bool is_followed = false;
+  each_watch([&](const auto& trace) { is_followed |= trace->follows(socket); });
+  return is_followed;
+}
+
 void recorder::add(const trace_note& note) {
   each_watch([&](const auto& one) {
     if (one->filter.matches(note) && one->admits(note.details.contains("event"))) one->add(note);
@@ -253,10 +259,16 @@ void recorder::list_sockets(watch& to, lane_index here) const {
 
 void recorder::on_received(const socket_core& socket, const socketio::packet& event) {
   if (detail::event_tracer* const log = admin_log_) log->on_received(socket, event);
+  add_received(socket, event.name(), event.args.items(), event.args.items().size());
+}
+
+void recorder::add_received(const socket_core& socket, std::string_view name,
+                            std::string_view items, std::size_t size_bytes) {
   each_watch([&](const auto& one) {
     if (!one->follows(socket) || !one->admits(true)) return;
     trace_note note = one->note_about(socket, "receive");
-    add_payload(note, *one, event.name(), event.args.items());
+    add_payload(note, *one, name, items);
+    note.details["bytes"] = size_bytes;
     one->add(note);
   });
 }

@@ -65,7 +65,13 @@ class recorder final : public detail::socket_tracer {
   void set_admin_log(detail::event_tracer* log);
 
   [[nodiscard]] bool has_watches() const { return has_watches_; }
+  /// True if some trace wants the events of this socket. Runs on: its lane.
+  [[nodiscard]] bool follows(const detail::socket_core& socket);
   void add(const trace_note& note);
+  /// Adds an event that a Node application has decoded. `items` has the JSON of its first
+  /// arguments, and all have `size_bytes`. Runs on: the socket's lane.
+  void add_received(const detail::socket_core& socket, std::string_view name,
+                    std::string_view items, std::size_t size_bytes);
   /// Adds a line for each socket of this lane that the new trace follows. Runs on: `here`.
   void list_sockets(watch& to, lane_index here) const;
 

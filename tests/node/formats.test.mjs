@@ -116,6 +116,7 @@ it('the numbers and the version are those of the C++ headers', () => {
   assert.deepEqual(messages.toChild, numbered(variant('from_app')));
   assert.deepEqual(messages.fromChild, numbered(variant('to_app')));
   assert.deepEqual(messages.commandKinds, numbered(enumerators('command_kind')));
+  assert.deepEqual(messages.emitterKinds, numbered(enumerators('emitter_kind')));
   assert.deepEqual(messages.tcpOptions, numbered(enumerators('tcp_option')));
   assert.deepEqual(messages.queryKinds, numbered(enumerators('query_kind')));
   assert.deepEqual(messages.reasons, enumerators('disconnect_reason').map((name) => name.replaceAll('_', ' ')));

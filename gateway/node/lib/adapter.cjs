@@ -56,7 +56,7 @@ function adapterClass(InMemoryAdapter, bridge) {
   const [ownApply, ownBroadcast, ownBroadcastWithAck] = watchAdapterClass(inMemory);
   const isAlwaysLocal = keepsBroadcastsLocal();
   /** @type {(flags: Flags) => boolean} */
-  const staysLocal = (flags) => Boolean(flags.local || (isAlwaysLocal && !flags.expectSingleResponse));
+  const staysLocal = (flags) => Boolean(flags.local || (isAlwaysLocal && !flags.expectSingleResponse && !lifetime.isJob));
   /** @type {(isLocal?: boolean) => Child | undefined} */
   const childFor = (isLocal) => bridge.servingChild ?? (isLocal ? undefined : bridge.childToTell());
   /** @type {(nsp: import('./internals.cjs').Namespace, message: object) => Buffer} what `Bridge.onPeerMessage` reads */
@@ -152,7 +152,11 @@ function adapterClass(InMemoryAdapter, bridge) {
     broadcast(packet, selection) {
       // With recovery, `socket.emit` comes here too. If it wants an ack, it is neither stored nor for other nodes.
       if (packet.id !== undefined) return super.broadcast(packet, selection);
-      const isLocal = staysLocal(selection.flags ?? {});
+      return this.send(packet, selection, staysLocal(selection.flags ?? {}));
+    }
+
+    /** @type {(packet: Packet, selection: Selection, isLocal: boolean) => void} */
+    send(packet, selection, isLocal) {
       if (!this.isWrapped) return this.broadcastByChild(packet, selection, isLocal);
       if (!isLocal) {
         this.notifyPeers(messageOf(this, packet, selection));

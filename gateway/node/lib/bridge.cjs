@@ -10,7 +10,7 @@ const { nextPart, offer } = require('./large_answers.cjs');
 const { Lifetime } = require('./lifetime.cjs');
 const { queryKinds, toChild } = require('./messages.cjs');
 const { Mirror, mirrorOf } = require('./mirror.cjs');
-const { warn, warnOnce } = require('./program.cjs');
+const { warn } = require('./program.cjs');
 const { Recovery } = require('./recovery.cjs');
 const { flagsOf, logsInfo } = require('./settings.cjs');
 const { closeWorker, watchProcess } = require('./shutdown.cjs');
@@ -32,6 +32,7 @@ const classHooks = {
   connect: (socket, connect) => (mirrorOf(socket) ? mirrorOf(socket)?.attach(connect) : connect()),
   beforeClose: (socket, reason) => mirrorOf(socket)?.setReason(reason),
   beforeCleanup: (socket) => mirrorOf(socket)?.detach(),
+  refused: (socket, failure) => mirrorOf(socket)?.traceRefusal(failure),
   unknownAck: (socket, packet) => mirrorOf(socket)?.passAck(packet),
   watchOutgoing: (socket) => mirrorOf(socket) && socket.conn.tap(),
   emitWithAck,
@@ -88,7 +89,7 @@ class Bridge {
 
   #withdraw() {
     warn('this server has an engine of its own, such as uWebSockets.js, which gossamer does not replace');
-    if (this.io.adapter() !== this.#Adapter) return;
+    if (this.hasOwnAdapter) return;
     const Adapter = this.#release.defaultAdapters[this.io.opts.connectionStateRecovery ? 1 : 0];
     setAdapterClass(this.io, Adapter);
     for (const nsp of namespacesOf(this.io).values()) {
@@ -106,9 +107,14 @@ class Bridge {
     for (const { adapter } of namespacesOf(this.io).values()) if (this.owns(adapter)) adapter.tapIfWrapped(discovery);
   }
 
+  /** True if the application has set an adapter, such as the one for Redis. */
+  get hasOwnAdapter() {
+    return this.io.adapter() !== this.#Adapter;
+  }
+
   /** An adapter of the application does its own recovery. */
   get recovery() {
-    return this.io.adapter() === this.#Adapter ? this.#recovery : undefined;
+    return this.hasOwnAdapter ? undefined : this.#recovery;
   }
 
   get hasDefaultParser() {
@@ -126,9 +132,9 @@ class Bridge {
    */
   childToTell(onFailure) {
     try {
-      return this.lifetime.childToEmit();
+      return this.lifetime.childForEvent();
     } catch (failure) {
-      warnOnce(`events are lost: ${/** @type {Error} */ (failure).message}`);
+      this.lifetime.receipts.noteProblem(`events are lost: ${/** @type {Error} */ (failure).message}`);
       onFailure?.();
       return undefined;
     }
@@ -242,7 +248,8 @@ class Bridge {
       socket.id = conn.withNodeTag(socket.id);
       socket.pid &&= conn.withNodeTag(socket.pid);
     }
-    return new Mirror(this, socket, claimed?.number ?? conn.child.nextNumber(), ticket).socket;
+    new Mirror(this, socket, claimed?.number ?? conn.child.nextNumber(), ticket).setUser(claimed?.user ?? '');
+    return socket;
   }
 }
 

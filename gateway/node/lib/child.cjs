@@ -28,6 +28,9 @@ const { adapterListeners } = require('./wrapped_adapter.cjs');
  * @property {(isFirstWorker: boolean) => void} ready
  * @property {(gap: import('../index.d.cts').Gap) => void} gap
  * @property {(payload: Buffer, answer?: (payload: Buffer | string) => void) => void} peerMessage
+ * @property {(fields: import('./messages.cjs').Reader) => void} translate
+ * @property {(number: number, request: string) => void} operatorEvent
+ * @property {() => void} exiting is called before the link closes, when the process ends
  * @property {(discovery: Discovery) => void} checkAdapters is called when the application may have wrapped them
  * @property {() => void} second is called once a second while the child runs
  * @property {(cause: string, hasRefusedToStart: boolean) => void} ended
@@ -35,6 +38,7 @@ const { adapterListeners } = require('./wrapped_adapter.cjs');
  * @property {import('./program.cjs').Program} program
  * @property {import('./groups.cjs').Group} group
  * @property {string} serverName
+ * @property {string} identity tells an operator which application this is
  * @property {'emit' | 'serve' | 'serve-json'} role
  * @property {string[]} flags
  * @property {boolean} hasRecovery
@@ -64,11 +68,16 @@ class Child {
   commands = new Commands(this.sockets);
   isRunning = true;
   isReady = false;
+  /** True if the child is ready, and subscribes to Redis. */
+  hasRedis = false;
   /** True if the application has set a filter late, and has not called `synced` since. */
   hasUnsyncedFilter = false;
   /** @type {Map<number, (answer: any) => void>} */
   #waiting = new Map();
   #plan;
+  #inbox = new Inbox(this);
+  /** @type {number | undefined} is set once the child has been told to retire */
+  #retireNumber;
   /** @type {Child | undefined} */
   #predecessor;
   /** @type {number[]} the child's ends of the link and of the upgrades, until it has them */
@@ -96,7 +105,7 @@ class Child {
     this.#descriptors = [link[1], upgrades[1]];
     this.upgrades = new Upgrades(addon, upgrades[0], plan.group.folder, plan.serverName);
     this.link = new Link(link[0],
-      { receive: new Inbox(this).receive, beforeBlocking: () => this.#spawn(), ended: (failure) => this.#onLinkEnd(failure) });
+      { receive: this.#inbox.receive, beforeBlocking: () => this.#spawn(), ended: (failure) => this.#onLinkEnd(failure) });
     classFilterListeners.add(this.#tapAll);
     adapterListeners.add(listener.checkAdapters);
     this.#predecessor = predecessor;
@@ -121,10 +130,13 @@ class Child {
       this.#predecessor.waitForExit();
     }
     this.#predecessor = undefined;
-    const { program, group, serverName, role, flags } = this.#plan;
+    const { program, group, serverName, identity, role, flags } = this.#plan;
     const application = role === 'emit' ? anyApplication : applicationName();
-    const args = ['bridge', linkVersion, group.folder, application, serverName, group.description, role, ...flags];
-    const env = { GOSSAMER_LOG_LEVEL: 'warn', GOSSAMER_OPS_LISTEN: '', ...programEnvironment() };
+    const hostOps = process.env.GOSSAMER_HOST_OPS_LISTEN?.trim() ?? '';
+    const args = ['bridge', linkVersion, group.folder, application, serverName, group.description, identity, hostOps, role,
+      ...flags];
+    const env = { GOSSAMER_LOG_LEVEL: 'warn', GOSSAMER_OPS_LISTEN: '', ...programEnvironment(),
+      GOSSAMER_HOST_OPS_LISTEN: undefined };
     // pm2 collects only what passes through process.stderr. A detached child does not get the terminal's signals.
     const spawned = (this.#process = spawn(program.path, args,
       { env, detached: true, stdio: ['ignore', 'ignore', applicationName() ? 'pipe' : 'inherit', ...this.#descriptors] }));
@@ -158,6 +170,40 @@ class Child {
     for (const number of this.#waiting.keys()) setImmediate(() => this.settle(number));
     for (const session of this.sessions.values()) setImmediate(() => session.onLost('transport error'));
     this.listener.ended(cause, hasRefusedToStart);
+  }
+
+  /** True if the sessions can move only while this process translates the messages of Redis for them. */
+  get #needsTranslations() {
+    return this.hasRedis && this.hasRecovery && this.hasCluster;
+  }
+
+  /** Lets the child close its clients and hand their sessions over. Further calls do nothing. */
+  retire() {
+    if (this.#retireNumber !== undefined) return;
+    this.#retireNumber = this.#needsTranslations ? this.expect(() => {}) : 0;
+    this.link.begin(toChild.retire).number(this.#retireNumber);
+  }
+
+  /** Blocks until the child needs this process no more, and closes the link. */
+  closeAtExit() {
+    this.listener.exiting();
+    if (this.#needsTranslations) {
+      this.retire();
+      this.awaitAtExit(Number(this.#retireNumber), exitWaitMs);
+    }
+    this.link.close();
+  }
+
+  /**
+   * Blocks until the outcome of a request has come, and settles the request. No other message is executed afterwards.
+   * @type {(number: number, atMostMs: number) => void}
+   */
+  awaitAtExit(number, atMostMs) {
+    if (!this.#waiting.has(number)) return;
+    const { unsettledOutcomes } = this.#inbox;
+    this.#inbox.isExiting = true;
+    this.link.readUntil(() => unsettledOutcomes.has(number), atMostMs);
+    this.settle(number, unsettledOutcomes.get(number));
   }
 
   /** Blocks until the process has ended, or for `exitWaitMs`. */

@@ -130,6 +130,16 @@ function readGroups() {
   });
 }
 
+/**
+ * @param {ServerName} name
+ * @param {string} place where the server listens
+ * @returns {string} a text for operators, which is the same for the workers of a host that act as one server
+ */
+function identityOf(name, place) {
+  if (configuredAddress()) return `${name.text || name.key} in the cluster at ${configuredAddress()}`;
+  return `${place} of the process ${isWorker ? process.ppid : process.pid} ${applicationName()}`.trim();
+}
+
 /** True if this process could emit to other processes. */
 const mayHavePeers = () => hasCluster() || Object.keys(cluster.workers ?? {}).length > 0;
 
@@ -156,5 +166,6 @@ function groupToEmit(name) {
 }
 
 module.exports = {
-  ServerName, applicationName, groupToEmit, groupToServe, hasCluster, hasMembers, isWorker, mayHavePeers, textOfAddress,
+  ServerName, applicationName, groupToEmit, groupToServe, hasCluster, hasMembers, identityOf, isWorker, mayHavePeers,
+  textOfAddress,
 };

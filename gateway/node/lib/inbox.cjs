@@ -7,6 +7,7 @@
 const { setImmediate } = require('node:timers');
 const { fromChild, reasons, toChild } = require('./messages.cjs');
 const { deliverOutgoing } = require('./outgoing.cjs');
+const { setTraced } = require('./tracing.cjs');
 
 /**
  * @typedef {import('./messages.cjs').Reader} Reader
@@ -31,6 +32,10 @@ function deliver(conn, packets) {
 }
 
 class Inbox {
+  /** While the process exits, messages are still read and translated, but no handler of the application runs. */
+  isExiting = false;
+  /** @type {Map<number, import('./child.cjs').Outcome>} those that have been read, by the number of their request */
+  unsettledOutcomes = new Map();
   #child;
   /** @type {Run | undefined} the latest message, if it is a run that still waits */
   #lastRun;
@@ -48,9 +53,12 @@ class Inbox {
       const kind = batch.number();
       if (kind <= fromChild.binary) {
         this.#addPacket(batch.number(), kind === fromChild.text ? batch.text() : batch.bytes());
+      } else if (kind === fromChild.translate) {
+        this.#child.listener.translate(batch);
       } else {
         this.#lastRun = undefined;
-        setImmediate(this.#read(kind, batch));
+        const execute = this.#read(kind, batch);
+        if (!this.isExiting) setImmediate(execute);
       }
     }
   };
@@ -61,6 +69,7 @@ class Inbox {
    * @param {string | Buffer} packet
    */
   #addPacket(session, packet) {
+    if (this.isExiting) return;
     const run = this.#lastRun;
     if (run?.session === session
       && ((run.takesEvents && isEvent(packet)) || typeof packet !== 'string' || typeof run.packets.at(-1) !== 'string')) {
@@ -88,9 +97,12 @@ class Inbox {
     const child = this.#child;
     const { commands, listener } = child;
     switch (kind) {
-      case fromChild.ready:
+      case fromChild.ready: {
+        const isFirstWorker = fields.flag();
         child.isReady = true;
-        return listener.ready.bind(null, fields.flag());
+        child.hasRedis = fields.flag();
+        return listener.ready.bind(null, isFirstWorker);
+      }
       case fromChild.alive: return child.onAlive.bind(child, fields.flag(), fields.number(), fields.number());
       case fromChild.gapFound: {
         const cause = /** @type {import('../index.d.cts').Gap['cause']} */ (fields.text());
@@ -123,8 +135,16 @@ class Inbox {
       case fromChild.settled: return settle();
       case fromChild.response: return settle({ status: fields.number(), headers: fields.texts(), body: fields.bytes() });
       case fromChild.claimed: return settle({ id: fields.text(), rooms: fields.texts(), data: fields.bytes() });
-      case fromChild.outcome:
-        return settle({ isComplete: fields.flag(), items: fields.list(() => fields.bytes()), missing: fields.texts() });
+      case fromChild.outcome: {
+        const outcome = { isComplete: fields.flag(), items: fields.list(() => fields.bytes()), missing: fields.texts() };
+        this.unsettledOutcomes.set(number, outcome);
+        return () => this.unsettledOutcomes.delete(number) && child.settle(number, outcome);
+      }
+      case fromChild.operatorEvent: return child.listener.operatorEvent.bind(null, number, fields.text());
+      case fromChild.traced: {
+        const isTraced = fields.flag();
+        return withSession((conn) => setTraced(conn, isTraced));
+      }
       case fromChild.peerMessage: {
         const answer = (/** @type {Buffer | string} */ data) => child.link.begin(toChild.answerPeer).number(number).text(data);
         return child.listener.peerMessage.bind(null, fields.bytes(), number ? answer : undefined);

@@ -21,8 +21,8 @@ const http = require('node:http');
 const privateMembers = {
   Server: ['_adapter', '_nsps', '_parser', 'encoder', 'eio', 'httpServer', 'opts', 'parentNsps'],
   Namespace: ['_createSocket', '_onServerSideEmit'],
-  Socket: ['_cleanup', '_onclose', '_onconnect', '_onerror', 'acks', 'notifyOutgoingListeners', 'onack'],
-  Client: ['writeToEngine'],
+  Socket: ['_cleanup', '_error', '_onclose', '_onconnect', '_onerror', 'acks', 'notifyOutgoingListeners', 'onack'],
+  Client: ['decoder', 'writeToEngine'],
   Adapter: ['apply', 'encoder'],
   BroadcastOperator: ['adapter', 'exceptRooms', 'flags', 'rooms'],
   Engine: ['cleanup', 'clients', 'createTransport', 'init', 'onWebSocket', 'opts', 'verify'],
@@ -120,6 +120,7 @@ function onConstruction(prototype, prepare) {
  * @property {(socket: Socket, connect: () => void) => void} connect
  * @property {(socket: Socket, reason: string) => void} beforeClose
  * @property {(socket: Socket) => void} beforeCleanup
+ * @property {(socket: Socket, failure: any) => void} refused gets the error of a middleware, for a connect or an event
  * @property {(socket: Socket, packet: { id: number, data: unknown[] }) => void} unknownAck
  * @property {(socket: Socket) => void} watchOutgoing
  * @property {(operator: any, emit: Function, args: any[]) => unknown} emitWithAck
@@ -144,6 +145,8 @@ function patchClasses({ prototypes }, hooks) {
   });
   before('_onclose', hooks.beforeClose);
   before('_cleanup', hooks.beforeCleanup);
+  before('_error', hooks.refused);
+  before('_onerror', hooks.refused);
   before('onack', (socket, packet) => socket.acks.has(packet.id) || hooks.unknownAck(socket, packet));
   before('onAnyOutgoing', hooks.watchOutgoing);
   before('prependAnyOutgoing', hooks.watchOutgoing);
@@ -227,6 +230,10 @@ const sessionOf = ({ clients }, sid) => (sid && Object.hasOwn(clients, sid) ? cl
 const namespacesOf = (io) => io._nsps;
 /** @type {(nsp: Namespace) => boolean} */
 const isDynamic = (nsp) => [...nsp.server.parentNsps.values()].some((parent) => parent.children.has(nsp));
+/** @type {(io: Server) => boolean} */
+const hasDynamicNamespaces = (io) => io.parentNsps.size > 0;
+/** @type {(client: Client) => any} */
+const decoderOf = (client) => client.decoder;
 /** @type {(io: Server, Adapter: Function) => void} leaves the existing adapters as they are */
 const setAdapterClass = (io, Adapter) => void (io._adapter = Adapter);
 /** @type {(nsp: Namespace, event: unknown[]) => void} */
@@ -239,7 +246,7 @@ const notifyOutgoing = (socket, packet) => socket.notifyOutgoingListeners(packet
 const writeFrames = (client, frames, options) => client.writeToEngine(frames, options);
 
 module.exports = {
-  canPatch, decodePacket, emitServerEvent, httpServerOf, inspect, isDynamic, namespacesOf, notifyOutgoing, onConstruction,
-  patchClasses, patchEngine, reportError, sessionOf, sessionPrototypeOf, setAdapterClass, transportPrototypeOf, webSocketClassOf,
-  wrap, writeFrames,
+  canPatch, decodePacket, decoderOf, emitServerEvent, hasDynamicNamespaces, httpServerOf, inspect, isDynamic, namespacesOf,
+  notifyOutgoing, onConstruction, patchClasses, patchEngine, reportError, sessionOf, sessionPrototypeOf, setAdapterClass,
+  transportPrototypeOf, webSocketClassOf, wrap, writeFrames,
 };

@@ -9,9 +9,13 @@ const { performance } = require('node:perf_hooks');
 const { setImmediate, setTimeout } = require('node:timers');
 const { Child } = require('./child.cjs');
 const { withoutContext } = require('./context.cjs');
-const { ServerName, groupToEmit, groupToServe, hasMembers, isWorker, mayHavePeers, textOfAddress } = require('./groups.cjs');
-const { toChild } = require('./messages.cjs');
+const { emitForOperator, translate } = require('./emitters.cjs');
+const {
+  ServerName, groupToEmit, groupToServe, hasMembers, identityOf, isWorker, mayHavePeers, textOfAddress,
+} = require('./groups.cjs');
 const { warn, warnOnce } = require('./program.cjs');
+const { Receipts } = require('./receipts.cjs');
+const { RedisSubscription } = require('./redis_subscription.cjs');
 const { flagsOf } = require('./settings.cjs');
 const { addChild, isEnding, removeChild } = require('./shutdown.cjs');
 
@@ -45,6 +49,10 @@ class Lifetime {
   serves = false;
   /** @type {Map<Engine, HttpServer | undefined>} the engines that have not closed; a server may have one for each port */
   engines = new Map();
+  /** True until the server gets its first engine. */
+  isJob = true;
+  receipts = new Receipts();
+  redis = new RedisSubscription();
   #bridge;
   #program;
   /** @type {ServerName | undefined} */
@@ -78,6 +86,11 @@ class Lifetime {
     return Boolean(server?.listening);
   }
 
+  /** True if it listens, or has an engine to which the application passes the requests. */
+  get mayServe() {
+    return this.isListening || [...this.engines.values()].includes(undefined);
+  }
+
   /** Where the server listens, for the operator. */
   get place() {
     const [server] = this.engines.values();
@@ -96,6 +109,8 @@ class Lifetime {
       this.#group = undefined;
     }
     this.engines.set(engine, server);
+    this.isJob = false;
+    this.redis.open();
     this.#noteUse();
   }
 
@@ -117,6 +132,7 @@ class Lifetime {
   close(engine) {
     if (!this.engines.delete(engine) || this.engines.size > 0) return;
     this.name.release();
+    this.redis.close();
     const { child } = this;
     if (!child || !this.serves) return;
     this.serves = false;
@@ -124,7 +140,7 @@ class Lifetime {
     if (!child.hasCluster) this.child = undefined;
     const retire = () => {
       if (!child.hasCluster) return child.link.end();
-      child.link.begin(toChild.retire);
+      child.retire();
       addChild(child, undefined);
       child.upgrades.onRetired();
     };
@@ -171,6 +187,21 @@ class Lifetime {
     return this.child?.hasCluster ? this.child : undefined;
   }
 
+  /** The same for a message that gets no answer. */
+  childForEvent() {
+    const child = this.childToEmit();
+    if (this.isJob) this.receipts.noteEvent(child !== undefined);
+    return child;
+  }
+
+  /** Rejects unless all workers have the events that this server has sent since the last call. */
+  async delivered() {
+    if (!this.isJob) throw new Error('socket.io-gossamer: delivered() is only for a server that does not listen');
+    if (this.child) this.receipts.request(this.child);
+    const problem = await this.receipts.take();
+    if (problem) throw new Error(`socket.io-gossamer: ${problem}`);
+  }
+
   #mayStart() {
     return !isEnding() && performance.now() >= this.#retryAt;
   }
@@ -181,7 +212,8 @@ class Lifetime {
     // A server that has stopped listening has no address, and its next child must join the same group.
     this.#group ??= groupToServe(this.name, server?.address());
     this.#dismiss();
-    this.#start(this.#group, hasDefaultParser ? 'serve-json' : 'serve', flagsOf(engine.opts, recovery?.durationMs));
+    const flags = [...flagsOf(engine.opts, recovery?.durationMs), ...this.redis.flags()];
+    this.#start(this.#group, hasDefaultParser ? 'serve-json' : 'serve', flags);
   }
 
   #startEmitting() {
@@ -206,10 +238,18 @@ class Lifetime {
     const bridge = this.#bridge;
     const serves = role !== 'emit';
     const hasRecovery = serves && bridge.recovery !== undefined;
-    const plan = { program: this.#program, group, serverName: `server ${this.name.text}`, role, flags, hasRecovery };
+    const identity = identityOf(this.name, this.place);
+    const plan = { program: this.#program, group, serverName: `server ${this.name.text}`, identity, role, flags, hasRecovery };
     /** @type {Child} */
     const child = withoutContext(() => new Child(plan, {
-      ready: (isFirstWorker) => child === this.child && this.serves && bridge.onReady(isFirstWorker),
+      ready: (isFirstWorker) => {
+        if (child !== this.child || !this.serves) return;
+        bridge.onReady(isFirstWorker);
+        this.redis.check(child, bridge);
+      },
+      translate: (fields) => translate(bridge, child.link, fields),
+      operatorEvent: (number, request) => emitForOperator(bridge, child.link, number, request),
+      exiting: () => this.isJob && child === this.child && this.receipts.finish(child),
       gap: (gap) => child === this.child && this.serves && bridge.onGap(gap),
       peerMessage: (payload, answer) => (this.serves ? bridge.onPeerMessage(payload, answer) : answer?.('')),
       checkAdapters: (discovery) => child.hasCluster && bridge.checkAdapters(discovery),
@@ -229,6 +269,7 @@ class Lifetime {
     const changed = flagsOf(engine.opts).filter((flag) => !child.flags.includes(flag) && !flag.includes('recovery'));
     const names = changed.map((flag) => flag.slice(2, flag.indexOf('='))).join(', ');
     if (names) warnOnce(`options are read when the server listens, so a later change is ignored: ${names}`);
+    this.redis.check(child, this.#bridge);
   }
 
   /** @param {Child} child */
@@ -236,6 +277,7 @@ class Lifetime {
     if (child === this.child && this.serves) this.#checkOptions(child);
     if (child.hasOpenRequests || !child.isReady) return;
     if (child !== this.child) child.link.end();
+    else if (this.isJob && this.receipts.hasNewEvents) this.receipts.request(child);
     else if (!this.serves && ++this.#idleSeconds > idleSecondsMax) this.#dismiss();
   }
 
@@ -256,7 +298,9 @@ class Lifetime {
     this.#crashTimes = [...this.#crashTimes.filter((time) => time > now - crashWindowMs), now];
     const hasGivenUp = this.#crashTimes.length >= crashesMax;
     if (hasGivenUp) this.#retryAt = now + retryAfterMs;
-    if (!serves) return warnOnce('the gossamer process has ended early, so some events for other processes may be lost');
+    if (!serves) {
+      return this.receipts.noteProblem('the gossamer process has ended early, so some events for other processes may be lost');
+    }
     if (hasGivenUp) {
       const fault = hasRefusedToStart ? 'cannot start' : `has crashed ${crashesMax} times in a minute`;
       throw new Error(`socket.io-gossamer: ${this.#program.path} ${fault} (${cause}); its log on stderr has the cause`);

@@ -100,21 +100,24 @@ class Link {
   }
 
   /**
-   * Blocks the thread, and reads until a condition holds or the link ends.
+   * Blocks the thread, and reads and writes until a condition holds or the link ends.
    * @param {() => boolean} holds
    * @param {number} atMostMs
    */
   readUntil(holds, atMostMs) {
     this.#listener.beforeBlocking();
-    blockUntil(() => {
+    for (const deadline = performance.now() + atMostMs; !holds() && performance.now() < deadline;) {
+      this.flush();
+      if (this.#socket.destroyed) return;
       try {
         const size = readSync(this.#fd, this.#buffer);
+        if (size === 0) return;
         this.#receive(size);
-        return size === 0 || holds();
       } catch (failure) {
-        return /** @type {NodeJS.ErrnoException} */ (failure).code !== 'EAGAIN';
+        if (/** @type {NodeJS.ErrnoException} */ (failure).code !== 'EAGAIN') return;
+        Atomics.wait(sleeper, 0, 0, 1);
       }
-    }, atMostMs);
+    }
   }
 
   #giveUp() {

@@ -5,7 +5,7 @@ const { isAnyArrayBuffer } = require('node:util').types;
 /** @typedef {string | Uint8Array} Frame */
 /** @typedef {{ volatile?: boolean, compress?: boolean }} PacketFlags */
 
-const linkVersion = '2';
+const linkVersion = '3';
 const lengthBytes = 4;
 const textFrame = 0x34;
 const binaryFrame = 0x62;
@@ -13,15 +13,18 @@ const binaryFrame = 0x62;
 const toChild = Object.freeze({
   send: 0, close: 1, attach: 2, claim: 3, save: 4, detach: 5, changeRoom: 6, divert: 7, awaitDrain: 8, clientAck: 9, declare: 10,
   broadcast: 11, deliver: 12, command: 13, askClients: 14, tellPeers: 15, answerPeer: 16, query: 17, request: 18, requestBody: 19,
-  requestAborted: 20, alive: 21, retire: 22, credentials: 23, countBytes: 24, setTcpOption: 25,
+  requestAborted: 20, alive: 21, retire: 22, credentials: 23, countBytes: 24, setTcpOption: 25, translation: 26,
+  operatorResult: 27, nameUser: 28, received: 29, refusal: 30,
 });
 const fromChild = Object.freeze({
   text: 0, binary: 1, opened: 2, settled: 3, upgraded: 4, heartbeat: 5, closed: 6, response: 7, command: 8, socketRooms: 9,
   outgoing: 10, drained: 11, claimed: 12, peerMessage: 13, outcome: 14, gapFound: 15, ready: 16, alive: 17, bytesSent: 18,
+  translate: 19, operatorEvent: 20, traced: 21,
 });
 const commandKinds = Object.freeze({ join: 0, leave: 1, disconnect: 2, disconnectAndClose: 3 });
 const tcpOptions = Object.freeze({ keepAliveSeconds: 0, noDelay: 1, reset: 2 });
-const queryKinds = Object.freeze({ metrics: 0, members: 1, synced: 2, roundTrip: 3 });
+const queryKinds = Object.freeze({ metrics: 0, members: 1, synced: 2, roundTrip: 3, obstacle: 4 });
+const emitterKinds = Object.freeze({ ...commandKinds, event: 4, serverEvent: 5, none: 6 });
 const reasons = ['transport error', 'transport close', 'forced close', 'ping timeout', 'parse error', 'server shutting down',
   'forced server close', 'client namespace disconnect', 'server namespace disconnect'];
 
@@ -235,6 +238,6 @@ class BatchSplitter {
 }
 
 module.exports = {
-  BatchSplitter, Reader, Writer, asFrame, asList, commandKinds, fromChild, lengthBytes, linkVersion, queryKinds, reasons,
-  tcpOptions, toChild,
+  BatchSplitter, Reader, Writer, asFrame, asList, commandKinds, emitterKinds, fromChild, lengthBytes, linkVersion,
+  queryKinds, reasons, tcpOptions, toChild,
 };

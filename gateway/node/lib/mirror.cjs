@@ -13,11 +13,14 @@ const mirrorKey = Symbol('mirror');
 const firstClusterAckId = 2 ** 30;
 /** A larger ack does not fit into a message between nodes. Release 0.5 cannot fetch an ack in parts. */
 const ackBytesMax = 15 << 20;
+const reasonLengthMax = 1024;
 
 /** @type {(socket: Socket) => Mirror | undefined} */
 const mirrorOf = (socket) => socket?.[mirrorKey];
 
 class Mirror {
+  /** The name that the application has given the socket's user, or an empty string. */
+  user = '';
   /** @type {import('./connection.cjs').Connection} */
   #conn;
   #bridge;
@@ -76,7 +79,7 @@ class Mirror {
     if (isOwn && hasCluster && adapter.isWrapped) conn.tap();
     const rooms = namesOfRooms(isOwn ? adapter.socketRooms(id) : []);
     this.#begin(toChild.attach).number(conn.number).text(name).text(this.#ticket).text(isOwn && id === this.#id ? id : '')
-      .text((isOwn && pid) || '').texts(rooms);
+      .text((isOwn && pid) || '').texts(rooms).text(this.user);
     conn.firstBatchNumber = Math.min(conn.firstBatchNumber, link.batchNumber);
     this.#namespace = name;
     this.#ticket = '';
@@ -92,6 +95,24 @@ class Mirror {
       conn.child.connectingCount--;
       this.#knownChange = undefined;
     }
+  }
+
+  /**
+   * A connection is charged to the user only once its socket is admitted, because a refused client may have claimed the name.
+   * @param {string} user
+   */
+  setUser(user) {
+    this.user = user;
+    if (this.#namespace) this.#begin(toChild.nameUser).text(user).flag(this.#conn.child.newestSession === this.#conn);
+  }
+
+  /** @param {any} failure */
+  traceRefusal(failure) {
+    if (failure?.type === 'TransportError') return; // Socket.IO reports it by the same method.
+    const reason = [failure, failure?.message].find((text) => typeof text === 'string') ?? '';
+    const { nsp, id } = this.socket;
+    this.#conn.child.link.begin(toChild.refusal).number(this.#conn.number).text(nsp.name).text(String(id)).text(this.user)
+      .text(reason.slice(0, reasonLengthMax));
   }
 
   /** @param {string} reason why the socket is about to close */

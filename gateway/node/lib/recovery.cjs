@@ -53,7 +53,7 @@ class Recovery {
    * @param {string} namespace
    * @param {string} pid
    * @param {string} ticket
-   * @returns {Promise<{ number: number, session: object } | undefined>}
+   * @returns {Promise<{ number: number, user: string, session: object } | undefined>}
    */
   claim({ child, number: sessionNumber }, namespace, pid, ticket) {
     return new Promise((resolve) => {
@@ -61,7 +61,7 @@ class Recovery {
         if (!found?.id) return resolve(undefined);
         const saved = found.data.toString();
         const kept = this.#forget(pid);
-        const { id, data, stays, rooms: formerRooms = [id] } = unpack(Buffer.from(saved, 'base64'));
+        const { id, data, stays, user = '', rooms: formerRooms = [id] } = unpack(Buffer.from(saved, 'base64'));
         if (stays && kept?.saved !== saved) {
           child.link.begin(toChild.detach).number(number).number(0);
           return resolve(undefined);
@@ -71,7 +71,8 @@ class Recovery {
         const own = new Map(kept?.rooms.map((room) => [nameOfRoom(room), room]));
         const rooms = [...new Set([...formerRooms.filter((/** @type {string} */ name) => names.has(name)), ...names])]
           .map((name) => (own.has(name) ? own.get(name) : roomOfName(name)));
-        resolve({ number, session: { sid: id, pid, rooms, data: kept?.saved === saved ? kept.data : data, missedPackets: [] } });
+        const session = { sid: id, pid, rooms, data: kept?.saved === saved ? kept.data : data, missedPackets: [] };
+        resolve({ number, user, session });
       });
       child.link.begin(toChild.claim).number(number).number(sessionNumber).text(namespace).text(ticket);
     });
@@ -88,7 +89,7 @@ class Recovery {
     // The child would go on to store the events for the room of the id.
     if (!socket.rooms.has(id)) return warnOnce('a socket that has left the room of its own id does not recover its session');
     const rooms = [...socket.rooms];
-    const session = { id, rooms: namesOfRooms(rooms) };
+    const session = { id, rooms: namesOfRooms(rooms), user: mirrorOf(socket)?.user };
     let packed;
     try {
       packed = pack({ ...session, data }, dataBytesMax);

@@ -51,7 +51,7 @@ function finish() {
   for (const [child, bridge] of running) {
     if (isWorker) bridge?.lifetime.stopAccepting();
     for (const { socket } of child.sockets.values()) bridge?.recovery?.save(socket);
-    child.link.close();
+    child.closeAtExit();
   }
   for (const child of running.keys()) if (!isWorker || child.hasRecovery) child.waitForExit();
   running.clear();

@@ -1,9 +1,10 @@
 # What reads the link, and needs no server.
-add_library(gossamer_bridge_formats STATIC event_parts.cpp link_codec.cpp opaque_events.cpp)
+add_library(gossamer_bridge_formats STATIC event_parts.cpp link_codec.cpp merged_metrics.cpp opaque_events.cpp)
 gossamer_library(gossamer_bridge_formats SEPARATE)
 target_link_libraries(gossamer_bridge_formats PUBLIC gossamer_socketio)
 
 add_library(gossamer_bridge STATIC app_cluster.cpp app_driver.cpp app_link.cpp app_sessions.cpp app_sockets.cpp child.cpp
+  host_ops.cpp operator_events.cpp redis_messages.cpp
   passed_websockets.cpp relayed_requests.cpp room_reports.cpp session_gate.cpp worker_group.cpp)
 target_compile_options(gossamer_bridge PRIVATE -Wall -Wextra -Wpedantic)
 target_link_libraries(gossamer_bridge PUBLIC gossamer_bridge_formats gossamer_config)

@@ -2,9 +2,10 @@
 
 #include "gateway/forwarding/session_forwarder.hpp"
 #include "gateway/http/server.hpp"
+#include "gateway/ops/health.hpp"
 #include "gateway/ops/metrics.hpp"
-#include "gateway/program/bridge/worker_group.hpp"
 #include "gossamer/cluster.hpp"
+#include "runtime/node/node_metadata.hpp"
 
 #include <cstdlib>
 #include <grp.h>
@@ -40,8 +41,11 @@ app_driver::app_driver(server& io, const detail::server_inside& inside,
       link_(home_, link_fd, *this),
       requests_(link_, inside.connections->part_of(home_)),
       websockets_(link_, inside.connections->part_of(home_), arguments.folder, arguments.server),
-      sockets_(link_, core_, arguments.has_default_parser),
-      cluster_(link_, io, sockets_, parts, arguments.server) {
+      sockets_(link_, core_, *inside.traces, arguments.has_default_parser),
+      cluster_(link_, io, sockets_, parts, arguments.server),
+      redis_(link_, core_, inside.redis_adapter),
+      operator_events_(link_, core_, sockets_) {
+  *inside.application = {arguments.identity, operator_events_.emit_function()};
   if (forwarder_ != nullptr) forwarder_->set_entrance(arguments.server);
   if (!serves_) cluster_.end_all();
   io.mount_engine("/node", sockets_.sessions());
@@ -57,14 +61,27 @@ std::future<void> app_driver::start(bool is_first_worker) {
   (void)home_.post([this, is_first_worker] {
     if (serves_) websockets_.listen(core_.lanes().tag());
     websockets_.add_source(unique_fd(upgrades_fd));
-    link_.send(to_app::ready{is_first_worker});
+    link_.send(to_app::ready{is_first_worker, redis_.is_used()});
     link_.start_reading();
   });
   return ended;
 }
 
+void app_driver::confirm_retirement() {
+  (void)home_.post([this] {
+    if (retire_number_ != 0) link_.send(to_app::outcome{retire_number_, true});
+  });
+}
+
+std::string app_driver::obstacle() const {
+  // The application answers once a second, so the first second is no sign of a fault.
+  if (silence_.load() - seconds(1) >= metrics_.from().lane_hangs_after)
+    return "the application's event loop is blocked";
+  return ops::check_readiness(metrics_.from()).missing;
+}
+
 void app_driver::on_message(from_app::message& message) {
-  silence_ = {};
+  silence_.store({}, std::memory_order_relaxed);
   std::visit(
       [this]<class Kind>(Kind& m) {
         if constexpr (std::same_as<Kind, from_app::query>) {
@@ -72,12 +89,14 @@ void app_driver::on_message(from_app::message& message) {
         } else if constexpr (std::same_as<Kind, from_app::alive>) {
           link_.confirm_input();
         } else if constexpr (std::same_as<Kind, from_app::retire>) {
+          retire_number_ = m.number;
           stop_serving();
           (void)::eventfd_write(retired_.get(), 1);
         } else if constexpr (std::same_as<Kind, from_app::credentials>) {
           take_credentials(m);
         } else {
-          execute_in(m, sockets_.sessions(), sockets_, cluster_, requests_, websockets_);
+          execute_in(m, sockets_.sessions(), sockets_, cluster_, requests_, websockets_, redis_,
+                     operator_events_);
         }
       },
       message);
@@ -86,11 +105,13 @@ void app_driver::on_message(from_app::message& message) {
 void app_driver::answer(const from_app::query& m) {
   if (m.what == query_kind::metrics)
     return link_.send(to_app::outcome{m.number, true, {metrics_.text()}});
+  if (m.what == query_kind::obstacle)
+    return link_.send(to_app::outcome{m.number, true, {obstacle()}});
   if (m.what == query_kind::members) {
     const auto members = io_.cluster().members();
     to_app::outcome list{m.number, true};
     for (const member& one : members) {
-      if (&one == members.data() || !names_emitter(one.name))
+      if (&one == members.data() || !node::names_emitter(one.name))
         list.items.insert(list.items.end(), {one.name, one.address, text(one.state)});
     }
     return link_.send(std::move(list));
@@ -137,10 +158,11 @@ void app_driver::on_timer(time_point) {
   parts_.expire(home_.now());
   if (!link_.is_reading() || !serves_) return;
   websockets_.listen(core_.lanes().tag());
-  if (++silence_ != silence_max_) return;
+  silence_ = silence_.load() + seconds(1);
+  if (silence_.load() != silence_max_) return;
   home_.log().warn(
       "the application's event loop has been blocked for {} s, so its clients are closed",
-      silence_.count());
+      silence_max_.count());
   sockets_.sessions().close_all(disconnect_reason::ping_timeout);
 }
 
@@ -151,6 +173,8 @@ void app_driver::on_end(bool is_malformed) {
   }
   cancel();
   stop_serving();
+  redis_.end();
+  operator_events_.end();
   ended_.set_value();
 }
 

@@ -5,11 +5,14 @@
 
 #include "gateway/program/bridge/app_cluster.hpp"
 #include "gateway/program/bridge/child.hpp"
+#include "gateway/program/bridge/operator_events.hpp"
 #include "gateway/program/bridge/passed_websockets.hpp"
+#include "gateway/program/bridge/redis_messages.hpp"
 #include "gateway/program/bridge/relayed_requests.hpp"
 #include "gateway/server/server_inside.hpp"
 #include "gossamer/server.hpp"
 
+#include <atomic>
 #include <future>
 #include <set>
 #include <tuple>
@@ -32,6 +35,11 @@ class app_driver final : private app_link::receiver, private timer {
   [[nodiscard]] std::future<void> start(bool is_first_worker);
   /// Becomes readable when the application's server has closed. Runs on: any thread.
   [[nodiscard]] int retired_fd() const { return retired_.get(); }
+  /// Tells the application that its sessions have been handed over. Runs on: any thread.
+  void confirm_retirement();
+
+  /// Why new clients should go elsewhere; empty if the worker is ready. Runs on: any thread.
+  [[nodiscard]] std::string obstacle() const;
 
  private:
   void on_message(from_app::message& message) override;
@@ -50,7 +58,8 @@ class app_driver final : private app_link::receiver, private timer {
   const ops::metrics& metrics_;
   forwarding::session_forwarder* const forwarder_;
   const seconds silence_max_;
-  seconds silence_{};
+  std::atomic<seconds> silence_{};
+  std::uint64_t retire_number_ = 0;
   bool serves_;
   event_parts& parts_;
   const unique_fd retired_;
@@ -59,6 +68,8 @@ class app_driver final : private app_link::receiver, private timer {
   passed_websockets websockets_;
   app_sockets sockets_;
   app_cluster cluster_;
+  redis_messages redis_;
+  operator_events operator_events_;
   std::set<std::tuple<gap_cause, std::string, bool>> untold_gaps_;
   std::promise<void> ended_;
 };

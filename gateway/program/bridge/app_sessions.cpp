@@ -46,6 +46,9 @@ class app_sessions::relay final : public client,
  private:
   void pass(const to_app::message& input) {
     owner_.counts_.events_received.add();
+    const bool is_traced = owner_.above_.is_traced(state_);
+    if (std::exchange(state_.is_traced, is_traced) != is_traced)
+      owner_.link_.send(to_app::traced{number_, is_traced});
     owner_.link_.send_input(input);
   }
   void tell_heartbeat(bool is_pong) {
@@ -77,8 +80,9 @@ void app_sessions::execute(const from_app::send& m) {
   if (!m.packet.frames.empty()) last_sent_ = frames_of(m.packet);
   const app_session* const to = find(m.session);
   if (to == nullptr) return;
-  if (m.packet.is_volatile && !to->gate->ready_for_volatile())
-    return counts_.volatile_dropped.add();
+  const bool is_dropped = m.packet.is_volatile && !to->gate->ready_for_volatile();
+  if (above_.is_traced(*to)) above_.trace_sent(*to, last_sent_, is_dropped);
+  if (is_dropped) return counts_.volatile_dropped.add();
   counts_.events_sent.add();
   if (to->gate->write(last_sent_.frames()) == send_status::over_limit) to->gate->check_budget();
 }

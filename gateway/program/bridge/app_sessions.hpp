@@ -17,6 +17,7 @@ struct app_session {
   time_point opened_at = gate->home().now();
   std::vector<std::uint64_t> sockets{};
   bool was_disconnected = false;  // The application has ended its latest socket.
+  bool is_traced = false;         // The application has been told so.
 };
 
 class app_sessions final : public session_acceptor {
@@ -25,6 +26,11 @@ class app_sessions final : public session_acceptor {
    public:
     virtual void on_heartbeat(const app_session& session, bool is_pong) = 0;
     virtual void on_close(const app_session& session) = 0;
+    /// True if a trace follows one of its sockets.
+    [[nodiscard]] virtual bool is_traced(const app_session& session) const = 0;
+    /// The application sends a packet to a session for which `is_traced` is true.
+    virtual void trace_sent(const app_session& session, const socketio::frame_set& frames,
+                            bool is_dropped) const = 0;
 
    protected:
     ~listener() = default;

@@ -5,7 +5,9 @@
 #include "actors/recovery/recovery.hpp"
 #include "actors/sending/acks.hpp"
 #include "actors/sending/lane_event.hpp"
+#include "actors/socketio/read_back.hpp"
 #include "gateway/program/bridge/opaque_events.hpp"
+#include "runtime/base/accounts.hpp"
 #include "runtime/base/check.hpp"
 
 #include <algorithm>
@@ -21,6 +23,16 @@ constexpr seconds feed_lag_max{60};
 
 void accept_any_name(std::string_view, const handshake&, const std::function<void(bool)>& answer) {
   answer(true);
+}
+
+void set_user(detail::socket_core& socket, std::string_view user) {
+  socket.session->charge_to(user_account(user));
+  socket.extra().data["user"] = user;  // Traces show it.
+}
+
+void trace_delivery(const detail::socket_core& socket, const socketio::frame_set& frames) {
+  if (detail::socket_tracer* const tracer = socket.nsp.server().tracer)
+    tracer->on_sent(socket, frames);
 }
 
 }  // namespace
@@ -49,9 +61,11 @@ struct app_sockets::mirror final : detail::socket_owner {
   std::unique_ptr<detail::return_ticket> ticket;  // from its claim until it is attached
 };
 
-app_sockets::app_sockets(app_link& link, detail::server_core& server, bool has_default_parser)
+app_sockets::app_sockets(app_link& link, detail::server_core& server, tracing::recorder& traces,
+                         bool has_default_parser)
     : link_(link),
       server_(server),
+      traces_(traces),
       parent_(server.of(detail::nsp_matcher(accept_any_name))),
       home_(server.lanes().at(only_lane)),
       reports_(link),
@@ -117,13 +131,18 @@ void app_sockets::execute(const from_app::attach& m) {
   socket.state = detail::socket_state::connected;
   socket.nsp.add(socket);
   detail::counts_of(socket).sockets_admitted.add();
+  if (!m.user.empty()) set_user(socket, m.user);
+  detail::trace_step(socket, detail::socket_step::connect);
   hold(admitted);
   is_own_change_ = true;
   if (!m.rooms.empty()) (void)detail::join(socket.ref(), m.rooms);
   is_own_change_ = false;
   if (!back) return;
   detail::counts_of(socket).events_sent.add(back->missed.size());
-  for (const auto& event : back->missed) socket.send(event->frames.frames());
+  for (const auto& event : back->missed) {
+    trace_delivery(socket, event->frames);
+    socket.send(event->frames.frames());
+  }
 }
 
 void app_sockets::execute(const from_app::claim& m) {
@@ -265,13 +284,14 @@ void app_sockets::execute(const from_app::deliver& m) {
     if (!event) event.emplace(server_.recovering, receiver->core->nsp, only_lane, frames, 0);
     if (!event->record(*receiver->core)) continue;
     server_.counts(only_lane).events_sent.add();
+    trace_delivery(*receiver->core, frames);
     if (receiver->gate->send(event->frames().frames()) == send_status::over_limit)
       receiver->gate->check_budget();
   }
 }
 
 void app_sockets::note_local_event(const socket_selection& receivers) {
-  if (server_.recovering == nullptr || server_.nodes == nullptr) return;
+  if (server_.recovering == nullptr || server_.services == nullptr) return;
   if (receivers.rooms.empty()) local_events_.add(receivers.nsp, std::nullopt, home_.now());
   for (const std::string& room : receivers.rooms)
     local_events_.add(receivers.nsp, room, home_.now());
@@ -294,6 +314,55 @@ void app_sockets::execute(const from_app::client_ack& m) {
   answer.id = m.ack_id;
   answer.args = args_view("null", 1, {&payload, 1});
   detail::dispatch_ack(*from->core, answer);
+}
+
+// -- users and traces -----------------------------------------------------------------------------
+
+// A trace of this user has not followed the socket at its connect, so it gets that line now.
+void app_sockets::execute(const from_app::name_user& m) {
+  const mirror* const named = find(m.socket);
+  if (named == nullptr) return;
+  const bool was_followed = traces_.follows(*named->core);
+  set_user(*named->core, m.user);
+  if (was_followed || !traces_.follows(*named->core)) return;
+  detail::trace_step(*named->core,
+                     m.is_connecting ? detail::socket_step::connect : detail::socket_step::user);
+}
+
+void app_sockets::execute(const from_app::received& m) {
+  if (const mirror* const sender = find(m.socket))
+    traces_.add_received(*sender->core, m.name, m.items, m.size_bytes);
+}
+
+void app_sockets::execute(const from_app::refusal& m) {
+  if (!traces_.has_watches()) return;
+  trace_note note{"refusal", std::string(m.user), std::string(m.id)};
+  if (m.nsp != "/") note.details["nsp"] = m.nsp;
+  if (const app_session* const session = sessions_.find(m.session))
+    note.details["address"] = session->gate->handshake()->address();
+  note.details["reason"] = m.reason;
+  traces_.add(note);
+}
+
+bool app_sockets::is_traced(const app_session& session) const {
+  return traces_.has_watches() && std::ranges::any_of(session.sockets, [this](auto number) {
+           return traces_.follows(*find(number)->core);
+         });
+}
+
+// The broadcasts for a diverted session come here a second time, and have their lines already.
+void app_sockets::trace_sent(const app_session& session, const socketio::frame_set& frames,
+                             bool is_dropped) const {
+  detail::socket_tracer& tracer = traces_;
+  const auto packet = socketio::read_back(frames, nullptr);
+  if (!packet || packet->type != packet_type::event || session.gate->is_diverted()) return;
+  for (const std::uint64_t number : session.sockets) {
+    const detail::socket_core& socket = *find(number)->core;
+    const std::string_view name = socket.nsp.name();
+    if (name.substr(0, name.find(',')) != packet->nsp) continue;
+    if (is_dropped) return tracer.on_dropped(socket, frames, "volatile");
+    tracer.on_sent(socket, frames);
+  }
 }
 
 }  // namespace gossamer::bridge

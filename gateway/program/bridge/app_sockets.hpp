@@ -13,6 +13,7 @@
 #include "actors/table/server_core.hpp"
 #include "gateway/program/bridge/app_sessions.hpp"
 #include "gateway/program/bridge/local_events.hpp"
+#include "gateway/trace/recorder.hpp"
 
 #include <memory>
 #include <unordered_map>
@@ -22,7 +23,8 @@ namespace gossamer::bridge {
 class app_sockets final : public app_sessions::listener, private detail::member_observer {
  public:
   /// Call it before the node joins its cluster. Runs on: any thread.
-  app_sockets(app_link& link, detail::server_core& server, bool has_default_parser);
+  app_sockets(app_link& link, detail::server_core& server, tracing::recorder& traces,
+              bool has_default_parser);
   ~app_sockets();
 
   void execute(const from_app::attach& m);
@@ -32,6 +34,9 @@ class app_sockets final : public app_sessions::listener, private detail::member_
   void execute(const from_app::change_room& m);
   void execute(const from_app::deliver& m);
   void execute(const from_app::client_ack& m);
+  void execute(const from_app::name_user& m);
+  void execute(const from_app::received& m);
+  void execute(const from_app::refusal& m);
   void execute(const from_app::declare& m) { (void)server_.of(m.nsp); }
 
   [[nodiscard]] app_sessions& sessions() { return sessions_; }
@@ -48,6 +53,9 @@ class app_sockets final : public app_sessions::listener, private detail::member_
 
   void on_heartbeat(const app_session& session, bool is_pong) override;
   void on_close(const app_session& session) override;
+  [[nodiscard]] bool is_traced(const app_session& session) const override;
+  void trace_sent(const app_session& session, const socketio::frame_set& frames,
+                  bool is_dropped) const override;
   void on_connected(detail::socket_core& /*socket*/) override {}
   void on_joined(detail::socket_core& socket, std::string_view room) override;
   void on_left(detail::socket_core& socket, std::string_view room) override;
@@ -66,6 +74,7 @@ class app_sockets final : public app_sessions::listener, private detail::member_
 
   app_link& link_;
   detail::server_core& server_;
+  tracing::recorder& traces_;
   detail::nsp_core& parent_;  // of the namespaces that are not declared
   lane& home_;
   room_reports reports_;

@@ -2,7 +2,8 @@
 // and stops in order. When the application's server closes, it hands its sessions over and goes on
 // to send the application's events.
 //
-//     gossamer bridge VERSION FOLDER APPLICATION SERVER DESCRIPTION ROLE [options]
+//     gossamer bridge VERSION FOLDER APPLICATION SERVER DESCRIPTION IDENTITY HOST_OPS ROLE
+//     [options]
 //
 // ROLE is `emit`, `serve` or, for a server with Socket.IO's default parser, `serve-json`.
 //
@@ -22,6 +23,8 @@ struct child_arguments {
   std::string application;
   std::string server;       // Sessions are unknown to the requests of a server with another name.
   std::string description;  // of the worker_group
+  std::string identity;     // See `control::application_hooks`.
+  std::string host_ops_listen;  // the address of `host_ops`, or empty
   bool only_emits = false;
   bool has_default_parser = false;
 };

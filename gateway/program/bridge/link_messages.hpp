@@ -19,7 +19,7 @@
 namespace gossamer::bridge {
 
 /// The package refuses a program with another version.
-inline constexpr std::string_view link_version = "2";
+inline constexpr std::string_view link_version = "3";
 
 using text_list = std::vector<std::string_view>;
 using name_list = std::vector<std::string>;
@@ -61,7 +61,25 @@ inline constexpr std::string_view response_header = "x-gossamer-header";
 
 enum class command_kind : std::uint8_t { join, leave, disconnect, disconnect_and_close };
 enum class tcp_option : std::uint8_t { keep_alive_seconds, no_delay, reset };
-enum class query_kind : std::uint8_t { metrics, members, synced, round_trip };
+enum class query_kind : std::uint8_t { metrics, members, synced, round_trip, obstacle };
+enum class emitter_kind : std::uint8_t {
+  join,
+  leave,
+  disconnect,
+  disconnect_and_close,
+  event,
+  server_event,
+  none
+};
+
+/// What an emitter has published in Redis; see `to_app::translate` and `from_app::translation`.
+struct emitter_message {
+  emitter_kind kind = emitter_kind::none;
+  socket_selection to{};
+  name_list rooms{};  // that the sockets join or leave
+  encoded_packet packet{};
+  friend void fields(auto& io, emitter_message& m) { io(m.kind, m.to, m.rooms, m.packet); }
+};
 
 namespace from_app {
 
@@ -87,8 +105,9 @@ struct attach {
   std::string_view id{};
   std::string_view pid{};  // empty without recovery
   name_list rooms{};
+  std::string_view user{};
   friend void fields(auto& io, attach& m) {
-    io(m.socket, m.session, m.nsp, m.ticket, m.id, m.pid, m.rooms);
+    io(m.socket, m.session, m.nsp, m.ticket, m.id, m.pid, m.rooms, m.user);
   }
 };
 
@@ -256,7 +275,8 @@ struct alive {
 
 /// The server has closed. The child ends its sessions and hands them over, but still sends events.
 struct retire {
-  friend void fields(auto& /*io*/, retire& /*m*/) {}
+  std::uint64_t number = 0;  // Unless it is 0, an `outcome` follows the handover.
+  friend void fields(auto& io, retire& m) { io(m.number); }
 };
 
 /// The application has changed its user or group.
@@ -267,11 +287,57 @@ struct credentials {
   friend void fields(auto& io, credentials& m) { io(m.user, m.group, m.groups); }
 };
 
+/// Answers the oldest `translate`, with the child's names and the frames of the application's
+/// parser. The only frame of a `server_event` is the payload of a `peer_message`.
+struct translation {
+  emitter_message content{};
+  friend void fields(auto& io, translation& m) { io(m.content); }
+};
+
+/// Answers an `operator_event`.
+struct operator_result {
+  std::uint64_t number = 0;
+  std::string_view failure{};
+  std::uint64_t socket_count = 0;
+  socket_selection to{};  // If it has a namespace, the child counts these sockets instead.
+  friend void fields(auto& io, operator_result& m) {
+    io(m.number, m.failure, m.socket_count, m.to);
+  }
+};
+
+/// Names the user of a socket that is attached.
+struct name_user {
+  std::uint64_t socket = 0;
+  std::string_view user{};
+  bool is_connecting = false;  // The handlers of `connection` still run.
+  friend void fields(auto& io, name_user& m) { io(m.socket, m.user, m.is_connecting); }
+};
+
+/// A client's event, while its session is `traced`.
+struct received {
+  std::uint64_t socket = 0;
+  std::string_view name{};
+  std::string_view items{};  // the beginning of the arguments' JSON
+  std::uint64_t size_bytes = 0;
+  friend void fields(auto& io, received& m) { io(m.socket, m.name, m.items, m.size_bytes); }
+};
+
+/// A middleware has refused a connect or an event.
+struct refusal {
+  std::uint64_t session = 0;
+  std::string_view nsp{};
+  std::string_view id{};
+  std::string_view user{};
+  std::string_view reason{};
+  friend void fields(auto& io, refusal& m) { io(m.session, m.nsp, m.id, m.user, m.reason); }
+};
+
 using message =
     std::variant<send, close, attach, claim, save, detach, change_room, divert, await_drain,
                  client_ack, declare, broadcast, deliver, command, ask_clients, tell_peers,
                  answer_peer, query, request, request_body, request_aborted, alive, retire,
-                 credentials, count_bytes, set_tcp_option>;
+                 credentials, count_bytes, set_tcp_option, translation, operator_result, name_user,
+                 received, refusal>;
 
 }  // namespace from_app
 
@@ -393,7 +459,7 @@ struct peer_message {
   friend void fields(auto& io, peer_message& m) { io(m.number, m.payload); }
 };
 
-/// Ends an `ask_clients`, `tell_peers` or `query`.
+/// Ends an `ask_clients`, `tell_peers`, `query` or `retire`.
 struct outcome {
   std::uint64_t number = 0;
   bool is_complete = false;
@@ -411,7 +477,8 @@ struct gap_found {
 
 struct ready {
   bool is_first_worker = false;
-  friend void fields(auto& io, ready& m) { io(m.is_first_worker); }
+  bool has_redis = false;
+  friend void fields(auto& io, ready& m) { io(m.is_first_worker, m.has_redis); }
 };
 
 /// Comes each second, and after many messages of clients. Only the former has the two counts.
@@ -422,9 +489,31 @@ struct alive {
   friend void fields(auto& io, alive& m) { io(m.is_periodic, m.change_count, m.relayed_count); }
 };
 
-using message = std::variant<text, binary, opened, settled, upgraded, heartbeat, closed, response,
-                             command, socket_rooms, outgoing, drained, claimed, peer_message,
-                             outcome, gap_found, ready, alive, bytes_sent>;
+/// Has the emitter's own names. The frames of an event are its JSON, with the marks of
+/// gossamer/json_marks.hpp, and then its attachments.
+struct translate {
+  emitter_message content{};
+  friend void fields(auto& io, translate& m) { io(m.content); }
+};
+
+/// The event of `gossamer emit`, as the JSON of a `control::emit_request`.
+struct operator_event {
+  std::uint64_t number = 0;
+  std::string_view request{};
+  friend void fields(auto& io, operator_event& m) { io(m.number, m.request); }
+};
+
+/// Says whether a trace wants the session's following events.
+struct traced {
+  std::uint64_t session = 0;
+  bool is_traced = false;
+  friend void fields(auto& io, traced& m) { io(m.session, m.is_traced); }
+};
+
+using message =
+    std::variant<text, binary, opened, settled, upgraded, heartbeat, closed, response, command,
+                 socket_rooms, outgoing, drained, claimed, peer_message, outcome, gap_found, ready,
+                 alive, bytes_sent, translate, operator_event, traced>;
 
 }  // namespace to_app
 

@@ -41,6 +41,7 @@ class session_gate final : public engine_session {
   /// Sends a packet that the application has seen.
   send_status write(std::span<const shared_frame> frames);
   void divert() { is_diverted_ = true; }
+  [[nodiscard]] bool is_diverted() const { return is_diverted_; }
   /// Later packets wait for the `release` of this round. False if they already do.
   [[nodiscard]] bool hold(std::uint64_t round);
   /// Ends this round and all earlier ones.

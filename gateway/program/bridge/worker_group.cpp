@@ -4,6 +4,7 @@
 #include "runtime/base/small_file.hpp"
 #include "runtime/base/time.hpp"
 #include "runtime/net/node_address.hpp"
+#include "runtime/node/node_metadata.hpp"
 
 #include <array>
 #include <fcntl.h>
@@ -19,7 +20,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::string_view emitter_mark = "-emitter-";
 /// A process that only emits gives this as its application.
 constexpr std::string_view any_application = "*";
 
@@ -103,10 +103,6 @@ std::uint16_t first_free_port(const std::string& host, std::uint16_t first) {
   return value_or_throw(supervisor::free_ports(host, first, 1, false, nullptr)).front();
 }
 
-bool names_emitter(std::string_view node_name) {
-  return node_name.substr(0, node_name.rfind('-') + 1).ends_with(emitter_mark);
-}
-
 worker_group::worker_group(fs::path folder, std::string application, std::string description)
     : folder_(std::move(folder)),
       application_(std::move(application)),
@@ -156,7 +152,7 @@ void worker_group::read_members() {
 }
 
 void worker_group::configure(cluster_options& how, bool only_emits) {
-  const std::string_view mark = only_emits ? emitter_mark : "-";
+  const std::string_view mark = only_emits ? node::emitter_mark : "-";
   how.join.insert(how.join.end(), seeds_.begin(), seeds_.end());
   how.legacy_links = false;
   if (how.listen.empty()) {

@@ -56,9 +56,6 @@ class worker_group {
   std::vector<std::string> seeds_;
 };
 
-/// True for the name of a node whose process only emits.
-[[nodiscard]] bool names_emitter(std::string_view node_name);
-
 /// The first port from `first` on that is free on this address.
 [[nodiscard]] std::uint16_t first_free_port(const std::string& host, std::uint16_t first);
 

@@ -7,6 +7,7 @@
 #include <array>
 #include <filesystem>
 #include <fmt/format.h>
+#include <set>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -88,6 +89,24 @@ void refuse_ambiguity(std::vector<fs::path> sockets) {
       names);
 }
 
+/// An event must not reach the clients of whichever Node application has the first name.
+void refuse_several_applications(const std::vector<fs::path>& sockets) {
+  if (sockets.size() < 2) return;
+  const node_request probe{.node = "", .target = "/application", .timeout_seconds = 1};
+  std::set<std::string> identities;
+  std::string choices;
+  for (const fs::path& socket : sockets) {
+    const auto answer = ask_at(socket, probe);
+    if (!answer) continue;
+    const std::string identity = answer->status == 200 ? answer->body : "";
+    if (identity.empty() && identities.empty()) return;  // The first node is no Node application.
+    if (identities.insert(identity).second)
+      choices += fmt::format("\n  --node {}  {}", socket.stem().string(), identity);
+  }
+  if (identities.size() > 1)
+    throw std::invalid_argument("several applications run here, so choose one:" + choices);
+}
+
 }  // namespace
 
 std::optional<node_answer> ask(const node_request& what) {
@@ -103,6 +122,7 @@ std::optional<node_answer> ask(const node_request& what) {
       sockets.push_back(each.path());
   }
   std::sort(sockets.begin(), sockets.end());
+  if (what.target == "/emit") refuse_several_applications(sockets);
   if (what.preferred.empty()) refuse_ambiguity(sockets);
   // A trace continues only within its cluster.
   if (!what.preferred.empty())

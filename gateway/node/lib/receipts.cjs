@@ -1,0 +1,78 @@
+// Finds out whether the events of a job have arrived, and warns if not. A job is a server that has never had an engine.
+//
+// A node gets a sender's messages in order, so its answer to a request confirms all events before that request.
+'use strict';
+const { toChild } = require('./messages.cjs');
+const { warnOnce } = require('./program.cjs');
+const { pack } = require('./values.cjs');
+
+const answerWaitMs = 5000;
+/** The child may first have to search for its cluster. */
+const exitWaitMs = 30_000;
+
+/** @type {(outcome?: import('./child.cjs').Outcome) => string} is empty if all servers have the events */
+function problemOf(outcome) {
+  if (!outcome) return 'the events of this process may have reached nobody, because its gossamer process has failed';
+  const { isComplete, missing, items } = outcome;
+  if (!isComplete) return `the events of this process may not have reached ${missing.join(', ') || 'all workers'}`;
+  return items.length > 0 ? '' : 'the events of this process have reached nobody: it has found no worker with its '
+    + 'Socket.IO path. Check GOSSAMER_CLUSTER_JOIN, the secret, and the firewall in both directions';
+}
+
+class Receipts {
+  /** True if the server has emitted since the last request. */
+  hasNewEvents = false;
+  /** The first problem since the last call of `take`. */
+  #problem = '';
+  /** @type {Promise<unknown>} */
+  #answered = Promise.resolve();
+  #openNumber = 0;
+
+  /** @param {boolean} hasChild is false if there is no cluster, of which lifetime.cjs warns */
+  noteEvent(hasChild) {
+    if (hasChild) this.hasNewEvents = true;
+    else this.#problem ||= 'the events of this process have reached nobody, because it belongs to no cluster';
+  }
+
+  /**
+   * Asks for the receipts of the new events, if there are any.
+   * @param {import('./child.cjs').Child} child
+   */
+  request(child) {
+    if (!this.hasNewEvents) return;
+    this.hasNewEvents = false;
+    const earlier = this.#answered;
+    this.#answered = new Promise((resolve) => {
+      this.#openNumber = child.expect((/** @type {import('./child.cjs').Outcome | undefined} */ outcome) => {
+        this.noteProblem(problemOf(outcome));
+        resolve(earlier);
+      });
+    });
+    child.link.begin(toChild.tellPeers).number(this.#openNumber).number(answerWaitMs).text(pack({})).flag(true);
+  }
+
+  /** @param {string} problem may be empty */
+  noteProblem(problem) {
+    if (problem) warnOnce(problem);
+    this.#problem ||= problem;
+  }
+
+  /**
+   * Blocks until the receipts are there, in a process that exits.
+   * @param {import('./child.cjs').Child} child
+   */
+  finish(child) {
+    this.request(child);
+    child.awaitAtExit(this.#openNumber, exitWaitMs);
+  }
+
+  /** @returns {Promise<string>} the first problem of the requests since the last call, or an empty string */
+  async take() {
+    await this.#answered;
+    const problem = this.#problem;
+    this.#problem = '';
+    return problem;
+  }
+}
+
+module.exports = { Receipts };

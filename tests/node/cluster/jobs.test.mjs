@@ -1,0 +1,73 @@
+// A script that has only the variables of the cluster emits to the workers.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { waitFor } from '../../cluster/lib/wait.mjs';
+import { childrenOf } from '../project.mjs';
+import { socketIoPackage } from '../variant.cjs';
+import { Deployment, clusterVariables, concurrently, create, serverCount } from './deployment.mjs';
+import { assertNoGaps, each, fileAt, preload, range, staged, websocket } from './lib.mjs';
+
+/** Runs code that has `io` and `gossamer`, and returns the process when it has ended. */
+async function runJob(stage, env, code, options = {}) {
+  const source = `const io = new (require('${socketIoPackage}').Server)(${JSON.stringify(options)});
+    const gossamer = require('../../../gateway/node').attach(io); ${code}`;
+  const job = stage.spawn([process.execPath, ...preload, '-e', source], { cwd: fileAt('.'), env: { ...stage.env, ...env } });
+  await job.waitFor(() => job.exit, 'the exit');
+  return job;
+}
+
+describe('jobs', concurrently, () => {
+  it('the events of a short script arrive once and in order, however it ends', staged(async (stage) => {
+    const host = await clusterVariables();
+    const app = await stage.app({ workers: 2 }, host);
+    const clients = await app.spread({ ...websocket, rooms: ['feed'] });
+    const env = { ...await clusterVariables(host), GOSSAMER_CLUSTER_MEMBERS_MIN: '9', GOSSAMER_BROADCASTS: 'local' };
+    for (const ending of ['', 'process.exit()', 'io.close()', 'gossamer.delivered().then(() => process.exit())', 'throw 1']) {
+      const job = await runJob(stage, env, `process.on('uncaughtException', () => process.exit());
+        for (let i = 0; i < 1000; i++) io.to('feed').emit('after ${ending}', i); ${ending}`);
+      assert.deepEqual([job.exit.code, job.output], [0, '']);
+      await each(clients, (client) => client.gets(`after ${ending}`, range(1000)));
+    }
+    await assertNoGaps(app.workers);
+  }));
+
+  const mistakes = {
+    'a seed that does not run': async () => [await clusterVariables(await clusterVariables())],
+    'another secret': async (host) => [{ ...await clusterVariables(host), GOSSAMER_CLUSTER_SECRET: 'x'.repeat(40) }],
+    'another path': async (host) => [await clusterVariables(host), { path: '/other' }],
+    'a bad variable': (host) => [{ ...host, GOSSAMER_CLUSTER_JOIN_TIME: 'soon' }],
+    'no variables': () => [{}],
+  };
+  for (const [name, makeMistake] of Object.entries(mistakes)) {
+    it(`with ${name}, a script says that it has reached nobody`, staged(async (stage) => {
+      const host = await clusterVariables();
+      await (await stage.app({}, host)).client(websocket);
+      await each([['process.exit()', 0], ['gossamer.delivered()', 1]], async ([ending, code]) => {
+        const [env, options] = await makeMistake(host);
+        const job = await runJob(stage, env, `io.emit('news'); ${ending}`, options);
+        assert.match(job.log, /^socket.io-gossamer: .* reach(ed)? nobody/m);
+        assert.equal(job.exit.code, code, job.log);
+      });
+    }));
+  }
+
+  it('a job counts towards no minimum, and no request waits for it', staged(async (stage) => {
+    // The name shows that a worker is not mistaken for a job.
+    const host = { ...await clusterVariables(), GOSSAMER_CLUSTER_MEMBERS_MIN: '2', GOSSAMER_CLUSTER_NAME: 'web-emitter' };
+    const deployment = await Deployment.withWorkers(stage, 1, {}, { env: host });
+    const [worker] = deployment.workers;
+    const isReady = () => worker.run(({ attach, io }) => attach(io).isReady());
+    const { primary: job } = await Deployment.start(stage, { isAlone: true, env: await clusterVariables(host) });
+    await create(job, { site: 'none' });
+    await job.run(({ attach, io }) => setInterval(() => io.emit('tick'), 100) && io.emit('tick') && attach(io).delivered());
+    const metrics = () => worker.run(({ attach, io }) => attach(io).metrics());
+    await waitFor(async () => /^gossamer_link_open.*@emitter-.* 1$/m.test(await metrics()), 'the link to the job');
+    assert.equal(await isReady(), false);
+    await deployment.forkServing();
+    await waitFor(isReady, 'the readiness');
+    stage.pause(childrenOf(job.pid)[0]);
+    await worker.run(({ io }) => void (io.sockets.adapter.requestsTimeout = 3000));
+    assert.deepEqual(await worker.fetchIds(), []);
+    assert.equal(await serverCount(worker), 2);
+  }));
+});
