@@ -4,7 +4,7 @@
 #   deploy/make-archive.sh PREFIX FOLDER
 #
 # PREFIX has bin/gossamer, lib/gossamer and share/gossamer, with the browser client. The archive and its checksum are written to FOLDER.
-# The libraries and their licences come from this machine's Debian packages. Needs patchelf.
+# The libraries and their licences come from this machine's Debian packages. Needs patchelf, and g++ for the launcher.
 set -euo pipefail
 export LC_ALL=C
 umask 022
@@ -18,16 +18,20 @@ die() {
 prefix=$1
 folder=$(realpath -m "$2")
 addon=gossamer-descriptors.node
+launcher=$(dirname "${BASH_SOURCE[0]}")/launcher.cpp
 for file in bin/gossamer "lib/gossamer/$addon" share/doc/gossamer/LICENSE \
   share/gossamer/{web/index.html,client/{socket.io.js,NOTICES,.admin-ui/index.html}}; do
   [[ -f $prefix/$file ]] || die "$prefix lacks $file"
 done
-for tool in patchelf strip objdump dpkg-query; do
+for tool in g++ patchelf strip objdump dpkg-query; do
   command -v "$tool" > /dev/null || die "needs $tool: run deploy/install-deps.sh --package on Debian or Ubuntu"
 done
 
-# glibc must match the system's loader. The C++ runtime stays out too, because it needs a newer glibc than the rest does.
-of_the_system='^(ld-linux.*|lib(c|m|dl|rt|pthread|resolv|gcc_s|stdc\+\+))\.so'
+# These go into the folder glibc, which only a system with older ones or none uses. The C++ runtime is among them, because it
+# needs a newer glibc than the rest does.
+of_the_system='^lib(c|m|dl|rt|pthread|resolv|gcc_s|stdc\+\+)\.so'
+# The system's name services may load these parts of glibc, which must match the rest of it.
+for_name_services=(libanl.so.1 libdl.so.2 libnsl.so.1 libnss_{compat,hesiod}.so.2 libpthread.so.0 libresolv.so.2 librt.so.1 libutil.so.1)
 # These are compiled into the program. The licence file of Boost.JSON's package covers all of Boost.
 header_packages=(libcereal-dev libcli11-dev libmsgpack-cxx-dev)
 
@@ -38,9 +42,9 @@ trap 'rm -rf "$work"' EXIT
 top=$(realpath "$work")/$name
 licenses=$top/licenses
 
-# libraries_of PROGRAM: prints the name and the path of each library that belongs into the archive.
+# libraries_of COMMAND...: prints the name and the path of each library that a command like ldd lists, without the loader.
 libraries_of() {
-  ldd "$1" | sed -n 's/ (0x[0-9a-f]*)$//; s/^\t\(.*\) => /\1 /p' | grep -vE "$of_the_system" | sort
+  "$@" | sed -n 's/ (0x[0-9a-f]*)$//; s/^\t\(.*\) => /\1 /p' | grep -vE '^[^ ]*ld-linux' | sort
 }
 
 # dpkg knows some files by their path from before /lib was merged into /usr.
@@ -66,28 +70,42 @@ add_license() {
   printf '%-32s %-32s %s\n' "$1" "$package.txt" "$source" >> "$licenses/INDEX"
 }
 
-# newest PREFIX: the highest version of the system's symbols that the archive needs.
-newest() { objdump -p "$top"/{bin,lib}/* | sed -n "s/.* $1_\([0-9.]*\)$/\1/p" | sort -V | tail -1; }
+# bundle FILE PLACE: copies a file of this machine into the archive, with its licence.
+bundle() {
+  local package
+  [[ -f $1 ]] || die "the program needs ${2#*/}, which is not installed"
+  package=$(package_of "$1") || die "$1 belongs to no package, so its licence is unknown"
+  cp -L "$1" "$top/$2"
+  add_license "$2" "$package"
+}
 
-mkdir -p "$top"/{bin,lib,share} "$licenses" "$folder"
+# newest PREFIX: the highest version of the system's symbols that the archive needs.
+newest() { objdump -p "$top"/{lib,libexec}/* | sed -n "s/.* $1_\([0-9.]*\)$/\1/p" | sort -V | tail -1; }
+
+mkdir -p "$top"/{bin,glibc,lib,libexec,share} "$licenses" "$folder"
 cp -RL "$prefix/share/gossamer" "$top/share/"
 if [[ -d $prefix/share/man ]]; then cp -RL "$prefix/share/man" "$top/share/"; fi
 echo "While this file exists, bin/gossamer serves the folders beside it by default." > "$top/share/gossamer/relocatable"
-strip -o "$top/bin/gossamer" "$prefix/bin/gossamer"
+g++ -std=c++20 -Os -Wall -Wextra -static-pie -s -Wl,--gc-sections -o "$top/bin/gossamer" "$launcher"
+strip -o "$top/libexec/gossamer" "$prefix/bin/gossamer"
 strip -o "$top/bin/$addon" "$prefix/lib/gossamer/$addon"  # socket.io-gossamer loads it from the folder of the program.
 # Unlike DT_RUNPATH, DT_RPATH also applies to the libraries' own dependencies. Unlike LD_LIBRARY_PATH, no child inherits it.
-patchelf --force-rpath --set-rpath "\$ORIGIN/../lib" "$top/bin/gossamer"
+patchelf --force-rpath --set-rpath "\$ORIGIN/../lib" "$top/libexec/gossamer"
 
-libraries=$(libraries_of "$prefix/bin/gossamer")
+libraries=$(libraries_of ldd "$prefix/bin/gossamer")
 while read -r library path; do
-  [[ -f $path ]] || die "the program needs $library, which is not installed"
-  package=$(package_of "$path") || die "$path belongs to no package, so its licence is unknown"
-  cp -L "$path" "$top/lib/$library"
-  add_license "$library" "$package"
+  if [[ $library =~ $of_the_system ]]; then bundle "$path" "glibc/$library"; else bundle "$path" "lib/$library"; fi
 done <<< "$libraries"
-if outside=$(libraries_of "$top/bin/gossamer" | grep -vF " $top/"); then die "the program still loads: $outside"; fi
+loader=$(realpath "$(patchelf --print-interpreter "$prefix/bin/gossamer")")
+bundle "$loader" glibc/gossamer  # A process gets the name of its loader's file, which ps and pkill use.
+for library in "${for_name_services[@]}"; do
+  [[ -e $top/glibc/$library ]] || bundle "${loader%/*}/$library" "glibc/$library"
+done
+loaded=$(libraries_of "$top/glibc/gossamer" --library-path "$top/glibc" --list "$top/libexec/gossamer")
+if outside=$(grep -vF " $top/" <<< "$loaded"); then die "the program still loads: $outside"; fi
 
 for package in "${header_packages[@]}"; do add_license headers "$package"; done
+cp "$launcher" "$licenses/"  # The LGPL demands that users can link it with another glibc.
 cp -RL /usr/share/common-licenses "$licenses/"
 cp "$prefix/share/gossamer/client/NOTICES" "$licenses/npm.txt"
 cp "$prefix/share/doc/gossamer/LICENSE" "$top/"
@@ -104,10 +122,15 @@ $version, a Socket.IO server and cluster
 
 To upgrade, put the new folder at the same path, and send SIGHUP to the process of "gossamer cluster".
 You can move this folder anywhere, and make a symbolic link to bin/gossamer.
-The system must have glibc $(newest GLIBC) or later, and a libstdc++ with GLIBCXX_$(newest GLIBCXX).
+The program uses the system's glibc $(newest GLIBC) or later, if the system also has a libstdc++ with GLIBCXX_$(newest GLIBCXX).
+On any other Linux, it uses those in glibc/. The file glibc/gossamer is glibc's loader, ${loader##*/}.
 
-The libraries in lib/, including OpenSSL, are unchanged copies from $system.
+The libraries in lib/ and glibc/, including OpenSSL, are unchanged copies from $system.
 Updates of your system do not reach them, but you may replace them.
+glibc and some others are under the LGPL. libstdc++ and libgcc are under the GPL with the GCC Runtime Library Exception.
+If you pass these files on, offer their source too. "apt-get source PACKAGE=VERSION" fetches it on that system.
+bin/gossamer contains parts of glibc, libstdc++ and libgcc. To link it with others, run:
+    g++ -std=c++20 -static-pie -o bin/gossamer licenses/launcher.cpp
 licenses/INDEX names the licence file and the source package of each library.
 The texts that those files refer to are in licenses/common-licenses.
 licenses/npm.txt covers the browser client and the Admin UI.

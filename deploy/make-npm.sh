@@ -39,8 +39,8 @@ cp program/LICENSE library/
 
 rm -r program/share program/licenses/npm.txt
 about="The gossamer program for the package socket.io-gossamer"
-sed -i -n -e "1i $about $version\n" -e '/^The system must have/,/common-licenses/p' program/README
-# With the fields `os` and `cpu`, npm would refuse to install the whole project on any other system.
+sed -i -n -e "1i $about $version\n" -e '/^The program uses/,/common-licenses/p' program/README
+# With the fields `os`, `cpu` or `libc`, npm would refuse to install the whole project on any other system.
 # `preferUnplugged` tells Yarn to unpack the files, so that the program can run.
 cat > program/package.json << END
 {

@@ -9,6 +9,9 @@
 //
 // The declarations are those of version 1 of Node-API, whose ABI is stable. So the build needs no
 // headers of Node.
+//
+// It runs on Node's C library, which may be musl or an old glibc. So it avoids the functions that
+// got new versions in later ones, such as timer_create and pthread_sigmask.
 #include <array>
 #include <cerrno>
 #include <csignal>
@@ -18,6 +21,7 @@
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -104,7 +108,7 @@ int count_unread(const arguments& given) {
 /// signal.
 struct signal_guard {
   struct sigaction of_node {};
-  timer_t timer{};
+  int timer = 0;
   bool has_timer = false;
   int seconds = 0;
 };
@@ -117,16 +121,16 @@ void on_guarded_signal(int signal, siginfo_t* origin, void* /*context*/) {
     sigset_t only{};
     ::sigemptyset(&only);
     ::sigaddset(&only, signal);
-    ::pthread_sigmask(SIG_UNBLOCK, &only, nullptr);
+    ::sigprocmask(SIG_UNBLOCK, &only, nullptr);
     (void)std::raise(signal);
     ::_exit(128 + signal);  // The first process of a container survives its own signals.
   }
   const int saved_errno = errno;
   itimerspec time{};
-  if (::timer_gettime(guard.timer, &time) == 0 &&
+  if (::syscall(SYS_timer_gettime, guard.timer, &time) == 0 &&
       time.it_value.tv_sec + time.it_value.tv_nsec == 0) {
     time.it_value.tv_sec = guard.seconds;
-    ::timer_settime(guard.timer, 0, &time, nullptr);
+    ::syscall(SYS_timer_settime, guard.timer, 0, &time, nullptr);
   }
   guard.of_node.sa_handler(signal);
   errno = saved_errno;
@@ -142,7 +146,7 @@ int guard_signal(const arguments& given) {
   if (given.integer(1) <= 0) {
     if (is_guarded) ::sigaction(signal, &guard.of_node, nullptr);
     const itimerspec never{};
-    if (guard.has_timer) ::timer_settime(guard.timer, 0, &never, nullptr);
+    if (guard.has_timer) ::syscall(SYS_timer_settime, guard.timer, 0, &never, nullptr);
     return 0;
   }
   if (is_guarded) return 0;
@@ -152,7 +156,7 @@ int guard_signal(const arguments& given) {
   sigevent repeat{};
   repeat.sigev_notify = SIGEV_SIGNAL;
   repeat.sigev_signo = signal;
-  if (!guard.has_timer && ::timer_create(CLOCK_MONOTONIC, &repeat, &guard.timer) != 0)
+  if (!guard.has_timer && ::syscall(SYS_timer_create, CLOCK_MONOTONIC, &repeat, &guard.timer) != 0)
     return -errno;
   guard = {action, guard.timer, true, given.integer(1)};
   action.sa_flags |= SA_SIGINFO;

@@ -40,12 +40,17 @@ constexpr std::uint16_t first_cluster_port = 7946;
 constexpr std::uint16_t first_ops_port = 9464;
 constexpr std::uint16_t default_name = 0;  // no port, so it can be reserved like one
 
-/// The path of this program. It stays valid if the file is replaced by a new version.
+/// The path that starts this program. It stays valid if the file is replaced by a new version.
+/// In the relocatable archive it is that of the launcher, because this process may be running
+/// glibc's loader, and a new version may need another glibc.
 std::string own_path() {
-  std::string path(PATH_MAX, '\0');
-  const auto size = ::readlink("/proc/self/exe", path.data(), path.size());
-  path.resize(size < 0 ? 0 : static_cast<std::size_t>(size));
-  return path;
+  std::error_code ignored;
+  const auto running = std::filesystem::read_symlink("/proc/self/exe", ignored);
+  const auto archive = running.parent_path().parent_path();
+  const auto loader = archive / "glibc/gossamer";
+  const bool is_launched = running == loader || (running == archive / "libexec/gossamer" &&
+                                                 std::filesystem::exists(loader, ignored));
+  return is_launched ? archive / "bin/gossamer" : running;
 }
 
 std::vector<std::string> program_in(std::vector<std::string> after_dashes) {
