@@ -86,6 +86,16 @@ std::optional<postgresql_link::text_row> try_query(postgresql_link& link,
   return std::nullopt;
 }
 
+/// Runs maintenance without which a connection is still usable. False if it has failed, even
+/// because of a lock.
+bool try_maintenance(postgresql_link& link, const std::string& statements) try {
+  link.execute(statements);
+  return true;
+} catch (const error& failed) {
+  if (failed.kind == fault::interrupted) throw;
+  return false;
+}
+
 std::string alter_payloads(std::string_view change) {
   return fmt::format(
       "ALTER TABLE gossamer.entries ALTER event {0}, ALTER extra {0}; ALTER TABLE "
@@ -191,28 +201,24 @@ std::string plan_migration(postgresql_link& link, bool may_create) {
   return waiting_at_most(lock_timeout) + begin_migration + missing;
 }
 
-// A lock on the table must not keep a node from connecting.
-void repair_sequence(postgresql_link& link) try {
-  link.execute(waiting_at_most(milliseconds(50)) + R"(
+void repair_sequence(postgresql_link& link) {
+  try_maintenance(link, waiting_at_most(milliseconds(50)) + R"(
       SELECT setval(ids, greatest(nextval(ids), last_id))
       FROM pg_get_serial_sequence('gossamer.rooms', 'id') AS ids,
         (SELECT max(id) FROM gossamer.rooms) AS used(last_id)
       WHERE CASE WHEN has_sequence_privilege(ids, 'SELECT') AND has_sequence_privilege(ids, 'UPDATE')
         THEN coalesce(pg_sequence_last_value(ids), 0) < last_id END)");
-} catch (const error& failed) {
-  if (failed.kind == fault::interrupted) throw;
 }
 
 // Only a change of its type lets an owner drop the statistics of a column. That locks the table and
-// rebuilds an index, so a large table is left to the operator.
-void hide_payloads(postgresql_link& link) try {
-  link.execute(waiting_at_most(lock_timeout) + alter_payloads("SET STATISTICS 0"));
-  link.execute(fmt::format(R"({} SET LOCAL statement_timeout = 1000;
+// rebuilds an index, so a large table is left to the operator, whom `greet_server` warns.
+void hide_payloads(postgresql_link& link) {
+  if (!try_maintenance(link, waiting_at_most(lock_timeout) + alter_payloads("SET STATISTICS 0")))
+    return;
+  try_maintenance(link,
+                  fmt::format(R"({} SET LOCAL statement_timeout = 1000;
       DO $$ BEGIN IF pg_relation_size('gossamer.entries') < 64e6 THEN {} END IF; END $$)",
-                           waiting_at_most(milliseconds(250)), alter_payloads("TYPE bytea")));
-} catch (const error& failed) {
-  // The warning of `greet_server` remains.
-  if (failed.kind == fault::interrupted) throw;
+                              waiting_at_most(milliseconds(250)), alter_payloads("TYPE bytea")));
 }
 
 }  // namespace gossamer::storage

@@ -82,6 +82,8 @@ class postgresql_connector final : public sql_connector {
   }
 
  private:
+  static constexpr int servers_max = 64;
+
   void set_warnings(std::vector<std::string> texts) {
     const std::lock_guard lock(mutex_);
     warnings_ = std::move(texts);
@@ -99,8 +101,26 @@ class postgresql_connector final : public sql_connector {
     return url_;
   }
 
+  /// Looks for a promoted standby at the later addresses, because a new node has seen no failover.
+  void find_successor(postgresql_link& first, postgresql_url url) {
+    if (!skip_address(first.handle(), url)) return;
+    timeline latest = timeline_of(first);
+    try {
+      for (int i = 0; i < servers_max; ++i) {
+        postgresql_link other(log_in(url, false));
+        // A standby would log the query for its timeline as an error.
+        const timeline found = greet_server(other).is_read_only ? timeline() : timeline_of(other);
+        if (found.system_id == latest.system_id && found.number > latest.number) latest = found;
+        if (!skip_address(other.handle(), url)) break;
+      }
+    } catch (const error&) {
+      // A standby that is down must not keep the node from its primary.
+    }
+    const std::lock_guard lock(mutex_);
+    if (latest.number > timeline_.number) timeline_ = latest;
+  }
+
   std::unique_ptr<postgresql_connection> reach_primary() {
-    constexpr int servers_max = 64;
     postgresql_url url = url_for_libpq(current_url());
     std::string causes;
     for (int i = 0; i < servers_max; ++i) {
@@ -113,6 +133,10 @@ class postgresql_connector final : public sql_connector {
         throw error(failed.kind, causes + "at the next address, " + failed.what());
       }
       connection->facts = greet_server(connection->link);
+      if (!connection->facts.is_read_only && !has_sought_successor_) {
+        find_successor(connection->link, url);
+        has_sought_successor_ = true;
+      }
       if (adopt_server(*connection)) return connection;
       causes += fmt::format(
           "{} port {} {}; ", PQhost(connection->link.handle()), PQport(connection->link.handle()),
@@ -149,6 +173,7 @@ class postgresql_connector final : public sql_connector {
 
   const url_reader read_url_;
   std::atomic<bool> has_tried_{false};
+  std::atomic<bool> has_sought_successor_{false};
   mutable std::mutex mutex_;  // guards the members below
   std::string url_;
   std::string url_warning_;

@@ -85,6 +85,7 @@ withStandby('an old primary that returns writable is not used', async (stage, { 
   await standby.closeConnections();
   await succeedsSoon(node, 'publish', entry(room, 'returned'), key('returned'));
   assert.deepEqual(await read(node, room), ['before', 'promoted', 'returned']);
+  assert.deepEqual(await read(await stage.startAlone(optionsFor({ url })), room), ['before', 'promoted', 'returned']);
   await standby.server.stop();
   await Promise.all([failsInTime(node, 'publish', entry(room, 'alone')), failsInTime(node, 'history', { room })]);
   assert.equal(await primary.count('@entries'), 1);
