@@ -11,19 +11,44 @@ const { getSystemErrorName } = require('node:util');
  * @property {(socket: number, fd: number, data: Buffer) => number} send
  * @property {(socket: number) => number} unread
  * @property {(signal: number, seconds: number) => number} guard
+ * @property {(pid: number) => number} reap
  * @typedef {{ path: string, addon: Addon }} Program
  */
 
 /** @type {Program | undefined} */
 let found;
 
+const architectures = ['x64', 'arm64'];
+
+/** @param {string} architecture */
+const packageFor = (architecture) => `socket.io-gossamer-linux-${architecture}`;
+
+/** @param {string} name */
+function isInstalled(name) {
+  try {
+    return Boolean(require.resolve(`${name}/package.json`));
+  } catch {
+    return false;
+  }
+}
+
+function missingPackageText() {
+  if (!architectures.includes(process.arch)) {
+    return `no package has the gossamer program for this Node's architecture, ${process.arch}. `
+      + `Use a Node for ${architectures.join(' or ')}, or build the program and set GOSSAMER_PROGRAM`;
+  }
+  const otherPackage = architectures.map(packageFor).find(isInstalled);
+  return `the package ${packageFor(process.arch)}, which has the gossamer program, is not installed. `
+    + (otherPackage ? `${otherPackage} is for another architecture, and can stay beside it. ` : '')
+    + `Install the .tgz file that \`deploy/package.sh --npm\` builds on an ${process.arch} machine, or set GOSSAMER_PROGRAM`;
+}
+
 function installedPath() {
-  const name = `socket.io-gossamer-linux-${process.arch}`;
+  const name = packageFor(process.arch);
   try {
     return path.join(require.resolve(`${name}/package.json`), '../bin/gossamer');
   } catch (cause) {
-    throw new Error(`socket.io-gossamer: the package ${name}, which has the gossamer program, is not installed. `
-      + 'Install the .tgz file that `deploy/package.sh --npm` builds, or set GOSSAMER_PROGRAM', { cause });
+    throw new Error(`socket.io-gossamer: ${missingPackageText()}`, { cause });
   }
 }
 
@@ -42,7 +67,8 @@ function findProgram() {
 
 /** @returns {NodeJS.ProcessEnv} the environment without the variables that only this package reads */
 function programEnvironment() {
-  return { ...process.env, GOSSAMER_PROGRAM: undefined, GOSSAMER_BROADCASTS: undefined, GOSSAMER_GROUP: undefined };
+  const ownNames = ['GOSSAMER_BROADCASTS', 'GOSSAMER_GROUP', 'GOSSAMER_HOST_OPS_LISTEN', 'GOSSAMER_PROGRAM'];
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !ownNames.includes(name)));
 }
 
 /**
