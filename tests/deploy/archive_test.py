@@ -34,8 +34,9 @@ HOME = '/home/a user'
 PROGRAM = f'{HOME}/link'
 ENTER = f'''mount -t proc proc "$0/proc"
 for device in null urandom; do touch "$0/dev/$device"; mount --bind "/dev/$device" "$0/dev/$device"; done
-exec chroot --userspec={USER}:{USER} --groups= "$0" /bin/busybox env -i PATH=/bin "HOME={HOME}" "$@"'''
-AUTHORITIES = ('etc/ssl/certs/ca-certificates.crt', 'etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem', 'etc/ssl/ca-bundle.pem')
+exec chroot --userspec={USER}:{USER} --groups= "$0" /bin/busybox env -i PATH=/usr/local/bin:/bin "HOME={HOME}" "$@"'''
+AUTHORITIES = ('etc/ssl/certs/ca-certificates.crt', 'etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem', 'etc/ssl/ca-bundle.pem',
+               'etc/ssl/cert.pem')
 BACKEND = ('--app=backend', '--auth-anonymous')
 
 
@@ -45,6 +46,10 @@ def archive():
 
 def minimal_root(release):
     return sh(HERE / 'unpacked-root.sh', release, sh('dpkg', '--print-architecture'), 'libstdc++6', 'busybox', timeout=1800)
+
+
+def children_of(pid):
+    return pathlib.Path(f'/proc/{pid}/task/{pid}/children').read_text().split()
 
 
 class Hook(http.server.BaseHTTPRequestHandler):
@@ -57,15 +62,21 @@ class Hook(http.server.BaseHTTPRequestHandler):
 class Root:
     """Gives each case a copy of the root of `release`, with a user."""
 
+    needs_bundled_glibc = False
+
+    @classmethod
+    def original_root(cls):
+        return minimal_root(cls.release)
+
     def setUp(self):
         super().setUp()
         self.root = self.folder / 'root'
-        sh('cp', '-a', minimal_root(self.release), self.root)
+        sh('cp', '-a', self.original_root(), self.root)
         self.home = self.root / HOME[1:]
         for folder in (self.home, self.root / 'proc', self.root / 'dev', self.root / 'tmp'):
             folder.mkdir(parents=True, exist_ok=True)
         (self.root / 'tmp').chmod(0o1777)
-        (self.root / 'bin/sh').symlink_to('busybox')
+        sh('ln', '-sf', 'busybox', self.root / 'bin/sh')
         (self.root / 'etc/hosts').write_text('127.0.0.1 backend.test\n')
         os.chown(self.home, USER, USER)
 
@@ -86,13 +97,19 @@ class Root:
                 process.kill()
         self.assertEqual(process.returncode, 0, self.log.read_text())
 
+    def assert_glibc(self, pid, is_bundled):
+        """A process has either all or none of the bundled glibc and C++ runtime, and the same name with both."""
+        files = re.findall(r'(?m)/.*/lib(?:c|m|gcc_s|stdc\+\+)[-.][^/\n]*$', pathlib.Path(f'/proc/{pid}/maps').read_text())
+        self.assertEqual({'/glibc/' in file for file in files}, {is_bundled}, files)
+        self.assertEqual(pathlib.Path(f'/proc/{pid}/comm').read_text(), 'gossamer\n')
+
     def wait_for(self, process, words):
         until(lambda: words in self.log.read_text() or process.poll() is not None, self.log.read_text)
         self.assertIn(words, self.log.read_text())
 
 
-class InRoot(Root):
-    """The cases for each release."""
+class Unpacked(Root):
+    """The user has unpacked the archive, and has a link to its program."""
 
     def setUp(self):
         super().setUp()
@@ -120,6 +137,10 @@ class InRoot(Root):
         finally:
             file.unlink()
 
+
+class InRoot(Unpacked):
+    """The cases for each release."""
+
     def test_serves_the_chat_on_three_nodes_and_rolls_to_a_new_download(self):
         bundled = {one.name for one in (self.home / 'any folder/lib').iterdir()}
         self.assertEqual(bundled & {one.name for one in (self.root / 'usr').rglob('*.so*')}, set())
@@ -131,6 +152,11 @@ class InRoot(Root):
             self.unpack()
             supervisor.send_signal(signal.SIGHUP)
             self.wait_for(supervisor, 'all nodes were replaced')
+            nodes = children_of(supervisor.pid)
+            self.assertEqual(len(nodes), 3)
+            for pid in nodes:
+                self.assert_glibc(pid, self.needs_bundled_glibc)
+                self.assertNotIn(f'{HOME}/old/', pathlib.Path(f'/proc/{pid}/maps').read_text())
             shutil.rmtree(self.home / 'old')
             self.assertEqual(sh('node', HERE / 'chat.mjs', *urls), '9')
             self.assertIn('<title>', ask('127.0.0.1:3000', '/')[1])
@@ -213,8 +239,12 @@ class Debian13(InRoot, Case):
 def assert_has_licences(case, top, *further):
     licenses = top / 'licenses'
     rows = [line.split() for line in (licenses / 'INDEX').read_text().splitlines()]
-    case.assertEqual({row[0] for row in rows}, {'headers', *(one.name for one in (top / 'lib').iterdir())})
-    for name in ('cereal', 'cli11', 'msgpack', 'boost', 'toml', 'fmt', 'actor-framework', 'openssl', 'postgresql', 'sqlite'):
+    bundled = [f'{folder}/{file.name}' for folder in ('lib', 'glibc') for file in (top / folder).iterdir()]
+    case.assertEqual({row[0] for row in rows}, {'headers', *bundled})
+    case.assertEqual((licenses / 'launcher.cpp').read_text(), (DEPLOY / 'launcher.cpp').read_text())
+    case.assertIn('GCC RUNTIME LIBRARY EXCEPTION', (licenses / 'libstdc++6.txt').read_text())
+    for name in ('cereal', 'cli11', 'msgpack', 'boost', 'toml', 'fmt', 'actor-framework', 'openssl', 'postgresql', 'sqlite',
+                 'glibc'):
         case.assertIn(name, ' '.join(row[2] for row in rows))
     for file in ('../LICENSE', *further, *(row[1] for row in rows)):
         text = (licenses / file).read_text(errors='replace')
@@ -227,6 +257,12 @@ class Contents(Case):
     def test_each_library_has_its_licence(self):
         sh('tar', '-xf', archive(), '-C', self.folder, '--strip-components=1')
         assert_has_licences(self, self.folder, 'npm.txt')
+
+    def test_the_addon_needs_no_later_glibc_than_any_node_does(self):
+        sh('tar', '-xf', archive(), '-C', self.folder, '--strip-components=1')
+        headers = sh('objdump', '-p', self.folder / 'bin/gossamer-descriptors.node')
+        self.assertEqual(re.findall(r'NEEDED +(\S+)', headers), ['libc.so.6'])
+        self.assertLessEqual(max(map(int, re.findall(r'GLIBC_2\.(\d+)', headers))), 17)
 
     def test_the_checksum_matches(self):
         self.assertEqual(sh('sha256sum', '-c', f'{archive().name}.sha256', cwd=archive().parent), f'{archive().name}: OK')
@@ -242,22 +278,22 @@ def make_archive(folder):
     return sh(DEPLOY / 'make-archive.sh', f'{folder}/usr', folder, timeout=600)
 
 
-def run_without_network():
-    for case in (Debian12, Debian13):
-        minimal_root(case.release)
+def run_without_network(cases):
+    for case in cases:
+        case.original_root()
     use_own_network()
     unittest.main(verbosity=2)
 
 
-def main():
+def main(*cases):
     os.umask(0o022)
     # The archive and the roots need the package mirror, so they are made before the network is left.
     if 'GOSSAMER_ARCHIVE' not in os.environ:
         with tempfile.TemporaryDirectory() as folder:
             made = make_archive(folder)
             sys.exit(subprocess.call([sys.executable, '-B', *sys.argv], env=os.environ | {'GOSSAMER_ARCHIVE': made}))
-    run_without_network()
+    run_without_network(cases)
 
 
 if __name__ == '__main__':
-    main()
+    main(Debian12, Debian13)

@@ -8,13 +8,15 @@ import json
 import os
 import pathlib
 import shutil
+import signal
 import subprocess
 import sys
 import tarfile
 import tempfile
 import threading
 
-from archive_test import DEPLOY, HERE, Case, Root, assert_has_licences, attempt, make_archive, run_without_network, sh, until
+from archive_test import (DEPLOY, HERE, Case, Root, assert_has_licences, attempt, children_of, make_archive,
+                          run_without_network, sh, until)
 
 SOURCES = DEPLOY.parent / 'gateway/node'
 VERSION = json.loads((SOURCES / 'package.json').read_text())['version']
@@ -33,13 +35,16 @@ def ask(event):
 class InRoot(Root):
     """The cases for each release."""
 
-    def setUp(self):
-        super().setUp()
+    def add_node(self):
         self.assertNotIn('libnode', sh('ldd', shutil.which('node')), 'needs a self-contained Node, such as the official build')
         shutil.copy(shutil.which('node'), self.root / 'bin/node')
         shutil.copytree(pathlib.Path(shutil.which('npm')).resolve().parents[1], self.root / 'npm')
         for name, target in (('env', 'busybox'), ('npm', '/npm/bin/npm-cli.js'), ('npx', '/npm/bin/npx-cli.js')):
             (self.root / 'bin' / name).symlink_to(target)
+
+    def setUp(self):
+        super().setUp()
+        self.add_node()
         for package in packages():
             shutil.copy(package, self.home)
         shutil.copytree(HERE / 'npm_project', self.home, dirs_exist_ok=True)
@@ -61,8 +66,14 @@ class InRoot(Root):
             self.assertEqual(ask('census'), [1, 2])
 
     def test_an_es_module_attaches(self):
-        with self.running(self.in_project('node', 'explicit.mjs')):
+        with self.running(self.in_project('node', 'explicit.mjs')) as application:
             self.assertIn('# TYPE gossamer_', ask('metrics'))
+            (child,) = children_of(application.pid)
+            self.assert_glibc(child, self.needs_bundled_glibc)
+
+    def test_the_addon_ends_a_stuck_process_after_a_signal(self):
+        ended = attempt(*self.in_project('node', 'stuck.cjs'))
+        self.assertEqual((ended.returncode, ended.stdout), (-signal.SIGTERM, 'survived the first signal\n'), ended.stderr)
 
 
 class Debian12(InRoot, Case):
@@ -110,6 +121,26 @@ class Installation(Case):
             self.npm('ci', NODE_OPTIONS='-r ./other.cjs')
             self.assertEqual(sh('node', '-p', 'typeof require("socket.io-gossamer").attach', cwd=self.folder), 'function')
 
+    def refusal(self, **fields):
+        """Returns the one line that the command prints if `process` has these fields."""
+        descriptors = json.dumps({field: {'value': value} for field, value in fields.items()})
+        (self.folder / 'other.cjs').write_text(f'Object.defineProperties(process, {descriptors});')
+        ended = attempt('node', '-r', './other.cjs', 'node_modules/.bin/gossamer', '--version',
+                        cwd=self.folder, env={'PATH': os.environ['PATH']})
+        self.assertEqual((ended.returncode, ended.stderr.count('\n')), (1, 1), ended.stderr)
+        return ended.stderr
+
+    def test_a_missing_or_wrong_package_gets_the_name_of_the_right_one(self):
+        self.npm('install', packages()[0])
+        self.assertIn(f'the package {NAMES[1]}, which has the gossamer program, is not installed. Install', self.refusal())
+        self.npm('install', packages()[1])
+        other = 'arm64' if NAMES[1].endswith('x64') else 'x64'
+        self.assertRegex(self.refusal(arch=other), f'linux-{other}, which .* {NAMES[1]} is for another architecture')
+        self.assertIn('s390x. Use a Node for x64 or arm64', self.refusal(arch='s390x'))
+        self.assertIn('only on Linux', self.refusal(platform='darwin'))
+        (self.folder / 'node_modules' / NAMES[1] / 'bin/gossamer').chmod(0o644)
+        self.assertIn('bin/gossamer EACCES', self.refusal())
+
 
 class Contents(Case):
     def test_the_first_package_has_all_sources_and_the_licence(self):
@@ -120,9 +151,9 @@ class Contents(Case):
     def test_the_program_has_its_licences_and_no_web_files(self):
         sh('tar', '-xf', packages()[1], '-C', self.folder, '--strip-components=1')
         self.assertEqual({one.name for one in self.folder.iterdir()},
-                         {'bin', 'lib', 'licenses', 'LICENSE', 'README', 'package.json'})
+                         {'bin', 'glibc', 'lib', 'libexec', 'licenses', 'LICENSE', 'README', 'package.json'})
         assert_has_licences(self, self.folder)
-        self.assertRegex((self.folder / 'README').read_text(), r'(?s)glibc 2\.\d+.*licenses/INDEX')
+        self.assertRegex((self.folder / 'README').read_text(), r'(?s)glibc 2\.\d+.*LGPL.*licenses/INDEX')
 
     def test_an_archive_of_another_release_or_without_the_addon_is_refused(self):
         for version, words in (('0.4.0', f'needs gossamer {VERSION}'), (VERSION, 'lacks bin/gossamer-descriptors.node')):
@@ -133,7 +164,7 @@ class Contents(Case):
             self.assertIn(words, ended.stderr)
 
 
-def main():
+def main(*cases):
     os.umask(0o022)
     if 'GOSSAMER_NPM_FOLDER' not in os.environ:
         with tempfile.TemporaryDirectory() as folder:
@@ -141,8 +172,8 @@ def main():
             os.environ['GOSSAMER_NPM_FOLDER'] = folder
             assert printed.splitlines() == [str(one) for one in packages()], printed
             sys.exit(subprocess.call([sys.executable, '-B', *sys.argv]))
-    run_without_network()
+    run_without_network(cases)
 
 
 if __name__ == '__main__':
-    main()
+    main(Debian12, Debian13)
