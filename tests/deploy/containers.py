@@ -195,10 +195,13 @@ class Container(Process):
         for path, (source, writable) in (mounts or {}).items():
             (top / path[1:]).mkdir(parents=True, exist_ok=True)
             prepare.append(["mount", "--bind", "-o", "rw" if writable else "ro", source, root / path[1:]])
-        confined = ["setpriv", "--reuid", self.user, "--regid", self.group, "--clear-groups", "--no-new-privs",
-                    "--bounding-set", "-all", "--inh-caps", "-all", "--pdeathsig", "keep"]
-        super().__init__(folder, prepare, ["chroot", root, *confined, *(entrypoint or image.config["Entrypoint"]), *arguments],
+        super().__init__(folder, prepare, [*self.entering(root), *(entrypoint or image.config["Entrypoint"]), *arguments],
                          self.environment)
+
+    def entering(self, root):
+        """The command that confines the entry point."""
+        return ["chroot", root, "setpriv", "--reuid", self.user, "--regid", self.group, "--clear-groups", "--no-new-privs",
+                "--bounding-set", "-all", "--inh-caps", "-all", "--pdeathsig", "keep"]
 
     def execute(self, *command):
         return attempt("nsenter", "--target", self.pid(), "--mount", "--pid", "--root", "--wd", "--setuid", self.user,

@@ -1,4 +1,4 @@
-"""A cluster's DNS on 127.0.0.1, which the containers of containers.py ask. Start it only in a network namespace of your own."""
+"""A cluster's DNS, which the containers of containers.py ask. Start it only in a network namespace of your own."""
 
 import ipaddress
 import socketserver
@@ -27,8 +27,8 @@ class Query(socketserver.BaseRequestHandler):
 class Dns(socketserver.UDPServer):
     """Answers with the addresses in `names`, and with NXDOMAIN for all other names."""
 
-    def __init__(self):
-        super().__init__(("127.0.0.1", 53), Query)
+    def __init__(self, address="127.0.0.1"):
+        super().__init__((address, 53), Query)
         self.names = {}
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
