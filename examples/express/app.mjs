@@ -8,7 +8,10 @@ import { loginRouter, session, userOf } from './login.mjs';
 
 const app = express();
 const server = createServer(app);
-const io = new Server(server);
+server.keepAliveTimeout = 100_000; // A balancer must close an idle connection first, or it may answer 502.
+
+// A client that recovers its session passes the middleware again, because it may have logged out while it was away.
+const io = new Server(server, { connectionStateRecovery: { skipMiddlewares: false } });
 
 app.use(express.static(fileURLToPath(new URL('web', import.meta.url))));
 app.use(session);
@@ -17,8 +20,9 @@ app.use('/api', apiApp(io));
 
 io.engine.use(session);
 io.use((socket, next) => {
-  socket.data.user = userOf(socket.request);
-  next(socket.data.user ? undefined : new Error('login required'));
+  const user = userOf(socket.request);
+  socket.data.user ??= user;
+  next(user && user === socket.data.user ? undefined : new Error('login required'));
 });
 
 io.on('connection', (socket) => {
@@ -31,3 +35,8 @@ io.on('connection', (socket) => {
 });
 
 server.listen(Number(process.env.PORT ?? 3000), process.env.HOST ?? '127.0.0.1');
+
+// On a signal, the clients reconnect elsewhere, and running requests get five seconds to finish.
+await new Promise((resolve) => process.on('SIGTERM', resolve).on('SIGINT', resolve));
+io.close(() => process.exit());
+setTimeout(() => process.exit(), 5000);

@@ -1,0 +1,88 @@
+# The chat in three pods with two workers each. It needs your image and the Secret chat; see docs/node-deployment.md.
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: chat}
+spec:
+  replicas: 3
+  # A pod stops only when its successor is ready to take sessions.
+  strategy:
+    rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
+  # A roll does not wait for stopping pods. At this pace, the clients of one pod move at a time.
+  minReadySeconds: 10
+  selector:
+    matchLabels: {app: chat}
+  template:
+    metadata:
+      labels: {app: chat}
+    spec:
+      terminationGracePeriodSeconds: 40  # It covers preStop, and the 20 s that server.mjs gives its workers.
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {app: chat}
+      containers:
+        - name: chat
+          image: registry.example/chat:1
+          env:
+            - {name: WORKERS, value: "2"}
+            # With one more than WORKERS, a pod is ready only if it reaches another pod.
+            - {name: GOSSAMER_CLUSTER_MEMBERS_MIN, value: "3"}
+            - {name: GOSSAMER_CLUSTER_LISTEN, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: GOSSAMER_CLUSTER_JOIN, value: chat-peers}
+            - {name: GOSSAMER_CLUSTER_SECRET, valueFrom: {secretKeyRef: {name: chat, key: cluster}}}
+            - {name: SESSION_SECRET, valueFrom: {secretKeyRef: {name: chat, key: session}}}
+          ports:
+            - {name: http, containerPort: 3000}
+            - {name: ops, containerPort: 9400}
+          readinessProbe:
+            httpGet: {path: /readyz, port: ops}
+            periodSeconds: 2
+            timeoutSeconds: 2
+          livenessProbe:
+            httpGet: {path: /healthz, port: ops}
+            timeoutSeconds: 3
+            failureThreshold: 6
+          # SIGTERM closes the port, so the pod first waits until the balancers have dropped it.
+          lifecycle:
+            preStop:
+              exec: {command: [sleep, "10"]}
+          resources:
+            requests: {cpu: 500m, memory: 256Mi}
+            limits: {memory: 1Gi}
+          securityContext:
+            runAsNonRoot: true
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: chat}
+spec:
+  selector: {app: chat}
+  ports:
+    - {name: http, port: 80, targetPort: http}
+---
+# The pods find each other by this name. It lists unready pods too, because a pod joins before it is ready.
+apiVersion: v1
+kind: Service
+metadata: {name: chat-peers}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {app: chat}
+  ports:
+    - {name: ops, port: 9400, targetPort: ops}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: chat}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: chat}
