@@ -6,7 +6,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 MODULE = ROOT / "deploy" / "terraform"
-FOLDERS = [MODULE, *(MODULE / "examples" / name for name in ("vpc", "nlb", "alb"))]
+FOLDERS = [MODULE, *(MODULE / "examples" / name for name in ("vpc", "nlb", "alb", "express"))]
 
 
 def text(folder, pattern="*.tf"):
@@ -48,7 +48,7 @@ class StaticTerraform(unittest.TestCase):
         self.assertEqual([len(pair) for pair in constraints], [2], constraints)
 
     def test_only_examples_configure_a_provider(self):
-        self.assertEqual([folder.name for folder in FOLDERS if blocks(folder, "provider")], ["nlb", "alb"])
+        self.assertEqual([folder.name for folder in FOLDERS if blocks(folder, "provider")], ["nlb", "alb", "express"])
 
     def test_the_instance_gets_the_settings_that_it_reads(self):
         given = set(re.findall(r"(?m)^    ([A-Z0-9_]+) += ", text(MODULE, "main.tf")))

@@ -1,4 +1,4 @@
-"""Real Terraform and the real AWS provider against moto: the module's own tests, and the life of both examples.
+"""Real Terraform and the real AWS provider against moto: the module's own tests, and the life of the examples.
 
 GOSSAMER_PACKAGE names the .deb. The script starts itself anew in a network namespace that has only loopback, with a clean
 environment and with moto's Python, which has boto3.
@@ -122,6 +122,21 @@ def events(output, kind):
     return [event for event in map(json.loads, output.splitlines()) if event["type"] == kind]
 
 
+def ignoring(gaps):
+    override = 'resource "{}" "{}" {{\n  lifecycle {{\n    ignore_changes = [{}]\n  }}\n}}\n'
+    return "".join(override.format(*name.split("."), gap) for name, gap in gaps.items())
+
+
+def attributes(answer):
+    return {pair["Key"]: pair["Value"] for pair in answer["Attributes"]}
+
+
+def open_ports(ec2, names):
+    return {(names[group["GroupId"]], rule["IpProtocol"], rule["FromPort"], rule["ToPort"], source)
+            for group in ec2.describe_security_groups(GroupIds=list(names))["SecurityGroups"] for rule in group["IpPermissions"]
+            for source in [r["CidrIp"] for r in rule["IpRanges"]] + [names[p["GroupId"]] for p in rule["UserIdGroupPairs"]]}
+
+
 def free_plan_settings():
     (row,) = re.findall(r"(?m)^\| the free plan.*", (SOURCE.parents[1] / "docs/aws.md").read_text())
     return re.findall(r"-var ([\w.=-]+)", row)
@@ -192,13 +207,12 @@ def setUpModule():
     os.environ["HOME"] = str(home)
     tree = home / "module"
     shutil.copytree(SOURCE, tree, ignore=shutil.ignore_patterns(".terraform*", "*.tfstate*", "*.tfvars*"))
-    override = 'resource "{}" "{}" {{\n  lifecycle {{\n    ignore_changes = [{}]\n  }}\n}}\n'
-    (tree / "moto_override.tf").write_text("".join(override.format(*name.split("."), gap) for name, gap in MOTO_GAPS.items()))
+    (tree / "moto_override.tf").write_text(ignoring(MOTO_GAPS))
     start_moto(home)
     # The examples mostly wait for their balancers, so everything runs at once.
     pool = ThreadPoolExecutor()
     unittest.addModuleCleanup(pool.shutdown)
-    for case in (Nlb, Alb, Module):
+    for case in (Nlb, Alb, Express, Module):
         if all(word.startswith("-") for word in sys.argv[1:]) or case.__name__ in " ".join(sys.argv[1:]):
             jobs[case] = pool.submit(case.work)
 
@@ -275,9 +289,6 @@ class Example:
     def record(cls):
         scaling, ec2, elb, iam, s3, ssm = (aws(name, cls.region) for name in ("autoscaling", "ec2", "elbv2", "iam", "s3", "ssm"))
 
-        def attributes(answer):
-            return {pair["Key"]: pair["Value"] for pair in answer["Attributes"]}
-
         [cls.group] = scaling.describe_auto_scaling_groups()["AutoScalingGroups"]
         hooks = scaling.describe_lifecycle_hooks(AutoScalingGroupName=cls.name)["LifecycleHooks"]
         cls.hooks = {hook["LifecycleTransition"].rsplit("_")[-1]: hook for hook in hooks}
@@ -299,11 +310,7 @@ class Example:
         cls.target_attributes = attributes(elb.describe_target_group_attributes(TargetGroupArn=cls.targets["TargetGroupArn"]))
 
         [nodes], [balancer] = cls.template["NetworkInterfaces"][0]["Groups"], cls.balancer["SecurityGroups"]
-        names = {nodes: "nodes", balancer: "balancer"}
-        cls.open_ports = {
-            (names[group["GroupId"]], rule["IpProtocol"], rule["FromPort"], rule["ToPort"], source)
-            for group in ec2.describe_security_groups(GroupIds=list(names))["SecurityGroups"] for rule in group["IpPermissions"]
-            for source in [r["CidrIp"] for r in rule["IpRanges"]] + [names[p["GroupId"]] for p in rule["UserIdGroupPairs"]]}
+        cls.open_ports = open_ports(ec2, {nodes: "nodes", balancer: "balancer"})
 
         profile = iam.get_instance_profile(InstanceProfileName=cls.template["IamInstanceProfile"]["Name"])["InstanceProfile"]
         cls.policy = iam.get_role_policy(RoleName=profile["Roles"][0]["RoleName"], PolicyName="node")["PolicyDocument"]
@@ -542,6 +549,95 @@ class Alb(Example, unittest.TestCase):
 
     def test_mocked_plan_with_redis(self):
         self.assertTrue(re.search(r"Success! [1-9]\d* passed, 0 failed\.", self.tests), self.tests)
+
+
+class Express(unittest.TestCase):
+    """moto starts no tasks, so express_test.py runs the image with the example's settings."""
+
+    region, name = "eu-central-1", "gossamer-express"
+    moto_gaps = {"aws_ecs_service.chat": "health_check_grace_period_seconds"}
+
+    @classmethod
+    def work(cls):
+        cls.folder = tree / "examples/express"
+        (cls.folder / "moto_override.tf").write_text(PROVIDER_OVERRIDE + ignoring(cls.moto_gaps))
+        cls.certificate = aws("acm", cls.region).request_certificate(DomainName=DOMAIN)["CertificateArn"]
+        (cls.folder / "terraform.tfvars.json").write_text(json.dumps(
+            {"image": "chat:1", "region": cls.region, "certificate_arn": cls.certificate, "client_cidrs": ["203.0.113.7/32"]}))
+        terraform(cls.folder, "init")
+        cls.validation = json.loads(terraform(cls.folder, "validate", "-json", codes=(0, 1)))
+        terraform(cls.folder, "apply", "-auto-approve", "-parallelism=30")
+        cls.state = (cls.folder / "terraform.tfstate").read_text()
+        cls.second_plan = terraform(cls.folder, "plan", "-parallelism=30")
+        cls.record()
+        cls.upgrade = events(terraform(cls.folder, "plan", "-json", "-refresh=false", "-var=image=chat:2"), "planned_change")
+        terraform(cls.folder, "destroy", "-auto-approve", "-parallelism=30")
+
+    @classmethod
+    def record(cls):
+        ecs, ec2, elb, iam, ssm = (aws(name, cls.region) for name in ("ecs", "ec2", "elbv2", "iam", "ssm"))
+        dns = aws("servicediscovery", cls.region)
+        [cls.service] = ecs.describe_services(cluster=cls.name, services=[cls.name])["services"]
+        task = ecs.describe_task_definition(taskDefinition=cls.service["taskDefinition"])["taskDefinition"]
+        [cls.container] = task["containerDefinitions"]
+        cls.environment = {entry["name"]: entry["value"] for entry in cls.container["environment"]}
+        role = task["executionRoleArn"].split("/")[-1]
+        cls.policy = iam.get_role_policy(RoleName=role, PolicyName="execution")["PolicyDocument"]
+        cls.secrets = ssm.get_parameters_by_path(Path=f"/gossamer/{cls.name}", WithDecryption=True)["Parameters"]
+        [cls.namespace], [cls.peers] = dns.list_namespaces()["Namespaces"], dns.list_services()["Services"]
+        [cls.balancer] = elb.describe_load_balancers()["LoadBalancers"]
+        [cls.targets] = elb.describe_target_groups()["TargetGroups"]
+        [cls.listener] = elb.describe_listeners(LoadBalancerArn=cls.balancer["LoadBalancerArn"])["Listeners"]
+        cls.target_attributes = attributes(elb.describe_target_group_attributes(TargetGroupArn=cls.targets["TargetGroupArn"]))
+        [tasks] = cls.service["networkConfiguration"]["awsvpcConfiguration"]["securityGroups"]
+        cls.open_ports = open_ports(ec2, {tasks: "tasks", cls.balancer["SecurityGroups"][0]: "balancer"})
+
+    @classmethod
+    def setUpClass(cls):
+        jobs[cls].result()
+
+    test_valid_without_warnings = Example.test_valid_without_warnings
+    test_second_plan_is_empty = Example.test_second_plan_is_empty
+
+    def test_an_alb_without_stickiness_sends_to_ready_tasks(self):
+        arn = self.targets["TargetGroupArn"]
+        self.assertEqual((self.balancer["Type"], self.target_attributes["stickiness.enabled"]), ("application", "false"))
+        self.assertEqual(json.loads(self.state)["outputs"]["dns_name"]["value"], self.balancer["DNSName"])
+        self.assertEqual(self.listener["Certificates"][0]["CertificateArn"], self.certificate)
+        self.assertEqual(self.listener["DefaultActions"][0]["TargetGroupArn"], arn)
+        self.assertEqual(self.service["loadBalancers"], [
+            {"targetGroupArn": arn, "containerName": self.container["name"], "containerPort": int(self.environment["PORT"])}])
+        self.assertEqual(f"0.0.0.0:{self.targets['HealthCheckPort']}", self.environment["GOSSAMER_HOST_OPS_LISTEN"])
+        self.assertEqual(self.targets["HealthCheckPath"], "/readyz")
+
+    def test_tasks_join_the_name_under_which_they_are_registered(self):
+        self.assertEqual(self.service["serviceRegistries"], [{"registryArn": self.peers["Arn"]}])
+        self.assertEqual(self.environment["GOSSAMER_CLUSTER_JOIN"], f"{self.peers['Name']}.{self.namespace['Name']}")
+
+    def test_open_ports(self):
+        self.assertEqual(self.open_ports, {
+            ("balancer", "tcp", 443, 443, "203.0.113.7/32"),
+            ("tasks", "tcp", 3000, 3000, "balancer"), ("tasks", "tcp", 9400, 9400, "balancer"),
+            ("tasks", "tcp", 7946, 7949, "tasks"), ("tasks", "udp", 7946, 7949, "tasks")})
+
+    def test_the_secrets_are_only_in_ssm(self):
+        arns = [secret["ARN"] for secret in self.secrets]
+        self.assertCountEqual([secret["valueFrom"] for secret in self.container["secrets"]], arns)
+        [statement] = [statement for statement in self.policy["Statement"] if "ssm:GetParameters" in statement["Action"]]
+        self.assertCountEqual(statement["Resource"], arns)
+        self.assertEqual(len({secret["Value"] for secret in self.secrets}), 2)
+        for secret in self.secrets:
+            self.assertRegex(f"{secret['Type']} {secret['Value']}", "^SecureString [0-9a-f]{64}$")
+            self.assertFalse(secret["Value"] in self.state, "a secret is in the state")
+
+    def test_a_new_image_updates_the_service_and_keeps_the_secrets(self):
+        self.assertEqual({event["change"]["resource"]["resource"]: event["change"]["action"] for event in self.upgrade},
+                         {"aws_ecs_task_definition.chat": "replace", "aws_ecs_service.chat": "update"})
+
+    def test_destroy_leaves_nothing(self):
+        self.assertEqual(json.loads((self.folder / "terraform.tfstate").read_text())["resources"], [])
+        self.assertEqual(aws("elbv2", self.region).describe_load_balancers()["LoadBalancers"], [])
+        self.assertEqual(aws("ssm", self.region).describe_parameters()["Parameters"], [])
 
 
 if __name__ == "__main__":

@@ -1,0 +1,28 @@
+# The size of the service, its ports, and what a task is told.
+
+locals {
+  tasks   = 3
+  workers = 2
+
+  client_port  = 3000
+  ops_port     = 9400
+  cluster_port = 7946
+
+  # Each worker takes a port, and old and new workers overlap in a reload.
+  last_cluster_port = local.cluster_port + 2 * local.workers - 1
+
+  namespace = "${var.name}.internal"
+
+  environment = {
+    PORT                     = local.client_port
+    WORKERS                  = local.workers
+    GOSSAMER_HOST_OPS_LISTEN = "0.0.0.0:${local.ops_port}"
+    GOSSAMER_CLUSTER_LISTEN  = "0.0.0.0:${local.cluster_port}"
+    GOSSAMER_CLUSTER_JOIN    = "peers.${local.namespace}"
+
+    # A task is ready only if it reaches another task. Of only two tasks, each must be able to serve alone.
+    GOSSAMER_CLUSTER_MEMBERS_MIN = local.tasks >= 3 ? local.workers + 1 : 1
+  }
+
+  secret_names = ["GOSSAMER_CLUSTER_SECRET", "SESSION_SECRET"]
+}
