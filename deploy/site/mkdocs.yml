@@ -57,6 +57,7 @@ nav:
       - Failures: failures.md
   - Node:
       - Node applications: node.md
+      - Deploying: node-deployment.md
       - Migrating from Node: migrating-from-node.md
       - Redis: redis.md
   - Backends:
