@@ -426,12 +426,13 @@ session_batch recovery::node_side::reserve_batch(std::size_t count) {
   const void* nsp = nullptr;
   std::size_t passed = 0;  // of other namespaces
   std::size_t events = 0;
+  const bool may_lack_events = owner_.server_.nodes->may_miss_messages();
   part_.away.each([&](recovery_session& session) {
     if (dropped_count_ >= dropped_per_turn_max) return false;
     auto& held = away_state::of(session);
     if (held.claimed) return true;
     if (nsp != nullptr && &held.nsp != nsp) return ++passed < count;
-    if (owner_.has_ended(session) || !part_.log().is_usable(session.tail) ||
+    if (may_lack_events || owner_.has_ended(session) || !part_.log().is_usable(session.tail) ||
         !can_move(held.data, home_.log())) {
       useless.push_back(session.pid);
       ++dropped_count_;

@@ -264,7 +264,7 @@ bool session_handover::may_begin(const transfer& one, time_point now) {
     return true;
   }
   const auto is_left_out = [&](const node_id& id) {
-    return needs_barrier(one, id) && std::ranges::count(one.origins, id) == 0;
+    return id != uncounted_ && needs_barrier(one, id) && std::ranges::count(one.origins, id) == 0;
   };
   return one.knows_cursors && std::ranges::none_of(own, is_left_out) &&
          now >= differs_since_.try_emplace(one.peer, now).first->second + timeouts::node_answer();
@@ -302,6 +302,7 @@ std::vector<origin_cut> session_handover::cut_at_source(transfer& one) {
   std::vector<origin_cut> cuts;
   for (const node_id& id : all) {
     const bool is_missing = one.stamps.try_emplace(id, one.stamps.at(roster_.self)).second;
+    if (is_missing && id == uncounted_) continue;  // The target does not hear this origin.
     cuts.push_back({id, one.heard[id], !is_missing});
     if (is_missing && roster_.find(id) != nullptr && std::ranges::count(one.origins, id) != 0)
       silent_.insert(id);
@@ -473,6 +474,11 @@ void session_handover::install_if_ready(transfers::iterator taken, time_point no
     cut.has_barrier = cut.has_barrier && has_come;
     if (!cut.has_barrier) one.stamps.erase(cut.origin);
   }
+  // If the source does not hear the origin without serials, all its events here are new to the
+  // sessions. A cursor would make them skip those events.
+  std::erase_if(one.cuts, [this](const origin_cut& cut) {
+    return cut.origin == uncounted_ && !cut.has_barrier;
+  });
   driver_.install(one.batch, std::move(one.states), one.stamps,
                   {std::move(one.cuts), std::move(one.heard)});
   driver_.send(one.peer, transfer_done{*one.its_number});

@@ -272,6 +272,18 @@ TEST_F(SessionHandover, NeedsTheBarrierOfAnOriginWithoutSerials) {
   EXPECT_EQ(told, words{"release"});
 }
 
+TEST_F(SessionHandover, OpensNoCursorForAnOriginWithoutSerials) {
+  core.require_barriers_of(third);
+  core.set_roster(roster_with({{there, service_state::present}, {third}}), t0);
+  const auto number = begin_to_take();
+  for (const node_id& origin : {here, there, third}) core.barrier(origin, number, 1, t0);
+  const std::vector<origin_cut> cuts{{there, 4, true}, {third, 0, false}};
+
+  core.receive(there, transfer_committed{number, *states, cuts}, t0);
+
+  EXPECT_EQ(installed.of_source, (std::vector<origin_cut>{{there, 4, true}}));
+}
+
 TEST_F(SessionHandover, WaitsLongerForAnOriginThatTheTargetHears) {
   core.set_roster(roster_with({{there, service_state::present}, {third}}), t0);
   const auto number = begin_to_give({here, there, third}, true);
