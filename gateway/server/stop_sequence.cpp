@@ -31,6 +31,7 @@ void close_and_wait(lane_group& lanes, http::server& of, milliseconds at_most, t
 }  // namespace
 
 stop_report server::parts::stop_sequence::run() {
+  const bool has_retired = all_.ready.is_draining();
   all_.assignment.withdraw();
   wait_for_balancers();
   stop_listening();
@@ -39,7 +40,8 @@ stop_report server::parts::stop_sequence::run() {
   drain();
   const auto until = clock::now() + at_most_;
   close_sessions();
-  auto [unsaved, lost] = all_.registry.finish_handover(at_most_);
+  auto [unsaved, lost] = has_retired ? detail::state_registry::handover_report()
+                                     : all_.registry.finish_handover(at_most_);
   if (!lost.empty()) all_.notifier.notify_loss();
   close_ops();
   // The server leaves after the `disconnect` handlers have run, because they may tell other nodes.

@@ -74,8 +74,6 @@ void service_driver::begin_leave() {
 
 void service_driver::leave(leave_handler done) {
   (void)lane_->post([self = shared_from_this(), done = std::move(done)]() mutable {
-    // A server that has retired leaves a second time when it stops, and no turn would answer.
-    if (self->has_ended_) return done(std::nullopt);
     self->when_left_ = std::move(done);
     self->on_leave();
     self->request_turn();
