@@ -218,7 +218,10 @@ void bridge::check_format(std::string_view uid, std::string_view payload) {
 
 void bridge::hear_event_of_any_namespace(std::string_view channel, std::string_view payload) {
   auto event = read_event(payload, number_mark);
-  if (!event) return malformed(channel, payload);
+  if (!event) {
+    missed_(gap_cause::refused);  // It may be an event beyond the limits, such as that of depth.
+    return malformed(channel, payload);
+  }
   // The channel is P#N#room#. Some emitters leave out the slash of N, and both may contain #.
   const std::string name = event->image.nsp.substr(1);
   std::string_view room = channel.substr(std::min(writer_->key().size() + 1, channel.size()));

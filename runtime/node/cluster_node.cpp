@@ -264,6 +264,7 @@ member_view cluster_node::view_of(const membership::member& m) const {
   if (const auto lost = dropped_.find(m.record.name); lost != dropped_.end()) {
     seen.dropped += lost->second;
   }
+  if (names_emitter(m.record.name)) seen.dropped = 0;  // It has no receivers that could miss them.
   return seen;
 }
 

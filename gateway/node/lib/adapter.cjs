@@ -56,7 +56,7 @@ function adapterClass(InMemoryAdapter, bridge) {
   const [ownApply, ownBroadcast, ownBroadcastWithAck] = watchAdapterClass(inMemory);
   const isAlwaysLocal = keepsBroadcastsLocal();
   /** @type {(flags: Flags) => boolean} */
-  const staysLocal = (flags) => Boolean(flags.local || (isAlwaysLocal && !flags.expectSingleResponse && !lifetime.isJob));
+  const staysLocal = (flags) => Boolean(flags.local || (isAlwaysLocal && !flags.expectSingleResponse));
   /** @type {(isLocal?: boolean) => Child | undefined} */
   const childFor = (isLocal) => bridge.servingChild ?? (isLocal ? undefined : bridge.childToTell());
   /** @type {(nsp: import('./internals.cjs').Namespace, message: object) => Buffer} what `Bridge.onPeerMessage` reads */
@@ -152,6 +152,9 @@ function adapterClass(InMemoryAdapter, bridge) {
     broadcast(packet, selection) {
       // With recovery, `socket.emit` comes here too. If it wants an ack, it is neither stored nor for other nodes.
       if (packet.id !== undefined) return super.broadcast(packet, selection);
+      if (isAlwaysLocal && lifetime.isJob) {
+        lifetime.receipts.noteProblem('the events of a server without a port reach nobody, because GOSSAMER_BROADCASTS is local');
+      }
       return this.send(packet, selection, staysLocal(selection.flags ?? {}));
     }
 

@@ -16,22 +16,32 @@ function problemOf(outcome) {
   const { isComplete, missing, items } = outcome;
   if (!isComplete) return `the events of this process may not have reached ${missing.join(', ') || 'all workers'}`;
   return items.length > 0 ? '' : 'the events of this process have reached nobody: it has found no worker with its '
-    + 'Socket.IO path. Check GOSSAMER_CLUSTER_JOIN, the secret, and the firewall in both directions';
+    + 'Socket.IO path. Check GOSSAMER_CLUSTER_JOIN, the secret and the firewall, and create only one Server for each path';
 }
 
 class Receipts {
   /** True if the server has emitted since the last request. */
   hasNewEvents = false;
-  /** The first problem since the last call of `take`. */
-  #problem = '';
+  #lastProblem = '';
+  #problemCount = 0;
+  #reportedCount = 0;
+  /** So many problems had been reported before the latest event. They concern no further call of `take`. */
+  #outdatedCount = 0;
   /** @type {Promise<unknown>} */
   #answered = Promise.resolve();
   #openNumber = 0;
 
   /** @param {boolean} hasChild is false if there is no cluster, of which lifetime.cjs warns */
   noteEvent(hasChild) {
+    this.#outdatedCount = this.#reportedCount;
     if (hasChild) this.hasNewEvents = true;
-    else this.#problem ||= 'the events of this process have reached nobody, because it belongs to no cluster';
+    else this.#count('the events of this process have reached nobody, because it belongs to no cluster');
+  }
+
+  /** @param {string} problem */
+  #count(problem) {
+    this.#lastProblem = problem;
+    this.#problemCount++;
   }
 
   /**
@@ -53,8 +63,9 @@ class Receipts {
 
   /** @param {string} problem may be empty */
   noteProblem(problem) {
-    if (problem) warnOnce(problem);
-    this.#problem ||= problem;
+    if (!problem) return;
+    warnOnce(problem);
+    this.#count(problem);
   }
 
   /**
@@ -66,12 +77,12 @@ class Receipts {
     child.awaitAtExit(this.#openNumber, exitWaitMs);
   }
 
-  /** @returns {Promise<string>} the first problem of the requests since the last call, or an empty string */
+  /** @returns {Promise<string>} a problem of the recent events, or an empty string. Calls that overlap all get it. */
   async take() {
+    const outdatedCount = this.#outdatedCount;
     await this.#answered;
-    const problem = this.#problem;
-    this.#problem = '';
-    return problem;
+    this.#reportedCount = this.#problemCount;
+    return this.#problemCount > outdatedCount ? this.#lastProblem : '';
   }
 }
 

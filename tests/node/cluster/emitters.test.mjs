@@ -5,7 +5,6 @@ import { Emitter } from '@socket.io/redis-emitter';
 import { createClient } from 'redis';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { unique } from '../../clients/lib/server.mjs';
-import { sumIn } from '../../cluster/lib/launcher.mjs';
 import { Loops } from '../../cluster/lib/loops.mjs';
 import { waitFor } from '../../cluster/lib/wait.mjs';
 import { Deployment, close, comeBack, create, equip, goAway, recovery, serve } from './deployment.mjs';
@@ -183,6 +182,23 @@ describe('Redis emitters', { concurrency: 2 }, () => {
     }));
   }
 
+  itOnGossamer('a session survives rolls that remove the variable and add it', staged(async (stage) => {
+    const { deployment, workers, emitter, url } = await startDeployment(stage, 1, recovery);
+    const client = await deployment.connect(workers[0]);
+    await equip(client, {});
+    for (const value of ['', url]) {
+      const successor = await deployment.fork({ GOSSAMER_REDIS: value });
+      await serve(successor, recovery);
+      const witness = await deployment.connect(successor);
+      process.kill(client.worker.pid, 'SIGTERM');
+      await deployment.exitOf(client.worker);
+      if (value) emitter.emit('news', 'missed');
+      if (value) await flush(emitter, [witness]);
+      assert.equal(await comeBack(client, successor), true);
+    }
+    await client.gets('news', ['missed']);
+  }));
+
   itOnGossamer('a lost connection is a gap, which ends the sessions that are away', staged(async (stage) => {
     const { deployment, workers: [worker], emitter, connection } = await startDeployment(stage, 1, recovery);
     const [present, absent] = await deployment.spread([worker, worker]);
@@ -193,13 +209,19 @@ describe('Redis emitters', { concurrency: 2 }, () => {
     assert.deepEqual(await worker.takeNotes(1), ['redis']);
     assert.equal(await comeBack(absent, worker), false);
     await flush(emitter, [present, absent]);
+    emitter.emit('too deep', range(1100).reduce((inner) => [inner], []));
+    assert.deepEqual(await worker.takeNotes(1), ['refused']);
   }));
 
-  itOnGossamer('an application serves while Redis is away', staged(async (stage) => {
-    const app = await stage.app({}, { GOSSAMER_REDIS: `redis://127.0.0.1:${await freePorts(1)}` });
-    const { worker } = await app.client();
+  itOnGossamer('while Redis is away, workers serve, and wait for no handover', staged(async (stage) => {
+    const env = { GOSSAMER_REDIS: `redis://127.0.0.1:${await freePorts(1)}`, GOSSAMER_CLUSTER_HANDOVER_TIME: '5min' };
+    const app = await stage.app({ workers: 2, ...recovery }, env);
+    const client = await app.client();
+    await equip(client, {});
     await app.process.says('redis: away');
-    assert.equal(sumIn((await worker.metrics())[0], 'sockets'), 1);
+    await app.replace(client.worker, 'SIGTERM');
+    await client.connected(2);
+    assert.deepEqual(client.connects, [false, false]);
   }));
 
   itOnGossamer('of several servers, only the first gets the events, unless another one has a key', staged(async (stage) => {

@@ -21,8 +21,8 @@ describe('jobs', concurrently, () => {
     const host = await clusterVariables();
     const app = await stage.app({ workers: 2 }, host);
     const clients = await app.spread({ ...websocket, rooms: ['feed'] });
-    const env = { ...await clusterVariables(host), GOSSAMER_CLUSTER_MEMBERS_MIN: '9', GOSSAMER_BROADCASTS: 'local' };
-    for (const ending of ['', 'process.exit()', 'io.close()', 'gossamer.delivered().then(() => process.exit())', 'throw 1']) {
+    const env = { ...await clusterVariables(host), GOSSAMER_CLUSTER_MEMBERS_MIN: '9' };
+    for (const ending of ['', 'process.exit()', 'gossamer.delivered().then(() => process.exit())', 'throw 1']) {
       const job = await runJob(stage, env, `process.on('uncaughtException', () => process.exit());
         for (let i = 0; i < 1000; i++) io.to('feed').emit('after ${ending}', i); ${ending}`);
       assert.deepEqual([job.exit.code, job.output], [0, '']);
@@ -36,6 +36,7 @@ describe('jobs', concurrently, () => {
     'another secret': async (host) => [{ ...await clusterVariables(host), GOSSAMER_CLUSTER_SECRET: 'x'.repeat(40) }],
     'another path': async (host) => [await clusterVariables(host), { path: '/other' }],
     'a bad variable': (host) => [{ ...host, GOSSAMER_CLUSTER_JOIN_TIME: 'soon' }],
+    'local broadcasts': (host) => [{ ...host, GOSSAMER_BROADCASTS: 'local' }],
     'no variables': () => [{}],
   };
   for (const [name, makeMistake] of Object.entries(mistakes)) {
@@ -50,6 +51,19 @@ describe('jobs', concurrently, () => {
       });
     }));
   }
+
+  it('delivered() rejects for each task while no worker runs, and resolves once one does', staged(async (stage) => {
+    const env = await clusterVariables();
+    const { primary: job } = await Deployment.start(stage, { isAlone: true, env });
+    await create(job, { site: 'none' });
+    const runTasks = () => job.run(({ attach, io }) => Promise.all([1, 2].map(async () => {
+      await io.emit('news');
+      return attach(io).delivered().then(() => 'delivered', () => 'lost');
+    })));
+    assert.deepEqual(await runTasks(), ['lost', 'lost']);
+    await (await stage.app({}, env)).client(websocket);
+    assert.deepEqual(await runTasks(), ['delivered', 'delivered']);
+  }));
 
   it('a job counts towards no minimum, and no request waits for it', staged(async (stage) => {
     // The name shows that a worker is not mistaken for a job.
