@@ -135,8 +135,7 @@ class Child {
     const hostOps = process.env.GOSSAMER_HOST_OPS_LISTEN?.trim() ?? '';
     const args = ['bridge', linkVersion, group.folder, application, serverName, group.description, identity, hostOps, role,
       ...flags];
-    const env = { GOSSAMER_LOG_LEVEL: 'warn', GOSSAMER_OPS_LISTEN: '', ...programEnvironment(),
-      GOSSAMER_HOST_OPS_LISTEN: undefined };
+    const env = { GOSSAMER_LOG_LEVEL: 'warn', GOSSAMER_OPS_LISTEN: '', ...programEnvironment() };
     // pm2 collects only what passes through process.stderr. A detached child does not get the terminal's signals.
     const spawned = (this.#process = spawn(program.path, args,
       { env, detached: true, stdio: ['ignore', 'ignore', applicationName() ? 'pipe' : 'inherit', ...this.#descriptors] }));
@@ -211,6 +210,12 @@ class Child {
     const { pid, exitCode, signalCode } = this.#process ?? {};
     if (exitCode !== null || signalCode !== null) return;
     blockUntil(() => !isAlive(Number(pid)), exitWaitMs);
+  }
+
+  /** Does the same in a process that exits. The zombie would otherwise go to PID 1, and Node reaps only its own children. */
+  reapAtExit() {
+    const { pid, exitCode, signalCode } = this.#process ?? {};
+    if (pid && exitCode === null && signalCode === null) blockUntil(() => this.#plan.program.addon.reap(pid) !== 0, exitWaitMs);
   }
 
   /** @param {Discovery} discovery */

@@ -45,7 +45,8 @@ async function closeWorker(io, close, [done]) {
   done?.(failure);
 }
 
-// A container ends with its first process, so that process waits. A worker waits only if its child has sessions to hand over.
+// A container ends with its first process, so that process waits. A worker waits only if its child has sessions to hand over,
+// or if its primary is that first process.
 function finish() {
   hasFinished = true;
   for (const [child, bridge] of running) {
@@ -53,7 +54,7 @@ function finish() {
     for (const { socket } of child.sockets.values()) bridge?.recovery?.save(socket);
     child.closeAtExit();
   }
-  for (const child of running.keys()) if (!isWorker || child.hasRecovery) child.waitForExit();
+  for (const child of running.keys()) if (!isWorker || child.hasRecovery || process.ppid === 1) child.reapAtExit();
   running.clear();
 }
 

@@ -6,6 +6,7 @@
 //     send(socket, fd, data)    sends a packet with a descriptor
 //     unread(socket)            returns 0 if the peer of a Unix socket has read all that was sent
 //     guard(signal, seconds)    ends the process so long after the signal; 0 seconds withdraw that
+//     reap(pid)                 removes a child process that has ended; returns 0 if it still runs
 //
 // The declarations are those of version 1 of Node-API, whose ABI is stable. So the build needs no
 // headers of Node.
@@ -23,6 +24,7 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 extern "C" {
@@ -104,6 +106,12 @@ int count_unread(const arguments& given) {
   return ::ioctl(given.integer(0), SIOCOUTQ, &size_bytes) == 0 ? size_bytes : -errno;
 }
 
+int reap_child(const arguments& given) {
+  if (given.integer(0) <= 0) return -EINVAL;
+  const pid_t pid = ::waitpid(given.integer(0), nullptr, WNOHANG);
+  return pid < 0 ? -errno : pid;
+}
+
 /// Node handles a signal in its event loop, which may be stuck. A timer therefore repeats the
 /// signal.
 struct signal_guard {
@@ -183,6 +191,7 @@ void define(napi_env env, napi_value exports, const char* name) {
 
 extern "C" napi_value napi_register_module_v1(napi_env env, napi_value exports) {
   define<make_pair>(env, exports, "pair");
+  define<reap_child>(env, exports, "reap");
   define<connect_to>(env, exports, "connect");
   define<send_descriptor>(env, exports, "send");
   define<count_unread>(env, exports, "unread");

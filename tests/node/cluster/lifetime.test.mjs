@@ -580,6 +580,21 @@ describe('the end of a process', concurrently, () => {
     await assertRecover(clients, heir.primary);
   }));
 
+  itOnGossamer('a worker that exits leaves no zombie to a primary that is PID 1', inNamespace, staged(async (stage) => {
+    const prefix = ['sh', '-c', 'APP_PID=$$ exec "$@"', 'sh', ...unshare];
+    const { primary } = await Deployment.start(stage, { prefix });
+    const exitCode = await primary.run(({ cluster }) => new Promise((resolve) => {
+      const settings = { ...JSON.parse(process.env.APP_SETTINGS), serves: {}, closesOnSignal: 'SIGUSR2' };
+      const worker = cluster.fork({ APP_SETTINGS: JSON.stringify(settings), APP_PID: 'none' }).on('exit', resolve);
+      worker.on('listening', async () => {
+        await fetch(`http://127.0.0.1:${settings.port}/socket.io/?EIO=4&transport=polling`);
+        worker.process.kill('SIGUSR2');
+      });
+    }));
+    assert.equal(exitCode, 0);
+    assert.deepEqual(childrenOf(childrenOf(primary.pid)[0]), []);
+  }));
+
   for (const signal of ['SIGTERM', 'SIGINT']) {
     it(`${signal} ends a worker whose event loop is stuck`, staged(async (stage) => {
       const deployment = await Deployment.withWorkers(stage, 2, recovery);
