@@ -91,7 +91,9 @@ case ${1:?} in
   status)
     pid=$(pid_of) || { echo "down"; exit 1; }
     echo "up, pid $pid"
-    "/proc/$pid/exe" members --dir "$state/run"
+    # With the archive's own glibc, the executable is the loader, whose third argument is the program.
+    launcher=$(tr '\0' '\n' < "/proc/$pid/cmdline" | sed -n '4s|/libexec/gossamer$|/bin/gossamer|p')
+    "${launcher:-/proc/$pid/exe}" members --dir "$state/run"
     ;;
   roll)
     pid=$(pid_of) || { echo "down: nothing to replace" >&2; exit 1; }

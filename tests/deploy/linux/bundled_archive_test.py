@@ -66,6 +66,10 @@ class WithBundledGlibc(OtherLinux, Checks, InRoot):
         with self.resolving('seeds'), self.running(node(0)), self.running(node(1, '--cluster-join=seeds:7946')):
             until(lambda: 'gossamer_cluster_members{state="up"} 2' in ask('127.0.0.1:9464', '/metrics')[1], self.log.read_text)
 
+    def test_reads_a_configuration_in_utf16(self):
+        (self.root / 'saved.toml').write_text('port = 3456\n', encoding='utf-16')
+        self.assertIn('3456', sh(*self.inside(PROGRAM, '--config=/saved.toml', '--print-config')))
+
     def test_postgresql_gets_the_name_of_the_user(self):
         (self.root / 'etc/passwd').write_text(f'alice:x:{USER}:{USER}::/:/bin/sh\n')
         for modules in ('files systemd', 'compat'):
