@@ -171,6 +171,11 @@ class Child {
     this.listener.ended(cause, hasRefusedToStart);
   }
 
+  /** True if events and commands can reach the sockets without this process. */
+  get hasOtherSenders() {
+    return this.hasCluster || this.hasRedis;
+  }
+
   /** True if the sessions can move only while this process translates the messages of Redis for them. */
   get #needsTranslations() {
     return this.hasRedis && this.hasRecovery && this.hasCluster;
@@ -237,7 +242,7 @@ class Child {
       return warnOnce('a filter that Object.defineProperty has set was noticed late, so events may have bypassed it. '
         + 'Assign the method, or set it before the client connects');
     }
-    if (!this.hasCluster || this.hasUnsyncedFilter) return;
+    if (!this.hasOtherSenders || this.hasUnsyncedFilter) return;
     this.hasUnsyncedFilter = true;
     this.afterRoundTrip(() => this.hasUnsyncedFilter && warnOnce('a filter was set after its socket had connected, so events of '
       + 'other workers can bypass it for a moment. Set it in the connection handler, or await gossamer.synced() after it'));

@@ -192,7 +192,7 @@ class Connection extends EventEmitter {
     this.#output = new Output(this, this.#countSendsOfTick() > 0 || !this.#isWebSocket);
     for (const mirror of this.mirrors) mirror.noteTap();
     // Until the child knows, the events of other nodes bypass the filter.
-    if (this.mirrors.length > 0 && this.child.hasCluster) this.child.link.flushNow();
+    if (this.mirrors.length > 0 && this.child.hasOtherSenders) this.child.link.flushNow();
     return this.#output;
   }
 

@@ -58,7 +58,7 @@ class Mirror {
   attach(connect) {
     const { nsp, adapter, pid, id } = this.socket;
     const conn = this.#conn;
-    const { link, namespaces, sockets, socketCounts, hasCluster } = conn.child;
+    const { link, namespaces, sockets, socketCounts, hasCluster, hasOtherSenders } = conn.child;
     const name = this.#bridge.nameOf(nsp);
     if (!namespaces.has(nsp)) {
       namespaces.add(nsp);
@@ -68,7 +68,7 @@ class Mirror {
     checkClasses();
     conn.checkFilters();
     // The handlers of `connection` may join rooms and set filters, which must apply to the first event of another node.
-    if (hasCluster) link.holdTick();
+    if (hasOtherSenders) link.holdTick();
     conn.child.checkNewestSession();
     conn.child.newestSession = conn;
     process.nextTick(() => {
@@ -156,8 +156,8 @@ class Mirror {
     if (!this.#namespace) return;
     const name = nameOfRoom(room);
     if (name === this.#knownChange) return void (this.#knownChange = undefined);
-    const { commands, hasCluster } = this.#conn.child;
-    if (hasCluster) commands.noteOwnChange(this.number, name);
+    const { commands, hasOtherSenders } = this.#conn.child;
+    if (hasOtherSenders) commands.noteOwnChange(this.number, name);
     this.#begin(toChild.changeRoom).flag(joins).text(name);
   }
 

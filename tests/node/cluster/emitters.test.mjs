@@ -93,6 +93,25 @@ describe('Redis emitters', { concurrency: 2 }, () => {
     for (const worker of app.workers) assert.deepEqual(await worker.takeNotes(100), range(50).flatMap(() => [1, 0]));
   }));
 
+  it('a join that meets a command leaves a single process with the rooms that get the events', staged(async (stage) => {
+    const { app, emitter } = await startApp(stage, { workers: undefined });
+    const first = await app.client({ ...websocket, rooms: ['a'] });
+    const { worker, id, events } = await app.client({ ...websocket, rooms: ['a'] });
+    await worker.run(({ io, socketOf, notes }, id) => void io.sockets.adapter.once('leave-room', () => {
+      socketOf(id).leave('a');
+      socketOf(id).join('a');
+      setImmediate(() => notes.push(socketOf(id).rooms.has('a')));
+    }), id);
+    // Socket.IO loses a room that becomes empty within such a listener.
+    await app.client({ ...websocket, rooms: ['a', 'stays'] });
+    emitter.in('a').except('stays').socketsLeave('a');
+    const [isMember] = await worker.takeNotes(1);
+    emitter.to('a').emit('news');
+    emitter.emit('end');
+    await waitFor(() => events.at(-1)?.[0] === 'end' && first.events.length > 0, 'the last event');
+    assert.deepEqual([first.events.flat(), events.flat()], [['end'], isMember ? ['news', 'end'] : ['end']]);
+  }));
+
   it('a filter and a wrapper of the adapter see the events', staged(async (stage) => {
     const { app, emitter } = await startApp(stage);
     const clients = await app.spread({ ...websocket, rooms: ['a'] });
