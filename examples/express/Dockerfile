@@ -4,7 +4,7 @@
 ARG BASE=node:24-alpine
 FROM ${BASE}
 ENV NODE_ENV=production HOST=0.0.0.0 GOSSAMER_HOST_OPS_LISTEN=0.0.0.0:9400
-# The sockets for `npx --no gossamer members` need a folder that is writable even on a read-only root.
+# The sockets for `npx --no -- gossamer members` need a folder that is writable even on a read-only root.
 ENV GOSSAMER_CLUSTER_CONTROL_DIR=/dev/shm/gossamer
 WORKDIR /app
 
