@@ -86,7 +86,10 @@ export function* losses(timeline) {
     // The events are visited from the last to the first, so this has the arrival of each sender's next message.
     const nextArrival = new Map(disconnect ? [[disconnect.sender, end]] : []);
     for (const event of [...timeline.events].reverse()) {
-      if (arrivals.has(event.id)) nextArrival.set(event.sender, arrivals.get(event.id));
+      // A Node application outlives its child, and may emit through the next one before the history has that boot.
+      const { killed, endingAt } = timeline.boot(event.boot);
+      const isOfSuccessor = killed && event.sentAt > endingAt;
+      if (arrivals.has(event.id) && !isOfSuccessor) nextArrival.set(event.sender, arrivals.get(event.id));
       if (arrivals.has(event.id) || !event.answer || event.sentAt > end) continue;
       const doubts = mayBeOutside(timeline, session, commands, event);
       const skippedAt = nextArrival.get(event.sender) ?? Infinity;
