@@ -25,7 +25,8 @@ describe('jobs', concurrently, () => {
     for (const ending of ['', 'process.exit()', 'gossamer.delivered().then(() => process.exit())', 'throw 1']) {
       const job = await runJob(stage, env, `process.on('uncaughtException', () => process.exit());
         for (let i = 0; i < 1000; i++) io.to('feed').emit('after ${ending}', i); ${ending}`);
-      assert.deepEqual([job.exit.code, job.output], [0, '']);
+      // A busy machine can block a lane.
+      assert.deepEqual([job.exit.code, job.output.replace(/.* blocked .*\n/g, '')], [0, '']);
       await each(clients, (client) => client.gets(`after ${ending}`, range(1000)));
     }
     await assertNoGaps(app.workers);

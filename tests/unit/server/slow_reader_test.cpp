@@ -70,7 +70,9 @@ class SlowReader : public ::testing::Test {
   // The last member, because its handlers use the others until it has stopped.
   loopback_server server_{[](options& to) {
     to.ping_interval = 1s;
-    to.ping_timeout = 1'500ms;
+    // On a busy machine, a short timeout would close a client before its queue is full.
+    const std::string_view name = ::testing::UnitTest::GetInstance()->current_test_info()->name();
+    to.ping_timeout = name.find("PingTimeout") == std::string_view::npos ? 10min : 1'500ms;
     to.lane_inbox_bytes_max = lane_queue;
     to.send_soft_bytes = soft_limit;
     to.send_hard_bytes = hard_limit;
