@@ -3,7 +3,7 @@
 #
 #   deploy/make-npm.sh ARCHIVE FOLDER
 #
-# The first package is gateway/node. The second has the program, for the architecture of the archive.
+# The first package is gateway/npm_package. The second has the program, for the architecture of the archive.
 # Neither depends on the other, because npm would ask a registry for that name, which anybody could take there.
 set -euo pipefail
 umask 022
@@ -14,7 +14,7 @@ die() {
 }
 
 [[ $# -eq 2 ]] || { sed -n '2,7s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2; exit 2; }
-sources=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../gateway/node")
+sources=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../gateway/npm_package")
 folder=$(realpath -m "$2")
 command -v npm > /dev/null || die "needs npm: run deploy/install-deps.sh --package on Debian or Ubuntu"
 version=$(node -p 'require(process.argv[1]).version' "$sources/package.json")
@@ -26,7 +26,7 @@ top=$(ls "$work")
 case $top in
   "gossamer-$version-linux-amd64") name=socket.io-gossamer-linux-x64 ;;
   "gossamer-$version-linux-arm64") name=socket.io-gossamer-linux-arm64 ;;
-  *) die "the archive has $top, but gateway/node/package.json needs gossamer $version for amd64 or arm64" ;;
+  *) die "the archive has $top, but gateway/npm_package/package.json needs gossamer $version for amd64 or arm64" ;;
 esac
 cd "$work"
 mv "$top" program

@@ -9,7 +9,7 @@ here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 folder=${1:-$here/../../build/package}
 [[ $# -le 1 && $folder != -* ]] || { sed -n '2,4s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2; exit 2; }
 command -v npm > /dev/null || { echo "pack.sh: needs npm, which is not installed" >&2; exit 1; }
-version=$(node -p 'require(process.argv[1]).version' "$here/../../gateway/node/package.json")
+version=$(node -p 'require(process.argv[1]).version' "$here/../../gateway/npm_package/package.json")
 mkdir -p "$folder"
 folder=$(cd "$folder" && pwd)
 

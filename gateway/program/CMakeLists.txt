@@ -27,10 +27,10 @@ add_library(gossamer_config STATIC
 target_link_libraries(gossamer_config PUBLIC gossamer_backend gossamer_store
   PRIVATE gossamer_bench gossamer_redis_emitter CLI11::CLI11 tomlplusplus::tomlplusplus)
 
-add_subdirectory(bridge)
+add_subdirectory(npm_child)
 
 add_executable(gossamer main.cpp)
-target_link_libraries(gossamer PRIVATE gossamer_bridge gossamer_config gossamer_chat)
+target_link_libraries(gossamer PRIVATE gossamer_npm_child gossamer_config gossamer_chat)
 add_dependencies(gossamer gossamer_descriptors)
 gossamer_use_jemalloc(gossamer)
 set_target_properties(gossamer PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/gateway)

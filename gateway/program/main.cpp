@@ -14,7 +14,6 @@
 // as the option cluster_exit_when_unwell says.
 #include "gateway/http/socket_address.hpp"
 #include "gateway/program/backend/application.hpp"
-#include "gateway/program/bridge/child.hpp"
 #include "gateway/program/chat/chat_app.hpp"
 #include "gateway/program/cli/bench_command.hpp"
 #include "gateway/program/cli/cluster_command.hpp"
@@ -29,6 +28,7 @@
 #include "gateway/program/config/config.hpp"
 #include "gateway/program/config/program_log.hpp"
 #include "gateway/program/config/secret_files.hpp"
+#include "gateway/program/npm_child/child.hpp"
 #include "gateway/server/environment.hpp"
 #include "gateway/server/launched.hpp"
 #include "gossamer/cluster.hpp"
@@ -251,7 +251,7 @@ int run(int argc, char** argv) {
   if (const auto done = cli::run_trace_command(argc, argv)) return *done;
   if (const auto done = cli::run_node_command(argc, argv)) return *done;
   std::vector<std::string> arguments(argv + 1, argv + argc);
-  const auto child = gossamer::bridge::take_arguments(arguments);
+  const auto child = gossamer::npm_child::take_arguments(arguments);
   const auto line = cli::read_command_line(arguments);
   if (line.exit_code) return *line.exit_code;
   if (line.print_config) {
@@ -268,7 +268,7 @@ int run(int argc, char** argv) {
       config::stderr_log(from.log_format == "json" ? config::log_format::json
                                                    : config::log_format::text));
   std::at_quick_exit(config::flush_log);  // so that the log says why a node exits when unwell
-  if (child) gossamer::bridge::serve(*child, server_options(from, log), from.ops_listen);
+  if (child) gossamer::npm_child::serve(*child, server_options(from, log), from.ops_listen);
   const int code = serve(line.config, log, *signals);
   config::flush_log();
   return code;

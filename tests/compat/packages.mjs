@@ -14,7 +14,7 @@ import {
 } from './node_project.mjs';
 
 const project = new Project();
-const library = project.pack(fromRoot('gateway/node'));
+const library = project.pack(fromRoot('gateway/npm_package'));
 project.install(library, outputOf([fromRoot('deploy/client/pack.sh'), `${project.folder}/vendor`]));
 project.installProgram(program);
 const bin = `${project.folder}/node_modules/.bin/gossamer`;

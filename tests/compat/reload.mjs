@@ -32,7 +32,7 @@ function extractPackage() {
 }
 
 const oldPackages = { source: extractPackage(), program: programOf(release, 'gossamer') };
-const newPackages = { source: fromRoot('gateway/node'), program: newProgram };
+const newPackages = { source: fromRoot('gateway/npm_package'), program: newProgram };
 
 /** Installs over the files of the running workers, as `npm install` does on a host. Returns a check for the later workers. */
 function install(project, { source, program }) {

@@ -18,7 +18,7 @@ import threading
 from archive_test import (DEPLOY, HERE, Case, Root, assert_has_licences, attempt, children_of, make_archive,
                           run_without_network, sh, until)
 
-SOURCES = DEPLOY.parent / 'gateway/node'
+SOURCES = DEPLOY.parent / 'gateway/npm_package'
 VERSION = json.loads((SOURCES / 'package.json').read_text())['version']
 NAMES = ('socket.io-gossamer', 'socket.io-gossamer-linux-' + sh('node', '-p', 'process.arch'))
 FILES = [f'{name}-{VERSION}.tgz' for name in NAMES]

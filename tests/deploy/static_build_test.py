@@ -256,7 +256,7 @@ class CMakeFiles(System):
 
 
 class NpmPackage(unittest.TestCase):
-    manifest = json.loads((ROOT / 'gateway/node/package.json').read_text())
+    manifest = json.loads((ROOT / 'gateway/npm_package/package.json').read_text())
 
     def test_has_the_version_of_the_program(self):
         self.assertEqual([self.manifest['version']],

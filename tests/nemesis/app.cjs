@@ -3,7 +3,7 @@
 'use strict';
 const { createServer } = require('node:http');
 const { json } = require('node:stream/consumers');
-const { attach } = require('../../gateway/node/index.cjs');
+const { attach } = require('../../gateway/npm_package/index.cjs');
 const { Server } = require('../clients/node_modules/socket.io');
 
 const [port, pingTimeout] = process.argv.slice(2).map(Number);

@@ -32,7 +32,7 @@ foreach(name loading sockets http exit releases frameworks events upgraded prelo
 endforeach()
 
 # The suites of tests/clients. Their launchers remove the GOSSAMER_* variables, so the command names the program.
-set(server "SERVER_CMD=env ${program} node -r ../../gateway/node/register.cjs apps/conformance.mjs")
+set(server "SERVER_CMD=env ${program} node -r ../../gateway/npm_package/register.cjs apps/conformance.mjs")
 foreach(name engine_io_v4 clients old_clients compression recovery)
   gossamer_node_test(${name} COMMAND ${node_test} ../clients/${name}.test.mjs ENVIRONMENT ${server})
 endforeach()

@@ -5,7 +5,7 @@ import http from 'node:http';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
-import { attach } from '../../gateway/node/index.cjs';
+import { attach } from '../../gateway/npm_package/index.cjs';
 import { event, patience_ms, until, within } from '../clients/lib/server.mjs';
 import { Polling, refusal } from '../clients/lib/wire.mjs';
 import { adapterFilters, connectionFilters, instanceFilters, mask, prototypeFilters, rareFilters, wrap } from './filters.cjs';

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import { it } from 'node:test';
-import messages from '../../gateway/node/lib/messages.cjs';
+import messages from '../../gateway/npm_package/lib/messages.cjs';
 import {
   nameOfNamespace, nameOfRoom, pack, packArguments, roomOfName, unpack, unpackArguments,
-} from '../../gateway/node/lib/values.cjs';
+} from '../../gateway/npm_package/lib/values.cjs';
 import { Random } from '../nemesis/lib/random.mjs';
 import { fromRoot } from './project.mjs';
 
@@ -106,7 +106,7 @@ it('a batch has these bytes', () => {
 });
 
 it('the numbers and the version are those of the C++ headers', () => {
-  const code = ['gateway/program/bridge/link_messages.hpp', 'actors/ports/include/gossamer/session.hpp']
+  const code = ['gateway/program/npm_child/link_messages.hpp', 'actors/ports/include/gossamer/session.hpp']
     .map((name) => fs.readFileSync(fromRoot(name), 'utf8')).join('').replace(/\/\/.*/g, '');
   const namesIn = (pattern) => new RegExp(pattern, 's').exec(code)[1].match(/\w+/g);
   const variant = (name) => namesIn(`namespace ${name} {.*?std::variant<(.*?)>`);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import http from 'node:http';
 import { io as connectTo } from 'socket.io-client';
-import { attach } from '../../gateway/node/index.cjs';
+import { attach } from '../../gateway/npm_package/index.cjs';
 import { event, patience_ms, until, within } from '../clients/lib/server.mjs';
 import { isAlive, sumIn } from '../cluster/lib/launcher.mjs';
 import { childrenOf, readProc } from './project.mjs';

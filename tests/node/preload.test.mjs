@@ -201,7 +201,7 @@ describe('the application\'s other Node programs', { concurrency: 2 }, () => {
   it('with NODE_OPTIONS, a script elsewhere runs if the path of the package has a space', async (t) => {
     function prepare(folder) {
       const link = path.join(folder, 'node_modules/socket.io-gossamer');
-      fs.cpSync(fromRoot('gateway/node'), path.join(folder, 'my packages'), { recursive: true });
+      fs.cpSync(fromRoot('gateway/npm_package'), path.join(folder, 'my packages'), { recursive: true });
       fs.unlinkSync(link);
       fs.symlinkSync(path.join(folder, 'my packages'), link);
     }

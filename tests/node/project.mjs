@@ -19,7 +19,7 @@ export function makeProject(files = {}) {
   const folder = path.join(outer, 'project');
   fs.symlinkSync(fromRoot('tests/node/node_modules'), path.join(outer, 'node_modules'));
   fs.mkdirSync(path.join(folder, 'node_modules'), { recursive: true });
-  fs.symlinkSync(fromRoot('gateway/node'), path.join(folder, 'node_modules/socket.io-gossamer'));
+  fs.symlinkSync(fromRoot('gateway/npm_package'), path.join(folder, 'node_modules/socket.io-gossamer'));
   fs.symlinkSync(fromRoot(`tests/node/node_modules/${socketIoPackage}`), path.join(folder, 'node_modules/socket.io'));
   for (const [name, text] of Object.entries(files)) fs.writeFileSync(path.join(folder, name), text);
   return folder;

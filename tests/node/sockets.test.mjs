@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import http from 'node:http';
 import { it } from 'node:test';
 import msgpack from 'socket.io-msgpack-parser';
-import { attach } from '../../gateway/node/index.cjs';
+import { attach } from '../../gateway/npm_package/index.cjs';
 import { event, until } from '../clients/lib/server.mjs';
 import { Server, answerEcho, ask, connected, heardBy, itOnGossamer, serve, transports } from './harness.mjs';
 import { release } from './variant.cjs';

@@ -9,7 +9,7 @@ import { describe, it } from 'node:test';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { createHttpTerminator } from 'http-terminator';
 import stoppable from 'stoppable';
-import { attach } from '../../gateway/node/index.cjs';
+import { attach } from '../../gateway/npm_package/index.cjs';
 import { event, patience_ms, until, within } from '../clients/lib/server.mjs';
 import { exchange } from '../clients/lib/wire.mjs';
 import { each, staged } from './cluster/lib.mjs';

@@ -53,7 +53,7 @@ class Tutorials(program.Case):
         (self.folder / "bin").mkdir()
         (self.folder / "bin/gossamer").symlink_to(os.path.abspath(program.path()))
         (self.folder / "node_modules").mkdir()
-        (self.folder / "node_modules/socket.io-gossamer").symlink_to(ROOT / "gateway/node")
+        (self.folder / "node_modules/socket.io-gossamer").symlink_to(ROOT / "gateway/npm_package")
         for name in ("socket.io", "socket.io-client"):
             (self.folder / "node_modules" / name).symlink_to(ROOT / "tests/node/node_modules" / name)
 

@@ -16,7 +16,7 @@
 namespace gossamer::cli {
 namespace {
 
-// gateway/node/lib/releases.cjs enforces these releases.
+// gateway/npm_package/lib/releases.cjs enforces these releases.
 constexpr int supported_major = 4;
 constexpr int supported_minor_min = 6;
 

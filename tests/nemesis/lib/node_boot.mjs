@@ -7,7 +7,7 @@ import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
 import { Boot, Node, descriptorsOf, environmentOf, numberOf, pingTimeout_ms } from './boot.mjs';
 import { request } from './http.mjs';
 
-const [preload, script] = ['../../../gateway/node/register.cjs', '../app.cjs']
+const [preload, script] = ['../../../gateway/npm_package/register.cjs', '../app.cjs']
   .map((file) => fileURLToPath(new URL(file, import.meta.url)));
 
 /** A child appends its port to the name of its slot. */

@@ -14,7 +14,7 @@ const { redisAdapter, redisSynced } = require('./plain.cjs');
 const settings = JSON.parse(process.env.APP_SETTINGS);
 // The test knows a process in another pid namespace by the pid of its `unshare`.
 const pid = Number(process.env.APP_PID ?? process.pid);
-const attach = (io, options) => require('../../../gateway/node/index.cjs').attach(io, options);
+const attach = (io, options) => require('../../../gateway/npm_package/index.cjs').attach(io, options);
 const servers = {};
 const sites = {};
 let control;

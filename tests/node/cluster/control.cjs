@@ -3,7 +3,7 @@
 const v8 = require('node:v8');
 const vm = require('node:vm');
 const { WebSocket } = require('ws');
-const { attach } = require('../../../gateway/node/index.cjs');
+const { attach } = require('../../../gateway/npm_package/index.cjs');
 const { isControl } = require('../variant.cjs');
 const { redisSynced } = require('./plain.cjs');
 

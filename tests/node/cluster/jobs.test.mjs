@@ -10,7 +10,7 @@ import { assertNoGaps, each, fileAt, preload, range, staged, websocket } from '.
 /** Runs code that has `io` and `gossamer`, and returns the process when it has ended. */
 async function runJob(stage, env, code, options = {}) {
   const source = `const io = new (require('${socketIoPackage}').Server)(${JSON.stringify(options)});
-    const gossamer = require('../../../gateway/node').attach(io); ${code}`;
+    const gossamer = require('../../../gateway/npm_package').attach(io); ${code}`;
   const job = stage.spawn([process.execPath, ...preload, '-e', source], { cwd: fileAt('.'), env: { ...stage.env, ...env } });
   await job.waitFor(() => job.exit, 'the exit');
   return job;

@@ -22,7 +22,7 @@ import { stickyAgent } from './plain.cjs';
 export { isControl, itOnGossamer } from '../project.mjs';
 export const fileAt = (relative) => fileURLToPath(new URL(relative, import.meta.url));
 export const script = fileAt('app.cjs');
-export const preload = isControl ? [] : ['-r', fileAt('../../../gateway/node/register.cjs')];
+export const preload = isControl ? [] : ['-r', fileAt('../../../gateway/npm_package/register.cjs')];
 export const websocket = { transports: ['websocket'] };
 export const polling = { transports: ['polling'] };
 export const range = (count) => Array.from({ length: count }, (_, i) => i);

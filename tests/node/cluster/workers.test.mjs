@@ -251,7 +251,7 @@ describe('three workers', () => {
     const ports = range(3).map((i) => opsPort + i);
     await formed(ports.map((port) => ({ opsPort: port })));
     for (const port of ports) await waitFor(async () => await metric(port, 'sockets') === 3, `three sockets at port ${port}`);
-    const cli = fileAt('../../../gateway/node/cli.cjs');
+    const cli = fileAt('../../../gateway/npm_package/cli.cjs');
     const { status, stdout, stderr } = runToExit([process.execPath, cli, 'members', '--json'], stage.env);
     assert.equal(status, 0, stderr);
     const expected = await each(workers, async (worker) => `${(await worker.members())[0].name} up`);

@@ -74,7 +74,7 @@ TABLE = {
     "gateway/program/backend": ("...", ("json", "openssl", "prometheus", "thread")),
     "gateway/program/config": ("...", ("json", "programs", "thread")),
     "gateway/program/supervisor": ("...", ("json", "programs", "thread")),
-    "gateway/program/bridge": ("...", ("json", "thread")),
+    "gateway/program/npm_child": ("...", ("json", "thread")),
     "gateway/program/cli": ("...", ("json", "programs", "thread")),
     "gateway/program": ("...", ("json", "programs", "thread")),
 }
@@ -123,7 +123,7 @@ HEADER_ELSEWHERE = {
     # The testing kit is one header for programs.
     "gateway/testing/client.cpp", "gateway/testing/server_caf.cpp", "gateway/testing/world.cpp",
     # Node finds the entry of its addon by name.
-    "gateway/program/bridge/descriptors_addon.cpp",
+    "gateway/program/npm_child/descriptors_addon.cpp",
 }
 HEAVY_MAX = 40  # such a .cpp file costs 8 to 80 s to compile
 CLOCK = re.compile(r"\b\w*clock::now\s*\(|\b(?:std::)?time\s*\(\s*(?:nullptr|NULL|0)\s*\)")

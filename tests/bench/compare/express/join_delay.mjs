@@ -15,7 +15,7 @@ const pauseMs = 5;
 
 const fileAt = (relative) => path.join(import.meta.dirname, relative);
 const port = await freePorts(1 + workerCount);
-const preload = fileAt('../../../../gateway/node/register.cjs');
+const preload = fileAt('../../../../gateway/npm_package/register.cjs');
 const primary = spawn(process.execPath, [fileAt('primary.mjs'), '-r', preload, fileAt('app.mjs')], {
   stdio: ['ignore', 'pipe', 'inherit'],
   env: {

@@ -41,7 +41,7 @@ const gossamerWorkers = (args, env) => async (run, count) => {
 /** `children` is the number of processes that each process of the application must have started. */
 export function serversOf({ program, node_flags }) {
   const plain = [...node_flags, '--expose-gc', '--import', setup, app];
-  const ours = [['-r', path.join(root, 'gateway/node/register.cjs'), ...plain], { GOSSAMER_PROGRAM: program }];
+  const ours = [['-r', path.join(root, 'gateway/npm_package/register.cjs'), ...plain], { GOSSAMER_PROGRAM: program }];
   return [
     { key: 'ws', name: 'ws', children: 0, prepare: wsVersion, start: alone(plain), startWorkers: stickyWorkers(plain) },
     { key: 'uws', name: 'uWebSockets.js', children: 0, prepare: prepareUws, start: alone(plain, { ENGINE: 'uws' }) },

@@ -59,7 +59,7 @@ export class Deployment {
   /** `variant` is 'plain', 'gossamer', or the name of a file in the folder of defects. */
   constructor(variant, workerCount) {
     Object.assign(this, { variant, workerCount, isGossamer: variant === 'gossamer' });
-    const preload = this.isGossamer ? '../../../../gateway/node/register.cjs' : `../defects/${variant}.cjs`;
+    const preload = this.isGossamer ? '../../../../gateway/npm_package/register.cjs' : `../defects/${variant}.cjs`;
     this.#preloads = variant === 'plain' ? [] : ['-r', fileAt(preload)];
   }
 

@@ -87,7 +87,7 @@ class Instance {
   async fence(number) {
     if (workerCount > 1) {
       await this.#subscriber?.ping();
-      if (isGossamer) await require('../../../../gateway/node/index.cjs').attach(this.#io).synced();
+      if (isGossamer) await require('../../../../gateway/npm_package/index.cjs').attach(this.#io).synced();
       await this.countWorkers();
     }
     this.#barrier.emit('fence', worker, number);

@@ -1,0 +1,243 @@
+// The messages of the link, as gateway/program/npm_child/link_messages.hpp defines them, and the format of their fields.
+'use strict';
+const { isAnyArrayBuffer } = require('node:util').types;
+
+/** @typedef {string | Uint8Array} Frame */
+/** @typedef {{ volatile?: boolean, compress?: boolean }} PacketFlags */
+
+const linkVersion = '3';
+const lengthBytes = 4;
+const textFrame = 0x34;
+const binaryFrame = 0x62;
+
+const toChild = Object.freeze({
+  send: 0, close: 1, attach: 2, claim: 3, save: 4, detach: 5, changeRoom: 6, divert: 7, awaitDrain: 8, clientAck: 9, declare: 10,
+  broadcast: 11, deliver: 12, command: 13, askClients: 14, tellPeers: 15, answerPeer: 16, query: 17, request: 18, requestBody: 19,
+  requestAborted: 20, alive: 21, retire: 22, credentials: 23, countBytes: 24, setTcpOption: 25, translation: 26,
+  operatorResult: 27, nameUser: 28, received: 29, refusal: 30,
+});
+const fromChild = Object.freeze({
+  text: 0, binary: 1, opened: 2, settled: 3, upgraded: 4, heartbeat: 5, closed: 6, response: 7, command: 8, socketRooms: 9,
+  outgoing: 10, drained: 11, claimed: 12, peerMessage: 13, outcome: 14, gapFound: 15, ready: 16, alive: 17, bytesSent: 18,
+  translate: 19, operatorEvent: 20, traced: 21,
+});
+const commandKinds = Object.freeze({ join: 0, leave: 1, disconnect: 2, disconnectAndClose: 3 });
+const tcpOptions = Object.freeze({ keepAliveSeconds: 0, noDelay: 1, reset: 2 });
+const queryKinds = Object.freeze({ metrics: 0, members: 1, synced: 2, roundTrip: 3, obstacle: 4 });
+const emitterKinds = Object.freeze({ ...commandKinds, event: 4, serverEvent: 5, none: 6 });
+const reasons = ['transport error', 'transport close', 'forced close', 'ping timeout', 'parse error', 'server shutting down',
+  'forced server close', 'client namespace disconnect', 'server namespace disconnect'];
+
+/**
+ * @param {unknown} data what a parser has made
+ * @returns {Frame}
+ */
+function asFrame(data) {
+  if (typeof data === 'string') return data;
+  if (ArrayBuffer.isView(data)) return new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
+  return isAnyArrayBuffer(data) ? new Uint8Array(data) : String(data || '');
+}
+
+/** @type {(frames: unknown) => unknown[]} */
+const asList = (frames) => (Array.isArray(frames) ? frames : [frames]);
+
+/** Writes one batch after the other. */
+class Writer {
+  #usual;
+  #buffer;
+  #at = lengthBytes;
+
+  /** @param {number} capacity in bytes; a batch may be larger */
+  constructor(capacity) {
+    this.#buffer = this.#usual = Buffer.allocUnsafe(capacity);
+  }
+
+  get size() {
+    return this.#at - lengthBytes;
+  }
+
+  /** @returns {Buffer} the batch with its length, which is valid until the next write */
+  take() {
+    const batch = this.#buffer.subarray(0, this.#at);
+    batch.writeUInt32BE(this.size);
+    this.#buffer = this.#usual;
+    this.#at = lengthBytes;
+    return batch;
+  }
+
+  /** @param {number} size */
+  #reserve(size) {
+    if (this.#at + size <= this.#buffer.length) return;
+    const larger = Buffer.allocUnsafe(2 * this.#at + size);
+    this.#buffer.copy(larger, 0, 0, this.#at);
+    this.#buffer = larger;
+  }
+
+  /** @param {number} value a safe integer that is not negative */
+  number(value) {
+    this.#reserve(8);
+    for (; value > 127; value = Math.floor(value / 128)) this.#buffer[this.#at++] = value | 128;
+    this.#buffer[this.#at++] = value;
+    return this;
+  }
+
+  /** @param {unknown} value */
+  flag(value) {
+    return this.number(value ? 1 : 0);
+  }
+
+  /**
+   * @param {Frame} value
+   * @param {number} [first] a byte that precedes the value
+   */
+  text(value, first = 0) {
+    if (typeof value === 'string' && value.length < 40 && this.#shortAscii(value, first)) return this;
+    const size = typeof value === 'string' ? Buffer.byteLength(value) : value.length;
+    this.number(first ? size + 1 : size).#reserve(size + 1);
+    if (first) this.#buffer[this.#at++] = first;
+    if (typeof value === 'string') this.#buffer.write(value, this.#at);
+    else this.#buffer.set(value, this.#at);
+    this.#at += size;
+    return this;
+  }
+
+  /**
+   * For a short text, a loop is faster than two native calls.
+   * @param {string} value
+   * @param {number} first
+   * @returns {boolean} false if the text has other characters
+   */
+  #shortAscii(value, first) {
+    this.#reserve(value.length + 2);
+    const buffer = this.#buffer;
+    let at = this.#at + 1;
+    if (first) buffer[at++] = first;
+    for (let i = 0; i < value.length; i++) {
+      const code = value.charCodeAt(i);
+      if (code > 127) return false;
+      buffer[at++] = code;
+    }
+    buffer[this.#at] = at - this.#at - 1;
+    this.#at = at;
+    return true;
+  }
+
+  /** @param {string[]} values */
+  texts(values) {
+    this.number(values.length);
+    for (const value of values) this.text(value);
+    return this;
+  }
+
+  /** @param {number[]} values */
+  numbers(values) {
+    this.number(values.length);
+    for (const value of values) this.number(value);
+    return this;
+  }
+
+  /**
+   * @param {unknown[]} frames
+   * @param {PacketFlags} flags
+   */
+  packet(frames, flags) {
+    this.flag(flags.volatile).flag(flags.compress !== false).number(frames.length);
+    for (const data of frames) {
+      const frame = asFrame(data);
+      this.text(frame, typeof frame === 'string' ? textFrame : binaryFrame);
+    }
+    return this;
+  }
+}
+
+/** Reads the fields of one batch. Its results do not refer to the batch. */
+class Reader {
+  /**
+   * @param {Buffer} buffer
+   * @param {number} at
+   * @param {number} end
+   */
+  constructor(buffer, at, end) {
+    this.buffer = buffer;
+    this.at = at;
+    this.end = end;
+  }
+
+  /**
+   * @param {number} size
+   * @returns {number} where these bytes begin
+   */
+  #skip(size) {
+    if (!(size <= this.end - this.at)) throw new RangeError('a field is longer than its batch');
+    return (this.at += size) - size;
+  }
+
+  number() {
+    for (let value = 0, weight = 1; ; weight *= 128) {
+      const byte = this.buffer[this.#skip(1)];
+      value += (byte & 127) * weight;
+      if (byte < 128) return value;
+    }
+  }
+
+  flag() {
+    return this.number() !== 0;
+  }
+
+  text() {
+    return this.buffer.toString(undefined, this.#skip(this.number()), this.at);
+  }
+
+  bytes() {
+    return Buffer.from(this.buffer.subarray(this.#skip(this.number()), this.at));
+  }
+
+  /**
+   * @template Item
+   * @param {() => Item} readItem
+   */
+  list(readItem) {
+    const items = [];
+    for (let left = this.number(); left > 0; left--) items.push(readItem());
+    return items;
+  }
+
+  texts() {
+    return this.list(() => this.text());
+  }
+}
+
+/** Finds the batches in the bytes of the link. */
+class BatchSplitter {
+  /** @type {Buffer[]} */
+  #parts = [];
+  #missing = 0;
+
+  /**
+   * @param {Buffer} chunk is not used after the call
+   * @param {(batch: Reader) => void} visit
+   */
+  add(chunk, visit) {
+    if (chunk.length < this.#missing) {
+      this.#missing -= chunk.length;
+      this.#parts.push(Buffer.from(chunk));
+      return;
+    }
+    const all = this.#missing === 0 ? chunk : Buffer.concat([...this.#parts.splice(0), chunk]);
+    this.#missing = 0;
+    for (let at = 0, end; at < all.length; at = end) {
+      end = at + lengthBytes + (at + lengthBytes > all.length ? 0 : all.readUInt32BE(at));
+      if (end <= all.length) {
+        visit(new Reader(all, at + lengthBytes, end));
+      } else {
+        this.#missing = end - all.length;
+        this.#parts.push(Buffer.from(all.subarray(at)));
+      }
+    }
+  }
+}
+
+module.exports = {
+  BatchSplitter, Reader, Writer, asFrame, asList, commandKinds, emitterKinds, fromChild, lengthBytes, linkVersion,
+  queryKinds, reasons, tcpOptions, toChild,
+};

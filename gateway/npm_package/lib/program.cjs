@@ -1,0 +1,109 @@
+// Finds the gossamer program, and loads the addon beside it.
+'use strict';
+const { readFileSync, realpathSync } = require('node:fs');
+const path = require('node:path');
+const { getSystemErrorName } = require('node:util');
+
+/**
+ * @typedef {object} Addon See gateway/program/npm_child/descriptors_addon.cpp.
+ * @property {(isPacket: number, fds: Buffer) => number} pair
+ * @property {(path: Buffer) => number} connect
+ * @property {(socket: number, fd: number, data: Buffer) => number} send
+ * @property {(socket: number) => number} unread
+ * @property {(signal: number, seconds: number) => number} guard
+ * @property {(pid: number) => number} reap
+ * @typedef {{ path: string, addon: Addon }} Program
+ */
+
+/** @type {Program | undefined} */
+let found;
+
+const architectures = ['x64', 'arm64'];
+
+/** @param {string} architecture */
+const packageFor = (architecture) => `socket.io-gossamer-linux-${architecture}`;
+
+/** @param {string} name */
+function isInstalled(name) {
+  try {
+    return Boolean(require.resolve(`${name}/package.json`));
+  } catch {
+    return false;
+  }
+}
+
+function missingPackageText() {
+  if (!architectures.includes(process.arch)) {
+    return `no package has the gossamer program for this Node's architecture, ${process.arch}. `
+      + `Use a Node for ${architectures.join(' or ')}, or build the program and set GOSSAMER_PROGRAM`;
+  }
+  const otherPackage = architectures.map(packageFor).find(isInstalled);
+  return `the package ${packageFor(process.arch)}, which has the gossamer program, is not installed. `
+    + (otherPackage ? `${otherPackage} is for another architecture, and can stay beside it. ` : '')
+    + `Install the .tgz file that \`deploy/package.sh --npm\` builds on an ${process.arch} machine, or set GOSSAMER_PROGRAM`;
+}
+
+function installedPath() {
+  const name = packageFor(process.arch);
+  try {
+    return path.join(require.resolve(`${name}/package.json`), '../bin/gossamer');
+  } catch (cause) {
+    throw new Error(`socket.io-gossamer: ${missingPackageText()}`, { cause });
+  }
+}
+
+/** @returns {Program} */
+function findProgram() {
+  if (found) return found;
+  const program = process.env.GOSSAMER_PROGRAM || installedPath();
+  const loaded = { exports: /** @type {Addon} */ ({}) };
+  try {
+    process.dlopen(loaded, path.join(realpathSync(program), '../gossamer-descriptors.node'));
+  } catch (cause) {
+    throw new Error(`socket.io-gossamer: cannot use the program ${program}: ${/** @type {Error} */ (cause).message}`, { cause });
+  }
+  return (found = { path: path.resolve(program), addon: loaded.exports });
+}
+
+/** @returns {NodeJS.ProcessEnv} the environment without the variables that only this package reads */
+function programEnvironment() {
+  const ownNames = ['GOSSAMER_BROADCASTS', 'GOSSAMER_GROUP', 'GOSSAMER_HOST_OPS_LISTEN', 'GOSSAMER_PROGRAM'];
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !ownNames.includes(name)));
+}
+
+/**
+ * @param {Addon} addon
+ * @param {'stream' | 'packet'} type
+ * @returns {Int32Array} the descriptors of two connected sockets
+ */
+function socketPair(addon, type) {
+  const fds = new Int32Array(2);
+  const failed = addon.pair(type === 'packet' ? 1 : 0, Buffer.from(fds.buffer));
+  if (failed) throw new Error(`socket.io-gossamer: cannot make a socket pair: ${getSystemErrorName(failed)}`);
+  return fds;
+}
+
+/** @param {number} pid */
+function isAlive(pid) {
+  try {
+    return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'latin1'));
+  } catch {
+    return false;
+  }
+}
+
+/** @param {string} text */
+function warn(text) {
+  process.stderr.write(`socket.io-gossamer: ${text}\n`);
+}
+
+/** @type {Set<string>} */
+const warnings = new Set();
+
+/** @param {string} text must not vary with what clients send */
+function warnOnce(text) {
+  if (!warnings.has(text)) warn(text);
+  warnings.add(text);
+}
+
+module.exports = { findProgram, isAlive, programEnvironment, socketPair, warn, warnOnce };

@@ -1,0 +1,262 @@
+#include "gateway/program/npm_child/app_cluster.hpp"
+
+#include "actors/adapter/other_nodes.hpp"
+#include "actors/sending/broadcast.hpp"
+#include "gateway/program/npm_child/opaque_events.hpp"
+#include "gossamer/cluster.hpp"
+#include "runtime/cluster/bounds.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+
+namespace gossamer::npm_child {
+namespace {
+
+detail::recipients recipients_of(socket_selection& from) {
+  detail::recipients to;
+  to.sockets = {std::move(from.rooms), std::move(from.except)};
+  to.local = from.is_local;
+  return to;
+}
+
+milliseconds timeout_of(std::uint32_t count) {
+  return std::clamp(milliseconds(count), milliseconds(1), cluster::bounds::timeout_max);
+}
+
+// As in Socket.IO, a client that has left without an answer makes the broadcast fail.
+to_app::outcome outcome_of(std::uint64_t number, const cluster::ack_outcome& found) {
+  to_app::outcome all{number, found.complete && found.left_count == 0 && found.gone.empty()};
+  for (const auto& answer : found.answers) {
+    for (const bytes& one : answer.attachments) all.items.push_back(one.view());
+  }
+  return all;
+}
+
+to_app::outcome outcome_of(std::uint64_t number, const cluster::request_outcome& found) {
+  to_app::outcome all{number, found.complete, {}, detail::names_of(found.missing)};
+  for (const auto& node : found.answers) {
+    const auto* const answer = std::get_if<cluster::server_answer>(&node.parts.front());
+    if (answer != nullptr && !answer->attachments.empty())
+      all.items.push_back(answer->attachments.front().view());
+  }
+  return all;
+}
+
+}  // namespace
+
+app_cluster::app_cluster(app_link& link, server& io, app_sockets& sockets, event_parts& parts,
+                         std::string server_name)
+    : link_(link),
+      io_(io),
+      server_(io.sockets().ref().core->server()),
+      sockets_(sockets),
+      parts_(parts),
+      server_name_(std::move(server_name)) {
+  server_.ack_id_in = ack_id_in;
+  detail::nsp_on_server_event(
+      server_.ref_of("/"), "message",
+      [this](const args& message, const answer_function& answer) { receive(message, answer); });
+  detail::nsp_on_server_event(
+      server_.ref_of("/"), "part",
+      [this](const args& message, const answer_function&) { receive_part(message); });
+  detail::nsp_on_server_event(
+      server_.ref_of("/"), "broadcast",
+      [this](const args& message, const answer_function&) { receive_broadcast(message); });
+}
+
+// The link is not read while a queue is full, so only a huge batch can cause this.
+void app_cluster::note_refusal(const error_code& why) const {
+  if (why) server_.on_gap({gap_cause::refused, {}, true}, 1);
+}
+
+// -- large events ---------------------------------------------------------------------------------
+
+// A node of release 0.5 would lose the parts silently. If the event is too large, it reports a gap.
+bool app_cluster::do_peers_take_parts() const {
+  return !is_alone() && std::ranges::none_of(io_.cluster().members(), [](const member& peer) {
+    return peer.state < member_state::down && peer.version.starts_with("0.5.");
+  });
+}
+
+bool app_cluster::needs_parts(const text_list& frames) const {
+  std::size_t size_bytes = 0;
+  for (const std::string_view frame : frames) size_bytes += frame.size();
+  return size_bytes > whole_bytes_max && do_peers_take_parts();
+}
+
+void app_cluster::begin_event(const text_list& frames, std::function<void(std::uint64_t)> send) {
+  const std::uint64_t key = (server_.lanes().at(lane_index{}).random().next() >> 1U) + 1;
+  unfinished_ = large_event{key, event_parts::join(frames), std::move(send)};
+}
+
+bool app_cluster::finish_event() {
+  if (!unfinished_) return true;
+  const std::uint32_t count = event_parts::cut(unfinished_->joined, 0, 0).count;
+  while (!io_.wait_for_space({})) {
+    if (unfinished_->next_index == count) {
+      unfinished_->send(unfinished_->key);
+      send_part(count);
+      unfinished_.reset();
+      return true;
+    }
+    send_part(unfinished_->next_index++);
+  }
+  return false;
+}
+
+void app_cluster::send_part(std::uint32_t index) {
+  const bytes part =
+      wire::write_fields(event_parts::cut(unfinished_->joined, unfinished_->key, index));
+  note_refusal(server_.nodes->send(cluster::server_emit{{"/", bytes(R"(["part"])"), {part}}},
+                                   cluster::priority::data));
+}
+
+void app_cluster::receive_part(const args& message) {
+  if (has_ended_ || message.attachments().empty()) return;
+  const auto part = wire::read_fields<event_part>(message.attachments().front().view());
+  if (part && !parts_.add(*part, server_.lanes().now())) {
+    if (server_.recovering != nullptr) server_.recovering->missed(lane_index{});
+    server_.on_gap({gap_cause::overflow, {}, true}, 1);
+  }
+}
+
+// -- operations on many sockets -------------------------------------------------------------------
+
+void app_cluster::execute(from_app::broadcast& m) {
+  const std::size_t room_count = std::max(m.to.rooms.size(), m.to.except.size());
+  if (room_count > cluster::bounds::rooms_max && !m.to.is_local && do_peers_take_parts())
+    return broadcast_as_local(std::move(m));
+  if (m.to.is_local || !needs_parts(m.packet.frames)) return broadcast(m, 0);
+  begin_event(m.packet.frames, [this, m](std::uint64_t key) mutable { broadcast(m, key); });
+}
+
+void app_cluster::broadcast_as_local(from_app::broadcast m) {
+  m.to.is_local = true;
+  begin_event({wire::write_fields(m).view()}, [this, m](std::uint64_t key) mutable {
+    const bytes json(fmt::format(R"(["broadcast",0,{}])", key));
+    note_refusal(
+        server_.nodes->send(cluster::server_emit{{"/", json, {}}}, cluster::priority::data));
+    broadcast(m, 0);
+  });
+}
+
+void app_cluster::receive_broadcast(const args& message) {
+  const auto whole = parts_.find(last_number_in(message.items()));
+  auto event =
+      whole.empty() ? std::nullopt : wire::read_fields<from_app::broadcast>(whole.front().view());
+  if (!event) return;
+  event->skips_own_sockets = false;
+  broadcast(*event, 0);
+}
+
+void app_cluster::broadcast(from_app::broadcast& m, std::uint64_t key) {
+  if (m.to.is_local && !m.packet.is_volatile && !m.reports_gap) sockets_.note_local_event(m.to);
+  detail::recipients to = recipients_of(m.to);
+  to.flags.is_volatile = m.packet.is_volatile;
+  to.flags.compress = m.packet.compress;
+  to.skips_own_sockets = m.skips_own_sockets;
+  if (key != 0) {
+    to.local = true;
+    note_refusal(server_.nodes->send(
+        cluster::broadcast{image_of_parts(m.to.nsp, m.packet, 0, key), to.sockets, {}},
+        cluster::priority::data));
+  }
+  detail::nsp_core& nsp = sockets_.enter(m.to.nsp);
+  const error_code failed = detail::broadcast_frames(nsp, to, frames_of(m.packet));
+  server_.leave(nsp);
+  if (!m.packet.is_volatile) note_refusal(failed);
+}
+
+void app_cluster::execute(from_app::command& m) {
+  detail::recipients to = recipients_of(m.to);
+  to.skips_own_sockets = true;
+  detail::nsp_core& nsp = sockets_.enter(m.to.nsp);
+  if (m.what == command_kind::join) {
+    (void)detail::sockets_join(nsp.ref(), to, std::move(m.rooms));
+  } else if (m.what == command_kind::leave) {
+    (void)detail::sockets_leave(nsp.ref(), to, std::move(m.rooms));
+  } else {
+    (void)detail::disconnect_sockets(nsp.ref(), to, m.what == command_kind::disconnect_and_close);
+  }
+  server_.leave(nsp);
+}
+
+void app_cluster::execute(from_app::ask_clients& m) {
+  if (!needs_parts(m.packet.frames)) return ask_clients(m, 0);
+  begin_event(m.packet.frames, [this, m](std::uint64_t key) mutable { ask_clients(m, key); });
+}
+
+void app_cluster::ask_clients(from_app::ask_clients& m, std::uint64_t key) {
+  if (is_alone()) return link_.send(to_app::outcome{m.number, true});
+  auto image = key == 0 ? image_of(m) : image_of_parts(m.to.nsp, m.packet, m.ack_id, key);
+  const error_code failed = server_.nodes->ask(
+      cluster::broadcast_ack{
+          {}, timeout_of(m.timeout_ms), std::move(image), recipients_of(m.to).sockets, {}},
+      [this, number = m.number](const cluster::ack_outcome& found) {
+        link_.send(outcome_of(number, found));
+      });
+  if (failed) link_.send(to_app::outcome{m.number});
+}
+
+// -- messages between applications ----------------------------------------------------------------
+
+void app_cluster::execute(const from_app::tell_peers& m) {
+  if (!needs_parts({m.payload})) return tell_peers(m, 0);
+  begin_event({m.payload}, [this, m](std::uint64_t key) { tell_peers(m, key); });
+}
+
+void app_cluster::tell_peers(const from_app::tell_peers& m, std::uint64_t key) {
+  cluster::event_image image{"/", bytes(fmt::format(R"(["message",{}])", m.number != 0)), {}};
+  if (key == 0) {
+    image.attachments.emplace_back(m.payload);
+    if (m.only_counts) image.attachments.emplace_back(server_name_);
+  } else {
+    image.json = bytes(fmt::format(R"(["message",{},{}])", m.number != 0, key));
+  }
+  if (m.number == 0) {
+    if (server_.nodes == nullptr || server_.nodes->publishes_alone()) return;
+    return note_refusal(
+        server_.nodes->send(cluster::server_emit{std::move(image)}, cluster::priority::data));
+  }
+  if (is_alone()) return link_.send(to_app::outcome{m.number, true});
+  const milliseconds timeout = timeout_of(m.timeout_ms);
+  const error_code failed =
+      server_.nodes->ask(cluster::server_emit_ack{{}, timeout, std::move(image)}, timeout,
+                         [this, number = m.number](const cluster::request_outcome& found) {
+                           link_.send(outcome_of(number, found));
+                         });
+  if (failed) link_.send(to_app::outcome{m.number});
+}
+
+void app_cluster::receive(const args& message, const answer_function& answer) {
+  const std::string_view items = message.items();
+  const auto payload =
+      message.attachments().empty() ? parts_.find(last_number_in(items)) : message.attachments();
+  if (has_ended_ || payload.empty()) return answer(args());
+  if (payload.size() > 1)
+    return answer(payload[1].view() == server_name_ ? args("null", 1, payload.first(1)) : args());
+  const bool wants_answer = items.starts_with("true");
+  if (link_.is_full()) {
+    if (!wants_answer) server_.on_gap({gap_cause::blocked_lane, {}, false}, 0);
+    return answer(errc::lane_full);
+  }
+  if (unanswered_.size() == unanswered_max)
+    unanswered_.extract(unanswered_.begin()).mapped()(errc::lane_full);
+  if (wants_answer) unanswered_.emplace(++last_number_, answer);
+  sockets_.reports().send_all();  // The sender's earlier commands come first.
+  link_.send(to_app::peer_message{wants_answer ? last_number_ : 0, payload.front().view()});
+}
+
+// An empty payload says that the message was for another server of the application.
+void app_cluster::execute(const from_app::answer_peer& m) {
+  const auto asked = unanswered_.extract(m.number);
+  const bytes payload(m.payload);
+  if (asked) asked.mapped()(payload.empty() ? args() : args("null", 1, {&payload, 1}));
+}
+
+void app_cluster::end_all() {
+  has_ended_ = true;
+  for (const auto& [number, answer] : std::exchange(unanswered_, {})) answer(args());
+}
+
+}  // namespace gossamer::npm_child

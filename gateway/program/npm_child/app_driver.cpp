@@ -1,0 +1,181 @@
+#include "gateway/program/npm_child/app_driver.hpp"
+
+#include "gateway/forwarding/session_forwarder.hpp"
+#include "gateway/http/server.hpp"
+#include "gateway/ops/health.hpp"
+#include "gateway/ops/metrics.hpp"
+#include "gossamer/cluster.hpp"
+#include "runtime/node/node_metadata.hpp"
+
+#include <cstdlib>
+#include <grp.h>
+#include <sys/eventfd.h>
+#include <sysexits.h>
+
+namespace gossamer::npm_child {
+namespace {
+
+/// Gives the message to the part that executes its kind.
+template <class Message, class Part, class... Others>
+void execute_in(Message& m, Part& part, Others&... others) {
+  if constexpr (requires { part.execute(m); }) {
+    part.execute(m);
+  } else {
+    execute_in(m, others...);
+  }
+}
+
+}  // namespace
+
+app_driver::app_driver(server& io, const detail::server_inside& inside,
+                       const child_arguments& arguments, event_parts& parts, seconds silence_max)
+    : io_(io),
+      core_(io.sockets().ref().core->server()),
+      home_(inside.lanes->at(lane_index{})),
+      metrics_(*inside.metrics),
+      forwarder_(inside.forwarder),
+      silence_max_(silence_max),
+      serves_(!arguments.only_emits),
+      parts_(parts),
+      retired_(::eventfd(0, EFD_CLOEXEC)),
+      link_(home_, link_fd, *this),
+      requests_(link_, inside.connections->part_of(home_)),
+      websockets_(link_, inside.connections->part_of(home_), arguments.folder, arguments.server),
+      sockets_(link_, core_, *inside.traces, arguments.has_default_parser),
+      cluster_(link_, io, sockets_, parts, arguments.server),
+      redis_(link_, core_, inside.redis_adapter),
+      operator_events_(link_, core_, sockets_) {
+  *inside.application = {arguments.identity, operator_events_.emit_function()};
+  if (forwarder_ != nullptr) forwarder_->set_entrance(arguments.server);
+  if (!serves_) cluster_.end_all();
+  io.mount_engine("/node", sockets_.sessions());
+  io.cluster().on_gap([this](const gap& found) {
+    untold_gaps_.emplace(found.cause, found.node, found.affects_clients);
+    link_.request_turn();
+  });
+  (void)home_.post([this] { on_timer(home_.now()); });
+}
+
+std::future<void> app_driver::start(bool is_first_worker) {
+  auto ended = ended_.get_future();
+  (void)home_.post([this, is_first_worker] {
+    if (serves_) websockets_.listen(core_.lanes().tag());
+    websockets_.add_source(unique_fd(upgrades_fd));
+    link_.send(to_app::ready{is_first_worker, redis_.is_used()});
+    link_.start_reading();
+  });
+  return ended;
+}
+
+void app_driver::confirm_retirement() {
+  (void)home_.post([this] {
+    if (retire_number_ != 0) link_.send(to_app::outcome{retire_number_, true});
+  });
+}
+
+std::string app_driver::obstacle() const {
+  // The application answers once a second, so the first second is no sign of a fault.
+  if (silence_.load() - seconds(1) >= metrics_.from().lane_hangs_after)
+    return "the application's event loop is blocked";
+  return ops::check_readiness(metrics_.from()).missing;
+}
+
+void app_driver::on_message(from_app::message& message) {
+  silence_.store({}, std::memory_order_relaxed);
+  std::visit(
+      [this]<class Kind>(Kind& m) {
+        if constexpr (std::same_as<Kind, from_app::query>) {
+          answer(m);
+        } else if constexpr (std::same_as<Kind, from_app::alive>) {
+          link_.confirm_input();
+        } else if constexpr (std::same_as<Kind, from_app::retire>) {
+          retire_number_ = m.number;
+          stop_serving();
+          (void)::eventfd_write(retired_.get(), 1);
+        } else if constexpr (std::same_as<Kind, from_app::credentials>) {
+          take_credentials(m);
+        } else {
+          execute_in(m, sockets_.sessions(), sockets_, cluster_, requests_, websockets_, redis_,
+                     operator_events_);
+        }
+      },
+      message);
+}
+
+void app_driver::answer(const from_app::query& m) {
+  if (m.what == query_kind::metrics)
+    return link_.send(to_app::outcome{m.number, true, {metrics_.text()}});
+  if (m.what == query_kind::obstacle)
+    return link_.send(to_app::outcome{m.number, true, {obstacle()}});
+  if (m.what == query_kind::members) {
+    const auto members = io_.cluster().members();
+    to_app::outcome list{m.number, true};
+    for (const member& one : members) {
+      if (&one == members.data() || !node::names_emitter(one.name))
+        list.items.insert(list.items.end(), {one.name, one.address, text(one.state)});
+    }
+    return link_.send(std::move(list));
+  }
+  if (m.what == query_kind::round_trip || core_.nodes == nullptr)
+    return link_.send(to_app::outcome{m.number, true});
+  core_.nodes->when_published([this, number = m.number](const name_list& missing) {
+    link_.send(to_app::outcome{number, missing.empty(), {}, missing});
+  });
+}
+
+// The groups come first, because the new user may not change them.
+void app_driver::take_credentials(const from_app::credentials& m) const {
+  const bool has_followed =
+      (::geteuid() != 0 || ::setgroups(m.groups.size(), m.groups.data()) == 0) &&
+      ::setgid(m.group) == 0 && ::setuid(m.user) == 0;
+  if (!has_followed) {
+    home_.log().warn("the application now runs as user {}, but this process cannot follow it: {}",
+                     m.user, last_error().message());
+  }
+}
+
+void app_driver::stop_serving() {
+  serves_ = false;
+  websockets_.stop_listening();
+  sockets_.end_all();
+  cluster_.end_all();
+}
+
+void app_driver::on_writable() {
+  sockets_.reports().send_all();
+  for (const auto& [cause, node, affects_clients] : std::exchange(untold_gaps_, {}))
+    link_.send(to_app::gap_found{text(cause), node, affects_clients});
+}
+
+// It counts its calls and not the time, so that a pause of the whole machine closes no client.
+void app_driver::on_timer(time_point) {
+  home_.arm(*this, seconds(1));
+  if (!link_.is_blocked()) {
+    sockets_.reports().send_all();
+    link_.send(to_app::alive{true, sockets_.reports().change_count(),
+                             forwarder_ == nullptr ? 0 : forwarder_->relayed()});
+  }
+  parts_.expire(home_.now());
+  if (!link_.is_reading() || !serves_) return;
+  websockets_.listen(core_.lanes().tag());
+  silence_ = silence_.load() + seconds(1);
+  if (silence_.load() != silence_max_) return;
+  home_.log().warn(
+      "the application's event loop has been blocked for {} s, so its clients are closed",
+      silence_max_.count());
+  sockets_.sessions().close_all(disconnect_reason::ping_timeout);
+}
+
+void app_driver::on_end(bool is_malformed) {
+  if (is_malformed) {
+    home_.log().error("the application has sent a message that this program cannot execute");
+    std::quick_exit(EX_SOFTWARE);
+  }
+  cancel();
+  stop_serving();
+  redis_.end();
+  operator_events_.end();
+  ended_.set_value();
+}
+
+}  // namespace gossamer::npm_child

@@ -1,0 +1,83 @@
+// The child's end of the link: reads the application's messages, and writes once in a turn.
+//
+// Runs on: its lane.
+// Limits: while the application reads too slowly, clients that send much are paused, and beyond
+// `input_bytes_max` all that send. The other sources of messages ask `is_blocked` or `is_full`.
+#pragma once
+
+#include "gateway/program/npm_child/link_codec.hpp"
+#include "runtime/lanes/lane.hpp"
+#include "runtime/lanes/source_pause.hpp"
+
+#include <memory>
+
+namespace gossamer::npm_child {
+
+class app_link final : private pollable, private flushable, private timer {
+ public:
+  static constexpr std::size_t input_bytes_max = 16U << 20U;
+  /// After so many messages of clients the application is asked to confirm them. Until it does,
+  /// each client may add about as many, so that no flood waits in front of the others.
+  static constexpr std::size_t unconfirmed_max = 512;
+  static constexpr std::size_t queue_bytes_max = 64U << 20U;
+
+  class receiver {
+   public:
+    virtual void on_message(from_app::message& message) = 0;
+    /// Continues the last message. False if it needs more time; its views then stay valid.
+    [[nodiscard]] virtual bool finish_message() = 0;
+    /// False while the application's messages must wait.
+    [[nodiscard]] virtual bool has_space() const = 0;
+    /// Sends what has been put off. Called at the end of a turn, unless the link is blocked.
+    virtual void on_writable() = 0;
+    /// The application sends no more. It may still read.
+    virtual void on_end(bool is_malformed) = 0;
+
+   protected:
+    ~receiver() = default;
+  };
+
+  /// `fd` is a connected stream socket that stays open.
+  app_link(lane& home, int fd, receiver& above) : home_(home), fd_(fd), above_(above) {}
+  void start_reading() { on_timer({}); }
+
+  void send(const to_app::message& message);
+  /// Sends a client's message, and pauses that client if necessary.
+  void send_input(const to_app::message& message);
+  /// The application has answered an `alive`, so it has dispatched the input before that.
+  void confirm_input();
+  /// Causes a call of `on_writable`.
+  void request_turn() { home_.mark_dirty(*this); }
+  /// True if the kernel has not taken all messages of earlier turns.
+  [[nodiscard]] bool is_blocked() const { return is_blocked_; }
+  [[nodiscard]] bool is_full() const { return out_.size_bytes() > queue_bytes_max; }
+  [[nodiscard]] bool is_reading() const { return is_reading_; }
+  /// True while the application's own messages are being executed.
+  [[nodiscard]] bool is_executing() const { return is_executing_; }
+
+ private:
+  void on_ready(std::uint32_t events) override;
+  void on_failed() noexcept override { above_.on_end(true); }
+  void flush() override;
+  void on_timer(time_point now) override;
+  void read_some();
+  /// False if a message is unfinished.
+  [[nodiscard]] bool execute_messages();
+  void write_some();
+  void update_interest();
+
+  lane& home_;
+  const int fd_;
+  receiver& above_;
+  batch_reader in_;
+  batch_writer out_;
+  const std::shared_ptr<relief_count> reliefs_ = std::make_shared<relief_count>(0);
+  std::size_t unconfirmed_count_ = 0;
+  std::uint32_t interest_ = 0;
+  bool is_reading_ = false;
+  bool is_blocked_ = false;
+  bool is_executing_ = false;
+  bool is_flushing_ = false;
+};
+
+}  // namespace gossamer::npm_child

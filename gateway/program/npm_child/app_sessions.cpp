@@ -1,0 +1,116 @@
+#include "gateway/program/npm_child/app_sessions.hpp"
+
+#include "actors/ports/fault_listener.hpp"
+#include "actors/ports/heartbeat_listener.hpp"
+#include "actors/ports/poll_listener.hpp"
+#include "actors/ports/upgrade_listener.hpp"
+#include "actors/table/callback_scope.hpp"
+#include "gateway/program/npm_child/opaque_events.hpp"
+
+#include <charconv>
+
+namespace gossamer::npm_child {
+
+class app_sessions::relay final : public client,
+                                  public detail::fault_listener,
+                                  public detail::heartbeat_listener,
+                                  public detail::poll_listener,
+                                  public detail::upgrade_listener {
+ public:
+  relay(app_sessions& owner, std::uint64_t number, engine_session& engine)
+      : owner_(owner),
+        number_(number),
+        state_{std::make_shared<session_gate>(owner.context_, number, engine)} {
+    owner_.open_[number_] = &state_;
+  }
+
+  void on_text(std::string_view message) override { pass(to_app::text{number_, message}); }
+  void on_binary(bytes message) override { pass(to_app::binary{number_, message.view()}); }
+  void on_upgrade() override {
+    owner_.link_.send(to_app::upgraded{number_});
+    state_.gate->on_drain();
+  }
+  void on_poll() override { state_.gate->on_drain(); }
+  void on_drain() override { state_.gate->on_drain(); }
+  void on_ping() override { tell_heartbeat(false); }
+  void on_pong() override { tell_heartbeat(true); }
+  void on_fault(std::string_view cause) override { fault_ = cause; }
+  void on_close(disconnect_reason reason) override {
+    const detail::callback_scope scope(state_.gate->home());
+    state_.gate->on_close();
+    owner_.open_.erase(number_);
+    owner_.above_.on_close(state_);
+    owner_.link_.send(to_app::closed{number_, reason, fault_});
+  }
+
+ private:
+  void pass(const to_app::message& input) {
+    owner_.counts_.events_received.add();
+    const bool is_traced = owner_.above_.is_traced(state_);
+    if (std::exchange(state_.is_traced, is_traced) != is_traced)
+      owner_.link_.send(to_app::traced{number_, is_traced});
+    owner_.link_.send_input(input);
+  }
+  void tell_heartbeat(bool is_pong) {
+    owner_.above_.on_heartbeat(state_, is_pong);
+    if (!owner_.link_.is_full()) owner_.link_.send(to_app::heartbeat{number_, is_pong});
+  }
+
+  app_sessions& owner_;
+  const std::uint64_t number_;
+  app_session state_;
+  std::string_view fault_;
+};
+
+std::unique_ptr<client> app_sessions::on_session(engine_session& session) {
+  const std::string digits = session.handshake()->header(session_header).value_or("");
+  std::uint64_t number = 0;
+  (void)std::from_chars(digits.data(), digits.data() + digits.size(), number);
+  if (number == 0 || open_.contains(number) || !accepts_) return nullptr;
+  link_.send(to_app::opened{number, session.id().text()});
+  return std::make_unique<relay>(*this, number, session);
+}
+
+app_session* app_sessions::find(std::uint64_t number) const {
+  const auto found = open_.find(number);
+  return found == open_.end() ? nullptr : found->second;
+}
+
+void app_sessions::execute(const from_app::send& m) {
+  if (!m.packet.frames.empty()) last_sent_ = frames_of(m.packet);
+  const app_session* const to = find(m.session);
+  if (to == nullptr) return;
+  const bool is_dropped = m.packet.is_volatile && !to->gate->ready_for_volatile();
+  if (above_.is_traced(*to)) above_.trace_sent(*to, last_sent_, is_dropped);
+  if (is_dropped) return counts_.volatile_dropped.add();
+  counts_.events_sent.add();
+  if (to->gate->write(last_sent_.frames()) == send_status::over_limit) to->gate->check_budget();
+}
+
+// The reason tells the engine whether the client is meant to reconnect.
+void app_sessions::execute(const from_app::close& m) const {
+  const app_session* const which = find(m.session);
+  if (which == nullptr) return;
+  const bool is_final = which->was_disconnected && which->sockets.empty();
+  which->gate->close(is_final ? disconnect_reason::forced_server_close : m.reason);
+}
+
+void app_sessions::execute(const from_app::divert& m) const {
+  if (const app_session* const session = find(m.session)) session->gate->divert();
+}
+
+void app_sessions::execute(const from_app::await_drain& m) const {
+  if (const app_session* const session = find(m.session)) session->gate->await_drain();
+}
+
+void app_sessions::execute(const from_app::count_bytes& m) const {
+  if (const app_session* const session = find(m.session))
+    link_.send(to_app::bytes_sent{m.session, session->gate->sent_bytes()});
+}
+
+void app_sessions::close_all(disconnect_reason reason) const {
+  for (const auto& [number, one] : std::vector(open_.begin(), open_.end()))
+    one->gate->close(reason);
+}
+
+}  // namespace gossamer::npm_child

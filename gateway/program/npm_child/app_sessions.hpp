@@ -1,0 +1,68 @@
+// The Engine.IO sessions of the application. Their messages pass through unread.
+//
+// Runs on: its lane.
+#pragma once
+
+#include "actors/socketio/frame_set.hpp"
+#include "actors/table/counters.hpp"
+#include "gateway/program/npm_child/session_gate.hpp"
+
+#include <unordered_map>
+#include <vector>
+
+namespace gossamer::npm_child {
+
+struct app_session {
+  std::shared_ptr<session_gate> gate;
+  time_point opened_at = gate->home().now();
+  std::vector<std::uint64_t> sockets{};
+  bool was_disconnected = false;  // The application has ended its latest socket.
+  bool is_traced = false;         // The application has been told so.
+};
+
+class app_sessions final : public session_acceptor {
+ public:
+  class listener {
+   public:
+    virtual void on_heartbeat(const app_session& session, bool is_pong) = 0;
+    virtual void on_close(const app_session& session) = 0;
+    /// True if a trace follows one of its sockets.
+    [[nodiscard]] virtual bool is_traced(const app_session& session) const = 0;
+    /// The application sends a packet to a session for which `is_traced` is true.
+    virtual void trace_sent(const app_session& session, const socketio::frame_set& frames,
+                            bool is_dropped) const = 0;
+
+   protected:
+    ~listener() = default;
+  };
+
+  app_sessions(gate_context context, detail::lane_counts& counts, listener& above)
+      : context_(std::move(context)), link_(context_.link), counts_(counts), above_(above) {}
+
+  /// Refuses a session that the application has not asked for.
+  [[nodiscard]] std::unique_ptr<client> on_session(engine_session& session) override;
+  void execute(const from_app::send& m);
+  void execute(const from_app::close& m) const;
+  void execute(const from_app::divert& m) const;
+  void execute(const from_app::await_drain& m) const;
+  void execute(const from_app::count_bytes& m) const;
+
+  /// Null if the session has closed.
+  [[nodiscard]] app_session* find(std::uint64_t number) const;
+  void close_all(disconnect_reason reason) const;
+  /// Refuses all further sessions.
+  void stop_accepting() { accepts_ = false; }
+
+ private:
+  class relay;
+
+  gate_context context_;
+  app_link& link_;
+  detail::lane_counts& counts_;
+  listener& above_;
+  std::unordered_map<std::uint64_t, app_session*> open_;
+  socketio::frame_set last_sent_;
+  bool accepts_ = true;
+};
+
+}  // namespace gossamer::npm_child

@@ -1,0 +1,368 @@
+#include "gateway/program/npm_child/app_sockets.hpp"
+
+#include "actors/client/client_core.hpp"
+#include "actors/client/end_socket.hpp"
+#include "actors/recovery/recovery.hpp"
+#include "actors/sending/acks.hpp"
+#include "actors/sending/lane_event.hpp"
+#include "actors/socketio/read_back.hpp"
+#include "gateway/program/npm_child/opaque_events.hpp"
+#include "runtime/base/accounts.hpp"
+#include "runtime/base/check.hpp"
+
+#include <algorithm>
+
+namespace gossamer::npm_child {
+namespace {
+
+constexpr lane_index only_lane{};
+constexpr std::string_view data_key = "data";
+constexpr std::string_view stays_key = "stays";
+/// Workers that relay the same feed are assumed to be less far apart than this.
+constexpr seconds feed_lag_max{60};
+
+void accept_any_name(std::string_view, const handshake&, const std::function<void(bool)>& answer) {
+  answer(true);
+}
+
+void set_user(detail::socket_core& socket, std::string_view user) {
+  socket.session->charge_to(user_account(user));
+  socket.extra().data["user"] = user;  // Traces show it.
+}
+
+void trace_delivery(const detail::socket_core& socket, const socketio::frame_set& frames) {
+  if (detail::socket_tracer* const tracer = socket.nsp.server().tracer)
+    tracer->on_sent(socket, frames);
+}
+
+}  // namespace
+
+struct app_sockets::mirror final : detail::socket_owner {
+  mirror(app_sockets& its_owner, std::uint64_t its_number, std::uint64_t its_session)
+      : owner(its_owner),
+        number(its_number),
+        session(its_session),
+        gate(owner.sessions_.find(session)->gate) {}
+
+  // The socket gets no more events of other nodes. It ends when the application detaches it.
+  void disconnect(detail::socket_core& socket, bool close) override {
+    socket.ending = std::max(socket.ending, detail::socket_ending::disconnect);
+    owner.reports_.add(number, socket,
+                       close ? command_kind::disconnect_and_close : command_kind::disconnect);
+  }
+  void replace() override { gate->close(disconnect_reason::transport_close); }
+
+  app_sockets& owner;
+  const std::uint64_t number;
+  const std::uint64_t session;
+  const std::shared_ptr<session_gate> gate;
+  detail::socket_core* core = nullptr;
+  bool is_saved = false;
+  std::unique_ptr<detail::return_ticket> ticket;  // from its claim until it is attached
+};
+
+app_sockets::app_sockets(app_link& link, detail::server_core& server, tracing::recorder& traces,
+                         bool has_default_parser)
+    : link_(link),
+      server_(server),
+      traces_(traces),
+      parent_(server.of(detail::nsp_matcher(accept_any_name))),
+      home_(server.lanes().at(only_lane)),
+      reports_(link),
+      sessions_({link, home_, reports_, server.recovering != nullptr}, server.counts(only_lane),
+                *this),
+      local_events_(feed_lag_max) {
+  server.lets_leave_own_room = true;
+  server.on_command = [this](const auto&, const name_list& rooms) {
+    reports_.begin_command(rooms);
+  };
+  if (server.recovering == nullptr) return;
+  server.recovering->has_events_without_offsets = !has_default_parser;
+  server.recovering->may_change_node = [this](const auto& nsp, const socket_id& id, auto rooms,
+                                              const boost::json::object& data) {
+    return !data.contains(stays_key) && !has_local_events(nsp, id, rooms);
+  };
+}
+
+app_sockets::~app_sockets() = default;
+
+detail::nsp_core& app_sockets::enter(std::string_view name) {
+  detail::nsp_core* const found = server_.enter_child(parent_, name, {}).child;
+  GOSSAMER_CHECK(found != nullptr);  // There is one lane, and no limit that memory could reach.
+  return *found;
+}
+
+app_sockets::mirror* app_sockets::find(std::uint64_t number) const {
+  const auto found = all_.find(number);
+  return found == all_.end() ? nullptr : found->second.get();
+}
+
+// -- the beginning --------------------------------------------------------------------------------
+
+app_sockets::mirror& app_sockets::add(std::uint64_t number, std::uint64_t session,
+                                      detail::nsp_core& entered) {
+  app_session& of = *sessions_.find(session);
+  mirror& made = *(all_[number] = std::make_unique<mirror>(*this, number, session));
+  entered.observer = this;
+  made.core = &detail::make_socket_actor(entered, made, *made.gate);
+  server_.enlist(*made.core);
+  of.sockets.push_back(number);
+  return made;
+}
+
+void app_sockets::execute(const from_app::attach& m) {
+  if (sessions_.find(m.session) == nullptr) return;
+  mirror* const claimed = find(m.socket);
+  if (claimed != nullptr && claimed->ticket == nullptr) return;
+  const mirror& admitted = claimed != nullptr ? *claimed : add(m.socket, m.session, enter(m.nsp));
+  detail::socket_core& socket = *admitted.core;
+  std::optional<detail::recovery::resumed_session> back;
+  if (claimed != nullptr) {
+    back = server_.recovering->resume(socket, *std::exchange(claimed->ticket, nullptr));
+    // The session has ended while middleware decided. The client's next attempt begins anew.
+    if (!back) return socket.session->close(disconnect_reason::forced_close);
+  } else if (socket.session->revision() != 3) {
+    socket.id = socket_id::parse(m.id).value_or(socket.id);
+    const auto pid = session_id::parse(m.pid);
+    if (pid && server_.recovering != nullptr)
+      server_.recovering->begin(socket, detail::ticket_of(m.ticket).offset, *pid);
+  }
+  socket.has_left_own_room = m.id != socket.id.text();  // Any other id is an ordinary room.
+  socket.state = detail::socket_state::connected;
+  socket.nsp.add(socket);
+  detail::counts_of(socket).sockets_admitted.add();
+  if (!m.user.empty()) set_user(socket, m.user);
+  detail::trace_step(socket, detail::socket_step::connect);
+  hold(admitted);
+  is_own_change_ = true;
+  if (!m.rooms.empty()) (void)detail::join(socket.ref(), m.rooms);
+  is_own_change_ = false;
+  if (!back) return;
+  detail::counts_of(socket).events_sent.add(back->missed.size());
+  for (const auto& event : back->missed) {
+    trace_delivery(socket, event->frames);
+    socket.send(event->frames.frames());
+  }
+}
+
+void app_sockets::execute(const from_app::claim& m) {
+  const auto presented = detail::ticket_of(m.ticket);
+  const app_session* const of = sessions_.find(m.session);
+  if (!presented.pid || server_.recovering == nullptr || of == nullptr)
+    return link_.send(to_app::claimed{m.socket});
+  // A first CONNECT may have lain unread in a blocked application, while its client went elsewhere.
+  const detail::return_ticket ticket{*presented.pid, presented.offset,
+                                     of->sockets.empty() ? of->opened_at : home_.now()};
+  detail::nsp_core& nsp = enter(m.nsp);
+  const auto is_waiting = [this, session = m.session] {
+    return sessions_.find(session) != nullptr;
+  };
+  const auto done = [=, this, &nsp, number = m.socket, session = m.session](bool is_found) {
+    if (is_found && is_waiting()) {
+      mirror& made = add(number, session, nsp);
+      made.ticket = std::make_unique<detail::return_ticket>(ticket);
+      return offer(made);
+    }
+    if (is_found) server_.recovering->give_up(only_lane, ticket.pid);
+    server_.leave(nsp);
+    link_.send(to_app::claimed{number});
+  };
+  server_.recovering->claim(nsp, only_lane, ticket, is_waiting, done);
+}
+
+void app_sockets::offer(mirror& returning) {
+  detail::socket_core& socket = *returning.core;
+  server_.recovering->prepare(socket, returning.ticket->pid);
+  to_app::claimed answer{returning.number, socket.id.text()};
+  const auto rooms = server_.recovering->rooms_of(only_lane, returning.ticket->pid);
+  for (const auto& room : rooms) answer.rooms.push_back(room->name());
+  if (const auto* const data = socket.extra().data[data_key].if_string()) answer.data = *data;
+  link_.send(std::move(answer));
+  socket.extras.reset();
+}
+
+// -- the end --------------------------------------------------------------------------------------
+
+void app_sockets::on_heartbeat(const app_session& session, bool is_pong) {
+  // A ping overtakes the packets that are held or diverted, so its pong does not confirm them.
+  if (server_.recovering == nullptr || (!is_pong && !session.gate->is_direct())) return;
+  for (const std::uint64_t number : session.sockets) {
+    const detail::socket_core& socket = *find(number)->core;
+    if (socket.is_open())
+      is_pong ? server_.recovering->ponged(socket) : server_.recovering->pinged(socket);
+  }
+}
+
+void app_sockets::on_close(const app_session& session) {
+  for (const std::uint64_t number : session.sockets) {
+    mirror& one = *find(number);
+    if (one.core->is_open()) one.core->ending = detail::socket_ending::close_connection;
+    if (one.core->state == detail::socket_state::connecting)
+      end(one, disconnect_reason::transport_close);
+  }
+}
+
+void app_sockets::execute(const from_app::save& m) {
+  mirror* const of = find(m.socket);
+  if (of == nullptr) return;
+  of->core->extra().data[data_key] = m.data;
+  if (!m.may_move) of->core->extra().data[stays_key] = true;
+  of->is_saved = true;
+}
+
+void app_sockets::execute(const from_app::detach& m) {
+  if (mirror* const which = find(m.socket))
+    end(*which, std::min(m.reason, disconnect_reason::server_namespace_disconnect));
+}
+
+void app_sockets::end(mirror& which, disconnect_reason reason) {
+  const auto owned = all_.extract(which.number);
+  if (app_session* const of = sessions_.find(which.session)) {
+    std::erase(of->sockets, which.number);
+    of->was_disconnected = reason == disconnect_reason::server_namespace_disconnect;
+  }
+  detail::recovery* const sessions = server_.recovering;
+  const bool lacks_data = sessions != nullptr && !which.is_saved &&
+                          which.core->state == detail::socket_state::connected;
+  const session_id pid = lacks_data ? sessions->pid_of(*which.core) : session_id();
+  detail::end_socket(*which.core, reason);
+  if (lacks_data) sessions->discard(only_lane, pid);
+  reports_.forget(which.number);
+}
+
+void app_sockets::end_all() {
+  sessions_.stop_accepting();
+  sessions_.close_all(disconnect_reason::server_shutting_down);
+  while (!all_.empty()) end(*all_.begin()->second, disconnect_reason::server_shutting_down);
+}
+
+// -- rooms ----------------------------------------------------------------------------------------
+
+void app_sockets::execute(const from_app::change_room& m) {
+  reports_.count_own_change();
+  const mirror* const member = find(m.socket);
+  if (member == nullptr) return;
+  is_own_change_ = true;
+  (void)(m.joins ? detail::join : detail::leave)(member->core->ref(), {std::string(m.room)});
+  is_own_change_ = false;
+}
+
+void app_sockets::on_joined(detail::socket_core& socket, std::string_view room) {
+  const auto& member = *static_cast<const mirror*>(socket.owner);
+  hold(member);
+  if (!is_own_change_) reports_.add(member.number, socket, command_kind::join, room);
+}
+
+void app_sockets::on_left(detail::socket_core& socket, std::string_view room) {
+  const auto& member = *static_cast<const mirror*>(socket.owner);
+  if (!is_own_change_) reports_.add(member.number, socket, command_kind::leave, room);
+}
+
+void app_sockets::hold(const mirror& joiner) {
+  if (server_.nodes == nullptr || server_.nodes->is_alone() || !joiner.gate->hold(round_)) return;
+  if (held_in_round_.empty()) (void)home_.post([this] { confirm_joins(); });
+  held_in_round_.push_back(joiner.gate);
+}
+
+// The confirmation ends within `timeouts::publication`. A node that it lacks reports a later loss.
+void app_sockets::confirm_joins() {
+  server_.nodes->when_published(
+      [round = round_++, gates = std::exchange(held_in_round_, {})](const name_list&) {
+        for (const auto& gate : gates) gate->release(round);
+      });
+}
+
+// -- events ---------------------------------------------------------------------------------------
+
+// A socket that another node has disconnected still gets the event, as the application has not yet.
+void app_sockets::execute(const from_app::deliver& m) {
+  const socketio::frame_set frames = frames_of(m.packet);
+  std::optional<detail::lane_event> event;
+  for (const std::uint64_t number : m.sockets) {
+    const mirror* const receiver = find(number);
+    if (receiver == nullptr || receiver->core->state != detail::socket_state::connected) continue;
+    if (!event) event.emplace(server_.recovering, receiver->core->nsp, only_lane, frames, 0);
+    if (!event->record(*receiver->core)) continue;
+    server_.counts(only_lane).events_sent.add();
+    trace_delivery(*receiver->core, frames);
+    if (receiver->gate->send(event->frames().frames()) == send_status::over_limit)
+      receiver->gate->check_budget();
+  }
+}
+
+void app_sockets::note_local_event(const socket_selection& receivers) {
+  if (server_.recovering == nullptr || server_.services == nullptr) return;
+  if (receivers.rooms.empty()) local_events_.add(receivers.nsp, std::nullopt, home_.now());
+  for (const std::string& room : receivers.rooms)
+    local_events_.add(receivers.nsp, room, home_.now());
+}
+
+bool app_sockets::has_local_events(const detail::nsp_core& nsp, const socket_id& id,
+                                   std::span<const rooms::room_ptr> rooms) const {
+  const auto has_events = [&](std::optional<std::string_view> room) {
+    return local_events_.has(nsp.name(), room, home_.now());
+  };
+  return has_events(std::nullopt) || has_events(id.text()) ||
+         std::ranges::any_of(rooms, [&](const auto& room) { return has_events(room->name()); });
+}
+
+void app_sockets::execute(const from_app::client_ack& m) {
+  const mirror* const from = find(m.socket);
+  if (from == nullptr) return;
+  const bytes payload(m.payload);
+  socketio::packet answer;
+  answer.id = m.ack_id;
+  answer.args = args_view("null", 1, {&payload, 1});
+  detail::dispatch_ack(*from->core, answer);
+}
+
+// -- users and traces -----------------------------------------------------------------------------
+
+// A trace of this user has not followed the socket at its connect, so it gets that line now.
+void app_sockets::execute(const from_app::name_user& m) {
+  const mirror* const named = find(m.socket);
+  if (named == nullptr) return;
+  const bool was_followed = traces_.follows(*named->core);
+  set_user(*named->core, m.user);
+  if (was_followed || !traces_.follows(*named->core)) return;
+  detail::trace_step(*named->core,
+                     m.is_connecting ? detail::socket_step::connect : detail::socket_step::user);
+}
+
+void app_sockets::execute(const from_app::received& m) {
+  if (const mirror* const sender = find(m.socket))
+    traces_.add_received(*sender->core, m.name, m.items, m.size_bytes);
+}
+
+void app_sockets::execute(const from_app::refusal& m) {
+  if (!traces_.has_watches()) return;
+  trace_note note{"refusal", std::string(m.user), std::string(m.id)};
+  if (m.nsp != "/") note.details["nsp"] = m.nsp;
+  if (const app_session* const session = sessions_.find(m.session))
+    note.details["address"] = session->gate->handshake()->address();
+  note.details["reason"] = m.reason;
+  traces_.add(note);
+}
+
+bool app_sockets::is_traced(const app_session& session) const {
+  return traces_.has_watches() && std::ranges::any_of(session.sockets, [this](auto number) {
+           return traces_.follows(*find(number)->core);
+         });
+}
+
+// The broadcasts for a diverted session come here a second time, and have their lines already.
+void app_sockets::trace_sent(const app_session& session, const socketio::frame_set& frames,
+                             bool is_dropped) const {
+  detail::socket_tracer& tracer = traces_;
+  const auto packet = socketio::read_back(frames, nullptr);
+  if (!packet || packet->type != packet_type::event || session.gate->is_diverted()) return;
+  for (const std::uint64_t number : session.sockets) {
+    const detail::socket_core& socket = *find(number)->core;
+    const std::string_view name = socket.nsp.name();
+    if (name.substr(0, name.find(',')) != packet->nsp) continue;
+    if (is_dropped) return tracer.on_dropped(socket, frames, "volatile");
+    tracer.on_sent(socket, frames);
+  }
+}
+
+}  // namespace gossamer::npm_child

@@ -1,0 +1,89 @@
+// Mirrors the application's sockets as sockets of the server, so that rooms, commands and recovery
+// work without the application.
+//
+//     claim ──> connecting ── attach ──> connected ── its session closes ──> ending ── detach
+//
+// A socket outlives its session until the application has run its handlers and saved its data. A
+// command of another node takes effect here at once, and the application follows.
+//
+// Runs on: its lane.
+#pragma once
+
+#include "actors/table/member_observer.hpp"
+#include "actors/table/server_core.hpp"
+#include "gateway/program/npm_child/app_sessions.hpp"
+#include "gateway/program/npm_child/local_events.hpp"
+#include "gateway/trace/recorder.hpp"
+
+#include <memory>
+#include <unordered_map>
+
+namespace gossamer::npm_child {
+
+class app_sockets final : public app_sessions::listener, private detail::member_observer {
+ public:
+  /// Call it before the node joins its cluster. Runs on: any thread.
+  app_sockets(app_link& link, detail::server_core& server, tracing::recorder& traces,
+              bool has_default_parser);
+  ~app_sockets();
+
+  void execute(const from_app::attach& m);
+  void execute(const from_app::claim& m);
+  void execute(const from_app::save& m);
+  void execute(const from_app::detach& m);
+  void execute(const from_app::change_room& m);
+  void execute(const from_app::deliver& m);
+  void execute(const from_app::client_ack& m);
+  void execute(const from_app::name_user& m);
+  void execute(const from_app::received& m);
+  void execute(const from_app::refusal& m);
+  void execute(const from_app::declare& m) { (void)server_.of(m.nsp); }
+
+  [[nodiscard]] app_sessions& sessions() { return sessions_; }
+  /// The namespace of this name, which lasts until `server_core::leave`.
+  [[nodiscard]] detail::nsp_core& enter(std::string_view name);
+  [[nodiscard]] room_reports& reports() { return reports_; }
+  /// Keeps the selected sessions on this node for a while, and those of other nodes away.
+  void note_local_event(const socket_selection& receivers);
+  /// The application has gone, and detaches no socket any more.
+  void end_all();
+
+ private:
+  struct mirror;
+
+  void on_heartbeat(const app_session& session, bool is_pong) override;
+  void on_close(const app_session& session) override;
+  [[nodiscard]] bool is_traced(const app_session& session) const override;
+  void trace_sent(const app_session& session, const socketio::frame_set& frames,
+                  bool is_dropped) const override;
+  void on_connected(detail::socket_core& /*socket*/) override {}
+  void on_joined(detail::socket_core& socket, std::string_view room) override;
+  void on_left(detail::socket_core& socket, std::string_view room) override;
+  void on_closed(detail::socket_core& /*socket*/) override {}
+  void on_joined_away(typed_data& /*of_session*/, std::string_view /*room*/) override {}
+
+  [[nodiscard]] mirror* find(std::uint64_t number) const;
+  mirror& add(std::uint64_t number, std::uint64_t session, detail::nsp_core& entered);
+  void offer(mirror& returning);
+  void end(mirror& which, disconnect_reason reason);
+  /// Holds the session's later packets until the other nodes know the joins of this turn.
+  void hold(const mirror& joiner);
+  void confirm_joins();
+  [[nodiscard]] bool has_local_events(const detail::nsp_core& nsp, const socket_id& id,
+                                      std::span<const rooms::room_ptr> rooms) const;
+
+  app_link& link_;
+  detail::server_core& server_;
+  tracing::recorder& traces_;
+  detail::nsp_core& parent_;  // of the namespaces that are not declared
+  lane& home_;
+  room_reports reports_;
+  app_sessions sessions_;
+  std::unordered_map<std::uint64_t, std::unique_ptr<mirror>> all_;
+  bool is_own_change_ = false;  // The application knows the change that is being made.
+  local_events local_events_;
+  std::uint64_t round_ = 1;  // of the joins whose confirmation has not been asked for
+  std::vector<std::shared_ptr<session_gate>> held_in_round_;
+};
+
+}  // namespace gossamer::npm_child

@@ -1,0 +1,60 @@
+// Carries an event that is too large for one message between nodes.
+//
+// The sender sends the event's frames in numbered parts, then the event without its frames, and
+// then a part without data. The receiver keeps the frames until that last part.
+//
+// Pure. Limits: the events that are kept take at most `kept_bytes_max`; the oldest ones go first.
+#pragma once
+
+#include "gossamer/bytes.hpp"
+#include "runtime/base/time.hpp"
+
+#include <cstdint>
+#include <list>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace gossamer::npm_child {
+
+struct event_part {
+  std::uint64_t key = 0;  // The sender chooses it at random. It is not 0.
+  std::uint32_t index = 0;
+  std::uint32_t count = 0;  // of the parts with data
+  std::string_view data{};
+  friend void fields(auto& io, event_part& m) { io(m.key, m.index, m.count, m.data); }
+};
+
+class event_parts {
+ public:
+  static constexpr std::size_t part_bytes = 256U << 10U;
+  static constexpr std::size_t kept_bytes_max = 1U << 30U;
+  /// The parts of a sender that has been silent for so long are dropped.
+  static constexpr duration silence_max = seconds(120);
+
+  /// The bytes that the parts of these frames carry.
+  [[nodiscard]] static std::string join(const std::vector<std::string_view>& frames);
+  /// The part with this index. The one with the index `count` has no data.
+  [[nodiscard]] static event_part cut(std::string_view joined, std::uint64_t key,
+                                      std::uint32_t index);
+
+  /// False if this is the last part of an event that has not arrived whole.
+  [[nodiscard]] bool add(const event_part& part, time_point now);
+  /// Empty unless all frames of the event are here.
+  [[nodiscard]] std::span<const bytes> find(std::uint64_t key) const;
+  void expire(time_point now);
+
+ private:
+  struct arriving_event {
+    std::uint64_t key = 0;
+    std::uint32_t part_count = 0;
+    time_point heard_at{};
+    std::string joined{};
+    std::vector<bytes> frames{};
+  };
+
+  std::list<arriving_event> events_;
+};
+
+}  // namespace gossamer::npm_child

@@ -1,0 +1,54 @@
+// The batches of the link: a length of four bytes, big-endian, and then messages in the format of
+// field_codec.hpp. A receiver executes a batch without other work in between.
+//
+// Pure. Limits: `batch_bytes_max`.
+#pragma once
+
+#include "gateway/program/npm_child/link_messages.hpp"
+#include "runtime/base/field_codec.hpp"
+
+#include <cstddef>
+#include <deque>
+#include <optional>
+
+namespace gossamer::npm_child {
+
+inline constexpr std::size_t batch_bytes_max = std::size_t{1} << 31U;
+
+/// Finds the application's messages in the bytes of the link.
+class batch_reader {
+ public:
+  /// Makes the views of earlier messages invalid. Call it only after `next` has returned nothing.
+  void add(std::string_view received);
+  /// Empty if no complete batch is left, or if the input is malformed.
+  [[nodiscard]] std::optional<from_app::message> next();
+  [[nodiscard]] bool has_failed() const { return has_failed_; }
+
+ private:
+  [[nodiscard]] bool begin_batch();
+
+  std::string buffer_;
+  std::size_t taken_bytes_ = 0;
+  wire::field_reader batch_{std::string_view()};
+  bool has_failed_ = false;
+};
+
+/// Holds the messages for the application until they are written.
+class batch_writer {
+ public:
+  void add(const to_app::message& message);
+  /// The next bytes to write; empty if there are none.
+  [[nodiscard]] std::string_view front();
+  void consume(std::size_t size_bytes);
+  [[nodiscard]] std::size_t size_bytes() const { return closed_bytes_ + open_.text.size(); }
+
+ private:
+  void close_batch();
+
+  wire::field_writer open_;
+  std::deque<std::string> closed_;
+  std::size_t closed_bytes_ = 0;
+  std::size_t written_bytes_ = 0;  // of the first batch
+};
+
+}  // namespace gossamer::npm_child

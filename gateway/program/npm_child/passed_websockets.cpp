@@ -1,0 +1,162 @@
+#include "gateway/program/npm_child/passed_websockets.hpp"
+
+#include "gateway/http/socket_address.hpp"
+#include "gateway/http/trusted_proxies.hpp"
+#include "gateway/transport/answers.hpp"
+
+#include <array>
+#include <cstring>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+
+namespace gossamer::npm_child {
+namespace {
+
+ino_t inode_of(int fd) {
+  struct stat found {};
+  return ::fstat(fd, &found) == 0 ? found.st_ino : 0;
+}
+
+void set_option(int fd, int level, int name, int value) {
+  (void)::setsockopt(fd, level, name, &value, sizeof value);
+}
+
+}  // namespace
+
+void passed_websockets::add_source(unique_fd fd) {
+  source& added = sources_.emplace_back(*this, std::move(fd));
+  if (!server_.home().watch(added.fd.get(), added, EPOLLIN)) sources_.pop_back();
+}
+
+void passed_websockets::listen(node_tag tag) {
+  constexpr std::size_t random_characters = 16;
+  if (folder_.empty()) return;
+  const auto was_removed = [this] {
+    return listener_ && ::access(path_.c_str(), F_OK) != 0 && ::access(folder_.c_str(), W_OK) == 0;
+  };
+  if (tag_ == tag && !was_removed()) return;
+  stop_listening();
+  tag_ = tag;
+  lane& home = server_.home();
+  path_ = folder_ + "/" +
+          session_id(home.random(), tag, home.index()).string().substr(random_characters);
+  ::unlink(path_.c_str());
+  const auto address = http::parse_address("unix:" + path_, 0);
+  unique_fd made(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (!address || ::bind(made.get(), address->get(), address->size) != 0 ||
+      ::listen(made.get(), SOMAXCONN) != 0 || !home.watch(made.get(), *this, EPOLLIN)) {
+    return home.log().warn("cannot listen on {}, so other workers relay this one's WebSockets: {}",
+                           path_, address ? last_error().message() : "the path is too long");
+  }
+  listener_ = std::move(made);
+}
+
+void passed_websockets::stop_listening() {
+  tag_.reset();
+  if (!listener_) return;
+  server_.home().forget(listener_.get(), *this);
+  listener_ = {};
+  ::unlink(path_.c_str());
+}
+
+// Without free descriptors the listener would stay readable, so it ends until the next `listen`.
+void passed_websockets::on_ready(std::uint32_t) {
+  unique_fd accepted(::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC));
+  if (accepted) return add_source(std::move(accepted));
+  if (errno != EAGAIN && errno != ECONNABORTED) stop_listening();
+}
+
+void passed_websockets::receive(source& from) {
+  constexpr int upgrades_per_turn = 64;
+  const std::span<char> buffer = server_.home().read_buffer();
+  for (int i = 0; i < upgrades_per_turn; ++i) {
+    iovec data{buffer.data(), buffer.size()};
+    alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> control{};
+    msghdr header{};
+    header.msg_iov = &data;
+    header.msg_iovlen = 1;
+    header.msg_control = control.data();
+    header.msg_controllen = control.size();
+    const auto size = ::recvmsg(from.fd.get(), &header, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+    if (size < 0 && (errno == EAGAIN || errno == EINTR)) return;
+    if (size <= 0) {
+      server_.home().forget(from.fd.get(), from);
+      sources_.remove_if([&from](const source& one) { return &one == &from; });
+      return;
+    }
+    int number = -1;  // The kernel drops the descriptor if this process has too many.
+    if (const cmsghdr* const rights = CMSG_FIRSTHDR(&header))
+      std::memcpy(&number, CMSG_DATA(rights), sizeof number);
+    unique_fd passed(number);
+    const auto upgrade =
+        wire::read_fields<passed_upgrade>({buffer.data(), static_cast<std::size_t>(size)});
+    if (upgrade) adopt(*upgrade, std::move(passed));
+  }
+}
+
+void passed_websockets::adopt(const passed_upgrade& upgrade, unique_fd fd) {
+  // The connection reads its request at the end of this turn.
+  if (upgrade.session != 0 && (!upgrade.request.empty() || !fd))
+    (void)server_.home().post(
+        [this, number = upgrade.session] { link_.send(to_app::settled{number}); });
+  if (!fd) {
+    if (server_.limiter().lets("descriptors", server_.home().now()))
+      server_.home().log().warn(
+          "a WebSocket is refused, because this process has too many open files");
+    return;
+  }
+  if (!upgrade.server.empty() && upgrade.server != server_name_) {
+    const auto refusal = transport::raw_refusal(
+        engineio::refuse(engineio::errc::unknown_sid, engineio::request_form::upgrade));
+    (void)::send(fd.get(), refusal.wire().data(), refusal.size_bytes(),
+                 MSG_DONTWAIT | MSG_NOSIGNAL);
+    return;
+  }
+  set_option(fd.get(), IPPROTO_TCP, TCP_NODELAY, 1);
+  remember(upgrade, fd.get());
+  http::detached_connection passed{std::move(fd),
+                                   http::read_peer(upgrade.address).value_or(http::peer_address()),
+                                   std::string(upgrade.request)};
+  const std::size_t most = server_.options().connections_max;
+  if (most != 0 && server_.connections().count() >= most)
+    return server_.turn_away(std::move(passed));
+  server_.begin(std::move(passed), nullptr);
+}
+
+void passed_websockets::remember(const passed_upgrade& upgrade, int fd) {
+  std::string& session = sessions_by_fd_[fd];
+  if (const auto former = adopted_.find(session);
+      former != adopted_.end() && former->second.fd == fd)
+    adopted_.erase(former);
+  session =
+      upgrade.session == 0 ? std::string(upgrade.session_id) : std::to_string(upgrade.session);
+  adopted_[session] = {fd, inode_of(fd)};
+}
+
+void passed_websockets::execute(const from_app::set_tcp_option& m) const {
+  const auto found = adopted_.find(std::string(m.session));
+  if (found == adopted_.end() || inode_of(found->second.fd) != found->second.inode) return;
+  const int fd = found->second.fd;
+  if (m.option == tcp_option::no_delay) {
+    set_option(fd, IPPROTO_TCP, TCP_NODELAY, m.value);
+  } else if (m.option == tcp_option::keep_alive_seconds) {
+    set_option(fd, SOL_SOCKET, SO_KEEPALIVE, m.value == 0 ? 0 : 1);
+    if (m.value != 0) set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, m.value);
+  } else {
+    const sockaddr nowhere{AF_UNSPEC, {}};  // A TCP socket that connects to this sends a reset.
+    (void)::connect(fd, &nowhere, sizeof nowhere);
+  }
+}
+
+void add_response_headers(const http::request& upgrade, http::header_fields& to) {
+  upgrade.headers.each([&to](std::string_view name, std::string_view line) {
+    const auto colon = line.find(':');
+    if (name == response_header && colon != std::string_view::npos)
+      to.add(line.substr(0, colon), trimmed(line.substr(colon + 1)));
+  });
+}
+
+}  // namespace gossamer::npm_child

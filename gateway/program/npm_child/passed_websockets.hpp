@@ -1,0 +1,71 @@
+// Adopts the WebSockets whose descriptors the application passes, or another worker of this host.
+//
+// The other workers find this node at a Unix socket in the group's folder. Its name is the end that
+// all session ids of this node share.
+//
+// Runs on: its lane.
+#pragma once
+
+#include "gateway/http/lane_server.hpp"
+#include "gateway/program/npm_child/app_link.hpp"
+#include "runtime/base/unique_fd.hpp"
+
+#include <list>
+#include <string>
+#include <unordered_map>
+
+namespace gossamer::npm_child {
+
+class passed_websockets final : private pollable {
+ public:
+  /// `folder` is empty if there are no other workers. Those must have the same `server_name`.
+  passed_websockets(app_link& link, http::lane_server& server, std::string folder,
+                    std::string server_name)
+      : link_(link),
+        server_(server),
+        folder_(std::move(folder)),
+        server_name_(std::move(server_name)) {}
+
+  /// Receives from a socket of the type SOCK_SEQPACKET until it closes.
+  void add_source(unique_fd fd);
+  /// Listens for the sessions with this tag. Does nothing if its socket is still in the folder.
+  void listen(node_tag tag);
+  void stop_listening();
+  void execute(const from_app::set_tcp_option& m) const;
+
+ private:
+  struct source final : pollable {
+    source(passed_websockets& its_owner, unique_fd its_fd)
+        : owner(its_owner), fd(std::move(its_fd)) {}
+    void on_ready(std::uint32_t /*events*/) override { owner.receive(*this); }
+    passed_websockets& owner;
+    unique_fd fd;
+  };
+
+  /// The inode tells a connection from a later file with the same descriptor.
+  struct adopted_socket {
+    int fd = -1;
+    ino_t inode = 0;
+  };
+
+  void on_ready(std::uint32_t events) override;
+  void remember(const passed_upgrade& upgrade, int fd);
+  void receive(source& from);
+  void adopt(const passed_upgrade& upgrade, unique_fd fd);
+
+  app_link& link_;
+  http::lane_server& server_;
+  const std::string folder_;
+  const std::string server_name_;
+  std::list<source> sources_;
+  unique_fd listener_;
+  std::optional<node_tag> tag_;
+  std::string path_;
+  std::unordered_map<std::string, adopted_socket> adopted_;  // by the name in `set_tcp_option`
+  std::unordered_map<int, std::string> sessions_by_fd_;      // It bounds `adopted_`.
+};
+
+/// Adds the headers that the application wants in the response to an upgrade.
+void add_response_headers(const http::request& upgrade, http::header_fields& to);
+
+}  // namespace gossamer::npm_child

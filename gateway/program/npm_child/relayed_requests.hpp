@@ -1,0 +1,39 @@
+// Gives the application's polling requests to the engine, and returns the responses.
+//
+// Runs on: its lane.
+// Limits: the application limits the bodies, and has a connection for each open request.
+#pragma once
+
+#include "gateway/http/exchange.hpp"
+#include "gateway/http/lane_server.hpp"
+#include "gateway/program/npm_child/app_link.hpp"
+
+#include <memory>
+#include <unordered_map>
+
+namespace gossamer::npm_child {
+
+class relayed_requests final : private http::exchange_owner {
+ public:
+  relayed_requests(app_link& link, http::lane_server& server) : link_(link), server_(server) {}
+
+  void execute(const from_app::request& m);
+  void execute(const from_app::request_body& m);
+  void execute(const from_app::request_aborted& m);
+
+ private:
+  struct open_request {
+    std::uint64_t number = 0;
+    std::shared_ptr<http::exchange> exchange;
+    std::shared_ptr<http::request_handler> handler;
+  };
+
+  void answer(std::uint32_t place, http::response&& with) override;
+  void dropped(std::uint32_t /*place*/) override {}  // `open_` keeps each one until its answer.
+
+  app_link& link_;
+  http::lane_server& server_;
+  std::unordered_map<std::uint32_t, open_request> open_;  // by the low bits of the number
+};
+
+}  // namespace gossamer::npm_child

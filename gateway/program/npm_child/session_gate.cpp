@@ -1,0 +1,121 @@
+#include "gateway/program/npm_child/session_gate.hpp"
+
+#include <algorithm>
+
+namespace gossamer::npm_child {
+
+session_gate::session_gate(gate_context& context, std::uint64_t number, engine_session& session)
+    : session_(&session),
+      revision_(static_cast<std::uint8_t>(session.revision())),
+      id_(session.id()),
+      context_(context),
+      number_(number),
+      handshake_(session.handshake()) {}
+
+send_status session_gate::send(std::span<const shared_frame> frames) {
+  if (!is_diverted_ || session_ == nullptr) return write(frames);
+  app_link& link = context_.link;
+  if (frames.empty() || (link.is_executing() && !context_.diverts_own_events))
+    return send_status::queued;
+  has_lost_packet_ |= link.is_full();
+  if (has_lost_packet_) return send_status::over_limit;
+  context_.reports.send_all();  // The application may filter the packet by the socket's rooms.
+  to_app::outgoing packet{number_, !link.is_executing(), !frames.front().plain_only()};
+  const auto address_of = [](const shared_frame& frame) { return frame.wire().data(); };
+  if (!std::ranges::equal(frames, context_.last_diverted, {}, address_of, address_of)) {
+    context_.last_diverted.assign(frames.begin(), frames.end());
+    for (const shared_frame& frame : frames) {
+      const bool is_binary = frame.kind() == frame_kind::binary;
+      packet.frames.push_back({is_binary, frame.payload().substr(is_binary ? 0 : 1)});
+    }
+  }
+  link.send(std::move(packet));
+  return send_status::queued;
+}
+
+send_status session_gate::write(std::span<const shared_frame> frames) {
+  if (session_ == nullptr) return send_status::closed;
+  for (const shared_frame& frame : frames) sent_bytes_ += frame.size_bytes();
+  if (round_ == 0) return session_->send(frames);
+  for (const shared_frame& frame : frames) {
+    held_.push_back({round_, frame});
+    held_bytes_ += frame.size_bytes();
+  }
+  return held_bytes_ > held_bytes_max ? send_held(round_) : send_status::queued;
+}
+
+bool session_gate::hold(std::uint64_t round) {
+  return std::exchange(round_, round) != round;
+}
+
+send_status session_gate::send_held(std::uint64_t round) {
+  if (round >= round_) round_ = 0;
+  const auto end = std::ranges::upper_bound(held_, round, {}, &held_frame::round);
+  std::vector<shared_frame> frames;
+  for (held_frame& held : std::span(held_.begin(), end)) {
+    held_bytes_ -= held.frame.size_bytes();
+    frames.push_back(std::move(held.frame));
+  }
+  held_.erase(held_.begin(), end);
+  if (held_.empty()) held_.shrink_to_fit();
+  return frames.empty() ? send_status::queued : session_->send(frames);
+}
+
+void session_gate::release(std::uint64_t round) {
+  if (session_ != nullptr && send_held(round) == send_status::over_limit) check_budget();
+}
+
+void session_gate::await_drain() {
+  awaits_drain_ = true;
+  on_drain();
+}
+
+void session_gate::on_drain() {
+  if (!awaits_drain_ || queued_bytes() != 0) return;
+  if (transport() == transport_kind::polling && !ready_for_volatile()) return;  // No poll waits.
+  awaits_drain_ = false;
+  context_.link.send(to_app::drained{number_});
+}
+
+void session_gate::on_close() {
+  last_account_ = std::exchange(session_, nullptr)->account();
+  held_ = {};
+  held_bytes_ = 0;
+}
+
+transport_kind session_gate::transport() const {
+  return session_ == nullptr ? transport_kind::polling : session_->transport();
+}
+
+detail::account_id session_gate::account() const {
+  return session_ == nullptr ? last_account_ : session_->account();
+}
+
+void session_gate::charge_to(detail::account_id account) {
+  if (session_ != nullptr) session_->charge_to(account);
+}
+
+void session_gate::note_buffered(std::size_t size_bytes) {
+  if (session_ != nullptr) session_->note_buffered(size_bytes);
+}
+
+bool session_gate::ready_for_volatile() const {
+  return session_ != nullptr && session_->ready_for_volatile();
+}
+
+std::size_t session_gate::queued_bytes() const {
+  return session_ == nullptr ? 0 : held_bytes_ + session_->queued_bytes();
+}
+
+void session_gate::check_budget() {
+  if (has_lost_packet_) close(disconnect_reason::transport_error);
+  if (session_ != nullptr) session_->check_budget();
+}
+
+void session_gate::close(disconnect_reason reason) {
+  if (session_ == nullptr) return;
+  (void)send_held(round_);
+  session_->close(reason);
+}
+
+}  // namespace gossamer::npm_child

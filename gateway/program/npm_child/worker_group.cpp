@@ -1,0 +1,217 @@
+#include "gateway/program/npm_child/worker_group.hpp"
+
+#include "gateway/program/supervisor/launch_plan.hpp"
+#include "runtime/base/small_file.hpp"
+#include "runtime/base/time.hpp"
+#include "runtime/net/node_address.hpp"
+#include "runtime/node/node_metadata.hpp"
+
+#include <array>
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <fstream>
+#include <stdexcept>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <thread>
+
+namespace gossamer::npm_child {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// A process that only emits gives this as its application.
+constexpr std::string_view any_application = "*";
+
+template <class T>
+T value_or_throw(config::checked<T> found) {
+  if (const auto* const wrong = std::get_if<config::problem>(&found))
+    throw std::runtime_error(wrong->text);
+  return std::get<T>(std::move(found));
+}
+
+unique_fd open_locked(const fs::path& path, int flags, int lock) {
+  constexpr seconds wait_max{15};
+  unique_fd file(::open(path.c_str(), flags | O_CLOEXEC, S_IRUSR | S_IWUSR));
+  for (const auto until = clock::now() + wait_max; file;
+       std::this_thread::sleep_for(milliseconds(2))) {
+    if (::flock(file.get(), lock | LOCK_NB) == 0) return file;
+    if (errno != EWOULDBLOCK || clock::now() > until) break;
+  }
+  throw std::runtime_error(
+      fmt::format("cannot lock {}: {}", path.string(), last_error().message()));
+}
+
+/// Removes the file or folder if nobody has locked it.
+bool remove_if_unused(const fs::path& path) {
+  const unique_fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file || ::flock(file.get(), LOCK_EX | LOCK_NB) != 0) return false;
+  std::error_code ignored;
+  fs::remove_all(path, ignored);
+  return true;
+}
+
+/// Other processes see the file with its whole content, or not at all. It is locked while open.
+unique_fd publish_file(const fs::path& path, std::string_view content) {
+  const fs::path draft = path.parent_path() / fmt::format("draft-{}", ::getpid());
+  unique_fd file = open_locked(draft, O_WRONLY | O_CREAT | O_TRUNC, LOCK_EX);
+  if (::write(file.get(), content.data(), content.size()) != std::ssize(content) ||
+      ::rename(draft.c_str(), path.c_str()) != 0) {
+    throw std::runtime_error(
+        fmt::format("cannot write {}: {}", path.string(), last_error().message()));
+  }
+  return file;
+}
+
+bool is_missing(const fs::path& path) {
+  return ::access(path.c_str(), F_OK) != 0 && errno == ENOENT;
+}
+
+/// Another user may have made the folder since it was removed.
+void make_private_folder(const fs::path& path) {
+  fs::create_directories(path.parent_path());
+  (void)::mkdir(path.c_str(), S_IRWXU);
+  struct stat found {};
+  if (::lstat(path.c_str(), &found) != 0 || !S_ISDIR(found.st_mode) ||
+      found.st_uid != ::geteuid() || (found.st_mode & (S_IRWXG | S_IRWXO)) != 0)
+    throw std::runtime_error(path.string() + " is not private to this user");
+}
+
+/// True if a worker listens in the folder. The kernel lists a socket even after its file has gone.
+bool has_listener(const fs::path& folder) {
+  std::ifstream table("/proc/net/unix");
+  const std::string prefix = " " + folder.string() + "/";
+  for (std::string line; std::getline(table, line);) {
+    if (line.find(prefix) != std::string::npos) return true;
+  }
+  return false;
+}
+
+std::string with_suffix(std::string name, std::string_view mark, long number) {
+  const std::size_t kept_bytes = 56 - mark.size();
+  std::array<char, 256> machine{};
+  if (name.empty())
+    name = ::gethostname(machine.data(), machine.size() - 1) == 0 ? machine.data() : "worker";
+  // The end of a long name, such as a pod's, is what tells it from others.
+  return fmt::format("{}{}{}", name.substr(name.size() - std::min(name.size(), kept_bytes)), mark,
+                     number);
+}
+
+}  // namespace
+
+std::uint16_t first_free_port(const std::string& host, std::uint16_t first) {
+  return value_or_throw(supervisor::free_ports(host, first, 1, false, nullptr)).front();
+}
+
+worker_group::worker_group(fs::path folder, std::string application, std::string description)
+    : folder_(std::move(folder)),
+      application_(std::move(application)),
+      description_(std::move(description)) {
+  constexpr seconds repair_time_max{3};
+  make_private_folder(folder_.parent_path());
+  start_lock_ = open_locked(folder_.parent_path() / "lock", O_RDWR | O_CREAT, LOCK_EX);
+  for (const auto& other : fs::directory_iterator(folder_.parent_path())) {
+    if (other.is_directory()) remove_if_unused(other);
+  }
+  fs::create_directory(folder_);
+  folder_lock_ = open_locked(folder_, O_RDONLY, LOCK_SH);
+  read_members();
+  for (const auto until = clock::now() + repair_time_max;
+       (seeds_.empty() || lacks_secret()) && has_listener(folder_) && clock::now() < until;
+       read_members()) {
+    std::this_thread::sleep_for(milliseconds(20));
+  }
+}
+
+bool worker_group::lacks_secret() const {
+  return !description_.empty() && is_missing(folder_ / "secret");
+}
+
+fs::path worker_group::member_path() const {
+  return folder_ / fmt::format("member-{}", ::getpid());
+}
+
+void worker_group::read_members() {
+  seeds_.clear();
+  for (const auto& file : fs::directory_iterator(folder_)) {
+    if (!file.path().filename().string().starts_with("member-") || remove_if_unused(file)) continue;
+    const auto content = read_small_file(file.path(), text_file_bytes_max);
+    if (!content) continue;  // The member has just withdrawn.
+    const std::string& text = *content;
+    const std::string other = text.substr(text.find(' ') + 1);
+    // A process that only emits takes the workers' name, because release 0.5 refuses any other.
+    if (application_ == any_application) application_ = other;
+    if (other != application_ && other != any_application) {
+      throw std::runtime_error(
+          fmt::format("the applications '{}' and '{}' have the same GOSSAMER_CLUSTER_LISTEN; give "
+                      "each its own port and secret",
+                      other, application_));
+    }
+    seeds_.push_back(text.substr(0, text.find(' ')));
+  }
+}
+
+void worker_group::configure(cluster_options& how, bool only_emits) {
+  const std::string_view mark = only_emits ? node::emitter_mark : "-";
+  how.join.insert(how.join.end(), seeds_.begin(), seeds_.end());
+  how.legacy_links = false;
+  if (how.listen.empty()) {
+    how.listen = "127.0.0.1:0";
+    how.advertise = "auto";
+    how.secret.clear();
+    how.secret_file = value_or_throw(supervisor::own_secret_file(folder_));
+    secret_ = read_text_file(how.secret_file);
+  }
+  membership::address own = *net::parse_host_and_port(how.listen)->at;
+  if (own.port == 0) {
+    how.name = with_suffix(how.name, mark, ::getpid());
+    how.state_dir.clear();
+    return;
+  }
+  // A worker with a higher port also listens on the configured one once that is free, so the seeds
+  // of other hosts stay valid while workers come and go.
+  const std::uint16_t shared_port = own.port;
+  own.port = first_free_port(net::parse_host_and_port(how.listen)->host, shared_port);
+  if (own.port != shared_port) how.spare_listen = own.text();
+  how.name = with_suffix(how.name, mark, own.port);
+  if (!how.state_dir.empty()) how.state_dir += fmt::format("/{}", own.port);
+  if (auto told = net::parse_host_and_port(how.advertise, shared_port); told && told->at) {
+    told->at->port += own.port - shared_port;
+    how.advertise = told->at->text();
+  }
+}
+
+void worker_group::announce(const std::string& address) {
+  address_ = address;
+  write_files();
+  start_lock_ = {};
+}
+
+// The member comes last, because a new worker that finds it reads the secret.
+void worker_group::write_files() {
+  if (!secret_.empty() && lacks_secret()) publish_file(folder_ / "secret", secret_);
+  if (!description_.empty()) publish_file(folder_ / "about", description_);
+  member_lock_ = publish_file(member_path(), address_ + " " + application_);
+}
+
+void worker_group::repair(const logger& log) {
+  const bool lacks_description = !description_.empty() && is_missing(folder_ / "about");
+  if (!is_missing(member_path()) && !lacks_secret() && !lacks_description) return;
+  try {
+    make_private_folder(folder_.parent_path());
+    fs::create_directory(folder_);
+    folder_lock_ = open_locked(folder_, O_RDONLY, LOCK_SH);
+    write_files();
+    log.info("the workers' folder {} was removed, and is written again", folder_.string());
+  } catch (const std::runtime_error& failure) {
+    if (!std::exchange(has_failed_to_repair_, true))
+      log.warn("the workers' folder was removed, so new workers may not join: {}", failure.what());
+  }
+}
+
+void worker_group::withdraw() {
+  ::unlink(member_path().c_str());
+  member_lock_ = {};
+}
+
+}  // namespace gossamer::npm_child

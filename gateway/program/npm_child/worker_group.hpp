@@ -1,0 +1,62 @@
+// Lets the workers of an application on one host find each other, through a private folder.
+//
+//     PARENT/lock           is locked by the one child that is starting
+//     PARENT/KEY/           has a shared lock of each member; a start removes it without one
+//     PARENT/KEY/secret     is the cluster's secret, unless the operator has configured one
+//     PARENT/KEY/about      describes the group for processes that only emit
+//     PARENT/KEY/member-N   has a member's address and application, and is locked while it runs
+//
+// The kernel drops the locks of a process that dies. They also keep systemd-tmpfiles from removing
+// the files. If something else removes them, the members write them again, and a new worker waits
+// for that.
+//
+// Runs on: the main thread.
+// Errors: throws std::runtime_error with a sentence for the operator.
+#pragma once
+
+#include "gossamer/options.hpp"
+#include "runtime/base/unique_fd.hpp"
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+namespace gossamer::npm_child {
+
+class worker_group {
+ public:
+  /// Waits until no other child is starting. `application` is pm2's name for it, or empty.
+  /// `description` is empty if the operator has configured the cluster.
+  worker_group(std::filesystem::path folder, std::string application, std::string description);
+
+  /// Adds this worker's own name and port, and the other workers as seeds.
+  void configure(cluster_options& how, bool only_emits);
+  /// Makes the node a seed for later workers, and lets the next one start.
+  void announce(const std::string& address);
+  /// Writes the files again that have been removed. It logs the first failure, and does not throw.
+  void repair(const logger& log);
+  void withdraw();
+  [[nodiscard]] bool is_first() const { return seeds_.empty(); }
+
+ private:
+  void read_members();
+  void write_files();
+  [[nodiscard]] bool lacks_secret() const;
+  [[nodiscard]] std::filesystem::path member_path() const;
+
+  const std::filesystem::path folder_;
+  std::string application_;
+  const std::string description_;
+  std::string address_;
+  std::string secret_;  // It is empty if the operator has configured one.
+  bool has_failed_to_repair_ = false;
+  unique_fd start_lock_;
+  unique_fd folder_lock_;
+  unique_fd member_lock_;
+  std::vector<std::string> seeds_;
+};
+
+/// The first port from `first` on that is free on this address.
+[[nodiscard]] std::uint16_t first_free_port(const std::string& host, std::uint16_t first);
+
+}  // namespace gossamer::npm_child
