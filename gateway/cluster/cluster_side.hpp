@@ -41,6 +41,10 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   [[nodiscard]] std::shared_ptr<cluster::session_channel> sessions() const { return port_; }
   [[nodiscard]] std::shared_ptr<cluster::service_channel> services() const { return port_; }
 
+  /// Tells the other nodes that this one only emits, and has no clients. Call it before `join`.
+  void mark_as_emitter() {
+    if (node_ != nullptr) node_->mark_as_emitter();
+  }
   /// These do nothing without a cluster. Not on a lane.
   [[nodiscard]] result<void> join();
   /// Tells the other nodes that this one will leave soon, if this is its last server.

@@ -119,6 +119,7 @@ result<void> shared_node::start() {
   auto settings = settings_of(options_);
   std::optional<setup_error> wrong;
   if (settings) {
+    settings->only_emits = only_emits_;
     const auto done = std::make_shared<outcome>();
     auto opened = done->get_future();
     (void)lanes_.service().post(

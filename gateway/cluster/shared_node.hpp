@@ -59,6 +59,9 @@ class shared_node final : private timer,
               std::shared_ptr<remote_actors> actors);
   ~shared_node() override;
 
+  /// Makes this a node that only emits; see `node::emitter_metadata`. Call it before `start`.
+  void mark_as_emitter() { only_emits_ = true; }
+
   /// Starts the node. Does nothing if it runs.
   [[nodiscard]] result<void> start();
   /// Connects the port of a server. Does nothing if it is connected, or if the node does not run.
@@ -103,6 +106,7 @@ class shared_node final : private timer,
   lane_group& lanes_;
   const cluster_options options_;
   const network_choice network_;
+  std::atomic<bool> only_emits_{false};
   const std::shared_ptr<remote_actors> actors_;
   const std::shared_ptr<node::node_signals> signals_;
 

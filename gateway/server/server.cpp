@@ -72,7 +72,8 @@ detail::server_inside server::inside() {
             const std::lock_guard lock(parts_->listening);
             parts_->connect_redis();
             parts_->open_single_control();
-          }};
+          },
+          parts_->cluster.get()};
 }
 
 nsp server::of(std::string_view name) const {

@@ -1,4 +1,4 @@
-// Access to the inside of a server, for polling, the bridge to Node, and the in-memory clients of
+// Access to the inside of a server, for polling, the npm child, and the in-memory clients of
 // gossamer::testing.
 #pragma once
 
@@ -33,6 +33,7 @@ class engine;
 
 namespace detail {
 
+class cluster_side;
 class readiness;
 
 /// Release it soon, because the end of the server waits for it.
@@ -55,6 +56,7 @@ struct server_inside {
   /// Connects to Redis and opens the control socket, for a server that never calls `listen`.
   /// Runs on: a thread that is not a lane.
   std::function<void()> open{};
+  cluster_side* cluster = nullptr;
 };
 
 }  // namespace detail

@@ -29,6 +29,7 @@ core_settings core_settings_of(const cluster_settings& from, node_network& netwo
   own.is_replacement = from.predecessor.has_value();
   own.metadata = own.is_replacement ? as_replacement(from.version) : from.version;
   own.metadata += domain_metadata(from.zone, from.host);
+  if (from.only_emits) own.metadata += emitter_metadata;
   made.members_min = from.members_min;
   own.versions = from.versions;
   made.rooms = from.rooms;
@@ -264,7 +265,7 @@ member_view cluster_node::view_of(const membership::member& m) const {
   if (const auto lost = dropped_.find(m.record.name); lost != dropped_.end()) {
     seen.dropped += lost->second;
   }
-  if (names_emitter(m.record.name)) seen.dropped = 0;  // It has no receivers that could miss them.
+  if (only_emits(m.record)) seen.dropped = 0;  // It has no receivers that could miss them.
   return seen;
 }
 
@@ -284,7 +285,7 @@ cluster_view cluster_node::view() const {
   std::set<std::string_view> reached{self().name};  // A node and its replacement count once.
   for (const auto* m : core_.swim().live()) {
     all.members.push_back(view_of(*m));
-    if (!core_.exchange().is_held(m->record.id) && !names_emitter(m->record.name))
+    if (!core_.exchange().is_held(m->record.id) && !only_emits(m->record))
       reached.insert(m->record.name);
   }
   all.reached_count = reached.size();

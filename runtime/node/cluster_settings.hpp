@@ -57,6 +57,7 @@ struct cluster_settings {
   /// See `cluster::failure_domain`. Without a host, the address counts.
   std::string zone;
   std::string host;
+  bool only_emits = false;  // See `emitter_metadata`.
   cluster::link_settings link;
   directory::settings rooms;
 };

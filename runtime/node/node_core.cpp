@@ -324,8 +324,7 @@ void node_core::on_link(time_point now, const cluster::link_notice& n) {
       transport_.close_link(m->record, {});
       break;
     case link_event::missing:
-      if (lives && !names_emitter(m->record.name))
-        metadata_changed_ |= unlinked_.insert(n.peer).second;
+      if (lives && !only_emits(m->record)) metadata_changed_ |= unlinked_.insert(n.peer).second;
       break;
     case link_event::restored: metadata_changed_ |= unlinked_.erase(n.peer) != 0; break;
     case link_event::hold_ended:
@@ -458,7 +457,7 @@ std::vector<node_id> node_core::to_ask(time_point now, std::span<const directory
                                        bool follows_join) {
   const auto is_emitter = [this](const node_id& id) {
     const auto* const peer = swim_.find(id);
-    return peer != nullptr && names_emitter(peer->record.name);
+    return peer != nullptr && only_emits(peer->record);
   };
   std::vector<node_id> ids = interested(now, rooms);
   std::erase_if(ids, is_emitter);

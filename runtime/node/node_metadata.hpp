@@ -32,11 +32,11 @@ inline constexpr std::size_t unsent_named_max = 32;
 [[nodiscard]] bool has_unsent(std::string_view metadata);
 [[nodiscard]] bool has_unsent_for(std::string_view metadata, const node_id& who);
 
-/// Is part of the name of a node that only emits, such as the child of a Node job. No host name has
-/// it. Such a node counts towards no minimum, gets no requests, and makes no other node unready.
-inline constexpr std::string_view emitter_mark = "@emitter-";
-[[nodiscard]] inline bool names_emitter(std::string_view node_name) {
-  return node_name.find(emitter_mark) != std::string_view::npos;
+/// Follows the `version` of a node that only emits, such as the child of a Node job. Such a node
+/// counts towards no minimum, gets no requests, and makes no other node unready.
+inline constexpr std::string_view emitter_metadata = " emitter";
+[[nodiscard]] inline bool only_emits(const membership::member_record& member) {
+  return member.metadata.find(emitter_metadata) != std::string::npos;
 }
 
 }  // namespace gossamer::node

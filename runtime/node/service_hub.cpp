@@ -142,7 +142,7 @@ void service_hub::update_quorum() {
   const auto silent = core_.exchange().silent_since(now_ - silence_max_);
   std::set<std::string_view> names{core_.self().name};  // A node and its replacement count once.
   for (const auto* m : core_.swim().live()) {
-    if (names_emitter(m->record.name)) continue;
+    if (only_emits(m->record)) continue;
     const node_id& id = m->record.id;
     const auto around = tunnels_.find(id);
     if (is_linked(id) || (!core_.exchange().is_held(id) && std::ranges::count(silent, id) == 0) ||

@@ -1,5 +1,7 @@
 #include "gateway/program/npm_child/app_driver.hpp"
 
+#include "gateway/cluster/cluster_side.hpp"
+#include "gateway/control/members_text.hpp"
 #include "gateway/forwarding/session_forwarder.hpp"
 #include "gateway/http/server.hpp"
 #include "gateway/ops/health.hpp"
@@ -30,6 +32,7 @@ void execute_in(Message& m, Part& part, Others&... others) {
 app_driver::app_driver(server& io, const detail::server_inside& inside,
                        const child_arguments& arguments, event_parts& parts, seconds silence_max)
     : io_(io),
+      membership_(*inside.cluster),
       core_(io.sockets().ref().core->server()),
       home_(inside.lanes->at(lane_index{})),
       metrics_(*inside.metrics),
@@ -108,12 +111,16 @@ void app_driver::answer(const from_app::query& m) {
   if (m.what == query_kind::obstacle)
     return link_.send(to_app::outcome{m.number, true, {obstacle()}});
   if (m.what == query_kind::members) {
-    const auto members = io_.cluster().members();
+    const auto view = membership_.view();
     to_app::outcome list{m.number, true};
-    for (const member& one : members) {
-      if (&one == members.data() || !node::names_emitter(one.name))
-        list.items.insert(list.items.end(), {one.name, one.address, text(one.state)});
+    if (view == nullptr) return link_.send(std::move(list));
+    std::vector<member> members;  // The items refer to these.
+    for (const node::member_view& candidate : view->members) {
+      if (members.empty() || !node::only_emits(candidate.record))
+        members.push_back(control::public_member(candidate));
     }
+    for (const member& worker : members)
+      list.items.insert(list.items.end(), {worker.name, worker.address, text(worker.state)});
     return link_.send(std::move(list));
   }
   if (m.what == query_kind::round_trip || core_.nodes == nullptr)

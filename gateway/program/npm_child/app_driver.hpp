@@ -53,6 +53,7 @@ class app_driver final : private app_link::receiver, private timer {
   void stop_serving();
 
   server& io_;
+  const detail::cluster_side& membership_;
   detail::server_core& core_;
   lane& home_;
   const ops::metrics& metrics_;

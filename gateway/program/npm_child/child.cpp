@@ -1,5 +1,6 @@
 #include "gateway/program/npm_child/child.hpp"
 
+#include "gateway/cluster/cluster_side.hpp"
 #include "gateway/program/npm_child/app_driver.hpp"
 #include "gateway/program/npm_child/host_ops.hpp"
 #include "gateway/program/npm_child/opaque_events.hpp"
@@ -135,6 +136,7 @@ void serve(const child_arguments& given, options how, const std::string& ops_lis
       io, inside, given, *parts,
       std::max(silence_min, std::chrono::ceil<seconds>(how.ping_interval + how.ping_timeout)));
   inside.open();
+  if (given.only_emits) inside.cluster->mark_as_emitter();
   if (!io.cluster().join()) std::quick_exit(EXIT_FAILURE);  // The log has the reason.
   try {
     if (group) group->announce(io.cluster().self().address);

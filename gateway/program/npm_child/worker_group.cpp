@@ -4,7 +4,6 @@
 #include "runtime/base/small_file.hpp"
 #include "runtime/base/time.hpp"
 #include "runtime/net/node_address.hpp"
-#include "runtime/node/node_metadata.hpp"
 
 #include <array>
 #include <fcntl.h>
@@ -152,7 +151,7 @@ void worker_group::read_members() {
 }
 
 void worker_group::configure(cluster_options& how, bool only_emits) {
-  const std::string_view mark = only_emits ? node::emitter_mark : "-";
+  const std::string_view mark = only_emits ? "-job-" : "-";
   how.join.insert(how.join.end(), seeds_.begin(), seeds_.end());
   how.legacy_links = false;
   if (how.listen.empty()) {

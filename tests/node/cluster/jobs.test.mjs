@@ -76,7 +76,7 @@ describe('jobs', concurrently, () => {
     await create(job, { site: 'none' });
     await job.run(({ attach, io }) => setInterval(() => io.emit('tick'), 100) && io.emit('tick') && attach(io).delivered());
     const metrics = () => worker.run(({ attach, io }) => attach(io).metrics());
-    await waitFor(async () => /^gossamer_link_open.*@emitter-.* 1$/m.test(await metrics()), 'the link to the job');
+    await waitFor(async () => /^gossamer_link_open.*-job-.* 1$/m.test(await metrics()), 'the link to the job');
     assert.equal(await isReady(), false);
     await deployment.forkServing();
     await waitFor(isReady, 'the readiness');

@@ -23,6 +23,16 @@ TEST(PartialPartition, KeepsTheVersionReadable) {
   EXPECT_EQ(unlinked_in("1.2.3 unlinked=x"), 0U);
 }
 
+TEST(NodeMetadata, MarksAnEmitterWhateverItsName) {
+  membership::member_record member;
+  member.name = "web@emitter-1";
+  member.metadata = metadata_of("1.2.3", 2);
+  EXPECT_FALSE(only_emits(member));
+  member.metadata = metadata_of(std::string("1.2.3").append(emitter_metadata), 2);
+  EXPECT_TRUE(only_emits(member));
+  EXPECT_EQ(version_in(member.metadata), "1.2.3");
+}
+
 TEST(NodeMetadata, NamesTheMembersWithUnsentMessages) {
   const std::string two = metadata_of("1.2.3", 4, std::vector<node_id>{{1, 1}, {2, 2}});
   EXPECT_EQ(two, "1.2.3 unlinked=4 unsent=00000001,00000002");
