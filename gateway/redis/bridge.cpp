@@ -216,6 +216,13 @@ void bridge::check_format(std::string_view uid, std::string_view payload) {
       uid == "emitter" ? "an emitter" : "another server", is_json ? "JSON" : "msgpack");
 }
 
+// Old emitters publish an event once for each room, and name all rooms each time.
+bool bridge::repeats_event(std::string_view channel_room,
+                           const std::vector<std::string>& rooms) const {
+  return !channel_room.empty() && rooms.size() > 1 && rooms.front() != channel_room &&
+         rooms.front() != std::string(number_prefix()).append(channel_room);
+}
+
 void bridge::hear_event_of_any_namespace(std::string_view channel, std::string_view payload) {
   auto event = read_event(payload, number_mark);
   if (!event) {
@@ -229,11 +236,7 @@ void bridge::hear_event_of_any_namespace(std::string_view channel, std::string_v
   if (!room.starts_with(name + "#")) return;
   room.remove_prefix(name.size() + 1);
   if (room.ends_with('#')) room.remove_suffix(1);
-  // Old emitters publish once for each room, and name all rooms each time.
-  const auto& rooms = event->to.rooms;
-  if (!room.empty() && rooms.size() > 1 && rooms.front() != room &&
-      rooms.front() != std::string(number_mark).append(room))
-    return;
+  if (repeats_event(room, event->to.rooms)) return;
   if (namespace_as_socket_id_ && means_socket(name)) {
     event->image.nsp = "/";
     event->to.rooms = {name};
@@ -294,9 +297,7 @@ void bridge::hear_event(const subscription& on, std::string_view channel,
   } else if (event->image.nsp != on.nsp) {
     return;  // the pattern of /a also matches the channels of /a#b
   }
-  // Old emitters publish once for each room, and name all rooms each time.
-  const auto& rooms = event->to.rooms;
-  if (!room.empty() && rooms.size() > 1 && rooms.front() != room) return;
+  if (repeats_event(room, event->to.rooms)) return;
   (void)deliver(cluster::broadcast{std::move(event->image), std::move(event->to), {}},
                 payload.size());
 }

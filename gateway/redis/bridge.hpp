@@ -124,6 +124,8 @@ class bridge final : private connection::owner, private timer {
 
   void subscribe_pattern(const std::string& pattern, subscription::kind kind);
   [[nodiscard]] std::string_view number_prefix() const { return is_passive_ ? number_mark : ""; }
+  [[nodiscard]] bool repeats_event(std::string_view channel_room,
+                                   const std::vector<std::string>& rooms) const;
   void hear_event_of_any_namespace(std::string_view channel, std::string_view payload);
   void hear_old_event(std::string_view channel, std::string_view payload);
   /// True if an old emitter has named a socket where the namespace belongs.

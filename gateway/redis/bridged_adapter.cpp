@@ -262,6 +262,10 @@ void bridged_adapter::deliver(const cluster::receipt& of, cluster::message what)
   if (bridge_ != nullptr) bridge_->handled(of.place);
 }
 
+void bridged_adapter::report_lost_event() {
+  post([this](bridge&) { report(gap_cause::refused); });
+}
+
 void bridged_adapter::resume(const cluster::receipt& receipt,
                              std::optional<cluster::message> message) {
   post([this, receipt, message = std::move(message)](bridge& source) mutable {

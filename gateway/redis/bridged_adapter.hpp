@@ -39,6 +39,8 @@ class bridged_adapter final : public cluster::adapter,
   void make_passive(bridge::receiver translator);
   /// Call it once for each message of the translator, in their order. An empty message is dropped.
   void resume(const cluster::receipt& receipt, std::optional<cluster::message> message);
+  /// Reports a gap, because the translator must drop an event.
+  void report_lost_event();
   /// Connects to Redis, with the writer that `make_writer` makes now. Later calls do nothing.
   void open(const std::function<std::shared_ptr<writer>()>& make_writer);
   /// Waits until Redis has confirmed all messages, or until this time, and ends the connection. Not

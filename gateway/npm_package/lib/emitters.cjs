@@ -50,7 +50,7 @@ function encode(bridge, kind, target, [json, ...attachments]) {
     return [emitterKinds.serverEvent, [pack({ server: bridge.lifetime.name.text, nsp, ...message })]];
   } catch {
     warnOnce('an event of a Redis emitter is dropped, because the parser cannot encode it');
-    return [emitterKinds.none, []];
+    return [emitterKinds.lost, []];
   }
 }
 

@@ -24,7 +24,7 @@ const fromChild = Object.freeze({
 const commandKinds = Object.freeze({ join: 0, leave: 1, disconnect: 2, disconnectAndClose: 3 });
 const tcpOptions = Object.freeze({ keepAliveSeconds: 0, noDelay: 1, reset: 2 });
 const queryKinds = Object.freeze({ metrics: 0, members: 1, synced: 2, roundTrip: 3, obstacle: 4 });
-const emitterKinds = Object.freeze({ ...commandKinds, event: 4, serverEvent: 5, none: 6 });
+const emitterKinds = Object.freeze({ ...commandKinds, event: 4, serverEvent: 5, none: 6, lost: 7 });
 const reasons = ['transport error', 'transport close', 'forced close', 'ping timeout', 'parse error', 'server shutting down',
   'forced server close', 'client namespace disconnect', 'server namespace disconnect'];
 

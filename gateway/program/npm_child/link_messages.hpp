@@ -69,7 +69,8 @@ enum class emitter_kind : std::uint8_t {
   disconnect_and_close,
   event,
   server_event,
-  none
+  none,
+  lost  // The parser cannot encode the event, so the child reports a gap.
 };
 
 /// What an emitter has published in Redis; see `to_app::translate` and `from_app::translation`.

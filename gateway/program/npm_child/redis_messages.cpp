@@ -67,7 +67,8 @@ std::optional<cluster::message> cluster_form_of(emitter_message& content) {
       if (frames.empty() || frames.front().empty()) break;
       return cluster::server_emit{
           {"/", bytes(R"(["message",false])"), {bytes(frames.front().substr(1))}}};
-    case emitter_kind::none: break;
+    case emitter_kind::none:
+    case emitter_kind::lost: break;
   }
   return std::nullopt;
 }
@@ -90,6 +91,7 @@ redis_messages::redis_messages(app_link& link, detail::server_core& server,
 
 void redis_messages::execute(from_app::translation& m) {
   if (unanswered_.empty()) return;
+  if (m.content.kind == emitter_kind::lost) adapter_->report_lost_event();
   finish_oldest(cluster_form_of(m.content));
   advance();
 }
