@@ -89,19 +89,48 @@ void refuse_ambiguity(std::vector<fs::path> sockets) {
       names);
 }
 
+/// Returns the identity of the Node application at a socket, an empty text for a native server, or
+/// nothing if nobody answers.
+std::optional<std::string> application_at(const fs::path& socket) {
+  const auto answer = ask_at(socket, {.node = "", .target = "/application", .timeout_seconds = 1});
+  if (!answer) return std::nullopt;
+  return answer->status == 200 ? answer->body : "";
+}
+
+/// Up to release 0.5, a single Node process has no control socket. A command that reaches another
+/// server there must still reach it, so it passes over these processes, and says so.
+void skip_single_applications(std::vector<fs::path>& sockets, bool needs_native_server) {
+  if (sockets.size() < 2 || std::ranges::none_of(sockets, is_single)) return;
+  std::vector<fs::path> singles;
+  bool has_other_server = false;
+  for (const fs::path& socket : sockets) {
+    const auto identity = application_at(socket);
+    if (!identity) continue;
+    if (is_single(socket) && !identity->empty()) {
+      singles.push_back(socket);
+    } else if (identity->empty() || !needs_native_server) {
+      has_other_server = true;
+    }
+  }
+  if (!has_other_server) return;
+  for (const fs::path& socket : singles) {
+    fmt::print(stderr, "gossamer: a Node application also runs here; --node {} chooses it\n",
+               socket.stem().string());
+    std::erase(sockets, socket);
+  }
+}
+
 /// An event must not reach the clients of whichever Node application has the first name.
 void refuse_several_applications(const std::vector<fs::path>& sockets) {
   if (sockets.size() < 2) return;
-  const node_request probe{.node = "", .target = "/application", .timeout_seconds = 1};
   std::set<std::string> identities;
   std::string choices;
   for (const fs::path& socket : sockets) {
-    const auto answer = ask_at(socket, probe);
-    if (!answer) continue;
-    const std::string identity = answer->status == 200 ? answer->body : "";
-    if (identity.empty() && identities.empty()) return;  // The first node is no Node application.
-    if (identities.insert(identity).second)
-      choices += fmt::format("\n  --node {}  {}", socket.stem().string(), identity);
+    const auto identity = application_at(socket);
+    if (!identity) continue;
+    if (identity->empty() && identities.empty()) return;  // The first node is no Node application.
+    if (identities.insert(*identity).second)
+      choices += fmt::format("\n  --node {}  {}", socket.stem().string(), *identity);
   }
   if (identities.size() > 1)
     throw std::invalid_argument("several applications run here, so choose one:" + choices);
@@ -122,6 +151,7 @@ std::optional<node_answer> ask(const node_request& what) {
       sockets.push_back(each.path());
   }
   std::sort(sockets.begin(), sockets.end());
+  if (what.preferred.empty()) skip_single_applications(sockets, what.target == "/emit");
   if (what.target == "/emit") refuse_several_applications(sockets);
   if (what.preferred.empty()) refuse_ambiguity(sockets);
   // A trace continues only within its cluster.

@@ -1,6 +1,7 @@
 // What an operator does with a Node application: `gossamer emit`, `gossamer trace`, and one address for the workers of a host.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import fs from 'node:fs';
 import net from 'node:net';
 import { describe, it } from 'node:test';
 import { io as connect } from 'socket.io-client';
@@ -64,6 +65,17 @@ describe('operators', { concurrency: 2 }, () => {
     const [, otherName] = new RegExp(`--node (\\S+) .*:${other.port}`).exec(refusal);
     assert.equal(await emit(stage, '--node', otherName, '--nsp', '/typo', 'x'),
       '1 gossamer: the application has no such namespace');
+  }));
+
+  it('gossamer emit still reaches a native server beside a single process', staged(async (stage) => {
+    const client = await (await stage.app({})).client(websocket);
+    const folder = `${stage.folder}/gossamer-${process.getuid()}`;
+    stage.spawn([program, '--host', '127.0.0.1', '--port', '0', '--cluster-control-dir', folder], { name: 'native' });
+    await waitFor(() => fs.readdirSync(folder).filter((name) => name.endsWith('.single')).length === 2, 'both control sockets');
+    const output = await emit(stage, 'news', '[1]');
+    assert.match(output, /^0 .*sent to 0 sockets/s);
+    assert.equal(await emit(stage, '--node', /--node (\S+) chooses it/.exec(output)[1], 'news', '[2]'), '0 sent to 1 socket');
+    await client.gets('news', [2]);
   }));
 
   for (const settings of [{}, { workers: 2, msgpack: true }]) {
