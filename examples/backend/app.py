@@ -61,10 +61,10 @@ def hooks() -> ResponseReturnValue:
 
     # The arguments are the client's. The sender is not: gossamer took it from the token.
     note = hook["args"][0] if hook["args"] else None
-    to, text = text_field(note, "to", 24), text_field(note, "text", 500)
-    if to is None or text is None:
+    recipient, text = text_field(note, "to", 24), text_field(note, "text", 500)
+    if recipient is None or text is None:
         return refusal("bad_arguments", "Give a user and a text of 1 to 500 characters.")
-    emit_to_user(to, "notification", {"from": hook["socket"]["user"], "text": text})
+    emit_to_user(recipient, "notification", {"from": hook["socket"]["user"], "text": text})
     return {"ack": [{"ok": True}]}
 
 

@@ -12,9 +12,9 @@ function readSettings() {
   const { values } = parseArgs({
     options: { url: text, clients: text, rate: text, seconds: text, timeout: text, transport: text },
   });
-  /** @param {'clients' | 'rate' | 'seconds' | 'timeout'} name @param {number} otherwise */
-  const positive = (name, otherwise) => {
-    const value = Number(values[name] ?? otherwise);
+  /** @param {'clients' | 'rate' | 'seconds' | 'timeout'} name @param {number} fallback */
+  const positive = (name, fallback) => {
+    const value = Number(values[name] ?? fallback);
     if (!Number.isFinite(value) || value <= 0) throw new Error(`--${name} needs a number above 0`);
     return value;
   };

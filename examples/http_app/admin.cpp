@@ -10,7 +10,7 @@ BOOST_DESCRIBE_STRUCT(announcement, (), (text))
 
 namespace {
 
-void page(http::responder& response, const std::string& text) {
+void send_page(http::responder& response, const std::string& text) {
   response.type("text/html; charset=utf-8").send("<p>" + http::html_escaped(text) + "</p>");
 }
 
@@ -18,21 +18,21 @@ void page(http::responder& response, const std::string& text) {
 
 http::application admin_application(const gossamer::nsp& sockets) {
   http::application admin({.body_bytes_max = 4096});
-  admin.use(authenticate, [](http::attached<user> who) {
-    if (!who->is_admin) throw http::error(403, who->name + " is no administrator");
+  admin.use(authenticate, [](http::attached<user> caller) {
+    if (!caller->is_admin) throw http::error(403, caller->name + " is no administrator");
   });
   admin.post("/announce",
              [sockets](const http::form<announcement>& form, http::responder& response) {
                sockets.emit("announcement", form->text);
-               page(response, "Announced: " + form->text);
+               send_page(response, "Announced: " + form->text);
              });
   admin.on_not_found([](const auto& request, auto& response) {
-    page(response, "There is no page " + std::string(request.path()));
+    send_page(response, "There is no page " + std::string(request.path()));
   });
   admin.on_error(
-      [](const http::error& why, http::responder& response, const http::route_next& next) {
-        if (why.cause()) return next(why);  // an exception: the default logs it
-        page(response, why.message());
+      [](const http::error& error, http::responder& response, const http::route_next& next) {
+        if (error.cause()) return next(error);  // an exception: the default logs it
+        send_page(response, error.message());
       });
   return admin;
 }

@@ -5,19 +5,20 @@
 namespace http = gossamer::http;
 
 int main() {
-  const char* told = std::getenv("ROLE");
-  const std::string role = told == nullptr ? "both" : told;
+  const char* role_variable = std::getenv("ROLE");
+  const std::string role = role_variable == nullptr ? "both" : role_variable;
   if (role != "web" && role != "sockets" && role != "both") {
     std::fprintf(stderr, "ROLE is web, sockets or both, not %s\n", role.c_str());
     return 2;
   }
-  gossamer::options how;
-  auto where = examples::address();
-  gossamer::launched(how, where);
-  how.cors.emplace();  // a page connects to other nodes than its own
-  if (role == "web") how.allow_request = [](const auto&, const auto& decide) { decide(false, {}); };
+  gossamer::options options;
+  auto address = examples::address();
+  gossamer::launched(options, address);
+  options.cors.emplace();  // a page connects to other nodes than its own
+  if (role == "web")
+    options.allow_request = [](const auto&, const auto& decide) { decide(false, {}); };
 
-  gossamer::server io(how);
+  gossamer::server io(options);
   if (role != "web") serve_sockets(io.sockets());
   if (role != "sockets") {
     io.http().use(http::access_log(), http::cors());
@@ -32,5 +33,5 @@ int main() {
       return boost::json::object{{"url", *url}};
     });
   }
-  return examples::serve(io, where);
+  return examples::serve(io, address);
 }

@@ -3,5 +3,6 @@
 
 void serve_sockets(gossamer::nsp sockets) {
   sockets.use(authenticate);
-  sockets.on_connection([](gossamer::socket s) { s.join(room_of(s.data<user>().id)); });
+  sockets.on_connection(
+      [](gossamer::socket client) { client.join(room_of(client.data<user>().id)); });
 }

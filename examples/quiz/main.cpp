@@ -50,14 +50,14 @@ constexpr gossamer::event<bool(std::string player, std::size_t round, int choice
 constexpr gossamer::event<> end_round{"end round"};
 
 view view_of(const game& state, const entity& self) {
-  view made{state.round, questions.size(), state.is_over, state.scores};
-  if (const auto left = self.time_left("round")) {
-    const question& asked = questions.at(state.round - 1);
-    made.ms_left = left->count();
-    made.text = asked.text;
-    made.choices.assign(asked.choices.begin(), asked.choices.end());
+  view snapshot{state.round, questions.size(), state.is_over, state.scores};
+  if (const auto time_left = self.time_left("round")) {
+    const question& current_question = questions.at(state.round - 1);
+    snapshot.ms_left = time_left->count();
+    snapshot.text = current_question.text;
+    snapshot.choices.assign(current_question.choices.begin(), current_question.choices.end());
   }
-  return made;
+  return snapshot;
 }
 
 gossamer::entity_type<game> define_games(gossamer::server& io,
@@ -68,8 +68,8 @@ gossamer::entity_type<game> define_games(gossamer::server& io,
   };
   games.on(look, view_of);
   // A node that has crashed may not have sent its last view.
-  games.on_start([show](const game& state, entity& self, gossamer::entity_start why) {
-    if (why == gossamer::entity_start::restored) show(state, self);
+  games.on_start([show](const game& state, entity& self, gossamer::entity_start cause) {
+    if (cause == gossamer::entity_start::restored) show(state, self);
   });
   games.on(enter, [show](game& state, entity& self, const std::string& player) -> outcome<view> {
     if (state.scores.size() >= 100 && !state.scores.contains(player))
@@ -106,29 +106,30 @@ gossamer::entity_type<game> define_games(gossamer::server& io,
 }
 
 int main() {
-  gossamer::options how;
-  auto where = examples::address();
-  gossamer::launched(how, where);
-  if (const char* folder = std::getenv("CLIENT_DIR")) how.client_dir = folder;
-  gossamer::server io(how);
+  gossamer::options options;
+  auto address = examples::address();
+  gossamer::launched(options, address);
+  if (const char* folder = std::getenv("CLIENT_DIR")) options.client_dir = folder;
+  gossamer::server io(options);
   const char* round_ms = std::getenv("ROUND_MS");
   const auto games = define_games(io, round_ms != nullptr ? 1ms * std::atoi(round_ms) : 10s);
 
-  io.on("enter",
-        [games](gossamer::socket s, std::string key, std::string player) -> task<outcome<view>> {
-          if (key.empty() || player.empty() || key.size() > 64 || player.size() > 64)
-            co_return failure{"bad_name", "the names of games and players have 1 to 64 bytes"};
-          s.join("game:" + key);
-          const auto entered = co_await games.call(key, enter, player);
-          if (!entered) co_return failure(entered.error());
-          co_return *entered;
-        });
+  io.on(
+      "enter",
+      [games](gossamer::socket client, std::string key, std::string player) -> task<outcome<view>> {
+        if (key.empty() || player.empty() || key.size() > 64 || player.size() > 64)
+          co_return failure{"bad_name", "the names of games and players have 1 to 64 bytes"};
+        client.join("game:" + key);
+        const auto first_view = co_await games.call(key, enter, player);
+        if (!first_view) co_return failure(first_view.error());
+        co_return *first_view;
+      });
   io.on("answer",
         [games](std::string key, std::string player, std::size_t round,
                 int choice) -> task<outcome<bool>> {
-          const auto counts = co_await games.call(key, answer, player, round, choice);
-          if (!counts) co_return failure(counts.error());
-          co_return *counts;
+          const auto is_counted = co_await games.call(key, answer, player, round, choice);
+          if (!is_counted) co_return failure(is_counted.error());
+          co_return *is_counted;
         });
 
   using game_key = http::param<"key", std::string>;
@@ -140,5 +141,5 @@ int main() {
   io.http().post("/games/:key/start",
                  [games](const game_key& key) { return games.call(*key, start); });
   io.http().use(http::serve_files(QUIZ_WEB_DIR));
-  return examples::serve(io, where);
+  return examples::serve(io, address);
 }

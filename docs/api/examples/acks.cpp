@@ -23,8 +23,8 @@ TEST_F(ApiAcks, TypedAck) {
   // example: typed_ack::typed_ack, typed_ack::operator()
   using quote = gossamer::values<double, std::string>;
   constexpr gossamer::event<std::string, quote> price{"price"};
-  io.on(price, [](std::string what, gossamer::typed_ack<quote> reply) {
-    if (what != "tea") return reply.fail(gossamer::failure{"unknown", "we have only tea"});
+  io.on(price, [](std::string product, gossamer::typed_ack<quote> reply) {
+    if (product != "tea") return reply.fail(gossamer::failure{"unknown", "we have only tea"});
     reply(2.5, "EUR");  // reply("2.5") does not compile
   });
   // end
@@ -67,8 +67,8 @@ TEST_F(ApiAcks, AckFail) {
 
 TEST_F(ApiAcks, AckWanted) {
   // example: ack::wanted, ack::operator bool
-  io.on("save", [](gossamer::socket s, std::string, gossamer::ack reply) {
-    if (!reply.wanted()) s.emit("please", "ask for an answer");  // the same as `if (!reply)`
+  io.on("save", [](gossamer::socket client, std::string, gossamer::ack reply) {
+    if (!reply.wanted()) client.emit("please", "ask for an answer");  // the same as `if (!reply)`
     reply(true);  // does nothing if nobody waits for it
   });
   // end
@@ -82,12 +82,12 @@ TEST_F(ApiAcks, AckWanted) {
 
 TEST_F(ApiAcks, EmitWithCallback) {
   // example: socket_operator::emit
-  io.on_connection([](gossamer::socket s) {
-    s.timeout(5s).emit("name?", [s](gossamer::result<gossamer::args> answer) {
+  io.on_connection([](gossamer::socket client) {
+    client.timeout(5s).emit("name?", [client](gossamer::result<gossamer::args> answer) {
       // On the lane of s, once: the answer, errc::ack_timeout or errc::disconnected.
       if (!answer) return;
       const auto name = answer->get<std::string>(0);
-      if (name) s.emit("hello", *name);
+      if (name) client.emit("hello", *name);
     });
   });
   // end
@@ -99,10 +99,10 @@ TEST_F(ApiAcks, EmitWithCallback) {
 
 TEST_F(ApiAcks, Flags) {
   // example: socket_operator::compress
-  io.on_connection([](gossamer::socket s) {
-    const gossamer::socket_operator patient = s.timeout(5s);
-    patient.compress(false).emit("archive", packed);  // a changed copy
-    patient.emit("text", packed);                     // this one is as it was
+  io.on_connection([](gossamer::socket client) {
+    const gossamer::socket_operator with_timeout = client.timeout(5s);
+    with_timeout.compress(false).emit("archive", packed);  // a changed copy
+    with_timeout.emit("text", packed);                     // this one is as it was
   });
   // end
   client ada(io, deflating());
@@ -112,10 +112,10 @@ TEST_F(ApiAcks, Flags) {
 
 TEST_F(ApiAcks, SendAndWrite) {
   // example: socket_operator::send, socket_operator::write
-  io.on_connection([](gossamer::socket s) {
-    const gossamer::socket_operator unpacked = s.compress(false);
-    unpacked.send("one");   // emit("message", "one")
-    unpacked.write("two");  // the same under another name
+  io.on_connection([](gossamer::socket client) {
+    const gossamer::socket_operator uncompressed = client.compress(false);
+    uncompressed.send("one");   // emit("message", "one")
+    uncompressed.write("two");  // the same under another name
   });
   // end
   client ada(io);
@@ -126,8 +126,8 @@ TEST_F(ApiAcks, SendAndWrite) {
 TEST_F(ApiAcks, FlagsThenOthers) {
   // example: socket_operator::broadcast, socket_operator::to, socket_operator::in
   // example: socket_operator::except, socket_operator::local
-  io.on("say", [](gossamer::socket s, std::string text) {
-    const auto others = s.volatile_();  // the flags go with the broadcast
+  io.on("say", [](gossamer::socket sender, std::string text) {
+    const auto others = sender.volatile_();  // the flags go with the broadcast
     others.broadcast().emit("all others", text);
     others.to("desk").emit("desk", text);
     others.in("desk").emit("desk again", text);
@@ -136,7 +136,7 @@ TEST_F(ApiAcks, FlagsThenOthers) {
     return "done";
   });
   // end
-  io.on("enter", [](gossamer::socket s, std::string room) { return !s.join(room); });
+  io.on("enter", [](gossamer::socket client, std::string room) { return !client.join(room); });
   client ada(io), bob(io), carol(io);
   EXPECT_EQ(bob.ask(R"(["enter","desk"])"), "[true]");
   EXPECT_EQ(ada.ask(R"(["say","hi"])"), R"(["done"])");
@@ -150,27 +150,28 @@ TEST_F(ApiAcks, FlagsThenOthers) {
 
 TEST_F(ApiAcks, Timeout) {
   // example: socket_operator::timeout, socket_operator::ask
-  io.on("dice", [](gossamer::socket s) -> gossamer::task<std::string> {
-    const auto thrown = co_await s.timeout(5s).ask<int>("throw");  // result<int>
-    if (thrown) co_return "a " + std::to_string(*thrown);
-    if (thrown.error() == gossamer::errc::ack_timeout) co_return "too slow";
-    if (thrown.error() == gossamer::errc::bad_arguments) co_return "that is no number";
+  io.on("dice", [](gossamer::socket client) -> gossamer::task<std::string> {
+    const auto roll = co_await client.timeout(5s).ask<int>("throw");  // result<int>
+    if (roll) co_return "a " + std::to_string(*roll);
+    if (roll.error() == gossamer::errc::ack_timeout) co_return "too slow";
+    if (roll.error() == gossamer::errc::bad_arguments) co_return "that is no number";
     co_return "gone";  // errc::disconnected
   });
   // end
   client ada(io);
-  for (const auto& [answer, told] : {std::pair("[6]", "a 6"), {R"(["x"])", "that is no number"}}) {
+  for (const auto& [answer, expected] :
+       {std::pair("[6]", "a 6"), {R"(["x"])", "that is no number"}}) {
     ada.wire.text(R"(427["dice"])");
     EXPECT_EQ(ada.hears(), R"(["throw"])");
     ada.answers(answer);
-    EXPECT_EQ(ada.wire.frame(), "text:437[\"" + std::string(told) + "\"]");
+    EXPECT_EQ(ada.wire.frame(), "text:437[\"" + std::string(expected) + "\"]");
   }
 }
 
 TEST_F(ApiAcks, EmitWithAck) {
   // example: socket_operator::emit_with_ack
-  io.on("measure", [](gossamer::socket s) -> gossamer::task<std::string> {
-    const auto answer = co_await s.timeout(5s).emit_with_ack("size?");  // result<args>
+  io.on("measure", [](gossamer::socket client) -> gossamer::task<std::string> {
+    const auto answer = co_await client.timeout(5s).emit_with_ack("size?");  // result<args>
     if (!answer) co_return answer.error().message();
     const auto width = answer->get<int>(0), height = answer->get<int>(1);
     if (!width || !height) co_return "two numbers, please";
@@ -189,10 +190,10 @@ TEST_F(ApiAcks, EmitWithAck) {
 namespace steps {
 // example: task::task
 // A part of a handler. It starts when it is awaited, on the same lane.
-gossamer::task<int> total(gossamer::socket s, std::vector<std::string> parts) {
+gossamer::task<int> total(gossamer::socket client, std::vector<std::string> parts) {
   int sum = 0;
   for (const auto& part : parts) {
-    const auto price = co_await s.timeout(5s).ask<int>("price of", part);
+    const auto price = co_await client.timeout(5s).ask<int>("price of", part);
     if (!price) throw std::runtime_error("no price for " + part);  // whoever awaits gets it
     sum += *price;
   }
@@ -203,8 +204,8 @@ gossamer::task<int> total(gossamer::socket s, std::vector<std::string> parts) {
 
 TEST_F(ApiAcks, Task) {
   // example: awaiting
-  io.on("buy", [](gossamer::socket s, std::vector<std::string> parts) -> gossamer::task<int> {
-    co_return co_await steps::total(s, parts);  // what it throws is logged and answered
+  io.on("buy", [](gossamer::socket client, std::vector<std::string> parts) -> gossamer::task<int> {
+    co_return co_await steps::total(client, parts);  // what it throws is logged and answered
   });
   // end
   client ada(io);
@@ -218,10 +219,11 @@ TEST_F(ApiAcks, Task) {
 
 TEST_F(ApiAcks, InOrder) {
   // example: in_order
-  io.on("order", gossamer::in_order([](gossamer::socket s, int n) -> gossamer::task<int> {
-          (void)co_await s.timeout(5s).ask<bool>("sure?", n);
-          co_return n;  // the next "order" of this socket starts now, not while this one waits
-        }));
+  io.on(
+      "order", gossamer::in_order([](gossamer::socket client, int quantity) -> gossamer::task<int> {
+        (void)co_await client.timeout(5s).ask<bool>("sure?", quantity);
+        co_return quantity;  // the next "order" of this socket starts now, not while this one waits
+      }));
   // end
   client ada(io);
   ada.wire.text(R"(421["order",1])");
@@ -242,12 +244,12 @@ TEST_F(ApiAcks, Outcome) {
     if (b == 0) return gossamer::failure{"by_zero", "not by zero"};
     return a / b;
   });
-  io.on("half", [](int a) -> gossamer::outcome<int> {
-    gossamer::failure why;  // goes to the client as {"error":{"code":...,"message":...}}
-    why.code = "odd";
-    why.message = std::to_string(a) + " is odd";
-    if (a % 2 != 0) return why;
-    return a / 2;
+  io.on("half", [](int number) -> gossamer::outcome<int> {
+    gossamer::failure error;  // goes to the client as {"error":{"code":...,"message":...}}
+    error.code = "odd";
+    error.message = std::to_string(number) + " is odd";
+    if (number % 2 != 0) return error;
+    return number / 2;
   });
   // end
   client ada(io);
@@ -262,30 +264,32 @@ TEST_F(ApiAcks, Outcome) {
 
 TEST_F(ApiAcks, ErrorCodes) {
   // example: errc, make_error_code, gossamer_category
-  const auto reserved = io.emit("disconnect");  // a name that Socket.IO keeps for itself
-  const auto gone = gossamer::socket().emit("hello");
-  const bool same = gone == gossamer::errc::disconnected &&
-                    gone == gossamer::make_error_code(gossamer::errc::disconnected) &&
-                    gone.category() == gossamer::gossamer_category();
+  const auto reserved_error = io.emit("disconnect");  // a name that Socket.IO keeps for itself
+  const auto socket_error = gossamer::socket().emit("hello");
+  const bool is_disconnected =
+      socket_error == gossamer::errc::disconnected &&
+      socket_error == gossamer::make_error_code(gossamer::errc::disconnected) &&
+      socket_error.category() == gossamer::gossamer_category();
   // end
-  EXPECT_TRUE(reserved);
-  EXPECT_TRUE(same);
-  EXPECT_EQ(gone.message(), "the socket is disconnected");
+  EXPECT_TRUE(reserved_error);
+  EXPECT_TRUE(is_disconnected);
+  EXPECT_EQ(socket_error.message(), "the socket is disconnected");
 }
 
 TEST_F(ApiAcks, DisconnectReason) {
-  gossamer::guarded<std::string> told;
+  gossamer::guarded<std::string> last_reason;
   // example: disconnect_reason, text
-  io.sockets().on_disconnect([&](gossamer::socket, gossamer::disconnect_reason why) {
-    if (why == gossamer::disconnect_reason::transport_close) return;  // a cable was pulled
-    told.with([&](std::string& line) { line = gossamer::text(why); });
+  io.sockets().on_disconnect([&](gossamer::socket, gossamer::disconnect_reason reason) {
+    if (reason == gossamer::disconnect_reason::transport_close) return;  // a cable was pulled
+    last_reason.with([&](std::string& line) { line = gossamer::text(reason); });
   });
   // end
   const client ada(io);
   ada.leaves();
-  EXPECT_TRUE(eventually([&] { return told.with([](auto& line) { return !line.empty(); }); }));
+  EXPECT_TRUE(
+      eventually([&] { return last_reason.with([](auto& line) { return !line.empty(); }); }));
   stop();
-  EXPECT_EQ(told.with([](auto& line) { return line; }), "client namespace disconnect");
+  EXPECT_EQ(last_reason.with([](auto& line) { return line; }), "client namespace disconnect");
 }
 
 }  // namespace

@@ -18,12 +18,12 @@ using ApiActors = site;
 TEST_F(ApiActors, System) {
   // example: server::system
   const caf::actor counter = io.system().spawn([](caf::event_based_actor*) -> caf::behavior {
-    return {[n = 0](int more) mutable { return n += more; }};
+    return {[sum = 0](int amount) mutable { return sum += amount; }};
   });
   // end
   caf::scoped_actor self(io.system());
   self->request(counter, caf::infinite, 2)
-      .receive([](int n) { EXPECT_EQ(n, 2); }, [](const caf::error&) { FAIL(); });
+      .receive([](int sum) { EXPECT_EQ(sum, 2); }, [](const caf::error&) { FAIL(); });
   caf::anon_send_exit(counter, caf::exit_reason::user_shutdown);
 }
 
@@ -31,9 +31,9 @@ TEST_F(ApiActors, Ending) {
   std::vector<std::string> book;
   // example: ending
   const auto ledger = io.system().spawn([&book](caf::event_based_actor* self) -> caf::behavior {
-    self->set_exit_handler([self, &book](const caf::exit_msg& end) {
+    self->set_exit_handler([self, &book](const caf::exit_msg& message) {
       book.emplace_back("closed");  // the last thing: write the file, flush the queue
-      self->quit(end.reason);
+      self->quit(message.reason);
     });
     return {[&book](const std::string& line) { book.push_back(line); }};
   });
@@ -58,32 +58,32 @@ TEST_F(ApiActors, Request) {
   const caf::actor prices = io.system().spawn(desk);
   // example: request, actor_request::then, actor_request::answer, actor_request::as
   // example: actor_request::error_of
-  io.on("answered", [prices](gossamer::socket s, std::string symbol, gossamer::ack reply) {
-    gossamer::request(s, prices, 2s, symbol).answer<double>(reply);
+  io.on("answered", [prices](gossamer::socket client, std::string symbol, gossamer::ack reply) {
+    gossamer::request(client, prices, 2s, symbol).answer<double>(reply);
   });
-  io.on("awaited", [prices](gossamer::socket s, std::string symbol) -> gossamer::task<bool> {
-    const auto price = co_await gossamer::request(s, prices, 2s, symbol).as<double>();
+  io.on("awaited", [prices](gossamer::socket client, std::string symbol) -> gossamer::task<bool> {
+    const auto price = co_await gossamer::request(client, prices, 2s, symbol).as<double>();
     co_return (price && *price < 3);  // result<double>
   });
-  io.on("called back", [prices](gossamer::socket s, std::string symbol) {
-    gossamer::request(s, prices, 2s, symbol)
-        .then([s](double price) { s.emit("costs", price); },
-              [s](const caf::error& why) {  // the actor's, or one of gossamer
-                const auto full = gossamer::actor_request::error_of(gossamer::errc::link_full);
-                s.emit("no price", why == caf::sec::request_timeout || why == full);
+  io.on("called back", [prices](gossamer::socket client, std::string symbol) {
+    gossamer::request(client, prices, 2s, symbol)
+        .then([client](double price) { client.emit("costs", price); },
+              [client](const caf::error& error) {  // the actor's, or one of gossamer
+                const auto link_full = gossamer::actor_request::error_of(gossamer::errc::link_full);
+                client.emit("no price", error == caf::sec::request_timeout || error == link_full);
               });
   });
   // Without a socket: on behalf of a namespace.
-  io.use([&io = io, prices](gossamer::handshake from) -> gossamer::task<gossamer::admission> {
-    const auto wants = from.auth<std::string>("wants").value_or("tea");
-    const auto price = co_await gossamer::request(io.sockets(), prices, 2s, wants).as<double>();
-    if (!price) co_return gossamer::refuse("we have no " + wants);
+  io.use([&io = io, prices](gossamer::handshake handshake) -> gossamer::task<gossamer::admission> {
+    const auto symbol = handshake.auth<std::string>("wants").value_or("tea");
+    const auto price = co_await gossamer::request(io.sockets(), prices, 2s, symbol).as<double>();
+    if (!price) co_return gossamer::refuse("we have no " + symbol);
     co_return gossamer::admit();
   });
   io.http().get("/price/:symbol",
-                [&io = io, prices](const gossamer::http::routed_request& asked,
+                [&io = io, prices](const gossamer::http::routed_request& request,
                                    gossamer::http::responder& response) -> gossamer::task<> {
-                  const std::string symbol(asked.param("symbol"));
+                  const std::string symbol(request.param("symbol"));
                   const auto price =
                       co_await gossamer::request(io.sockets(), prices, 2s, symbol).as<double>();
                   if (!price) co_return response.status(404).end();
@@ -110,8 +110,8 @@ TEST_F(ApiActors, Request) {
 TEST_F(ApiActors, SocketsAreActors) {
   // example: actor_of, emit_event, make_event, join_rooms, leave_rooms, disconnect_socket
   // example: disconnect_socket::close
-  io.on("act", [&io = io](gossamer::socket s) {
-    const caf::actor handle = gossamer::actor_of(s);  // empty if the socket is gone
+  io.on("act", [&io = io](gossamer::socket client) {
+    const caf::actor handle = gossamer::actor_of(client);  // empty if the socket is gone
     io.system().spawn([handle](caf::event_based_actor* self) {
       self->send(handle, gossamer::make_event("hello", "from an actor", 1));
       self->send(handle, gossamer::emit_event{"again", gossamer::args("2", 1)});
@@ -122,8 +122,8 @@ TEST_F(ApiActors, SocketsAreActors) {
   });
   // end
   std::promise<std::string> rooms;
-  io.sockets().on_disconnecting([&](gossamer::socket s, gossamer::disconnect_reason) {
-    rooms.set_value(s.rooms().back() + " of " + std::to_string(s.rooms().size()));
+  io.sockets().on_disconnecting([&](gossamer::socket client, gossamer::disconnect_reason) {
+    rooms.set_value(client.rooms().back() + " of " + std::to_string(client.rooms().size()));
   });
   client ada(io);
   ada.emit(R"(["act"])");
@@ -135,24 +135,24 @@ TEST_F(ApiActors, SocketsAreActors) {
 }
 
 TEST_F(ApiActors, Monitors) {
-  std::promise<bool> told;
+  std::promise<bool> has_reason;
   // example: exit_reason_of
   const caf::actor watcher = io.system().spawn([&](caf::event_based_actor* self) -> caf::behavior {
-    self->set_down_handler([&told, self](const caf::down_msg& down) {
-      const auto left = gossamer::disconnect_reason::client_namespace_disconnect;
+    self->set_down_handler([&has_reason, self](const caf::down_msg& down) {
+      const auto reason = gossamer::disconnect_reason::client_namespace_disconnect;
       const bool is_known = self->system().render(down.reason) == "client namespace disconnect";
-      told.set_value(is_known && down.reason == gossamer::exit_reason_of(left));
+      has_reason.set_value(is_known && down.reason == gossamer::exit_reason_of(reason));
     });
-    return {[self](const caf::actor& whom) { self->monitor(whom); }};
+    return {[self](const caf::actor& target) { self->monitor(target); }};
   });
-  io.on_connection([watcher](gossamer::socket s) {
-    caf::anon_send(watcher, gossamer::actor_of(s));  // CAF ends actors that nobody holds
+  io.on_connection([watcher](gossamer::socket client) {
+    caf::anon_send(watcher, gossamer::actor_of(client));  // CAF ends actors that nobody holds
   });
   // end
   client ada(io);
   EXPECT_EQ(ada.ask(R"(["sync"])"), "[1]");
   ada.leaves();
-  auto ended = told.get_future();
+  auto ended = has_reason.get_future();
   ASSERT_EQ(ended.wait_for(20s), std::future_status::ready);
   EXPECT_TRUE(ended.get());
   stop();
@@ -163,18 +163,19 @@ TEST_F(ApiActors, Monitors) {
 // An actor in a room: it hears what the room hears and speaks to everybody in it but itself.
 caf::behavior bot(caf::event_based_actor* self, const caf::group& room) {
   self->join(room);
-  return {[self, room](const gossamer::room_event& heard) {
-    const auto text = heard.arguments.get<std::string>(0);
-    if (heard.name != "said" || !text) return;
-    self->send(room, gossamer::make_event("echo", *text, heard.nsp, heard.room, heard.from));
+  return {[self, room](const gossamer::room_event& event) {
+    const auto text = event.arguments.get<std::string>(0);
+    if (event.name != "said" || !text) return;
+    self->send(room, gossamer::make_event("echo", *text, event.nsp, event.room, event.from));
   }};
 }
 // end
 
 TEST_F(ApiActors, MembersOfRooms) {
   // example: room_event
-  io.on_connection([](gossamer::socket s) { s.join("lobby"); });
-  io.on("say", [](gossamer::socket s, std::string text) { s.to("lobby").emit("said", text); });
+  io.on_connection([](gossamer::socket client) { client.join("lobby"); });
+  io.on("say",
+        [](gossamer::socket client, std::string text) { client.to("lobby").emit("said", text); });
   io.system().spawn(bot, gossamer::room_of(io.sockets(), "lobby"));
   // end
   client ada(io);
@@ -182,8 +183,8 @@ TEST_F(ApiActors, MembersOfRooms) {
   EXPECT_TRUE(eventually([&] {  // the bot joins some time
     ada.emit(R"(["say","hi"])");
     io.emit("end");
-    const auto heard = ada.hears_until("end");
-    return !heard.empty() && heard[0] == echo;
+    const auto events = ada.hears_until("end");
+    return !events.empty() && events[0] == echo;
   }));
   stop();
 }
@@ -201,16 +202,16 @@ TEST(ApiActorsConfigure, ASystemOfYourOwn) {
   // example: configure, system_options::lanes, system_options::polled, system_options::pin_cpus
   // example: system_options::lane_inbox_bytes_max, system_options::slow_handler
   // example: system_options::cluster, system_options::log
-  gossamer::system_options lanes;
-  lanes.lanes = 2;
-  lanes.polled = false;
-  lanes.pin_cpus = false;
-  lanes.lane_inbox_bytes_max = 8 << 20;
-  lanes.slow_handler = 50ms;
-  lanes.cluster = true;  // only if a server has the option `cluster`
-  lanes.log = gossamer::logger(gossamer::log_level::warn, gossamer::stderr_sink());
+  gossamer::system_options options;
+  options.lanes = 2;
+  options.polled = false;
+  options.pin_cpus = false;
+  options.lane_inbox_bytes_max = 8 << 20;
+  options.slow_handler = 50ms;
+  options.cluster = true;  // only if a server has the option `cluster`
+  options.log = gossamer::logger(gossamer::log_level::warn, gossamer::stderr_sink());
   caf::actor_system_config config;
-  gossamer::configure(config, lanes);  // its workers are lanes, rooms are groups
+  gossamer::configure(config, options);  // its workers are lanes, rooms are groups
   caf::actor_system system(config);
   {
     gossamer::server io(system, {});  // ends before its system

@@ -12,9 +12,9 @@ namespace {
 class ApiAdminUi : public site {
  protected:
   static std::string next_named(client& admin, const std::string& name) {
-    std::string found;
-    EXPECT_TRUE(eventually([&] { return (found = admin.hears()).starts_with("[\"" + name); }));
-    return found;
+    std::string event;
+    EXPECT_TRUE(eventually([&] { return (event = admin.hears()).starts_with("[\"" + name); }));
+    return event;
   }
 
   const std::string password = "correct horse";
@@ -37,10 +37,10 @@ TEST_F(ApiAdminUi, ServesAFolderAtItsOwnAddress) {
   std::filesystem::create_directory(folder);
   std::ofstream(folder + "/index.html") << "the page";
   // example: admin_ui_options::listen, admin_ui_options::dir
-  gossamer::admin_ui_options how{.password = password};
-  how.listen = gossamer::listen_options{.host = "127.0.0.1", .port = 0};
-  how.dir = folder;  // such as node_modules/@socket.io/admin-ui/ui/dist
-  const auto bound = io.serve_admin_ui(how);
+  gossamer::admin_ui_options options{.password = password};
+  options.listen = gossamer::listen_options{.host = "127.0.0.1", .port = 0};
+  options.dir = folder;  // such as node_modules/@socket.io/admin-ui/ui/dist
+  const auto bound = io.serve_admin_ui(options);
   // end
   EXPECT_EQ(test::test_client(bound.value().port).get("/admin/").body, "the page");
   std::filesystem::remove_all(folder);
@@ -63,13 +63,13 @@ TEST_F(ApiAdminUi, TracesOnlyTheShownFields) {
 TEST_F(ApiAdminUi, LetsTheProgramRunCommands) {
   // example: admin_ui_options::write, admin_ui_options::execute, admin_action
   // example: admin_command::action, admin_command::nsp, admin_command::target, admin_command::room
-  gossamer::admin_ui_options how{.password = password, .write = true};
-  how.execute = [&](const gossamer::admin_command& what) {
-    if (what.action != gossamer::admin_action::join || what.target.empty())
+  gossamer::admin_ui_options options{.password = password, .write = true};
+  options.execute = [&](const gossamer::admin_command& command) {
+    if (command.action != gossamer::admin_action::join || command.target.empty())
       throw std::runtime_error("admins may only invite");
-    io.of(what.nsp).to(what.target).emit("invited", what.room);
+    io.of(command.nsp).to(command.target).emit("invited", command.room);
   };
-  io.serve_admin_ui(how);
+  io.serve_admin_ui(options);
   // end
   client ada(io);
   client admin(io.listen_ops({.host = "127.0.0.1", .port = 0}).value().port, login);

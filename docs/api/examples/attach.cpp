@@ -14,11 +14,11 @@ using ApiAttach = site;
 // the lane of its socket, so its members need no lock.
 class counter {
  public:
-  explicit counter(gossamer::socket s) : socket_(s) {}
-  int on_add(int n) { return sum_ += n; }
+  explicit counter(gossamer::socket client) : socket_(client) {}
+  int on_add(int amount) { return sum_ += amount; }
   gossamer::task<int> on_ask() {
-    const auto n = co_await socket_.timeout(std::chrono::seconds(5)).ask<int>("how much?");
-    co_return sum_ += n ? *n : 0;
+    const auto amount = co_await socket_.timeout(std::chrono::seconds(5)).ask<int>("how much?");
+    co_return sum_ += amount ? *amount : 0;
   }
 
  private:
@@ -52,17 +52,18 @@ struct hall {
 // What all visitors share is behind a lock: they are on several lanes.
 class visitor {
  public:
-  visitor(gossamer::socket s, gossamer::guarded<hall>& shared) : socket_(s), hall_(shared) {
-    s.emit("visitors", hall_.with([](hall& h) { return ++h.visitors; }));
+  visitor(gossamer::socket client, gossamer::guarded<hall>& shared)
+      : socket_(client), hall_(shared) {
+    client.emit("visitors", hall_.with([](hall& state) { return ++state.visitors; }));
   }
   void on_disconnecting(gossamer::disconnect_reason) {
     socket_.to(socket_.rooms()).emit("leaves");
-    hall_.with([](hall& h) { h.log.emplace_back("leaves"); });
+    hall_.with([](hall& state) { state.log.emplace_back("leaves"); });
   }
-  void on_disconnect(gossamer::disconnect_reason why) {
-    hall_.with([&](hall& h) {
-      --h.visitors;
-      h.log.emplace_back(gossamer::text(why));
+  void on_disconnect(gossamer::disconnect_reason reason) {
+    hall_.with([&](hall& state) {
+      --state.visitors;
+      state.log.emplace_back(gossamer::text(reason));
     });
   }
 
@@ -86,12 +87,13 @@ TEST_F(ApiAttach, SharedState) {
     client bob(io);
     EXPECT_EQ(bob.hears(), R"(["visitors",2])");
     bob.leaves();
-    EXPECT_TRUE(eventually([&] { return shared.with([](hall& h) { return h.log.size() == 2; }); }));
+    EXPECT_TRUE(
+        eventually([&] { return shared.with([](hall& state) { return state.log.size() == 2; }); }));
   }
   stop();
-  EXPECT_EQ(shared.with([](const hall& h) { return h.visitors; }), 0);
-  EXPECT_THAT(shared.with([](const hall& h) {
-    return strings{h.log[0], h.log[1]};
+  EXPECT_EQ(shared.with([](const hall& state) { return state.visitors; }), 0);
+  EXPECT_THAT(shared.with([](const hall& state) {
+    return strings{state.log[0], state.log[1]};
   }),
               ElementsAre("leaves", "client namespace disconnect"));
 }

@@ -10,9 +10,9 @@ namespace {
 class ApiBroadcast : public site {
  protected:
   ApiBroadcast() {
-    io.on("enter", [](gossamer::socket s, std::vector<std::string> rooms) {
-      s.data()["at"] = rooms[0];
-      return !s.join(rooms);
+    io.on("enter", [](gossamer::socket client, std::vector<std::string> rooms) {
+      client.data()["at"] = rooms[0];
+      return !client.join(rooms);
     });
   }
   /// After the handlers of the example are registered.
@@ -40,10 +40,10 @@ TEST_F(ApiBroadcast, To) {
   io.to("desk").to("hall").emit("news", 2);              // members of either room, each once
   io.in({"desk", "hall"}).in("garden").emit("news", 3);  // in() is another name of to()
   // end
-  const auto all = heard();
-  EXPECT_THAT(all[0], ElementsAre(R"(["news",1])", R"(["news",2])", R"(["news",3])"));
-  EXPECT_THAT(all[1], ElementsAre(R"(["news",1])", R"(["news",2])", R"(["news",3])"));
-  EXPECT_THAT(all[2], ElementsAre(R"(["news",2])", R"(["news",3])"));
+  const auto events = heard();
+  EXPECT_THAT(events[0], ElementsAre(R"(["news",1])", R"(["news",2])", R"(["news",3])"));
+  EXPECT_THAT(events[1], ElementsAre(R"(["news",1])", R"(["news",2])", R"(["news",3])"));
+  EXPECT_THAT(events[2], ElementsAre(R"(["news",2])", R"(["news",3])"));
 }
 
 TEST_F(ApiBroadcast, Except) {
@@ -62,9 +62,9 @@ TEST_F(ApiBroadcast, IsAValue) {
   desk.except("hall").emit("news", 2);  // ... and used again: this is a changed copy
   desk.emit("news", 3);
   // end
-  const auto all = heard();
-  EXPECT_EQ(all[0].size(), 3U);
-  EXPECT_THAT(all[1], ElementsAre(R"(["news",1])", R"(["news",3])"));
+  const auto events = heard();
+  EXPECT_EQ(events[0].size(), 3U);
+  EXPECT_THAT(events[1], ElementsAre(R"(["news",1])", R"(["news",3])"));
 }
 
 TEST_F(ApiBroadcast, Flags) {
@@ -81,8 +81,8 @@ TEST_F(ApiBroadcast, Flags) {
 TEST_F(ApiBroadcast, Emit) {
   arrive();
   // example: broadcast_operator::emit
-  if (const auto failed = io.to("desk").emit("news", "all of you", 42)) {
-    std::puts(failed.message().c_str());  // e.g. errc::lane_full
+  if (const auto error = io.to("desk").emit("news", "all of you", 42)) {
+    std::puts(error.message().c_str());  // e.g. errc::lane_full
   }
   // end
   EXPECT_THAT(heard()[1], ElementsAre(R"(["news","all of you",42])"));
@@ -91,9 +91,9 @@ TEST_F(ApiBroadcast, Emit) {
 TEST_F(ApiBroadcast, WasPartlySent) {
   arrive();
   // example: was_partly_sent
-  const auto failed = io.to("desk").emit("news", "once at most");
+  const auto error = io.to("desk").emit("news", "once at most");
   const bool may_send_again =
-      failed == gossamer::errc::lane_full && !gossamer::was_partly_sent(failed);
+      error == gossamer::errc::lane_full && !gossamer::was_partly_sent(error);
   // end
   EXPECT_FALSE(may_send_again);
   EXPECT_THAT(heard()[1], ElementsAre(R"(["news","once at most"])"));
@@ -112,37 +112,38 @@ TEST_F(ApiBroadcast, WaitForSpace) {
 
 TEST_F(ApiBroadcast, EmitWithCallback) {
   arrive();
-  std::promise<int> counted;
+  std::promise<int> vote_count;
   // example: broadcast_operator::timeout
   io.to("desk").timeout(5s).emit("vote", "tea?", [&](gossamer::broadcast_answers answers) {
-    int yes = 0;
+    int yes_count = 0;
     for (const gossamer::args& answer : answers.responses) {
-      const auto said = answer.get<bool>(0);
-      if (said && *said) ++yes;
+      const auto vote = answer.get<bool>(0);
+      if (vote && *vote) ++yes_count;
     }
-    counted.set_value(answers.complete ? yes : -1);  // not complete: somebody gave none in time
+    vote_count.set_value(answers.complete ? yes_count
+                                          : -1);  // not complete: somebody gave none in time
   });
   // end
   EXPECT_EQ(ada->hears(), R"(["vote","tea?"])");
   ada->answers("[true]");
   EXPECT_EQ(bob->hears(), R"(["vote","tea?"])");
   bob->answers("[true]");
-  EXPECT_EQ(counted.get_future().get(), 2);
+  EXPECT_EQ(vote_count.get_future().get(), 2);
   stop();
 }
 
 TEST_F(ApiBroadcast, EmitWithAck) {
   // example: broadcast_operator::emit_with_ack
-  io.on("poll", [](gossamer::socket s) -> gossamer::task<std::size_t> {
-    const auto answers = co_await s.to("hall").timeout(5s).emit_with_ack("vote", "tea?");
+  io.on("poll", [](gossamer::socket client) -> gossamer::task<std::size_t> {
+    const auto answers = co_await client.to("hall").timeout(5s).emit_with_ack("vote", "tea?");
     co_return answers.responses.size();  // answers.complete: are these all?
   });
   // end
   arrive();
   ada->wire.text(R"(425["poll"])");
-  for (auto* each : {&bob, &carol}) {
-    EXPECT_EQ((*each)->hears(), R"(["vote","tea?"])");
-    (*each)->answers("[true]");
+  for (auto* member : {&bob, &carol}) {
+    EXPECT_EQ((*member)->hears(), R"(["vote","tea?"])");
+    (*member)->answers("[true]");
   }
   EXPECT_EQ(ada->wire.frame(), "text:435[2]");
 }
@@ -151,18 +152,19 @@ TEST_F(ApiBroadcast, Ask) {
   // example: broadcast_operator::ask, typed_answers::responses, typed_answers::malformed
   // example: typed_answers::complete, typed_answers::missing, typed_answers::gone
   static constexpr gossamer::event<std::string, int> bid{"bid"};
-  io.on("auction", [](gossamer::socket s) -> gossamer::task<std::string> {
-    const auto bids = co_await s.to("hall").timeout(5s).ask(bid, "a teapot");  // typed_answers<int>
+  io.on("auction", [](gossamer::socket client) -> gossamer::task<std::string> {
+    const auto bids =
+        co_await client.to("hall").timeout(5s).ask(bid, "a teapot");  // typed_answers<int>
     if (!bids.missing.empty() || !bids.gone.empty()) co_return "a node is away";
     if (!bids.complete) co_return "somebody is late";
     int best = 0;
-    for (const int one : bids.responses) best = std::max(best, one);
+    for (const int amount : bids.responses) best = std::max(best, amount);
     co_return std::to_string(best) + " wins, " + std::to_string(bids.malformed.size()) + " void";
   });
   // end
   arrive();
   ada->wire.text(R"(425["auction"])");
-  for (auto* each : {&bob, &carol}) EXPECT_EQ((*each)->hears(), R"(["bid","a teapot"])");
+  for (auto* member : {&bob, &carol}) EXPECT_EQ((*member)->hears(), R"(["bid","a teapot"])");
   bob->answers(R"(["a lot"])");
   carol->answers("[7]");
   EXPECT_EQ(ada->wire.frame(), R"(text:435["7 wins, 1 void"])");
@@ -176,9 +178,9 @@ TEST_F(ApiBroadcast, SocketsJoinAndLeave) {
   // end
   io.to("garden").emit("in the garden");
   io.to("terrace").emit("on the terrace");
-  const auto all = heard();
-  EXPECT_THAT(all[0], ElementsAre(R"(["in the garden"])", R"(["on the terrace"])"));
-  EXPECT_THAT(all[1], ElementsAre(R"(["on the terrace"])"));
+  const auto events = heard();
+  EXPECT_THAT(events[0], ElementsAre(R"(["in the garden"])", R"(["on the terrace"])"));
+  EXPECT_THAT(events[1], ElementsAre(R"(["on the terrace"])"));
 }
 
 TEST_F(ApiBroadcast, CloseConnections) {
@@ -189,7 +191,7 @@ TEST_F(ApiBroadcast, CloseConnections) {
   io.of("/admin").close_connections();
   io.close_connections();
   // end
-  for (auto* one : {&*ada, &*carol}) EXPECT_FALSE(one->is_told_to_leave()) << "but closed";
+  for (auto* member : {&*ada, &*carol}) EXPECT_FALSE(member->is_told_to_leave()) << "but closed";
 }
 
 TEST_F(ApiBroadcast, DisconnectSockets) {
@@ -203,11 +205,12 @@ TEST_F(ApiBroadcast, DisconnectSockets) {
 }
 
 TEST_F(ApiBroadcast, FetchSockets) {
-  std::promise<std::size_t> found;
+  std::promise<std::size_t> socket_count;
   // example: broadcast_operator::fetch_sockets
-  io.on("who is here", [](gossamer::socket s) -> gossamer::task<std::vector<std::string>> {
+  io.on("who is here", [](gossamer::socket client) -> gossamer::task<std::vector<std::string>> {
     std::vector<std::string> ids;
-    for (const auto& other : co_await s.to("desk").fetch_sockets()) ids.push_back(other.id());
+    for (const auto& member : co_await client.to("desk").fetch_sockets())
+      ids.push_back(member.id());
     co_return ids;
   });
   // end
@@ -215,20 +218,20 @@ TEST_F(ApiBroadcast, FetchSockets) {
   // example: broadcast_operator::fetch_sockets
   // Outside a coroutine, by a callback:
   io.to("hall").fetch_sockets([&](const std::vector<gossamer::remote_socket>& sockets) {
-    found.set_value(sockets.size());
+    socket_count.set_value(sockets.size());
   });
   // end
   EXPECT_EQ(ada->ask(R"(["who is here"])"), "[[\"" + bob->id + "\"]]");
-  EXPECT_EQ(found.get_future().get(), 2U);
+  EXPECT_EQ(socket_count.get_future().get(), 2U);
   stop();
 }
 
 TEST_F(ApiBroadcast, FetchSome) {
   // example: found_sockets::omitted
   io.on("sample", [&](gossamer::socket) -> gossamer::task<std::string> {
-    const gossamer::fetch_options how{.limit = 1, .with_handshakes = false};
-    const auto found = co_await io.to("desk").fetch_sockets(how);
-    co_return found.at(0).id() + " and " + std::to_string(found.omitted) + " more";
+    const gossamer::fetch_options options{.limit = 1, .with_handshakes = false};
+    const auto sample = co_await io.to("desk").fetch_sockets(options);
+    co_return sample.at(0).id() + " and " + std::to_string(sample.omitted) + " more";
   });
   // end
   arrive();
@@ -238,10 +241,10 @@ TEST_F(ApiBroadcast, FetchSome) {
 TEST_F(ApiBroadcast, CountSockets) {
   // example: broadcast_operator::count_sockets
   // example: nsp::count_sockets, server::count_sockets
-  io.on("crowd", [&](gossamer::socket s) -> gossamer::task<std::string> {
-    const auto others = co_await s.to("desk").count_sockets();
-    const auto all = co_await io.count_sockets();
-    co_return std::to_string(others.sockets) + " of " + std::to_string(all.sockets);
+  io.on("crowd", [&](gossamer::socket client) -> gossamer::task<std::string> {
+    const auto others = co_await client.to("desk").count_sockets();
+    const auto total = co_await io.count_sockets();
+    co_return std::to_string(others.sockets) + " of " + std::to_string(total.sockets);
   });
   // end
   arrive();
@@ -251,8 +254,8 @@ TEST_F(ApiBroadcast, CountSockets) {
 TEST_F(ApiBroadcast, CountRemoteSockets) {
   // example: broadcast_operator::count_remote_sockets
   io.on("elsewhere", [&](gossamer::socket) -> gossamer::task<std::size_t> {
-    const auto found = co_await io.to("desk").count_remote_sockets();
-    co_return found.sockets;
+    const auto count = co_await io.to("desk").count_remote_sockets();
+    co_return count.sockets;
   });
   // end
   arrive();
@@ -264,10 +267,10 @@ TEST_F(ApiBroadcast, WhenApplied) {
   io.on("kick", [&](gossamer::socket, std::string id) -> gossamer::task<bool> {
     const auto target = io.to(id);
     target.sockets_leave("desk");
-    const gossamer::applied_commands left = co_await target.when_applied();
+    const gossamer::applied_commands leave_result = co_await target.when_applied();
     target.sockets_join("corridor");
-    const gossamer::applied_commands joined = co_await target.when_published();
-    const bool is_done = left.complete && joined.complete;
+    const gossamer::applied_commands join_result = co_await target.when_published();
+    const bool is_done = leave_result.complete && join_result.complete;
     co_return is_done;
   });
   // end
@@ -281,10 +284,10 @@ TEST_F(ApiBroadcast, OnRemoval) {
   io.sockets().on_removal(
       [](const gossamer::socket_removal& command, const std::vector<gossamer::socket>& sockets) {
         if (!command.rooms) return;  // they are disconnected
-        for (const auto& one : sockets) one.data()["banned from"] = command.rooms->front();
+        for (const auto& member : sockets) member.data()["banned from"] = command.rooms->front();
       });
   // end
-  io.on("ban", [](gossamer::socket s) { return s.data()["banned from"]; });
+  io.on("ban", [](gossamer::socket client) { return client.data()["banned from"]; });
   arrive();
   io.to("desk").sockets_leave("desk");
   EXPECT_EQ(ada->ask(R"(["ban"])"), R"(["desk"])");
@@ -292,12 +295,12 @@ TEST_F(ApiBroadcast, OnRemoval) {
 
 TEST_F(ApiBroadcast, FoundSockets) {
   // example: found_sockets::complete, found_sockets::missing, found_sockets::gone
-  io.on("census", [](gossamer::socket s) -> gossamer::task<std::string> {
-    const auto found = co_await gossamer::nsp_of(s).fetch_sockets();
-    if (found.complete) co_return std::to_string(found.size()) + " here";
-    std::string text = "at least " + std::to_string(found.size());
-    for (const auto& node : found.missing) text += ", no answer from " + node;  // in 5 s
-    for (const auto& node : found.gone) text += ", lost " + node;               // meanwhile
+  io.on("census", [](gossamer::socket client) -> gossamer::task<std::string> {
+    const auto sockets = co_await gossamer::nsp_of(client).fetch_sockets();
+    if (sockets.complete) co_return std::to_string(sockets.size()) + " here";
+    std::string text = "at least " + std::to_string(sockets.size());
+    for (const auto& node : sockets.missing) text += ", no answer from " + node;  // in 5 s
+    for (const auto& node : sockets.gone) text += ", lost " + node;               // meanwhile
     co_return text;
   });
   // end
@@ -310,11 +313,11 @@ TEST_F(ApiBroadcast, FoundSockets) {
 TEST_F(ApiBroadcast, RemoteSocketState) {
   // example: remote_socket::id, remote_socket::rooms, remote_socket::data_json
   // example: remote_socket::handshake
-  io.on("describe", [](gossamer::socket s) -> gossamer::task<std::vector<std::string>> {
+  io.on("describe", [](gossamer::socket client) -> gossamer::task<std::vector<std::string>> {
     std::vector<std::string> lines;
-    for (const auto& other : co_await s.to("desk").fetch_sockets()) {
-      lines.push_back(other.id() + " in " + std::to_string(other.rooms().size()) + " rooms, " +
-                      other.data_json() + " from " + std::string(other.handshake().address()));
+    for (const auto& member : co_await client.to("desk").fetch_sockets()) {
+      lines.push_back(member.id() + " in " + std::to_string(member.rooms().size()) + " rooms, " +
+                      member.data_json() + " from " + std::string(member.handshake().address()));
     }
     co_return lines;
   });
@@ -328,10 +331,10 @@ TEST_F(ApiBroadcast, RemoteSocketOperations) {
   arrive();
   // example: remote_socket::emit, remote_socket::join, remote_socket::leave
   io.to("desk").fetch_sockets([](const std::vector<gossamer::remote_socket>& sockets) {
-    for (const auto& each : sockets) {
-      each.join("garden");
-      each.leave("desk");
-      each.emit("moved", "garden");
+    for (const auto& member : sockets) {
+      member.join("garden");
+      member.leave("desk");
+      member.emit("moved", "garden");
     }
   });
   // end
@@ -346,11 +349,11 @@ TEST_F(ApiBroadcast, RemoteSocketSends) {
   // example: remote_socket::volatile_, remote_socket::compress
   // example: remote_socket::send, remote_socket::write
   io.to("desk").fetch_sockets([](const std::vector<gossamer::remote_socket>& sockets) {
-    for (const auto& each : sockets) {
-      each.volatile_().emit("cursor", 7);       // may be dropped if the client is busy
-      each.compress(false).emit("photo", "x");  // sent as it is
-      each.send("hello");                       // emit("message", "hello")
-      each.write("hello");                      // the same
+    for (const auto& member : sockets) {
+      member.volatile_().emit("cursor", 7);       // may be dropped if the client is busy
+      member.compress(false).emit("photo", "x");  // sent as it is
+      member.send("hello");                       // emit("message", "hello")
+      member.write("hello");                      // the same
     }
   });
   // end
@@ -364,7 +367,7 @@ TEST_F(ApiBroadcast, RemoteSocketDisconnect) {
   arrive();
   // example: remote_socket::disconnect
   io.except("desk").fetch_sockets([](const std::vector<gossamer::remote_socket>& sockets) {
-    for (const auto& each : sockets) each.disconnect();  // disconnect(true): the connection too
+    for (const auto& member : sockets) member.disconnect();  // disconnect(true): the connection too
   });
   // end
   EXPECT_TRUE(carol->is_told_to_leave());
@@ -373,11 +376,11 @@ TEST_F(ApiBroadcast, RemoteSocketDisconnect) {
 
 TEST_F(ApiBroadcast, RemoteSocketAsks) {
   // example: remote_socket::emit_with_ack, remote_socket::timeout, remote_socket::ask
-  io.on("neighbours", [](gossamer::socket s) -> gossamer::task<std::vector<std::string>> {
+  io.on("neighbours", [](gossamer::socket client) -> gossamer::task<std::vector<std::string>> {
     std::vector<std::string> names;
-    for (const auto& other : co_await s.to("desk").fetch_sockets()) {
-      const auto name = co_await other.emit_with_ack("name?");  // result<args>
-      const auto age = co_await other.timeout(10ms).ask<int>("age?");
+    for (const auto& member : co_await client.to("desk").fetch_sockets()) {
+      const auto name = co_await member.emit_with_ack("name?");  // result<args>
+      const auto age = co_await member.timeout(10ms).ask<int>("age?");
       names.push_back(std::string(name->raw(0)) + (age ? "" : ", age unknown"));
     }
     co_return names;
@@ -420,9 +423,9 @@ TEST_F(ApiBroadcast, RoomWatch) {
 TEST_F(ApiBroadcast, RoomNames) {
   arrive();
   // example: room_names
-  const std::vector<std::string> several{"desk", "hall"};
+  const std::vector<std::string> rooms{"desk", "hall"};
   io.to("desk").emit("one");            // a name
-  io.to(several).emit("several");       // names
+  io.to(rooms).emit("several");         // names
   io.to({"desk", "hall"}).emit("two");  // the same, written out
   // end
   EXPECT_THAT(heard()[2], ElementsAre(R"(["several"])", R"(["two"])"));

@@ -19,19 +19,19 @@ struct wish {
   int rating = 0;
 };
 template <class Inspector>
-typename Inspector::result_type inspect(Inspector& f, wish& w) {
-  return f(w.player, w.rating);
+typename Inspector::result_type inspect(Inspector& inspector, wish& message) {
+  return inspector(message.player, message.rating);
 }
 
 namespace {
 
 gossamer::options node_options(const std::string& name, const std::string& seed = {}) {
-  auto how = options();
-  how.cluster.name = name;
-  how.cluster.listen = "127.0.0.1:0";
-  if (!seed.empty()) how.cluster.join = {seed};
-  how.cluster.profile = "fast";
-  return how;
+  gossamer::options options;
+  options.cluster.name = name;
+  options.cluster.listen = "127.0.0.1:0";
+  if (!seed.empty()) options.cluster.join = {seed};
+  options.cluster.profile = "fast";
+  return options;
 }
 
 std::string file_with(const std::string& name, const std::string& text) {
@@ -43,59 +43,59 @@ std::string file_with(const std::string& name, const std::string& text) {
 TEST(ApiCluster, Options) {
   const auto secret_file = file_with("secret", "thirty-two random bytes are best");
   const auto next_secret_file = file_with("next", "thirty-two other bytes come next");
-  gossamer::options how;
+  gossamer::options options;
   // example: options::cluster, cluster_options::name, cluster_options::listen
   // example: cluster_options::advertise, cluster_options::join, cluster_options::secret_file
-  how.cluster.name = "chat-1";         // otherwise the machine's name and the port
-  how.cluster.listen = "127.0.0.1:0";  // on a network: 0.0.0.0:7946
-  how.cluster.advertise = "auto";      // or the address that others see, e.g. behind NAT
-  how.cluster.join = {"10.0.0.1", "srv:_gossamer._udp.example.org"};
-  how.cluster.secret_file = secret_file;  // at least 16 bytes, the same for all nodes
+  options.cluster.name = "chat-1";         // otherwise the machine's name and the port
+  options.cluster.listen = "127.0.0.1:0";  // on a network: 0.0.0.0:7946
+  options.cluster.advertise = "auto";      // or the address that others see, e.g. behind NAT
+  options.cluster.join = {"10.0.0.1", "srv:_gossamer._udp.example.org"};
+  options.cluster.secret_file = secret_file;  // at least 16 bytes, the same for all nodes
   // end
   // example: cluster_options::label, cluster_options::profile, cluster_options::state_dir
   // example: cluster_options::control_dir, cluster_options::key_files, cluster_options::scope
   // example: cluster_options::lane_dead, cluster_options::exit_when_unwell
-  how.cluster.label = "staging";               // never joins nodes with another label
-  how.cluster.profile = "fast";                // notices deaths sooner, on a quiet LAN
-  how.cluster.state_dir = "";                  // a folder that remembers members
-  how.cluster.control_dir = "";                // a folder for `gossamer members --dir FOLDER`
-  how.cluster.key_files = {next_secret_file};  // accepted as well
-  how.cluster.scope = "chat";                  // for several servers on one actor system
-  how.cluster.lane_dead = 15s;                 // after a longer handler the node is `down`
-  how.cluster.exit_when_unwell = true;         // and ends the process with code 70
+  options.cluster.label = "staging";               // never joins nodes with another label
+  options.cluster.profile = "fast";                // notices deaths sooner, on a quiet LAN
+  options.cluster.state_dir = "";                  // a folder that remembers members
+  options.cluster.control_dir = "";                // a folder for `gossamer members --dir FOLDER`
+  options.cluster.key_files = {next_secret_file};  // accepted as well
+  options.cluster.scope = "chat";                  // for several servers on one actor system
+  options.cluster.lane_dead = 15s;                 // after a longer handler the node is `down`
+  options.cluster.exit_when_unwell = true;         // and ends the process with code 70
   // end
   // example: cluster_options::forward_bytes_max, cluster_options::forward_requests_max
-  how.cluster.forward_bytes_max = 256 << 20;
-  how.cluster.forward_requests_max = 50'000;
+  options.cluster.forward_bytes_max = 256 << 20;
+  options.cluster.forward_requests_max = 50'000;
   // end
   // example: cluster_options::link_queue_bytes_max, cluster_options::on_gap
   // example: cluster_options::legacy_links
-  how.cluster.link_queue_bytes_max = 64 << 20;  // waits for a node before senders are slowed
-  how.cluster.on_gap = "reconnect";             // closes clients that may have missed events
-  how.cluster.legacy_links = false;             // only links with TLS
+  options.cluster.link_queue_bytes_max = 64 << 20;  // waits for a node before senders are slowed
+  options.cluster.on_gap = "reconnect";             // closes clients that may have missed events
+  options.cluster.legacy_links = false;             // only links with TLS
   // end
   // example: cluster_options::hold_time, cluster_options::members_min, cluster_options::join_time
-  how.cluster.hold_time = 120s;  // events wait so long for a member that is cut off
-  how.cluster.members_min = 2;   // a node that reaches no other one is unready
-  how.cluster.join_time = 10s;   // for seeds that are slow to answer
+  options.cluster.hold_time = 120s;  // events wait so long for a member that is cut off
+  options.cluster.members_min = 2;   // a node that reaches no other one is unready
+  options.cluster.join_time = 10s;   // for seeds that are slow to answer
   // end
   // example: cluster_options::write_interval
-  how.cluster.write_interval = 2ms;  // events for other nodes share their writes
+  options.cluster.write_interval = 2ms;  // events for other nodes share their writes
   // end
   // example: cluster_options::handover_time, cluster_options::spare_listen
-  how.cluster.handover_time = 30s;
-  how.cluster.spare_listen = "";  // this node replaces none
+  options.cluster.handover_time = 30s;
+  options.cluster.spare_listen = "";  // this node replaces none
   // end
   // example: cluster_options::zone, cluster_options::machine
-  how.cluster.zone = "eu-west-1a";
-  how.cluster.machine = "machine-7";  // the same for all nodes of this machine
+  options.cluster.zone = "eu-west-1a";
+  options.cluster.machine = "machine-7";  // the same for all nodes of this machine
   // end
-  how.cluster.join.clear();
-  const server io(how);
+  options.cluster.join.clear();
+  const server io(options);
   // example: cluster_options::secret
-  how.cluster.secret = "thirty-two random bytes are best";  // instead of secret_file
+  options.cluster.secret = "thirty-two random bytes are best";  // instead of secret_file
   // end
-  EXPECT_THROW(server{how}, std::invalid_argument);  // both are given
+  EXPECT_THROW(server{options}, std::invalid_argument);  // both are given
 }
 
 TEST(ApiCluster, Members) {
@@ -105,68 +105,71 @@ TEST(ApiCluster, Members) {
   // end
   ASSERT_TRUE(joined);
   // example: cluster_handle::on_gap
-  io.cluster().on_gap([](const gossamer::gap& lost) {
-    std::cerr << "gap from " << lost.node << ": " << text(lost.cause) << '\n';
+  io.cluster().on_gap([](const gossamer::gap& gap) {
+    std::cerr << "gap from " << gap.node << ": " << text(gap.cause) << '\n';
   });
   // end
-  gossamer::server other(node_options("b", io.cluster().self().address));
-  std::promise<std::string> seen;
+  gossamer::server peer(node_options("b", io.cluster().self().address));
+  std::promise<std::string> new_member;
   // example: cluster_handle::on_member, member::name, member::state, member::address, member_state
-  other.cluster().on_member([&](const gossamer::member& m) {
-    if (m.state == gossamer::member_state::up) seen.set_value(m.name + " at " + m.address);
+  peer.cluster().on_member([&](const gossamer::member& member) {
+    if (member.state == gossamer::member_state::up)
+      new_member.set_value(member.name + " at " + member.address);
   });
   // end
-  ASSERT_TRUE(other.cluster().join());
-  EXPECT_EQ(seen.get_future().get(), "a at " + io.cluster().self().address);
-  std::ostringstream out;
+  ASSERT_TRUE(peer.cluster().join());
+  EXPECT_EQ(new_member.get_future().get(), "a at " + io.cluster().self().address);
+  std::ostringstream output;
   // example: cluster_handle::members, cluster_handle::self, member::id, member::since
   // example: member::version, member::linked, member::queued_bytes, member::round_trip
   // example: member::leaving
   const gossamer::member self = io.cluster().self();
-  for (const gossamer::member& m : io.cluster().members()) {
-    const auto age = std::chrono::system_clock::now() - m.since;
-    out << m.name << " (" << m.version << ") is " << text(m.state) << " for " << age / 1s << " s";
-    if (m.leaving) out << ", and stops soon";
-    if (m.id != self.id && m.linked) {
-      out << ", " << m.queued_bytes << " bytes wait, " << m.round_trip / 1us << " us away";
+  for (const gossamer::member& member : io.cluster().members()) {
+    const auto age = std::chrono::system_clock::now() - member.since;
+    output << member.name << " (" << member.version << ") is " << text(member.state) << " for "
+           << age / 1s << " s";
+    if (member.leaving) output << ", and stops soon";
+    if (member.id != self.id && member.linked) {
+      output << ", " << member.queued_bytes << " bytes wait, " << member.round_trip / 1us
+             << " us away";
     }
-    out << '\n';
+    output << '\n';
   }
   // end
-  EXPECT_THAT(out.str(), HasSubstr("a (" + self.version + ") is up for"));
+  EXPECT_THAT(output.str(), HasSubstr("a (" + self.version + ") is up for"));
 }
 
 TEST(ApiCluster, Status) {
-  auto how = node_options("a");
-  how.cluster.members_min = 2;
-  gossamer::server io(how);
+  auto options = node_options("a");
+  options.cluster.members_min = 2;
+  gossamer::server io(options);
   ASSERT_TRUE(io.cluster().join());
   while (io.cluster().status().is_joining) std::this_thread::sleep_for(10ms);
-  std::ostringstream out;
+  std::ostringstream output;
   // example: cluster_handle::status, cluster_status::is_joining, cluster_status::lacks_members
   // example: cluster_status::missing
-  const gossamer::cluster_status now = io.cluster().status();
-  if (now.is_joining || now.lacks_members) out << "try another node\n";
-  for (const std::string& name : now.missing) out << name << " gets its events later\n";
+  const gossamer::cluster_status status = io.cluster().status();
+  if (status.is_joining || status.lacks_members) output << "try another node\n";
+  for (const std::string& name : status.missing) output << name << " gets its events later\n";
   // end
-  EXPECT_EQ(out.str(), "try another node\n");
+  EXPECT_EQ(output.str(), "try another node\n");
 }
 
 TEST(ApiCluster, Actors) {
-  auto how = node_options("a");
+  auto options = node_options("a");
   // example: options::actor_system
   // struct wish { std::string player; int rating; };
   // template <class Inspector>
   // typename Inspector::result_type inspect(Inspector& f, wish& w) {
   //   return f(w.player, w.rating);
   // }
-  how.actor_system = [](caf::actor_system_config& config) {
+  options.actor_system = [](caf::actor_system_config& config) {
     config.add_message_type<wish>("wish");  // the same name on all nodes
   };
   // end
-  gossamer::server io(how);
+  gossamer::server io(options);
   ASSERT_TRUE(io.cluster().join());
-  gossamer::server other(node_options("b", io.cluster().self().address));
+  gossamer::server peer(node_options("b", io.cluster().self().address));
   std::promise<void> reloaded;
   {
     const caf::actor prices = io.system().spawn([&](caf::event_based_actor*) -> caf::behavior {
@@ -180,17 +183,17 @@ TEST(ApiCluster, Actors) {
     // end
   }
   // example: cluster_handle::find
-  other.on("price", [&other](gossamer::socket s, std::string symbol) -> gossamer::task<double> {
-    const auto prices = other.cluster().find("prices");  // empty if nobody has the name
-    const auto price = co_await gossamer::request(s, prices, 2s, symbol).as<double>();
+  peer.on("price", [&peer](gossamer::socket client, std::string symbol) -> gossamer::task<double> {
+    const auto prices = peer.cluster().find("prices");  // empty if nobody has the name
+    const auto price = co_await gossamer::request(client, prices, 2s, symbol).as<double>();
     co_return price.value();
   });
   // end
-  ASSERT_TRUE(other.cluster().join());
-  while (other.cluster().find_all("prices").empty()) std::this_thread::sleep_for(10ms);
+  ASSERT_TRUE(peer.cluster().join());
+  while (peer.cluster().find_all("prices").empty()) std::this_thread::sleep_for(10ms);
   // example: cluster_handle::find_all
-  for (const caf::actor& one : other.cluster().find_all("prices")) {
-    caf::anon_send(one, std::string("reload"));
+  for (const caf::actor& actor : peer.cluster().find_all("prices")) {
+    caf::anon_send(actor, std::string("reload"));
   }
   // end
   reloaded.get_future().wait();
@@ -213,22 +216,22 @@ TEST(ApiCluster, Owners) {
     std::uint64_t highest = 0;
     std::string text;
   } store;
-  std::ostringstream out;
+  std::ostringstream output;
   // example: cluster_handle::owner_of, key_owner::node, key_owner::here, key_owner::fence
   const gossamer::key_owner owner = io.cluster().owner_of("invoices");
   if (owner.here) {
     const auto invoices = store.claim_and_read(owner.fence);  // raises the stored fence
     store.write(owner.fence, invoices + "invoice 7");         // refuses a lower one
   }
-  out << owner.node;
+  output << owner.node;
   // end
-  EXPECT_EQ(out.str(), "a");
+  EXPECT_EQ(output.str(), "a");
   EXPECT_GT(store.highest, 0U);
   EXPECT_EQ(store.text, "invoice 7");
   std::promise<void> starts_here;
   // example: cluster_handle::on_owner_change
-  io.cluster().on_owner_change("cleaner", [&](const gossamer::key_owner& now) {
-    if (now.here) starts_here.set_value();  // at once if this node owns it already
+  io.cluster().on_owner_change("cleaner", [&](const gossamer::key_owner& owner) {
+    if (owner.here) starts_here.set_value();  // at once if this node owns it already
   });
   // end
   starts_here.get_future().wait();

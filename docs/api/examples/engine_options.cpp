@@ -15,46 +15,46 @@ constexpr std::string_view websocket = "/socket.io/?EIO=4&transport=websocket";
 
 TEST(ApiEngineOptions, Heartbeat) {
   // example: options::ping_interval, options::ping_timeout
-  gossamer::options how;
-  how.ping_interval = 10s;  // 25 s unless told
-  how.ping_timeout = 5s;    // 20 s unless told; clients are told both
-  gossamer::server io(how);
+  gossamer::options options;
+  options.ping_interval = 10s;  // 25 s unless told
+  options.ping_timeout = 5s;    // 20 s unless told; clients are told both
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   const client ada(io);
   EXPECT_THAT(ada.open, HasSubstr(R"("pingInterval":10000,"pingTimeout":5000)"));
 }
 
 TEST(ApiEngineOptions, Transports) {
   // example: options::transports, options::allow_upgrades, options::upgrade_timeout
-  gossamer::options how;
-  how.transports = {"polling"};  // WebSockets are refused
-  how.allow_upgrades = false;    // a polling session stays one; for both transports: no upgrade
-  how.upgrade_timeout = 5s;      // 10 s unless told: from the first probe to the end of an upgrade
-  gossamer::server io(how);
+  gossamer::options options;
+  options.transports = {"polling"};  // WebSockets are refused
+  options.allow_upgrades = false;    // a polling session stays one; for both transports: no upgrade
+  options.upgrade_timeout = 5s;  // 10 s unless told: from the first probe to the end of an upgrade
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   EXPECT_THAT(test_client(listen(io)).get(polling).body, HasSubstr(R"("upgrades":[])"));
   EXPECT_EQ(test_client(listen(io)).upgrade(websocket).status, 400U);
 }
 
 TEST(ApiEngineOptions, OldClients) {
   // example: options::allow_eio3
-  gossamer::options how;
-  how.allow_eio3 = true;  // clients 1.x and 2.x too, on the same port and path
-  gossamer::server io(how);
+  gossamer::options options;
+  options.allow_eio3 = true;  // clients 1.x and 2.x too, on the same port and path
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   EXPECT_EQ(test_client(listen(io)).get("/socket.io/?EIO=3&transport=polling").status, 200U);
 }
 
 TEST(ApiEngineOptions, InitialPacket) {
   // example: options::initial_packet
-  gossamer::options how;
-  how.initial_packet = "hello";  // Engine.IO's first message to each client
-  gossamer::server io(how);
+  gossamer::options options;
+  options.initial_packet = "hello";  // Engine.IO's first message to each client
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   EXPECT_THAT(test_client(listen(io)).get(polling).body, testing::EndsWith("4hello"));
 }
 
@@ -63,8 +63,8 @@ TEST(ApiEngineOptions, Cookie) {
   // example: cookie_options::max_age, cookie_options::expires, cookie_options::http_only
   // example: cookie_options::secure, cookie_options::partitioned, cookie_options::priority
   // example: cookie_options::same_site
-  gossamer::options how;
-  auto& cookie = how.cookie.emplace();  // for load balancers with sticky sessions
+  gossamer::options options;
+  auto& cookie = options.cookie.emplace();  // for load balancers with sticky sessions
   cookie.name = "io";
   cookie.path = "/";
   cookie.domain = "example.org";
@@ -75,9 +75,9 @@ TEST(ApiEngineOptions, Cookie) {
   cookie.partitioned = false;
   cookie.priority = gossamer::http::cookie_priority::unset;
   cookie.same_site = gossamer::http::same_site::strict;
-  gossamer::server io(how);
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   EXPECT_THAT(
       test_client(listen(io)).get(polling).header("Set-Cookie"),
       testing::MatchesRegex(
@@ -89,8 +89,8 @@ TEST(ApiEngineOptions, Cors) {
   // example: cors_options::methods, cors_options::allowed_headers, cors_options::exposed_headers
   // example: cors_options::max_age, cors_options::preflight_status
   // example: cors_options::preflight_continue
-  gossamer::options how;
-  auto& cors = how.cors.emplace();
+  gossamer::options options;
+  auto& cors = options.cors.emplace();
   const std::vector<std::string> origins{"https://a.example", "https://b.example"};
   cors.origin = gossamer::http::origin_policy::list(origins);
   cors.credentials = true;  // cookies may be sent
@@ -100,9 +100,9 @@ TEST(ApiEngineOptions, Cors) {
   cors.max_age = 600;  // seconds: how long a browser may remember it
   cors.preflight_status = 204;
   cors.preflight_continue = false;  // true: a handler of yours answers OPTIONS
-  gossamer::server io(how);
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   const auto answer = test_client(listen(io)).get(polling, "Origin: https://b.example\r\n");
   EXPECT_EQ(answer.header("Access-Control-Allow-Origin"), "https://b.example");
   EXPECT_EQ(answer.header("Access-Control-Expose-Headers"), "x-served-by");
@@ -115,30 +115,30 @@ TEST(ApiEngineOptions, Cors) {
 TEST(ApiEngineOptions, Origins) {
   using gossamer::http::origin_policy;
   const auto allowed = [](const origin_policy& origin) {
-    auto how = two_lanes();
-    how.cors.emplace().origin = origin;
-    server io(how);
-    const brief_end soon(io);
+    auto options = two_lanes();
+    options.cors.emplace().origin = origin;
+    server io(options);
+    const brief_end quick_stop(io);
     return test_client(listen(io))
         .get(polling, "Origin: https://a.example\r\n")
         .header("Access-Control-Allow-Origin");
   };
   // example: origin_policy::any, origin_policy::fixed, origin_policy::reflect
   // example: origin_policy::pattern, origin_policy::decided_by
-  const auto everybody = origin_policy::any();                 // told as *
-  const auto one = origin_policy::fixed("https://b.example");  // told to whoever asks
-  const auto each = origin_policy::reflect();                  // told by its own name
-  const auto family = origin_policy::pattern("^https://.*\\.example$");
+  const auto any_origin = origin_policy::any();                         // told as *
+  const auto fixed_origin = origin_policy::fixed("https://b.example");  // told to whoever asks
+  const auto reflected_origin = origin_policy::reflect();               // told by its own name
+  const auto by_pattern = origin_policy::pattern("^https://.*\\.example$");
   const auto by_code = origin_policy::decided_by(
       [](std::string_view origin) -> std::optional<origin_policy> {  // on several lanes at once
         if (origin.starts_with("https://")) return origin_policy::reflect();
         return std::nullopt;  // as if CORS were off
       });
   // end
-  EXPECT_EQ(allowed(everybody), "*");
-  EXPECT_EQ(allowed(one), "https://b.example");
-  EXPECT_EQ(allowed(each), "https://a.example");
-  EXPECT_EQ(allowed(family), "https://a.example");
+  EXPECT_EQ(allowed(any_origin), "*");
+  EXPECT_EQ(allowed(fixed_origin), "https://b.example");
+  EXPECT_EQ(allowed(reflected_origin), "https://a.example");
+  EXPECT_EQ(allowed(by_pattern), "https://a.example");
   EXPECT_EQ(allowed(by_code), "https://a.example");
 }
 
@@ -146,18 +146,18 @@ TEST(ApiEngineOptions, Deflate) {
   // example: options::per_message_deflate, deflate_options::threshold, deflate_options::level
   // example: deflate_options::memory_level, deflate_options::server_max_window_bits
   // example: deflate_options::client_max_window_bits
-  gossamer::options how;
-  how.per_message_deflate = gossamer::websocket::deflate_options{
+  gossamer::options options;
+  options.per_message_deflate = gossamer::websocket::deflate_options{
       .threshold = 100,  // bytes; shorter messages are sent as they are; 1,024 unless told
       .level = 3,        // 1 (fast) to 9 (small)
       .memory_level = 7,
       .server_max_window_bits = 13,
       .client_max_window_bits = 13,
   };
-  gossamer::server io(how);
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
-  io.on_connection([](gossamer::socket s) { s.emit("long", std::string(200, 'a')); });
+  const brief_end quick_stop(io);
+  io.on_connection([](gossamer::socket client) { client.emit("long", std::string(200, 'a')); });
   client ada(io, {.fields = "Sec-WebSocket-Extensions: permessage-deflate\r\n"});
   EXPECT_THAT(ada.head, HasSubstr("permessage-deflate"));
   EXPECT_EQ(ada.hears(), "deflated");
@@ -165,15 +165,15 @@ TEST(ApiEngineOptions, Deflate) {
 
 TEST(ApiEngineOptions, HttpCompression) {
   // example: options::http_compression, compression_options::threshold, compression_options::level
-  gossamer::options how;
-  how.http_compression = gossamer::http::compression_options{
+  gossamer::options options;
+  options.http_compression = gossamer::http::compression_options{
       .threshold = 100,  // bytes of an answer to a poll; 1,024 unless told
       .level = 6,        // 1 (fast) to 9 (small)
   };
-  how.initial_packet = std::string(200, 'a');
-  gossamer::server io(how);
+  options.initial_packet = std::string(200, 'a');
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   EXPECT_EQ(
       test_client(listen(io)).get(polling, "Accept-Encoding: gzip\r\n").header("Content-Encoding"),
       "gzip");
@@ -183,50 +183,50 @@ TEST(ApiEngineOptions, HttpCompression) {
 
 TEST(ApiEngineOptions, AllowRequest) {
   // example: options::allow_request
-  gossamer::options how;
-  how.allow_request = [](const std::shared_ptr<const gossamer::handshake_info>& from,
-                         const gossamer::handshake_decision& decide) {
-    if (from->header("x-token") == "42") return decide(true, "");
+  gossamer::options options;
+  options.allow_request = [](const std::shared_ptr<const gossamer::handshake_info>& handshake,
+                             const gossamer::handshake_decision& decide) {
+    if (handshake->header("x-token") == "42") return decide(true, "");
     decide(false, "no token");  // now or later, from any thread
   };
-  gossamer::server io(how);
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   EXPECT_EQ(test_client(listen(io)).get(polling, "X-Token: 42\r\n").status, 200U);
-  const auto refused = test_client(listen(io)).get(polling);
-  EXPECT_EQ(refused.status, 403U);
-  EXPECT_THAT(refused.body, HasSubstr("no token"));
+  const auto response = test_client(listen(io)).get(polling);
+  EXPECT_EQ(response.status, 403U);
+  EXPECT_THAT(response.body, HasSubstr("no token"));
 }
 
 TEST(ApiEngineOptions, EngineMiddlewares) {
   // example: options::engine_middlewares
-  gossamer::options how;
-  how.engine_middlewares.push_back(
+  gossamer::options options;
+  options.engine_middlewares.push_back(
       [](const gossamer::http::request& request,
-         gossamer::http::header_fields& more) -> std::optional<gossamer::http::response> {
+         gossamer::http::header_fields& headers) -> std::optional<gossamer::http::response> {
         if (request.header("x-robot")) return gossamer::http::plain_response(429);
-        more.add("X-Served-By", "gossamer");  // to whatever the answer will be
-        return std::nullopt;                  // go on
+        headers.add("X-Served-By", "gossamer");  // to whatever the answer will be
+        return std::nullopt;                     // go on
       });
-  gossamer::server io(how);
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   EXPECT_EQ(test_client(listen(io)).get(polling).header("X-Served-By"), "gossamer");
   EXPECT_EQ(test_client(listen(io)).get(polling, "X-Robot: 1\r\n").status, 429U);
 }
 
 TEST(ApiEngineOptions, UseEngine) {
   server io(two_lanes());
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   std::thread worker;
   // example: server::use_engine
   io.use_engine([&](const gossamer::http::request& request, const gossamer::engine_next& next) {
-    const bool robot = request.header("x-robot").has_value();
-    worker = std::thread([robot, next] {  // any thread, later; the request is gone by then
-      if (robot) return next.answer(gossamer::http::plain_response(429));
-      gossamer::http::header_fields more;
-      more.add("X-Checked", "yes");
-      next(std::move(more));  // goes on; next.fail() refuses with code 3
+    const bool is_robot = request.header("x-robot").has_value();
+    worker = std::thread([is_robot, next] {  // any thread, later; the request is gone by then
+      if (is_robot) return next.answer(gossamer::http::plain_response(429));
+      gossamer::http::header_fields headers;
+      headers.add("X-Checked", "yes");
+      next(std::move(headers));  // goes on; next.fail() refuses with code 3
     });
   });
   // end
@@ -238,54 +238,54 @@ TEST(ApiEngineOptions, UseEngine) {
 
 TEST(ApiEngineOptions, Headers) {
   // example: options::headers, options::initial_headers
-  gossamer::options how;
-  how.initial_headers = [](const gossamer::handshake_info&, const gossamer::session_id&,
-                           gossamer::transport_kind, gossamer::http::header_fields& more) {
-    more.add("X-Welcome", "1");  // on the answer to a handshake
+  gossamer::options options;
+  options.initial_headers = [](const gossamer::handshake_info&, const gossamer::session_id&,
+                               gossamer::transport_kind, gossamer::http::header_fields& headers) {
+    headers.add("X-Welcome", "1");  // on the answer to a handshake
   };
-  how.headers = [](const gossamer::http::request&, gossamer::http::header_fields& more) {
-    more.add("X-Always", "1");  // on each answer of the engine
+  options.headers = [](const gossamer::http::request&, gossamer::http::header_fields& headers) {
+    headers.add("X-Always", "1");  // on each answer of the engine
   };
-  gossamer::server io(how);
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   const auto answer = test_client(listen(io)).get(polling);
   EXPECT_EQ(answer.header("X-Welcome"), "1");
   EXPECT_EQ(answer.header("X-Always"), "1");
 }
 
 TEST(ApiEngineOptions, OnConnectionError) {
-  gossamer::guarded<strings> told;
+  gossamer::guarded<strings> errors;
   // example: options::on_connection_error, connection_error::code, connection_error::message
   // example: connection_error::context, connection_error::sid, connection_error::request
-  gossamer::options how;
-  how.on_connection_error = [&](const gossamer::connection_error& why) {
-    auto line = std::to_string(why.code) + " " + std::string(why.message) + " " +
-                std::string(why.context) + " sid=" + std::string(why.sid);
-    if (why.request != nullptr) line += " " + why.request->target;
-    told.with([&](auto& lines) { lines.push_back(line); });
+  gossamer::options options;
+  options.on_connection_error = [&](const gossamer::connection_error& error) {
+    auto line = std::to_string(error.code) + " " + std::string(error.message) + " " +
+                std::string(error.context) + " sid=" + std::string(error.sid);
+    if (error.request != nullptr) line += " " + error.request->target;
+    errors.with([&](auto& lines) { lines.push_back(line); });
   };
-  gossamer::server io(how);
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   EXPECT_EQ(test_client(listen(io)).get("/socket.io/?EIO=4&transport=pigeon").status, 400U);
   (void)io.stop();
-  EXPECT_THAT(told.with([](auto& lines) { return lines; }),
+  EXPECT_THAT(errors.with([](auto& lines) { return lines; }),
               ElementsAre("0 Transport unknown UNKNOWN_TRANSPORT sid= "
                           "/socket.io/?EIO=4&transport=pigeon"));
 }
 
 TEST(ApiEngineOptions, GenerateId) {
   // example: options::generate_id
-  gossamer::options how;
-  how.generate_id = [made =
-                         std::make_shared<std::atomic<int>>(0)](const gossamer::handshake_info&) {
-    auto id = "session-" + std::to_string(++*made);
-    return id + std::string(20 - id.size(), '_');  // 20 characters of A-Z a-z 0-9 - _, each new
-  };
-  gossamer::server io(how);
+  gossamer::options options;
+  options.generate_id =
+      [counter = std::make_shared<std::atomic<int>>(0)](const gossamer::handshake_info&) {
+        auto id = "session-" + std::to_string(++*counter);
+        return id + std::string(20 - id.size(), '_');  // 20 characters of A-Z a-z 0-9 - _, each new
+      };
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   EXPECT_THAT(test_client(listen(io)).get(polling).body,
               HasSubstr(R"("sid":"session-1___________")"));
 }

@@ -16,7 +16,7 @@ constexpr gossamer::event<int(int)> add{"add"};
 
 gossamer::entity_type<counter> serve_counters(gossamer::server& io) {
   const auto counters = io.entities<counter>("counter");
-  counters.on(add, [](counter& state, int more) { return state.value += more; });
+  counters.on(add, [](counter& state, int amount) { return state.value += amount; });
   io.on("vote", [counters](std::string key) -> gossamer::task<gossamer::outcome<int>> {
     const gossamer::result<int> sum = co_await counters.call(key, add, 1);
     if (!sum) co_return gossamer::failure(sum.error());
@@ -44,9 +44,9 @@ TEST_F(ApiEntities, Calls) {
   EXPECT_EQ(ada.ask(R"(["vote","tea"])"), "[1]");
   EXPECT_EQ(ada.ask(R"(["vote","tea"])"), "[2]");
   // example: entity_type::count
-  const std::size_t on_this_node = counters.count();
+  const std::size_t local_count = counters.count();
   // end
-  EXPECT_EQ(on_this_node, 1U);
+  EXPECT_EQ(local_count, 1U);
   EXPECT_EQ(ada.ask(R"(["finish","tea"])"), R"(["tea has 2"])");
   EXPECT_EQ(ada.ask(R"(["vote","tea"])"), "[1]");
   stop();
@@ -60,14 +60,14 @@ struct row {
 TEST_F(ApiEntities, Store) {
   guarded<std::map<std::string, row>> table;
   // example: entity_options::load, entity_options::save
-  gossamer::entity_options<counter> how;
-  how.load = [&](const std::string& key, std::uint64_t fence) {
+  gossamer::entity_options<counter> options;
+  options.load = [&](const std::string& key, std::uint64_t fence) {
     return table.with([&](auto& rows) {  // one transaction
       rows[key].fence = std::max(rows[key].fence, fence);
       return rows[key].state;
     });
   };
-  how.save = [&](const std::string& key, const counter& state, std::uint64_t fence) {
+  options.save = [&](const std::string& key, const counter& state, std::uint64_t fence) {
     return table.with([&](auto& rows) {
       if (rows[key].fence > fence) return false;  // a later owner has loaded it
       rows[key].state = state;
@@ -78,15 +78,15 @@ TEST_F(ApiEntities, Store) {
   // example: entity_options::saves_before_answer, entity_options::idle_after
   // example: entity_options::timeout, entity_options::calls_max
   // example: entity_options::call_bytes_max, entity_options::entities_max
-  how.saves_before_answer = false;  // faster, but a crash loses answered calls
-  how.idle_after = 30s;
-  how.timeout = 20s;
-  how.calls_max = 50'000;
-  how.call_bytes_max = 16 << 20;
-  how.entities_max = 100'000;
-  const auto counters = io.entities<counter>("counter", how);
+  options.saves_before_answer = false;  // faster, but a crash loses answered calls
+  options.idle_after = 30s;
+  options.timeout = 20s;
+  options.calls_max = 50'000;
+  options.call_bytes_max = 16 << 20;
+  options.entities_max = 100'000;
+  const auto counters = io.entities<counter>("counter", options);
   // end
-  counters.on(add, [](counter& state, int more) { return state.value += more; });
+  counters.on(add, [](counter& state, int amount) { return state.value += amount; });
   io.on("vote",
         [counters]() -> task<int> { co_return (co_await counters.call("tea", add, 5)).value(); });
   client ada(io);

@@ -95,16 +95,16 @@ TEST(ApiEntityLifecycle, Coroutines) {
   static constexpr gossamer::event<outcome<int>(std::string, int)> pay{"pay"};
   const auto accounts = io.entities<account>("account", {.move_timeout = 5s});
   accounts.on(deposit, [](account& state, int sum) { return state.balance += sum; });
-  accounts.on(pay, [accounts](account& state, std::string to, int sum) -> task<outcome<int>> {
+  accounts.on(pay, [accounts](account& state, std::string payee, int sum) -> task<outcome<int>> {
     if (sum < 1 || sum > state.balance) co_return gossamer::failure("refused", "no such sum");
-    const auto paid = co_await accounts.call(to, deposit, sum);
-    if (!paid) co_return gossamer::failure(paid.error());
+    const auto payment = co_await accounts.call(payee, deposit, sum);
+    if (!payment) co_return gossamer::failure(payment.error());
     co_return state.balance -= sum;  // no other call has run meanwhile
   });
   // end
-  io.http().post("/pay/:to", [accounts](http::param<"to"> to) -> task<outcome<int>> {
-    const auto paid = co_await accounts.call("ada", pay, *to, 30);
-    co_return paid.value();
+  io.http().post("/pay/:to", [accounts](http::param<"to"> payee) -> task<outcome<int>> {
+    const auto payment = co_await accounts.call("ada", pay, *payee, 30);
+    co_return payment.value();
   });
   EXPECT_THAT(io.request("POST", "/pay/ada").body, ::testing::HasSubstr("call_cycle"));
   EXPECT_EQ(io.request("POST", "/pay/bob").body, "70");
@@ -125,9 +125,10 @@ TEST(ApiEntityLifecycle, HooksAndErase) {
   auctions.on_start([](const auction&, gossamer::entity& self, gossamer::entity_start) {
     if (!self.time_left("expiry")) self.after("expiry", 1h, expire);  // keeps one that has moved
   });
-  auctions.on_stop([&io](const auction&, const gossamer::entity& self, gossamer::entity_stop why) {
-    if (why == gossamer::entity_stop::erased) io.emit("gone", self.key());
-  });
+  auctions.on_stop(
+      [&io](const auction&, const gossamer::entity& self, gossamer::entity_stop reason) {
+        if (reason == gossamer::entity_stop::erased) io.emit("gone", self.key());
+      });
   // end
   auto ada = io.connect();
   EXPECT_EQ(io.request("POST", "/bid/5").body, "true");
@@ -149,34 +150,34 @@ TEST(ApiEntityLifecycle, StoredTimers) {
   gossamer::guarded<std::map<std::string, row>> table;
   // example: entity_options::load_with_timers, entity_options::save_with_timers
   // example: entity_options::due_keys, stored_timers::text, stored_timers::due_ms
-  gossamer::entity_options<auction> how;
-  how.load_with_timers = [&](const std::string& key, std::uint64_t fence, std::string& timers) {
+  gossamer::entity_options<auction> options;
+  options.load_with_timers = [&](const std::string& key, std::uint64_t fence, std::string& timers) {
     return table.with([&](auto& rows) {
       rows[key].fence = std::max(rows[key].fence, fence);
       timers = rows[key].timers;
       return rows[key].state;
     });
   };
-  how.save_with_timers = [&](const std::string& key, const auction& state, std::uint64_t fence,
-                             const gossamer::stored_timers& timers) {
+  options.save_with_timers = [&](const std::string& key, const auction& state, std::uint64_t fence,
+                                 const gossamer::stored_timers& timers) {
     return table.with([&](auto& rows) {
       if (rows[key].fence > fence) return false;
       rows[key] = {fence, state, timers.text, timers.due_ms};
       return true;
     });
   };
-  how.due_keys = [&](std::int64_t until_ms) {  // SELECT key FROM auctions WHERE due_ms <= ?
+  options.due_keys = [&](std::int64_t until_ms) {  // SELECT key FROM auctions WHERE due_ms <= ?
     return table.with([&](auto& rows) {
       std::vector<std::string> keys;
-      for (const auto& [key, one] : rows) {
-        if (one.due_ms && *one.due_ms <= until_ms) keys.push_back(key);
+      for (const auto& [key, stored_row] : rows) {
+        if (stored_row.due_ms && *stored_row.due_ms <= until_ms) keys.push_back(key);
       }
       return keys;
     });
   };
   // end
   // example: entity_options::erase
-  how.erase = [&](const std::string& key, std::uint64_t fence) {
+  options.erase = [&](const std::string& key, std::uint64_t fence) {
     return table.with([&](auto& rows) {
       if (rows[key].fence > fence) return false;
       rows[key] = {.fence = fence};
@@ -185,18 +186,18 @@ TEST(ApiEntityLifecycle, StoredTimers) {
   };
   // end
   const auto stored = [&] { return table.with([](auto& rows) { return rows["vase"].state; }); };
-  gossamer::testing::world time;
+  gossamer::testing::world world;
   {
-    gossamer::testing::server first(time);
-    serve_bids(first, first.entities<auction>("auction", how));
+    gossamer::testing::server first(world);
+    serve_bids(first, first.entities<auction>("auction", options));
     ASSERT_EQ(first.request("POST", "/bid/5").body, "true");
   }
-  gossamer::testing::server io(time);
-  const auto auctions = io.entities<auction>("auction", how);
+  gossamer::testing::server io(world);
+  const auto auctions = io.entities<auction>("auction", options);
   serve_bids(io, auctions);
   io.http().del("/", [auctions] { return auctions.erase("vase"); });
-  EXPECT_TRUE(time.run_until([&] {
-    time.advance(1s);
+  EXPECT_TRUE(world.run_until([&] {
+    world.advance(1s);
     return stored().value().is_sold;
   }));
   EXPECT_EQ(io.request("DELETE", "/").status, 204U);

@@ -19,8 +19,8 @@ TEST_F(ApiEvents, Parameters) {
   // example: parameters
   io.on("one", [] { return "no arguments wanted"; });
   io.on("two", [](int number, std::string text) { return text + std::to_string(number); });
-  io.on("three", [](gossamer::socket s, std::optional<int> maybe) {  // may be absent or null
-    return s.id().size() + static_cast<std::size_t>(maybe.value_or(0));
+  io.on("three", [](gossamer::socket client, std::optional<int> extra) {  // may be absent or null
+    return client.id().size() + static_cast<std::size_t>(extra.value_or(0));
   });
   io.on("four", [](int first, gossamer::args rest) { return first + int(rest.size()); });
   io.on("five", [](gossamer::socket, std::string text, gossamer::ack reply) { reply(text, 5); });
@@ -54,17 +54,17 @@ inline constexpr gossamer::event<gossamer::values<int, double>(std::string symbo
 
 TEST_F(ApiEvents, TypedEvents) {
   // example: event, values
-  io.on(place, [](gossamer::socket s, order what) {
-    s.emit(news, what.symbol + " is bought");
-    return what.quantity;
+  io.on(place, [](gossamer::socket client, order purchase) {
+    client.emit(news, purchase.symbol + " is bought");
+    return purchase.quantity;
   });
   io.on(history, [](std::string symbol, int days) {
     return gossamer::values(days, symbol == "ACME" ? 1.5 : 0);
   });
-  io.on("ask back", [](gossamer::socket s) -> gossamer::task<int> {
-    const order wish{"ACME", 5, 1.5};  // with a name: g++ 12 destroys such a temporary twice
-    const auto sold = co_await s.ask(place, wish);  // result<int>
-    co_return sold ? *sold : 0;
+  io.on("ask back", [](gossamer::socket client) -> gossamer::task<int> {
+    const order offer{"ACME", 5, 1.5};  // with a name: g++ 12 destroys such a temporary twice
+    const auto sold_count = co_await client.ask(place, offer);  // result<int>
+    co_return sold_count ? *sold_count : 0;
   });
   // end
   io.emit(closed);
@@ -84,12 +84,12 @@ TEST_F(ApiEvents, TypedEvents) {
 TEST_F(ApiEvents, Contract) {
   // example: contract::contract, contract::from_clients, contract::to_clients
   // example: contract::typescript, contract::asyncapi
-  gossamer::contract all("Shop", "1.2.0");
-  all.from_clients(place, history).to_clients(news, closed);
-  std::ofstream("contract.ts") << all.typescript();
-  std::ofstream("asyncapi.json") << all.asyncapi();
+  gossamer::contract contract("Shop", "1.2.0");
+  contract.from_clients(place, history).to_clients(news, closed);
+  std::ofstream("contract.ts") << contract.typescript();
+  std::ofstream("asyncapi.json") << contract.asyncapi();
   // end
-  EXPECT_THAT(all.typescript(), HasSubstr(R"(
+  EXPECT_THAT(contract.typescript(), HasSubstr(R"(
 export interface Order {
   symbol: string;
   quantity: number;
@@ -105,7 +105,7 @@ export interface ServerToClientEvents {
   "closed": () => void;
 }
 )"));
-  EXPECT_THAT(all.asyncapi(), HasSubstr(R"("required":["symbol","quantity"])"));
+  EXPECT_THAT(contract.asyncapi(), HasSubstr(R"("required":["symbol","quantity"])"));
   std::remove("contract.ts");
   std::remove("asyncapi.json");
 }
@@ -115,10 +115,10 @@ export interface ServerToClientEvents {
 TEST_F(ApiEvents, Types) {
   // example: types
   io.on("types", [](std::vector<int> list, std::map<std::string, double> prices,
-                    std::variant<int, std::string> either, std::tuple<int, bool> pair,
-                    boost::json::value any) {
-    return boost::json::array{list.size(), prices.at("tea"), either.index(), std::get<1>(pair),
-                              any};
+                    std::variant<int, std::string> number_or_text, std::tuple<int, bool> pair,
+                    boost::json::value json) {
+    return boost::json::array{list.size(), prices.at("tea"), number_or_text.index(),
+                              std::get<1>(pair), json};
   });
   // end
   client ada(io);
@@ -140,16 +140,16 @@ struct cents {
 template <>
 struct gossamer::json_codec<shop::cents> {
   static std::string expects() { return "price"; }
-  static bool read(json_reader& in, shop::cents& out) {
+  static bool read(json_reader& reader, shop::cents& price) {
     std::string text;
-    if (!in.string(text)) return false;
-    if (text.size() < 4 || text[text.size() - 3] != '.') return in.fail("expected price");
-    out.amount = std::stoll(text.erase(text.size() - 3, 1));
+    if (!reader.string(text)) return false;
+    if (text.size() < 4 || text[text.size() - 3] != '.') return reader.fail("expected price");
+    price.amount = std::stoll(text.erase(text.size() - 3, 1));
     return true;
   }
-  static void write(json_writer& out, const shop::cents& given) {
-    auto text = std::to_string(given.amount);
-    out.string(text.insert(text.size() - 2, "."));
+  static void write(json_writer& writer, const shop::cents& price) {
+    auto text = std::to_string(price.amount);
+    writer.string(text.insert(text.size() - 2, "."));
   }
 };
 // end
@@ -167,10 +167,11 @@ TEST_F(ApiEvents, TypesOfYourOwn) {
 }
 
 TEST_F(ApiEvents, AnAnswerWhoseCodecThrowsIsMalformed) {
-  io.on("offer", [](gossamer::socket s) {
-    s.emit(gossamer::event<void, shop::cents>{"price?"}, [s](gossamer::result<shop::cents> price) {
-      s.emit("malformed", !price && price.error() == errc::bad_arguments);
-    });
+  io.on("offer", [](gossamer::socket client) {
+    client.emit(gossamer::event<void, shop::cents>{"price?"},
+                [client](gossamer::result<shop::cents> price) {
+                  client.emit("malformed", !price && price.error() == errc::bad_arguments);
+                });
   });
   client ada(io);
   ada.wire.text(R"(42["offer"])");
@@ -181,14 +182,15 @@ TEST_F(ApiEvents, AnAnswerWhoseCodecThrowsIsMalformed) {
 
 TEST_F(ApiEvents, Binaries) {
   // example: bytes, bytes::filled, bytes::size, bytes::empty, bytes::data, bytes::view
-  io.on("upload", [](gossamer::socket s, std::string name, gossamer::bytes content) {
+  io.on("upload", [](gossamer::socket client, std::string name, gossamer::bytes content) {
     if (content.empty()) return;
-    s.emit("begins with", std::string(content.view().substr(1, 3)));  // the same: data(), size()
-    const auto twice = gossamer::bytes::filled(2 * content.size(), [&](char* to) {
-      std::copy_n(content.data(), content.size(), to);
-      std::copy_n(content.data(), content.size(), to + content.size());
+    client.emit("begins with",
+                std::string(content.view().substr(1, 3)));  // the same: data(), size()
+    const auto doubled_content = gossamer::bytes::filled(2 * content.size(), [&](char* output) {
+      std::copy_n(content.data(), content.size(), output);
+      std::copy_n(content.data(), content.size(), output + content.size());
     });
-    s.emit("stored", name, twice, gossamer::bytes("thanks"));
+    client.emit("stored", name, doubled_content, gossamer::bytes("thanks"));
   });
   // end
   client ada(io);
@@ -202,12 +204,12 @@ TEST_F(ApiEvents, Binaries) {
 
 TEST_F(ApiEvents, Args) {
   // example: args::size, args::empty, args::items, args::raw, args::at, args::get, args::from
-  io.on("any", [](gossamer::args all) {
-    if (all.empty()) return std::string("nothing");
-    const auto number = all.get<int>(0);  // converted, or why not
-    const boost::json::value second = all.at(1);
-    const gossamer::args rest = all.from(2);  // shares the text
-    return std::to_string(number ? *number : -1) + " " + std::string(all.raw(0)) + " " +
+  io.on("any", [](gossamer::args arguments) {
+    if (arguments.empty()) return std::string("nothing");
+    const auto number = arguments.get<int>(0);  // converted, or why not
+    const boost::json::value second = arguments.at(1);
+    const gossamer::args rest = arguments.from(2);  // shares the text
+    return std::to_string(number ? *number : -1) + " " + std::string(arguments.raw(0)) + " " +
            std::string(second.as_string()) + " " + std::to_string(rest.size()) + ": " +
            std::string(rest.items());
   });
@@ -220,12 +222,12 @@ TEST_F(ApiEvents, Args) {
 
 TEST_F(ApiEvents, ArgsRelay) {
   // example: args::args, args::attachments, args::view
-  io.on("relay", [](gossamer::socket s, std::string room, gossamer::args rest) {
-    s.to(room).emit("relayed", rest);  // its items, as they came, binaries included
+  io.on("relay", [](gossamer::socket sender, std::string room, gossamer::args rest) {
+    sender.to(room).emit("relayed", rest);  // its items, as they came, binaries included
     return rest.attachments().size() + rest.view().size();
   });
   // end
-  io.on("enter", [](gossamer::socket s) { return !s.join("desk"); });
+  io.on("enter", [](gossamer::socket client) { return !client.join("desk"); });
   client ada(io), bob(io);
   EXPECT_EQ(bob.ask(R"(["enter"])"), "[true]");
   EXPECT_EQ(ada.ask(R"(["relay","desk",1.50,{ "a" : 12345678901234567890 }])"), "[2]");
@@ -234,20 +236,21 @@ TEST_F(ApiEvents, ArgsRelay) {
 
 TEST_F(ApiEvents, ArgsView) {
   // example: args_view::each, args_view::keep
-  io.on_connection([](gossamer::socket s) {
-    s.on_any_outgoing(
-        [](gossamer::socket who, std::string_view event, const gossamer::args_view& values) {
-          if (event != "hello") return;
-          std::string line;
-          values.each([&](std::string_view item) { line.append(item).append(";"); });
-          who.data()["sent"] = line;
-          who.set_data(values.keep());  // a view is valid during the call only; args are a value
-        });
-    s.emit("hello", 1, "x");
+  io.on_connection([](gossamer::socket client) {
+    client.on_any_outgoing([](gossamer::socket target, std::string_view event,
+                              const gossamer::args_view& arguments) {
+      if (event != "hello") return;
+      std::string line;
+      arguments.each([&](std::string_view argument) { line.append(argument).append(";"); });
+      target.data()["sent"] = line;
+      target.set_data(arguments.keep());  // a view is valid during the call only; args are a value
+    });
+    client.emit("hello", 1, "x");
   });
-  io.on("sent", [](gossamer::socket s) { return s.data<gossamer::args>(); });
+  io.on("sent", [](gossamer::socket client) { return client.data<gossamer::args>(); });
   // end
-  io.on("line", [](gossamer::socket s) { return std::string(s.data()["sent"].as_string()); });
+  io.on("line",
+        [](gossamer::socket client) { return std::string(client.data()["sent"].as_string()); });
   client ada(io);
   EXPECT_EQ(ada.ask(R"(["sent"])"), R"([1,"x"])");
   EXPECT_EQ(ada.ask(R"(["line"])"), R"(["1;\"x\";"])");
@@ -255,12 +258,12 @@ TEST_F(ApiEvents, ArgsView) {
 
 TEST_F(ApiEvents, JsonText) {
   // example: from_json, to_json
-  const auto read = gossamer::from_json<order>(R"({"symbol":"ACME","quantity":5})");
-  const auto wrong = gossamer::from_json<order>(R"({"symbol":"ACME","quantity":"5"})");
+  const auto valid_order = gossamer::from_json<order>(R"({"symbol":"ACME","quantity":5})");
+  const auto invalid_order = gossamer::from_json<order>(R"({"symbol":"ACME","quantity":"5"})");
   const std::string text = gossamer::to_json(order{"ACME", 5, {}});
   // end
-  EXPECT_EQ(read->quantity, 5);
-  EXPECT_EQ(wrong.error().message(), "quantity: expected integer, got string");
+  EXPECT_EQ(valid_order->quantity, 5);
+  EXPECT_EQ(invalid_order.error().message(), "quantity: expected integer, got string");
   EXPECT_EQ(text, R"({"symbol":"ACME","quantity":5})");
 }
 

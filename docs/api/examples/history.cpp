@@ -16,23 +16,23 @@ TEST_F(ApiHistory, PublishesAndReplays) {
   // example: history::of, history_options::rooms, history_room::publish
   // example: history_room::replay_last, history_room::replay_since
   static constexpr gossamer::event<std::string> said{"said"};
-  const gossamer::history past(io, {.rooms = {"chat:*"}});
-  const gossamer::history_room lobby = past.of("chat:lobby");
+  const gossamer::history room_history(io, {.rooms = {"chat:*"}});
+  const gossamer::history_room lobby = room_history.of("chat:lobby");
 
   io.on("say", [lobby](std::string text) -> gossamer::task<gossamer::outcome<std::string>> {
-    const auto stored = co_await lobby.publish(said, text);
-    if (!stored) co_return stored.error();
-    co_return stored->position;
+    const auto receipt = co_await lobby.publish(said, text);
+    if (!receipt) co_return receipt.error();
+    co_return receipt->position;
   });
   io.on(
       "enter",
-      [lobby](gossamer::socket s,
+      [lobby](gossamer::socket client,
               std::optional<std::string> since) -> gossamer::task<gossamer::outcome<std::string>> {
-        s.join("chat:lobby");
-        auto replaying = since ? lobby.replay_since(s, *since) : lobby.replay_last(s, 20);
-        const auto replayed = co_await replaying;
-        if (!replayed) co_return replayed.error();
-        co_return replayed->position;
+        client.join("chat:lobby");
+        auto replay = since ? lobby.replay_since(client, *since) : lobby.replay_last(client, 20);
+        const auto replay_end = co_await replay;
+        if (!replay_end) co_return replay_end.error();
+        co_return replay_end->position;
       });
   // end
   client ada(io);
@@ -51,19 +51,19 @@ TEST_F(ApiHistory, PublishesAndReplays) {
 TEST_F(ApiHistory, ReadsAndForgets) {
   static constexpr gossamer::event<std::string> said{"said"};
   const history_room lobby = history(io, {.rooms = {"lobby"}}).of("lobby");
-  io.on("run", [lobby](socket s) -> task<std::string> {
+  io.on("run", [lobby](socket client) -> task<std::string> {
     (void)lobby.publish(said, "one");
     // example: history_room::key, history_room::except, history_room::number_from
     // example: history_room::receipt
     // example: history_receipt::position, history_receipt::number, history_receipt::is_repeat
-    const gossamer::history_room once = lobby.key("order 17").except(s).number_from(500);
-    const auto stored = co_await once.publish(said, "two");
-    const auto again = co_await once.publish(said, "two");
-    const bool is_same = again.value().is_repeat && again->position == stored.value().position;
-    const auto found = co_await once.receipt();  // This only looks for the key.
-    const std::uint64_t number = found.value().number;
+    const gossamer::history_room keyed_room = lobby.key("order 17").except(client).number_from(500);
+    const auto receipt = co_await keyed_room.publish(said, "two");
+    const auto repeat = co_await keyed_room.publish(said, "two");
+    const bool is_same = repeat.value().is_repeat && repeat->position == receipt.value().position;
+    const auto lookup = co_await keyed_room.receipt();  // This only looks for the key.
+    const std::uint64_t number = lookup.value().number;
     // end
-    EXPECT_TRUE(is_same && !stored->is_repeat);
+    EXPECT_TRUE(is_same && !receipt->is_repeat);
     EXPECT_EQ(number, 500U);
     std::string texts;
     // example: history_room::last, history_room::before, history_room::since, history_entry::as
@@ -81,12 +81,12 @@ TEST_F(ApiHistory, ReadsAndForgets) {
     // end
     EXPECT_TRUE(is_last_page);
     // example: history_room::check, history_room::position_of
-    const std::optional<gossamer::failure> wrong = lobby.check("a position from a client");
-    const std::optional<std::string> sent_so_far = lobby.position_of(s);
+    const std::optional<gossamer::failure> error = lobby.check("a position from a client");
+    const std::optional<std::string> sent_position = lobby.position_of(client);
     // end
-    EXPECT_FALSE(sent_so_far);
-    const auto refused = co_await lobby.replay_last(s, 1);
-    co_return texts + ' ' + wrong.value().code + ' ' + refused.error().code;
+    EXPECT_FALSE(sent_position);
+    const auto replay = co_await lobby.replay_last(client, 1);
+    co_return texts + ' ' + error.value().code + ' ' + replay.error().code;
   });
   EXPECT_EQ(client(io).ask(R"(["run"])"), R"(["one entries_removed bad_position not_a_member"])");
   stop();
@@ -102,22 +102,22 @@ TEST_F(ApiHistory, Options) {
     if (entry.event != "price") return entry.arguments;
     return gossamer::make_args(entry.number, entry.arguments, entry.time.time_since_epoch());
   };
-  const gossamer::history past(io, {.rooms = {"prices"},
-                                    .size = 1,
-                                    .age = 10min,
-                                    .entry_bytes_max = 100,
-                                    .bytes_max = 1'000'000,
-                                    .copies = 3,
-                                    .nsp = "/",
-                                    .arguments_for_clients = with_number,
-                                    .replay_bytes_per_second_max = 10'000'000});
-  const bool reaches_all_nodes = past.members_without() == 0;
+  const gossamer::history room_history(io, {.rooms = {"prices"},
+                                            .size = 1,
+                                            .age = 10min,
+                                            .entry_bytes_max = 100,
+                                            .bytes_max = 1'000'000,
+                                            .copies = 3,
+                                            .nsp = "/",
+                                            .arguments_for_clients = with_number,
+                                            .replay_bytes_per_second_max = 10'000'000});
+  const bool reaches_all_nodes = room_history.members_without() == 0;
   // end
   EXPECT_TRUE(reaches_all_nodes);
-  io.on_connection([past](const socket& s) {
-    s.join("prices");
-    (void)past.of("prices").publish("price", std::string(100, 'x'));
-    (void)past.of("prices").publish("price", 99);
+  io.on_connection([room_history](const socket& client) {
+    client.join("prices");
+    (void)room_history.of("prices").publish("price", std::string(100, 'x'));
+    (void)room_history.of("prices").publish("price", 99);
   });
   EXPECT_THAT(client(io).hears(), HasSubstr(R"(["price",1,99,1)"));
   stop();
@@ -132,10 +132,11 @@ BOOST_DESCRIBE_STRUCT(stored_tally, (), (count, picture))
 std::string run_with_store(const std::string& file) {
   // example: open_store, server::has_store, entity_options::uses_store
   // example: history_options::rules, history_rule::rooms, history_rule::size, history_rule::age
-  gossamer::options how;
-  how.store = gossamer::open_store("sqlite:" + file);
-  gossamer::server io(how);
-  const gossamer::history past(io, {.rules = {{.rooms = "chat:*", .size = 0, .age = 24h * 30}}});
+  gossamer::options options;
+  options.store = gossamer::open_store("sqlite:" + file);
+  gossamer::server io(options);
+  const gossamer::history room_history(
+      io, {.rules = {{.rooms = "chat:*", .size = 0, .age = 24h * 30}}});
   const auto tallies = io.entities<stored_tally>("tally", {.uses_store = io.has_store()});
   // end
   static constexpr event<int()> count{"count"};
@@ -143,23 +144,23 @@ std::string run_with_store(const std::string& file) {
     EXPECT_EQ(std::exchange(state.picture, bytes("\xff")).size(), state.count == 0 ? 0U : 1U);
     return ++state.count;
   });
-  io.on("run", [lobby = past.of("chat:1"), tallies]() -> task<std::string> {
+  io.on("run", [lobby = room_history.of("chat:1"), tallies]() -> task<std::string> {
     // example: history_room::replaces, history_room::at, history_entry::replaces
     // example: history_entry::original
     const auto first = co_await lobby.publish("said", "helo");
     const auto second = co_await lobby.replaces(first.value().position).publish("said", "hello");
-    const auto found = co_await lobby.at(second.value().position);
-    const gossamer::history_entry& entry = found.value().entries.at(0);
+    const auto page = co_await lobby.at(second.value().position);
+    const gossamer::history_entry& entry = page.value().entries.at(0);
     const std::string message_id = entry.original.value_or(entry.replaces.value_or(entry.position));
     // end
     EXPECT_EQ(message_id, first->position);
-    const auto gone = co_await lobby.at(first->position);
-    EXPECT_TRUE(gone.value().entries.empty());
+    const auto erased_page = co_await lobby.at(first->position);
+    EXPECT_TRUE(erased_page.value().entries.empty());
     (void)lobby.publish("picture", bytes("\xff"));
-    const auto all = co_await lobby.last(10);
-    EXPECT_EQ(all.value().entries.at(1).arguments.get<bytes>(0).value(), bytes("\xff"));
-    const auto counted = co_await tallies.call("ada", count);
-    co_return fmt::format("{} {}", all->entries.size(), counted.value());
+    const auto latest = co_await lobby.last(10);
+    EXPECT_EQ(latest.value().entries.at(1).arguments.get<bytes>(0).value(), bytes("\xff"));
+    const auto total = co_await tallies.call("ada", count);
+    co_return fmt::format("{} {}", latest->entries.size(), total.value());
   });
   return client(io).ask(R"(["run"])");
 }
@@ -182,8 +183,8 @@ std::string run_with_url_file(const std::string& url_file) {
   });
   // end
   gossamer::server io(options);
-  const history past(io, {.rooms = {"lobby"}});
-  io.on("run", [lobby = past.of("lobby")]() -> task<std::string> {
+  const history room_history(io, {.rooms = {"lobby"}});
+  io.on("run", [lobby = room_history.of("lobby")]() -> task<std::string> {
     // example: history_room::deletes
     const auto spam = co_await lobby.publish("said", "buy now");
     (void)co_await lobby.deletes(spam.value().position).publish("deleted");

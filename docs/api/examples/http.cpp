@@ -37,15 +37,16 @@ TEST_F(ApiHttp, Routes) {
 TEST_F(ApiHttp, Methods) {
   // example: router::put, router::patch, router::del, router::options, router::any, router::add
   auto& routes = io.http();
-  const auto name_it = [](const auto& request, auto& response) {
+  const auto send_method = [](const auto& request, auto& response) {
     response.send(gossamer::http::text(request.method()));
   };
-  routes.put("/thing", name_it);
-  routes.patch("/thing", name_it);
-  routes.del("/thing", name_it);
-  routes.options("/thing", name_it);
-  routes.any("/anything/*", name_it);
-  routes.add(gossamer::http::method::post, "/small", name_it, 10);  // bodies of 10 bytes at most
+  routes.put("/thing", send_method);
+  routes.patch("/thing", send_method);
+  routes.del("/thing", send_method);
+  routes.options("/thing", send_method);
+  routes.any("/anything/*", send_method);
+  routes.add(gossamer::http::method::post, "/small", send_method,
+             10);  // bodies of 10 bytes at most
   // end
   test_client http(listen(io));
   for (const auto* verb : {"PUT", "PATCH", "DELETE", "OPTIONS"}) {
@@ -62,14 +63,14 @@ TEST_F(ApiHttp, Request) {
   // example: routed_request::query, routed_request::header, routed_request::cookie
   // example: routed_request::body, routed_request::ip, routed_request::secure, routed_request::raw
   io.http().any("/about/:who", [](const gossamer::http::routed_request& request, auto& response) {
-    std::string told(gossamer::http::text(request.method()));
-    told.append(" ").append(request.path()).append(" who=").append(request.param("who"));
-    told.append(" page=").append(request.query("page").value_or("1"));
-    told.append(" agent=").append(request.header("user-agent").value_or("-"));
-    told.append(" theme=").append(request.cookie("theme").value_or("-"));
-    told.append(" from ").append(request.ip()).append(request.secure() ? " by TLS" : "");
-    told.append(" ").append(request.raw().target).append(" ").append(request.body());
-    response.send(told);
+    std::string summary(gossamer::http::text(request.method()));
+    summary.append(" ").append(request.path()).append(" who=").append(request.param("who"));
+    summary.append(" page=").append(request.query("page").value_or("1"));
+    summary.append(" agent=").append(request.header("user-agent").value_or("-"));
+    summary.append(" theme=").append(request.cookie("theme").value_or("-"));
+    summary.append(" from ").append(request.ip()).append(request.secure() ? " by TLS" : "");
+    summary.append(" ").append(request.raw().target).append(" ").append(request.body());
+    response.send(summary);
   });
   // end
   test_client http(listen(io));
@@ -120,10 +121,10 @@ TEST_F(ApiHttp, ServeDirectory) {
   ASSERT_NE(::mkdtemp(folder.data()), nullptr);
   std::ofstream(folder + "/index.html") << "<p>hello</p>";
   // example: server::serve_directory
-  const auto files = io.serve_directory("/", folder);  // how many, or why not
-  if (!files) std::fputs(files.error().message().c_str(), stderr);
+  const auto file_count = io.serve_directory("/", folder);  // how many, or why not
+  if (!file_count) std::fputs(file_count.error().message().c_str(), stderr);
   // end
-  EXPECT_EQ(files.value(), 1U);
+  EXPECT_EQ(file_count.value(), 1U);
   EXPECT_EQ(test_client(listen(io)).get("/").body, "<p>hello</p>");
   std::filesystem::remove_all(folder);
 }
@@ -153,9 +154,9 @@ class echo final : public gossamer::session_acceptor {
 
 TEST(ApiEngine, MountEngine) {
   // example: server::mount_engine
-  echo above;  // outlives the server
+  echo acceptor;  // outlives the server
   gossamer::server io(two_lanes());
-  io.mount_engine("/engine.io", above);
+  io.mount_engine("/engine.io", acceptor);
   // end
   test_client wire(listen(io));
   (void)wire.upgrade("/engine.io/?EIO=4&transport=websocket");
@@ -166,11 +167,11 @@ TEST(ApiEngine, MountEngine) {
 
 TEST_F(ApiHttp, Metrics) {
   // example: server::add_metrics
-  const auto mine = std::make_shared<prometheus::Registry>();  // of prometheus-cpp
+  const auto registry = std::make_shared<prometheus::Registry>();  // of prometheus-cpp
   auto& orders =
-      prometheus::BuildCounter().Name("orders_total").Help("Orders.").Register(*mine).Add({});
+      prometheus::BuildCounter().Name("orders_total").Help("Orders.").Register(*registry).Add({});
   io.on("order", [&] { orders.Increment(); });
-  io.add_metrics(mine);
+  io.add_metrics(registry);
   // end
   orders.Increment(3);
   io.mount_ops();
@@ -183,12 +184,12 @@ TEST_F(ApiHttp, Operations) {
   io.mount_ops("/internal");  // /internal/healthz and /internal/metrics, where the clients are
   const auto bound = io.listen_ops({.host = "127.0.0.1", .port = 0});  // or apart from them
   if (!bound) std::fputs(bound.error().message().c_str(), stderr);
-  const auto where = io.ops_address();  // where listen_ops or the option `ops` has bound first
+  const auto address = io.ops_address();  // where listen_ops or the option `ops` has bound first
   // end
   EXPECT_EQ(test_client(listen(io)).get("/internal/healthz").body, R"({"status":"ok"})");
-  ASSERT_TRUE(where);
-  EXPECT_EQ(where->port, bound->port);
-  EXPECT_THAT(test_client(where->port).get("/metrics").body, HasSubstr("gossamer_sessions"));
+  ASSERT_TRUE(address);
+  EXPECT_EQ(address->port, bound->port);
+  EXPECT_THAT(test_client(address->port).get("/metrics").body, HasSubstr("gossamer_sessions"));
 }
 
 }  // namespace

@@ -12,8 +12,8 @@ using ApiListeners = site;
 TEST_F(ApiListeners, CatchAllWithAck) {
   // example: is_reserved_event_name
   io.sockets().on_any(
-      [](gossamer::socket, std::string_view event, gossamer::args all, gossamer::ack answer) {
-        const auto name = all.get<std::string>(0);
+      [](gossamer::socket, std::string_view event, gossamer::args arguments, gossamer::ack answer) {
+        const auto name = arguments.get<std::string>(0);
         answer(event, name && gossamer::is_reserved_event_name(*name));
       });
   // end
@@ -25,8 +25,8 @@ TEST_F(ApiListeners, CatchAllWithAck) {
 
 TEST_F(ApiListeners, On) {
   // example: socket::on
-  io.on_connection([](gossamer::socket s) {
-    s.on("add", [](int a, int b) { return a + b; });  // for this socket only
+  io.on_connection([](gossamer::socket client) {
+    client.on("add", [](int a, int b) { return a + b; });  // for this socket only
   });
   // end
   client ada(io);
@@ -35,8 +35,9 @@ TEST_F(ApiListeners, On) {
 
 TEST_F(ApiListeners, Once) {
   // example: socket::once
-  io.on_connection(
-      [](gossamer::socket s) { s.once("ready", [](gossamer::socket who) { who.emit("go"); }); });
+  io.on_connection([](gossamer::socket client) {
+    client.once("ready", [](gossamer::socket sender) { sender.emit("go"); });
+  });
   // end
   client ada(io);
   ada.emit(R"(["ready"])");
@@ -48,13 +49,13 @@ TEST_F(ApiListeners, Once) {
 
 TEST_F(ApiListeners, OffAndListenerCount) {
   // example: socket::off, socket::listener_count
-  io.on_connection([](gossamer::socket s) {
-    const auto first = s.on("tick", [] {});
-    s.on("tick", [] {});
-    s.off(first);   // this one
-    s.off("tock");  // all of that event
+  io.on_connection([](gossamer::socket client) {
+    const auto first = client.on("tick", [] {});
+    client.on("tick", [] {});
+    client.off(first);   // this one
+    client.off("tock");  // all of that event
   });
-  io.on("count", [](gossamer::socket s) { return s.listener_count("tick"); });
+  io.on("count", [](gossamer::socket client) { return client.listener_count("tick"); });
   // end
   client ada(io);
   EXPECT_EQ(ada.ask(R"(["count"])"), "[1]");
@@ -62,12 +63,13 @@ TEST_F(ApiListeners, OffAndListenerCount) {
 
 TEST_F(ApiListeners, OnAnyAndPrependAny) {
   // example: socket::on_any, socket::prepend_any
-  io.on_connection([](gossamer::socket s) {
-    s.on_any([](gossamer::socket who, std::string_view event, const gossamer::args& values) {
-      who.emit("second", event, values.size());
-    });
-    s.prepend_any([](gossamer::socket who, std::string_view, const gossamer::args&) {
-      who.emit("first");  // before those that are there already
+  io.on_connection([](gossamer::socket client) {
+    client.on_any(
+        [](gossamer::socket sender, std::string_view event, const gossamer::args& arguments) {
+          sender.emit("second", event, arguments.size());
+        });
+    client.prepend_any([](gossamer::socket sender, std::string_view, const gossamer::args&) {
+      sender.emit("first");  // before those that are there already
     });
   });
   // end
@@ -79,16 +81,16 @@ TEST_F(ApiListeners, OnAnyAndPrependAny) {
 
 TEST_F(ApiListeners, OffAnyAndListenersAny) {
   // example: socket::off_any, socket::listeners_any
-  const auto note = [](gossamer::socket, std::string_view, const gossamer::args&) {};
-  io.on("try", [note](gossamer::socket s) {
-    const auto first = s.on_any(note);
-    s.on_any(note);
-    s.on_any(note);
-    const auto three = s.listeners_any();
-    s.off_any(first);
-    const auto two = s.listeners_any();
-    s.off_any();
-    return std::vector{three, two, s.listeners_any()};  // [3, 2, 0]
+  const auto handler = [](gossamer::socket, std::string_view, const gossamer::args&) {};
+  io.on("try", [handler](gossamer::socket client) {
+    const auto first = client.on_any(handler);
+    client.on_any(handler);
+    client.on_any(handler);
+    const auto count_before = client.listeners_any();
+    client.off_any(first);
+    const auto count_after = client.listeners_any();
+    client.off_any();
+    return std::vector{count_before, count_after, client.listeners_any()};  // [3, 2, 0]
   });
   // end
   client ada(io);
@@ -98,15 +100,14 @@ TEST_F(ApiListeners, OffAnyAndListenersAny) {
 TEST_F(ApiListeners, OnAnyOutgoing) {
   strings log;
   // example: socket::on_any_outgoing, socket::prepend_any_outgoing
-  io.on_connection([&](gossamer::socket s) {
-    s.on_any_outgoing(
-        [&](gossamer::socket, std::string_view event, const gossamer::args_view& values) {
-          log.push_back(std::string(event) + " " + std::string(values.items()));
+  io.on_connection([&](gossamer::socket client) {
+    client.on_any_outgoing(
+        [&](gossamer::socket, std::string_view event, const gossamer::args_view& arguments) {
+          log.push_back(std::string(event) + " " + std::string(arguments.items()));
         });
-    s.prepend_any_outgoing([&](gossamer::socket, std::string_view, const gossamer::args_view&) {
-      log.emplace_back("sending");
-    });
-    s.emit("hello", 1, 2);
+    client.prepend_any_outgoing([&](gossamer::socket, std::string_view,
+                                    const gossamer::args_view&) { log.emplace_back("sending"); });
+    client.emit("hello", 1, 2);
   });
   // end
   client ada(io);
@@ -117,16 +118,16 @@ TEST_F(ApiListeners, OnAnyOutgoing) {
 
 TEST_F(ApiListeners, OffAnyOutgoing) {
   // example: socket::off_any_outgoing, socket::listeners_any_outgoing
-  const auto note = [](gossamer::socket, std::string_view, const gossamer::args_view&) {};
-  io.on("try", [note](gossamer::socket s) {
-    const auto first = s.on_any_outgoing(note);
-    s.on_any_outgoing(note);
-    s.on_any_outgoing(note);
-    const auto three = s.listeners_any_outgoing();
-    s.off_any_outgoing(first);
-    const auto two = s.listeners_any_outgoing();
-    s.off_any_outgoing();
-    return std::vector{three, two, s.listeners_any_outgoing()};  // [3, 2, 0]
+  const auto handler = [](gossamer::socket, std::string_view, const gossamer::args_view&) {};
+  io.on("try", [handler](gossamer::socket client) {
+    const auto first = client.on_any_outgoing(handler);
+    client.on_any_outgoing(handler);
+    client.on_any_outgoing(handler);
+    const auto count_before = client.listeners_any_outgoing();
+    client.off_any_outgoing(first);
+    const auto count_after = client.listeners_any_outgoing();
+    client.off_any_outgoing();
+    return std::vector{count_before, count_after, client.listeners_any_outgoing()};  // [3, 2, 0]
   });
   // end
   client ada(io);
@@ -136,41 +137,42 @@ TEST_F(ApiListeners, OffAnyOutgoing) {
 TEST_F(ApiListeners, OnDisconnectingAndOnDisconnect) {
   gossamer::guarded<strings> log;
   const auto note = [&](std::string line) {
-    log.with([&](strings& all) { all.push_back(std::move(line)); });
+    log.with([&](strings& lines) { lines.push_back(std::move(line)); });
   };
   // example: socket::on_disconnecting, socket::on_disconnect
-  io.on_connection([note](gossamer::socket s) {
-    s.join("desk");
-    s.on_disconnecting([note](gossamer::socket who, gossamer::disconnect_reason) {
-      note("leaves " + who.rooms().back());  // the rooms are still there
+  io.on_connection([note](gossamer::socket client) {
+    client.join("desk");
+    client.on_disconnecting([note](gossamer::socket leaver, gossamer::disconnect_reason) {
+      note("leaves " + leaver.rooms().back());  // the rooms are still there
     });
-    s.on_disconnect([note](gossamer::socket, gossamer::disconnect_reason why) {
-      note(std::string(gossamer::text(why)));
+    client.on_disconnect([note](gossamer::socket, gossamer::disconnect_reason reason) {
+      note(std::string(gossamer::text(reason)));
     });
   });
   // end
   {
     const client ada(io);
     ada.leaves();
-    EXPECT_TRUE(eventually([&] { return log.with([](auto& all) { return all.size() == 2; }); }));
+    EXPECT_TRUE(
+        eventually([&] { return log.with([](auto& lines) { return lines.size() == 2; }); }));
   }
   stop();
-  EXPECT_THAT(log.with([](auto& all) { return all; }),
+  EXPECT_THAT(log.with([](auto& lines) { return lines; }),
               ElementsAre("leaves desk", "client namespace disconnect"));
 }
 
 TEST_F(ApiListeners, Use) {
   // example: socket::use
-  io.on_connection([](gossamer::socket s) {
-    s.use([](gossamer::socket, std::string_view event, const gossamer::args&,
-             gossamer::next proceed) {
+  io.on_connection([](gossamer::socket client) {
+    client.use([](gossamer::socket, std::string_view event, const gossamer::args&,
+                  gossamer::next proceed) {
       if (event == "secret")
         return proceed(gossamer::refuse("not for you"));  // the client is not told
       proceed();
     });
   });
   // end
-  io.on("secret", [](gossamer::socket s) { s.emit("told"); });
+  io.on("secret", [](gossamer::socket client) { client.emit("told"); });
   io.on("open", [] { return "told"; });
   client ada(io);
   ada.emit(R"(["secret"])");
@@ -180,14 +182,14 @@ TEST_F(ApiListeners, Use) {
 
 TEST_F(ApiListeners, OnError) {
   // example: socket::on_error
-  io.on_connection([](gossamer::socket s) {
-    s.use(
-        [](gossamer::socket, std::string_view, const gossamer::args& values, gossamer::next next) {
-          if (values.size() > 2) return next(gossamer::refuse("too many arguments"));
-          next();
-        });
-    s.on_error([](gossamer::socket who, const gossamer::failure& why) {
-      who.emit("refused", why.message);
+  io.on_connection([](gossamer::socket client) {
+    client.use([](gossamer::socket, std::string_view, const gossamer::args& arguments,
+                  gossamer::next next) {
+      if (arguments.size() > 2) return next(gossamer::refuse("too many arguments"));
+      next();
+    });
+    client.on_error([](gossamer::socket sender, const gossamer::failure& error) {
+      sender.emit("refused", error.message);
     });
   });
   // end

@@ -10,20 +10,20 @@ namespace {
 using ApiMiddleware = site;
 
 TEST(ApiRecoveringMiddleware, StartAnew) {
-  options how;
-  how.connection_state_recovery.emplace().skip_middlewares = false;
-  server io(how);
-  const brief_end soon(io);
+  gossamer::options options;
+  options.connection_state_recovery.emplace().skip_middlewares = false;
+  server io(options);
+  const brief_end quick_stop(io);
   // example: start_anew, admission::starts_anew
-  io.use([](gossamer::socket s, gossamer::next next) {
-    const auto name = s.handshake().auth("name");
-    const bool is_another = s.recovered() && s.data()["name"] != name;
-    const gossamer::admission decided = is_another ? gossamer::start_anew() : gossamer::admit();
-    if (!decided.starts_anew()) s.data()["name"] = name;
-    next(decided);
+  io.use([](gossamer::socket client, gossamer::next next) {
+    const auto name = client.handshake().auth("name");
+    const bool is_other_user = client.recovered() && client.data()["name"] != name;
+    const gossamer::admission decision = is_other_user ? gossamer::start_anew() : gossamer::admit();
+    if (!decision.starts_anew()) client.data()["name"] = name;
+    next(decision);
   });
   // end
-  io.on_connection([](const socket& s) { s.emit("hello"); });
+  io.on_connection([](const socket& client) { client.emit("hello"); });
   for (const std::string name : {"ada", "bob"}) {
     client first(io, {.auth = R"({"name":"ada"})"});
     const boost::json::object ticket{{"name", name},
@@ -41,12 +41,12 @@ TEST_F(ApiMiddleware, DecidesAtOnce) {
     std::string name;
   };
   auto desk = io.of("/desk");
-  desk.use([](gossamer::handshake from) -> gossamer::admission {
-    const auto name = from.auth("name");
+  desk.use([](gossamer::handshake handshake) -> gossamer::admission {
+    const auto name = handshake.auth("name");
     if (!name.is_string()) return gossamer::refuse("who are you?", {{"retry", false}});
     return gossamer::admit(user{std::string(name.get_string())});  // becomes s.data<user>()
   });
-  desk.on("who am i", [](gossamer::socket s) { return s.data<user>().name; });
+  desk.on("who am i", [](gossamer::socket client) { return client.data<user>().name; });
   // end
   client ada(io, {.nsp = "/desk", .auth = R"({"name":"ada"})"});
   EXPECT_EQ(ada.ask(R"(["who am i"])"), R"(["ada"])");
@@ -57,8 +57,8 @@ TEST_F(ApiMiddleware, DecidesAtOnce) {
 TEST_F(ApiMiddleware, DecidesLater) {
   std::thread worker;
   // example: next::operator()
-  io.use([&](gossamer::socket s, gossamer::next next) {
-    const auto ticket = s.handshake().query("ticket");
+  io.use([&](gossamer::socket client, gossamer::next next) {
+    const auto ticket = client.handshake().query("ticket");
     worker = std::thread([ticket, next] {  // any thread; the first call counts
       if (ticket != "42") return next(gossamer::refuse("no ticket"));
       next();  // or next(gossamer::admit(value))
@@ -76,19 +76,19 @@ TEST_F(ApiMiddleware, DecidesLater) {
 
 TEST_F(ApiMiddleware, WaitsInACoroutine) {
   // example: admission::refused, refusal::message, refusal::data_json
-  const auto check = [](gossamer::handshake from) -> gossamer::admission {
-    if (from.auth("name").is_string()) return gossamer::admit();
+  const auto check = [](gossamer::handshake handshake) -> gossamer::admission {
+    if (handshake.auth("name").is_string()) return gossamer::admit();
     return gossamer::refuse("a name, please");
   };
-  io.use([check](gossamer::handshake from) -> gossamer::task<gossamer::admission> {
-    auto decided = check(from);
-    if (decided.refused()) {
-      gossamer::refusal why = *decided.refused();
-      why.message += "!";
-      why.data_json = R"({"retry":true})";  // JSON text, the `data` of connect_error
-      co_return why;
+  io.use([check](gossamer::handshake handshake) -> gossamer::task<gossamer::admission> {
+    auto decision = check(handshake);
+    if (decision.refused()) {
+      gossamer::refusal refusal = *decision.refused();
+      refusal.message += "!";
+      refusal.data_json = R"({"retry":true})";  // JSON text, the `data` of connect_error
+      co_return refusal;
     }
-    co_return decided;
+    co_return decision;
   });
   // end
   const client ada(io, {.auth = R"({"name":"ada"})"});
@@ -102,16 +102,16 @@ TEST_F(ApiMiddleware, WaitsInACoroutine) {
 TEST_F(ApiMiddleware, HandshakeOfTheRequest) {
   // example: handshake::url, handshake::header, handshake::query, handshake::address
   // example: handshake::secure, handshake::xdomain, handshake::issued_ms
-  io.on("about me", [](gossamer::socket s) {
-    const auto from = s.handshake();
+  io.on("about me", [](gossamer::socket client) {
+    const auto handshake = client.handshake();
     return std::vector<std::string>{
-        std::string(from.url().substr(0, 11)),       // /socket.io/
-        from.header("user-agent").value_or("none"),  // name in any case
-        from.query("room").value_or("none"),         // decoded
-        std::string(from.address()),                 // without port
-        from.secure() ? "TLS" : "no TLS",
-        from.xdomain() ? "another origin" : "no Origin",
-        from.issued_ms() > 0 ? "a time" : "no time",  // since 1970, wall clock
+        std::string(handshake.url().substr(0, 11)),       // /socket.io/
+        handshake.header("user-agent").value_or("none"),  // name in any case
+        handshake.query("room").value_or("none"),         // decoded
+        std::string(handshake.address()),                 // without port
+        handshake.secure() ? "TLS" : "no TLS",
+        handshake.xdomain() ? "another origin" : "no Origin",
+        handshake.issued_ms() > 0 ? "a time" : "no time",  // since 1970, wall clock
     };
   });
   // end
@@ -130,12 +130,12 @@ BOOST_DESCRIBE_STRUCT(ticket, (), (name, seat))
 
 TEST_F(ApiMiddleware, HandshakeAuth) {
   // example: handshake::auth, handshake::auth_args
-  io.on("seat", [](gossamer::socket s) {
-    const auto from = s.handshake();
-    const auto name = from.auth("name");                  // one member; null if absent
-    const auto members = from.auth().as_object().size();  // the whole of it; {} if absent
-    const auto typed = from.auth_args().get<ticket>(0);   // converted, as an argument
-    return boost::json::array{name, members, typed ? typed->seat : 0};
+  io.on("seat", [](gossamer::socket client) {
+    const auto handshake = client.handshake();
+    const auto name = handshake.auth("name");                       // one member; null if absent
+    const auto member_count = handshake.auth().as_object().size();  // the whole of it; {} if absent
+    const auto typed_auth = handshake.auth_args().get<ticket>(0);   // converted, as an argument
+    return boost::json::array{name, member_count, typed_auth ? typed_auth->seat : 0};
   });
   // end
   client ada(io, {.auth = R"({"name":"ada","seat":7})"});
@@ -144,9 +144,9 @@ TEST_F(ApiMiddleware, HandshakeAuth) {
 
 TEST_F(ApiMiddleware, HandshakeInfo) {
   // example: handshake::info
-  io.on("fields", [](gossamer::socket s) {
+  io.on("fields", [](gossamer::socket client) {
     std::vector<std::string> names;
-    s.handshake().info().each_header(
+    client.handshake().info().each_header(
         [](void* context, std::string_view name, std::string_view) {
           static_cast<std::vector<std::string>*>(context)->emplace_back(name);
         },

@@ -11,8 +11,8 @@ using ApiNsp = site;
 
 TEST_F(ApiNsp, NameAndRef) {
   // example: nsp::name, nsp_of
-  io.of("desk").on("where", [](gossamer::socket s) {
-    return gossamer::nsp_of(s).name();  // "/desk"
+  io.of("desk").on("where", [](gossamer::socket client) {
+    return gossamer::nsp_of(client).name();  // "/desk"
   });
   // end
   client ada(io, {.nsp = "/desk"});
@@ -39,9 +39,10 @@ TEST_F(ApiNsp, OnAndOff) {
 
 TEST_F(ApiNsp, OnAny) {
   // example: nsp::on_any
-  io.of("/desk").on_any([](gossamer::socket s, std::string_view event, const gossamer::args& all) {
-    s.emit("seen", event, all.size());
-  });
+  io.of("/desk").on_any(
+      [](gossamer::socket client, std::string_view event, const gossamer::args& arguments) {
+        client.emit("seen", event, arguments.size());
+      });
   // end
   client ada(io, {.nsp = "/desk"});
   ada.emit(R"(["say",1,2])");
@@ -50,9 +51,9 @@ TEST_F(ApiNsp, OnAny) {
 
 TEST_F(ApiNsp, OnConnection) {
   // example: nsp::on_connection
-  io.of("/desk").on_connection([](gossamer::socket s) -> gossamer::task<> {
-    const auto name = co_await s.timeout(5s).ask<std::string>("name?");
-    if (name) s.emit("hello", *name);  // a plain function will do if nothing is to be awaited
+  io.of("/desk").on_connection([](gossamer::socket client) -> gossamer::task<> {
+    const auto name = co_await client.timeout(5s).ask<std::string>("name?");
+    if (name) client.emit("hello", *name);  // a plain function will do if nothing is to be awaited
   });
   // end
   client ada(io, {.nsp = "/desk"});
@@ -65,14 +66,14 @@ TEST_F(ApiNsp, OnDisconnectingAndOnDisconnect) {
   gossamer::guarded<strings> log;
   // example: nsp::on_disconnecting, nsp::on_disconnect
   auto desk = io.of("/desk");
-  desk.on_connection([](gossamer::socket s) { s.join("lamp"); });
-  desk.on_disconnecting([](gossamer::socket s, gossamer::disconnect_reason) {
-    s.to(s.rooms()).emit("leaves", s.id());  // its rooms are still there
+  desk.on_connection([](gossamer::socket client) { client.join("lamp"); });
+  desk.on_disconnecting([](gossamer::socket client, gossamer::disconnect_reason) {
+    client.to(client.rooms()).emit("leaves", client.id());  // its rooms are still there
   });
-  desk.on_disconnect([&](gossamer::socket s, gossamer::disconnect_reason why) {
+  desk.on_disconnect([&](gossamer::socket client, gossamer::disconnect_reason reason) {
     log.with([&](auto& lines) {
-      lines.push_back(std::string(gossamer::text(why)) +
-                      ", rooms: " + std::to_string(s.rooms().size()));
+      lines.push_back(std::string(gossamer::text(reason)) +
+                      ", rooms: " + std::to_string(client.rooms().size()));
     });
   });
   // end
@@ -84,16 +85,17 @@ TEST_F(ApiNsp, OnDisconnectingAndOnDisconnect) {
     ada.leaves();
     EXPECT_EQ(bob.hears(), "[\"leaves\",\"" + id + "\"]");
   }
-  EXPECT_TRUE(eventually([&] { return log.with([](auto& all) { return !all.empty(); }); }));
+  EXPECT_TRUE(eventually([&] { return log.with([](auto& lines) { return !lines.empty(); }); }));
   stop();
-  EXPECT_EQ(log.with([](auto& all) { return all[0]; }), "client namespace disconnect, rooms: 0");
+  EXPECT_EQ(log.with([](auto& lines) { return lines[0]; }),
+            "client namespace disconnect, rooms: 0");
 }
 
 TEST_F(ApiNsp, MapErrors) {
   // example: nsp::map_errors, nsp::map_no_errors
   const auto add = [](int a, int b) { return a + b; };
-  io.of("/plain").on("add", add).map_errors([](const gossamer::failure& why) {
-    return "\"" + why.code + "\"";  // JSON text: the only argument of the ack
+  io.of("/plain").on("add", add).map_errors([](const gossamer::failure& error) {
+    return "\"" + error.code + "\"";  // JSON text: the only argument of the ack
   });
   io.of("/silent").on("add", add).map_no_errors();  // no answer, as in Node
   // end
@@ -116,21 +118,21 @@ TEST_F(ApiNsp, SingleLane) {
 }
 
 TEST_F(ApiNsp, ServerSideEmit) {
-  std::vector<bool> told;
-  std::promise<bool> all;
+  std::vector<bool> results;
+  std::promise<bool> is_complete;
   // example: nsp::server_side_emit, nsp::server_side_emit_with_ack
   // To the other servers of a cluster. This one is alone: it is complete with no answers.
   io.of("/desk").server_side_emit("prices", 1.5, [&](gossamer::broadcast_answers answers) {
-    told.push_back(answers.complete && answers.responses.empty());
+    results.push_back(answers.complete && answers.responses.empty());
   });
   io.on_connection([&](gossamer::socket) -> gossamer::task<> {
     const auto answers = co_await io.of("/desk").server_side_emit_with_ack("prices", 1.5);
-    all.set_value(answers.complete);
+    is_complete.set_value(answers.complete);
   });
   // end
-  EXPECT_THAT(told, ElementsAre(true));
+  EXPECT_THAT(results, ElementsAre(true));
   const client ada(io);
-  EXPECT_TRUE(all.get_future().get());
+  EXPECT_TRUE(is_complete.get_future().get());
   EXPECT_TRUE(io.of("/desk").server_side_emit("connection")) << "a reserved name";
   stop();
 }
@@ -138,9 +140,9 @@ TEST_F(ApiNsp, ServerSideEmit) {
 TEST_F(ApiNsp, OnServerEvent) {
   bool is_open = true;
   // example: nsp::on_server_event
-  io.of("/desk").on_server_event("close the desk", [&](const gossamer::args& why) {
+  io.of("/desk").on_server_event("close the desk", [&](const gossamer::args& arguments) {
     is_open = false;
-    return "closed: " + why.get<std::string>(0).value();  // this server's answer
+    return "closed: " + arguments.get<std::string>(0).value();  // this server's answer
   });
   // end
   const client ada(io, {.nsp = "/desk"});
@@ -154,7 +156,7 @@ TEST_F(ApiNsp, OnServerEvent) {
 TEST_F(ApiNsp, RoomEvents) {
   gossamer::guarded<strings> log;
   const auto note = [&](std::string line) {
-    log.with([&](strings& all) { all.push_back(std::move(line)); });
+    log.with([&](strings& lines) { lines.push_back(std::move(line)); });
   };
   // example: nsp::on_create_room, nsp::on_delete_room, nsp::on_join_room, nsp::on_leave_room
   auto desk = io.of("/desk");
@@ -167,9 +169,9 @@ TEST_F(ApiNsp, RoomEvents) {
     if (room != id) note("leave " + std::string(room));
   });
   // end
-  desk.on("visit", [](gossamer::socket s) {
-    s.join("lamp");
-    s.leave("lamp");
+  desk.on("visit", [](gossamer::socket client) {
+    client.join("lamp");
+    client.leave("lamp");
     return 1;
   });
   {
@@ -177,7 +179,7 @@ TEST_F(ApiNsp, RoomEvents) {
     EXPECT_EQ(ada.ask(R"(["visit"])"), "[1]");
   }
   stop();
-  EXPECT_THAT(log.with([](auto& all) { return all; }),
+  EXPECT_THAT(log.with([](auto& lines) { return lines; }),
               testing::IsSupersetOf({"create lamp", "join lamp", "leave lamp", "delete lamp"}));
 }
 
@@ -187,7 +189,7 @@ TEST_F(ApiNsp, RoomEvents) {
 class ApiNspAll : public site {
  protected:
   ApiNspAll() {
-    desk.on("enter", [](gossamer::socket s, std::string room) { return !s.join(room); });
+    desk.on("enter", [](gossamer::socket client, std::string room) { return !client.join(room); });
   }
   /// After the handlers of the example are registered.
   void arrive() {
@@ -212,9 +214,9 @@ TEST_F(ApiNspAll, EmitAllSendWrite) {
   desk.send("three");          // emit("message", "three")
   desk.write("four");
   // end
-  const strings all{R"(["news",1])", R"(["news",2])", R"(["message","three"])",
-                    R"(["message","four"])"};
-  EXPECT_THAT(heard(), ElementsAre(all, all));
+  const strings events{R"(["news",1])", R"(["news",2])", R"(["message","three"])",
+                       R"(["message","four"])"};
+  EXPECT_THAT(heard(), ElementsAre(events, events));
 }
 
 TEST_F(ApiNspAll, Rooms) {
@@ -247,10 +249,10 @@ TEST_F(ApiNspAll, Acks) {
   // end
   arrive();
   ada->wire.text(R"(42/desk,5["poll"])");
-  for (auto* each : {&ada, &bob}) {
-    EXPECT_EQ((*each)->hears(), R"(["ignored"])");
-    EXPECT_EQ((*each)->hears(), R"(["vote","tea?"])");
-    (*each)->answers("[true]");
+  for (auto* member : {&ada, &bob}) {
+    EXPECT_EQ((*member)->hears(), R"(["ignored"])");
+    EXPECT_EQ((*member)->hears(), R"(["vote","tea?"])");
+    (*member)->answers("[true]");
   }
   EXPECT_EQ(ada->wire.frame(), "text:43/desk,5[2]");
 }
@@ -293,8 +295,8 @@ TEST_F(ApiNspAll, Counts) {
 TEST_F(ApiNspAll, FetchRooms) {
   // example: nsp::fetch_rooms, nsp::cluster_socket_count
   desk.on("survey", [desk = desk](gossamer::socket) -> gossamer::task<std::string> {
-    const auto found = co_await desk.fetch_rooms();
-    co_return std::to_string(found.rooms.size()) + " rooms, " +
+    const auto survey = co_await desk.fetch_rooms();
+    co_return std::to_string(survey.rooms.size()) + " rooms, " +
         std::to_string(desk.cluster_socket_count()) + " sockets";
   });
   // end

@@ -21,12 +21,12 @@ constexpr std::string_view polling = "/socket.io/?EIO=4&transport=polling";
 
 TEST(ApiOptions, Path) {
   // example: options::path, options::add_trailing_slash
-  gossamer::options how;
-  how.path = "/live";              // clients say io(url, { path: "/live" })
-  how.add_trailing_slash = false;  // "/live?EIO=4...", not "/live/?EIO=4..."
-  gossamer::server io(how);
+  gossamer::options options;
+  options.path = "/live";              // clients say io(url, { path: "/live" })
+  options.add_trailing_slash = false;  // "/live?EIO=4...", not "/live/?EIO=4..."
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   EXPECT_EQ(test_client(listen(io)).get("/live?EIO=4&transport=polling").status, 200U);
   EXPECT_EQ(test_client(listen(io)).get(polling).status, 404U);
 }
@@ -36,24 +36,24 @@ TEST(ApiOptions, ServeClient) {
   std::filesystem::create_directories(dist);
   std::ofstream(dist / "socket.io.js") << "// the client";
   // example: options::serve_client, options::client_dir
-  gossamer::options how;
-  how.serve_client = true;  // the default
-  how.client_dir =
+  gossamer::options options;
+  options.serve_client = true;  // the default
+  options.client_dir =
       dist.string();  // e.g. node_modules/socket.io/client-dist; empty: none are served
-  gossamer::server io(how);
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   EXPECT_EQ(test_client(listen(io)).get("/socket.io/socket.io.js").body, "// the client");
   std::filesystem::remove_all(dist);
 }
 
 TEST(ApiOptions, ConnectTimeout) {
   // example: options::connect_timeout
-  gossamer::options how;
-  how.connect_timeout = 50ms;  // 45 s unless told: to join a namespace, also for its middleware
-  gossamer::server io(how);
+  gossamer::options options;
+  options.connect_timeout = 50ms;  // 45 s unless told: to join a namespace, also for its middleware
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   test_client wire(listen(io));
   (void)wire.upgrade("/socket.io/?EIO=4&transport=websocket");
   (void)wire.frame();
@@ -62,13 +62,13 @@ TEST(ApiOptions, ConnectTimeout) {
 
 TEST(ApiOptions, ChildNamespaces) {
   // example: options::cleanup_empty_child_namespaces, options::child_namespaces_max
-  gossamer::options how;
-  how.cleanup_empty_child_namespaces = true;  // /desk-1 ends with its last socket
-  how.child_namespaces_max = 1;               // 10,000 unless told
-  gossamer::server io(how);
+  gossamer::options options;
+  options.cleanup_empty_child_namespaces = true;  // /desk-1 ends with its last socket
+  options.child_namespaces_max = 1;               // 10,000 unless told
+  gossamer::server io(options);
   (void)io.of_pattern("/desk-.*");
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   {
     const client ada(io, {.nsp = "/desk-1"});
     EXPECT_EQ(client(io, {.nsp = "/desk-2"}).refused, R"({"message":"too many namespaces"})");
@@ -78,11 +78,11 @@ TEST(ApiOptions, ChildNamespaces) {
 
 TEST(ApiOptions, Parser) {
   // example: options::parser, msgpack_parser
-  gossamer::options how;
-  how.parser = gossamer::msgpack_parser();  // clients need socket.io-msgpack-parser
-  gossamer::server io(how);
+  gossamer::options options;
+  options.parser = gossamer::msgpack_parser();  // clients need socket.io-msgpack-parser
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   test_client wire(listen(io));
   (void)wire.upgrade("/socket.io/?EIO=4&transport=websocket");
   (void)wire.frame();
@@ -99,8 +99,8 @@ TEST(ApiOptions, Recovery) {
   // example: connection_state_recovery_options::sessions_max
   // example: connection_state_recovery_options::session_events_max
   // example: connection_state_recovery_options::revoke_when_away
-  gossamer::options how;
-  how.connection_state_recovery = gossamer::connection_state_recovery_options{
+  gossamer::options options;
+  options.connection_state_recovery = gossamer::connection_state_recovery_options{
       .max_disconnection_duration = 60s,  // how long a client may be away
       .skip_middlewares = false,          // ask middleware again
       .bytes_max = 16 << 20,              // of stored events, all clients together
@@ -108,9 +108,9 @@ TEST(ApiOptions, Recovery) {
       .session_events_max = 500,          // events of one client
       .revoke_when_away = true,           // a leave or disconnect ends a session that is away
   };
-  gossamer::server io(how);
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   EXPECT_THAT(client(io).connected, HasSubstr("\"pid\":"));
 }
 
@@ -118,13 +118,13 @@ TEST(ApiOptions, Recovery) {
 
 TEST(ApiOptions, Lanes) {
   // example: options::lanes, options::pin_cpus, options::lane_inbox_bytes_max
-  gossamer::options how;
-  how.lanes = 1;                       // one thread for all clients, as in Node; 0: one per core
-  how.pin_cpus = true;                 // each lane stays on its core
-  how.lane_inbox_bytes_max = 8 << 20;  // what may wait for a lane; then errc::lane_full
-  gossamer::server io(how);
+  gossamer::options options;
+  options.lanes = 1;        // one thread for all clients, as in Node; 0: one per core
+  options.pin_cpus = true;  // each lane stays on its core
+  options.lane_inbox_bytes_max = 8 << 20;  // what may wait for a lane; then errc::lane_full
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   std::set<std::thread::id> threads;
   io.on_connection([&](gossamer::socket) { threads.insert(std::this_thread::get_id()); });
   { const client ada(io), bob(io), carol(io); }
@@ -135,25 +135,25 @@ TEST(ApiOptions, Lanes) {
 TEST(ApiOptions, LogAndSlowHandler) {
   gossamer::guarded<strings> lines;
   // example: options::log, options::slow_handler
-  gossamer::options how;
-  how.slow_handler = 5ms;  // a handler that runs longer is logged, with its name
-  how.log =
+  gossamer::options options;
+  options.slow_handler = 5ms;  // a handler that runs longer is logged, with its name
+  options.log =
       gossamer::logger(gossamer::log_level::warn, [&](gossamer::log_level, std::string_view line) {
-        lines.with([&](auto& all) { all.emplace_back(line); });
+        lines.with([&](auto& entries) { entries.emplace_back(line); });
       });
-  gossamer::server io(how);
+  gossamer::server io(options);
   io.on("save", [] {
     std::this_thread::sleep_for(20ms);  // the other clients of this lane wait meanwhile
     return true;
   });
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   {
     client ada(io);
     EXPECT_EQ(ada.ask(R"(["save"])"), "[true]");
   }
   (void)io.stop();
-  EXPECT_THAT(lines.with([](auto& all) { return all; }),
+  EXPECT_THAT(lines.with([](auto& entries) { return entries; }),
               testing::Contains(HasSubstr("handler 'save' blocked lane")));
 }
 
@@ -161,48 +161,48 @@ TEST(ApiOptions, Logger) {
   strings lines;
   // example: logger::logger, logger::enabled, logger::write, logger::debug, logger::info
   // example: logger::warn, logger::error, logger::none, stderr_sink, default_logger
-  const auto to_stderr = gossamer::logger(gossamer::log_level::error, gossamer::stderr_sink());
-  const auto kept = gossamer::logger(
+  const auto stderr_log = gossamer::logger(gossamer::log_level::error, gossamer::stderr_sink());
+  const auto memory_log = gossamer::logger(
       gossamer::log_level::info,
       [&](gossamer::log_level, std::string_view line) { lines.emplace_back(line); });
-  kept.debug("not kept: its level is lower");
-  kept.info("started port={}", 3000);
-  kept.warn("slow");
-  kept.error("failed");
-  kept.write(gossamer::log_level::info, "stopped");
-  const bool would_be_kept = kept.enabled(gossamer::log_level::debug);  // false
-  gossamer::options how;
-  how.log = gossamer::default_logger();  // warnings and errors to stderr: what it is anyway
-  how.log = gossamer::logger::none();    // nothing at all
+  memory_log.debug("not kept: its level is lower");
+  memory_log.info("started port={}", 3000);
+  memory_log.warn("slow");
+  memory_log.error("failed");
+  memory_log.write(gossamer::log_level::info, "stopped");
+  const bool logs_debug = memory_log.enabled(gossamer::log_level::debug);  // false
+  gossamer::options options;
+  options.log = gossamer::default_logger();  // warnings and errors to stderr: what it is anyway
+  options.log = gossamer::logger::none();    // nothing at all
   // end
-  EXPECT_FALSE(how.log.enabled(log_level::error));
-  EXPECT_FALSE(would_be_kept);
-  EXPECT_TRUE(to_stderr.enabled(log_level::error));
+  EXPECT_FALSE(options.log.enabled(log_level::error));
+  EXPECT_FALSE(logs_debug);
+  EXPECT_TRUE(stderr_log.enabled(log_level::error));
   EXPECT_THAT(lines, ElementsAre("started port=3000", "slow", "failed", "stopped"));
 }
 
 TEST(ApiOptions, BlockingThreads) {
   // example: options::blocking_threads
-  gossamer::options how;
-  how.blocking_threads = 1;  // the functions of io.blocking run one by one
+  gossamer::options options;
+  options.blocking_threads = 1;  // the functions of io.blocking run one by one
   // end
-  how.blocking_threads = 0;
-  EXPECT_THROW(server bad(how), std::invalid_argument);
+  options.blocking_threads = 0;
+  EXPECT_THROW(server bad(options), std::invalid_argument);
 }
 
 TEST(ApiOptions, Bounds) {
   // example: options::send_soft_bytes, options::send_hard_bytes, options::send_cap_bytes
   // example: options::connections_max, options::max_http_buffer_size, options::buffer_bytes_max
-  gossamer::options how;
-  how.max_http_buffer_size = 100'000;  // bytes of one message from a client
-  how.send_soft_bytes = 64 << 10;      // unsent bytes of one client: no volatile packets over it,
-  how.send_hard_bytes = 1 << 20;       // closed over it if it takes nothing any more,
-  how.send_cap_bytes = 8 << 20;        // closed over it anyway
-  how.buffer_bytes_max = 256 << 20;    // the buffers of all clients together
-  how.connections_max = 1;             // more are answered 503
-  gossamer::server io(how);
+  gossamer::options options;
+  options.max_http_buffer_size = 100'000;  // bytes of one message from a client
+  options.send_soft_bytes = 64 << 10;    // unsent bytes of one client: no volatile packets over it,
+  options.send_hard_bytes = 1 << 20;     // closed over it if it takes nothing any more,
+  options.send_cap_bytes = 8 << 20;      // closed over it anyway
+  options.buffer_bytes_max = 256 << 20;  // the buffers of all clients together
+  options.connections_max = 1;           // more are answered 503
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   const client ada(io);
   EXPECT_THAT(ada.open, HasSubstr("\"maxPayload\":100000"));
   EXPECT_EQ(test_client(listen(io)).get(polling).status, 503U);
@@ -211,56 +211,57 @@ TEST(ApiOptions, Bounds) {
 TEST(ApiOptions, Admission) {
   // example: options::connections_per_address_max, options::handshakes_per_second_max
   // example: options::events_per_second_max
-  gossamer::options how;
-  how.connections_per_address_max = 1;  // further handshakes are answered 429
-  how.handshakes_per_second_max = 10;   // of one address, likewise
-  how.events_per_second_max = 100;      // a client that sends more is read more slowly
-  gossamer::server io(how);
+  gossamer::options options;
+  options.connections_per_address_max = 1;  // further handshakes are answered 429
+  options.handshakes_per_second_max = 10;   // of one address, likewise
+  options.events_per_second_max = 100;      // a client that sends more is read more slowly
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   const client ada(io);
   EXPECT_EQ(test_client(listen(io)).get(polling).status, 429U);
 }
 
 TEST(ApiOptions, Assignment) {
   // example: options::public_url, options::assign_path, server::assign_url
-  gossamer::options how;
-  how.public_url = "https://node1.example.org";
-  how.assign_path = "/where";
-  gossamer::server io(how);
-  const auto pick = [&] { return io.assign_url().value_or("none is ready"); };  // as the route
+  gossamer::options options;
+  options.public_url = "https://node1.example.org";
+  options.assign_path = "/where";
+  gossamer::server io(options);
+  const auto pick_url = [&] { return io.assign_url().value_or("none is ready"); };  // as the route
   // end
-  const brief_end soon(io);
-  EXPECT_EQ(pick(), "none is ready");
+  const brief_end quick_stop(io);
+  EXPECT_EQ(pick_url(), "none is ready");
   test_client http(listen(io));
   EXPECT_EQ(http.get("/where").body, R"({"url":"https://node1.example.org"})");
   EXPECT_EQ(http.get("/assign").status, 404U);
-  EXPECT_EQ(pick(), how.public_url);
+  EXPECT_EQ(pick_url(), options.public_url);
 }
 
 TEST(ApiOptions, Timeouts) {
   // example: options::keep_alive_timeout, options::headers_timeout
   // example: options::http_request_body_timeout
-  gossamer::options how;
-  how.keep_alive_timeout = 620s;  // behind Google's load balancer
-  how.headers_timeout = 5s;
-  how.http_request_body_timeout = 60s;
-  gossamer::server io(how);
+  gossamer::options options;
+  options.keep_alive_timeout = 620s;  // behind Google's load balancer
+  options.headers_timeout = 5s;
+  options.http_request_body_timeout = 60s;
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   EXPECT_EQ(test_client(listen(io)).get(polling).header("Keep-Alive"), "timeout=620");
 }
 
 TEST(ApiOptions, Ops) {
   // example: options::ops, ops_options::host, ops_options::port, options::lane_hangs_after
   // example: options::public_probes
-  gossamer::options how;
-  how.ops = gossamer::ops_options{.host = "127.0.0.1", .port = 0};  // from the first listen() on
-  how.lane_hangs_after = 2s;  // a lane that is held longer makes /healthz answer 503
-  how.public_probes = true;
-  gossamer::server io(how);
+  gossamer::options options;
+  options.ops =
+      gossamer::ops_options{.host = "127.0.0.1", .port = 0};  // from the first listen() on
+  options.lane_hangs_after = 2s;  // a lane that is held longer makes /healthz answer 503
+  options.public_probes = true;
+  gossamer::server io(options);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   EXPECT_EQ(test_client(listen(io)).get("/healthz").status, 200U);
   EXPECT_EQ(test_client(io.ops_address()->port).get("/healthz").body, R"({"status":"ok"})");
 }
@@ -269,14 +270,14 @@ TEST(ApiOptions, Ops) {
 
 TEST(ApiOptions, ListenOptions) {
   server io(two_lanes());
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   const auto file = testing::TempDir() + "api_" + std::to_string(getpid()) + ".sock";
   // example: listen_options::host, listen_options::port, listen_options::unix_mode
-  const auto inside = io.listen({.host = "127.0.0.1", .port = 0});
-  const auto local = io.listen({.host = "unix:" + file, .unix_mode = 0660});
-  if (!inside || !local) return (void)std::fputs("cannot listen\n", stderr);
+  const auto tcp_bound = io.listen({.host = "127.0.0.1", .port = 0});
+  const auto unix_bound = io.listen({.host = "unix:" + file, .unix_mode = 0660});
+  if (!tcp_bound || !unix_bound) return (void)std::fputs("cannot listen\n", stderr);
   // end
-  ASSERT_TRUE(inside && local);
+  ASSERT_TRUE(tcp_bound && unix_bound);
   struct stat info {};
   ASSERT_EQ(::stat(file.c_str(), &info), 0);
   EXPECT_EQ(info.st_mode & 0777U, 0660U);
@@ -284,7 +285,7 @@ TEST(ApiOptions, ListenOptions) {
 
 TEST(ApiOptions, SharedPort) {
   server io(two_lanes());
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   const int listening_fd = ::socket(AF_INET, SOCK_STREAM, 0);
   ASSERT_EQ(::listen(listening_fd, 16), 0);  // on any free port
   // example: listen_options::fd
@@ -295,48 +296,48 @@ TEST(ApiOptions, SharedPort) {
 
 TEST(ApiOptions, Launched) {
   // example: launched
-  gossamer::options how;
-  gossamer::listen_options where{.host = "127.0.0.1", .port = 0};  // if nobody says anything else
-  gossamer::launched(how, where);
-  gossamer::server io(how);
-  const auto bound = io.listen(where);
+  gossamer::options options;
+  gossamer::listen_options address{.host = "127.0.0.1", .port = 0};  // if nobody says anything else
+  gossamer::launched(options, address);
+  gossamer::server io(options);
+  const auto bound = io.listen(address);
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   EXPECT_EQ(test_client(bound.value().port).get(polling).status, 200U);
 }
 
 TEST(ApiOptions, Proxies) {
   // example: options::trusted_proxies, options::proxy_protocol, options::drain_delay
-  gossamer::options how;
-  how.trusted_proxies = {"10.0.0.0/8"};  // their X-Forwarded-For and -Proto count
-  how.proxy_protocol = true;             // they send a PROXY header first
-  how.drain_delay = 10ms;                // unready, but accepting, before it stops
-  gossamer::server io(how);
+  gossamer::options options;
+  options.trusted_proxies = {"10.0.0.0/8"};  // their X-Forwarded-For and -Proto count
+  options.proxy_protocol = true;             // they send a PROXY header first
+  options.drain_delay = 10ms;                // unready, but accepting, before it stops
+  gossamer::server io(options);
   // end
   const auto bound = io.listen({.host = "127.0.0.1", .port = 0});
   EXPECT_EQ(test_client(bound.value().port).get("/").status, 404U) << "other peers send no header";
-  const auto began = std::chrono::steady_clock::now();
+  const auto started_at = std::chrono::steady_clock::now();
   EXPECT_TRUE(io.stop().clean);
-  EXPECT_GE(std::chrono::steady_clock::now() - began, how.drain_delay);
+  EXPECT_GE(std::chrono::steady_clock::now() - started_at, options.drain_delay);
 }
 
 TEST(ApiOptions, Stop) {
   // example: options::drain_time, options::notify, notify_options::socket, notify_options::watchdog
-  gossamer::options how;
-  how.drain_time = 5s;  // a server that stops closes its clients one by one, not all at once
-  how.notify.socket = "@manager";  // launched() takes it from NOTIFY_SOCKET
-  how.notify.watchdog = 30s;       // and this from WATCHDOG_USEC
-  gossamer::server io(how);
+  gossamer::options options;
+  options.drain_time = 5s;  // a server that stops closes its clients one by one, not all at once
+  options.notify.socket = "@manager";  // launched() takes it from NOTIFY_SOCKET
+  options.notify.watchdog = 30s;       // and this from WATCHDOG_USEC
+  gossamer::server io(options);
   // end
   EXPECT_TRUE(io.stop().clean);
 }
 
 TEST(ApiOptions, Tls) {
   server io(two_lanes());
-  const brief_end soon(io);
-  const test::own_certificate made;
-  const auto chain_pem = made.options().certificates[0].chain_file;
-  const auto key_pem = made.options().certificates[0].key_file;
+  const brief_end quick_stop(io);
+  const test::own_certificate certificate;
+  const auto chain_pem = certificate.options().certificates[0].chain_file;
+  const auto key_pem = certificate.options().certificates[0].key_file;
   // example: listen_options::tls, tls_options::certificates, tls_certificate::chain_file
   // example: tls_certificate::key_file, tls_options::ciphers
   gossamer::http::tls_options tls;

@@ -16,29 +16,30 @@ namespace {
 // A packet is one line, `type|nsp|id|json`; each binary follows in a message of its own.
 class lines final : public gossamer::parser {
  public:
-  void encode(const gossamer::outgoing_packet& p, gossamer::message_list& out) const override {
-    const auto id = p.id ? p.id->text() : std::string();
-    out.text(std::to_string(int(p.type)) + "|" + std::string(p.nsp) + "|" + id + "|" +
-             std::string(p.json));
-    for (const auto& each : p.attachments) out.binary(each.view());
+  void encode(const gossamer::outgoing_packet& packet,
+              gossamer::message_list& output) const override {
+    const auto id = packet.id ? packet.id->text() : std::string();
+    output.text(std::to_string(int(packet.type)) + "|" + std::string(packet.nsp) + "|" + id + "|" +
+                std::string(packet.json));
+    for (const auto& attachment : packet.attachments) output.binary(attachment.view());
   }
 
   gossamer::result<std::optional<gossamer::incoming_packet>> decode_text(
       std::string_view line, gossamer::parser_memory_ptr&) const override {
-    const auto field = [&line] {
+    const auto next_field = [&line] {
       const auto end = std::min(line.find('|'), line.size());
-      const auto found = line.substr(0, end);
+      const auto text = line.substr(0, end);
       line.remove_prefix(std::min(end + 1, line.size()));
-      return std::string(found);
+      return std::string(text);
     };
-    gossamer::incoming_packet p;
-    p.type = gossamer::packet_type(std::atoi(field().c_str()));
-    p.nsp = field();
-    if (const auto id = field(); !id.empty()) p.id = gossamer::ack_id::parse(id);
-    p.json = line;          // the server checks that it is JSON, and the rest of the packet
-    p.attachments.clear();  // this one takes in none
-    std::replace(p.json.begin(), p.json.end(), '\t', ' ');
-    return std::optional(std::move(p));
+    gossamer::incoming_packet packet;
+    packet.type = gossamer::packet_type(std::atoi(next_field().c_str()));
+    packet.nsp = next_field();
+    if (const auto id = next_field(); !id.empty()) packet.id = gossamer::ack_id::parse(id);
+    packet.json = line;          // the server checks that it is JSON, and the rest of the packet
+    packet.attachments.clear();  // this one takes in none
+    std::replace(packet.json.begin(), packet.json.end(), '\t', ' ');
+    return std::optional(std::move(packet));
   }
 
   gossamer::result<std::optional<gossamer::incoming_packet>> decode_binary(
@@ -50,12 +51,13 @@ class lines final : public gossamer::parser {
 
 TEST(ApiParser, OfYourOwn) {
   // example: parser::encode
-  gossamer::options how;
-  how.parser = std::make_shared<lines>();
-  gossamer::server io(how);
+  gossamer::options options;
+  options.parser = std::make_shared<lines>();
+  gossamer::server io(options);
   io.on("add", [](int a, int b) { return a + b; });
   // end
-  io.on("picture", [](gossamer::socket s) { s.emit("picture", gossamer::bytes("....")); });
+  io.on("picture",
+        [](gossamer::socket client) { client.emit("picture", gossamer::bytes("....")); });
   test::test_client wire(listen(io));
   (void)wire.upgrade("/socket.io/?EIO=4&transport=websocket");
   (void)wire.frame();

@@ -27,33 +27,33 @@ class asking_client {
 
 TEST(ApiPolling, Poll) {
   // example: server::poll, options::polled
-  gossamer::options how;
-  how.polled = true;  // no thread of its own: handlers run where poll() is called
-  gossamer::server io(how);
+  gossamer::options options;
+  options.polled = true;  // no thread of its own: handlers run where poll() is called
+  gossamer::server io(options);
   io.on("add", [](int a, int b) { return a + b; });
   // end
   const asking_client ada(io);
-  const auto running = [&] { return !ada.done; };
+  const auto is_running = [&] { return !ada.done; };
   // example: server::poll, options::polled
-  while (running()) {
+  while (is_running()) {
     // ... a step of the game, a frame ...
-    const bool more = io.poll(2ms);  // at most that long, and one turn more
-    if (!more) std::this_thread::yield();
+    const bool has_work = io.poll(2ms);  // at most that long, and one turn more
+    if (!has_work) std::this_thread::yield();
   }
   // end
   EXPECT_EQ(ada.answer(), "[3]");
 }
 
 TEST(ApiPolling, ServeUntil) {
-  auto how = options();
-  how.polled = true;
-  server io(how);
+  gossamer::options options;
+  options.polled = true;
+  server io(options);
   io.on("add", [](int a, int b) { return a + b; });
   const asking_client ada(io);
-  const auto running = [&] { return !ada.done; };
+  const auto is_running = [&] { return !ada.done; };
   // example: server::serve_until
   auto next_tick = std::chrono::steady_clock::now();
-  while (running()) {
+  while (is_running()) {
     next_tick += 50ms;          // 20 steps a second
     io.serve_until(next_tick);  // sleeps while there is nothing to do
   }
@@ -62,16 +62,16 @@ TEST(ApiPolling, ServeUntil) {
 }
 
 TEST(ApiPolling, PollFd) {
-  auto how = options();
-  how.polled = true;
-  server io(how);
+  gossamer::options options;
+  options.polled = true;
+  server io(options);
   io.on("add", [](int a, int b) { return a + b; });
   const asking_client ada(io);
-  const auto running = [&] { return !ada.done; };
+  const auto is_running = [&] { return !ada.done; };
   // example: server::poll_fd
-  pollfd wanted{io.poll_fd(), POLLIN, 0};  // beside the descriptors of your own
-  while (running()) {
-    if (!io.poll(5ms)) (void)::poll(&wanted, 1, 20);  // wait only when nothing is left
+  pollfd descriptor{io.poll_fd(), POLLIN, 0};  // beside the descriptors of your own
+  while (is_running()) {
+    if (!io.poll(5ms)) (void)::poll(&descriptor, 1, 20);  // wait only when nothing is left
   }
   // end
   EXPECT_EQ(ada.answer(), "[3]");

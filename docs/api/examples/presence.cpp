@@ -16,11 +16,11 @@ TEST_F(ApiPresence, Lists) {
       io, "online", {.linger = 10ms, .snapshot_users_max = 100, .sends_updates = true});
   // end
   // example: presence::track, presence::subscribe, presence::leave
-  io.on("enter", [online](gossamer::socket s, std::string user) {
-    online.track(s, "lobby", user, boost::json::object{{"mood", "fine"}});
-    online.subscribe(s, "lobby");
+  io.on("enter", [online](gossamer::socket client, std::string user) {
+    online.track(client, "lobby", user, boost::json::object{{"mood", "fine"}});
+    online.subscribe(client, "lobby");
   });
-  io.on("exit", [online](gossamer::socket s) { online.leave(s, "lobby"); });
+  io.on("exit", [online](gossamer::socket client) { online.leave(client, "lobby"); });
   // end
   client ada(io);
   client bob(io);
@@ -32,10 +32,10 @@ TEST_F(ApiPresence, Lists) {
   EXPECT_THAT(bob.hears(), HasSubstr(R"("count":2,"users":[{"user":"ada")"));
   EXPECT_THAT(ada.hears(), HasSubstr(R"("count":2,"joined":[{"user":"bob")"));
   // example: presence::list
-  const gossamer::presence_list first = online.list("lobby", 1);
+  const gossamer::presence_list first_page = online.list("lobby", 1);
   // end
-  EXPECT_EQ(first.count, 2U);
-  EXPECT_THAT(first.users, ElementsAre(present_user{"ada", R"({"mood":"fine"})"}));
+  EXPECT_EQ(first_page.count, 2U);
+  EXPECT_THAT(first_page.users, ElementsAre(present_user{"ada", R"({"mood":"fine"})"}));
   bob.emit(R"(["exit"])");
   EXPECT_EQ(ada.hears(),
             R"(["gossamer:presence_diff",{"room":"lobby","count":1,"joined":[],"left":["bob"]}])");
@@ -51,21 +51,24 @@ TEST_F(ApiPresence, Changes) {
   const presence online(io, "online");
   std::promise<std::string> mood;
   // example: presence::update, presence::on_change
-  io.on("mood", [online](gossamer::socket s, std::string now) { online.update(s, "lobby", now); });
+  io.on("mood", [online](gossamer::socket client, std::string new_mood) {
+    online.update(client, "lobby", new_mood);
+  });
   online.on_change([&](const gossamer::presence_change& change) {
-    for (const auto& one : change.updated) mood.set_value(one.user + " is " + one.info_json);
+    for (const auto& entry : change.updated) mood.set_value(entry.user + " is " + entry.info_json);
   });
   // end
-  io.use([online](const socket& s, const next& proceed) {
-    EXPECT_EQ(online.track(s, "lobby", "early"), errc::disconnected);
+  io.use([online](const socket& client, const next& proceed) {
+    EXPECT_EQ(online.track(client, "lobby", "early"), errc::disconnected);
     proceed();
   });
-  io.on_connection([online](const socket& s) {
-    EXPECT_EQ(online.update(s, "lobby", 1), errc::bad_arguments);
-    EXPECT_EQ(online.track(s, "lobby", ""), errc::bad_arguments);
-    EXPECT_EQ(online.track(s, "lobby", "ada", std::string(70'000, 'x')), errc::message_too_large);
-    online.track(s, "lobby", "ada");
-    online.subscribe(s, "lobby");
+  io.on_connection([online](const socket& client) {
+    EXPECT_EQ(online.update(client, "lobby", 1), errc::bad_arguments);
+    EXPECT_EQ(online.track(client, "lobby", ""), errc::bad_arguments);
+    EXPECT_EQ(online.track(client, "lobby", "ada", std::string(70'000, 'x')),
+              errc::message_too_large);
+    online.track(client, "lobby", "ada");
+    online.subscribe(client, "lobby");
   });
   client ada(io);
   (void)ada.hears();

@@ -47,80 +47,81 @@ TEST(ApiRedis, Options) {
   const redis_server redis;
   const auto url = redis.url();
   // example: options::redis, options::redis_key
-  gossamer::options how;
-  how.redis = url;              // e.g. redis://me:secret@10.0.0.9:6379; empty: none
-  how.redis_key = "socket.io";  // as `key` of the emitters and of Node's adapter
+  gossamer::options options;
+  options.redis = url;              // e.g. redis://me:secret@10.0.0.9:6379; empty: none
+  options.redis_key = "socket.io";  // as `key` of the emitters and of Node's adapter
   // end
   // example: options::redis_old_emitters, options::redis_namespace_as_socket_id
-  how.redis_old_emitters = true;            // also hear those from before 2015, and Go's
-  how.redis_namespace_as_socket_id = true;  // they say of(id) for the socket with this id
+  options.redis_old_emitters = true;            // also hear those from before 2015, and Go's
+  options.redis_namespace_as_socket_id = true;  // they say of(id) for the socket with this id
   // end
   // example: options::redis_ca_file, options::redis_parser
-  how.redis_ca_file = "";     // for rediss://: a PEM file; empty: the system's authorities
-  how.redis_parser = "json";  // if Node's adapter has a JSON parser; both formats are read
+  options.redis_ca_file = "";     // for rediss://: a PEM file; empty: the system's authorities
+  options.redis_parser = "json";  // if Node's adapter has a JSON parser; both formats are read
   // end
-  gossamer::server io(how);
-  const brief_end soon(io);
+  gossamer::server io(options);
+  const brief_end quick_stop(io);
   std::atomic<int> pings{0};
   io.sockets().on_server_event("ping", [&](const args&) { ++pings; });
   (void)listen(io);  // it connects to Redis with the first listener
-  const gossamer::redis_emitter outside(url, "socket.io");
-  EXPECT_TRUE(eventually([&] { return outside.server_side_emit("ping") && pings > 0; }));
+  const gossamer::redis_emitter emitter(url, "socket.io");
+  EXPECT_TRUE(eventually([&] { return emitter.server_side_emit("ping") && pings > 0; }));
 }
 
 TEST(ApiRedis, Emitter) {
   const redis_server redis;
   const auto url = redis.url();
-  gossamer::options how;
-  how.redis = url;
-  gossamer::server io(how);
-  const brief_end soon(io);
-  io.on_connection([](socket s) { s.join("lobby"); });
+  gossamer::options options;
+  options.redis = url;
+  gossamer::server io(options);
+  const brief_end quick_stop(io);
+  io.on_connection([](socket client) { client.join("lobby"); });
   std::atomic<int> pings{0};
   io.sockets().on_server_event("ping", [&](const args&) { ++pings; });
   client ada(io);
 
   // example: redis_emitter::redis_emitter, redis_emitter::emit, redis_emitter::to
-  const gossamer::redis_emitter outside(url);  // links with gossamer::redis_emitter
-  const auto heard = outside.to("lobby").emit("news", "from a cron job", 1);
-  if (!heard) std::fprintf(stderr, "%s\n", heard.error().message().c_str());  // else *heard servers
+  const gossamer::redis_emitter emitter(url);  // links with gossamer::redis_emitter
+  const auto server_count = emitter.to("lobby").emit("news", "from a cron job", 1);
+  if (!server_count)
+    std::fprintf(stderr, "%s\n", server_count.error().message().c_str());  // else *heard servers
   // end
-  ASSERT_TRUE(eventually([&] { return outside.server_side_emit("ping") && pings > 0; }));
-  (void)outside.to("lobby").emit("news", "from a cron job", 1);
+  ASSERT_TRUE(eventually([&] { return emitter.server_side_emit("ping") && pings > 0; }));
+  (void)emitter.to("lobby").emit("news", "from a cron job", 1);
   // The first one may have come as well.
   EXPECT_EQ(ada.hears(), R"(["news","from a cron job",1])");
 
   // example: redis_emitter::of, redis_emitter::in, redis_emitter::except
-  outside.of("/").in({"lobby", "hall"}).except("muted").emit("news", "for two rooms");
+  emitter.of("/").in({"lobby", "hall"}).except("muted").emit("news", "for two rooms");
   // end
   while (ada.hears() != R"(["news","for two rooms"])") {
   }
   // example: redis_emitter::volatile_, redis_emitter::compress
-  outside.volatile_().emit("position", 3, 4);  // not for clients that cannot take it now
-  outside.compress(false).emit("photo", bytes("is small"));  // not deflated again
+  emitter.volatile_().emit("position", 3, 4);  // not for clients that cannot take it now
+  emitter.compress(false).emit("photo", bytes("is small"));  // not deflated again
   // end
   EXPECT_EQ(ada.hears(), R"(["position",3,4])");
   EXPECT_EQ(ada.hears(), R"(["photo",{"_placeholder":true,"num":0}])");
   // example: redis_emitter::emit_args
-  const auto values = gossamer::make_args("ACME", 3);
-  outside.emit(price_changed, price{"ACME", 3.5});  // a typed event
-  outside.emit_args("price", values);               // arguments that exist already
+  const auto arguments = gossamer::make_args("ACME", 3);
+  emitter.emit(price_changed, price{"ACME", 3.5});  // a typed event
+  emitter.emit_args("price", arguments);            // arguments that exist already
   // end
   EXPECT_EQ(ada.hears(), R"(["price",{"symbol":"ACME","value":3.5}])");
   EXPECT_EQ(ada.hears(), R"(["price","ACME",3])");
   // example: redis_emitter::server_side_emit, redis_emitter::server_side_emit_args
-  outside.server_side_emit(
+  emitter.server_side_emit(
       "ping", "hello");  // for io.sockets().on_server_event("ping", ...) of all servers
-  outside.server_side_emit_args("ping", values);
+  emitter.server_side_emit_args("ping", arguments);
   // end
   // example: redis_emitter::sockets_join, redis_emitter::sockets_leave
-  outside.in("lobby").sockets_join({"hall", "garden"});
-  outside.in("lobby").sockets_leave("lobby");
+  emitter.in("lobby").sockets_join({"hall", "garden"});
+  emitter.in("lobby").sockets_leave("lobby");
   // end
-  outside.to("garden").emit("moved");
+  emitter.to("garden").emit("moved");
   EXPECT_EQ(ada.hears(), R"(["moved"])");
   // example: redis_emitter::disconnect_sockets
-  outside.in(ada.id).disconnect_sockets();  // true: with its connection
+  emitter.in(ada.id).disconnect_sockets();  // true: with its connection
   // end
   EXPECT_TRUE(ada.is_told_to_leave());
   EXPECT_TRUE(eventually([&] { return pings >= 3; }));
@@ -130,8 +131,9 @@ TEST(ApiRedis, Failure) {
   const auto url = "redis+unix://" + testing::TempDir() + "redis";
   // example: redis_emitter::last_failure, redis_emitter_options::ca_file
   // example: redis_emitter_options::parser
-  const gossamer::redis_emitter other(url + ".no", "socket.io", {.ca_file = "", .parser = "json"});
-  const std::string cause = other.emit("news") ? "" : other.last_failure();
+  const gossamer::redis_emitter emitter(url + ".no", "socket.io",
+                                        {.ca_file = "", .parser = "json"});
+  const std::string cause = emitter.emit("news") ? "" : emitter.last_failure();
   // end
   EXPECT_TRUE(cause.ends_with("No such file or directory")) << cause;
 }

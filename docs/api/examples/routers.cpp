@@ -87,7 +87,7 @@ TEST_F(ApiRouters, Middleware) {
     co_await next;  // the answer has not left yet
     response.header("X-Bytes", std::to_string(response.current().body_bytes()));
   });
-  io.http().get("/typed", [](http::attached<visitor> who) { return who->name; });
+  io.http().get("/typed", [](http::attached<visitor> caller) { return caller->name; });
   io.http().get("/plain", [](const http::routed_request& request, http::responder& response) {
     response.send(request.find<visitor>()->name);
   });
@@ -99,17 +99,18 @@ TEST_F(ApiRouters, Middleware) {
 
 TEST_F(ApiRouters, SharedGuard) {
   // example: shared_guard, handshake::cookie
-  const auto authenticate = [](const gossamer::handshake& from) -> gossamer::admission {
+  const auto authenticate = [](const gossamer::handshake& handshake) -> gossamer::admission {
     // A browser also sends the cookie for the pages of other sites.
-    const bool is_our_page = from.xdomain() ? from.header("Origin") == "https://app.example"
-                                            : from.header("Sec-Fetch-Site") == "same-origin";
-    const auto cookie = is_our_page ? from.cookie("token") : std::nullopt;
-    const auto token = from.auth<std::string>("token").value_or(cookie.value_or(""));
+    const bool is_our_page = handshake.xdomain()
+                                 ? handshake.header("Origin") == "https://app.example"
+                                 : handshake.header("Sec-Fetch-Site") == "same-origin";
+    const auto cookie = is_our_page ? handshake.cookie("token") : std::nullopt;
+    const auto token = handshake.auth<std::string>("token").value_or(cookie.value_or(""));
     if (token != "open sesame") return gossamer::refuse("wrong token");
     return gossamer::admit(visitor{"ada"});
   };
   io.use(authenticate);
-  io.http().get("/me", authenticate, [](http::attached<visitor> who) { return who->name; });
+  io.http().get("/me", authenticate, [](http::attached<visitor> caller) { return caller->name; });
   // end
   EXPECT_EQ(ask("GET /me", "Authorization: Bearer open sesame\r\n").body, "ada");
   EXPECT_EQ(ask("GET /me").status, 401U);
@@ -128,8 +129,10 @@ TEST_F(ApiRouters, ChainsAndHooks) {
     if (*id != 1) throw http::error(404, "there is no such note");
     request.attach(note{"the first", 0});
   });
-  io.http().route("/notes/:id").get([](http::attached<note> found) { return found->text; }).del([] {
-  });  // 204
+  io.http()
+      .route("/notes/:id")
+      .get([](http::attached<note> stored_note) { return stored_note->text; })
+      .del([] {});  // 204
   // end
   EXPECT_EQ(ask("GET /notes/1").body, "the first");
   EXPECT_EQ(ask("DELETE /notes/1").status, 204U);
@@ -139,14 +142,15 @@ TEST_F(ApiRouters, ChainsAndHooks) {
 TEST_F(ApiRouters, Errors) {
   // example: router::on_error, error::status, error::code, error::message, error::cause
   // example: html_escaped
-  io.http().get("/buy/:what", [](http::param<"what"> what) -> http::reply<int> {
-    return http::error(409, "sold_out", "no " + *what + " left");  // or throw it
+  io.http().get("/buy/:what", [](http::param<"what"> product) -> http::reply<int> {
+    return http::error(409, "sold_out", "no " + *product + " left");  // or throw it
   });
-  io.http().on_error([](const http::error& why, http::responder& response, http::route_next next) {
-    if (why.cause()) return next(why);  // an exception: the default logs it
-    response.status(why.status()).type("text/html");
-    response.send("<p>" + why.code() + ": " + http::html_escaped(why.message()));
-  });
+  io.http().on_error(
+      [](const http::error& error, http::responder& response, http::route_next next) {
+        if (error.cause()) return next(error);  // an exception: the default logs it
+        response.status(error.status()).type("text/html");
+        response.send("<p>" + error.code() + ": " + http::html_escaped(error.message()));
+      });
   // end
   EXPECT_EQ(ask("GET /buy/%3Cb%3E").body, "<p>sold_out: no &lt;b&gt; left");
 }
@@ -190,9 +194,9 @@ TEST_F(ApiRouters, Cookies) {
   io.http().post("/theme", [](const auto& request, auto& response) {
     const auto theme = request.form("theme");
     if (!theme) return response.clear_cookie("theme").redirect("/");
-    http::cookie_options how;
-    how.max_age = 3600;
-    response.cookie("theme", *theme, how).redirect("/");
+    http::cookie_options options;
+    options.max_age = 3600;
+    response.cookie("theme", *theme, options).redirect("/");
   });
   // end
   EXPECT_EQ(ask("POST /theme", form_type, "theme=a+b").header("Set-Cookie"),
@@ -205,9 +209,9 @@ TEST_F(ApiRouters, ReadyMiddleware) {
   ASSERT_NE(::mkdtemp(folder.data()), nullptr);
   std::ofstream(folder + "/a.txt") << "a";
   // example: access_log, cors, serve_static
-  http::cors_options sharing;
-  sharing.origin = http::origin_policy::fixed("https://example.org");
-  io.http().use(http::access_log(), http::cors(sharing));
+  http::cors_options options;
+  options.origin = http::origin_policy::fixed("https://example.org");
+  io.http().use(http::access_log(), http::cors(options));
   io.http().use("/assets", http::serve_static(folder));
   // end
   std::filesystem::remove_all(folder);

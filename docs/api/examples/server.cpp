@@ -14,15 +14,15 @@ using ApiServer = site;
 
 TEST(ApiServerLife, Constructor) {
   // example: server::server
-  gossamer::options how;
-  how.path = "/live";
-  how.lanes = 2;             // threads for clients; 0, the default: one for each core
-  gossamer::server io(how);  // throws std::invalid_argument for a bad value
+  gossamer::options options;
+  options.path = "/live";
+  options.lanes = 2;             // threads for clients; 0, the default: one for each core
+  gossamer::server io(options);  // throws std::invalid_argument for a bad value
   // end
-  const brief_end soon(io);
+  const brief_end quick_stop(io);
   EXPECT_EQ(test::test_client(listen(io)).get("/live/?EIO=4&transport=polling").status, 200U);
-  how.lanes = 65;
-  EXPECT_THROW(gossamer::server bad(how), std::invalid_argument);
+  options.lanes = 65;
+  EXPECT_THROW(gossamer::server bad(options), std::invalid_argument);
 }
 
 TEST_F(ApiServer, Listen) {
@@ -36,14 +36,14 @@ TEST_F(ApiServer, Listen) {
 }
 
 TEST_F(ApiServer, Run) {
-  stop_report ended;
-  ended.clean = false;
+  stop_report report;
+  report.clean = false;
   // example: server::run
-  std::thread elsewhere([&] { io.stop(); });  // or SIGTERM, or SIGINT
-  ended = io.run();                           // waits for it
+  std::thread stopper([&] { io.stop(); });  // or SIGTERM, or SIGINT
+  report = io.run();                        // waits for it
   // end
-  elsewhere.join();
-  EXPECT_TRUE(ended.clean);
+  stopper.join();
+  EXPECT_TRUE(report.clean);
   EXPECT_EQ(io.emit("late"), errc::server_stopped);
 }
 
@@ -55,11 +55,11 @@ TEST_F(ApiServer, StopSignals) {
   io.run();                              // stops at once if a signal came earlier
   // end
   // example: stop_signals::wait, stop_signals::fd
-  pollfd own{signals.fd(), POLLIN, 0};  // for a loop of your own
-  signals.wait();                       // or wait here; then call io.stop()
+  pollfd descriptor{signals.fd(), POLLIN, 0};  // for a loop of your own
+  signals.wait();                              // or wait here; then call io.stop()
   // end
   EXPECT_TRUE(signals.requested());
-  EXPECT_EQ(::poll(&own, 1, 0), 1);
+  EXPECT_EQ(::poll(&descriptor, 1, 0), 1);
   EXPECT_EQ(io.emit("late"), errc::server_stopped);
 }
 
@@ -68,16 +68,16 @@ TEST_F(ApiServer, Stop) {
   // example: server::stop, stop_options::at_most, stop_report::clean
   // example: stop_report::connections, stop_report::deliveries, stop_report::actors
   // example: stop_report::handlers, stop_report::lost
-  const gossamer::stop_report ended =
+  const gossamer::stop_report report =
       io.stop({.at_most = 2s});  // sends what is queued, then closes
-  if (!ended.clean) {
-    std::printf("cut off: %zu clients, %zu events, %zu actors\n", ended.connections,
-                ended.deliveries, ended.actors);
-    for (const auto& name : ended.handlers) std::printf("'%s' still runs\n", name.c_str());
-    for (const auto& what : ended.lost) std::printf("lost: %s\n", what.c_str());
+  if (!report.clean) {
+    std::printf("cut off: %zu clients, %zu events, %zu actors\n", report.connections,
+                report.deliveries, report.actors);
+    for (const auto& name : report.handlers) std::printf("'%s' still runs\n", name.c_str());
+    for (const auto& loss : report.lost) std::printf("lost: %s\n", loss.c_str());
   }
   // end
-  EXPECT_TRUE(ended.clean);
+  EXPECT_TRUE(report.clean);
   EXPECT_EQ(io.emit("late"), errc::server_stopped);
 }
 
@@ -85,11 +85,11 @@ TEST_F(ApiServer, Counts) {
   const client ada(io);
   // example: server::counts, server_counts::connections, server_counts::polling_sessions
   // example: server_counts::websocket_sessions, server_counts::sessions
-  const gossamer::server_counts now = io.counts();
-  const auto line = std::to_string(now.sessions()) + " clients (" +
-                    std::to_string(now.websocket_sessions) + " on WebSockets, " +
-                    std::to_string(now.polling_sessions) + " polling) on " +
-                    std::to_string(now.connections) + " connections";
+  const gossamer::server_counts counts = io.counts();
+  const auto line = std::to_string(counts.sessions()) + " clients (" +
+                    std::to_string(counts.websocket_sessions) + " on WebSockets, " +
+                    std::to_string(counts.polling_sessions) + " polling) on " +
+                    std::to_string(counts.connections) + " connections";
   // end
   EXPECT_EQ(line, "1 clients (1 on WebSockets, 0 polling) on 1 connections");
 }
@@ -98,8 +98,8 @@ TEST_F(ApiServer, After) {
   std::promise<void> rung;
   // example: server::after, pending_call::cancel
   const auto alarm = io.after(20ms, [&] { rung.set_value(); });  // once
-  const auto never = io.after(10ms, [] { std::abort(); });
-  never.cancel();
+  const auto cancelled_alarm = io.after(10ms, [] { std::abort(); });
+  cancelled_alarm.cancel();
   // end
   EXPECT_EQ(rung.get_future().wait_for(20s), std::future_status::ready);
   gossamer::pending_call().cancel();
@@ -107,21 +107,21 @@ TEST_F(ApiServer, After) {
 }
 
 TEST_F(ApiServer, ServerSideEmit) {
-  std::vector<bool> told;
-  std::promise<bool> all;
+  std::vector<bool> results;
+  std::promise<bool> is_complete;
   // example: server::server_side_emit, server::server_side_emit_with_ack
   // To the other servers of a cluster. This one is alone: it is complete with no answers.
   io.server_side_emit("prices", 1.5, [&](gossamer::broadcast_answers answers) {
-    told.push_back(answers.complete && answers.responses.empty());
+    results.push_back(answers.complete && answers.responses.empty());
   });
   io.on_connection([&](gossamer::socket) -> gossamer::task<> {
     const auto answers = co_await io.server_side_emit_with_ack("prices", 1.5);
-    all.set_value(answers.complete);
+    is_complete.set_value(answers.complete);
   });
   // end
-  EXPECT_THAT(told, ElementsAre(true));
+  EXPECT_THAT(results, ElementsAre(true));
   const client ada(io);
-  EXPECT_TRUE(all.get_future().get());
+  EXPECT_TRUE(is_complete.get_future().get());
   EXPECT_TRUE(io.server_side_emit("connection")) << "a reserved name";
   stop();
 }
@@ -140,7 +140,7 @@ TEST_F(ApiServer, OfAndSockets) {
 
 TEST_F(ApiServer, OfPattern) {
   // example: server::of_pattern
-  io.of_pattern("/desk-[0-9]+").on("where", [](gossamer::socket s) { return s.nsp(); });
+  io.of_pattern("/desk-[0-9]+").on("where", [](gossamer::socket client) { return client.nsp(); });
   // end
   client ada(io, {.nsp = "/desk-7"});
   EXPECT_EQ(ada.ask(R"(["where"])"), R"(["/desk-7"])");
@@ -149,11 +149,11 @@ TEST_F(ApiServer, OfPattern) {
 
 TEST_F(ApiServer, OfMatching) {
   // example: server::of_matching
-  auto desks = io.of_matching([](std::string_view name, const gossamer::handshake& from,
+  auto desks = io.of_matching([](std::string_view name, const gossamer::handshake& handshake,
                                  const std::function<void(bool)>& answer) {
-    answer(name.starts_with("/desk-") && from.query("staff").has_value());  // or later, once
+    answer(name.starts_with("/desk-") && handshake.query("staff").has_value());  // or later, once
   });
-  desks.on("where", [](gossamer::socket s) { return s.nsp(); });
+  desks.on("where", [](gossamer::socket client) { return client.nsp(); });
   // end
   client ada(io, {.nsp = "/desk-7", .query = "&staff=1"});
   EXPECT_EQ(ada.ask(R"(["where"])"), R"(["/desk-7"])");
@@ -161,12 +161,12 @@ TEST_F(ApiServer, OfMatching) {
 }
 
 TEST_F(ApiServer, OnNewNamespace) {
-  strings made;
+  strings names;
   // example: server::on_new_namespace
-  io.on_new_namespace([&](const gossamer::nsp& made_now) { made.push_back(made_now.name()); });
+  io.on_new_namespace([&](const gossamer::nsp& new_nsp) { names.push_back(new_nsp.name()); });
   (void)io.of("/desk");
   // end
-  EXPECT_THAT(made, ElementsAre("/desk"));
+  EXPECT_THAT(names, ElementsAre("/desk"));
 }
 
 TEST_F(ApiServer, Room) {
@@ -174,7 +174,7 @@ TEST_F(ApiServer, Room) {
   const gossamer::room_handle lobby = io.room("/", "lobby");  // a name: it makes nothing
   io.on("knock", [lobby] { lobby.emit("somebody knocks"); });
   // end
-  io.on("enter", [](gossamer::socket s) { return !s.join("lobby"); });
+  io.on("enter", [](gossamer::socket client) { return !client.join("lobby"); });
   client ada(io), bob(io);
   EXPECT_EQ(ada.ask(R"(["enter"])"), "[true]");
   bob.emit(R"(["knock"])");
@@ -184,20 +184,20 @@ TEST_F(ApiServer, Room) {
 // -- the main namespace ---------------------------------------------------------------------------
 
 TEST_F(ApiServer, UseOnOnConnection) {
-  std::promise<std::string> told;
+  std::promise<std::string> last_reason;
   // example: server::use, server::on, server::on_connection
   // example: server::on_disconnecting, server::on_disconnect
-  io.use([](gossamer::handshake from) -> gossamer::admission {
-    if (from.auth("name").is_string()) return gossamer::admit();
+  io.use([](gossamer::handshake handshake) -> gossamer::admission {
+    if (handshake.auth("name").is_string()) return gossamer::admit();
     return gossamer::refuse("who are you?");
   });
-  io.on_connection([](gossamer::socket s) { s.emit("hello"); });
+  io.on_connection([](gossamer::socket client) { client.emit("hello"); });
   io.on("add", [](int a, int b) { return a + b; });
-  io.on_disconnecting([](gossamer::socket s, gossamer::disconnect_reason) {
-    s.to("desk").emit("gone", s.id());  // it still has its rooms
+  io.on_disconnecting([](gossamer::socket client, gossamer::disconnect_reason) {
+    client.to("desk").emit("gone", client.id());  // it still has its rooms
   });
-  io.on_disconnect([&](gossamer::socket, gossamer::disconnect_reason why) {
-    told.set_value(std::string(gossamer::text(why)));
+  io.on_disconnect([&](gossamer::socket, gossamer::disconnect_reason reason) {
+    last_reason.set_value(std::string(gossamer::text(reason)));
   });
   // end
   client ada(io, {.auth = R"({"name":"ada"})"});
@@ -205,7 +205,7 @@ TEST_F(ApiServer, UseOnOnConnection) {
   EXPECT_EQ(ada.ask(R"(["add",1,2])"), "[3]");
   EXPECT_EQ(client(io).refused, R"({"message":"who are you?"})");
   ada.leaves();
-  EXPECT_EQ(told.get_future().get(), "client namespace disconnect");
+  EXPECT_EQ(last_reason.get_future().get(), "client namespace disconnect");
   stop();
 }
 
@@ -213,7 +213,7 @@ TEST_F(ApiServer, UseOnOnConnection) {
 class ApiServerAll : public site {
  protected:
   ApiServerAll() {
-    io.on("enter", [](gossamer::socket s, std::string room) { return !s.join(room); });
+    io.on("enter", [](gossamer::socket client, std::string room) { return !client.join(room); });
   }
   /// After the handlers of the example are registered.
   void arrive() {
@@ -235,9 +235,9 @@ TEST_F(ApiServerAll, EmitSendWrite) {
   io.send("two");  // emit("message", "two")
   io.write("three");
   // end
-  const strings all{R"(["news","for everybody",1])", R"(["message","two"])",
-                    R"(["message","three"])"};
-  EXPECT_THAT(heard(), ElementsAre(all, all));
+  const strings events{R"(["news","for everybody",1])", R"(["message","two"])",
+                       R"(["message","three"])"};
+  EXPECT_THAT(heard(), ElementsAre(events, events));
 }
 
 TEST_F(ApiServerAll, ToInExcept) {
@@ -270,10 +270,10 @@ TEST_F(ApiServerAll, Acks) {
   // end
   arrive();
   ada->wire.text(R"(425["poll"])");
-  for (auto* each : {&ada, &bob}) {
-    EXPECT_EQ((*each)->hears(), R"(["ignored"])");
-    EXPECT_EQ((*each)->hears(), R"(["vote","tea?"])");
-    (*each)->answers("[true]");
+  for (auto* member : {&ada, &bob}) {
+    EXPECT_EQ((*member)->hears(), R"(["ignored"])");
+    EXPECT_EQ((*member)->hears(), R"(["vote","tea?"])");
+    (*member)->answers("[true]");
   }
   EXPECT_EQ(ada->wire.frame(), "text:435[2]");
 }
@@ -304,11 +304,11 @@ TEST_F(ApiServerAll, DisconnectSockets) {
 TEST_F(ApiServer, Trace) {
   // example: server::is_traced, server::trace, trace_note::kind, trace_note::user
   // example: trace_note::socket, trace_note::rooms, trace_note::details
-  io.on("bid", [&](gossamer::socket s, int amount) {
+  io.on("bid", [&](gossamer::socket client, int amount) {
     if (io.is_traced()) {
       io.trace({.kind = "bid",
                 .user = "ada",
-                .socket = s.id(),
+                .socket = client.id(),
                 .rooms = {"auction:1"},
                 .details = {{"amount", amount}}});
     }

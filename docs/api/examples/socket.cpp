@@ -11,7 +11,7 @@ using ApiSocket = site;
 
 TEST_F(ApiSocket, Id) {
   // example: socket::id
-  io.on("who am i", [](gossamer::socket s) { return s.id(); });
+  io.on("who am i", [](gossamer::socket client) { return client.id(); });
   // end
   client ada(io);
   EXPECT_EQ(ada.ask(R"(["who am i"])"), "[\"" + ada.id + "\"]");
@@ -19,7 +19,7 @@ TEST_F(ApiSocket, Id) {
 
 TEST_F(ApiSocket, Nsp) {
   // example: socket::nsp
-  io.of("/desk").on("where", [](gossamer::socket s) { return s.nsp(); });
+  io.of("/desk").on("where", [](gossamer::socket client) { return client.nsp(); });
   // end
   client ada(io, {.nsp = "/desk"});
   EXPECT_EQ(ada.ask(R"(["where"])"), R"(["/desk"])");
@@ -29,8 +29,8 @@ TEST_F(ApiSocket, Nsp) {
 
 TEST_F(ApiSocket, Emit) {
   // example: socket::emit
-  io.on_connection([](gossamer::socket s) {
-    s.emit("hello", "world", 42, std::vector<int>{1, 2});  // to this client only
+  io.on_connection([](gossamer::socket client) {
+    client.emit("hello", "world", 42, std::vector<int>{1, 2});  // to this client only
   });
   // end
   client ada(io);
@@ -39,9 +39,9 @@ TEST_F(ApiSocket, Emit) {
 
 TEST_F(ApiSocket, SendAndWrite) {
   // example: socket::send, socket::write
-  io.on_connection([](gossamer::socket s) {
-    s.send("one", 1);  // emit("message", "one", 1)
-    s.write("two");    // the same under another name
+  io.on_connection([](gossamer::socket client) {
+    client.send("one", 1);  // emit("message", "one", 1)
+    client.write("two");    // the same under another name
   });
   // end
   client ada(io);
@@ -51,8 +51,8 @@ TEST_F(ApiSocket, SendAndWrite) {
 
 TEST_F(ApiSocket, EmitWithAck) {
   // example: socket::emit_with_ack
-  io.on("add", [](gossamer::socket s, int a, int b) -> gossamer::task<std::string> {
-    const auto answer = co_await s.emit_with_ack("sum of", a, b);  // result<args>
+  io.on("add", [](gossamer::socket client, int a, int b) -> gossamer::task<std::string> {
+    const auto answer = co_await client.emit_with_ack("sum of", a, b);  // result<args>
     if (!answer) co_return answer.error().message();
     co_return "the client says " + std::string(answer->raw(0));
   });
@@ -66,9 +66,9 @@ TEST_F(ApiSocket, EmitWithAck) {
 
 TEST_F(ApiSocket, Ask) {
   // example: socket::ask
-  io.on("order", [](gossamer::socket s, std::string what) -> gossamer::task<std::string> {
-    const auto sure = co_await s.ask<bool>("sure?", what);  // result<bool>
-    co_return (sure && *sure) ? "bought" : "not bought";
+  io.on("order", [](gossamer::socket client, std::string product) -> gossamer::task<std::string> {
+    const auto confirmation = co_await client.ask<bool>("sure?", product);  // result<bool>
+    co_return (confirmation && *confirmation) ? "bought" : "not bought";
   });
   // end
   client ada(io);
@@ -80,11 +80,12 @@ TEST_F(ApiSocket, Ask) {
 
 TEST_F(ApiSocket, Compress) {
   // example: socket::compress
-  io.on("archive", [](gossamer::socket s) {
-    s.compress(false).emit("archive", packed);  // to deflate it again would not make it smaller
+  io.on("archive", [](gossamer::socket client) {
+    client.compress(false).emit("archive",
+                                packed);  // to deflate it again would not make it smaller
   });
   // end
-  io.on("text", [](gossamer::socket s) { s.emit("text", packed); });
+  io.on("text", [](gossamer::socket client) { client.emit("text", packed); });
   client ada(io, deflating());
   ada.emit(R"(["text"])");
   EXPECT_EQ(ada.hears(), "deflated");
@@ -94,8 +95,8 @@ TEST_F(ApiSocket, Compress) {
 
 TEST_F(ApiSocket, Timeout) {
   // example: socket::timeout
-  io.on("try", [](gossamer::socket s) -> gossamer::task<std::string> {
-    const auto answer = co_await s.timeout(20ms).ask<int>("still there?");
+  io.on("try", [](gossamer::socket client) -> gossamer::task<std::string> {
+    const auto answer = co_await client.timeout(20ms).ask<int>("still there?");
     co_return answer ? "yes" : answer.error().message();
   });
   // end
@@ -107,8 +108,8 @@ TEST_F(ApiSocket, Timeout) {
 
 TEST_F(ApiSocket, Broadcast) {
   // example: socket::broadcast
-  io.on("say", [](gossamer::socket s, std::string text) {
-    s.broadcast().emit("said", text);  // to everybody else in the namespace
+  io.on("say", [](gossamer::socket sender, std::string text) {
+    sender.broadcast().emit("said", text);  // to everybody else in the namespace
     return "done";
   });
   // end
@@ -121,16 +122,16 @@ TEST_F(ApiSocket, Broadcast) {
 
 TEST_F(ApiSocket, ToAndIn) {
   // example: socket::to, socket::in
-  io.on("say", [](gossamer::socket s, std::string text) {
-    s.to("desk").emit("said", text);             // to everybody else in the room
-    s.in({"desk", "hall"}).emit("heard", text);  // in either room; the same as to()
+  io.on("say", [](gossamer::socket sender, std::string text) {
+    sender.to("desk").emit("said", text);             // to everybody else in the room
+    sender.in({"desk", "hall"}).emit("heard", text);  // in either room; the same as to()
     return "done";
   });
   // end
-  io.on("enter", [](gossamer::socket s, std::string room) { return !s.join(room); });
+  io.on("enter", [](gossamer::socket client, std::string room) { return !client.join(room); });
   client ada(io), bob(io), carol(io);
-  for (auto* each : {&ada, &bob}) EXPECT_EQ(each->ask(R"(["enter","desk"])"), "[true]");
-  for (auto* each : {&bob, &carol}) EXPECT_EQ(each->ask(R"(["enter","hall"])"), "[true]");
+  for (auto* member : {&ada, &bob}) EXPECT_EQ(member->ask(R"(["enter","desk"])"), "[true]");
+  for (auto* member : {&bob, &carol}) EXPECT_EQ(member->ask(R"(["enter","hall"])"), "[true]");
   EXPECT_EQ(ada.ask(R"(["say","hi"])"), R"(["done"])");
   io.emit("end");
   EXPECT_THAT(ada.hears_until("end"), IsEmpty());
@@ -140,12 +141,12 @@ TEST_F(ApiSocket, ToAndIn) {
 
 TEST_F(ApiSocket, Except) {
   // example: socket::except
-  io.on("say", [](gossamer::socket s, std::string text) {
-    s.except("quiet").emit("said", text);  // everybody else but the members of this room
+  io.on("say", [](gossamer::socket sender, std::string text) {
+    sender.except("quiet").emit("said", text);  // everybody else but the members of this room
     return "done";
   });
   // end
-  io.on("hush", [](gossamer::socket s) { return !s.join("quiet"); });
+  io.on("hush", [](gossamer::socket client) { return !client.join("quiet"); });
   client ada(io), bob(io), carol(io);
   EXPECT_EQ(bob.ask(R"(["hush"])"), "[true]");
   EXPECT_EQ(ada.ask(R"(["say","hi"])"), R"(["done"])");
@@ -169,11 +170,11 @@ TEST_F(ApiSocket, Local) {
 
 TEST_F(ApiSocket, JoinLeaveAndRooms) {
   // example: socket::join, socket::leave, socket::rooms
-  io.on("move", [](gossamer::socket s) {
-    s.join("hall");
-    s.join({"desk", "kitchen"});
-    s.leave("hall");
-    return s.rooms();  // its id first, the others in any order
+  io.on("move", [](gossamer::socket client) {
+    client.join("hall");
+    client.join({"desk", "kitchen"});
+    client.leave("hall");
+    return client.rooms();  // its id first, the others in any order
   });
   // end
   client ada(io);
@@ -183,9 +184,10 @@ TEST_F(ApiSocket, JoinLeaveAndRooms) {
 
 TEST_F(ApiSocket, JoinSynced) {
   // example: socket::join_synced
-  io.on("enter", [](gossamer::socket s) -> gossamer::task<bool> {
-    const auto unsure = co_await s.join_synced("hall");
-    co_return unsure.empty();  // whoever hears of it now reaches this client, from every node
+  io.on("enter", [](gossamer::socket client) -> gossamer::task<bool> {
+    const auto unconfirmed_nodes = co_await client.join_synced("hall");
+    co_return unconfirmed_nodes
+        .empty();  // whoever hears of it now reaches this client, from every node
   });
   // end
   client ada(io);
@@ -194,8 +196,9 @@ TEST_F(ApiSocket, JoinSynced) {
 
 TEST_F(ApiSocket, Disconnect) {
   // example: socket::disconnect
-  io.on("leave", [](gossamer::socket s) { s.disconnect(); });        // this namespace
-  io.on("go away", [](gossamer::socket s) { s.disconnect(true); });  // the whole connection
+  io.on("leave", [](gossamer::socket client) { client.disconnect(); });  // this namespace
+  io.on("go away",
+        [](gossamer::socket client) { client.disconnect(true); });  // the whole connection
   // end
   client ada(io), bob(io);
   ada.emit(R"(["leave"])");
@@ -206,8 +209,8 @@ TEST_F(ApiSocket, Disconnect) {
 
 TEST_F(ApiSocket, CloseConnection) {
   // example: socket::close_connection
-  io.on("reconnect", [](gossamer::socket s) {
-    s.close_connection();  // no disconnect packet: official clients come back by themselves
+  io.on("reconnect", [](gossamer::socket client) {
+    client.close_connection();  // no disconnect packet: official clients come back by themselves
   });
   // end
   client ada(io);
@@ -216,27 +219,27 @@ TEST_F(ApiSocket, CloseConnection) {
 }
 
 TEST_F(ApiSocket, ConnectedAndDisconnected) {
-  std::vector<bool> seen;
+  std::vector<bool> states;
   // example: socket::connected, socket::disconnected
-  io.on("leave", [&](gossamer::socket s) {
-    seen.push_back(s.connected());  // true
-    s.disconnect();
-    seen.push_back(s.disconnected());  // true: at once, since this is the lane of s
+  io.on("leave", [&](gossamer::socket client) {
+    states.push_back(client.connected());  // true
+    client.disconnect();
+    states.push_back(client.disconnected());  // true: at once, since this is the lane of s
   });
   // end
   client ada(io);
   ada.emit(R"(["leave"])");
   EXPECT_TRUE(ada.is_told_to_leave());
   stop();
-  EXPECT_THAT(seen, ElementsAre(true, true));
+  EXPECT_THAT(states, ElementsAre(true, true));
 }
 
 TEST_F(ApiSocket, StopToken) {
   const auto cancelled = std::make_shared<std::promise<void>>();
   // example: socket::stop_token
-  io.on("search", [cancelled](gossamer::socket s) {
+  io.on("search", [cancelled](gossamer::socket client) {
     // Some thread of yours; it stops when the client has gone.
-    std::thread([cancelled, token = s.stop_token()] {
+    std::thread([cancelled, token = client.stop_token()] {
       while (!token.stop_requested()) std::this_thread::yield();
       cancelled->set_value();
     }).detach();
@@ -253,7 +256,7 @@ TEST_F(ApiSocket, StopToken) {
 
 TEST_F(ApiSocket, Handshake) {
   // example: socket::handshake
-  io.on("from", [](gossamer::socket s) { return s.handshake().address(); });
+  io.on("from", [](gossamer::socket client) { return client.handshake().address(); });
   // end
   client ada(io);
   EXPECT_EQ(ada.ask(R"(["from"])"), R"(["127.0.0.1"])");
@@ -261,10 +264,10 @@ TEST_F(ApiSocket, Handshake) {
 
 TEST_F(ApiSocket, TransportAndRevision) {
   // example: socket::transport, socket::revision
-  io.on("how", [](gossamer::socket s) {
-    const bool websocket = s.transport() == gossamer::transport_kind::websocket;
-    return std::string(websocket ? "websocket" : "polling") + ", Engine.IO " +
-           std::to_string(s.revision());
+  io.on("how", [](gossamer::socket client) {
+    const bool is_websocket = client.transport() == gossamer::transport_kind::websocket;
+    return std::string(is_websocket ? "websocket" : "polling") + ", Engine.IO " +
+           std::to_string(client.revision());
   });
   // end
   client ada(io);
@@ -272,23 +275,24 @@ TEST_F(ApiSocket, TransportAndRevision) {
 }
 
 TEST(ApiSocketRecovered, IsTrueForAClientThatMissedNothing) {
-  auto how = two_lanes();
-  how.connection_state_recovery.emplace();
-  server io(how);
+  auto options = two_lanes();
+  options.connection_state_recovery.emplace();
+  server io(options);
   // example: socket::recovered
-  io.on_connection([](gossamer::socket s) {
-    if (s.recovered()) return;  // same id, rooms and data; what it missed has been sent
-    s.join("desk");
-    s.emit("welcome");
+  io.on_connection([](gossamer::socket client) {
+    if (client.recovered()) return;  // same id, rooms and data; what it missed has been sent
+    client.join("desk");
+    client.emit("welcome");
   });
   // end
-  io.on("came back?", [](gossamer::socket s) { return s.recovered(); });
+  io.on("came back?", [](gossamer::socket client) { return client.recovered(); });
   std::string ticket;
   {
     client ada(io);
     const auto event = ada.hears();  // ["welcome","<offset>"]
-    const auto at = ada.connected.find("\"pid\":\"") + 7;
-    ticket = R"({"pid":")" + ada.connected.substr(at, ada.connected.find('"', at) - at) +
+    const auto offset = ada.connected.find("\"pid\":\"") + 7;
+    ticket = R"({"pid":")" +
+             ada.connected.substr(offset, ada.connected.find('"', offset) - offset) +
              R"(","offset":)" + event.substr(11, event.size() - 12) + "}";
     ada.wire.hang_up();
     EXPECT_TRUE(eventually([&] { return io.sockets().socket_count() == 0; }));
@@ -304,8 +308,9 @@ TEST(ApiSocketRecovered, IsTrueForAClientThatMissedNothing) {
 
 TEST_F(ApiSocket, JsonData) {
   // example: socket::data
-  io.on("name", [](gossamer::socket s, std::string name) { s.data()["name"] = name; });
-  io.on("who", [](gossamer::socket s) { return std::string(s.data()["name"].as_string()); });
+  io.on("name", [](gossamer::socket client, std::string name) { client.data()["name"] = name; });
+  io.on("who",
+        [](gossamer::socket client) { return std::string(client.data()["name"].as_string()); });
   // end
   client ada(io);
   ada.emit(R"(["name","ada"])");
@@ -318,8 +323,8 @@ TEST_F(ApiSocket, TypedData) {
     std::string name;
     int clicks = 0;
   };
-  io.on("name", [](gossamer::socket s, std::string name) { s.set_data(visit{name}); });
-  io.on("click", [](gossamer::socket s) { return ++s.data<visit>().clicks; });
+  io.on("name", [](gossamer::socket client, std::string name) { client.set_data(visit{name}); });
+  io.on("click", [](gossamer::socket client) { return ++client.data<visit>().clicks; });
   // end
   client ada(io);
   ada.emit(R"(["name","ada"])");
@@ -332,12 +337,12 @@ TEST_F(ApiSocket, FindData) {
   struct login {
     std::string name;
   };
-  io.on("who", [](gossamer::socket s) {
-    const auto found = s.find_data<login>();  // null if nobody has stored a login
-    return found ? found->name : "nobody";
+  io.on("who", [](gossamer::socket client) {
+    const auto stored_login = client.find_data<login>();  // null if nobody has stored a login
+    return stored_login ? stored_login->name : "nobody";
   });
   // end
-  io.on("login", [](gossamer::socket s, std::string name) { s.set_data(login{name}); });
+  io.on("login", [](gossamer::socket client, std::string name) { client.set_data(login{name}); });
   client ada(io);
   EXPECT_EQ(ada.ask(R"(["who"])"), R"(["nobody"])");
   ada.emit(R"(["login","ada"])");

@@ -16,8 +16,8 @@ TEST(ApiTesting, AServerAndItsClients) {
   // example: testing::server, testing::server::connect, testing::client::ask, testing::client::emit
   // example: testing::client::expect, testing::event::get, testing::event::size
   gossamer::testing::server io;
-  io.on("say", [](gossamer::socket s, std::string text) {
-    s.broadcast().emit("said", text);
+  io.on("say", [](gossamer::socket sender, std::string text) {
+    sender.broadcast().emit("said", text);
     return text.size();
   });
   auto ada = io.connect();
@@ -33,14 +33,14 @@ TEST(ApiTesting, TimeStandsStill) {
   // example: testing::server::advance, testing::server::time, testing::world::now
   // example: testing::world::advance
   gossamer::testing::server io;
-  int rung = 0;
-  (void)io.after(1h, [&] { ++rung; });
+  int ring_count = 0;
+  (void)io.after(1h, [&] { ++ring_count; });
   io.advance(59min);
-  EXPECT_EQ(rung, 0);
-  const auto before = io.time().now();
+  EXPECT_EQ(ring_count, 0);
+  const auto start = io.time().now();
   io.time().advance(1min);  // the same; a world may have several servers
-  EXPECT_EQ(rung, 1);
-  EXPECT_EQ(io.time().now() - before, 1min);
+  EXPECT_EQ(ring_count, 1);
+  EXPECT_EQ(io.time().now() - start, 1min);
   // end
 }
 
@@ -68,20 +68,20 @@ TEST(ApiTesting, Answers) {
   // example: testing::event::wants_answer, testing::event::answer
   gossamer::testing::server io;
   io.on("later", [&io](gossamer::ack reply) { (void)io.after(1s, [reply] { reply(7, "x"); }); });
-  io.on("ask me", [](gossamer::socket s) -> gossamer::task<bool> {
-    const auto sure = co_await s.ask<bool>("sure?");
-    co_return (sure && *sure);
+  io.on("ask me", [](gossamer::socket client) -> gossamer::task<bool> {
+    const auto confirmation = co_await client.ask<bool>("sure?");
+    co_return (confirmation && *confirmation);
   });
   auto ada = io.connect();
-  const auto later = ada.emit_with_ack("later");
-  EXPECT_FALSE(later.arrived());
+  const auto late_ack = ada.emit_with_ack("later");
+  EXPECT_FALSE(late_ack.arrived());
   io.advance(1100ms);
-  EXPECT_EQ(later.get<int>(), 7);
-  EXPECT_EQ(later.arguments().size(), 2U);
-  const auto asked = ada.emit_with_ack("ask me");
+  EXPECT_EQ(late_ack.get<int>(), 7);
+  EXPECT_EQ(late_ack.arguments().size(), 2U);
+  const auto pending_ack = ada.emit_with_ack("ask me");
   const auto question = ada.expect("sure?");
   if (question.wants_answer()) question.answer(true);
-  EXPECT_TRUE(asked.get<bool>());
+  EXPECT_TRUE(pending_ack.get<bool>());
   // end
 }
 
@@ -90,16 +90,16 @@ TEST(ApiTesting, State) {
   // example: testing::client::disconnect_reason, testing::client::recovered
   // example: testing::connect_refusal::message, testing::connect_refusal::data
   gossamer::testing::server io;
-  io.use([](gossamer::handshake from) -> gossamer::admission {
-    if (from.query("token") == "42") return gossamer::admit();
+  io.use([](gossamer::handshake handshake) -> gossamer::admission {
+    if (handshake.query("token") == "42") return gossamer::admit();
     return gossamer::refuse("no token", {{"retry", false}});
   });
-  io.on("leave", [](gossamer::socket s) { s.disconnect(); });
+  io.on("leave", [](gossamer::socket client) { client.disconnect(); });
   auto ada = io.connect({.query = "&token=42"});
-  auto nobody = io.connect();
+  auto stranger = io.connect();
   EXPECT_TRUE(ada.connected() && !ada.id().empty() && !ada.recovered());
-  EXPECT_EQ(nobody.refused()->message, "no token");
-  EXPECT_EQ(nobody.refused()->data.at("retry"), false);
+  EXPECT_EQ(stranger.refused()->message, "no token");
+  EXPECT_EQ(stranger.refused()->data.at("retry"), false);
   ada.emit("leave");
   EXPECT_EQ(ada.disconnect_reason(), "io server disconnect");
   // end
@@ -109,23 +109,24 @@ TEST(ApiTesting, EndsAndComesBack) {
   // example: testing::client::disconnect, testing::client::close, testing::client::drop
   // example: testing::client::reconnect, testing::client::on
   gossamer::testing::server io;
-  std::string why;
-  io.sockets().on_disconnect(
-      [&](gossamer::socket, gossamer::disconnect_reason reason) { why = gossamer::text(reason); });
+  std::string last_reason;
+  io.sockets().on_disconnect([&](gossamer::socket, gossamer::disconnect_reason reason) {
+    last_reason = gossamer::text(reason);
+  });
   auto ada = io.connect();
-  int greeted = 0;
+  int greetings = 0;
   ada.on("hello", [&](const gossamer::testing::event&) {
-    ++greeted;
+    ++greetings;
   });  // these events no longer reach expect()
   ada.disconnect();
-  EXPECT_EQ(why, "client namespace disconnect");
+  EXPECT_EQ(last_reason, "client namespace disconnect");
   ada.reconnect();
   ada.drop();  // as if a cable was pulled; close() is the client's own end
-  EXPECT_EQ(why, "transport close");
+  EXPECT_EQ(last_reason, "transport close");
   ada.reconnect();
   io.emit("hello");
   io.run();
-  EXPECT_EQ(greeted, 1);
+  EXPECT_EQ(greetings, 1);
   ada.close();
   EXPECT_FALSE(ada.connected());
   // end
@@ -147,7 +148,7 @@ TEST(ApiTesting, FreezesAndThaws) {
 TEST(ApiTesting, Namespaces) {
   // example: testing::client::join, testing::client::send_raw
   gossamer::testing::server io;
-  io.of("/desk").on("where", [](gossamer::socket s) { return s.nsp(); });
+  io.of("/desk").on("where", [](gossamer::socket client) { return client.nsp(); });
   auto ada = io.connect();
   auto at_desk = ada.join("/desk");  // on the same connection
   EXPECT_EQ(at_desk.ask<std::string>("where"), "/desk");
@@ -161,22 +162,22 @@ TEST(ApiTesting, SeveralServers) {
   // example: testing::connect_options::auth, testing::connect_options::headers
   // example: testing::connect_options::query, testing::connect_options::answers_pings
   // example: testing::connect_options::lane
-  gossamer::testing::world time;
-  gossamer::testing::server one(time), two(time);  // with one clock
-  gossamer::testing::connect_options how;
-  how.nsp = "/";
-  how.auth = {{"name", "Ada"}};
-  how.headers = {{"x-token", "42"}};
-  how.query = "&room=tea";
-  how.answers_pings = false;  // closed at the ping timeout
-  how.lane = 0;
-  const auto ada = one.connect(how);
-  time.advance(1min);
+  gossamer::testing::world world;
+  gossamer::testing::server first(world), second(world);  // with one clock
+  gossamer::testing::connect_options options;
+  options.nsp = "/";
+  options.auth = {{"name", "Ada"}};
+  options.headers = {{"x-token", "42"}};
+  options.query = "&room=tea";
+  options.answers_pings = false;  // closed at the ping timeout
+  options.lane = 0;
+  const auto ada = first.connect(options);
+  world.advance(1min);
   EXPECT_FALSE(ada.connected());
   // run_until waits in real time, here for another thread.
   std::atomic<bool> done{false};
   std::thread worker([&] { done = true; });
-  EXPECT_TRUE(time.run_until([&] { return done.load(); }));
+  EXPECT_TRUE(world.run_until([&] { return done.load(); }));
   worker.join();
   // end
 }
@@ -185,11 +186,11 @@ TEST(ApiTesting, Routes) {
   // example: testing::server::request, testing::request_options::headers
   // example: testing::request_options::body, testing::request_options::json
   gossamer::testing::server io;
-  io.http().post("/sum", [](std::vector<int> both) { return both.at(0) + both.at(1); });
+  io.http().post("/sum", [](std::vector<int> numbers) { return numbers.at(0) + numbers.at(1); });
   EXPECT_EQ(io.request("POST", "/sum", {.json = boost::json::array{1, 2}}).body, "3");
-  const gossamer::http::response refused =
+  const gossamer::http::response response =
       io.request("POST", "/sum", {.headers = {{"Content-Type", "text/csv"}}, .body = "1,2"});
-  EXPECT_EQ(refused.status, 415U);
+  EXPECT_EQ(response.status, 415U);
   // end
 }
 

@@ -37,7 +37,7 @@ class ApiTokens : public site {
   }
 
   const std::string secret = std::string(32, 's');
-  const std::string of_ada = sign(R"({"sub":"ada","exp":9e9,"iat":1})");
+  const std::string ada_token = sign(R"({"sub":"ada","exp":9e9,"iat":1})");
 };
 
 TEST_F(ApiTokens, Middleware) {
@@ -45,19 +45,19 @@ TEST_F(ApiTokens, Middleware) {
   // example: token_options::secrets, token::user
   const gossamer::token_checker tokens({.secrets = {secret}});
   io.use(tokens.for_sockets());
-  io.on("who am i", [](gossamer::socket s) { return s.data<gossamer::token>().user; });
+  io.on("who am i", [](gossamer::socket client) { return client.data<gossamer::token>().user; });
   io.http().get("/me", tokens.for_routes(),
-                [](gossamer::http::attached<gossamer::token> who) { return who->user; });
+                [](gossamer::http::attached<gossamer::token> caller) { return caller->user; });
   // end
-  EXPECT_EQ(client(io, with(of_ada)).ask(R"(["who am i"])"), R"(["ada"])");
-  EXPECT_EQ(get_me(of_ada).body, "ada");
+  EXPECT_EQ(client(io, with(ada_token)).ask(R"(["who am i"])"), R"(["ada"])");
+  EXPECT_EQ(get_me(ada_token).body, "ada");
   EXPECT_THAT(client(io).refused, HasSubstr("unauthorized"));
   EXPECT_THAT(client(io, with(sign(R"({"sub":"ada","exp":1})"))).refused,
               HasSubstr("token_expired"));
   EXPECT_EQ(get_me("").status, 401U);
-  const auto refused = get_me(of_ada + "A");
-  EXPECT_EQ(refused.status, 401U);
-  EXPECT_THAT(refused.head, HasSubstr("invalid_token"));
+  const auto response = get_me(ada_token + "A");
+  EXPECT_EQ(response.status, 401U);
+  EXPECT_THAT(response.head, HasSubstr("invalid_token"));
   EXPECT_THROW(token_checker(token_options{}), std::invalid_argument);
   EXPECT_THROW(token_checker({.secrets = {"short"}}), std::invalid_argument);
 }
@@ -87,10 +87,10 @@ TEST_F(ApiTokens, Check) {
   const token_checker tokens({.secrets = {secret}});
   // example: token_checker::check, token::exp, token::claims_json
   io.on("inspect", [tokens](std::string text) -> gossamer::task<boost::json::array> {
-    const auto checked = co_await tokens.check(text);
-    if (!checked) co_return boost::json::array{false, checked.error().code};
-    auto claims = gossamer::from_json<boost::json::object>(checked->claims_json).value();
-    co_return boost::json::array{claims["plan"], static_cast<std::int64_t>(checked->exp)};
+    const auto verified_token = co_await tokens.check(text);
+    if (!verified_token) co_return boost::json::array{false, verified_token.error().code};
+    auto claims = gossamer::from_json<boost::json::object>(verified_token->claims_json).value();
+    co_return boost::json::array{claims["plan"], static_cast<std::int64_t>(verified_token->exp)};
   });
   // end
   client ada(io);
@@ -102,34 +102,35 @@ TEST_F(ApiTokens, Check) {
 TEST_F(ApiTokens, Revocations) {
   const token_checker tokens({.secrets = {secret}});
   // example: revocations::covers, revocations::on_revoke, token::iat
-  const gossamer::revocations revoked(io);
+  const gossamer::revocations revoked_users(io);
   io.use(tokens.for_sockets());
-  io.use([revoked](gossamer::socket s, gossamer::next next) -> gossamer::task<> {
-    const auto token = s.data<gossamer::token>();
-    s.join("user:" + token.user);
-    const auto is_revoked = co_await revoked.covers(token.user, token.iat);
-    if (!is_revoked) co_return (void) s.close_connection();  // The client tries again.
+  io.use([revoked_users](gossamer::socket client, gossamer::next next) -> gossamer::task<> {
+    const auto token = client.data<gossamer::token>();
+    client.join("user:" + token.user);
+    const auto is_revoked = co_await revoked_users.covers(token.user, token.iat);
+    if (!is_revoked) co_return (void) client.close_connection();  // The client tries again.
     next(*is_revoked ? gossamer::refuse("token_revoked") : gossamer::admit());
   });
-  revoked.on_revoke(
+  revoked_users.on_revoke(
       [&](const std::string& user) { io.local().to("user:" + user).close_connections(); });
   // end
   // example: revocations::revoke, revocations::size
-  io.on("sign out everywhere", [revoked](gossamer::socket s) -> gossamer::task<> {
+  io.on("sign out everywhere", [revoked_users](gossamer::socket client) -> gossamer::task<> {
     const auto tomorrow = std::chrono::system_clock::now() + std::chrono::hours(24);
-    const auto missing = co_await revoked.revoke(s.data<gossamer::token>().user, tomorrow);
-    if (!missing) s.emit("failed", missing.error().code, revoked.size());
+    const auto missing_nodes =
+        co_await revoked_users.revoke(client.data<gossamer::token>().user, tomorrow);
+    if (!missing_nodes) client.emit("failed", missing_nodes.error().code, revoked_users.size());
   });
   // end
-  client first(io, with(of_ada));
-  client second(io, with(of_ada));
+  client first(io, with(ada_token));
+  client second(io, with(ada_token));
   first.emit(R"(["sign out everywhere"])");
   EXPECT_TRUE(second.is_closed());
-  EXPECT_THAT(client(io, with(of_ada)).refused, HasSubstr("token_revoked"));
+  EXPECT_THAT(client(io, with(ada_token)).refused, HasSubstr("token_revoked"));
   EXPECT_NE(client(io, with(sign(R"({"sub":"bob","exp":9e9})"))).id, "");
   EXPECT_THROW(revocations{io}, std::logic_error);
   stop();
-  EXPECT_EQ(revoked.size(), 1U);
+  EXPECT_EQ(revoked_users.size(), 1U);
 }
 
 TEST_F(ApiTokens, RoomRevocations) {
@@ -137,26 +138,26 @@ TEST_F(ApiTokens, RoomRevocations) {
   io.use(tokens.for_sockets());
   // example: room_revocations::covered, room_revocations::has, room_revocations::on_revoke
   // example: room_revocations::revoke, room_revocations::size
-  const gossamer::room_revocations barred(io);
-  io.on("enter", [barred](gossamer::socket s, std::string room) -> gossamer::task<bool> {
-    const auto token = s.data<gossamer::token>();
+  const gossamer::room_revocations bars(io);
+  io.on("enter", [bars](gossamer::socket client, std::string room) -> gossamer::task<bool> {
+    const auto token = client.data<gossamer::token>();
     const std::vector<std::string> rooms(1, room);
-    s.join("user:" + token.user);
-    const auto lost = co_await barred.covered(token.user, rooms, token.iat);
+    client.join("user:" + token.user);
+    const auto lost_rooms = co_await bars.covered(token.user, rooms, token.iat);
     // A revocation may have arrived during the wait.
-    if (!lost || barred.has(token.user, room, token.iat)) co_return false;
-    s.join(room);
+    if (!lost_rooms || bars.has(token.user, room, token.iat)) co_return false;
+    client.join(room);
     co_return true;
   });
-  barred.on_revoke([&](const std::string& user, const std::string& room) {
+  bars.on_revoke([&](const std::string& user, const std::string& room) {
     io.local().to("user:" + user).sockets_leave(room);
   });
   const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
-  (void)barred.revoke({"ada"}, {"team:7"}, now + std::chrono::hours(24));
-  const std::size_t pairs = barred.size();
+  (void)bars.revoke({"ada"}, {"team:7"}, now + std::chrono::hours(24));
+  const std::size_t pairs = bars.size();
   // end
   EXPECT_EQ(pairs, 1U);
-  client ada(io, with(of_ada));
+  client ada(io, with(ada_token));
   EXPECT_EQ(ada.ask(R"(["enter","team:7"])"), "[false]");
   EXPECT_EQ(ada.ask(R"(["enter","team:8"])"), "[true]");
   stop();
@@ -166,10 +167,11 @@ TEST_F(ApiTokens, ChargeTo) {
   const token_checker tokens({.secrets = {secret}});
   // example: socket::charge_to
   io.use(tokens.for_sockets());
-  io.on_connection([](gossamer::socket s) { s.charge_to(s.data<gossamer::token>().user); });
+  io.on_connection(
+      [](gossamer::socket client) { client.charge_to(client.data<gossamer::token>().user); });
   // end
-  io.on("connected?", [](gossamer::socket s) { return s.connected(); });
-  EXPECT_EQ(client(io, with(of_ada)).ask(R"(["connected?"])"), "[true]");
+  io.on("connected?", [](gossamer::socket client) { return client.connected(); });
+  EXPECT_EQ(client(io, with(ada_token)).ask(R"(["connected?"])"), "[true]");
 }
 
 }  // namespace

@@ -10,51 +10,51 @@ namespace {
 class ApiVolatile : public testing::Test {
  protected:
   ApiVolatile() {
-    io.on("busy", [this](gossamer::socket s) { ada = s; });
-    io.on_connection([](gossamer::socket s) { s.join("desk"); });
-    a.emplace(io.connect());
-    b.emplace(io.connect());
-    a->emit("busy");
-    a->freeze();
+    io.on("busy", [this](gossamer::socket client) { ada = client; });
+    io.on_connection([](gossamer::socket client) { client.join("desk"); });
+    busy_client.emplace(io.connect());
+    idle_client.emplace(io.connect());
+    busy_client->emit("busy");
+    busy_client->freeze();
     ada.emit("fills", std::string(1000, 'a'));
     io.run();
   }
   /// What is sent to both reaches Bob only.
   void expect_that_only_bob_hears(const char* name) {
     io.run();
-    b->expect(name);
-    a->thaw();
-    a->expect("fills");
-    EXPECT_EQ(a->waiting(), 0U);
+    idle_client->expect(name);
+    busy_client->thaw();
+    busy_client->expect("fills");
+    EXPECT_EQ(busy_client->waiting(), 0U);
   }
   gossamer::testing::server io;
   gossamer::socket ada;
-  std::optional<gossamer::testing::client> a, b;
+  std::optional<gossamer::testing::client> busy_client, idle_client;
 };
 
 TEST_F(ApiVolatile, Socket) {
-  gossamer::error_code lost;
-  io.on("where", [&](gossamer::socket s) {
+  gossamer::error_code error;
+  io.on("where", [&](gossamer::socket client) {
     // example: socket::volatile_
-    s.volatile_().emit("position", 47.5, 8.5);          // s takes what it gets: sent
-    lost = ada.volatile_().emit("position", 1.0, 2.0);  // she is busy: errc::dropped
+    client.volatile_().emit("position", 47.5, 8.5);      // s takes what it gets: sent
+    error = ada.volatile_().emit("position", 1.0, 2.0);  // she is busy: errc::dropped
     // end
   });
-  b->emit("where");
-  EXPECT_EQ(lost, gossamer::errc::dropped);
+  idle_client->emit("where");
+  EXPECT_EQ(error, gossamer::errc::dropped);
   expect_that_only_bob_hears("position");
 }
 
 TEST_F(ApiVolatile, SocketOperator) {
-  gossamer::error_code lost;
-  io.on("where", [&](gossamer::socket s) {
+  gossamer::error_code error;
+  io.on("where", [&](gossamer::socket client) {
     // example: socket_operator::volatile_
-    s.compress(false).volatile_().emit("position", 1);
-    lost = ada.compress(false).volatile_().emit("position", 2);  // errc::dropped
+    client.compress(false).volatile_().emit("position", 1);
+    error = ada.compress(false).volatile_().emit("position", 2);  // errc::dropped
     // end
   });
-  b->emit("where");
-  EXPECT_EQ(lost, gossamer::errc::dropped);
+  idle_client->emit("where");
+  EXPECT_EQ(error, gossamer::errc::dropped);
   expect_that_only_bob_hears("position");
 }
 

@@ -26,9 +26,9 @@ struct database {
 
 TEST_F(ApiWaiting, Sleep) {
   // example: server::sleep
-  io.on("remind", [&](gossamer::socket s, std::string what) -> gossamer::task<> {
+  io.on("remind", [&](gossamer::socket client, std::string text) -> gossamer::task<> {
     co_await io.sleep(20ms);
-    s.emit("reminder", what);
+    client.emit("reminder", text);
   });
   // end
   client ada(io);
@@ -87,12 +87,12 @@ TEST_F(ApiWaiting, Asio) {
   namespace asio = boost::asio;
   using asio::ip::tcp;
   asio::io_context context;
-  tcp::acceptor door(context, tcp::endpoint(asio::ip::address_v4::loopback(), 0));
-  const auto clock_server = door.local_endpoint();
+  tcp::acceptor acceptor(context, tcp::endpoint(asio::ip::address_v4::loopback(), 0));
+  const auto clock_server = acceptor.local_endpoint();
   const auto served = std::async(std::launch::async, [&] {
-    tcp::socket peer = door.accept();
+    tcp::socket peer = acceptor.accept();
     asio::write(peer, asio::buffer("12:30\n", 6));
-    door.close();
+    acceptor.close();
   });
   // example: use_lane
   io.on("time", [&]() -> gossamer::task<gossamer::result<std::string>> {
@@ -114,16 +114,17 @@ TEST_F(ApiWaiting, Asio) {
 }
 
 TEST_F(ApiWaiting, SwitchTo) {
-  std::promise<gossamer::socket> first;
+  std::promise<gossamer::socket> first_socket;
   // example: switch_to
   io.on("greet", [](std::string name) { return "hello " + name; });
-  io.on("visit", [other = first.get_future().share()]() -> gossamer::task<std::size_t> {
-    const gossamer::socket host = other.get();
-    if (!co_await gossamer::switch_to(host)) co_return 0;  // it has gone
-    co_return host.rooms().size();  // allowed here: this is the lane of `host`
-  });
+  io.on("visit",
+        [future_host = first_socket.get_future().share()]() -> gossamer::task<std::size_t> {
+          const gossamer::socket host = future_host.get();
+          if (!co_await gossamer::switch_to(host)) co_return 0;  // it has gone
+          co_return host.rooms().size();  // allowed here: this is the lane of `host`
+        });
   // end
-  io.on("host", [&](gossamer::socket s) { first.set_value(s); });
+  io.on("host", [&](gossamer::socket client) { first_socket.set_value(client); });
   client ada(io);
   client bob(io);
   ada.emit(R"(["host"])");
@@ -131,16 +132,17 @@ TEST_F(ApiWaiting, SwitchTo) {
 }
 
 TEST_F(ApiWaiting, Post) {
-  std::promise<gossamer::socket> found;
-  io.on("host", [&](gossamer::socket s) { found.set_value(s); });
+  std::promise<gossamer::socket> first_socket;
+  io.on("host", [&](gossamer::socket client) { first_socket.set_value(client); });
   client ada(io);
   ada.emit(R"(["host"])");
-  const gossamer::socket who = found.get_future().get();
+  const gossamer::socket target = first_socket.get_future().get();
   int shared = 0;
   std::promise<void> changed;
   // example: socket::post, nsp::post
-  std::thread elsewhere([&] {
-    who.post([who] { who.emit("rooms", who.rooms().size()); });  // as one of its handlers
+  std::thread worker([&] {
+    target.post(
+        [target] { target.emit("rooms", target.rooms().size()); });  // as one of its handlers
     io.sockets().post([&] {  // as a handler of the namespace: alone, if that is single_lane
       ++shared;
       changed.set_value();
@@ -149,7 +151,7 @@ TEST_F(ApiWaiting, Post) {
   // end
   EXPECT_EQ(ada.hears(), R"(["rooms",1])");
   changed.get_future().get();
-  elsewhere.join();
+  worker.join();
   EXPECT_EQ(shared, 1);
   stop();
 }

@@ -205,5 +205,5 @@ $('logout').addEventListener('click', () => {
   location.reload();
 });
 
-const remembered = sessionStorage.getItem('name');
-if (remembered) logIn(remembered);
+const storedName = sessionStorage.getItem('name');
+if (storedName) logIn(storedName);

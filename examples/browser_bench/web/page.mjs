@@ -18,25 +18,25 @@ const input = (/** @type {string} */ id) => /** @type {HTMLInputElement} */ (ele
 /** @type {Window[]} */
 let frames = [];
 /** @type {Map<unknown, (report: Report) => void>} the frames that owe a report */
-const asked = new Map();
+const pendingReports = new Map();
 /** @type {{second: number, latency: number[], rate: number[]}[]} */
 let points = [];
 
 window.addEventListener('message', ({ origin, source, data }) => {
   if (origin !== location.origin || data?.type !== 'figures') return;
-  asked.get(source)?.(data);
-  asked.delete(source);
+  pendingReports.get(source)?.(data);
+  pendingReports.delete(source);
 });
 
 /** @param {object} message */
-function tellFrames(message) {
+function postToFrames(message) {
   for (const frame of frames) frame.postMessage(message, location.origin);
 }
 
 /** @returns {Promise<Report[]>} */
 function askFrames() {
-  const reports = frames.map((frame) => new Promise((resolve) => { asked.set(frame, resolve); }));
-  tellFrames({ type: 'report' });
+  const reports = frames.map((frame) => new Promise((resolve) => { pendingReports.set(frame, resolve); }));
+  postToFrames({ type: 'report' });
   return Promise.all(reports);
 }
 
@@ -101,7 +101,7 @@ async function run(count, settings) {
     throw new Error(`Polling works with at most ${pollingClientsMax} clients in all: a browser opens six connections to a host.`);
   }
   frames = await Promise.all(Array.from({ length: count }, (_, i) => openFrame(i + 1)));
-  tellFrames({ type: 'start', settings });
+  postToFrames({ type: 'start', settings });
   showState('running');
   const start = performance.now();
   for (let before = start, done = false; !done;) {
@@ -126,13 +126,13 @@ async function run(count, settings) {
 
 element('form').addEventListener('submit', async (event) => {
   event.preventDefault();
-  const relayed = input('transport').value === 'relay';
+  const isRelayed = input('transport').value === 'relay';
   element('error').textContent = '';
   showState('loading');
   try {
     await run(input('frames').valueAsNumber, {
-      url: relayed ? location.origin : input('url').value,
-      transport: relayed ? 'polling' : input('transport').value,
+      url: isRelayed ? location.origin : input('url').value,
+      transport: isRelayed ? 'polling' : input('transport').value,
       clients: input('clients').valueAsNumber,
       rate: input('rate').valueAsNumber,
       timeout: input('timeout').valueAsNumber,
@@ -145,7 +145,7 @@ element('form').addEventListener('submit', async (event) => {
 });
 element('stop').addEventListener('click', () => {
   showState('stopping');
-  tellFrames({ type: 'stop' });
+  postToFrames({ type: 'stop' });
 });
 element('transport').addEventListener('change', () => { input('url').disabled = input('transport').value === 'relay'; });
 window.addEventListener('resize', draw);

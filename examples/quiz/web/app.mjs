@@ -54,15 +54,15 @@ async function enter() {
 /** @param {number} round @param {number} choice */
 async function answer(round, choice) {
   const button = $('choices').children[choice];
-  for (const one of $('choices').querySelectorAll('button')) one.disabled = true;
+  for (const option of $('choices').querySelectorAll('button')) option.disabled = true;
   button.className = 'primary';
   $('receipt').textContent = 'Sending…';
-  const counts = await ask(() => button.isConnected, 'answer', seat.key, seat.player, round, choice);
-  if (counts === undefined) return;
-  $('receipt').textContent = counts ? 'Your answer is in.' : 'That was too late, or you had already answered.';
+  const isCounted = await ask(() => button.isConnected, 'answer', seat.key, seat.player, round, choice);
+  if (isCounted === undefined) return;
+  $('receipt').textContent = isCounted ? 'Your answer is in.' : 'That was too late, or you had already answered.';
 }
 
-/** @param {View} shown */
+/** @param {View} currentView */
 function showQuestion({ round, rounds, is_over, text, choices }) {
   $('round').textContent = text ? `Round ${round} of ${rounds}` : `${rounds} rounds`;
   $('question').textContent = text || (is_over ? 'The game is over' : 'Is everybody here?');
@@ -109,6 +109,6 @@ $('enter').onsubmit = (event) => {
 };
 
 $('start').onclick = async () => {
-  const started = await fetch(`/games/${encodeURIComponent(seat.key)}/start`, { method: 'POST' }).catch(() => null);
-  $('problem').textContent = started?.ok ? '' : 'The start has failed. Try again.';
+  const response = await fetch(`/games/${encodeURIComponent(seat.key)}/start`, { method: 'POST' }).catch(() => null);
+  $('problem').textContent = response?.ok ? '' : 'The start has failed. Try again.';
 };
