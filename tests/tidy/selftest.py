@@ -345,7 +345,7 @@ class changed_files(unittest.TestCase):
         self.assertEqual(self.changed_since_start(), [])
         self.assertEqual(self.changed(GOSSAMER_TIDY="all"), [1, 2, 10])
 
-    def test_only_the_two_trailers_make_a_commit_mechanical(self):
+    def test_only_the_known_trailers_make_a_commit_mechanical(self):
         self.start_with_files(4)
         for number, message in enumerate(("Mechanical: move", "a\n\nMechanical: fix", "a\n\nMechanical: move\n\nAnd a fix.")):
             self.edit(number)

@@ -1,7 +1,8 @@
 """Which files count as changed.
 
 A fresh clone does not know where the last push began. So the base comes from the history alone, and a commit selects
-the same files whenever it is checked. Commits that only move or rename do not count, because they touch most files.
+the same files whenever it is checked. Commits that only move, rename or change comments do not count, because they touch most
+files.
 """
 
 import os
@@ -11,7 +12,7 @@ EARLIEST = "994e7de22140f539825bfc13539ac8b02d5d83cc"
 # A commit is recent if it is one of the last COMMITS, or at most SECONDS older than HEAD.
 COMMITS = 20
 SECONDS = 6 * 60 * 60
-MECHANICAL = {"move", "rename"}
+MECHANICAL = {"comments", "move", "rename"}
 # Git's default of 50% loses a short file whose name and identifiers change in the same commit.
 RENAME_SIMILARITY = "30%"
 
