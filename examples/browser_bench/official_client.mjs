@@ -1,4 +1,4 @@
-// Finds socket.io-client: that of deploy/client, or one in NODE_PATH.
+// Finds socket.io-client in deploy/client or in NODE_PATH.
 import { createRequire } from 'node:module';
 import path from 'node:path';
 

@@ -15,7 +15,10 @@ function relay(request, answer) {
   const onward = http.request(target, { method, path: url, headers: { ...headers, host: target.host } }, (reply) => {
     reply.on('error', () => answer.destroy()).pipe(answer.writeHead(reply.statusCode ?? 502, reply.headers));
   });
-  onward.on('error', () => (answer.headersSent ? answer.destroy() : answer.writeHead(502).end()));
+  onward.on('error', () => {
+    if (answer.headersSent) answer.destroy();
+    else answer.writeHead(502).end();
+  });
   answer.on('close', () => onward.destroy());
   request.pipe(onward);
 }

@@ -6,7 +6,10 @@ import { userOf } from './login.mjs';
 export function apiApp(io) {
   const api = express();
   api.set('json spaces', 2);
-  api.use((request, response, next) => (userOf(request) ? next() : response.status(401).json({ error: 'login required' })));
+  api.use((request, response, next) => {
+    if (userOf(request)) next();
+    else response.status(401).json({ error: 'login required' });
+  });
 
   // A variable would know only the users of this worker. fetchSockets() asks all workers.
   api.get('/online', async (_request, response) => {

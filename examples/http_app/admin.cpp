@@ -31,7 +31,7 @@ http::application admin_application(const gossamer::nsp& sockets) {
   });
   admin.on_error(
       [](const http::error& error, http::responder& response, const http::route_next& next) {
-        if (error.cause()) return next(error);  // an exception: the default logs it
+        if (error.cause()) return next(error);  // The default handler logs exceptions.
         send_page(response, error.message());
       });
   return admin;

@@ -17,7 +17,7 @@ BOOST_DESCRIBE_STRUCT(user, (), (id, name))
 /// Middleware for routes and for sockets. It attaches the `user`.
 gossamer::admission authenticate(const gossamer::handshake& request);
 std::optional<user> find_user(int id);
-/// Has all sockets of the user, on any node.
+/// Returns the room that has all sockets of the user, on any node.
 inline std::string room_of(int id) {
   return "user:" + std::to_string(id);
 }

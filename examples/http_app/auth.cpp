@@ -1,4 +1,4 @@
-// Who is who. A real application asks its database here, in a coroutine.
+// Finds users by token and by id. A real application asks its database here, in a coroutine.
 #include "app.hpp"
 #include <map>
 

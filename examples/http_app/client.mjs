@@ -2,9 +2,9 @@
 
 /**
  * @template {{io: object, active: boolean, on: Function, connect: Function, disconnect: Function}} Socket
- * @param {(url: string, options: object) => Socket} io that of socket.io-client
+ * @param {(url: string, options: object) => Socket} io the function of socket.io-client
  * @param {string[]} entries URLs of `/assign`. With several, it does not matter which node is gone.
- * @param {object} options those of `io`
+ * @param {object} options the options for `io`
  * @returns {{socket: Socket, close: () => void}}
  */
 export function connectAssigned(io, entries, options = {}) {

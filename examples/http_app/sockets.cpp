@@ -1,4 +1,4 @@
-// The sockets: each is in the room of its user.
+// Admits sockets, and puts each socket into the room of its user.
 #include "app.hpp"
 
 void serve_sockets(gossamer::nsp sockets) {

@@ -27,11 +27,11 @@ struct game {
   std::size_t round = 0;  // 0 before the start, and then from 1
   bool is_over = false;
   std::map<std::string, int> scores;
-  std::map<std::string, int> answers;  // of this round
+  std::map<std::string, int> answers;  // Each player's choice in this round.
 };
 BOOST_DESCRIBE_STRUCT(game, (), (round, is_over, scores, answers))
 
-/// What players see. It is complete, so it does no harm if one comes twice or is missed.
+/// What players see. A view is complete, so it does no harm if a view comes twice or is missed.
 struct view {
   std::size_t round = 0;
   std::size_t rounds = 0;

@@ -41,9 +41,9 @@ TEST_F(ApiAcks, Ack) {
   std::thread worker;
   // example: ack::operator()
   io.on("report", [&](int month, gossamer::ack reply) {
-    worker = std::thread([month, reply] {  // any thread, at any time later
+    worker = std::thread([month, reply] {  // Any thread may answer, at any later time.
       reply("month " + std::to_string(month), true);
-      reply("again");  // does nothing: the first call counts
+      reply("again");  // Does nothing: only the first call counts.
     });
   });
   // end
@@ -69,7 +69,7 @@ TEST_F(ApiAcks, AckWanted) {
   // example: ack::wanted, ack::operator bool
   io.on("save", [](gossamer::socket client, std::string, gossamer::ack reply) {
     if (!reply.wanted()) client.emit("please", "ask for an answer");  // the same as `if (!reply)`
-    reply(true);  // does nothing if nobody waits for it
+    reply(true);  // Does nothing if the client wants no ack.
   });
   // end
   client ada(io);
@@ -84,7 +84,7 @@ TEST_F(ApiAcks, EmitWithCallback) {
   // example: socket_operator::emit
   io.on_connection([](gossamer::socket client) {
     client.timeout(5s).emit("name?", [client](gossamer::result<gossamer::args> answer) {
-      // On the lane of s, once: the answer, errc::ack_timeout or errc::disconnected.
+      // Runs once, on the client's lane, with the answer, errc::ack_timeout or errc::disconnected.
       if (!answer) return;
       const auto name = answer->get<std::string>(0);
       if (name) client.emit("hello", *name);
@@ -102,7 +102,7 @@ TEST_F(ApiAcks, Flags) {
   io.on_connection([](gossamer::socket client) {
     const gossamer::socket_operator with_timeout = client.timeout(5s);
     with_timeout.compress(false).emit("archive", packed);  // a changed copy
-    with_timeout.emit("text", packed);                     // this one is as it was
+    with_timeout.emit("text", packed);                     // The original still compresses.
   });
   // end
   client ada(io, deflating());
@@ -115,7 +115,7 @@ TEST_F(ApiAcks, SendAndWrite) {
   io.on_connection([](gossamer::socket client) {
     const gossamer::socket_operator uncompressed = client.compress(false);
     uncompressed.send("one");   // emit("message", "one")
-    uncompressed.write("two");  // the same under another name
+    uncompressed.write("two");  // write() is another name of send().
   });
   // end
   client ada(io);
@@ -194,7 +194,8 @@ gossamer::task<int> total(gossamer::socket client, std::vector<std::string> part
   int sum = 0;
   for (const auto& part : parts) {
     const auto price = co_await client.timeout(5s).ask<int>("price of", part);
-    if (!price) throw std::runtime_error("no price for " + part);  // whoever awaits gets it
+    // The caller's co_await rethrows this exception.
+    if (!price) throw std::runtime_error("no price for " + part);
     sum += *price;
   }
   co_return sum;
@@ -205,7 +206,8 @@ gossamer::task<int> total(gossamer::socket client, std::vector<std::string> part
 TEST_F(ApiAcks, Task) {
   // example: awaiting
   io.on("buy", [](gossamer::socket client, std::vector<std::string> parts) -> gossamer::task<int> {
-    co_return co_await steps::total(client, parts);  // what it throws is logged and answered
+    // An exception is logged, and the client gets an error.
+    co_return co_await steps::total(client, parts);
   });
   // end
   client ada(io);
@@ -219,11 +221,11 @@ TEST_F(ApiAcks, Task) {
 
 TEST_F(ApiAcks, InOrder) {
   // example: in_order
-  io.on(
-      "order", gossamer::in_order([](gossamer::socket client, int quantity) -> gossamer::task<int> {
-        (void)co_await client.timeout(5s).ask<bool>("sure?", quantity);
-        co_return quantity;  // the next "order" of this socket starts now, not while this one waits
-      }));
+  io.on("order",
+        gossamer::in_order([](gossamer::socket client, int quantity) -> gossamer::task<int> {
+          (void)co_await client.timeout(5s).ask<bool>("sure?", quantity);
+          co_return quantity;  // Only now does this socket's next "order" start.
+        }));
   // end
   client ada(io);
   ada.wire.text(R"(421["order",1])");
@@ -245,7 +247,7 @@ TEST_F(ApiAcks, Outcome) {
     return a / b;
   });
   io.on("half", [](int number) -> gossamer::outcome<int> {
-    gossamer::failure error;  // goes to the client as {"error":{"code":...,"message":...}}
+    gossamer::failure error;  // The client gets {"error":{"code":...,"message":...}}.
     error.code = "odd";
     error.message = std::to_string(number) + " is odd";
     if (number % 2 != 0) return error;

@@ -32,7 +32,7 @@ TEST_F(ApiActors, Ending) {
   // example: ending
   const auto ledger = io.system().spawn([&book](caf::event_based_actor* self) -> caf::behavior {
     self->set_exit_handler([self, &book](const caf::exit_msg& message) {
-      book.emplace_back("closed");  // the last thing: write the file, flush the queue
+      book.emplace_back("closed");  // Write files and flush queues here.
       self->quit(message.reason);
     });
     return {[&book](const std::string& line) { book.push_back(line); }};
@@ -46,7 +46,7 @@ TEST_F(ApiActors, Ending) {
   EXPECT_EQ(book, (std::vector<std::string>{"somebody left", "closed"}));
 }
 
-// Knows prices; of "gold" it knows none.
+// Answers with a price for every symbol except "gold".
 caf::behavior desk(caf::event_based_actor*) {
   return {[](const std::string& symbol) -> caf::expected<double> {
     if (symbol == "gold") return caf::make_error(caf::sec::invalid_argument);
@@ -68,12 +68,12 @@ TEST_F(ApiActors, Request) {
   io.on("called back", [prices](gossamer::socket client, std::string symbol) {
     gossamer::request(client, prices, 2s, symbol)
         .then([client](double price) { client.emit("costs", price); },
-              [client](const caf::error& error) {  // the actor's, or one of gossamer
+              [client](const caf::error& error) {  // The error is the actor's or gossamer's.
                 const auto link_full = gossamer::actor_request::error_of(gossamer::errc::link_full);
                 client.emit("no price", error == caf::sec::request_timeout || error == link_full);
               });
   });
-  // Without a socket: on behalf of a namespace.
+  // Without a socket, make the request on behalf of a namespace.
   io.use([&io = io, prices](gossamer::handshake handshake) -> gossamer::task<gossamer::admission> {
     const auto symbol = handshake.auth<std::string>("wants").value_or("tea");
     const auto price = co_await gossamer::request(io.sockets(), prices, 2s, symbol).as<double>();
@@ -117,7 +117,8 @@ TEST_F(ApiActors, SocketsAreActors) {
       self->send(handle, gossamer::emit_event{"again", gossamer::args("2", 1)});
       self->send(handle, gossamer::join_rooms{{"desk", "hall"}});
       self->send(handle, gossamer::leave_rooms{{"hall"}});
-      self->send(handle, gossamer::disconnect_socket{.close = true});  // all in this order
+      // The five messages take effect in this order.
+      self->send(handle, gossamer::disconnect_socket{.close = true});
     });
   });
   // end
@@ -160,7 +161,7 @@ TEST_F(ApiActors, Monitors) {
 
 // example: room_event, room_event::nsp, room_event::room, room_event::name
 // example: room_event::arguments, room_event::from, room_of
-// An actor in a room: it hears what the room hears and speaks to everybody in it but itself.
+// An actor in a room receives the room's events, and sends to all members except itself.
 caf::behavior bot(caf::event_based_actor* self, const caf::group& room) {
   self->join(room);
   return {[self, room](const gossamer::room_event& event) {
@@ -180,7 +181,7 @@ TEST_F(ApiActors, MembersOfRooms) {
   // end
   client ada(io);
   const auto echo = R"(["echo","hi","/","lobby",")" + ada.id + "\"]";
-  EXPECT_TRUE(eventually([&] {  // the bot joins some time
+  EXPECT_TRUE(eventually([&] {  // The bot joins asynchronously.
     ada.emit(R"(["say","hi"])");
     io.emit("end");
     const auto events = ada.hears_until("end");
@@ -211,10 +212,10 @@ TEST(ApiActorsConfigure, ASystemOfYourOwn) {
   options.cluster = true;  // only if a server has the option `cluster`
   options.log = gossamer::logger(gossamer::log_level::warn, gossamer::stderr_sink());
   caf::actor_system_config config;
-  gossamer::configure(config, options);  // its workers are lanes, rooms are groups
+  gossamer::configure(config, options);  // Makes CAF's workers lanes, and rooms groups.
   caf::actor_system system(config);
   {
-    gossamer::server io(system, {});  // ends before its system
+    gossamer::server io(system, {});  // The server must end before its system.
     io.on("add", [](int a, int b) { return a + b; });
     // end
     EXPECT_EQ(client(io).ask(R"(["add",1,2])"), "[3]");

@@ -10,8 +10,8 @@ namespace {
 using ApiAttach = site;
 
 // example: nsp::attach, attachment::on
-// One for each socket: made when it connects, destroyed after its disconnect. Its methods run on
-// the lane of its socket, so its members need no lock.
+// Each socket has a counter from its connect until after its disconnect. The methods run on
+// the socket's lane, so the members need no lock.
 class counter {
  public:
   explicit counter(gossamer::socket client) : socket_(client) {}
@@ -49,7 +49,7 @@ struct hall {
   int visitors = 0;
   std::vector<std::string> log;
 };
-// What all visitors share is behind a lock: they are on several lanes.
+// Visitors run on several lanes, so the hall that they share is behind a lock.
 class visitor {
  public:
   visitor(gossamer::socket client, gossamer::guarded<hall>& shared)

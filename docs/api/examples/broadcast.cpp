@@ -15,7 +15,7 @@ class ApiBroadcast : public site {
       return !client.join(rooms);
     });
   }
-  /// After the handlers of the example are registered.
+  /// Connects the clients. Call this after the example has registered its handlers.
   void arrive() {
     ada.emplace(io);
     bob.emplace(io);
@@ -24,7 +24,7 @@ class ApiBroadcast : public site {
     EXPECT_EQ(bob->ask(R"(["enter",["desk","hall"]])"), "[true]");
     EXPECT_EQ(carol->ask(R"(["enter",["hall"]])"), "[true]");
   }
-  /// What each of the three has heard by now.
+  /// Returns the events that each of the three clients has received.
   std::vector<strings> heard() {
     io.emit("end");
     return {ada->hears_until("end"), bob->hears_until("end"), carol->hears_until("end")};
@@ -57,9 +57,9 @@ TEST_F(ApiBroadcast, Except) {
 TEST_F(ApiBroadcast, IsAValue) {
   arrive();
   // example: broadcast_operator::broadcast_operator
-  const gossamer::broadcast_operator desk = io.to("desk").timeout(5s);  // may be kept ...
+  const gossamer::broadcast_operator desk = io.to("desk").timeout(5s);  // You can keep an operator.
   desk.emit("news", 1);
-  desk.except("hall").emit("news", 2);  // ... and used again: this is a changed copy
+  desk.except("hall").emit("news", 2);  // except() returns a changed copy.
   desk.emit("news", 3);
   // end
   const auto events = heard();
@@ -71,8 +71,9 @@ TEST_F(ApiBroadcast, Flags) {
   client dora(io, deflating());
   EXPECT_EQ(dora.ask(R"(["enter",["desk"]])"), "[true]");
   // example: broadcast_operator::local, broadcast_operator::compress
-  io.to("desk").compress(false).emit("archive", packed);  // as it is, also with per_message_deflate
-  io.to("desk").local().emit("here", packed);             // members on this node only
+  // The event stays uncompressed, even with per_message_deflate.
+  io.to("desk").compress(false).emit("archive", packed);
+  io.to("desk").local().emit("here", packed);  // members on this node only
   // end
   EXPECT_EQ(dora.hears(), R"(["archive",")" + packed + "\"]");
   EXPECT_EQ(dora.hears(), "deflated");
@@ -103,7 +104,7 @@ TEST_F(ApiBroadcast, WaitForSpace) {
   arrive();
   // example: server::wait_for_space
   for (const int price : {41, 42}) {
-    if (io.wait_for_space(5s)) break;  // still full, or stopped
+    if (io.wait_for_space(5s)) break;  // The queues are still full, or the server has stopped.
     io.to("desk").emit("price", price);
   }
   // end
@@ -120,8 +121,8 @@ TEST_F(ApiBroadcast, EmitWithCallback) {
       const auto vote = answer.get<bool>(0);
       if (vote && *vote) ++yes_count;
     }
-    vote_count.set_value(answers.complete ? yes_count
-                                          : -1);  // not complete: somebody gave none in time
+    // The answers are incomplete if a client has not answered in time.
+    vote_count.set_value(answers.complete ? yes_count : -1);
   });
   // end
   EXPECT_EQ(ada->hears(), R"(["vote","tea?"])");
@@ -136,7 +137,7 @@ TEST_F(ApiBroadcast, EmitWithAck) {
   // example: broadcast_operator::emit_with_ack
   io.on("poll", [](gossamer::socket client) -> gossamer::task<std::size_t> {
     const auto answers = co_await client.to("hall").timeout(5s).emit_with_ack("vote", "tea?");
-    co_return answers.responses.size();  // answers.complete: are these all?
+    co_return answers.responses.size();  // answers.complete says whether all clients have answered.
   });
   // end
   arrive();
@@ -153,8 +154,8 @@ TEST_F(ApiBroadcast, Ask) {
   // example: typed_answers::complete, typed_answers::missing, typed_answers::gone
   static constexpr gossamer::event<std::string, int> bid{"bid"};
   io.on("auction", [](gossamer::socket client) -> gossamer::task<std::string> {
-    const auto bids =
-        co_await client.to("hall").timeout(5s).ask(bid, "a teapot");  // typed_answers<int>
+    // The result is a typed_answers<int>.
+    const auto bids = co_await client.to("hall").timeout(5s).ask(bid, "a teapot");
     if (!bids.missing.empty() || !bids.gone.empty()) co_return "a node is away";
     if (!bids.complete) co_return "somebody is late";
     int best = 0;
@@ -173,7 +174,7 @@ TEST_F(ApiBroadcast, Ask) {
 TEST_F(ApiBroadcast, SocketsJoinAndLeave) {
   arrive();
   // example: broadcast_operator::sockets_join, broadcast_operator::sockets_leave
-  io.to("desk").sockets_join({"garden", "terrace"});  // who is at the desk is there too now
+  io.to("desk").sockets_join({"garden", "terrace"});  // The desk's members join both rooms.
   io.to("hall").sockets_leave("garden");
   // end
   io.to("garden").emit("in the garden");
@@ -197,8 +198,8 @@ TEST_F(ApiBroadcast, CloseConnections) {
 TEST_F(ApiBroadcast, DisconnectSockets) {
   arrive();
   // example: broadcast_operator::disconnect_sockets
-  io.to("hall").disconnect_sockets();      // they leave the namespace
-  io.in("desk").disconnect_sockets(true);  // their connections end
+  io.to("hall").disconnect_sockets();      // The sockets leave the namespace.
+  io.in("desk").disconnect_sockets(true);  // Their connections close too.
   // end
   EXPECT_TRUE(ada->is_closed());
   EXPECT_TRUE(carol->is_told_to_leave());
@@ -216,7 +217,7 @@ TEST_F(ApiBroadcast, FetchSockets) {
   // end
   arrive();
   // example: broadcast_operator::fetch_sockets
-  // Outside a coroutine, by a callback:
+  // Outside a coroutine, pass a callback.
   io.to("hall").fetch_sockets([&](const std::vector<gossamer::remote_socket>& sockets) {
     socket_count.set_value(sockets.size());
   });
@@ -283,7 +284,7 @@ TEST_F(ApiBroadcast, OnRemoval) {
   // example: nsp::on_removal
   io.sockets().on_removal(
       [](const gossamer::socket_removal& command, const std::vector<gossamer::socket>& sockets) {
-        if (!command.rooms) return;  // they are disconnected
+        if (!command.rooms) return;  // A command without rooms is a disconnect.
         for (const auto& member : sockets) member.data()["banned from"] = command.rooms->front();
       });
   // end
@@ -299,8 +300,10 @@ TEST_F(ApiBroadcast, FoundSockets) {
     const auto sockets = co_await gossamer::nsp_of(client).fetch_sockets();
     if (sockets.complete) co_return std::to_string(sockets.size()) + " here";
     std::string text = "at least " + std::to_string(sockets.size());
-    for (const auto& node : sockets.missing) text += ", no answer from " + node;  // in 5 s
-    for (const auto& node : sockets.gone) text += ", lost " + node;               // meanwhile
+    // These nodes have not answered within 5 s.
+    for (const auto& node : sockets.missing) text += ", no answer from " + node;
+    // These nodes have ended meanwhile.
+    for (const auto& node : sockets.gone) text += ", lost " + node;
     co_return text;
   });
   // end
@@ -351,9 +354,9 @@ TEST_F(ApiBroadcast, RemoteSocketSends) {
   io.to("desk").fetch_sockets([](const std::vector<gossamer::remote_socket>& sockets) {
     for (const auto& member : sockets) {
       member.volatile_().emit("cursor", 7);       // may be dropped if the client is busy
-      member.compress(false).emit("photo", "x");  // sent as it is
+      member.compress(false).emit("photo", "x");  // not compressed
       member.send("hello");                       // emit("message", "hello")
-      member.write("hello");                      // the same
+      member.write("hello");                      // another name of send()
     }
   });
   // end
@@ -367,7 +370,8 @@ TEST_F(ApiBroadcast, RemoteSocketDisconnect) {
   arrive();
   // example: remote_socket::disconnect
   io.except("desk").fetch_sockets([](const std::vector<gossamer::remote_socket>& sockets) {
-    for (const auto& member : sockets) member.disconnect();  // disconnect(true): the connection too
+    // disconnect(true) closes the connection too.
+    for (const auto& member : sockets) member.disconnect();
   });
   // end
   EXPECT_TRUE(carol->is_told_to_leave());
@@ -424,9 +428,9 @@ TEST_F(ApiBroadcast, RoomNames) {
   arrive();
   // example: room_names
   const std::vector<std::string> rooms{"desk", "hall"};
-  io.to("desk").emit("one");            // a name
-  io.to(rooms).emit("several");         // names
-  io.to({"desk", "hall"}).emit("two");  // the same, written out
+  io.to("desk").emit("one");            // one room
+  io.to(rooms).emit("several");         // a container of rooms
+  io.to({"desk", "hall"}).emit("two");  // a list of rooms
   // end
   EXPECT_THAT(heard()[2], ElementsAre(R"(["several"])", R"(["two"])"));
 }

@@ -46,9 +46,9 @@ TEST(ApiCluster, Options) {
   gossamer::options options;
   // example: options::cluster, cluster_options::name, cluster_options::listen
   // example: cluster_options::advertise, cluster_options::join, cluster_options::secret_file
-  options.cluster.name = "chat-1";         // otherwise the machine's name and the port
+  options.cluster.name = "chat-1";         // The default is the machine's name and the port.
   options.cluster.listen = "127.0.0.1:0";  // on a network: 0.0.0.0:7946
-  options.cluster.advertise = "auto";      // or the address that others see, e.g. behind NAT
+  options.cluster.advertise = "auto";      // Behind NAT, give the address that peers see.
   options.cluster.join = {"10.0.0.1", "srv:_gossamer._udp.example.org"};
   options.cluster.secret_file = secret_file;  // at least 16 bytes, the same for all nodes
   // end
@@ -59,10 +59,10 @@ TEST(ApiCluster, Options) {
   options.cluster.profile = "fast";                // notices deaths sooner, on a quiet LAN
   options.cluster.state_dir = "";                  // a folder that remembers members
   options.cluster.control_dir = "";                // a folder for `gossamer members --dir FOLDER`
-  options.cluster.key_files = {next_secret_file};  // accepted as well
+  options.cluster.key_files = {next_secret_file};  // secrets that the node also accepts
   options.cluster.scope = "chat";                  // for several servers on one actor system
-  options.cluster.lane_dead = 15s;                 // after a longer handler the node is `down`
-  options.cluster.exit_when_unwell = true;         // and ends the process with code 70
+  options.cluster.lane_dead = 15s;                 // A longer handler makes the node `down`.
+  options.cluster.exit_when_unwell = true;         // The process then exits with code 70.
   // end
   // example: cluster_options::forward_bytes_max, cluster_options::forward_requests_max
   options.cluster.forward_bytes_max = 256 << 20;
@@ -70,13 +70,14 @@ TEST(ApiCluster, Options) {
   // end
   // example: cluster_options::link_queue_bytes_max, cluster_options::on_gap
   // example: cluster_options::legacy_links
-  options.cluster.link_queue_bytes_max = 64 << 20;  // waits for a node before senders are slowed
-  options.cluster.on_gap = "reconnect";             // closes clients that may have missed events
-  options.cluster.legacy_links = false;             // only links with TLS
+  // Above this many bytes for one peer, senders are slowed.
+  options.cluster.link_queue_bytes_max = 64 << 20;
+  options.cluster.on_gap = "reconnect";  // closes clients that may have missed events
+  options.cluster.legacy_links = false;  // only links with TLS
   // end
   // example: cluster_options::hold_time, cluster_options::members_min, cluster_options::join_time
-  options.cluster.hold_time = 120s;  // events wait so long for a member that is cut off
-  options.cluster.members_min = 2;   // a node that reaches no other one is unready
+  options.cluster.hold_time = 120s;  // how long events wait for a member that is cut off
+  options.cluster.members_min = 2;   // A node that reaches no peer is unready.
   options.cluster.join_time = 10s;   // for seeds that are slow to answer
   // end
   // example: cluster_options::write_interval
@@ -84,7 +85,7 @@ TEST(ApiCluster, Options) {
   // end
   // example: cluster_options::handover_time, cluster_options::spare_listen
   options.cluster.handover_time = 30s;
-  options.cluster.spare_listen = "";  // this node replaces none
+  options.cluster.spare_listen = "";  // This node replaces no other node.
   // end
   // example: cluster_options::zone, cluster_options::machine
   options.cluster.zone = "eu-west-1a";
@@ -95,7 +96,8 @@ TEST(ApiCluster, Options) {
   // example: cluster_options::secret
   options.cluster.secret = "thirty-two random bytes are best";  // instead of secret_file
   // end
-  EXPECT_THROW(server{options}, std::invalid_argument);  // both are given
+  // A secret and a secret file exclude each other.
+  EXPECT_THROW(server{options}, std::invalid_argument);
 }
 
 TEST(ApiCluster, Members) {
@@ -160,8 +162,8 @@ TEST(ApiCluster, Actors) {
   // example: options::actor_system
   // struct wish { std::string player; int rating; };
   // template <class Inspector>
-  // typename Inspector::result_type inspect(Inspector& f, wish& w) {
-  //   return f(w.player, w.rating);
+  // typename Inspector::result_type inspect(Inspector& inspector, wish& message) {
+  //   return inspector(message.player, message.rating);
   // }
   options.actor_system = [](caf::actor_system_config& config) {
     config.add_message_type<wish>("wish");  // the same name on all nodes
@@ -184,7 +186,7 @@ TEST(ApiCluster, Actors) {
   }
   // example: cluster_handle::find
   peer.on("price", [&peer](gossamer::socket client, std::string symbol) -> gossamer::task<double> {
-    const auto prices = peer.cluster().find("prices");  // empty if nobody has the name
+    const auto prices = peer.cluster().find("prices");  // empty if no actor has the name
     const auto price = co_await gossamer::request(client, prices, 2s, symbol).as<double>();
     co_return price.value();
   });
@@ -198,7 +200,7 @@ TEST(ApiCluster, Actors) {
   // end
   reloaded.get_future().wait();
   // example: cluster_handle::unregister_actor
-  io.cluster().unregister_actor("prices");  // it ends, unless somebody else holds it
+  io.cluster().unregister_actor("prices");  // The actor ends, unless another handle holds it.
   // end
 }
 
@@ -221,7 +223,7 @@ TEST(ApiCluster, Owners) {
   const gossamer::key_owner owner = io.cluster().owner_of("invoices");
   if (owner.here) {
     const auto invoices = store.claim_and_read(owner.fence);  // raises the stored fence
-    store.write(owner.fence, invoices + "invoice 7");         // refuses a lower one
+    store.write(owner.fence, invoices + "invoice 7");         // refuses a lower fence
   }
   output << owner.node;
   // end
@@ -231,7 +233,7 @@ TEST(ApiCluster, Owners) {
   std::promise<void> starts_here;
   // example: cluster_handle::on_owner_change
   io.cluster().on_owner_change("cleaner", [&](const gossamer::key_owner& owner) {
-    if (owner.here) starts_here.set_value();  // at once if this node owns it already
+    if (owner.here) starts_here.set_value();  // Runs at once if this node already owns the key.
   });
   // end
   starts_here.get_future().wait();

@@ -16,8 +16,8 @@ constexpr std::string_view websocket = "/socket.io/?EIO=4&transport=websocket";
 TEST(ApiEngineOptions, Heartbeat) {
   // example: options::ping_interval, options::ping_timeout
   gossamer::options options;
-  options.ping_interval = 10s;  // 25 s unless told
-  options.ping_timeout = 5s;    // 20 s unless told; clients are told both
+  options.ping_interval = 10s;  // The default is 25 s.
+  options.ping_timeout = 5s;    // The default is 20 s. Clients learn both values.
   gossamer::server io(options);
   // end
   const brief_end quick_stop(io);
@@ -29,8 +29,8 @@ TEST(ApiEngineOptions, Transports) {
   // example: options::transports, options::allow_upgrades, options::upgrade_timeout
   gossamer::options options;
   options.transports = {"polling"};  // WebSockets are refused
-  options.allow_upgrades = false;    // a polling session stays one; for both transports: no upgrade
-  options.upgrade_timeout = 5s;  // 10 s unless told: from the first probe to the end of an upgrade
+  options.allow_upgrades = false;    // A polling session never changes to a WebSocket.
+  options.upgrade_timeout = 5s;  // from the first probe to the end of an upgrade; 10 s by default
   gossamer::server io(options);
   // end
   const brief_end quick_stop(io);
@@ -95,9 +95,9 @@ TEST(ApiEngineOptions, Cors) {
   cors.origin = gossamer::http::origin_policy::list(origins);
   cors.credentials = true;  // cookies may be sent
   cors.methods = "GET,POST";
-  cors.allowed_headers = "x-token";  // nothing: what the browser asks for
+  cors.allowed_headers = "x-token";  // By default, any header that the browser asks for.
   cors.exposed_headers = "x-served-by";
-  cors.max_age = 600;  // seconds: how long a browser may remember it
+  cors.max_age = 600;  // seconds for which a browser may cache a preflight
   cors.preflight_status = 204;
   cors.preflight_continue = false;  // true: a handler of yours answers OPTIONS
   gossamer::server io(options);
@@ -125,12 +125,14 @@ TEST(ApiEngineOptions, Origins) {
   };
   // example: origin_policy::any, origin_policy::fixed, origin_policy::reflect
   // example: origin_policy::pattern, origin_policy::decided_by
-  const auto any_origin = origin_policy::any();                         // told as *
-  const auto fixed_origin = origin_policy::fixed("https://b.example");  // told to whoever asks
-  const auto reflected_origin = origin_policy::reflect();               // told by its own name
+  const auto any_origin = origin_policy::any();  // answers with *
+  // This policy always answers with one origin.
+  const auto fixed_origin = origin_policy::fixed("https://b.example");
+  const auto reflected_origin = origin_policy::reflect();  // answers with the request's origin
   const auto by_pattern = origin_policy::pattern("^https://.*\\.example$");
   const auto by_code = origin_policy::decided_by(
-      [](std::string_view origin) -> std::optional<origin_policy> {  // on several lanes at once
+      // Several lanes may call this function at once.
+      [](std::string_view origin) -> std::optional<origin_policy> {
         if (origin.starts_with("https://")) return origin_policy::reflect();
         return std::nullopt;  // as if CORS were off
       });
@@ -148,7 +150,7 @@ TEST(ApiEngineOptions, Deflate) {
   // example: deflate_options::client_max_window_bits
   gossamer::options options;
   options.per_message_deflate = gossamer::websocket::deflate_options{
-      .threshold = 100,  // bytes; shorter messages are sent as they are; 1,024 unless told
+      .threshold = 100,  // Messages of fewer bytes stay uncompressed. The default is 1,024.
       .level = 3,        // 1 (fast) to 9 (small)
       .memory_level = 7,
       .server_max_window_bits = 13,
@@ -167,7 +169,7 @@ TEST(ApiEngineOptions, HttpCompression) {
   // example: options::http_compression, compression_options::threshold, compression_options::level
   gossamer::options options;
   options.http_compression = gossamer::http::compression_options{
-      .threshold = 100,  // bytes of an answer to a poll; 1,024 unless told
+      .threshold = 100,  // Polling answers of fewer bytes stay uncompressed. The default is 1,024.
       .level = 6,        // 1 (fast) to 9 (small)
   };
   options.initial_packet = std::string(200, 'a');
@@ -205,8 +207,8 @@ TEST(ApiEngineOptions, EngineMiddlewares) {
       [](const gossamer::http::request& request,
          gossamer::http::header_fields& headers) -> std::optional<gossamer::http::response> {
         if (request.header("x-robot")) return gossamer::http::plain_response(429);
-        headers.add("X-Served-By", "gossamer");  // to whatever the answer will be
-        return std::nullopt;                     // go on
+        headers.add("X-Served-By", "gossamer");  // Any answer to the request gets this header.
+        return std::nullopt;                     // The request goes on.
       });
   gossamer::server io(options);
   // end
@@ -222,11 +224,12 @@ TEST(ApiEngineOptions, UseEngine) {
   // example: server::use_engine
   io.use_engine([&](const gossamer::http::request& request, const gossamer::engine_next& next) {
     const bool is_robot = request.header("x-robot").has_value();
-    worker = std::thread([is_robot, next] {  // any thread, later; the request is gone by then
+    // Any thread may call `next` later, but the request is gone by then.
+    worker = std::thread([is_robot, next] {
       if (is_robot) return next.answer(gossamer::http::plain_response(429));
       gossamer::http::header_fields headers;
       headers.add("X-Checked", "yes");
-      next(std::move(headers));  // goes on; next.fail() refuses with code 3
+      next(std::move(headers));  // The request goes on. next.fail() refuses it with code 3.
     });
   });
   // end
@@ -281,7 +284,8 @@ TEST(ApiEngineOptions, GenerateId) {
   options.generate_id =
       [counter = std::make_shared<std::atomic<int>>(0)](const gossamer::handshake_info&) {
         auto id = "session-" + std::to_string(++*counter);
-        return id + std::string(20 - id.size(), '_');  // 20 characters of A-Z a-z 0-9 - _, each new
+        // An id is unique, and has 20 characters of A-Z a-z 0-9 - _.
+        return id + std::string(20 - id.size(), '_');
       };
   gossamer::server io(options);
   // end

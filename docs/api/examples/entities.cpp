@@ -33,7 +33,7 @@ TEST_F(ApiEntities, Calls) {
   // example: entity::key, entity::stop
   static constexpr gossamer::event<std::string()> finish{"finish"};
   counters.on(finish, [](const counter& state, gossamer::entity& self) {
-    self.stop();  // without a store, its state ends here
+    self.stop();  // Without a store, the entity's state ends here.
     return self.key() + " has " + std::to_string(state.value);
   });
   // end
@@ -69,7 +69,7 @@ TEST_F(ApiEntities, Store) {
   };
   options.save = [&](const std::string& key, const counter& state, std::uint64_t fence) {
     return table.with([&](auto& rows) {
-      if (rows[key].fence > fence) return false;  // a later owner has loaded it
+      if (rows[key].fence > fence) return false;  // A later owner has loaded the row.
       rows[key].state = state;
       return true;
     });

@@ -118,12 +118,13 @@ TEST(ApiEntityLifecycle, HooksAndErase) {
   static constexpr gossamer::event<> expire{"expire"};
   auctions.on(expire, [](auction&, gossamer::entity& self) { self.erase(); });
   io.http().del("/auctions/:key", [auctions](http::param<"key"> key) {
-    return auctions.erase(*key);  // a task, like that of `call`
+    return auctions.erase(*key);  // Returns a task, as `call` does.
   });
   // end
   // example: entity_type::on_start, entity_type::on_stop, entity_start, entity_stop
   auctions.on_start([](const auction&, gossamer::entity& self, gossamer::entity_start) {
-    if (!self.time_left("expiry")) self.after("expiry", 1h, expire);  // keeps one that has moved
+    // An entity that has moved here keeps its timer.
+    if (!self.time_left("expiry")) self.after("expiry", 1h, expire);
   });
   auctions.on_stop(
       [&io](const auction&, const gossamer::entity& self, gossamer::entity_stop reason) {

@@ -43,11 +43,11 @@ struct order {
 };
 BOOST_DESCRIBE_STRUCT(order, (), (symbol, quantity, limit))
 
-// What comes with the event, and what is answered.
+// The first type is the event's argument, and the second is its ack.
 inline constexpr gossamer::event<order, int> place{"place"};
-inline constexpr gossamer::event<std::string> news{"news"};  // nothing is answered
-inline constexpr gossamer::event<> closed{"closed"};         // nothing comes with it
-// With more arguments it is written as a function. This ack has two values.
+inline constexpr gossamer::event<std::string> news{"news"};  // no ack
+inline constexpr gossamer::event<> closed{"closed"};         // no argument and no ack
+// An event with several arguments is written as a function. This ack has two values.
 inline constexpr gossamer::event<gossamer::values<int, double>(std::string symbol, int days)>
     history{"history"};
 // end
@@ -62,7 +62,8 @@ TEST_F(ApiEvents, TypedEvents) {
     return gossamer::values(days, symbol == "ACME" ? 1.5 : 0);
   });
   io.on("ask back", [](gossamer::socket client) -> gossamer::task<int> {
-    const order offer{"ACME", 5, 1.5};  // with a name: g++ 12 destroys such a temporary twice
+    // The order needs a name, because g++ 12 destroys such a temporary twice.
+    const order offer{"ACME", 5, 1.5};
     const auto sold_count = co_await client.ask(place, offer);  // result<int>
     co_return sold_count ? *sold_count : 0;
   });
@@ -184,8 +185,8 @@ TEST_F(ApiEvents, Binaries) {
   // example: bytes, bytes::filled, bytes::size, bytes::empty, bytes::data, bytes::view
   io.on("upload", [](gossamer::socket client, std::string name, gossamer::bytes content) {
     if (content.empty()) return;
-    client.emit("begins with",
-                std::string(content.view().substr(1, 3)));  // the same: data(), size()
+    // view() has the same bytes as data() and size().
+    client.emit("begins with", std::string(content.view().substr(1, 3)));
     const auto doubled_content = gossamer::bytes::filled(2 * content.size(), [&](char* output) {
       std::copy_n(content.data(), content.size(), output);
       std::copy_n(content.data(), content.size(), output + content.size());
@@ -206,7 +207,7 @@ TEST_F(ApiEvents, Args) {
   // example: args::size, args::empty, args::items, args::raw, args::at, args::get, args::from
   io.on("any", [](gossamer::args arguments) {
     if (arguments.empty()) return std::string("nothing");
-    const auto number = arguments.get<int>(0);  // converted, or why not
+    const auto number = arguments.get<int>(0);  // the converted argument, or an error
     const boost::json::value second = arguments.at(1);
     const gossamer::args rest = arguments.from(2);  // shares the text
     return std::to_string(number ? *number : -1) + " " + std::string(arguments.raw(0)) + " " +
@@ -223,7 +224,7 @@ TEST_F(ApiEvents, Args) {
 TEST_F(ApiEvents, ArgsRelay) {
   // example: args::args, args::attachments, args::view
   io.on("relay", [](gossamer::socket sender, std::string room, gossamer::args rest) {
-    sender.to(room).emit("relayed", rest);  // its items, as they came, binaries included
+    sender.to(room).emit("relayed", rest);  // the arguments as they came, with binaries
     return rest.attachments().size() + rest.view().size();
   });
   // end
@@ -237,14 +238,15 @@ TEST_F(ApiEvents, ArgsRelay) {
 TEST_F(ApiEvents, ArgsView) {
   // example: args_view::each, args_view::keep
   io.on_connection([](gossamer::socket client) {
-    client.on_any_outgoing([](gossamer::socket target, std::string_view event,
-                              const gossamer::args_view& arguments) {
-      if (event != "hello") return;
-      std::string line;
-      arguments.each([&](std::string_view argument) { line.append(argument).append(";"); });
-      target.data()["sent"] = line;
-      target.set_data(arguments.keep());  // a view is valid during the call only; args are a value
-    });
+    client.on_any_outgoing(
+        [](gossamer::socket target, std::string_view event, const gossamer::args_view& arguments) {
+          if (event != "hello") return;
+          std::string line;
+          arguments.each([&](std::string_view argument) { line.append(argument).append(";"); });
+          target.data()["sent"] = line;
+          // A view is valid only during the call, so keep() makes an `args` of it.
+          target.set_data(arguments.keep());
+        });
     client.emit("hello", 1, "x");
   });
   io.on("sent", [](gossamer::socket client) { return client.data<gossamer::args>(); });

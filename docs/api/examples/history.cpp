@@ -60,7 +60,7 @@ TEST_F(ApiHistory, ReadsAndForgets) {
     const auto receipt = co_await keyed_room.publish(said, "two");
     const auto repeat = co_await keyed_room.publish(said, "two");
     const bool is_same = repeat.value().is_repeat && repeat->position == receipt.value().position;
-    const auto lookup = co_await keyed_room.receipt();  // This only looks for the key.
+    const auto lookup = co_await keyed_room.receipt();  // receipt() only looks for the key.
     const std::uint64_t number = lookup.value().number;
     // end
     EXPECT_TRUE(is_same && !receipt->is_repeat);
@@ -188,8 +188,8 @@ std::string run_with_url_file(const std::string& url_file) {
     // example: history_room::deletes
     const auto spam = co_await lobby.publish("said", "buy now");
     (void)co_await lobby.deletes(spam.value().position).publish("deleted");
-    const auto latest = co_await lobby.last(20);               // This has neither entry.
-    const auto missed = co_await lobby.since(spam->position);  // This has the deletion.
+    const auto latest = co_await lobby.last(20);               // This page has neither entry.
+    const auto missed = co_await lobby.since(spam->position);  // This page has the deletion.
     // end
     EXPECT_TRUE(latest.value().entries.empty());
     co_return missed.value().entries.at(0).event;

@@ -45,8 +45,8 @@ TEST_F(ApiHttp, Methods) {
   routes.del("/thing", send_method);
   routes.options("/thing", send_method);
   routes.any("/anything/*", send_method);
-  routes.add(gossamer::http::method::post, "/small", send_method,
-             10);  // bodies of 10 bytes at most
+  // This route takes bodies of at most 10 bytes.
+  routes.add(gossamer::http::method::post, "/small", send_method, 10);
   // end
   test_client http(listen(io));
   for (const auto* verb : {"PUT", "PATCH", "DELETE", "OPTIONS"}) {
@@ -107,7 +107,8 @@ TEST_F(ApiHttp, AnswersLater) {
   std::thread worker;
   // example: responder
   io.http().get("/slow", [&](const auto&, gossamer::http::responder& response) {
-    worker = std::thread([response]() mutable { response.send("done"); });  // any thread, later
+    // Any thread may answer later.
+    worker = std::thread([response]() mutable { response.send("done"); });
   });
   // end
   test_client http(listen(io));
@@ -121,7 +122,7 @@ TEST_F(ApiHttp, ServeDirectory) {
   ASSERT_NE(::mkdtemp(folder.data()), nullptr);
   std::ofstream(folder + "/index.html") << "<p>hello</p>";
   // example: server::serve_directory
-  const auto file_count = io.serve_directory("/", folder);  // how many, or why not
+  const auto file_count = io.serve_directory("/", folder);  // the number of files, or an error
   if (!file_count) std::fputs(file_count.error().message().c_str(), stderr);
   // end
   EXPECT_EQ(file_count.value(), 1U);
@@ -181,10 +182,10 @@ TEST_F(ApiHttp, Metrics) {
 
 TEST_F(ApiHttp, Operations) {
   // example: server::mount_ops, server::listen_ops, server::ops_address
-  io.mount_ops("/internal");  // /internal/healthz and /internal/metrics, where the clients are
-  const auto bound = io.listen_ops({.host = "127.0.0.1", .port = 0});  // or apart from them
+  io.mount_ops("/internal");  // /internal/healthz and /internal/metrics, on the clients' port
+  const auto bound = io.listen_ops({.host = "127.0.0.1", .port = 0});  // or on a port of their own
   if (!bound) std::fputs(bound.error().message().c_str(), stderr);
-  const auto address = io.ops_address();  // where listen_ops or the option `ops` has bound first
+  const auto address = io.ops_address();  // the first address of listen_ops or the option `ops`
   // end
   EXPECT_EQ(test_client(listen(io)).get("/internal/healthz").body, R"({"status":"ok"})");
   ASSERT_TRUE(address);

@@ -52,8 +52,8 @@ TEST_F(ApiListeners, OffAndListenerCount) {
   io.on_connection([](gossamer::socket client) {
     const auto first = client.on("tick", [] {});
     client.on("tick", [] {});
-    client.off(first);   // this one
-    client.off("tock");  // all of that event
+    client.off(first);   // removes this handler
+    client.off("tock");  // removes all handlers of the event
   });
   io.on("count", [](gossamer::socket client) { return client.listener_count("tick"); });
   // end
@@ -69,7 +69,7 @@ TEST_F(ApiListeners, OnAnyAndPrependAny) {
           sender.emit("second", event, arguments.size());
         });
     client.prepend_any([](gossamer::socket sender, std::string_view, const gossamer::args&) {
-      sender.emit("first");  // before those that are there already
+      sender.emit("first");  // runs before the existing catch-all handlers
     });
   });
   // end

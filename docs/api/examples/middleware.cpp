@@ -44,7 +44,8 @@ TEST_F(ApiMiddleware, DecidesAtOnce) {
   desk.use([](gossamer::handshake handshake) -> gossamer::admission {
     const auto name = handshake.auth("name");
     if (!name.is_string()) return gossamer::refuse("who are you?", {{"retry", false}});
-    return gossamer::admit(user{std::string(name.get_string())});  // becomes s.data<user>()
+    // The user becomes client.data<user>().
+    return gossamer::admit(user{std::string(name.get_string())});
   });
   desk.on("who am i", [](gossamer::socket client) { return client.data<user>().name; });
   // end
@@ -59,7 +60,8 @@ TEST_F(ApiMiddleware, DecidesLater) {
   // example: next::operator()
   io.use([&](gossamer::socket client, gossamer::next next) {
     const auto ticket = client.handshake().query("ticket");
-    worker = std::thread([ticket, next] {  // any thread; the first call counts
+    // Any thread may call `next`. Only the first call counts.
+    worker = std::thread([ticket, next] {
       if (ticket != "42") return next(gossamer::refuse("no ticket"));
       next();  // or next(gossamer::admit(value))
     });
@@ -106,7 +108,7 @@ TEST_F(ApiMiddleware, HandshakeOfTheRequest) {
     const auto handshake = client.handshake();
     return std::vector<std::string>{
         std::string(handshake.url().substr(0, 11)),       // /socket.io/
-        handshake.header("user-agent").value_or("none"),  // name in any case
+        handshake.header("user-agent").value_or("none"),  // The name's case does not matter.
         handshake.query("room").value_or("none"),         // decoded
         std::string(handshake.address()),                 // without port
         handshake.secure() ? "TLS" : "no TLS",
@@ -132,9 +134,10 @@ TEST_F(ApiMiddleware, HandshakeAuth) {
   // example: handshake::auth, handshake::auth_args
   io.on("seat", [](gossamer::socket client) {
     const auto handshake = client.handshake();
-    const auto name = handshake.auth("name");                       // one member; null if absent
-    const auto member_count = handshake.auth().as_object().size();  // the whole of it; {} if absent
-    const auto typed_auth = handshake.auth_args().get<ticket>(0);   // converted, as an argument
+    const auto name = handshake.auth("name");  // one member; null if absent
+    // auth() is the whole object, or {} if the client has sent none.
+    const auto member_count = handshake.auth().as_object().size();
+    const auto typed_auth = handshake.auth_args().get<ticket>(0);  // converted like an argument
     return boost::json::array{name, member_count, typed_auth ? typed_auth->seat : 0};
   });
   // end

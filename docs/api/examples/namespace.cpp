@@ -26,7 +26,7 @@ TEST_F(ApiNsp, OnAndOff) {
   auto desk = io.of("/desk");
   desk.on("add", [](int a, int b) { return a + b; })
       .on("old", [] { return "still here"; })
-      .off("old");  // its handlers on the namespace; those of single sockets stay
+      .off("old");  // Removes the namespace's handlers. The handlers of single sockets stay.
   // end
   desk.on("sync", [] { return 1; });
   client ada(io, {.nsp = "/desk"});
@@ -53,7 +53,8 @@ TEST_F(ApiNsp, OnConnection) {
   // example: nsp::on_connection
   io.of("/desk").on_connection([](gossamer::socket client) -> gossamer::task<> {
     const auto name = co_await client.timeout(5s).ask<std::string>("name?");
-    if (name) client.emit("hello", *name);  // a plain function will do if nothing is to be awaited
+    // A handler that awaits nothing can be a plain function.
+    if (name) client.emit("hello", *name);
   });
   // end
   client ada(io, {.nsp = "/desk"});
@@ -68,7 +69,7 @@ TEST_F(ApiNsp, OnDisconnectingAndOnDisconnect) {
   auto desk = io.of("/desk");
   desk.on_connection([](gossamer::socket client) { client.join("lamp"); });
   desk.on_disconnecting([](gossamer::socket client, gossamer::disconnect_reason) {
-    client.to(client.rooms()).emit("leaves", client.id());  // its rooms are still there
+    client.to(client.rooms()).emit("leaves", client.id());  // The socket still has its rooms.
   });
   desk.on_disconnect([&](gossamer::socket client, gossamer::disconnect_reason reason) {
     log.with([&](auto& lines) {
@@ -121,7 +122,7 @@ TEST_F(ApiNsp, ServerSideEmit) {
   std::vector<bool> results;
   std::promise<bool> is_complete;
   // example: nsp::server_side_emit, nsp::server_side_emit_with_ack
-  // To the other servers of a cluster. This one is alone: it is complete with no answers.
+  // The event goes to the other servers. This server is alone, so the result is complete and empty.
   io.of("/desk").server_side_emit("prices", 1.5, [&](gossamer::broadcast_answers answers) {
     results.push_back(answers.complete && answers.responses.empty());
   });
@@ -191,7 +192,7 @@ class ApiNspAll : public site {
   ApiNspAll() {
     desk.on("enter", [](gossamer::socket client, std::string room) { return !client.join(room); });
   }
-  /// After the handlers of the example are registered.
+  /// Connects the clients. Call this after the example has registered its handlers.
   void arrive() {
     ada.emplace(io, introduction{.nsp = "/desk"});
     bob.emplace(io, introduction{.nsp = "/desk"});
@@ -232,7 +233,7 @@ TEST_F(ApiNspAll, Rooms) {
 TEST_F(ApiNspAll, Flags) {
   client dora(io, deflating("/desk"));
   // example: nsp::local, nsp::compress
-  desk.compress(false).emit("archive", packed);  // as it is, also with per_message_deflate
+  desk.compress(false).emit("archive", packed);  // uncompressed, even with per_message_deflate
   desk.local().emit("here", packed);             // on this node only
   // end
   EXPECT_EQ(dora.hears(), R"(["archive",")" + packed + "\"]");
@@ -242,7 +243,7 @@ TEST_F(ApiNspAll, Flags) {
 TEST_F(ApiNspAll, Acks) {
   // example: nsp::emit_with_ack, nsp::timeout
   desk.on("poll", [desk = desk](gossamer::socket) -> gossamer::task<std::size_t> {
-    (void)co_await desk.emit_with_ack("ignored");  // without a time to wait: over at once
+    (void)co_await desk.emit_with_ack("ignored");  // Without a timeout, the wait ends at once.
     const auto answers = co_await desk.timeout(5s).emit_with_ack("vote", "tea?");
     co_return answers.responses.size();
   });
@@ -274,7 +275,7 @@ TEST_F(ApiNspAll, Many) {
 TEST_F(ApiNspAll, Disconnect) {
   arrive();
   // example: nsp::disconnect_sockets
-  desk.disconnect_sockets();  // disconnect_sockets(true): their connections too
+  desk.disconnect_sockets();  // disconnect_sockets(true) closes the connections too.
   // end
   EXPECT_TRUE(ada->is_told_to_leave());
   EXPECT_TRUE(bob->is_told_to_leave());

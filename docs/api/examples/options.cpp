@@ -38,8 +38,8 @@ TEST(ApiOptions, ServeClient) {
   // example: options::serve_client, options::client_dir
   gossamer::options options;
   options.serve_client = true;  // the default
-  options.client_dir =
-      dist.string();  // e.g. node_modules/socket.io/client-dist; empty: none are served
+  // Such as node_modules/socket.io/client-dist. If the folder is not set, no files are served.
+  options.client_dir = dist.string();
   gossamer::server io(options);
   // end
   const brief_end quick_stop(io);
@@ -50,7 +50,8 @@ TEST(ApiOptions, ServeClient) {
 TEST(ApiOptions, ConnectTimeout) {
   // example: options::connect_timeout
   gossamer::options options;
-  options.connect_timeout = 50ms;  // 45 s unless told: to join a namespace, also for its middleware
+  // The time to join a namespace, including its middleware. The default is 45 s.
+  options.connect_timeout = 50ms;
   gossamer::server io(options);
   // end
   const brief_end quick_stop(io);
@@ -64,7 +65,7 @@ TEST(ApiOptions, ChildNamespaces) {
   // example: options::cleanup_empty_child_namespaces, options::child_namespaces_max
   gossamer::options options;
   options.cleanup_empty_child_namespaces = true;  // /desk-1 ends with its last socket
-  options.child_namespaces_max = 1;               // 10,000 unless told
+  options.child_namespaces_max = 1;               // The default is 10,000.
   gossamer::server io(options);
   (void)io.of_pattern("/desk-.*");
   // end
@@ -103,7 +104,7 @@ TEST(ApiOptions, Recovery) {
   options.connection_state_recovery = gossamer::connection_state_recovery_options{
       .max_disconnection_duration = 60s,  // how long a client may be away
       .skip_middlewares = false,          // ask middleware again
-      .bytes_max = 16 << 20,              // of stored events, all clients together
+      .bytes_max = 16 << 20,              // the stored events of all clients together
       .sessions_max = 1'000,              // clients that are away at once
       .session_events_max = 500,          // events of one client
       .revoke_when_away = true,           // a leave or disconnect ends a session that is away
@@ -121,7 +122,8 @@ TEST(ApiOptions, Lanes) {
   gossamer::options options;
   options.lanes = 1;        // one thread for all clients, as in Node; 0: one per core
   options.pin_cpus = true;  // each lane stays on its core
-  options.lane_inbox_bytes_max = 8 << 20;  // what may wait for a lane; then errc::lane_full
+  // If more bytes wait for a lane, senders get errc::lane_full.
+  options.lane_inbox_bytes_max = 8 << 20;
   gossamer::server io(options);
   // end
   const brief_end quick_stop(io);
@@ -172,8 +174,8 @@ TEST(ApiOptions, Logger) {
   memory_log.write(gossamer::log_level::info, "stopped");
   const bool logs_debug = memory_log.enabled(gossamer::log_level::debug);  // false
   gossamer::options options;
-  options.log = gossamer::default_logger();  // warnings and errors to stderr: what it is anyway
-  options.log = gossamer::logger::none();    // nothing at all
+  options.log = gossamer::default_logger();  // the default: warnings and errors go to stderr
+  options.log = gossamer::logger::none();    // no log at all
   // end
   EXPECT_FALSE(options.log.enabled(log_level::error));
   EXPECT_FALSE(logs_debug);
@@ -195,11 +197,13 @@ TEST(ApiOptions, Bounds) {
   // example: options::connections_max, options::max_http_buffer_size, options::buffer_bytes_max
   gossamer::options options;
   options.max_http_buffer_size = 100'000;  // bytes of one message from a client
-  options.send_soft_bytes = 64 << 10;    // unsent bytes of one client: no volatile packets over it,
-  options.send_hard_bytes = 1 << 20;     // closed over it if it takes nothing any more,
-  options.send_cap_bytes = 8 << 20;      // closed over it anyway
+  // A client with more unsent bytes than this gets no volatile packets.
+  options.send_soft_bytes = 64 << 10;
+  // Above this limit, a client that has stopped reading is closed.
+  options.send_hard_bytes = 1 << 20;
+  options.send_cap_bytes = 8 << 20;      // Above this limit, any client is closed.
   options.buffer_bytes_max = 256 << 20;  // the buffers of all clients together
-  options.connections_max = 1;           // more are answered 503
+  options.connections_max = 1;           // Further connections are answered 503.
   gossamer::server io(options);
   // end
   const brief_end quick_stop(io);
@@ -213,7 +217,7 @@ TEST(ApiOptions, Admission) {
   // example: options::events_per_second_max
   gossamer::options options;
   options.connections_per_address_max = 1;  // further handshakes are answered 429
-  options.handshakes_per_second_max = 10;   // of one address, likewise
+  options.handshakes_per_second_max = 10;   // for each address; 429 above this rate
   options.events_per_second_max = 100;      // a client that sends more is read more slowly
   gossamer::server io(options);
   // end
@@ -228,7 +232,8 @@ TEST(ApiOptions, Assignment) {
   options.public_url = "https://node1.example.org";
   options.assign_path = "/where";
   gossamer::server io(options);
-  const auto pick_url = [&] { return io.assign_url().value_or("none is ready"); };  // as the route
+  // assign_url() chooses a node as the route does.
+  const auto pick_url = [&] { return io.assign_url().value_or("none is ready"); };
   // end
   const brief_end quick_stop(io);
   EXPECT_EQ(pick_url(), "none is ready");
@@ -255,8 +260,8 @@ TEST(ApiOptions, Ops) {
   // example: options::ops, ops_options::host, ops_options::port, options::lane_hangs_after
   // example: options::public_probes
   gossamer::options options;
-  options.ops =
-      gossamer::ops_options{.host = "127.0.0.1", .port = 0};  // from the first listen() on
+  // The port opens with the first listen().
+  options.ops = gossamer::ops_options{.host = "127.0.0.1", .port = 0};
   options.lane_hangs_after = 2s;  // a lane that is held longer makes /healthz answer 503
   options.public_probes = true;
   gossamer::server io(options);
@@ -275,7 +280,10 @@ TEST(ApiOptions, ListenOptions) {
   // example: listen_options::host, listen_options::port, listen_options::unix_mode
   const auto tcp_bound = io.listen({.host = "127.0.0.1", .port = 0});
   const auto unix_bound = io.listen({.host = "unix:" + file, .unix_mode = 0660});
-  if (!tcp_bound || !unix_bound) return (void)std::fputs("cannot listen\n", stderr);
+  if (!tcp_bound || !unix_bound) {
+    std::fputs("cannot listen\n", stderr);
+    return;
+  }
   // end
   ASSERT_TRUE(tcp_bound && unix_bound);
   struct stat info {};
@@ -297,7 +305,8 @@ TEST(ApiOptions, SharedPort) {
 TEST(ApiOptions, Launched) {
   // example: launched
   gossamer::options options;
-  gossamer::listen_options address{.host = "127.0.0.1", .port = 0};  // if nobody says anything else
+  // launched() may replace this address.
+  gossamer::listen_options address{.host = "127.0.0.1", .port = 0};
   gossamer::launched(options, address);
   gossamer::server io(options);
   const auto bound = io.listen(address);
@@ -309,9 +318,11 @@ TEST(ApiOptions, Launched) {
 TEST(ApiOptions, Proxies) {
   // example: options::trusted_proxies, options::proxy_protocol, options::drain_delay
   gossamer::options options;
-  options.trusted_proxies = {"10.0.0.0/8"};  // their X-Forwarded-For and -Proto count
-  options.proxy_protocol = true;             // they send a PROXY header first
-  options.drain_delay = 10ms;                // unready, but accepting, before it stops
+  // X-Forwarded-For and -Proto count from these addresses.
+  options.trusted_proxies = {"10.0.0.0/8"};
+  options.proxy_protocol = true;  // The proxies send a PROXY header first.
+  // Before it stops, the server is unready for this time, but still accepts clients.
+  options.drain_delay = 10ms;
   gossamer::server io(options);
   // end
   const auto bound = io.listen({.host = "127.0.0.1", .port = 0});
@@ -325,8 +336,8 @@ TEST(ApiOptions, Stop) {
   // example: options::drain_time, options::notify, notify_options::socket, notify_options::watchdog
   gossamer::options options;
   options.drain_time = 5s;  // a server that stops closes its clients one by one, not all at once
-  options.notify.socket = "@manager";  // launched() takes it from NOTIFY_SOCKET
-  options.notify.watchdog = 30s;       // and this from WATCHDOG_USEC
+  options.notify.socket = "@manager";  // launched() reads NOTIFY_SOCKET for this option,
+  options.notify.watchdog = 30s;       // and WATCHDOG_USEC for this one.
   gossamer::server io(options);
   // end
   EXPECT_TRUE(io.stop().clean);

@@ -36,8 +36,8 @@ class lines final : public gossamer::parser {
     packet.type = gossamer::packet_type(std::atoi(next_field().c_str()));
     packet.nsp = next_field();
     if (const auto id = next_field(); !id.empty()) packet.id = gossamer::ack_id::parse(id);
-    packet.json = line;          // the server checks that it is JSON, and the rest of the packet
-    packet.attachments.clear();  // this one takes in none
+    packet.json = line;          // The server checks the JSON, and the rest of the packet.
+    packet.attachments.clear();  // This parser accepts no binaries.
     std::replace(packet.json.begin(), packet.json.end(), '\t', ' ');
     return std::optional(std::move(packet));
   }

@@ -7,7 +7,7 @@
 namespace gossamer::api {
 namespace {
 
-// A client on a thread of its own: asks for a sum once and then says that it has heard it.
+// A client on its own thread. It asks for one sum, and sets `done` when it has the answer.
 class asking_client {
  public:
   explicit asking_client(server& io)
@@ -28,7 +28,7 @@ class asking_client {
 TEST(ApiPolling, Poll) {
   // example: server::poll, options::polled
   gossamer::options options;
-  options.polled = true;  // no thread of its own: handlers run where poll() is called
+  options.polled = true;  // The server has no threads: handlers run inside poll().
   gossamer::server io(options);
   io.on("add", [](int a, int b) { return a + b; });
   // end
@@ -37,7 +37,7 @@ TEST(ApiPolling, Poll) {
   // example: server::poll, options::polled
   while (is_running()) {
     // ... a step of the game, a frame ...
-    const bool has_work = io.poll(2ms);  // at most that long, and one turn more
+    const bool has_work = io.poll(2ms);  // Takes at most 2 ms, plus one turn.
     if (!has_work) std::this_thread::yield();
   }
   // end
@@ -69,7 +69,7 @@ TEST(ApiPolling, PollFd) {
   const asking_client ada(io);
   const auto is_running = [&] { return !ada.done; };
   // example: server::poll_fd
-  pollfd descriptor{io.poll_fd(), POLLIN, 0};  // beside the descriptors of your own
+  pollfd descriptor{io.poll_fd(), POLLIN, 0};  // Add your own descriptors.
   while (is_running()) {
     if (!io.poll(5ms)) (void)::poll(&descriptor, 1, 20);  // wait only when nothing is left
   }

@@ -52,8 +52,8 @@ TEST(ApiRedis, Options) {
   options.redis_key = "socket.io";  // as `key` of the emitters and of Node's adapter
   // end
   // example: options::redis_old_emitters, options::redis_namespace_as_socket_id
-  options.redis_old_emitters = true;            // also hear those from before 2015, and Go's
-  options.redis_namespace_as_socket_id = true;  // they say of(id) for the socket with this id
+  options.redis_old_emitters = true;            // also hears emitters from before 2015, and Go's
+  options.redis_namespace_as_socket_id = true;  // Such emitters address a socket with of(id).
   // end
   // example: options::redis_ca_file, options::redis_parser
   options.redis_ca_file = "";     // for rediss://: a PEM file; empty: the system's authorities
@@ -83,12 +83,12 @@ TEST(ApiRedis, Emitter) {
   // example: redis_emitter::redis_emitter, redis_emitter::emit, redis_emitter::to
   const gossamer::redis_emitter emitter(url);  // links with gossamer::redis_emitter
   const auto server_count = emitter.to("lobby").emit("news", "from a cron job", 1);
-  if (!server_count)
-    std::fprintf(stderr, "%s\n", server_count.error().message().c_str());  // else *heard servers
+  // Without an error, *server_count servers have heard the event.
+  if (!server_count) std::fprintf(stderr, "%s\n", server_count.error().message().c_str());
   // end
   ASSERT_TRUE(eventually([&] { return emitter.server_side_emit("ping") && pings > 0; }));
   (void)emitter.to("lobby").emit("news", "from a cron job", 1);
-  // The first one may have come as well.
+  // The first event may have arrived as well.
   EXPECT_EQ(ada.hears(), R"(["news","from a cron job",1])");
 
   // example: redis_emitter::of, redis_emitter::in, redis_emitter::except
@@ -97,7 +97,7 @@ TEST(ApiRedis, Emitter) {
   while (ada.hears() != R"(["news","for two rooms"])") {
   }
   // example: redis_emitter::volatile_, redis_emitter::compress
-  emitter.volatile_().emit("position", 3, 4);  // not for clients that cannot take it now
+  emitter.volatile_().emit("position", 3, 4);                // Busy clients do not get this event.
   emitter.compress(false).emit("photo", bytes("is small"));  // not deflated again
   // end
   EXPECT_EQ(ada.hears(), R"(["position",3,4])");
@@ -110,8 +110,8 @@ TEST(ApiRedis, Emitter) {
   EXPECT_EQ(ada.hears(), R"(["price",{"symbol":"ACME","value":3.5}])");
   EXPECT_EQ(ada.hears(), R"(["price","ACME",3])");
   // example: redis_emitter::server_side_emit, redis_emitter::server_side_emit_args
-  emitter.server_side_emit(
-      "ping", "hello");  // for io.sockets().on_server_event("ping", ...) of all servers
+  // All servers get these events in io.sockets().on_server_event("ping", ...).
+  emitter.server_side_emit("ping", "hello");
   emitter.server_side_emit_args("ping", arguments);
   // end
   // example: redis_emitter::sockets_join, redis_emitter::sockets_leave
@@ -121,7 +121,7 @@ TEST(ApiRedis, Emitter) {
   emitter.to("garden").emit("moved");
   EXPECT_EQ(ada.hears(), R"(["moved"])");
   // example: redis_emitter::disconnect_sockets
-  emitter.in(ada.id).disconnect_sockets();  // true: with its connection
+  emitter.in(ada.id).disconnect_sockets();  // `true` closes the connection too.
   // end
   EXPECT_TRUE(ada.is_told_to_leave());
   EXPECT_TRUE(eventually([&] { return pings >= 3; }));

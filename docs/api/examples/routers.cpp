@@ -45,7 +45,7 @@ TEST_F(ApiRouters, Mounting) {
     // GET /users/ada/posts/7?full=1
     return std::vector<std::string>{std::string(request.base_url()),      // /users/ada/posts
                                     std::string(request.path()),          // /7
-                                    std::string(request.original_url()),  // all of it
+                                    std::string(request.original_url()),  // the whole URL
                                     request.param("user"), request.param("post")};
   });
   http::router users;
@@ -143,11 +143,12 @@ TEST_F(ApiRouters, Errors) {
   // example: router::on_error, error::status, error::code, error::message, error::cause
   // example: html_escaped
   io.http().get("/buy/:what", [](http::param<"what"> product) -> http::reply<int> {
-    return http::error(409, "sold_out", "no " + *product + " left");  // or throw it
+    // You can also throw the error.
+    return http::error(409, "sold_out", "no " + *product + " left");
   });
   io.http().on_error(
       [](const http::error& error, http::responder& response, http::route_next next) {
-        if (error.cause()) return next(error);  // an exception: the default logs it
+        if (error.cause()) return next(error);  // The default handler logs exceptions.
         response.status(error.status()).type("text/html");
         response.send("<p>" + error.code() + ": " + http::html_escaped(error.message()));
       });

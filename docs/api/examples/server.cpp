@@ -28,7 +28,10 @@ TEST(ApiServerLife, Constructor) {
 TEST_F(ApiServer, Listen) {
   // example: server::listen, bound_address::host, bound_address::port
   const auto bound = io.listen({.host = "127.0.0.1", .port = 0});  // 0: any free port
-  if (!bound) return (void)std::fputs(bound.error().message().c_str(), stderr);
+  if (!bound) {
+    std::fputs(bound.error().message().c_str(), stderr);
+    return;
+  }
   std::printf("listening on %s port %u\n", bound->host.c_str(), bound->port);
   // end
   EXPECT_EQ(bound->host, "127.0.0.1");
@@ -40,7 +43,7 @@ TEST_F(ApiServer, Run) {
   report.clean = false;
   // example: server::run
   std::thread stopper([&] { io.stop(); });  // or SIGTERM, or SIGINT
-  report = io.run();                        // waits for it
+  report = io.run();                        // waits for the stop
   // end
   stopper.join();
   EXPECT_TRUE(report.clean);
@@ -68,8 +71,8 @@ TEST_F(ApiServer, Stop) {
   // example: server::stop, stop_options::at_most, stop_report::clean
   // example: stop_report::connections, stop_report::deliveries, stop_report::actors
   // example: stop_report::handlers, stop_report::lost
-  const gossamer::stop_report report =
-      io.stop({.at_most = 2s});  // sends what is queued, then closes
+  // Sends the queued events, and then closes the connections.
+  const gossamer::stop_report report = io.stop({.at_most = 2s});
   if (!report.clean) {
     std::printf("cut off: %zu clients, %zu events, %zu actors\n", report.connections,
                 report.deliveries, report.actors);
@@ -110,7 +113,7 @@ TEST_F(ApiServer, ServerSideEmit) {
   std::vector<bool> results;
   std::promise<bool> is_complete;
   // example: server::server_side_emit, server::server_side_emit_with_ack
-  // To the other servers of a cluster. This one is alone: it is complete with no answers.
+  // The event goes to the other servers. This server is alone, so the result is complete and empty.
   io.server_side_emit("prices", 1.5, [&](gossamer::broadcast_answers answers) {
     results.push_back(answers.complete && answers.responses.empty());
   });
@@ -151,7 +154,8 @@ TEST_F(ApiServer, OfMatching) {
   // example: server::of_matching
   auto desks = io.of_matching([](std::string_view name, const gossamer::handshake& handshake,
                                  const std::function<void(bool)>& answer) {
-    answer(name.starts_with("/desk-") && handshake.query("staff").has_value());  // or later, once
+    // Answer once, now or later.
+    answer(name.starts_with("/desk-") && handshake.query("staff").has_value());
   });
   desks.on("where", [](gossamer::socket client) { return client.nsp(); });
   // end
@@ -171,7 +175,7 @@ TEST_F(ApiServer, OnNewNamespace) {
 
 TEST_F(ApiServer, Room) {
   // example: server::room
-  const gossamer::room_handle lobby = io.room("/", "lobby");  // a name: it makes nothing
+  const gossamer::room_handle lobby = io.room("/", "lobby");  // A handle creates no room.
   io.on("knock", [lobby] { lobby.emit("somebody knocks"); });
   // end
   io.on("enter", [](gossamer::socket client) { return !client.join("lobby"); });
@@ -194,7 +198,7 @@ TEST_F(ApiServer, UseOnOnConnection) {
   io.on_connection([](gossamer::socket client) { client.emit("hello"); });
   io.on("add", [](int a, int b) { return a + b; });
   io.on_disconnecting([](gossamer::socket client, gossamer::disconnect_reason) {
-    client.to("desk").emit("gone", client.id());  // it still has its rooms
+    client.to("desk").emit("gone", client.id());  // The socket still has its rooms.
   });
   io.on_disconnect([&](gossamer::socket, gossamer::disconnect_reason reason) {
     last_reason.set_value(std::string(gossamer::text(reason)));
@@ -215,7 +219,7 @@ class ApiServerAll : public site {
   ApiServerAll() {
     io.on("enter", [](gossamer::socket client, std::string room) { return !client.join(room); });
   }
-  /// After the handlers of the example are registered.
+  /// Connects the clients. Call this after the example has registered its handlers.
   void arrive() {
     ada.emplace(io);
     bob.emplace(io);
@@ -253,7 +257,7 @@ TEST_F(ApiServerAll, ToInExcept) {
 TEST_F(ApiServerAll, Flags) {
   client dora(io, deflating());
   // example: server::local, server::compress
-  io.compress(false).emit("archive", packed);  // as it is, also with per_message_deflate
+  io.compress(false).emit("archive", packed);  // uncompressed, even with per_message_deflate
   io.local().emit("here", packed);             // on this node only
   // end
   EXPECT_EQ(dora.hears(), R"(["archive",")" + packed + "\"]");
@@ -263,7 +267,7 @@ TEST_F(ApiServerAll, Flags) {
 TEST_F(ApiServerAll, Acks) {
   // example: server::timeout, server::emit_with_ack
   io.on("poll", [&io = io](gossamer::socket) -> gossamer::task<std::size_t> {
-    (void)co_await io.emit_with_ack("ignored");  // without a time to wait: over at once
+    (void)co_await io.emit_with_ack("ignored");  // Without a timeout, the wait ends at once.
     const auto answers = co_await io.timeout(5s).emit_with_ack("vote", "tea?");
     co_return answers.responses.size();
   });
@@ -295,7 +299,7 @@ TEST_F(ApiServerAll, Many) {
 TEST_F(ApiServerAll, DisconnectSockets) {
   arrive();
   // example: server::disconnect_sockets
-  io.disconnect_sockets(true);  // without true they only leave the namespace
+  io.disconnect_sockets(true);  // Without `true`, the sockets only leave the namespace.
   // end
   EXPECT_TRUE(ada->is_closed());
   EXPECT_TRUE(bob->is_closed());

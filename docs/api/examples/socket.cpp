@@ -41,7 +41,7 @@ TEST_F(ApiSocket, SendAndWrite) {
   // example: socket::send, socket::write
   io.on_connection([](gossamer::socket client) {
     client.send("one", 1);  // emit("message", "one", 1)
-    client.write("two");    // the same under another name
+    client.write("two");    // write() is another name of send().
   });
   // end
   client ada(io);
@@ -81,8 +81,7 @@ TEST_F(ApiSocket, Ask) {
 TEST_F(ApiSocket, Compress) {
   // example: socket::compress
   io.on("archive", [](gossamer::socket client) {
-    client.compress(false).emit("archive",
-                                packed);  // to deflate it again would not make it smaller
+    client.compress(false).emit("archive", packed);  // An archive would not get smaller.
   });
   // end
   io.on("text", [](gossamer::socket client) { client.emit("text", packed); });
@@ -174,7 +173,7 @@ TEST_F(ApiSocket, JoinLeaveAndRooms) {
     client.join("hall");
     client.join({"desk", "kitchen"});
     client.leave("hall");
-    return client.rooms();  // its id first, the others in any order
+    return client.rooms();  // The room of the socket's id is first; the rest are in any order.
   });
   // end
   client ada(io);
@@ -186,8 +185,8 @@ TEST_F(ApiSocket, JoinSynced) {
   // example: socket::join_synced
   io.on("enter", [](gossamer::socket client) -> gossamer::task<bool> {
     const auto unconfirmed_nodes = co_await client.join_synced("hall");
-    co_return unconfirmed_nodes
-        .empty();  // whoever hears of it now reaches this client, from every node
+    // A broadcast to the room now reaches this client from every node.
+    co_return unconfirmed_nodes.empty();
   });
   // end
   client ada(io);
@@ -197,8 +196,8 @@ TEST_F(ApiSocket, JoinSynced) {
 TEST_F(ApiSocket, Disconnect) {
   // example: socket::disconnect
   io.on("leave", [](gossamer::socket client) { client.disconnect(); });  // this namespace
-  io.on("go away",
-        [](gossamer::socket client) { client.disconnect(true); });  // the whole connection
+  // `true` closes the whole connection.
+  io.on("go away", [](gossamer::socket client) { client.disconnect(true); });
   // end
   client ada(io), bob(io);
   ada.emit(R"(["leave"])");
@@ -224,7 +223,7 @@ TEST_F(ApiSocket, ConnectedAndDisconnected) {
   io.on("leave", [&](gossamer::socket client) {
     states.push_back(client.connected());  // true
     client.disconnect();
-    states.push_back(client.disconnected());  // true: at once, since this is the lane of s
+    states.push_back(client.disconnected());  // true at once, because this is the client's lane
   });
   // end
   client ada(io);
@@ -280,7 +279,8 @@ TEST(ApiSocketRecovered, IsTrueForAClientThatMissedNothing) {
   server io(options);
   // example: socket::recovered
   io.on_connection([](gossamer::socket client) {
-    if (client.recovered()) return;  // same id, rooms and data; what it missed has been sent
+    // A recovered client has its id, rooms and data, and has been sent the events that it missed.
+    if (client.recovered()) return;
     client.join("desk");
     client.emit("welcome");
   });

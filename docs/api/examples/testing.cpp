@@ -38,7 +38,7 @@ TEST(ApiTesting, TimeStandsStill) {
   io.advance(59min);
   EXPECT_EQ(ring_count, 0);
   const auto start = io.time().now();
-  io.time().advance(1min);  // the same; a world may have several servers
+  io.time().advance(1min);  // Like io.advance(). A world may have several servers.
   EXPECT_EQ(ring_count, 1);
   EXPECT_EQ(io.time().now() - start, 1min);
   // end
@@ -53,11 +53,11 @@ TEST(ApiTesting, WhatTheServerDoes) {
   io.emit("news", 2);
   io.run();  // executes the two queued emits
   EXPECT_EQ(ada.waiting(), 2U);
-  const auto first = ada.next();  // nothing if there is none
+  const auto first = ada.next();  // empty if no event waits
   EXPECT_EQ(first->name, "news");
   ada.forget_events();
   io.emit("news", 3);
-  io.time().run();  // the same
+  io.time().run();  // the same as io.run()
   EXPECT_EQ(ada.expect("news").get<int>(), 3);
   // end
 }
@@ -136,7 +136,7 @@ TEST(ApiTesting, FreezesAndThaws) {
   // example: testing::client::freeze, testing::client::thaw
   gossamer::testing::server io;
   auto ada = io.connect();
-  ada.freeze();  // takes nothing, says nothing: a phone in a tunnel
+  ada.freeze();  // The client neither reads nor writes, like a phone in a tunnel.
   io.emit("news");
   io.run();
   EXPECT_EQ(ada.waiting(), 0U);
@@ -152,7 +152,7 @@ TEST(ApiTesting, Namespaces) {
   auto ada = io.connect();
   auto at_desk = ada.join("/desk");  // on the same connection
   EXPECT_EQ(at_desk.ask<std::string>("where"), "/desk");
-  ada.send_raw("2[1,2,3");  // what no client would send: it is closed
+  ada.send_raw("2[1,2,3");  // A malformed packet closes the connection.
   EXPECT_FALSE(ada.connected());
   // end
 }

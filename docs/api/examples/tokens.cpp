@@ -108,7 +108,10 @@ TEST_F(ApiTokens, Revocations) {
     const auto token = client.data<gossamer::token>();
     client.join("user:" + token.user);
     const auto is_revoked = co_await revoked_users.covers(token.user, token.iat);
-    if (!is_revoked) co_return (void) client.close_connection();  // The client tries again.
+    if (!is_revoked) {
+      client.close_connection();  // The client tries again.
+      co_return;
+    }
     next(*is_revoked ? gossamer::refuse("token_revoked") : gossamer::admit());
   });
   revoked_users.on_revoke(

@@ -1,5 +1,5 @@
-// The examples of volatile packets: they are not sent to a client that is busy. `ada` is, since she
-// takes nothing; `bob` is not.
+// The examples of volatile packets, which are not sent to a busy client. Ada is busy, because she
+// reads nothing. Bob is not busy.
 #include <gtest/gtest.h>
 
 #include <gossamer/testing.hpp>
@@ -36,8 +36,8 @@ TEST_F(ApiVolatile, Socket) {
   gossamer::error_code error;
   io.on("where", [&](gossamer::socket client) {
     // example: socket::volatile_
-    client.volatile_().emit("position", 47.5, 8.5);      // s takes what it gets: sent
-    error = ada.volatile_().emit("position", 1.0, 2.0);  // she is busy: errc::dropped
+    client.volatile_().emit("position", 47.5, 8.5);  // This client is idle, so the event is sent.
+    error = ada.volatile_().emit("position", 1.0, 2.0);  // Ada is busy: errc::dropped
     // end
   });
   idle_client->emit("where");
@@ -60,7 +60,7 @@ TEST_F(ApiVolatile, SocketOperator) {
 
 TEST_F(ApiVolatile, BroadcastOperator) {
   // example: broadcast_operator::volatile_
-  io.to("desk").volatile_().emit("position", 1, 2);  // not to those who are busy
+  io.to("desk").volatile_().emit("position", 1, 2);  // Busy clients do not get this event.
   // end
   expect_that_only_bob_hears("position");
 }

@@ -15,7 +15,7 @@ namespace {
 
 using ApiWaiting = site;
 
-/// As slow as a real one.
+/// A database whose queries block.
 struct database {
   std::string find(const std::string& id) const {
     std::this_thread::sleep_for(20ms);
@@ -120,7 +120,7 @@ TEST_F(ApiWaiting, SwitchTo) {
   io.on("visit",
         [future_host = first_socket.get_future().share()]() -> gossamer::task<std::size_t> {
           const gossamer::socket host = future_host.get();
-          if (!co_await gossamer::switch_to(host)) co_return 0;  // it has gone
+          if (!co_await gossamer::switch_to(host)) co_return 0;  // The socket has gone.
           co_return host.rooms().size();  // allowed here: this is the lane of `host`
         });
   // end
@@ -141,9 +141,10 @@ TEST_F(ApiWaiting, Post) {
   std::promise<void> changed;
   // example: socket::post, nsp::post
   std::thread worker([&] {
-    target.post(
-        [target] { target.emit("rooms", target.rooms().size()); });  // as one of its handlers
-    io.sockets().post([&] {  // as a handler of the namespace: alone, if that is single_lane
+    // The function runs like a handler of the socket.
+    target.post([target] { target.emit("rooms", target.rooms().size()); });
+    // This function runs like a handler of the namespace, so under single_lane it runs alone.
+    io.sockets().post([&] {
       ++shared;
       changed.set_value();
     });

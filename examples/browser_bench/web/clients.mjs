@@ -9,9 +9,9 @@ import { addLatency, empty } from './figures.mjs';
  * @property {number} rate events per second of each client
  * @property {number} timeout seconds after which an event without an echo is lost
  * @property {number} [handshakes] how many clients connect at a time; the default is 20
- * @property {number} [events] of each client; the default is to send until stop()
+ * @property {number} [events] how many events each client sends; the default is to send until stop()
  *
- * @typedef {object} Socket the part of socket.io-client's that is used here
+ * @typedef {object} Socket the part of socket.io-client's socket that is used here
  * @property {boolean} connected
  * @property {(name: string, handler: (value: any) => void) => unknown} on
  * @property {(name: string, value: number) => unknown} emit
@@ -94,7 +94,7 @@ export class Clients {
     }
   }
 
-  /** @param {Socket} socket @returns {Promise<boolean>} whether it connects */
+  /** @param {Socket} socket @returns {Promise<boolean>} whether the socket connects */
   #add(socket) {
     /** @type {Client} */
     const client = { socket, waiting: new Set(), highest: -1 };

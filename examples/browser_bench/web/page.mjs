@@ -91,7 +91,7 @@ function explain({ connected, failed, closed, received, lost, problem }, { url, 
   return lost > 0 && received === 0 ? 'No echo came back. Does the server emit "echo" to its sender?' : '';
 }
 
-/** @param {number} count of frames @param {Settings} settings */
+/** @param {number} count the number of frames @param {Settings} settings */
 async function run(count, settings) {
   let total = empty();
   points = [];

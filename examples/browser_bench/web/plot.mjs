@@ -10,7 +10,7 @@ function roundUp(value) {
 
 /**
  * @param {Element} svg
- * @param {string} label of the vertical axis
+ * @param {string} label names the vertical axis
  * @param {{second: number, values: number[]}[]} points each with the values of two lines; NaN leaves a gap
  */
 export function plot(svg, label, points) {

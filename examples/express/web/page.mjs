@@ -5,7 +5,7 @@ const $ = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 const socket = /** @type {any} */ (window).io();
 
 // Recovery replays the events that the client has not handled, so those in its buffer would appear twice.
-socket.io.on('reconnect_attempt', () => (socket.receiveBuffer.length = 0));
+socket.io.on('reconnect_attempt', () => { socket.receiveBuffer.length = 0; });
 
 /** @param {string} status */
 function show(status) {

@@ -19,7 +19,7 @@ let seat = { key: '', player: '' };
 let wantsSeat = false;
 /** @type {View | undefined} */
 let view;
-let deadline = 0; // of the round, on this page's clock
+let deadline = 0; // the end of the round, on this page's clock
 
 /**
  * Sends an event until the game has answered it. Returns nothing if it is no longer wanted.
