@@ -1,4 +1,4 @@
-// The explicit way to run a Socket.IO server on gossamer. index.d.cts describes it.
+// The explicit way to run a Socket.IO server on gossamer. index.d.cts describes the interface.
 'use strict';
 const { EventEmitter } = require('node:events');
 const { setTimeout: delay } = require('node:timers/promises');
@@ -64,7 +64,7 @@ class Gossamer extends EventEmitter {
   /** @type {(socket: import('./lib/internals.cjs').Socket, user: unknown) => void} */
   setUser(socket, user) {
     if (!socket?.nsp) throw new TypeError('socket.io-gossamer: setUser() needs a socket of this process');
-    // A client may have chosen the value, so none must throw.
+    // A client may have chosen the value, so no value may cause an exception.
     const isName = ['string', 'number', 'bigint'].includes(typeof user) && user !== '';
     if (isName) mirrorOf(socket)?.setUser(String(user).slice(0, userLengthMax));
     else if (user) warnOnce('setUser() ignores a user that is neither a string nor a number');

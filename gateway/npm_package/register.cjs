@@ -1,7 +1,8 @@
 // The preload: `node -r socket.io-gossamer/register app.js` runs each Socket.IO server of the process on gossamer.
 //
-// A framework may bring its own socket.io, so this changes every copy that is loaded. Its ES module imports the same file. Until
-// then the preload loads little, because the application's other Node programs may inherit it.
+// A framework may bring its own socket.io, so the preload patches every copy that is loaded. The ES module of socket.io imports
+// the same file. Until socket.io is loaded, the preload loads little, because the application's other Node programs may inherit
+// it.
 'use strict';
 const Module = require('node:module');
 const { onConstruction, wrap } = require('./lib/internals.cjs');

@@ -1,4 +1,5 @@
-// The `net.Socket` of a WebSocket whose descriptor the child has. It stays open, answered and counted for as long as its session.
+// Applications track and close the `net.Socket` of a WebSocket, although its descriptor has gone to the child, the gossamer
+// process. This file keeps that socket open, answered and counted for as long as its session.
 //
 // The socket keeps all of Node's own code, and gets a stand-in for its handle. If another worker has accepted the WebSocket, the
 // connection moves: its socket closes there, and a new one appears in the HTTP server of the worker that has the session.
@@ -28,7 +29,7 @@ class StandInHandle {
   #local;
   #remote;
 
-  /** @param {Socket} addressed has the addresses */
+  /** @param {Socket} addressed the socket whose addresses this handle reports */
   constructor(addressed) {
     this.#requestBytes = addressed.bytesRead;
     this.#local = addressed.address?.();
@@ -124,7 +125,7 @@ function replaceHandle(socket) {
 }
 
 /**
- * Until the child has answered an upgrade, other listeners of `upgrade` must not take it for abandoned.
+ * Until the child has answered an upgrade, other listeners of `upgrade` must not take the socket for abandoned.
  * @param {Socket} socket
  */
 function markAnswered(socket) {

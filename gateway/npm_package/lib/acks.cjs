@@ -1,4 +1,5 @@
-// Broadcasts with acks. Socket.IO's code asks the clients of this process, and the child those of the others.
+// Broadcasts with acks. Socket.IO's code asks the clients of this process, and the child (the gossamer process) asks the clients
+// of other processes.
 'use strict';
 const { setTimeout: sleep } = require('node:timers/promises');
 const { unpackArguments } = require('./values.cjs');
@@ -8,7 +9,7 @@ const { unpackArguments } = require('./values.cjs');
 const timedOut = () => new Error('operation has timed out');
 
 /**
- * The child ends a request once the clients that have not answered are gone. Socket.IO reports them only at the timeout.
+ * The child ends a request once the clients that have not answered are gone. Socket.IO reports such clients only at the timeout.
  * @param {any} operator
  * @param {unknown[]} event
  * @param {number} timeoutMs
@@ -22,8 +23,8 @@ async function askRemoteClients({ adapter, rooms, exceptRooms: except, flags }, 
 }
 
 /**
- * The emit of a fetched socket, whose ack is called as that of a socket of this process: with all arguments, and with an error in
- * front of them only if it has a timeout.
+ * Emits to a socket from `fetchSockets`. The ack is called as for a local socket: with all arguments, and with an error in
+ * front of them only if the emit has a timeout.
  * @param {any} operator
  * @param {[string, ...unknown[]]} event
  * @param {Function} ack

@@ -1,4 +1,5 @@
-// Takes the place of Socket.IO's in-memory adapter. Its maps stay what the application reads, and the child does the fan-out.
+// Takes the place of Socket.IO's in-memory adapter. Its maps stay what the application reads, and the child (the gossamer
+// process) does the fan-out. connection.cjs explains tapped sessions, whose packets pass through this process.
 'use strict';
 const { randomInt, randomUUID } = require('node:crypto');
 const { emitServerEvent, notifyOutgoing } = require('./internals.cjs');
@@ -29,7 +30,7 @@ const eventType = 2;
 const answerTimeoutMs = 5000;
 const roomsMax = 65_536;
 const uid = randomUUID().slice(0, 6);
-/** Up to so many tapped sockets are tested one by one, and not looked for among the receivers of a broadcast. */
+/** Up to this many tapped sockets are tested one by one, and not looked for among the receivers of a broadcast. */
 const fewTappedMax = 16;
 /** @type {Socket[]} */
 const noSockets = [];
@@ -59,7 +60,10 @@ function adapterClass(InMemoryAdapter, bridge) {
   const staysLocal = (flags) => Boolean(flags.local || (isAlwaysLocal && !flags.expectSingleResponse));
   /** @type {(isLocal?: boolean) => Child | undefined} */
   const childFor = (isLocal) => bridge.servingChild ?? (isLocal ? undefined : bridge.childToTell());
-  /** @type {(nsp: import('./internals.cjs').Namespace, message: object) => Buffer} what `Bridge.onPeerMessage` reads */
+  /**
+   * Packs a message for `Bridge.onPeerMessage` in another process.
+   * @type {(nsp: import('./internals.cjs').Namespace, message: object) => Buffer}
+   */
   const payloadOf = (nsp, message) => pack({ server: lifetime.name.text, nsp: nsp.name, ...message });
 
   // Existing adapters get this class too, so it has no fields, and `init` does the work of a constructor.
@@ -71,7 +75,7 @@ function adapterClass(InMemoryAdapter, bridge) {
     }
 
     init() {
-      /** @type {Set<Socket>} those whose sessions are tapped */
+      /** @type {Set<Socket>} the sockets whose sessions are tapped */
       this.tapped ??= new Set();
       /** @type {number} */
       this.requestsTimeout ??= answerTimeoutMs;
@@ -89,7 +93,8 @@ function adapterClass(InMemoryAdapter, bridge) {
     }
 
     /**
-     * Another process may lack the wrapper, and its events must not go from the child straight to the clients.
+     * Taps all sessions if the adapter is wrapped. Another process may lack the wrapper, and its events must not go from the
+     * child straight to the clients.
      * @param {import('./filters.cjs').Discovery} discovery
      */
     tapIfWrapped(discovery) {
@@ -131,8 +136,8 @@ function adapterClass(InMemoryAdapter, bridge) {
     }
 
     /**
-     * True if the child would choose other receivers than Socket.IO: it is ahead by a command of another node, a socket is just
-     * connecting or closing, it has sockets of a deleted namespace with this name, or a socket is in no room at all.
+     * True if the child would choose other receivers than Socket.IO: the child is ahead by a command of another node, a socket is
+     * just connecting or closing, the child has sockets of a deleted namespace with this name, or a socket is in no room at all.
      * @param {Child} child
      */
     differsFrom({ commands, connectingCount, socketCounts }) {
@@ -150,7 +155,7 @@ function adapterClass(InMemoryAdapter, bridge) {
 
     /** @type {(packet: Packet, selection: Selection) => void} */
     broadcast(packet, selection) {
-      // With recovery, `socket.emit` comes here too. If it wants an ack, it is neither stored nor for other nodes.
+      // With recovery, `socket.emit` comes here too. An event that wants an ack is neither stored nor for other nodes.
       if (packet.id !== undefined) return super.broadcast(packet, selection);
       if (isAlwaysLocal && lifetime.isJob) {
         lifetime.receipts.noteProblem('the events of a server without a port reach nobody, because GOSSAMER_BROADCASTS is local');
@@ -185,7 +190,7 @@ function adapterClass(InMemoryAdapter, bridge) {
           .packet(frames, flags);
       };
       const tapped = this.selectTapped(selection);
-      // A listener of `onAnyOutgoing` may emit, which the receivers after its socket get first.
+      // A listener of `onAnyOutgoing` may emit an event. Later receivers must get that event before this broadcast.
       const hasWatchers = tapped.some(watchesOutgoing);
       const choosesReceivers = this.differsFrom(child) || (hasWatchers && !hasRecovery);
       if (choosesReceivers && !isStored) {
@@ -256,7 +261,7 @@ function adapterClass(InMemoryAdapter, bridge) {
       const isLocal = selection.flags?.local;
       const link = childFor(isLocal)?.link;
       const selected = [...selection.rooms];
-      // A command can be repeated for a socket, so one that names too many rooms for a message is split.
+      // A command can be repeated for a socket, so a command that names too many rooms for a message is split.
       for (let at = 0; link && (at === 0 || at < selected.length); at += roomsMax) {
         const part = { rooms: new Set(selected.slice(at, at + roomsMax)), except: selection.except };
         this.writeSelection(link.begin(toChild.command), part, isLocal).number(kind).texts(namesOfRooms(rooms));
@@ -371,7 +376,7 @@ function adapterClass(InMemoryAdapter, bridge) {
       return uid;
     }
 
-    /** A process of release 0.5 answers with its sockets, which have the same member. */
+    /** A process of release 0.5 answers with its sockets, which also have a member `rooms`. */
     async allRooms() {
       const answers = await this.askAllPeers({ fetch: { rooms: new Set() }, onlyRooms: true });
       return new Set([...this.rooms.keys(), ...answers.flat().flatMap(({ rooms }) => rooms)]);

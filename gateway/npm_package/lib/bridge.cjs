@@ -1,4 +1,5 @@
-// Connects one Socket.IO server with gossamer: replaces its adapter, takes over its engines, and mirrors its sockets.
+// Connects one Socket.IO server with gossamer: replaces its adapter, takes over its engines, and mirrors its sockets in the
+// child, which is the server's gossamer process.
 'use strict';
 const { emitWithAck } = require('./acks.cjs');
 const { adapterClass } = require('./adapter.cjs');
@@ -40,9 +41,11 @@ const classHooks = {
 };
 
 class Bridge {
-  /** @type {object | null} exists only while Socket.IO asks the adapter for it */
+  /** @type {object | null} the recovered session, only while Socket.IO asks the adapter for it */
   claimedSession = null;
-  /** A local broadcast of a gap's listener is no part of a feed, so it ties no session to this process. */
+  /**
+   * True while the listeners of `gap` run. Their local broadcasts are no part of a feed, and so tie no session to this process.
+   */
   isReportingGap = false;
   oldPeers = new OldPeers();
   #emitGap;
@@ -127,7 +130,8 @@ class Bridge {
   }
 
   /**
-   * The child for an event for other processes. It warns where `Lifetime.childToEmit` throws, because an emit cannot fail.
+   * Returns the child for an event for other processes. It warns where `Lifetime.childToEmit` throws, because an emit cannot
+   * fail.
    * @param {() => void} [onFailure]
    */
   childToTell(onFailure) {
@@ -184,7 +188,7 @@ class Bridge {
       isOfOtherEngine: (sid) => [...lifetime.engines.keys()].some((other) => other !== engine && sessionOf(other, sid)),
       closed: () => lifetime.close(engine),
     });
-    // The first port names the group of workers, so a second one must not start the child before that one listens.
+    // The first port names the group of workers, so a second port must not start the child before the first listens.
     if (!server || lifetime.engines.size > 1) return;
     server.prependListener('listening', () => {
       if (!lifetime.engines.has(engine)) lifetime.open(engine, server);

@@ -1,4 +1,5 @@
-// One child process, with the sessions, sockets and requests that end with it.
+// Starts and watches one child: the gossamer process that has a server's connections. The sessions, sockets and open requests in
+// this class end with that process.
 'use strict';
 const { spawn } = require('node:child_process');
 const { closeSync } = require('node:fs');
@@ -31,7 +32,7 @@ const { adapterListeners } = require('./wrapped_adapter.cjs');
  * @property {(fields: import('./messages.cjs').Reader) => void} translate
  * @property {(number: number, request: string) => void} operatorEvent
  * @property {() => void} exiting is called before the link closes, when the process ends
- * @property {(discovery: Discovery) => void} checkAdapters is called when the application may have wrapped them
+ * @property {(discovery: Discovery) => void} checkAdapters is called when the application may have wrapped an adapter
  * @property {() => void} second is called once a second while the child runs
  * @property {(cause: string, hasRefusedToStart: boolean) => void} ended
  * @typedef {object} Plan
@@ -57,13 +58,13 @@ class Child {
   sessions = new Map();
   /** @type {Map<number, import('./mirror.cjs').Mirror>} */
   sockets = new Map();
-  /** @type {Map<string, number>} by the name of their namespace in the child */
+  /** @type {Map<string, number>} the number of sockets in each namespace, by the child's name for the namespace */
   socketCounts = new Map();
   /** The sockets that the child has, and that Socket.IO has not yet put into the rooms of their ids. */
   connectingCount = 0;
   /** @type {WeakSet<object>} the namespaces that have had a socket */
   namespaces = new WeakSet();
-  /** @type {Connection | undefined} the last one that has got a socket in this tick */
+  /** @type {Connection | undefined} the last session that has got a socket in this tick */
   newestSession;
   commands = new Commands(this.sockets);
   isRunning = true;
@@ -76,11 +77,11 @@ class Child {
   #waiting = new Map();
   #plan;
   #inbox = new Inbox(this);
-  /** @type {number | undefined} is set once the child has been told to retire */
+  /** @type {number | undefined} the number of the `retire` request, once the child has been told to retire */
   #retireNumber;
   /** @type {Child | undefined} */
   #predecessor;
-  /** @type {number[]} the child's ends of the link and of the upgrades, until it has them */
+  /** @type {number[]} the child's ends of the link and of the upgrades, until the child starts */
   #descriptors;
   /** @type {import('node:child_process').ChildProcess | undefined} */
   #process;
@@ -93,7 +94,7 @@ class Child {
   /**
    * @param {Plan} plan
    * @param {Listener} listener
-   * @param {Child} [predecessor] The process starts when this one's events have arrived, so that all keep their order.
+   * @param {Child} [predecessor] The process starts when the predecessor's events have arrived, so that events keep their order.
    */
   constructor(plan, listener, predecessor) {
     const { addon } = plan.program;
@@ -113,7 +114,7 @@ class Child {
     else this.#spawn();
   }
 
-  /** @returns {Promise<unknown>} resolves when the other nodes have the events of a child that gets no further ones */
+  /** @returns {Promise<unknown>} resolves when the other nodes have the events of a child that gets no further events */
   #whenDelivered() {
     if (this.hasOpenRequests) {
       return this.ask(toChild.tellPeers, (fields) => fields.number(deliveryWaitMs).text(pack({})).flag(true));
@@ -217,7 +218,10 @@ class Child {
     blockUntil(() => !isAlive(Number(pid)), exitWaitMs);
   }
 
-  /** Does the same in a process that exits. The zombie would otherwise go to PID 1, and Node reaps only its own children. */
+  /**
+   * Waits for the child and reaps it, while this process exits. The zombie would otherwise go to PID 1, and Node reaps only its
+   * own children.
+   */
   reapAtExit() {
     const { pid, exitCode, signalCode } = this.#process ?? {};
     if (pid && exitCode === null && signalCode === null) blockUntil(() => this.#plan.program.addon.reap(pid) !== 0, exitWaitMs);
@@ -248,7 +252,7 @@ class Child {
       + 'other workers can bypass it for a moment. Set it in the connection handler, or await gossamer.synced() after it'));
   }
 
-  /** An application that listens as root may give that up afterwards, and its child must not keep it. */
+  /** Passes a change of user or group to the child, which must not stay root after the application has dropped that right. */
   followCredentials() {
     if (!this.#process || this.#credentials === credentialsText()) return;
     this.#credentials = credentialsText();
@@ -258,8 +262,8 @@ class Child {
   }
 
   /**
-   * The answer tells the child that the earlier messages have been executed.
-   * @param {boolean} isPeriodic false if many messages of clients have caused it
+   * Answers the child's `alive` message. The answer tells the child that the earlier messages have been executed.
+   * @param {boolean} isPeriodic false if many messages of clients have caused the `alive`
    * @param {number} changeCount
    * @param {number} relayedCount
    */
@@ -309,7 +313,7 @@ class Child {
   /**
    * @param {number} number
    * @param {Answer} [answer]
-   * @returns {boolean} false if nobody waits for it
+   * @returns {boolean} false if nobody waits for the answer
    */
   settle(number, answer) {
     const done = this.#waiting.get(number);

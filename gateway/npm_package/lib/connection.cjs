@@ -1,4 +1,4 @@
-// A session of the child, in the place of Engine.IO's socket. The application knows it as `socket.conn`.
+// A session of the child (the gossamer process), in the place of Engine.IO's socket. The application knows it as `socket.conn`.
 //
 // Usually the child sends broadcasts to the client by itself. A session is *tapped* once the application filters, watches or
 // paces its packets. All of them then pass through Socket.IO's and Engine.IO's own methods, and through a write buffer.
@@ -24,7 +24,7 @@ const { transportClassesOf, wrapsOnPacket } = require('./transport_classes.cjs')
 /** Few applications listen to these events, and they cost time for each packet. */
 const inputEvents = new Set(['packet', 'message']);
 const randomCharacters = 16;
-/** @type {Map<string | undefined, string>} Engine.IO's texts, as far as it has one for the cause */
+/** @type {Map<string | undefined, string>} Engine.IO's texts, by the child's name for the cause of a transport error */
 const faultDescriptions = new Map([
   ['websocket_error', 'Max payload size exceeded, or invalid WebSocket frame'],
   ['poll_aborted', 'poll connection closed prematurely'],
@@ -55,11 +55,11 @@ const bundledSession = {
 };
 bundledSession.send = bundledSession.write;
 
-/** @type {WeakMap<object, any>} by the class of an engine */
+/** @type {WeakMap<object, any>} the prototype of sessions, by the class of an engine */
 const sessionPrototypes = new WeakMap();
 
 /**
- * The application may have wrapped the methods of Engine.IO's class, so the sessions use those.
+ * The application may have wrapped the methods of Engine.IO's class, so the sessions call these methods.
  * @param {import('./internals.cjs').Engine} engine
  */
 function engineMethodsOf(engine) {
@@ -76,21 +76,21 @@ class Connection extends EventEmitter {
   readyState = 'open';
   upgraded = false;
   upgrading = false;
-  /** @type {import('./mirror.cjs').Mirror[]} those of its sockets that are connected */
+  /** @type {import('./mirror.cjs').Mirror[]} the mirrors of the session's connected sockets */
   mirrors = [];
-  /** @type {import('./internals.cjs').Client} is set with its first socket */
+  /** @type {import('./internals.cjs').Client} Socket.IO's client, from the session's first socket on */
   client;
-  /** @type {import('node:net').Socket | undefined} stands for its WebSocket in the HTTP server */
+  /** @type {import('node:net').Socket | undefined} stands for the session's WebSocket in the HTTP server */
   accepted;
-  /** @type {import('node:async_hooks').AsyncResource | undefined} that of the POST whose packets are arriving */
+  /** @type {import('node:async_hooks').AsyncResource | undefined} the async context of the POST whose packets are arriving */
   context;
-  /** @type {string | undefined} why this process has aborted one of its requests */
+  /** @type {string | undefined} why this process has aborted one of the session's requests */
   fault;
   /** The bytes of the client's messages, and one for each of its heartbeats. */
   bytesRead = 0;
   /** @type {(() => void) | undefined} is called for each message and heartbeat that passes through this process */
   onTraffic;
-  /** The batch of the link that tells the child of its first socket. From then on, the child may send it events. */
+  /** The batch of the link that tells the child of the session's first socket. From then on, the child may send it events. */
   firstBatchNumber = Infinity;
   #number;
   #sessionId;
@@ -100,7 +100,7 @@ class Connection extends EventEmitter {
   #bytesWritten = 0;
   #awaitsByteCount = false;
   #heartbeatCount = 0;
-  /** It is false once the child has been told to close the session, or has closed it. */
+  /** False once the child has been told to close the session, or has closed it. */
   #isLinked = true;
   #isInOrder = false;
   #lastTick = -1;
@@ -162,7 +162,7 @@ class Connection extends EventEmitter {
 
   /**
    * Ties the session to the socket that stands for its WebSocket. So `server.close()` waits for the session, and an application
-   * that ends or destroys its sockets closes it.
+   * that ends or destroys its sockets closes the session.
    * @param {import('node:net').Socket} accepted
    */
   hold(accepted) {
@@ -185,7 +185,7 @@ class Connection extends EventEmitter {
     return this.#output !== undefined;
   }
 
-  /** Taps the session. */
+  /** The write buffer. Reading this property taps the session. */
   get output() {
     if (this.#output) return this.#output;
     this.child.link.begin(toChild.divert).number(this.#number);
@@ -308,7 +308,7 @@ class Connection extends EventEmitter {
   // -- traffic --
 
   /**
-   * @param {any[]} frames those of one packet of Socket.IO, which the child sends or drops together
+   * @param {any[]} frames the frames of one packet of Socket.IO, which the child sends or drops together
    * @param {import('./messages.cjs').PacketFlags} flags
    */
   sendFrames(frames, flags) {
@@ -319,7 +319,7 @@ class Connection extends EventEmitter {
     this.onTraffic?.();
   }
 
-  /** Only the child knows the broadcasts, so they count from the next call on. */
+  /** Returns the bytes sent to the client. Only the child knows the bytes of broadcasts, so these count from the next call on. */
   countBytesWritten() {
     if (this.#isLinked && !this.#awaitsByteCount) this.child.link.begin(toChild.countBytes).number(this.#number);
     this.#awaitsByteCount = true;

@@ -4,7 +4,7 @@
 'use strict';
 const { randomUUID } = require('node:crypto');
 
-/** No JSON string has a raw tab or a bare quote, so this never matches within one. */
+/** No JSON string has a raw tab or a bare quote, so this pattern never matches within a string. */
 const markedValue = /null(\t+)|"([-+\d:.TZ]+)"\t|\{"_placeholder":true,"num":(\d+)\}(\t?)/g;
 const markedNulls = [undefined, NaN, Infinity, -Infinity];
 const standInPrefix = randomUUID();
@@ -12,7 +12,8 @@ const numberMark = 0xfe;
 const noTextMark = 0xff;
 
 /**
- * A reviver of `JSON.parse` would delete the members that are undefined.
+ * Replaces the stand-ins in a parsed value by the special values. A reviver of `JSON.parse` would delete the members that are
+ * undefined.
  * @type {(value: any, specials: unknown[]) => any}
  */
 function restore(value, specials) {

@@ -55,7 +55,7 @@ function encode(bridge, kind, target, [json, ...attachments]) {
 }
 
 /**
- * Reads a `translate`, and answers it at once. So it also works while the process exits, when no event loop runs.
+ * Reads a `translate` message, and answers at once. So translation also works while the process exits, when no event loop runs.
  * @type {(bridge: Bridge, link: Link, fields: import('./messages.cjs').Reader) => void}
  */
 function translate(bridge, link, fields) {
@@ -73,7 +73,7 @@ function translate(bridge, link, fields) {
 const roomsOfCommand = (names) => new Set(names.flatMap((name) => (String(Number(name)) === name ? [name, Number(name)] : name)));
 
 /**
- * Throws if the event cannot be sent. It goes to all workers, even with `GOSSAMER_BROADCASTS=local`.
+ * Sends an operator's event, or throws. The event goes to all workers, even with `GOSSAMER_BROADCASTS=local`.
  * @type {(bridge: Bridge, link: Link, target: Target, data: unknown[]) => void}
  */
 function broadcast(bridge, link, target, data) {

@@ -1,4 +1,5 @@
-// Takes over the transports of an Engine.IO server. Its own code still runs CORS, the middlewares and `allowRequest`.
+// Hands the transports of an Engine.IO server to the child, the gossamer process. Engine.IO's own code still runs CORS, the
+// middlewares and `allowRequest`.
 'use strict';
 const { EventEmitter } = require('node:events');
 const { isOwnMethod } = require('./filters.cjs');
@@ -77,7 +78,7 @@ function takeOver(engine, { childFor, isOfOtherEngine, closed }) {
   const verify = (request, isUpgrade, verdict, verifyInEngine) => {
     const { sid, EIO } = request._query;
     const hasOwnIds = engine.generateId !== ownGenerateId;
-    // Another node may have the session, and a closed one may still have packets for a poll.
+    // Another node may have the session, and a closed session may still have packets for a poll.
     const asksChild = sid && !sessionOf(engine, sid) && (!isUpgrade || hasOwnIds || hasCluster());
     if (asksChild && !isOfOtherEngine(sid)) return accept(request, isUpgrade, verdict);
     return verifyInEngine((code, context) => {

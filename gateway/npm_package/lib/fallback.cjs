@@ -1,5 +1,5 @@
-// What happens to a server that gossamer cannot serve. A single process runs without it. Workers would silently stop being one
-// server, so they throw unless the application has an adapter of its own.
+// What happens to a server that gossamer cannot serve. A single process runs without gossamer. Workers would silently stop being
+// one server, so they throw unless the application has an adapter of its own.
 'use strict';
 const { setImmediate } = require('node:timers');
 const { hasCluster } = require('./groups.cjs');

@@ -7,7 +7,7 @@ const { warnOnce } = require('./program.cjs');
 
 /** @typedef {'assignment' | 'search'} Discovery A search finds a filter that may have been set some time ago. */
 
-/** @type {(() => void)[]} each looks whether a method of a class is no longer the known one */
+/** @type {(() => void)[]} Each function checks whether one method of a class has been replaced. */
 const classChecks = [];
 /** @type {Set<(discovery: Discovery) => void>} */
 const listeners = new Set();
@@ -27,7 +27,7 @@ function checkClasses() {
 }
 
 /**
- * False for a wrapper, because the text of a method that is written in its class begins with its name.
+ * Tells an original method from a wrapper: the source text of a method that is written in its class begins with its name.
  * @type {(prototype: any, name: string) => boolean}
  */
 const isOwnMethod = (prototype, name) => Function.prototype.toString.call(prototype[name]).startsWith(`${name}(`);
@@ -37,7 +37,7 @@ const isOwnMethod = (prototype, name) => Function.prototype.toString.call(protot
  * @param {any} prototype
  * @param {string} name
  * @param {(owner: any) => void} listener gets the prototype or the object
- * @param {(method: Function) => Function} [adapt] makes the method that is stored, also of the present one
+ * @param {(method: Function) => Function} [adapt] converts the present method, and each assigned method, before it is stored
  */
 function onAssignment(prototype, name, listener, adapt = (method) => method) {
   let method = adapt(prototype[name]);
@@ -82,7 +82,7 @@ function watchUnused(prototype, ownerName, names) {
 }
 
 /**
- * Does the same for a class of this package, which lacks these methods of its model.
+ * Warns of wrappers on methods that Engine.IO's class has, but its stand-in in this package lacks.
  * @type {(prototype: object, ownerName: string, names: string[]) => void}
  */
 function watchAbsent(prototype, ownerName, names) {

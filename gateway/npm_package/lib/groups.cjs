@@ -11,7 +11,7 @@ const { isAlive } = require('./program.cjs');
 const cluster = /** @type {import('node:cluster').Cluster} */ (/** @type {unknown} */ (require('node:cluster')));
 
 /**
- * @typedef {{ folder: string, description: string }} Group Both are empty without a cluster.
+ * @typedef {{ folder: string, description: string }} Group Both fields are empty without a cluster.
  * @typedef {{ family: string, ordinal: number, address: string }} Description
  */
 
@@ -31,7 +31,8 @@ class ServerName {
 
   /**
    * @param {string} socketIoPath
-   * @param {boolean} hasEngine Servers without one are counted by themselves, so the first one emits to the first with clients.
+   * @param {boolean} hasEngine Servers without an engine are counted separately, so the first of them emits to the first server
+   *   with clients.
    */
   constructor(socketIoPath, hasEngine) {
     this.path = socketIoPath;
@@ -46,7 +47,7 @@ class ServerName {
     this.isReleased = false;
   }
 
-  /** A later server may take the same name. */
+  /** Frees the name for a later server. */
   release() {
     if (!this.isReleased) this.#taken.delete(this.ordinal);
     this.isReleased = true;
@@ -57,7 +58,7 @@ class ServerName {
   }
 }
 
-/** A container may have no other writable folder than /dev/shm. */
+/** Returns this user's folder of groups. A container may have no other writable folder than /dev/shm. */
 function privateFolder() {
   const uid = process.geteuid?.();
   const problems = [];
@@ -82,7 +83,7 @@ function keyOf(identity) {
   return createHash('sha256').update(JSON.stringify([namespaces, identity])).digest('hex').slice(0, 20);
 }
 
-/** @type {(name: ServerName) => string} is the same for all groups with this primary and path */
+/** @type {(name: ServerName) => string} Returns the key that all groups with this primary and path share. */
 const familyOf = (name) => keyOf([isWorker ? process.ppid : process.pid, applicationName(), name.key]);
 
 /** @type {(address: import('node:net').AddressInfo | string) => string} */
@@ -125,7 +126,7 @@ function readGroups() {
       const description = fs.readFileSync(path.join(folder, 'about'), 'utf8');
       return [{ ...JSON.parse(description), folder, description }];
     } catch {
-      return []; // It is no group of workers, or has just ended.
+      return []; // The folder is no group of workers, or has just ended.
     }
   });
 }

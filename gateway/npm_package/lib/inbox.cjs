@@ -1,8 +1,9 @@
-// Reads the child's messages, and executes them in their order.
+// Reads the messages of the child (the gossamer process), and executes them in their order.
 //
-// On ws, each read of a connection is a callback of its own, so one client's ticks and microtasks finish before the next client's
-// event. Here, each run of one client's events gets such a callback, and so does each other message. An ack or a close begins a
-// new run, because Socket.IO would let it overtake the events before it. No callback has the async context of another client.
+// With the package ws, each read of a connection is a callback of its own, so one client's ticks and microtasks finish before the
+// next client's event. Here, each run of one client's events gets such a callback, and so does each other message. An ack or a
+// close begins a new run, because Socket.IO would let it overtake the events before it. No callback has the async context of
+// another client.
 'use strict';
 const { setImmediate } = require('node:timers');
 const { fromChild, reasons, toChild } = require('./messages.cjs');
@@ -34,7 +35,7 @@ function deliver(conn, packets) {
 class Inbox {
   /** While the process exits, messages are still read and translated, but no handler of the application runs. */
   isExiting = false;
-  /** @type {Map<number, import('./child.cjs').Outcome>} those that have been read, by the number of their request */
+  /** @type {Map<number, import('./child.cjs').Outcome>} the outcomes that have been read, by the number of their request */
   unsettledOutcomes = new Map();
   #child;
   /** @type {Run | undefined} the latest message, if it is a run that still waits */
@@ -91,7 +92,7 @@ class Inbox {
   /**
    * @param {number} kind
    * @param {Reader} fields
-   * @returns {() => void} what executes the message
+   * @returns {() => void} a function that executes the message
    */
   #read(kind, fields) {
     const child = this.#child;
@@ -118,7 +119,7 @@ class Inbox {
 
   /**
    * @param {number} kind
-   * @param {number} number that of a request or a session
+   * @param {number} number the number of a request or a session
    * @param {Reader} fields
    * @returns {() => void}
    */

@@ -13,7 +13,7 @@ const http = require('node:http');
 /** @typedef {import('node:http').IncomingMessage & { _query: Record<string, string>, res: any }} Request */
 /**
  * @typedef {object} Release
- * @property {string[]} missing the private members that it lacks
+ * @property {string[]} missing the private members that the release lacks
  * @property {any[]} defaultAdapters the classes without and with recovery
  * @property {Record<string, any>} prototypes by the names in `privateMembers`
  */
@@ -28,7 +28,7 @@ const privateMembers = {
   Engine: ['cleanup', 'clients', 'createTransport', 'init', 'onWebSocket', 'opts', 'verify'],
 };
 
-/** @type {WeakMap<object, Release>} by the prototype of its servers */
+/** @type {WeakMap<object, Release>} each inspected release, by the prototype of its servers */
 const releases = new WeakMap();
 /** @type {WeakSet<object>} */
 const patched = new WeakSet();
@@ -194,7 +194,7 @@ function sessionPrototypeOf(engine) {
  * Engine.IO does not export its class for polling, so this makes a transport that leads nowhere.
  * @param {Engine} engine
  * @param {string} name
- * @returns {unknown} nothing if code of the application needs a real request for that
+ * @returns {unknown} the transport's prototype, or nothing if the application's code needs a real request
  */
 function transportPrototypeOf(engine, name) {
   try {
@@ -205,9 +205,9 @@ function transportPrototypeOf(engine, name) {
 }
 
 /**
- * Throws if the server's parser refuses the frames.
+ * Decodes a packet with the server's parser, and throws if the parser refuses the frames.
  * @param {Server} io
- * @param {unknown[]} frames those of one packet
+ * @param {unknown[]} frames the frames of one packet
  * @returns {any} nothing if the packet is incomplete
  */
 function decodePacket(io, frames) {
@@ -218,7 +218,7 @@ function decodePacket(io, frames) {
   return packet;
 }
 
-/** @type {(engine: Engine) => boolean} false for that of uWebSockets.js */
+/** @type {(engine: Engine) => boolean} false for the engine of uWebSockets.js */
 const canPatch = (engine) => typeof engine.handleUpgrade === 'function' && engine.constructor.name !== 'uServer';
 /** @type {(engine: Engine) => any} the class of the package ws, unless the application has chosen another package */
 const webSocketClassOf = (engine) => engine.ws?.options?.WebSocket;

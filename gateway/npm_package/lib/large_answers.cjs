@@ -8,7 +8,7 @@ const { clearTimeout, setTimeout } = require('node:timers');
 const partBytes = 2 << 20;
 const keptBytesMax = 512 << 20;
 const keptMs = 10_000;
-const referenceStart = '{'.charCodeAt(0); // No packed value begins with it.
+const referenceStart = '{'.charCodeAt(0); // No packed value begins with this byte.
 
 /** @type {Map<string, { rest: Buffer, size: number, timer: NodeJS.Timeout }>} */
 const kept = new Map();
@@ -28,7 +28,7 @@ function offer(answer) {
 
 /**
  * @param {string} key
- * @returns {Buffer | string} an empty string if the answer is not in this process
+ * @returns {Buffer | string} the answer's next part, or an empty string if the answer is not in this process
  */
 function nextPart(key) {
   const answer = kept.get(key);

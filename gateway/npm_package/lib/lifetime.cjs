@@ -1,4 +1,4 @@
-// Decides when a server has a child, and for what.
+// Decides when a server has a child (a gossamer process), and whether that child serves clients or only emits.
 //
 //     no child ── listens, or gets a request ──> serves ── closes ──> only emits ── is idle ──> no child
 //     no child ── emits in a cluster ──> only emits
@@ -43,7 +43,7 @@ function warnOfUnheard() {
 }
 
 class Lifetime {
-  /** @type {Child | undefined} takes the server's messages */
+  /** @type {Child | undefined} the child that takes the server's messages */
   child;
   /** True if the child has the server's clients. */
   serves = false;
@@ -57,9 +57,9 @@ class Lifetime {
   #program;
   /** @type {ServerName | undefined} */
   #name;
-  /** @type {import('./groups.cjs').Group | undefined} where the server has had clients */
+  /** @type {import('./groups.cjs').Group | undefined} the group of workers in which the server has had clients */
   #group;
-  /** @type {Child | undefined} has been told to end, and still runs */
+  /** @type {Child | undefined} an earlier child that has been told to end, and still runs */
   #predecessor;
   /** @type {number[]} */
   #crashTimes = [];
@@ -86,7 +86,7 @@ class Lifetime {
     return Boolean(server?.listening);
   }
 
-  /** True if it listens, or has an engine to which the application passes the requests. */
+  /** True if the server listens, or has an engine to which the application passes the requests. */
   get mayServe() {
     return this.isListening || [...this.engines.values()].includes(undefined);
   }
@@ -173,8 +173,8 @@ class Lifetime {
   }
 
   /**
-   * The child for a message to other processes. Throws if there may be some, but they cannot be reached.
-   * @returns {Child | undefined} nothing if there are none
+   * Returns the child for a message to other processes. Throws if such processes may exist, but cannot be reached.
+   * @returns {Child | undefined} nothing if there are no other processes
    */
   childToEmit() {
     this.#idleSeconds = 0;
@@ -187,7 +187,7 @@ class Lifetime {
     return this.child?.hasCluster ? this.child : undefined;
   }
 
-  /** The same for a message that gets no answer. */
+  /** Like `childToEmit`, for a message that gets no answer. A job later asks for its receipt. */
   childForEvent() {
     const child = this.childToEmit();
     if (this.isJob) this.receipts.noteEvent(child !== undefined);
@@ -224,7 +224,7 @@ class Lifetime {
     process.nextTick(() => (this.#hasSearched = false));
   }
 
-  /** Ends a child that only emits. One that has open requests ends after them. */
+  /** Ends a child that only emits. A child that has open requests ends after them. */
   #dismiss() {
     const { child } = this;
     this.child = undefined;
@@ -282,7 +282,8 @@ class Lifetime {
   }
 
   /**
-   * If the application survives the exception, its clients get 503 until a later start succeeds.
+   * Replaces a serving child that has ended, and throws after too many crashes. If the application survives the exception, its
+   * clients get 503 until a later start succeeds.
    * @param {Child} child
    * @param {string} cause
    * @param {boolean} hasRefusedToStart

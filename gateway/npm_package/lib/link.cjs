@@ -1,5 +1,6 @@
-// The application's end of the link. It writes at the end of each turn of the event loop. An emit also leaves at once, unless
-// another one has done so within `earlyIntervalMs`, because synchronous work may follow it.
+// The application's end of the link, the Unix socket to its child (the gossamer process). It writes at the end of each turn of
+// the event loop. An emit also leaves at once, unless another emit has done so within `earlyIntervalMs`, because synchronous work
+// may follow it.
 //
 // Limits: while more than `pauseBytes` wait for the child, the link is not read, so the child pauses its clients. An application
 // that goes on to `blockBytes` is blocked in its emit until half of that is left, because an emit can neither fail nor wait.
@@ -77,7 +78,7 @@ class Link {
     };
     const options = { fd, readable: true, writable: true, onread: { buffer: this.#buffer, callback } };
     const socket = (this.#socket = new Socket(options).unref().resume());
-    // It counts its calls and not the time, so that a blocked event loop does not count against the child.
+    // The watchdog counts its calls and not the time, so that a blocked event loop does not count against the child.
     const watchdog = setInterval(() => ++this.#silentSeconds > silentSecondsMax && this.#giveUp(), 1000).unref();
     /** @type {Error | undefined} */
     let failure;
@@ -88,7 +89,7 @@ class Link {
     });
   }
 
-  /** @param {number} size of what has been read into the buffer */
+  /** @param {number} size the number of bytes that have been read into the buffer */
   #receive(size) {
     this.#silentSeconds = 0;
     try {
@@ -146,7 +147,7 @@ class Link {
     setImmediate(this.#endTurn);
   }
 
-  /** Call it after the last field of an emit. */
+  /** Writes the batch now, unless it is held or another emit has just left. Call this after the last field of an emit. */
   flushEarly() {
     if (this.#holds > 0 || this.#holdsTick) return;
     const now = performance.now();
@@ -155,12 +156,15 @@ class Link {
     this.flush();
   }
 
-  /** Call it after a message that must not wait for the end of the turn. */
+  /** Writes the batch now, unless it is held. Call this after a message that must not wait for the end of the turn. */
   flushNow() {
     if (this.#holds === 0 && !this.#holdsTick) this.flush();
   }
 
-  /** @returns {number} changes when Node has run its queue of `process.nextTick`, which is when a write of ws completes */
+  /**
+   * @returns {number} a counter that changes when Node has run its queue of `process.nextTick`, which is when a write of ws
+   *   completes.
+   */
   currentTick() {
     if (!this.#isInTick) {
       this.#isInTick = true;
@@ -268,7 +272,7 @@ class Link {
   }
 
   /**
-   * Blocks until so few bytes wait.
+   * Blocks until at most `restBytes` wait for the child.
    * @param {number} [restBytes]
    */
   drain(restBytes = 0) {
@@ -286,7 +290,7 @@ class Link {
     this.#writeUnsent();
   }
 
-  /** Does the same for a process that is about to end. */
+  /** Blocks until all messages are written, and closes the link. This is for a process that is about to end. */
   close() {
     this.drain();
     this.#socket.destroy();

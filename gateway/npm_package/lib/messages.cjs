@@ -1,4 +1,5 @@
-// The messages of the link, as gateway/program/npm_child/link_messages.hpp defines them, and the format of their fields.
+// The messages between the application and its gossamer process, as gateway/program/npm_child/link_messages.hpp defines them, and
+// the format of their fields.
 'use strict';
 const { isAnyArrayBuffer } = require('node:util').types;
 
@@ -41,7 +42,7 @@ function asFrame(data) {
 /** @type {(frames: unknown) => unknown[]} */
 const asList = (frames) => (Array.isArray(frames) ? frames : [frames]);
 
-/** Writes one batch after the other. */
+/** Writes the fields of messages into batches, each of which begins with its length. */
 class Writer {
   #usual;
   #buffer;
@@ -105,7 +106,7 @@ class Writer {
    * For a short text, a loop is faster than two native calls.
    * @param {string} value
    * @param {number} first
-   * @returns {boolean} false if the text has other characters
+   * @returns {boolean} false if the text is not ASCII, and so has not been written
    */
   #shortAscii(value, first) {
     this.#reserve(value.length + 2);

@@ -1,4 +1,5 @@
-// Keeps a socket of Socket.IO and its mirror in the child the same. The child learns each change where Socket.IO makes it.
+// The child (the gossamer process) routes broadcasts, so it has a copy of each socket and its rooms: the mirror. This file keeps
+// the two the same. The child learns each change where Socket.IO makes it.
 'use strict';
 const { checkClasses } = require('./filters.cjs');
 const { isDynamic, namespacesOf } = require('./internals.cjs');
@@ -26,7 +27,7 @@ class Mirror {
   #bridge;
   #id;
   #ticket;
-  /** The name of its namespace in the child, while it is attached. */
+  /** The name of the socket's namespace in the child, while the mirror is attached. */
   #namespace = '';
   /** @type {string | undefined} the room whose next change the child already has */
   #knownChange;
@@ -44,7 +45,7 @@ class Mirror {
     this.#bridge = bridge;
     this.#conn = socket.conn;
     this.#ticket = ticket;
-    // If middleware changes the id, the new one becomes an ordinary room.
+    // If middleware changes the id, the new id becomes an ordinary room.
     this.#id = socket.conn.protocol === 4 ? socket.id : '';
     socket[mirrorKey] = this;
   }
@@ -108,7 +109,7 @@ class Mirror {
 
   /** @param {any} failure */
   traceRefusal(failure) {
-    if (failure?.type === 'TransportError') return; // Socket.IO reports it by the same method.
+    if (failure?.type === 'TransportError') return; // Socket.IO reports transport errors by the same method.
     const reason = [failure, failure?.message].find((text) => typeof text === 'string') ?? '';
     const { nsp, id } = this.socket;
     this.#conn.child.link.begin(toChild.refusal).number(this.#conn.number).text(nsp.name).text(String(id)).text(this.user)

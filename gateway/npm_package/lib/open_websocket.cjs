@@ -2,7 +2,7 @@
 //
 // The framework owns the connection, so each message passes through this process, over a second WebSocket to the child.
 //
-// Limits: a side is not read while more than `unsentBytesMax` wait for the other one.
+// Limits: a side is not read while more than `unsentBytesMax` wait for the other side.
 'use strict';
 const { sessionOf } = require('./internals.cjs');
 const { headersOf, targetOf } = require('./request_head.cjs');
@@ -13,7 +13,7 @@ const open = 1;
 
 /**
  * @param {any} source
- * @param {any} target Both are objects of the package ws.
+ * @param {any} target Source and target are objects of the package ws.
  */
 function relay(source, target) {
   /** @type {(data: Buffer, binary: boolean) => void} */

@@ -1,11 +1,11 @@
-// Sends a packet that the child has diverted, because its session is tapped: an event of another node, a replay, or an event that
-// has got its offset for recovery.
+// Sends a packet that the child has diverted, because its session is tapped (see connection.cjs): an event of another node, a
+// replay, or an event that has got its offset for recovery.
 'use strict';
 const { decodePacket, notifyOutgoing, reportError, writeFrames } = require('./internals.cjs');
 const { decode, sendThroughWrapper } = require('./wrapped_adapter.cjs');
 
 /**
- * @typedef {object} Outgoing All its receivers share it.
+ * @typedef {object} Outgoing A diverted packet, which all its receivers share.
  * @property {import('./messages.cjs').Frame[]} frames
  * @property {{ nsp?: string }} [packet]
  * @property {Set<number>} sessions the receivers of another node's event that have not had their turn

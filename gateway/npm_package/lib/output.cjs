@@ -1,4 +1,4 @@
-// The write buffer of a tapped session, which behaves as that of Engine.IO.
+// The write buffer of a tapped session (see connection.cjs). It behaves like Engine.IO's write buffer.
 //
 // Packets wait here until the child reports that the kernel has taken the earlier ones, or that a poll waits. `flush` and `drain`
 // say that the buffer has gone to the child.
@@ -18,7 +18,7 @@ const sizeOf = ({ data }) => data?.byteLength ?? data?.length ?? 0;
 class Output {
   /** @type {EnginePacket[]} */
   packets = [];
-  /** @type {Function[]} those of `packets` */
+  /** @type {Function[]} the send callbacks of `packets` */
   callbacks = [];
   isWritable = true;
   /** The bytes that have gone to the child, and may still wait there. */
@@ -45,13 +45,13 @@ class Output {
     this.#conn.child.link.begin(toChild.awaitDrain).number(this.#conn.number);
   }
 
-  /** Call it after each new packet. */
+  /** Sends the buffer if the transport is writable or the buffer is full. Call this after each new packet. */
   flush() {
     const last = this.packets.at(-1);
     if (!last) return;
     if (this.isWritable) {
       this.sendAll();
-      // A poll has taken the packets long before the next one waits.
+      // A poll has taken the packets long before the next poll waits.
       if (this.#sentCallbacks.length > 0 && this.#conn.transport.name === 'polling') {
         this.#conn.child.afterRoundTrip(() => this.#callBack());
       }

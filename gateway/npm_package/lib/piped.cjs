@@ -3,7 +3,7 @@
 const { Socket } = require('node:net');
 const { clearTimeout, setTimeout } = require('node:timers');
 
-/** A client has so long to read the rest and to close its side, as in the package ws. */
+/** A client has this much time to read the rest and to close its side, as in the package ws. */
 const closeWaitMs = 30_000;
 const stallMs = 60_000;
 const asBuffer = /** @type {BufferEncoding} */ ('buffer');
@@ -11,7 +11,7 @@ const asBuffer = /** @type {BufferEncoding} */ ('buffer');
 /**
  * @param {import('./accepted.cjs').Accepted} outer
  * @param {number} fd
- * @param {() => import('./connection.cjs').Connection | false} sessionOf finds its session, if this process has that
+ * @param {() => import('./connection.cjs').Connection | false} sessionOf finds the WebSocket's session, if this process has it
  * @returns {Socket} this process's end of the pair
  */
 function pipe(outer, fd, sessionOf) {

@@ -1,4 +1,4 @@
-// Relays the requests of long polling over the link.
+// Relays the requests of long polling to the child, the gossamer process, and writes its responses.
 'use strict';
 const { clearTimeout, setImmediate, setTimeout } = require('node:timers');
 const { captureContext } = require('./context.cjs');
@@ -141,7 +141,7 @@ class RelayedRequest {
 
   /**
    * @param {Response} [answer] is missing if the child has ended
-   * @param {string} [id] that of a new session
+   * @param {string} [id] the id of a new session
    */
   #respond(answer, id) {
     if (!this.#finish() || this.#response.headersSent) return;
@@ -152,7 +152,7 @@ class RelayedRequest {
     /** @type {import('node:http').OutgoingHttpHeaders} */
     const headers = { 'Content-Length': answer.body.length };
     for (let i = 0; i < answer.headers.length; i += 2) headers[answer.headers[i]] = answer.headers[i + 1];
-    delete headers.Vary; // It would replace that of CORS, and no cache stores these responses.
+    delete headers.Vary; // This header would replace the Vary of CORS, and no cache stores these responses.
     if (id && engine.opts.cookie) headers['Set-Cookie'] = [cookieOf(engine.opts.cookie, id)];
     if (id) engine.emit('initial_headers', headers, request);
     if (answer.status === 200) engine.emit('headers', headers, request);

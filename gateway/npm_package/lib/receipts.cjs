@@ -10,7 +10,10 @@ const answerWaitMs = 5000;
 /** The child may first have to search for its cluster. */
 const exitWaitMs = 30_000;
 
-/** @type {(outcome?: import('./child.cjs').Outcome) => string} is empty if all servers have the events */
+/**
+ * Returns a warning, or an empty string if all servers have the events.
+ * @type {(outcome?: import('./child.cjs').Outcome) => string}
+ */
 function problemOf(outcome) {
   if (!outcome) return 'the events of this process may have reached nobody, because its gossamer process has failed';
   const { isComplete, missing, items } = outcome;
@@ -25,7 +28,7 @@ class Receipts {
   #lastProblem = '';
   #problemCount = 0;
   #reportedCount = 0;
-  /** So many problems had been reported before the latest event. They concern no further call of `take`. */
+  /** The number of problems that had been reported before the latest event. They concern no further call of `take`. */
   #outdatedCount = 0;
   /** @type {Promise<unknown>} */
   #answered = Promise.resolve();
@@ -77,7 +80,7 @@ class Receipts {
     child.awaitAtExit(this.#openNumber, exitWaitMs);
   }
 
-  /** @returns {Promise<string>} a problem of the recent events, or an empty string. Calls that overlap all get it. */
+  /** @returns {Promise<string>} a problem of the recent events, or an empty string. Calls that overlap all get the problem. */
   async take() {
     const outdatedCount = this.#outdatedCount;
     await this.#answered;

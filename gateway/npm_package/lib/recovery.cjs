@@ -1,4 +1,4 @@
-// Connection state recovery. The child stores the sessions and their events, and moves them between nodes.
+// Connection state recovery. The child (the gossamer process) stores the sessions and their events, and moves them between nodes.
 //
 // Limits: a session whose data exceeds `dataBytesMax`, or cannot be copied, recovers only in this process.
 'use strict';
@@ -15,7 +15,10 @@ const keptMax = 10_000;
 const dataBytesMax = 1 << 20;
 
 class Recovery {
-  /** @type {Map<string, { data: unknown, rooms: unknown[], saved: string, timer: NodeJS.Timeout }>} by private id */
+  /**
+   * The sessions that this process has saved, by private id.
+   * @type {Map<string, { data: unknown, rooms: unknown[], saved: string, timer: NodeJS.Timeout }>}
+   */
   #kept = new Map();
 
   /** @param {unknown} durationMs */
@@ -79,7 +82,8 @@ class Recovery {
   }
 
   /**
-   * A client that returns to this process gets the object itself as its data, as it does without gossamer.
+   * Saves a socket's session in the child. A client that returns to this process gets the object itself as its data, as it does
+   * without gossamer.
    * @param {import('./internals.cjs').Socket} socket
    */
   save(socket) {

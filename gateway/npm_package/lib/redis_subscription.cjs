@@ -1,11 +1,11 @@
 // Decides which servers of a process get the events of Redis emitters.
 //
-// All servers see the same variables, but an event must not reach the clients of two. So `GOSSAMER_REDIS_KEY` applies only to the
-// first server without a key of its own.
+// All servers see the same variables, but an event must not reach the clients of two servers. So `GOSSAMER_REDIS_KEY` applies
+// only to the first server without a key of its own.
 'use strict';
 const { warnOnce } = require('./program.cjs');
 
-/** @type {Set<RedisSubscription>} those of the servers that have an engine, oldest first */
+/** @type {Set<RedisSubscription>} the subscriptions of the servers that have an engine, oldest first */
 const openSubscriptions = new Set();
 
 class RedisSubscription {

@@ -1,4 +1,5 @@
-// What the child learns of a request. A client can add nothing to it, so the child sees the parameters that Node has checked.
+// Builds the target and headers that the child (the gossamer process) gets for a request. A client can add nothing to them, so
+// the child sees the parameters that Node has checked.
 'use strict';
 const { escape } = require('node:querystring');
 

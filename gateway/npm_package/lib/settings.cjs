@@ -1,11 +1,11 @@
-// The options that the child is started with, from those of the server and from the environment.
+// Derives the options of the child, the gossamer process, from the server's options and from the environment.
 'use strict';
 
 /** @type {(value: unknown, min?: number, max?: number) => number} */
 const within = (value, min = 1, max = 2 ** 31 - 1) => Math.min(Math.max(Math.ceil(Number(value)) || 0, min), max);
 
 /**
- * @param {Record<string, any>} options those of the engine
+ * @param {Record<string, any>} options the options of the engine
  * @param {number} [recoveryMs]
  * @returns {string[]}
  */

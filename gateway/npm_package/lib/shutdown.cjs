@@ -1,4 +1,5 @@
-// Lets the children finish when the process ends, so that the last events arrive and the sessions move to other nodes.
+// Lets the children (the gossamer processes) finish when this process ends, so that the last events arrive and the sessions move
+// to other nodes.
 //
 // A signal without a listener would end the process before it has saved the data of its sockets. So this file listens while there
 // are sessions to hand over, and then lets the signal take its course. The data is saved only when the process really ends,
@@ -10,11 +11,17 @@ const { isMainThread } = require('node:worker_threads');
 const { isWorker } = require('./groups.cjs');
 const { findProgram } = require('./program.cjs');
 
-/** @type {Map<import('./child.cjs').Child, import('./bridge.cjs').Bridge | undefined>} with its bridge while it serves */
+/**
+ * Each running child, with its bridge while it serves clients.
+ * @type {Map<import('./child.cjs').Child, import('./bridge.cjs').Bridge | undefined>}
+ */
 const running = new Map();
 /** @type {NodeJS.Signals[]} */
 const signals = ['SIGTERM', 'SIGINT'];
-/** @type {Set<NodeJS.Signals>} those for which the application had a listener at the end of the last tick, or has one now */
+/**
+ * The signals for which the application had a listener at the end of the last tick, or has one now.
+ * @type {Set<NodeJS.Signals>}
+ */
 const handledSignals = new Set();
 const stuckSecondsMax = 5;
 const primaryWaitMs = 1000;
@@ -25,7 +32,7 @@ let hasFinished = false;
 
 /**
  * A connection that the primary has sent to a worker hangs if the worker ends without an answer. Once the primary has read that
- * the worker has stopped listening, it sends no more, and the next turn of the event loop returns the last one.
+ * the worker has stopped listening, it sends no more, and the next turn of the event loop returns the last connection.
  */
 async function returnConnections() {
   const isUnread = () => process.connected && findProgram().addon.unread(Reflect.get(process.channel ?? {}, 'fd') ?? -1) > 0;
@@ -75,7 +82,10 @@ function finishIfRaisedAgain(signal) {
   process.nextTick(() => (process.kill = kill));
 }
 
-/** @type {(signal: NodeJS.Signals, seconds: number) => void} ends a process whose event loop ignores the signal for so long */
+/**
+ * Ends the process if its event loop ignores the signal for `seconds`. 0 turns this off.
+ * @type {(signal: NodeJS.Signals, seconds: number) => void}
+ */
 function guard(signal, seconds) {
   if (isMainThread) findProgram().addon.guard(constants.signals[signal], seconds);
 }
@@ -121,7 +131,7 @@ function onListenerChange(name, listener, isAdded) {
   process.nextTick(updateListeners);
 }
 
-/** Call it before the first child starts, because even a listener of `exit` may emit. */
+/** Listens for the end of the process. Call this before the first child starts, because even a listener of `exit` may emit. */
 function watchProcess() {
   if (isWatching) return;
   isWatching = true;

@@ -1,6 +1,6 @@
 // Reports a client's events to `gossamer trace`, because only the application's parser can decode them.
 //
-// The child says which sessions a trace follows, so all others cost nothing.
+// The child says which sessions a trace follows, so other sessions cost nothing.
 'use strict';
 const { isAnyArrayBuffer } = require('node:util').types;
 const { decoderOf } = require('./internals.cjs');

@@ -1,4 +1,4 @@
-// What the application finds at `socket.conn.transport`. The child has the real transport.
+// What the application finds at `socket.conn.transport`. The child, the gossamer process, has the real transport.
 'use strict';
 const { EventEmitter } = require('node:events');
 const { watchAbsent, watchMethod } = require('./filters.cjs');
@@ -95,7 +95,7 @@ class Transport extends EventEmitter {
     return this.#conn.readyState === 'open' && this.#conn.output.isWritable;
   }
 
-  /** Engine.IO's `send` sets this, but the child decides it. */
+  /** Engine.IO's `send` sets `writable`, but only the child knows whether the transport is writable. */
   set writable(_) {}
 
   get socket() {

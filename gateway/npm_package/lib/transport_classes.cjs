@@ -20,7 +20,7 @@ const { warnOnce } = require('./program.cjs');
 const absentMethods = ['onRequest', 'onPollRequest', 'onDataRequest', 'onData', 'write', 'doWrite', 'compress', 'headers',
   'onError', 'discard', 'doClose', 'onClose'];
 
-/** @type {WeakMap<object, TransportClass>} by prototype */
+/** @type {WeakMap<object, TransportClass>} the watched classes, by prototype */
 const watched = new WeakMap();
 /** @type {WeakMap<object, TransportClasses>} */
 const byEngine = new WeakMap();

@@ -1,6 +1,6 @@
-// Says so when the preload serves no server, because a launcher, a bundler or a loader has kept socket.io out of its sight.
+// Warns when the preload serves no server, because a launcher, a bundler or a loader has kept socket.io out of its sight.
 //
-// The application's other Node programs may inherit the preload. They get no warning, and must find it from any folder.
+// The application's other Node programs may inherit the preload. They get no warning, and must find the preload from any folder.
 'use strict';
 const channels = require('node:diagnostics_channel');
 const { createRequire } = require('node:module');
@@ -28,7 +28,7 @@ function warnIfUnserved(text) {
 
 /**
  * Replaces the preload's name by its full path, wherever other Node programs inherit it.
- * @param {string} preload that path
+ * @param {string} preload the full path of register.cjs
  * @returns {{ isInEnvironment: boolean, isInArguments: boolean }}
  */
 function pinPreload(preload) {
@@ -64,7 +64,8 @@ function onResponse({ request, response }) {
 }
 
 /**
- * Engine.IO listens to `listening` with a bound `init`. The application may still call `attach`.
+ * Warns later if a server has an engine that the preload has not seen. Engine.IO listens to `listening` with a bound `init`. The
+ * application may still call `attach`.
  * @param {import('node:net').Server} server
  */
 function checkLater(server) {

@@ -1,5 +1,5 @@
-// Passes the descriptor of each WebSocket to the child that has its session, which may belong to another worker of this host.
-// TLS that ends in Node cannot be passed on, so such a connection is piped through a socket pair.
+// Passes the descriptor of each WebSocket to the child (the gossamer process) that has its session, which may belong to another
+// worker of this host. TLS that ends in Node cannot be passed on, so such a connection is piped through a socket pair.
 //
 // Limits: while a child takes no descriptors, an upgrade waits for about `retriesMax` times `retryMs`.
 'use strict';
@@ -49,7 +49,7 @@ class Upgrades {
   #isRelayedNew = false;
   /** @type {Map<Accepted, Socket>} */
   #piped = new Map();
-  /** @type {Map<string, { fd: number }>} by the end of their session ids */
+  /** @type {Map<string, { fd: number }>} the connections to other workers' children, by the end of their session ids */
   #siblings = new Map();
 
   /**
@@ -81,7 +81,7 @@ class Upgrades {
   }
 
   /**
-   * Notes a WebSocket whose bytes pass through this process, although another one has its session.
+   * Notes a WebSocket whose bytes pass through this process, although another process has its session.
    * @param {Accepted} outer
    * @param {Socket} inner
    */
@@ -89,7 +89,7 @@ class Upgrades {
     this.#piped.set(outer.on('close', () => this.#piped.delete(outer)), inner);
   }
 
-  /** @param {number} count of the WebSockets that the child relays, which it reports each second */
+  /** @param {number} count the number of WebSockets that the child relays, which it reports each second */
   onRelayedCount(count) {
     if (count === 0 && !this.#isRelayedNew) this.#relayed?.destroy();
     this.#isRelayedNew = false;
@@ -176,7 +176,8 @@ class Upgrades {
   }
 
   /**
-   * This worker's child relays a WebSocket whose session is on another host.
+   * Sends a descriptor to the child that has the session. This worker's child relays a WebSocket whose session is on another
+   * host.
    * @param {string | undefined} sid
    * @param {number} fd
    * @param {Buffer} packet

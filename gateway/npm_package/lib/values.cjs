@@ -10,7 +10,7 @@ const v8 = require('node:v8');
 
 const roomLengthMax = 8192;
 const depthMax = 512;
-const valueBytes = 8; // Each value counts so much, besides its text or binary data.
+const valueBytes = 8; // Each value counts this many bytes, besides its text or binary data.
 const needsEscape = /^\0|\p{Surrogate}/u;
 
 /** @type {WeakMap<object, string>} */
@@ -19,7 +19,8 @@ const objectNames = new WeakMap();
 const digestOf = (text) => createHash('sha256').update(text, 'utf16le').digest('base64url');
 
 /**
- * Socket.IO takes any value for a room, and tells 7 from '7'. Such a name begins with a NUL character.
+ * Returns the child's name for a room. Socket.IO takes any value for a room, and tells 7 from '7'. The name of a room that is no
+ * plain text begins with a NUL character.
  * @param {any} room
  * @returns {string}
  */
@@ -85,7 +86,7 @@ class Copier {
   #copies = new Map();
   #bytesLeft;
 
-  /** @param {number} bytesMax beyond which `copy` throws a RangeError */
+  /** @param {number} bytesMax the size beyond which `copy` throws a RangeError */
   constructor(bytesMax) {
     this.#bytesLeft = bytesMax;
   }
@@ -133,7 +134,7 @@ const pack = (value, bytesMax = Infinity) => v8.serialize(new Copier(bytesMax).c
 const unpack = (bytes) => v8.deserialize(bytes);
 
 /**
- * The first argument is a value of its own, because release 0.5 reads and writes only that one.
+ * The first argument is a value of its own, because release 0.5 reads and writes only that argument.
  * @param {unknown[]} args
  */
 function packArguments(args) {

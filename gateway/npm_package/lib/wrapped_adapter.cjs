@@ -23,12 +23,15 @@ const { packArguments } = require('./values.cjs');
  * @typedef {{ isComplete: boolean, items: Buffer[] }} Answers
  */
 
-/** A peer reports its missing answers at the timeout, and the sender waits so much longer for that report. */
+/** A peer reports its missing answers at the timeout, and the sender waits this much longer for that report. */
 const reportWaitMs = 1000;
 const searchPauseMs = 1000;
 const watchedMethods = ['apply', 'broadcast', 'broadcastWithAck'];
 
-/** @type {Set<(discovery: import('./filters.cjs').Discovery) => void>} are called when the class gets a wrapper */
+/**
+ * These functions are called when the in-memory adapter's class gets a wrapper.
+ * @type {Set<(discovery: import('./filters.cjs').Discovery) => void>}
+ */
 const adapterListeners = new Set();
 /** @type {WeakMap<object, unknown[]>} */
 const ownMethods = new WeakMap();
@@ -50,7 +53,7 @@ function watchAdapterClass(inMemory) {
 }
 
 /**
- * The adapter with another way to choose the receivers, which does not count as a wrapper of the application.
+ * Returns a view of the adapter with another way to choose the receivers, which does not count as a wrapper of the application.
  * @type {(adapter: any, apply: (selection: Selection, write: (socket: Socket) => void) => void) => any}
  */
 const viewOf = (adapter, apply) => Object.create(adapter, { apply: { value: apply, writable: true } });
@@ -100,7 +103,7 @@ async function askThroughPeers(adapter, packet, selection) {
 /**
  * @param {import('./internals.cjs').Server} io
  * @param {Broadcast['frames']} frames
- * @returns {Packet | undefined} nothing if the parser refuses it, as a client would
+ * @returns {Packet | undefined} nothing if the parser refuses the frames, as a client would
  */
 function decode(io, frames) {
   try {
@@ -139,8 +142,8 @@ function receiveBroadcast(adapter, { frames, selection }, answer) {
 }
 
 /**
- * Passes an event of a process without the wrapper through the wrapper of this one.
- * @param {Socket[]} sockets those of one namespace that the child has chosen. The wrapper cannot add others.
+ * Passes an event of a process without the wrapper through the wrapper of this process.
+ * @param {Socket[]} sockets the sockets of one namespace that the child has chosen. The wrapper cannot add others.
  * @param {Broadcast['frames']} frames
  * @param {boolean} compress
  */
@@ -154,7 +157,7 @@ function sendThroughWrapper(sockets, frames, compress) {
     const rooms = new Set(receivers.every((socket) => socket.rooms.has(socket.id)) ? ids : []);
     const view = viewOf(adapter, (selection, write) => adapter.apply(selection,
       (/** @type {Socket} */ socket) => ids.has(socket.id) && write(socket)));
-    // The wrapper may edit the packet, so each call gets its own.
+    // The wrapper may edit the packet, so each call gets its own copy.
     method.call(view, decode(server, frames), { rooms, except: new Set(), flags: { compress } }, ...callbacks);
   };
   const id = decode(server, frames)?.id;
