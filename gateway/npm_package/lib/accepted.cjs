@@ -46,12 +46,14 @@ class StandInHandle {
 
   /** @param {object} address */
   getsockname(address) {
-    return Object.assign(address, this.#local) && 0;
+    Object.assign(address, this.#local);
+    return 0;
   }
 
   /** @param {object} address */
   getpeername(address) {
-    return Object.assign(address, this.#remote) && 0;
+    Object.assign(address, this.#remote);
+    return 0;
   }
 
   /** @type {(isOn: boolean, idleSeconds: number) => number} */
@@ -111,7 +113,9 @@ function watchTraffic(socket) {
   const { conn } = socket._handle ?? {};
   if (!conn || !socket.timeout) return;
   conn.tap();
-  conn.onTraffic = () => socket.timeout && Socket.prototype.setTimeout.call(socket, socket.timeout);
+  conn.onTraffic = () => {
+    if (socket.timeout) Socket.prototype.setTimeout.call(socket, socket.timeout);
+  };
 }
 
 /**

@@ -230,7 +230,7 @@ function adapterClass(InMemoryAdapter, bridge) {
       };
       /** @type {Outcome} */
       const outcome = { isComplete: true, items: [], missing: [] };
-      const child = bridge.childToTell(() => (outcome.isComplete = false));
+      const child = bridge.childToTell(() => { outcome.isComplete = false; });
       if (!child) return Promise.resolve(outcome);
       return child.ask(toChild.askClients, write)
         .then(async (found) => ({ ...found, items: await this.completeAnswers(child, found.items) }))

@@ -30,12 +30,18 @@ const classHooks = {
     const bridge = client.conn instanceof Connection ? bridges.get(nsp.server) : undefined;
     return bridge ? bridge.createSocket(nsp, client, auth, create) : create(auth);
   },
-  connect: (socket, connect) => (mirrorOf(socket) ? mirrorOf(socket)?.attach(connect) : connect()),
+  connect: (socket, connect) => {
+    const mirror = mirrorOf(socket);
+    if (mirror) mirror.attach(connect);
+    else connect();
+  },
   beforeClose: (socket, reason) => mirrorOf(socket)?.setReason(reason),
   beforeCleanup: (socket) => mirrorOf(socket)?.detach(),
   refused: (socket, failure) => mirrorOf(socket)?.traceRefusal(failure),
   unknownAck: (socket, packet) => mirrorOf(socket)?.passAck(packet),
-  watchOutgoing: (socket) => mirrorOf(socket) && socket.conn.tap(),
+  watchOutgoing: (socket) => {
+    if (mirrorOf(socket)) socket.conn.tap();
+  },
   emitWithAck,
   interceptWrites,
 };
@@ -148,7 +154,10 @@ class Bridge {
   nameOf(nsp) {
     const server = this.lifetime.name.text;
     let known = this.#names.get(nsp);
-    if (known?.server !== server) this.#names.set(nsp, (known = { server, name: nameOfNamespace(server, nsp.name) }));
+    if (known?.server !== server) {
+      known = { server, name: nameOfNamespace(server, nsp.name) };
+      this.#names.set(nsp, known);
+    }
     return known.name;
   }
 
@@ -194,8 +203,11 @@ class Bridge {
       if (!lifetime.engines.has(engine)) lifetime.open(engine, server);
       lifetime.onListening();
     });
-    // The application may still set its adapter.
-    if (server.listening) process.nextTick(() => lifetime.engines.has(engine) && lifetime.childToServe());
+    if (!server.listening) return;
+    // The child starts in the next tick, because the application may still set its adapter.
+    process.nextTick(() => {
+      if (lifetime.engines.has(engine)) lifetime.childToServe();
+    });
   }
 
   /** @param {import('../index.d.cts').Gap} gap */

@@ -89,7 +89,7 @@ class Child {
   /** @type {(status: string) => void} */
   #onExit = () => {};
   /** @type {Promise<string>} */
-  exited = new Promise((resolve) => (this.#onExit = resolve));
+  exited = new Promise((resolve) => { this.#onExit = resolve; });
 
   /**
    * @param {Plan} plan
@@ -248,8 +248,11 @@ class Child {
     }
     if (!this.hasOtherSenders || this.hasUnsyncedFilter) return;
     this.hasUnsyncedFilter = true;
-    this.afterRoundTrip(() => this.hasUnsyncedFilter && warnOnce('a filter was set after its socket had connected, so events of '
-      + 'other workers can bypass it for a moment. Set it in the connection handler, or await gossamer.synced() after it'));
+    this.afterRoundTrip(() => {
+      if (!this.hasUnsyncedFilter) return;
+      warnOnce('a filter was set after its socket had connected, so events of '
+        + 'other workers can bypass it for a moment. Set it in the connection handler, or await gossamer.synced() after it');
+    });
   }
 
   /** Passes a change of user or group to the child, which must not stay root after the application has dropped that right. */

@@ -58,13 +58,18 @@ class Commands {
       const bySocket = new Map();
       for (const change of changes) {
         const socket = this.#mirrors.get(change.socket)?.socket;
-        if (socket && !bySocket.get(socket)?.push(change)) bySocket.set(socket, [change]);
+        if (!socket) continue;
+        const socketChanges = bySocket.get(socket);
+        if (socketChanges) socketChanges.push(change);
+        else bySocket.set(socket, [change]);
       }
       const [first] = bySocket.keys();
       const ordered = new Set();
       if (bySocket.size > 1) {
         const rooms = new Set(selectedRooms.map(roomOfName));
-        first.adapter.apply({ rooms }, (/** @type {unknown} */ socket) => bySocket.has(socket) && ordered.add(socket));
+        first.adapter.apply({ rooms }, (/** @type {unknown} */ socket) => {
+          if (bySocket.has(socket)) ordered.add(socket);
+        });
       }
       for (const socket of bySocket.keys()) ordered.add(socket);
       this.#apply(changeCount, [...ordered].flatMap((socket) => bySocket.get(socket) ?? []));

@@ -166,7 +166,10 @@ class Connection extends EventEmitter {
    * @param {import('node:net').Socket} accepted
    */
   hold(accepted) {
-    if (this.readyState !== 'open' || (this.#isWebSocket && this.accepted)) return void accepted.destroy();
+    if (this.readyState !== 'open' || (this.#isWebSocket && this.accepted)) {
+      accepted.destroy();
+      return;
+    }
     this.accepted?.destroy();
     this.accepted = accepted;
     const ended = () => {
@@ -187,6 +190,11 @@ class Connection extends EventEmitter {
 
   /** The write buffer. Reading this property taps the session. */
   get output() {
+    return this.tap();
+  }
+
+  /** Taps the session unless it is tapped, and returns its write buffer. */
+  tap() {
     if (this.#output) return this.#output;
     this.child.link.begin(toChild.divert).number(this.#number);
     this.#output = new Output(this, this.#countSendsOfTick() > 0 || !this.#isWebSocket);
@@ -194,10 +202,6 @@ class Connection extends EventEmitter {
     // Until the child knows, the events of other nodes bypass the filter.
     if (this.mirrors.length > 0 && this.child.hasOtherSenders) this.child.link.flushNow();
     return this.#output;
-  }
-
-  tap() {
-    void this.output;
   }
 
   /** @param {import('./filters.cjs').Discovery} discovery */
@@ -249,7 +253,10 @@ class Connection extends EventEmitter {
    * @param {() => void} write
    */
   writeInOrder(write) {
-    if (!this.#awaitsEvents) return void write();
+    if (!this.#awaitsEvents) {
+      write();
+      return;
+    }
     if (this.readyState !== 'open') return;
     this.#countSends(1);
     this.child.afterRoundTrip(() => this.writeNow(write));
@@ -386,7 +393,10 @@ class Connection extends EventEmitter {
     else this.#heartbeatCount++;
     this.onTraffic?.();
     this.checkFilters();
-    if (!isPong) return void this.emit('packetCreate', { type: 'ping', options: { compress: true } });
+    if (!isPong) {
+      this.emit('packetCreate', { type: 'ping', options: { compress: true } });
+      return;
+    }
     if (this.#usesTransport) this.transport.onPacket({ type: 'pong' });
     else this.receive({ type: 'pong' });
   }
@@ -413,7 +423,10 @@ class Connection extends EventEmitter {
    */
   close(discards) {
     const reason = 'forced close';
-    if (this.readyState !== 'open') return void (discards && this.onClose(reason));
+    if (this.readyState !== 'open') {
+      if (discards) this.onClose(reason);
+      return;
+    }
     const sendCount = discards ? 0 : this.#countSendsOfTick() + (this.#output?.packets.length ?? 0);
     this.readyState = 'closing';
     this.#unlink(reason);
@@ -484,9 +497,11 @@ function interceptWrites(prototype, name) {
     if (!(conn instanceof Connection)) return method.call(this, frames, flags);
     conn.child.checkNewestSession();
     if (conn.isTapped || method !== original) return conn.writeInOrder(() => method.call(this, frames, flags));
-    return conn.readyState === 'open' ? conn.sendFrames(asList(frames), flags) : undefined;
+    if (conn.readyState === 'open') conn.sendFrames(asList(frames), flags);
   };
-  watchMethod(prototype, name, ({ conn }) => conn instanceof Connection && conn.noteFilter('assignment'), adapt);
+  watchMethod(prototype, name, ({ conn }) => {
+    if (conn instanceof Connection) conn.noteFilter('assignment');
+  }, adapt);
 }
 
 module.exports = { Connection, interceptWrites };

@@ -60,7 +60,8 @@ function encode(bridge, kind, target, [json, ...attachments]) {
  */
 function translate(bridge, link, fields) {
   const readRooms = () => new Set(fields.list(() => roomOf(fields.bytes())));
-  const [givenKind, nsp, rooms, except] = [fields.number(), fields.text(), readRooms(), readRooms(), fields.flag()];
+  const [givenKind, nsp, rooms, except] = [fields.number(), fields.text(), readRooms(), readRooms()];
+  fields.flag(); // Skips the flag for a local selection.
   const changedRooms = readRooms();
   const flags = { volatile: fields.flag(), compress: fields.flag() };
   const target = { nsp, selection: { rooms, except, flags } };
@@ -99,7 +100,10 @@ async function emitForOperator(bridge, link, number, request) {
   let failurePrefix = '';
   try {
     broadcast(bridge, link, target, [event, ...JSON.parse(values)]);
-    if (!bridge.hasOwnAdapter) return void writeTarget(answer(''), bridge, target);
+    if (!bridge.hasOwnAdapter) {
+      writeTarget(answer(''), bridge, target);
+      return;
+    }
     // The child does not know the rooms of another adapter.
     failurePrefix = 'the event is sent, but the adapter cannot count its receivers: ';
     const sockets = await bridge.io.of(target.nsp).adapter.fetchSockets(selection);

@@ -61,9 +61,14 @@ function onAssignment(prototype, name, listener, adapt = (method) => method) {
  */
 function watchMethod(prototype, name, onFilter, adapt) {
   if (!isOwnMethod(prototype, name)) noteClassFilter('search');
-  onAssignment(prototype, name, (owner) => (owner === prototype ? noteClassFilter('assignment') : onFilter(owner)), adapt);
+  onAssignment(prototype, name, (owner) => {
+    if (owner === prototype) noteClassFilter('assignment');
+    else onFilter(owner);
+  }, adapt);
   const method = prototype[name];
-  classChecks.push(() => prototype[name] === method || noteClassFilter('search'));
+  classChecks.push(() => {
+    if (prototype[name] !== method) noteClassFilter('search');
+  });
 }
 
 /** @type {(ownerName: string, name: string) => void} */
@@ -77,7 +82,9 @@ const warnOfUnused = (ownerName, name) => warnOnce(`a wrapper of ${ownerName}.${
 function watchUnused(prototype, ownerName, names) {
   for (const name of names.filter((candidate) => typeof prototype[candidate] === 'function')) {
     const method = isOwnMethod(prototype, name) && prototype[name];
-    classChecks.push(() => prototype[name] === method || warnOfUnused(ownerName, name));
+    classChecks.push(() => {
+      if (prototype[name] !== method) warnOfUnused(ownerName, name);
+    });
   }
 }
 

@@ -139,7 +139,9 @@ class Inbox {
       case fromChild.outcome: {
         const outcome = { isComplete: fields.flag(), items: fields.list(() => fields.bytes()), missing: fields.texts() };
         this.unsettledOutcomes.set(number, outcome);
-        return () => this.unsettledOutcomes.delete(number) && child.settle(number, outcome);
+        return () => {
+          if (this.unsettledOutcomes.delete(number)) child.settle(number, outcome);
+        };
       }
       case fromChild.operatorEvent: return child.listener.operatorEvent.bind(null, number, fields.text());
       case fromChild.traced: {
@@ -152,7 +154,9 @@ class Inbox {
       }
       case fromChild.opened: {
         const id = fields.text();
-        return () => child.settle(number, id) || child.link.begin(toChild.close).number(number).number(0);
+        return () => {
+          if (!child.settle(number, id)) child.link.begin(toChild.close).number(number).number(0);
+        };
       }
       case fromChild.upgraded: return withSession((conn) => child.onUpgrade(conn));
       case fromChild.drained: return withSession((conn) => conn.onDrained());
@@ -171,7 +175,8 @@ class Inbox {
       case fromChild.outgoing: {
         const flags = { isForeign: fields.flag(), compress: fields.flag() };
         const frames = fields.list(() => (fields.flag() ? fields.bytes() : fields.text()));
-        const outgoing = (this.#lastOutgoing = frames.length > 0 ? { frames, sessions: new Set() } : this.#lastOutgoing);
+        if (frames.length > 0) this.#lastOutgoing = { frames, sessions: new Set() };
+        const outgoing = this.#lastOutgoing;
         if (flags.isForeign) outgoing.sessions.add(number);
         return withSession((conn) => deliverOutgoing(conn, outgoing, flags));
       }

@@ -147,7 +147,9 @@ function patchClasses({ prototypes }, hooks) {
   before('_cleanup', hooks.beforeCleanup);
   before('_error', hooks.refused);
   before('_onerror', hooks.refused);
-  before('onack', (socket, packet) => socket.acks.has(packet.id) || hooks.unknownAck(socket, packet));
+  before('onack', (socket, packet) => {
+    if (!socket.acks.has(packet.id)) hooks.unknownAck(socket, packet);
+  });
   before('onAnyOutgoing', hooks.watchOutgoing);
   before('prependAnyOutgoing', hooks.watchOutgoing);
   wrap(prototypes.BroadcastOperator, 'emit', (operator, emit, args) =>
@@ -213,7 +215,7 @@ function transportPrototypeOf(engine, name) {
 function decodePacket(io, frames) {
   let packet;
   const decoder = new io._parser.Decoder();
-  decoder.on('decoded', (/** @type {unknown} */ decoded) => (packet = decoded));
+  decoder.on('decoded', (/** @type {unknown} */ decoded) => { packet = decoded; });
   for (const frame of frames) decoder.add(frame);
   return packet;
 }
@@ -235,7 +237,7 @@ const hasDynamicNamespaces = (io) => io.parentNsps.size > 0;
 /** @type {(client: Client) => any} */
 const decoderOf = (client) => client.decoder;
 /** @type {(io: Server, Adapter: Function) => void} leaves the existing adapters as they are */
-const setAdapterClass = (io, Adapter) => void (io._adapter = Adapter);
+const setAdapterClass = (io, Adapter) => { io._adapter = Adapter; };
 /** @type {(nsp: Namespace, event: unknown[]) => void} */
 const emitServerEvent = (nsp, event) => nsp._onServerSideEmit(event);
 /** @type {(socket: Socket, failure: unknown) => void} */

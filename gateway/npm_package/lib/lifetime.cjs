@@ -221,7 +221,7 @@ class Lifetime {
     if (group) return this.#start(group, 'emit', []);
     // Without workers, one search is enough for all emits of this tick.
     this.#hasSearched = true;
-    process.nextTick(() => (this.#hasSearched = false));
+    process.nextTick(() => { this.#hasSearched = false; });
   }
 
   /** Ends a child that only emits. A child that has open requests ends after them. */
@@ -249,10 +249,19 @@ class Lifetime {
       },
       translate: (fields) => translate(bridge, child.link, fields),
       operatorEvent: (number, request) => emitForOperator(bridge, child.link, number, request),
-      exiting: () => this.isJob && child === this.child && this.receipts.finish(child),
-      gap: (gap) => child === this.child && this.serves && bridge.onGap(gap),
-      peerMessage: (payload, answer) => (this.serves ? bridge.onPeerMessage(payload, answer) : answer?.('')),
-      checkAdapters: (discovery) => child.hasCluster && bridge.checkAdapters(discovery),
+      exiting: () => {
+        if (this.isJob && child === this.child) this.receipts.finish(child);
+      },
+      gap: (gap) => {
+        if (child === this.child && this.serves) bridge.onGap(gap);
+      },
+      peerMessage: (payload, answer) => {
+        if (this.serves) bridge.onPeerMessage(payload, answer);
+        else answer?.('');
+      },
+      checkAdapters: (discovery) => {
+        if (child.hasCluster) bridge.checkAdapters(discovery);
+      },
       second: () => this.#onSecond(child),
       ended: (cause, hasRefusedToStart) => this.#onEnd(child, cause, hasRefusedToStart),
     }, this.#predecessor));

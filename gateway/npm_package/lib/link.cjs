@@ -79,10 +79,12 @@ class Link {
     const options = { fd, readable: true, writable: true, onread: { buffer: this.#buffer, callback } };
     const socket = (this.#socket = new Socket(options).unref().resume());
     // The watchdog counts its calls and not the time, so that a blocked event loop does not count against the child.
-    const watchdog = setInterval(() => ++this.#silentSeconds > silentSecondsMax && this.#giveUp(), 1000).unref();
+    const watchdog = setInterval(() => {
+      if (++this.#silentSeconds > silentSecondsMax) this.#giveUp();
+    }, 1000).unref();
     /** @type {Error | undefined} */
     let failure;
-    socket.on('error', (error) => (failure = 'syscall' in error ? undefined : error));
+    socket.on('error', (error) => { failure = 'syscall' in error ? undefined : error; });
     socket.on('close', () => {
       clearInterval(watchdog);
       listener.ended(failure);

@@ -170,7 +170,8 @@ class Reader {
    */
   #skip(size) {
     if (!(size <= this.end - this.at)) throw new RangeError('a field is longer than its batch');
-    return (this.at += size) - size;
+    this.at += size;
+    return this.at - size;
   }
 
   number() {

@@ -156,7 +156,10 @@ class Mirror {
   changeRoom(joins, room) {
     if (!this.#namespace) return;
     const name = nameOfRoom(room);
-    if (name === this.#knownChange) return void (this.#knownChange = undefined);
+    if (name === this.#knownChange) {
+      this.#knownChange = undefined;
+      return;
+    }
     const { commands, hasOtherSenders } = this.#conn.child;
     if (hasOtherSenders) commands.noteOwnChange(this.number, name);
     this.#begin(toChild.changeRoom).flag(joins).text(name);

@@ -18,9 +18,14 @@ const open = 1;
 function relay(source, target) {
   /** @type {(data: Buffer, binary: boolean) => void} */
   const send = (data, binary) => {
-    if (target.readyState === connecting) return void target.once('open', () => send(data, binary));
+    if (target.readyState === connecting) {
+      target.once('open', () => send(data, binary));
+      return;
+    }
     if (target.readyState !== open) return;
-    target.send(data, { binary }, () => target.bufferedAmount <= unsentBytesMax && source.resume());
+    target.send(data, { binary }, () => {
+      if (target.bufferedAmount <= unsentBytesMax) source.resume();
+    });
     if (target.bufferedAmount > unsentBytesMax) source.pause();
   };
   source.on('message', send).on('error', () => {});
@@ -44,7 +49,8 @@ function relayWebSocket(child, handshake, outer, WebSocket) {
   const socket = child.upgrades.connect(handshake, session);
   if (!socket) {
     child.settle(session);
-    return void outer.close();
+    outer.close();
+    return;
   }
   const joined = sessionOf(engine, sid);
   if (joined) hold(joined);

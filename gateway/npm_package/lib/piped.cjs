@@ -27,7 +27,10 @@ function pipe(outer, fd, sessionOf) {
   outer.setNoDelay?.(true);
   outer.pipe(inner);
   inner.on('data', (chunk) => {
-    if (outer.writableEnded) return void rest.push(chunk);
+    if (outer.writableEnded) {
+      rest.push(chunk);
+      return;
+    }
     if (outer.write(chunk)) return;
     // The child may close a client that does not read, which the paused pipe would never notice.
     inner.pause();
@@ -46,13 +49,22 @@ function pipe(outer, fd, sessionOf) {
   // What the application has emitted before it ends the socket is still on its way through the child.
   const { _final: final } = outer;
   outer._final = (done) => {
-    const finish = () => (final ? final.call(outer, done) : done());
-    const writeRest = () => (rest.length > 0 ? outer._write(Buffer.concat(rest.splice(0)), asBuffer, finish) : finish());
+    const finish = () => {
+      if (final) final.call(outer, done);
+      else done();
+    };
+    const writeRest = () => {
+      if (rest.length > 0) outer._write(Buffer.concat(rest.splice(0)), asBuffer, finish);
+      else finish();
+    };
     destroyAfter(closeWaitMs);
     if (inner.destroyed) return writeRest();
-    inner.once('close', () => outer.destroyed || writeRest()).resume();
+    inner.once('close', () => {
+      if (!outer.destroyed) writeRest();
+    }).resume();
     const conn = sessionOf();
-    return void (conn ? conn.end('transport close') : inner.end());
+    if (conn) conn.end('transport close');
+    else inner.end();
   };
   return inner;
 }

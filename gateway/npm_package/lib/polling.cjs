@@ -31,7 +31,9 @@ const unsent = new Map();
 function replaceUnsent(sid, response) {
   unsent.get(sid)?.req.socket.destroy();
   unsent.set(sid, response);
-  response.on('close', () => unsent.get(sid) === response && unsent.delete(sid));
+  response.on('close', () => {
+    if (unsent.get(sid) === response) unsent.delete(sid);
+  });
 }
 
 class RelayedRequest {
@@ -84,7 +86,10 @@ class RelayedRequest {
     if (this.#isDone) return;
     const { link } = this.#child;
     const { request, address } = this.#handshake;
-    if (this.#isSent) return void link.begin(toChild.requestBody).number(this.#number).text(body ?? '');
+    if (this.#isSent) {
+      link.begin(toChild.requestBody).number(this.#number).text(body ?? '');
+      return;
+    }
     this.#isSent = true;
     const [target, headers] = [targetOf(request), headersOf(request, pollingHeaders, this.#session)];
     link.begin(toChild.request).number(this.#number).text(String(request.method)).text(target).texts(headers).text(address)
@@ -100,7 +105,12 @@ class RelayedRequest {
     let size = 0;
     request.on('data', (chunk) => {
       if (this.#isDone) return;
-      if ((size += chunk.length) <= maxHttpBufferSize && !(chunks.push(chunk) > maxBufferedChunks)) return;
+      size += chunk.length;
+      if (size <= maxHttpBufferSize) {
+        chunks.push(chunk);
+        const hasTooManyChunks = chunks.length > maxBufferedChunks;
+        if (!hasTooManyChunks) return;
+      }
       const conn = sessionOf(engine, sid);
       if (conn) conn.fault = 'payload too large';
       this.#abort(413);
@@ -145,7 +155,10 @@ class RelayedRequest {
    */
   #respond(answer, id) {
     if (!this.#finish() || this.#response.headersSent) return;
-    if (!answer) return void this.#response.writeHead(503).end();
+    if (!answer) {
+      this.#response.writeHead(503).end();
+      return;
+    }
     const { engine, request } = this.#handshake;
     const code = answer.status === 400 && /^{"code":(\d)/.exec(answer.body.toString());
     if (code) return this.#refuse(Number(code[1]), { sid: request._query.sid });

@@ -62,7 +62,8 @@ function findProgram() {
   } catch (cause) {
     throw new Error(`socket.io-gossamer: cannot use the program ${program}: ${/** @type {Error} */ (cause).message}`, { cause });
   }
-  return (found = { path: path.resolve(program), addon: loaded.exports });
+  found = { path: path.resolve(program), addon: loaded.exports };
+  return found;
 }
 
 /** @returns {NodeJS.ProcessEnv} the environment without the variables that only this package reads */

@@ -79,7 +79,7 @@ function finishIfRaisedAgain(signal) {
     if (isFatal) process.exit(128 + constants.signals[signal]);
     return result;
   };
-  process.nextTick(() => (process.kill = kill));
+  process.nextTick(() => { process.kill = kill; });
 }
 
 /**

@@ -30,7 +30,8 @@ function watchClass(engine, name) {
   const prototype = isOwnMethod(engine, 'createTransport') && transportPrototypeOf(engine, name);
   // Each of Engine.IO's own classes extends its class Transport, which extends EventEmitter.
   if (!(prototype instanceof EventEmitter) || Object.getPrototypeOf(Object.getPrototypeOf(prototype)) instanceof EventEmitter) {
-    return void warnOnce(`the gossamer process has the transports, so the application's own ${name} transport has no effect`);
+    warnOnce(`the gossamer process has the transports, so the application's own ${name} transport has no effect`);
+    return undefined;
   }
   if (!watched.has(prototype)) {
     const [ownSend, ownOnPacket] = ['send', 'onPacket']

@@ -70,7 +70,9 @@ function onResponse({ request, response }) {
  */
 function checkLater(server) {
   const hasEngine = () => server.listeners('listening').some(({ name }) => name === 'bound init');
-  setTimeout(() => hasEngine() && warnOfBundle(), launchWaitMs).unref();
+  setTimeout(() => {
+    if (hasEngine()) warnOfBundle();
+  }, launchWaitMs).unref();
 }
 
 /** @param {string} preload the full path of register.cjs */

@@ -107,8 +107,12 @@ class Upgrades {
     const isPlain = socket instanceof Socket && !socket.encrypted && socket._handle?.fd >= 0;
     const joined = sessionOf(engine, sid);
     let conn = joined;
-    const session = sid ? 0
-      : child.expectSession(handshake, (opened) => tie(socket, (conn = opened)), () => isPlain && socket.destroy());
+    const session = sid ? 0 : child.expectSession(handshake, (opened) => {
+      conn = opened;
+      tie(socket, opened);
+    }, () => {
+      if (isPlain) socket.destroy();
+    });
     const usePair = (/** @type {number} */ fd) => {
       const inner = pipe(socket, fd, () => conn?.accepted === socket && conn.transport.name === 'websocket' && conn);
       if (!session && !joined) this.notePiped(socket, inner);
@@ -127,7 +131,10 @@ class Upgrades {
       result = isPlain ? send(socket._handle.fd) : this.#sendPair(send, usePair);
     }
     if (result < 0) child.settle(session);
-    if (result < 0 || (isPlain && result === sentToSibling)) return void socket.destroy();
+    if (result < 0 || (isPlain && result === sentToSibling)) {
+      socket.destroy();
+      return;
+    }
     if (isPlain) replaceHandle(socket); // This must happen in the same turn, or Node would read the client's first frames.
     if (joined) tie(socket, joined);
     if (!isPlain || session || joined) return;
@@ -146,7 +153,7 @@ class Upgrades {
     const packet = this.#packetOf(handshake, session, Buffer.alloc(0));
     let socket;
     this.#sendPair((fd) => this.#send(handshake.request._query.sid, fd, packet),
-      (fd) => (socket = new Socket({ fd, readable: true, writable: true })));
+      (fd) => { socket = new Socket({ fd, readable: true, writable: true }); });
     return socket;
   }
 

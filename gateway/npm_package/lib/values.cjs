@@ -93,7 +93,8 @@ class Copier {
 
   /** @param {number} sizeBytes */
   #count(sizeBytes) {
-    if ((this.#bytesLeft -= sizeBytes) < 0) throw new RangeError('it is too large');
+    this.#bytesLeft -= sizeBytes;
+    if (this.#bytesLeft < 0) throw new RangeError('it is too large');
   }
 
   /**

@@ -137,8 +137,14 @@ function receiveBroadcast(adapter, { frames, selection }, answer) {
   };
   const timer = setTimeout(finish, within(selection.flags?.timeout)).unref();
   return inMemory.broadcastWithAck.call(adapter, packet, selection,
-    (/** @type {number} */ count) => (clientCount = count) === items.length && finish(),
-    (/** @type {unknown[]} */ ...args) => items.push(packArguments(args)) === clientCount && finish());
+    (/** @type {number} */ count) => {
+      clientCount = count;
+      if (items.length === clientCount) finish();
+    },
+    (/** @type {unknown[]} */ ...args) => {
+      items.push(packArguments(args));
+      if (items.length === clientCount) finish();
+    });
 }
 
 /**
@@ -155,8 +161,9 @@ function sendThroughWrapper(sockets, frames, compress) {
   const send = (method, receivers, ...callbacks) => {
     const ids = new Set(receivers.map(({ id }) => id));
     const rooms = new Set(receivers.every((socket) => socket.rooms.has(socket.id)) ? ids : []);
-    const view = viewOf(adapter, (selection, write) => adapter.apply(selection,
-      (/** @type {Socket} */ socket) => ids.has(socket.id) && write(socket)));
+    const view = viewOf(adapter, (selection, write) => adapter.apply(selection, (/** @type {Socket} */ socket) => {
+      if (ids.has(socket.id)) write(socket);
+    }));
     // The wrapper may edit the packet, so each call gets its own copy.
     method.call(view, decode(server, frames), { rooms, except: new Set(), flags: { compress } }, ...callbacks);
   };
