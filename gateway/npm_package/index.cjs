@@ -2,8 +2,8 @@
 'use strict';
 const { EventEmitter } = require('node:events');
 const { setTimeout: delay } = require('node:timers/promises');
-const { Bridge } = require('./lib/bridge.cjs');
 const { obstacleFor, runWithout } = require('./lib/fallback.cjs');
+const { Integration } = require('./lib/integration.cjs');
 const { canPatch, inspect } = require('./lib/internals.cjs');
 const { queryKinds } = require('./lib/messages.cjs');
 const { mirrorOf } = require('./lib/mirror.cjs');
@@ -18,8 +18,8 @@ const readinessWaitMs = 2000;
 const userLengthMax = 1024;
 
 class Gossamer extends EventEmitter {
-  /** @type {Bridge | undefined} */
-  #bridge;
+  /** @type {Integration | undefined} */
+  #integration;
 
   /** @param {import('./lib/internals.cjs').Server} io */
   constructor(io) {
@@ -31,34 +31,36 @@ class Gossamer extends EventEmitter {
     }
     const obstacle = obstacleFor(io);
     if (obstacle) runWithout(io, obstacle);
-    else this.#bridge = new Bridge(io, inspect(io), findProgram(), (gap) => this.emit('gap', gap));
+    else this.#integration = new Integration(io, inspect(io), findProgram(), (gap) => this.emit('gap', gap));
   }
 
   async members() {
-    return this.#bridge?.members() ?? [];
+    return this.#integration?.members() ?? [];
   }
 
   async metrics() {
-    return (await this.#bridge?.query(queryKinds.metrics))?.[0] ?? '';
+    return (await this.#integration?.query(queryKinds.metrics))?.[0] ?? '';
   }
 
   async synced() {
-    await this.#bridge?.query(queryKinds.synced);
+    await this.#integration?.query(queryKinds.synced);
   }
 
   async isReady() {
-    const bridge = this.#bridge;
-    if (!bridge) return true;
+    const integration = this.#integration;
+    if (!integration) return true;
     // A server whose connections come from elsewhere has no child before its first client.
-    const child = bridge.lifetime.mayServe ? bridge.lifetime.childToServe() : bridge.servingChild;
+    const child = integration.lifetime.mayServe ? integration.lifetime.childToServe() : integration.servingChild;
     if (!child?.isReady) return false;
-    const answer = bridge.query(queryKinds.obstacle).then(([obstacle]) => obstacle === '', () => false);
+    const answer = integration.query(queryKinds.obstacle).then(([obstacle]) => obstacle === '', () => false);
     return Promise.race([answer, delay(readinessWaitMs, false, { ref: false })]);
   }
 
   async delivered() {
-    if (!this.#bridge) throw new Error('socket.io-gossamer: this server runs without gossamer, so it reaches no other process');
-    await this.#bridge.lifetime.delivered();
+    if (!this.#integration) {
+      throw new Error('socket.io-gossamer: this server runs without gossamer, so it reaches no other process');
+    }
+    await this.#integration.lifetime.delivered();
   }
 
   /** @type {(socket: import('./lib/internals.cjs').Socket, user: unknown) => void} */
@@ -72,7 +74,7 @@ class Gossamer extends EventEmitter {
 
   /** @param {import('./index.d.cts').Options} options */
   [configureKey]({ redisKey }) {
-    if (redisKey !== undefined) this.#bridge?.lifetime.redis.setKey(redisKey);
+    if (redisKey !== undefined) this.#integration?.lifetime.redis.setKey(redisKey);
   }
 }
 

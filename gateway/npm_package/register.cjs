@@ -10,14 +10,14 @@ const { warn } = require('./lib/program.cjs');
 const { checkVersion, isSupported, versionOf } = require('./lib/releases.cjs');
 const { noteSocketIo, watchPreload } = require('./lib/unserved.cjs');
 
-/** @param {NodeJS.Module | undefined} loaded */
-function prepare(loaded) {
-  const version = versionOf(loaded);
-  if (!loaded || !version) return;
+/** @param {NodeJS.Module | undefined} loadedModule */
+function prepare(loadedModule) {
+  const version = versionOf(loadedModule);
+  if (!loadedModule || !version) return;
   noteSocketIo();
-  const { prototype } = loaded.exports.Server ?? loaded.exports;
+  const { prototype } = loadedModule.exports.Server ?? loadedModule.exports;
   if (isSupported(version)) return onConstruction(prototype, require('./index.cjs').attach);
-  for (const name of ['attach', 'listen']) wrap(prototype, name, () => checkVersion(version, loaded));
+  for (const name of ['attach', 'listen']) wrap(prototype, name, () => checkVersion(version, loadedModule));
 }
 
 if (/\bjest(\.js)?$/.test(process.argv[1] ?? '') || process.env.JEST_WORKER_ID) {
@@ -25,8 +25,8 @@ if (/\bjest(\.js)?$/.test(process.argv[1] ?? '') || process.env.JEST_WORKER_ID) 
 }
 watchPreload(__filename);
 Object.values(require.cache).forEach(prepare);
-wrap(Module.prototype, 'load', (loading, original, args) => {
-  const result = original.apply(loading, args);
-  prepare(loading);
+wrap(Module.prototype, 'load', (loadingModule, original, args) => {
+  const result = original.apply(loadingModule, args);
+  prepare(loadingModule);
   return result;
 });

@@ -68,7 +68,7 @@ property('fields survive any split of their batches', (random) => {
   const found = [];
   split(random, Buffer.concat(batches), (reader) => {
     found.push(shapes[found.length].map(({ read }) => read(reader)));
-    assert.equal(reader.at, reader.end);
+    assert.equal(reader.offset, reader.end);
   });
   assert.deepEqual(found, written);
 });
@@ -90,9 +90,9 @@ property('garbage throws or is read within its batch', (random) => {
     visits++;
     assert.throws(() => {
       for (let left = garbage.length; left >= 0; left--) {
-        const { at } = reader;
+        const { offset } = reader;
         random.pick(fields).read(reader);
-        assert.ok(at < reader.at && reader.at <= reader.end);
+        assert.ok(offset < reader.offset && reader.offset <= reader.end);
       }
     }, { name: 'RangeError', message: 'a field is longer than its batch' });
   });

@@ -29,11 +29,11 @@ class StandInHandle {
   #local;
   #remote;
 
-  /** @param {Socket} addressed the socket whose addresses this handle reports */
-  constructor(addressed) {
-    this.#requestBytes = addressed.bytesRead;
-    this.#local = addressed.address?.();
-    this.#remote = { address: addressed.remoteAddress, family: addressed.remoteFamily, port: addressed.remotePort };
+  /** @param {Socket} source the socket whose addresses this handle reports */
+  constructor(source) {
+    this.#requestBytes = source.bytesRead;
+    this.#local = source.address?.();
+    this.#remote = { address: source.remoteAddress, family: source.remoteFamily, port: source.remotePort };
   }
 
   get bytesRead() {
@@ -156,17 +156,17 @@ let serverListeners;
  * @param {Connection} conn
  */
 function adopt(conn) {
-  const first = /** @type {Accepted} */ (conn.request.socket);
-  const { server } = first;
+  const requestSocket = /** @type {Accepted} */ (conn.request.socket);
+  const { server } = requestSocket;
   if (typeof server?._connections !== 'number') return;
   const socket = /** @type {Accepted} */ (new Socket({ allowHalfOpen: true }));
-  Object.assign(socket, standInMethods)._handle = new StandInHandle(first);
+  Object.assign(socket, standInMethods)._handle = new StandInHandle(requestSocket);
   socket.server = socket._server = server;
   server._connections++;
   socket.on('error', () => {});
   tie(socket, conn);
-  if (!(server instanceof http.Server) && !first.encrypted) return;
-  if (first.encrypted) {
+  if (!(server instanceof http.Server) && !requestSocket.encrypted) return;
+  if (requestSocket.encrypted) {
     serverListeners ??= [require('node:https').createServer(), require('node:http2').createSecureServer()]
       .flatMap((sample) => [...sample.listeners('connection'), ...sample.listeners('secureConnection')]);
   }
@@ -182,10 +182,10 @@ function adopt(conn) {
  * @param {Socket} socket
  */
 function uncount(socket) {
-  const counted = Reflect.get(socket, '_parent') ?? socket; // The server counts the socket below TLS.
-  const { _server: server } = counted;
+  const tcpSocket = Reflect.get(socket, '_parent') ?? socket; // The server counts the socket below TLS.
+  const { _server: server } = tcpSocket;
   if (!server) return;
-  counted._server = null;
+  tcpSocket._server = null;
   server._connections--;
   server._emitCloseIfDrained();
 }

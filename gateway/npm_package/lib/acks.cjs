@@ -29,11 +29,11 @@ async function askRemoteClients({ adapter, rooms, exceptRooms: except, flags }, 
  * @param {[string, ...unknown[]]} event
  * @param {Function} ack
  */
-function askOne(operator, event, ack) {
+function askFetchedSocket(operator, event, ack) {
   const { adapter, rooms, flags } = operator;
   const hasTimeout = flags.timeout !== undefined;
-  const own = adapter.nsp.sockets.get(rooms.values().next().value);
-  if (own) return (hasTimeout ? own.timeout(flags.timeout) : own).emit(...event, ack);
+  const localSocket = adapter.nsp.sockets.get(rooms.values().next().value);
+  if (localSocket) return (hasTimeout ? localSocket.timeout(flags.timeout) : localSocket).emit(...event, ack);
   askRemoteClients(operator, event, flags.timeout ?? Infinity).then(({ isComplete, items: [answer] }) => process.nextTick(() => {
     const args = answer ? unpackArguments(answer) : [];
     if (hasTimeout) ack.apply(operator, answer || isComplete ? [null, ...args] : [timedOut()]);
@@ -51,16 +51,16 @@ function emitWithAck(operator, emit, args) {
   if (!adapter.askRemoteClients) return emit.apply(operator, args);
   const event = /** @type {[string, ...unknown[]]} */ (args.slice(0, -1));
   const ack = args.at(-1);
-  if (flags.expectSingleResponse) return askOne(operator, event, ack);
-  const alone = Object.assign(Object.create(adapter), { isAlone: true, serverCount: async () => 1 });
+  if (flags.expectSingleResponse) return askFetchedSocket(operator, event, ack);
+  const localAdapter = Object.assign(Object.create(adapter), { isAlone: true, serverCount: async () => 1 });
   /** @type {(failure: Error | null, responses: unknown[]) => void} */
   const onOwnAnswers = (failure, responses) => {
-    if (!remote) return ack.call(operator, failure, responses);
-    remote.then(({ isComplete, items }) => process.nextTick(() => ack.call(operator, failure ?? (isComplete ? null : timedOut()),
-      responses.concat(items.map((item) => unpackArguments(item)[0])))));
+    if (!remoteOutcome) return ack.call(operator, failure, responses);
+    remoteOutcome.then(({ isComplete, items }) => process.nextTick(() => ack.call(operator,
+      failure ?? (isComplete ? null : timedOut()), responses.concat(items.map((item) => unpackArguments(item)[0])))));
   };
-  emit.call(new operator.constructor(alone, rooms, except, flags), ...event, onOwnAnswers);
-  const remote = adapter.mayAskRemoteClients(flags) ? askRemoteClients(operator, event, flags.timeout) : undefined;
+  emit.call(new operator.constructor(localAdapter, rooms, except, flags), ...event, onOwnAnswers);
+  const remoteOutcome = adapter.mayAskRemoteClients(flags) ? askRemoteClients(operator, event, flags.timeout) : undefined;
   return true;
 }
 

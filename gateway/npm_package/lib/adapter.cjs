@@ -9,7 +9,7 @@ const { firstClusterAckId, mirrorOf } = require('./mirror.cjs');
 const { watchesOutgoing } = require('./outgoing.cjs');
 const { offsetMarker } = require('./recovery.cjs');
 const { watchRooms } = require('./rooms.cjs');
-const { keepsBroadcastsLocal, within } = require('./settings.cjs');
+const { clamp, keepsBroadcastsLocal } = require('./settings.cjs');
 const { namesOfRooms, pack, unpack, unpackArguments } = require('./values.cjs');
 const { askThroughPeers, messageOf, receiveBroadcast, viewOf, watchAdapterClass } = require('./wrapped_adapter.cjs');
 
@@ -42,26 +42,26 @@ const timeoutOf = (missing) => new Error(`timeout reached: no response from ${mi
 
 /** @param {Socket} socket */
 function detailsOf({ id, handshake, rooms, data }) {
-  const shown = { ...handshake };
-  delete shown.sessionStore; // Some session middlewares put the sessions of all users there.
-  return { id, handshake: shown, rooms: [...rooms], data };
+  const sharedHandshake = { ...handshake };
+  delete sharedHandshake.sessionStore; // Some session middlewares put the sessions of all users there.
+  return { id, handshake: sharedHandshake, rooms: [...rooms], data };
 }
 
 /**
  * @param {any} InMemoryAdapter
- * @param {import('./bridge.cjs').Bridge} bridge
+ * @param {import('./integration.cjs').Integration} integration
  */
-function adapterClass(InMemoryAdapter, bridge) {
-  const { lifetime } = bridge;
+function adapterClass(InMemoryAdapter, integration) {
+  const { lifetime } = integration;
   const inMemory = InMemoryAdapter.prototype;
   const [ownApply, ownBroadcast, ownBroadcastWithAck] = watchAdapterClass(inMemory);
   const isAlwaysLocal = keepsBroadcastsLocal();
   /** @type {(flags: Flags) => boolean} */
   const staysLocal = (flags) => Boolean(flags.local || (isAlwaysLocal && !flags.expectSingleResponse));
   /** @type {(isLocal?: boolean) => Child | undefined} */
-  const childFor = (isLocal) => bridge.servingChild ?? (isLocal ? undefined : bridge.childToTell());
+  const childFor = (isLocal) => integration.servingChild ?? (isLocal ? undefined : integration.childOrWarn());
   /**
-   * Packs a message for `Bridge.onPeerMessage` in another process.
+   * Packs a message for `Integration.onPeerMessage` in another process.
    * @type {(nsp: import('./internals.cjs').Namespace, message: object) => Buffer}
    */
   const payloadOf = (nsp, message) => pack({ server: lifetime.name.text, nsp: nsp.name, ...message });
@@ -98,7 +98,7 @@ function adapterClass(InMemoryAdapter, bridge) {
      * @param {import('./filters.cjs').Discovery} discovery
      */
     tapIfWrapped(discovery) {
-      if (!this.isWrapped || !bridge.servingChild?.hasCluster || this.tapped?.size === this.nsp.sockets.size) return;
+      if (!this.isWrapped || !integration.servingChild?.hasCluster || this.tapped?.size === this.nsp.sockets.size) return;
       for (const socket of this.nsp.sockets.values()) if (mirrorOf(socket)) socket.conn.noteFilter(discovery);
     }
 
@@ -142,7 +142,7 @@ function adapterClass(InMemoryAdapter, bridge) {
      */
     differsFrom({ commands, connectingCount, socketCounts }) {
       const { size } = this.nsp.sockets;
-      return commands.unappliedCount + connectingCount > 0 || (socketCounts.get(bridge.nameOf(this.nsp)) ?? 0) !== size
+      return commands.unappliedCount + connectingCount > 0 || (socketCounts.get(integration.nameOf(this.nsp)) ?? 0) !== size
         || this.sids.size < size;
     }
 
@@ -150,7 +150,7 @@ function adapterClass(InMemoryAdapter, bridge) {
 
     /** @type {(fields: Writer, selection: Selection, isLocal?: boolean) => Writer} */
     writeSelection(fields, { rooms, except }, isLocal) {
-      return fields.text(bridge.nameOf(this.nsp)).texts(namesOfRooms(rooms)).texts(namesOfRooms(except)).flag(isLocal);
+      return fields.text(integration.nameOf(this.nsp)).texts(namesOfRooms(rooms)).texts(namesOfRooms(except)).flag(isLocal);
     }
 
     /** @type {(packet: Packet, selection: Selection) => void} */
@@ -168,7 +168,7 @@ function adapterClass(InMemoryAdapter, bridge) {
       if (!this.isWrapped) return this.broadcastByChild(packet, selection, isLocal);
       if (!isLocal) {
         this.notifyPeers(messageOf(this, packet, selection));
-        bridge.oldPeers.search(this);
+        integration.oldPeers.search(this);
       }
       return super.broadcast(packet, selection);
     }
@@ -181,25 +181,25 @@ function adapterClass(InMemoryAdapter, bridge) {
       child.checkNewestSession();
       const { link, hasRecovery } = child;
       const isStored = hasRecovery && !flags.volatile;
-      if (bridge.recovery && !flags.volatile) packet = { ...packet, data: [...packet.data, offsetMarker] };
+      if (integration.recovery && !flags.volatile) packet = { ...packet, data: [...packet.data, offsetMarker] };
       packet.nsp = this.nsp.name;
       const frames = asList(this.encoder.encode(packet));
       /** @type {(skipsOwnSockets: boolean) => void} */
-      const tellChild = (skipsOwnSockets) => {
-        this.writeSelection(link.begin(toChild.broadcast), selection, isLocal).flag(skipsOwnSockets).flag(bridge.isReportingGap)
-          .packet(frames, flags);
+      const writeBroadcast = (skipsOwnSockets) => {
+        this.writeSelection(link.begin(toChild.broadcast), selection, isLocal).flag(skipsOwnSockets)
+          .flag(integration.isReportingGap).packet(frames, flags);
       };
       const tapped = this.selectTapped(selection);
       // A listener of `onAnyOutgoing` may emit an event. Later receivers must get that event before this broadcast.
       const hasWatchers = tapped.some(watchesOutgoing);
       const choosesReceivers = this.differsFrom(child) || (hasWatchers && !hasRecovery);
       if (choosesReceivers && !isStored) {
-        if (child.hasCluster && !isLocal) tellChild(true);
+        if (child.hasCluster && !isLocal) writeBroadcast(true);
         super.broadcast(packet, selection);
         return link.flushEarly();
       }
       if (hasWatchers || choosesReceivers) for (const socket of this.select(selection)) notifyOutgoing(socket, packet);
-      tellChild(choosesReceivers);
+      writeBroadcast(choosesReceivers);
       if (choosesReceivers) {
         const receivers = this.select(selection).map((socket) => mirrorOf(socket)?.number ?? 0);
         link.atomically(() => link.begin(toChild.deliver).numbers(receivers).packet(frames, flags));
@@ -208,13 +208,13 @@ function adapterClass(InMemoryAdapter, bridge) {
       link.flushEarly();
       if (hasRecovery || tapped.length === 0) return undefined;
       // Socket.IO's own method writes to the tapped sockets, so their filters get the options that they know.
-      const ofTapped = Object.assign(viewOf(this, (_, write) => tapped.forEach(write)), { encoder: { encode: () => frames } });
-      return super.broadcast.call(ofTapped, packet, selection);
+      const tappedView = Object.assign(viewOf(this, (_, write) => tapped.forEach(write)), { encoder: { encode: () => frames } });
+      return super.broadcast.call(tappedView, packet, selection);
     }
 
     /** @type {(flags: Flags) => boolean} */
     mayAskRemoteClients(flags) {
-      return !staysLocal(flags) && bridge.servingChild?.hasCluster !== false;
+      return !staysLocal(flags) && integration.servingChild?.hasCluster !== false;
     }
 
     /**
@@ -226,14 +226,14 @@ function adapterClass(InMemoryAdapter, bridge) {
       const id = firstClusterAckId + (ackCount++ % firstClusterAckId);
       const frames = asList(this.encoder.encode({ type: eventType, data, nsp: this.nsp.name, id }));
       const write = (/** @type {Writer} */ fields) => {
-        this.writeSelection(fields.number(within(selection.flags.timeout)).number(id), selection).packet(frames, selection.flags);
+        this.writeSelection(fields.number(clamp(selection.flags.timeout)).number(id), selection).packet(frames, selection.flags);
       };
       /** @type {Outcome} */
       const outcome = { isComplete: true, items: [], missing: [] };
-      const child = bridge.childToTell(() => { outcome.isComplete = false; });
+      const child = integration.childOrWarn(() => { outcome.isComplete = false; });
       if (!child) return Promise.resolve(outcome);
       return child.ask(toChild.askClients, write)
-        .then(async (found) => ({ ...found, items: await this.completeAnswers(child, found.items) }))
+        .then(async (reply) => ({ ...reply, items: await this.completeAnswers(child, reply.items) }))
         .catch(() => ({ ...outcome, isComplete: false }));
     }
 
@@ -260,10 +260,10 @@ function adapterClass(InMemoryAdapter, bridge) {
     sendCommand(kind, selection, rooms) {
       const isLocal = selection.flags?.local;
       const link = childFor(isLocal)?.link;
-      const selected = [...selection.rooms];
+      const selectedRooms = [...selection.rooms];
       // A command can be repeated for a socket, so a command that names too many rooms for a message is split.
-      for (let at = 0; link && (at === 0 || at < selected.length); at += roomsMax) {
-        const part = { rooms: new Set(selected.slice(at, at + roomsMax)), except: selection.except };
+      for (let start = 0; link && (start === 0 || start < selectedRooms.length); start += roomsMax) {
+        const part = { rooms: new Set(selectedRooms.slice(start, start + roomsMax)), except: selection.except };
         this.writeSelection(link.begin(toChild.command), part, isLocal).number(kind).texts(namesOfRooms(rooms));
       }
     }
@@ -291,7 +291,7 @@ function adapterClass(InMemoryAdapter, bridge) {
     /** @type {(child: Child, message: { onlyCounts?: true, partOf?: string }, timeoutMs?: number) => Promise<Outcome>} */
     tellPeers(child, message, timeoutMs = this.requestsTimeout) {
       const payload = payloadOf(this.nsp, message);
-      return child.ask(toChild.tellPeers, (fields) => fields.number(within(timeoutMs)).text(payload).flag(message.onlyCounts));
+      return child.ask(toChild.tellPeers, (fields) => fields.number(clamp(timeoutMs)).text(payload).flag(message.onlyCounts));
     }
 
     /**
@@ -339,14 +339,14 @@ function adapterClass(InMemoryAdapter, bridge) {
      */
     fetchSockets(selection) {
       const local = super.fetchSockets(selection);
-      if (selection.flags?.local || bridge.servingChild?.hasCluster === false) return local;
+      if (selection.flags?.local || integration.servingChild?.hasCluster === false) return local;
       const remote = this.askAllPeers({ fetch: { rooms: selection.rooms, except: selection.except } }, selection.flags?.timeout);
-      return Promise.all([local, remote]).then(([own, answers]) => own.concat(...answers));
+      return Promise.all([local, remote]).then(([ownSockets, answers]) => ownSockets.concat(...answers));
     }
 
     /** @type {(rooms: Set<unknown>) => Promise<Set<string>>} */
     sockets(rooms) {
-      if (bridge.servingChild?.hasCluster === false) return super.sockets(rooms);
+      if (integration.servingChild?.hasCluster === false) return super.sockets(rooms);
       return this.fetchSockets({ rooms }).then((sockets) => new Set(sockets.map(({ id }) => id)));
     }
 
@@ -363,7 +363,7 @@ function adapterClass(InMemoryAdapter, bridge) {
 
     /** @param {PeerMessage} message gets no answer */
     notifyPeers(message) {
-      const link = bridge.childToTell()?.link;
+      const link = integration.childOrWarn()?.link;
       if (!link) return;
       const payload = payloadOf(this.nsp, message);
       link.begin(toChild.tellPeers).number(0).number(0).text(payload).flag(false);
@@ -415,12 +415,12 @@ function adapterClass(InMemoryAdapter, bridge) {
     /** @type {(session: { sid: string }) => void} */
     persistSession({ sid }) {
       const socket = this.nsp.sockets.get(sid);
-      if (socket) bridge.recovery?.save(socket);
+      if (socket) integration.recovery?.save(socket);
     }
 
-    /** Returns the session that the bridge has just claimed, if any. */
+    /** Returns the session that the integration has just claimed, if any. */
     restoreSession() {
-      return bridge.claimedSession;
+      return integration.claimedSession;
     }
   };
 }

@@ -138,14 +138,15 @@ class Child {
       ...flags];
     const env = { GOSSAMER_LOG_LEVEL: 'warn', GOSSAMER_OPS_LISTEN: '', ...programEnvironment() };
     // pm2 collects only what passes through process.stderr. A detached child does not get the terminal's signals.
-    const spawned = (this.#process = spawn(program.path, args,
+    const childProcess = (this.#process = spawn(program.path, args,
       { env, detached: true, stdio: ['ignore', 'ignore', applicationName() ? 'pipe' : 'inherit', ...this.#descriptors] }));
     this.#descriptors.forEach((fd) => closeSync(fd));
     this.#credentials = credentialsText();
-    spawned.unref();
-    /** @type {import('node:net').Socket | null} */ (spawned.stderr)?.unref().on('data', (lines) => process.stderr.write(lines));
-    spawned.on('error', (failure) => this.#onExit(failure.message));
-    spawned.on('exit', (code, signal) => this.#onExit(signal ?? `exit code ${code}`));
+    childProcess.unref();
+    /** @type {import('node:net').Socket | null} */ (childProcess.stderr)?.unref()
+      .on('data', (lines) => process.stderr.write(lines));
+    childProcess.on('error', (failure) => this.#onExit(failure.message));
+    childProcess.on('exit', (code, signal) => this.#onExit(signal ?? `exit code ${code}`));
   }
 
   /** @param {Error} [failure] */
@@ -201,13 +202,13 @@ class Child {
 
   /**
    * Blocks until the outcome of a request has come, and settles the request. No other message is executed afterwards.
-   * @type {(number: number, atMostMs: number) => void}
+   * @type {(number: number, timeoutMs: number) => void}
    */
-  awaitAtExit(number, atMostMs) {
+  awaitAtExit(number, timeoutMs) {
     if (!this.#waiting.has(number)) return;
     const { unsettledOutcomes } = this.#inbox;
     this.#inbox.isExiting = true;
-    this.link.readUntil(() => unsettledOutcomes.has(number), atMostMs);
+    this.link.readUntil(() => unsettledOutcomes.has(number), timeoutMs);
     this.settle(number, unsettledOutcomes.get(number));
   }
 
@@ -354,16 +355,16 @@ class Child {
    * Waits for the session of a handshake. The application gets it in the async context of that request.
    * @param {import('./connection.cjs').Handshake} handshake
    * @param {(opened: Connection, id: string) => void} prepare runs before Socket.IO gets the session
-   * @param {() => void} refused
+   * @param {() => void} onRefusal
    * @returns {number}
    */
-  expectSession(handshake, prepare, refused) {
+  expectSession(handshake, prepare, onRefusal) {
     const context = captureContext();
     const number = this.expect((/** @type {string | undefined} */ id) => context.runInAsyncScope(() => {
-      if (!id) return refused();
-      const opened = new Connection(this, number, id, handshake);
-      prepare(opened, id);
-      opened.announce();
+      if (!id) return onRefusal();
+      const conn = new Connection(this, number, id, handshake);
+      prepare(conn, id);
+      conn.announce();
     }));
     return number;
   }

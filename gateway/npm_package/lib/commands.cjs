@@ -64,25 +64,26 @@ class Commands {
         else bySocket.set(socket, [change]);
       }
       const [first] = bySocket.keys();
-      const ordered = new Set();
+      const orderedSockets = new Set();
       if (bySocket.size > 1) {
         const rooms = new Set(selectedRooms.map(roomOfName));
         first.adapter.apply({ rooms }, (/** @type {unknown} */ socket) => {
-          if (bySocket.has(socket)) ordered.add(socket);
+          if (bySocket.has(socket)) orderedSockets.add(socket);
         });
       }
-      for (const socket of bySocket.keys()) ordered.add(socket);
-      this.#apply(changeCount, [...ordered].flatMap((socket) => bySocket.get(socket) ?? []));
+      for (const socket of bySocket.keys()) orderedSockets.add(socket);
+      this.#apply(changeCount, [...orderedSockets].flatMap((socket) => bySocket.get(socket) ?? []));
     });
   }
 
   /** @type {(socket: number, changeCount: number, rooms: string[]) => () => void} */
   prepareRooms(socket, changeCount, rooms) {
     return this.#counted(() => {
-      const added = new Set(rooms);
-      const left = [...this.#mirrors.get(socket)?.socket.rooms ?? []].map(nameOfRoom).filter((room) => !added.delete(room));
-      this.#apply(changeCount, [...left.map((room) => ({ socket, kind: commandKinds.leave, room })),
-        ...[...added].map((room) => ({ socket, kind: commandKinds.join, room }))]);
+      const addedRooms = new Set(rooms);
+      const leftRooms = [...this.#mirrors.get(socket)?.socket.rooms ?? []].map(nameOfRoom)
+        .filter((room) => !addedRooms.delete(room));
+      this.#apply(changeCount, [...leftRooms.map((room) => ({ socket, kind: commandKinds.leave, room })),
+        ...[...addedRooms].map((room) => ({ socket, kind: commandKinds.join, room }))]);
     });
   }
 
@@ -94,10 +95,10 @@ class Commands {
       try {
         if (kind >= commandKinds.disconnect) mirror?.socket.disconnect(kind === commandKinds.disconnectAndClose);
         else if (!isOverridden) mirror?.follow(kind === commandKinds.join, room);
-      } catch (thrown) {
+      } catch (error) {
         // The other sockets must still lose their access.
         process.nextTick(() => {
-          throw thrown;
+          throw error;
         });
       }
     }

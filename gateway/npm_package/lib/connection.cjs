@@ -172,14 +172,14 @@ class Connection extends EventEmitter {
     }
     this.accepted?.destroy();
     this.accepted = accepted;
-    const ended = () => {
+    const onEnd = () => {
       if (this.accepted !== accepted) return;
       if (this.#isWebSocket) return this.end('transport close');
       this.accepted = undefined; // The upgrade has failed, and the client goes on polling.
       endStandIn(accepted);
     };
-    accepted.on('close', ended).on('finish', ended);
-    if (accepted.destroyed || accepted.writableFinished) process.nextTick(ended);
+    accepted.on('close', onEnd).on('finish', onEnd);
+    if (accepted.destroyed || accepted.writableFinished) process.nextTick(onEnd);
   }
 
   // -- tapping --
@@ -443,14 +443,14 @@ class Connection extends EventEmitter {
 
   /** @param {string} reason */
   #unlink(reason) {
-    const tellChild = () => {
+    const sendClose = () => {
       if (!this.#isLinked) return;
       this.#output?.sendAll();
       this.child.link.begin(toChild.close).number(this.#number).number(reasons.indexOf(reason));
       this.#forget();
     };
-    if (this.#awaitsEvents) this.child.afterRoundTrip(tellChild);
-    else tellChild();
+    if (this.#awaitsEvents) this.child.afterRoundTrip(sendClose);
+    else sendClose();
   }
 
   #forget() {

@@ -11,7 +11,7 @@ const { messageOf } = require('./wrapped_adapter.cjs');
 
 /**
  * @typedef {import('./adapter.cjs').Selection} Selection
- * @typedef {import('./bridge.cjs').Bridge} Bridge
+ * @typedef {import('./integration.cjs').Integration} Integration
  * @typedef {import('./link.cjs').Link} Link
  * @typedef {import('./messages.cjs').Writer} Writer
  * @typedef {{ nsp: string, selection: Required<Selection> }} Target
@@ -22,32 +22,32 @@ const reservedEvents = ['connect', 'connect_error', 'disconnect', 'disconnecting
 
 /**
  * This process may lack a dynamic namespace that has sockets on other nodes, or sessions that are away.
- * @type {(bridge: Bridge, target: Target, data: unknown[]) => unknown[]}
+ * @type {(integration: Integration, target: Target, data: unknown[]) => unknown[]}
  */
 function framesOf({ io, recovery }, { nsp, selection }, data) {
   const isStored = recovery && !selection.flags.volatile;
   return asList(io.encoder.encode({ type: eventType, data: isStored ? [...data, offsetMarker] : data, nsp }));
 }
 
-/** @type {(fields: Writer, bridge: Bridge, target: Target) => Writer} */
+/** @type {(fields: Writer, integration: Integration, target: Target) => Writer} */
 function writeTarget(fields, { lifetime }, { nsp, selection: { rooms, except } }) {
   return fields.text(nameOfNamespace(lifetime.name.text, nsp)).texts(namesOfRooms(rooms)).texts(namesOfRooms(except)).flag(false);
 }
 
 /**
  * What the application itself must see comes back as the message of a peer, so that it follows the emitter's earlier commands.
- * @type {(bridge: Bridge, kind: number, target: Target, parts: Buffer[]) => [kind: number, frames: unknown[]]}
+ * @type {(integration: Integration, kind: number, target: Target, parts: Buffer[]) => [kind: number, frames: unknown[]]}
  */
-function encode(bridge, kind, target, [json, ...attachments]) {
-  if (bridge.hasOwnAdapter) return [emitterKinds.none, []];
+function encode(integration, kind, target, [json, ...attachments]) {
+  if (integration.hasOwnAdapter) return [emitterKinds.none, []];
   if (kind < emitterKinds.event) return [kind, []];
   const { nsp, selection } = target;
-  const adapter = namespacesOf(bridge.io).get(nsp)?.adapter;
+  const adapter = namespacesOf(integration.io).get(nsp)?.adapter;
   try {
     const data = valuesOf(json.toString(), attachments);
-    if (kind === emitterKinds.event && !adapter?.isWrapped) return [kind, framesOf(bridge, target, data)];
+    if (kind === emitterKinds.event && !adapter?.isWrapped) return [kind, framesOf(integration, target, data)];
     const message = kind === emitterKinds.event ? messageOf(adapter, { type: eventType, data }, selection) : { event: data };
-    return [emitterKinds.serverEvent, [pack({ server: bridge.lifetime.name.text, nsp, ...message })]];
+    return [emitterKinds.serverEvent, [pack({ server: integration.lifetime.name.text, nsp, ...message })]];
   } catch {
     warnOnce('an event of a Redis emitter is dropped, because the parser cannot encode it');
     return [emitterKinds.lost, []];
@@ -56,17 +56,17 @@ function encode(bridge, kind, target, [json, ...attachments]) {
 
 /**
  * Reads a `translate` message, and answers at once. So translation also works while the process exits, when no event loop runs.
- * @type {(bridge: Bridge, link: Link, fields: import('./messages.cjs').Reader) => void}
+ * @type {(integration: Integration, link: Link, fields: import('./messages.cjs').Reader) => void}
  */
-function translate(bridge, link, fields) {
+function translate(integration, link, fields) {
   const readRooms = () => new Set(fields.list(() => roomOf(fields.bytes())));
   const [givenKind, nsp, rooms, except] = [fields.number(), fields.text(), readRooms(), readRooms()];
   fields.flag(); // Skips the flag for a local selection.
   const changedRooms = readRooms();
   const flags = { volatile: fields.flag(), compress: fields.flag() };
   const target = { nsp, selection: { rooms, except, flags } };
-  const [kind, frames] = encode(bridge, givenKind, target, fields.list(() => fields.bytes()));
-  writeTarget(link.begin(toChild.translation).number(kind), bridge, target).texts(namesOfRooms(changedRooms))
+  const [kind, frames] = encode(integration, givenKind, target, fields.list(() => fields.bytes()));
+  writeTarget(link.begin(toChild.translation).number(kind), integration, target).texts(namesOfRooms(changedRooms))
     .packet(frames, flags);
 }
 
@@ -75,23 +75,25 @@ const roomsOfCommand = (names) => new Set(names.flatMap((name) => (String(Number
 
 /**
  * Sends an operator's event, or throws. The event goes to all workers, even with `GOSSAMER_BROADCASTS=local`.
- * @type {(bridge: Bridge, link: Link, target: Target, data: unknown[]) => void}
+ * @type {(integration: Integration, link: Link, target: Target, data: unknown[]) => void}
  */
-function broadcast(bridge, link, target, data) {
+function broadcast(integration, link, target, data) {
   if (reservedEvents.includes(String(data[0]))) throw new Error(`"${data[0]}" is a reserved event name`);
-  const adapter = namespacesOf(bridge.io).get(target.nsp)?.adapter;
-  if (bridge.owns(adapter)) return adapter.send({ type: eventType, data }, target.selection, false);
+  const adapter = namespacesOf(integration.io).get(target.nsp)?.adapter;
+  if (integration.owns(adapter)) return adapter.send({ type: eventType, data }, target.selection, false);
   if (adapter) return adapter.broadcast({ type: eventType, data }, target.selection);
-  if (bridge.hasOwnAdapter || !hasDynamicNamespaces(bridge.io)) throw new Error('the application has no such namespace');
-  const frames = framesOf(bridge, target, data);
-  writeTarget(link.begin(toChild.broadcast), bridge, target).flag(false).flag(false).packet(frames, {});
+  if (integration.hasOwnAdapter || !hasDynamicNamespaces(integration.io)) {
+    throw new Error('the application has no such namespace');
+  }
+  const frames = framesOf(integration, target, data);
+  writeTarget(link.begin(toChild.broadcast), integration, target).flag(false).flag(false).packet(frames, {});
 }
 
 /**
  * Executes an `operator_event`.
- * @type {(bridge: Bridge, link: Link, number: number, request: string) => Promise<void>}
+ * @type {(integration: Integration, link: Link, number: number, request: string) => Promise<void>}
  */
-async function emitForOperator(bridge, link, number, request) {
+async function emitForOperator(integration, link, number, request) {
   const { nsp, to, except, event, values } = JSON.parse(request);
   const selection = { rooms: roomsOfCommand(to), except: roomsOfCommand(except), flags: {} };
   const target = { nsp: nsp.startsWith('/') ? nsp : `/${nsp}`, selection };
@@ -99,17 +101,17 @@ async function emitForOperator(bridge, link, number, request) {
   const answer = (failure, count = 0) => link.begin(toChild.operatorResult).number(number).text(failure).number(count);
   let failurePrefix = '';
   try {
-    broadcast(bridge, link, target, [event, ...JSON.parse(values)]);
-    if (!bridge.hasOwnAdapter) {
-      writeTarget(answer(''), bridge, target);
+    broadcast(integration, link, target, [event, ...JSON.parse(values)]);
+    if (!integration.hasOwnAdapter) {
+      writeTarget(answer(''), integration, target);
       return;
     }
     // The child does not know the rooms of another adapter.
     failurePrefix = 'the event is sent, but the adapter cannot count its receivers: ';
-    const sockets = await bridge.io.of(target.nsp).adapter.fetchSockets(selection);
+    const sockets = await integration.io.of(target.nsp).adapter.fetchSockets(selection);
     answer('', sockets.length).text('').texts([]).texts([]).flag(false);
   } catch (failure) {
-    writeTarget(answer(failurePrefix + (/** @type {Error} */ (failure)?.message || 'it has failed')), bridge, target);
+    writeTarget(answer(failurePrefix + (/** @type {Error} */ (failure)?.message || 'it has failed')), integration, target);
   }
 }
 

@@ -27,7 +27,7 @@ const ordinals = [new Map(), new Map()];
 /** Tells the servers of one process apart, by their paths and their order. */
 class ServerName {
   /** @type {Set<number>} */
-  #taken;
+  #usedOrdinals;
 
   /**
    * @param {string} socketIoPath
@@ -38,9 +38,9 @@ class ServerName {
     this.path = socketIoPath;
     this.key = socketIoPath.replace(/\/$/, '');
     const byPath = ordinals[Number(hasEngine)];
-    this.#taken = byPath.get(this.key) ?? new Set();
-    for (this.ordinal = 1; this.#taken.has(this.ordinal);) this.ordinal++;
-    byPath.set(this.key, this.#taken.add(this.ordinal));
+    this.#usedOrdinals = byPath.get(this.key) ?? new Set();
+    for (this.ordinal = 1; this.#usedOrdinals.has(this.ordinal);) this.ordinal++;
+    byPath.set(this.key, this.#usedOrdinals.add(this.ordinal));
     const isUsual = !configuredAddress() || (this.key === '/socket.io' && this.ordinal === 1);
     /** All servers of a process join a configured cluster, so there this text is part of their namespaces. */
     this.text = isUsual ? '' : `${this.key}#${this.ordinal}`;
@@ -49,12 +49,12 @@ class ServerName {
 
   /** Frees the name for a later server. */
   release() {
-    if (!this.isReleased) this.#taken.delete(this.ordinal);
+    if (!this.isReleased) this.#usedOrdinals.delete(this.ordinal);
     this.isReleased = true;
   }
 
   get hasNamesakes() {
-    return this.ordinal > 1 || this.#taken.size > 1;
+    return this.ordinal > 1 || this.#usedOrdinals.size > 1;
   }
 }
 
@@ -67,11 +67,11 @@ function privateFolder() {
     try {
       if (Buffer.byteLength(folder) > 80) throw new Error(`${folder} is too long for a Unix socket`);
       fs.mkdirSync(folder, { mode: 0o700, recursive: true });
-      const found = fs.lstatSync(folder);
-      if (found.isDirectory() && found.uid === uid && (found.mode & 0o077) === 0) return folder;
+      const stats = fs.lstatSync(folder);
+      if (stats.isDirectory() && stats.uid === uid && (stats.mode & 0o077) === 0) return folder;
       throw new Error(`${folder} is not private to this user`);
-    } catch (failed) {
-      problems.push(/** @type {Error} */ (failed).message);
+    } catch (error) {
+      problems.push(/** @type {Error} */ (error).message);
     }
   }
   throw new Error(`socket.io-gossamer: the workers need a common folder; set TMPDIR: ${problems.join('; ')}`);
@@ -153,15 +153,15 @@ function groupToEmit(name) {
   if (configuredAddress()) return groupToServe(name);
   const family = familyOf(name);
   const groups = readGroups().filter((group) => group.family === family && hasMembers(group.folder));
-  const chosen = process.env.GOSSAMER_GROUP?.trim();
-  const isChosen = (/** @type {Description} */ { address }) => address === chosen || address.endsWith(`:${chosen}`);
-  const matching = groups.filter((group) => (chosen ? isChosen(group) : !name.hasNamesakes || group.ordinal === name.ordinal));
+  const choice = process.env.GOSSAMER_GROUP?.trim();
+  const isChosen = (/** @type {Description} */ { address }) => address === choice || address.endsWith(`:${choice}`);
+  const matches = groups.filter((group) => (choice ? isChosen(group) : !name.hasNamesakes || group.ordinal === name.ordinal));
   // A worker's second server may be the only one that runs so far.
-  const isClear = matching.length === 1 && (chosen || matching[0].ordinal === name.ordinal);
-  if (isClear) return matching[0];
-  if (matching.length === 0 && (!chosen || groups.length === 0)) return undefined;
+  const isClear = matches.length === 1 && (choice || matches[0].ordinal === name.ordinal);
+  if (isClear) return matches[0];
+  if (matches.length === 0 && (!choice || groups.length === 0)) return undefined;
   const addresses = groups.map(({ address }) => address || 'no port').sort().join(', ');
-  if (matching.length === 0) throw new Error(`GOSSAMER_GROUP is ${chosen}, but the workers listen at ${addresses}`);
+  if (matches.length === 0) throw new Error(`GOSSAMER_GROUP is ${choice}, but the workers listen at ${addresses}`);
   throw new Error(`a server that does not listen cannot tell which workers of ${name.key} it belongs to (${addresses}), `
     + 'so it reaches none. Name the port of one group in GOSSAMER_GROUP, or give each its own path');
 }

@@ -23,10 +23,10 @@ function deliver(conn, packets) {
   for (const packet of packets) {
     try {
       conn.onMessage(packet);
-    } catch (thrown) {
+    } catch (error) {
       // The exception of a listener must not cost the client its further packets.
       process.nextTick(() => {
-        throw thrown;
+        throw error;
       });
     }
   }
@@ -50,7 +50,7 @@ class Inbox {
 
   /** @param {Reader} batch */
   receive = (batch) => {
-    while (batch.at < batch.end) {
+    while (batch.offset < batch.end) {
       const kind = batch.number();
       if (kind <= fromChild.binary) {
         this.#addPacket(batch.number(), kind === fromChild.text ? batch.text() : batch.bytes());

@@ -31,7 +31,7 @@ const privateMembers = {
 /** @type {WeakMap<object, Release>} each inspected release, by the prototype of its servers */
 const releases = new WeakMap();
 /** @type {WeakSet<object>} */
-const patched = new WeakSet();
+const patchedPrototypes = new WeakSet();
 let isInspecting = false;
 
 /**
@@ -80,8 +80,8 @@ function makeSamples(server) {
 function inspect(io) {
   let prototype = io;
   while ('serveClient' in Object.getPrototypeOf(prototype)) prototype = Object.getPrototypeOf(prototype);
-  const known = releases.get(prototype);
-  if (known) return known;
+  const knownRelease = releases.get(prototype);
+  if (knownRelease) return knownRelease;
   isInspecting = true;
   try {
     const servers = [{ serveClient: false }, { connectionStateRecovery: {} }]
@@ -133,8 +133,8 @@ function onConstruction(prototype, prepare) {
  * @param {ClassHooks} hooks
  */
 function patchClasses({ prototypes }, hooks) {
-  if (patched.has(prototypes.Socket)) return;
-  patched.add(prototypes.Socket);
+  if (patchedPrototypes.has(prototypes.Socket)) return;
+  patchedPrototypes.add(prototypes.Socket);
   wrap(prototypes.Namespace, '_createSocket', (nsp, create, [client, auth]) =>
     hooks.createSocket(nsp, client, auth, (usedAuth) => create.call(nsp, client, usedAuth)));
   wrap(prototypes.Socket, '_onconnect', (socket, connect) => hooks.connect(socket, () => connect.call(socket)));
@@ -189,7 +189,7 @@ function patchEngine(engine, hooks) {
 function sessionPrototypeOf(engine) {
   const exportsClass = (/** @type {any} */ exported) => exported.Server?.prototype && engine instanceof exported.Server;
   return Object.values(require.cache ?? {})
-    .find((loaded) => loaded?.filename?.endsWith('engine.io.js') && exportsClass(loaded.exports))?.exports.Socket?.prototype;
+    .find((entry) => entry?.filename?.endsWith('engine.io.js') && exportsClass(entry.exports))?.exports.Socket?.prototype;
 }
 
 /**

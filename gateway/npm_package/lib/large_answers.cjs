@@ -11,7 +11,7 @@ const keptMs = 10_000;
 const referenceStart = '{'.charCodeAt(0); // No packed value begins with this byte.
 
 /** @type {Map<string, { rest: Buffer, size: number, timer: NodeJS.Timeout }>} */
-const kept = new Map();
+const keptAnswers = new Map();
 
 /**
  * @param {Buffer} answer
@@ -20,8 +20,8 @@ const kept = new Map();
 function offer(answer) {
   if (answer.length <= partBytes) return answer;
   const key = randomUUID();
-  if ([...kept.values()].reduce((sum, { size }) => sum + size, answer.length) <= keptBytesMax) {
-    kept.set(key, { rest: answer, size: answer.length, timer: setTimeout(() => kept.delete(key), keptMs).unref() });
+  if ([...keptAnswers.values()].reduce((sum, { size }) => sum + size, answer.length) <= keptBytesMax) {
+    keptAnswers.set(key, { rest: answer, size: answer.length, timer: setTimeout(() => keptAnswers.delete(key), keptMs).unref() });
   }
   return JSON.stringify({ key, count: Math.ceil(answer.length / partBytes) });
 }
@@ -31,26 +31,26 @@ function offer(answer) {
  * @returns {Buffer | string} the answer's next part, or an empty string if the answer is not in this process
  */
 function nextPart(key) {
-  const answer = kept.get(key);
+  const answer = keptAnswers.get(key);
   if (!answer) return '';
   const { rest, timer } = answer;
   answer.rest = rest.subarray(partBytes);
   timer.refresh();
   if (answer.rest.length === 0) {
     clearTimeout(timer);
-    kept.delete(key);
+    keptAnswers.delete(key);
   }
   return rest.subarray(0, partBytes);
 }
 
 /**
- * @param {Buffer} offered
+ * @param {Buffer} answerOrReference
  * @param {(key: string) => Promise<Buffer | undefined>} fetchPart
  * @returns {Promise<Buffer>}
  */
-async function wholeAnswer(offered, fetchPart) {
-  if (offered[0] !== referenceStart) return offered;
-  const { key, count } = JSON.parse(offered.toString());
+async function wholeAnswer(answerOrReference, fetchPart) {
+  if (answerOrReference[0] !== referenceStart) return answerOrReference;
+  const { key, count } = JSON.parse(answerOrReference.toString());
   const parts = [];
   while (parts.length < count) {
     const part = await fetchPart(key);

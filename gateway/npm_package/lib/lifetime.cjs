@@ -32,12 +32,12 @@ const joinWaitMs = 5000;
 const unheardWaitMs = 10_000;
 
 /** @type {Set<Lifetime>} the servers that have emitted, and have never had an engine or a child */
-const unheard = new Set();
+const unheardServers = new Set();
 
 function warnOfUnheard() {
   process.off('exit', warnOfUnheard);
-  if (unheard.size === 0) return;
-  unheard.clear();
+  if (unheardServers.size === 0) return;
+  unheardServers.clear();
   warnOnce('a server that does not listen has emitted, but its events reach nobody: no worker with the same primary, pm2 name '
     + 'and path runs. To reach other processes, give all of them the variables of a cluster, such as GOSSAMER_CLUSTER_LISTEN');
 }
@@ -53,7 +53,7 @@ class Lifetime {
   isJob = true;
   receipts = new Receipts();
   redis = new RedisSubscription();
-  #bridge;
+  #integration;
   #program;
   /** @type {ServerName | undefined} */
   #name;
@@ -69,16 +69,16 @@ class Lifetime {
   #hasBeenUsed = false;
 
   /**
-   * @param {import('./bridge.cjs').Bridge} bridge
+   * @param {import('./integration.cjs').Integration} integration
    * @param {import('./program.cjs').Program} program
    */
-  constructor(bridge, program) {
-    this.#bridge = bridge;
+  constructor(integration, program) {
+    this.#integration = integration;
     this.#program = program;
   }
 
   get name() {
-    return (this.#name ??= new ServerName(this.#bridge.io.path(), false));
+    return (this.#name ??= new ServerName(this.#integration.io.path(), false));
   }
 
   get isListening() {
@@ -105,7 +105,7 @@ class Lifetime {
   open(engine, server) {
     if (this.engines.size === 0) {
       this.#name?.release();
-      this.#name = new ServerName(engine.opts.path ?? this.#bridge.io.path(), true);
+      this.#name = new ServerName(engine.opts.path ?? this.#integration.io.path(), true);
       this.#group = undefined;
     }
     this.engines.set(engine, server);
@@ -116,16 +116,16 @@ class Lifetime {
 
   #noteUse() {
     this.#hasBeenUsed = true;
-    unheard.delete(this);
+    unheardServers.delete(this);
   }
 
   /** An application may emit while it starts, so the warning waits for an engine or for workers. */
   #noteUnheard() {
-    if (unheard.size === 0) {
+    if (unheardServers.size === 0) {
       process.off('exit', warnOfUnheard).on('exit', warnOfUnheard);
       setTimeout(warnOfUnheard, unheardWaitMs).unref();
     }
-    unheard.add(this);
+    unheardServers.add(this);
   }
 
   /** @param {Engine} engine */
@@ -208,7 +208,7 @@ class Lifetime {
 
   #startServing() {
     const [[engine, server]] = this.engines;
-    const { recovery, hasDefaultParser } = this.#bridge;
+    const { recovery, hasDefaultParser } = this.#integration;
     // A server that has stopped listening has no address, and its next child must join the same group.
     this.#group ??= groupToServe(this.name, server?.address());
     this.#dismiss();
@@ -235,32 +235,32 @@ class Lifetime {
 
   /** @type {(group: import('./groups.cjs').Group, role: import('./child.cjs').Plan['role'], flags: string[]) => void} */
   #start(group, role, flags) {
-    const bridge = this.#bridge;
+    const integration = this.#integration;
     const serves = role !== 'emit';
-    const hasRecovery = serves && bridge.recovery !== undefined;
+    const hasRecovery = serves && integration.recovery !== undefined;
     const identity = identityOf(this.name, this.place);
     const plan = { program: this.#program, group, serverName: `server ${this.name.text}`, identity, role, flags, hasRecovery };
     /** @type {Child} */
     const child = withoutContext(() => new Child(plan, {
       ready: (isFirstWorker) => {
         if (child !== this.child || !this.serves) return;
-        bridge.onReady(isFirstWorker);
-        this.redis.check(child, bridge);
+        integration.onReady(isFirstWorker);
+        this.redis.check(child, integration);
       },
-      translate: (fields) => translate(bridge, child.link, fields),
-      operatorEvent: (number, request) => emitForOperator(bridge, child.link, number, request),
+      translate: (fields) => translate(integration, child.link, fields),
+      operatorEvent: (number, request) => emitForOperator(integration, child.link, number, request),
       exiting: () => {
         if (this.isJob && child === this.child) this.receipts.finish(child);
       },
       gap: (gap) => {
-        if (child === this.child && this.serves) bridge.onGap(gap);
+        if (child === this.child && this.serves) integration.onGap(gap);
       },
       peerMessage: (payload, answer) => {
-        if (this.serves) bridge.onPeerMessage(payload, answer);
+        if (this.serves) integration.onPeerMessage(payload, answer);
         else answer?.('');
       },
       checkAdapters: (discovery) => {
-        if (child.hasCluster) bridge.checkAdapters(discovery);
+        if (child.hasCluster) integration.checkAdapters(discovery);
       },
       second: () => this.#onSecond(child),
       ended: (cause, hasRefusedToStart) => this.#onEnd(child, cause, hasRefusedToStart),
@@ -269,16 +269,16 @@ class Lifetime {
     this.serves = serves;
     this.#noteUse();
     this.#predecessor = undefined;
-    addChild(child, serves ? bridge : undefined);
+    addChild(child, serves ? integration : undefined);
   }
 
   /** @param {Child} child */
   #checkOptions(child) {
     const [engine] = this.engines.keys();
-    const changed = flagsOf(engine.opts).filter((flag) => !child.flags.includes(flag) && !flag.includes('recovery'));
-    const names = changed.map((flag) => flag.slice(2, flag.indexOf('='))).join(', ');
+    const changedFlags = flagsOf(engine.opts).filter((flag) => !child.flags.includes(flag) && !flag.includes('recovery'));
+    const names = changedFlags.map((flag) => flag.slice(2, flag.indexOf('='))).join(', ');
     if (names) warnOnce(`options are read when the server listens, so a later change is ignored: ${names}`);
-    this.redis.check(child, this.#bridge);
+    this.redis.check(child, this.#integration);
   }
 
   /** @param {Child} child */
@@ -319,7 +319,7 @@ class Lifetime {
     this.#startServing();
     if (hasRefusedToStart) return;
     warn(`the gossamer process has ended (${cause}), so its clients reconnect to a new one`);
-    setImmediate(() => this.#bridge.onGap({ cause: 'restart', node: '', affectsClients: false }));
+    setImmediate(() => this.#integration.onGap({ cause: 'restart', node: '', affectsClients: false }));
   }
 }
 

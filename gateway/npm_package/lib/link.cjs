@@ -24,13 +24,13 @@ const sleeper = new Int32Array(new SharedArrayBuffer(4));
 
 /**
  * Blocks the thread until a condition holds.
- * @param {() => boolean} holds
- * @param {number} atMostMs
+ * @param {() => boolean} isDone
+ * @param {number} timeoutMs
  * @returns {boolean} false if the time ran out
  */
-function blockUntil(holds, atMostMs) {
-  for (let left = atMostMs; !holds(); left--) {
-    if (left === 0) return false;
+function blockUntil(isDone, timeoutMs) {
+  for (let remainingMs = timeoutMs; !isDone(); remainingMs--) {
+    if (remainingMs === 0) return false;
     Atomics.wait(sleeper, 0, 0, 1);
   }
   return true;
@@ -53,7 +53,7 @@ class Link {
   #willFlush = false;
   #willRetry = false;
   #isEnding = false;
-  #holds = 0;
+  #holdCount = 0;
   #silentSeconds = 0;
   #earlyWriteAt = -earlyIntervalMs;
   #tick = 0;
@@ -104,12 +104,12 @@ class Link {
 
   /**
    * Blocks the thread, and reads and writes until a condition holds or the link ends.
-   * @param {() => boolean} holds
-   * @param {number} atMostMs
+   * @param {() => boolean} isDone
+   * @param {number} timeoutMs
    */
-  readUntil(holds, atMostMs) {
+  readUntil(isDone, timeoutMs) {
     this.#listener.beforeBlocking();
-    for (const deadline = performance.now() + atMostMs; !holds() && performance.now() < deadline;) {
+    for (const deadline = performance.now() + timeoutMs; !isDone() && performance.now() < deadline;) {
       this.flush();
       if (this.#socket.destroyed) return;
       try {
@@ -138,7 +138,7 @@ class Link {
    * @param {number} kind
    */
   begin(kind) {
-    if (this.#writer.size > batchBytes && this.#holds === 0) this.flush();
+    if (this.#writer.size > batchBytes && this.#holdCount === 0) this.flush();
     this.#planFlush();
     return this.#writer.number(kind);
   }
@@ -151,7 +151,7 @@ class Link {
 
   /** Writes the batch now, unless it is held or another emit has just left. Call this after the last field of an emit. */
   flushEarly() {
-    if (this.#holds > 0 || this.#holdsTick) return;
+    if (this.#holdCount > 0 || this.#holdsTick) return;
     const now = performance.now();
     if (now - this.#earlyWriteAt < earlyIntervalMs) return;
     this.#earlyWriteAt = now;
@@ -160,7 +160,7 @@ class Link {
 
   /** Writes the batch now, unless it is held. Call this after a message that must not wait for the end of the turn. */
   flushNow() {
-    if (this.#holds === 0 && !this.#holdsTick) this.flush();
+    if (this.#holdCount === 0 && !this.#holdsTick) this.flush();
   }
 
   /**
@@ -208,11 +208,11 @@ class Link {
 
   /** @param {() => void} write makes messages between which the child must do nothing else */
   atomically(write) {
-    this.#holds++;
+    this.#holdCount++;
     try {
       write();
     } finally {
-      this.#holds--;
+      this.#holdCount--;
     }
   }
 
@@ -238,10 +238,10 @@ class Link {
   /** @param {Buffer} batch */
   #enqueue(batch) {
     this.batchNumber++;
-    const written = this.#unsentBytes === 0 ? this.#write(batch) : 0;
-    if (written === batch.length) return;
-    this.#unsent.push(Buffer.from(batch.subarray(written)));
-    this.#unsentBytes += batch.length - written;
+    const writtenBytes = this.#unsentBytes === 0 ? this.#write(batch) : 0;
+    if (writtenBytes === batch.length) return;
+    this.#unsent.push(Buffer.from(batch.subarray(writtenBytes)));
+    this.#unsentBytes += batch.length - writtenBytes;
   }
 
   /**
@@ -259,18 +259,18 @@ class Link {
 
   /** @returns {boolean} true if the child has taken some bytes */
   #writeUnsent() {
-    const before = this.#unsentBytes;
+    const bytesBefore = this.#unsentBytes;
     for (let first; (first = this.#unsent[0]); this.#unsent.shift()) {
-      const written = this.#write(first);
-      this.#unsentBytes -= written;
-      this.#unsent[0] = first.subarray(written);
-      if (written < first.length) break;
+      const writtenBytes = this.#write(first);
+      this.#unsentBytes -= writtenBytes;
+      this.#unsent[0] = first.subarray(writtenBytes);
+      if (writtenBytes < first.length) break;
     }
-    if (this.#unsentBytes < before) this.#silentSeconds = 0;
+    if (this.#unsentBytes < bytesBefore) this.#silentSeconds = 0;
     if (this.#unsentBytes > pauseBytes) this.#socket.pause();
     else this.#socket.resume();
     if (this.#unsentBytes === 0 && this.#isEnding) this.#socket.end();
-    return this.#unsentBytes < before;
+    return this.#unsentBytes < bytesBefore;
   }
 
   /**

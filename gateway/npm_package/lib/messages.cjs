@@ -44,41 +44,41 @@ const asList = (frames) => (Array.isArray(frames) ? frames : [frames]);
 
 /** Writes the fields of messages into batches, each of which begins with its length. */
 class Writer {
-  #usual;
+  #usualBuffer;
   #buffer;
-  #at = lengthBytes;
+  #offset = lengthBytes;
 
   /** @param {number} capacity in bytes; a batch may be larger */
   constructor(capacity) {
-    this.#buffer = this.#usual = Buffer.allocUnsafe(capacity);
+    this.#buffer = this.#usualBuffer = Buffer.allocUnsafe(capacity);
   }
 
   get size() {
-    return this.#at - lengthBytes;
+    return this.#offset - lengthBytes;
   }
 
   /** @returns {Buffer} the batch with its length, which is valid until the next write */
   take() {
-    const batch = this.#buffer.subarray(0, this.#at);
+    const batch = this.#buffer.subarray(0, this.#offset);
     batch.writeUInt32BE(this.size);
-    this.#buffer = this.#usual;
-    this.#at = lengthBytes;
+    this.#buffer = this.#usualBuffer;
+    this.#offset = lengthBytes;
     return batch;
   }
 
   /** @param {number} size */
   #reserve(size) {
-    if (this.#at + size <= this.#buffer.length) return;
-    const larger = Buffer.allocUnsafe(2 * this.#at + size);
-    this.#buffer.copy(larger, 0, 0, this.#at);
-    this.#buffer = larger;
+    if (this.#offset + size <= this.#buffer.length) return;
+    const largerBuffer = Buffer.allocUnsafe(2 * this.#offset + size);
+    this.#buffer.copy(largerBuffer, 0, 0, this.#offset);
+    this.#buffer = largerBuffer;
   }
 
   /** @param {number} value a safe integer that is not negative */
   number(value) {
     this.#reserve(8);
-    for (; value > 127; value = Math.floor(value / 128)) this.#buffer[this.#at++] = value | 128;
-    this.#buffer[this.#at++] = value;
+    for (; value > 127; value = Math.floor(value / 128)) this.#buffer[this.#offset++] = value | 128;
+    this.#buffer[this.#offset++] = value;
     return this;
   }
 
@@ -89,37 +89,37 @@ class Writer {
 
   /**
    * @param {Frame} value
-   * @param {number} [first] a byte that precedes the value
+   * @param {number} [prefix] a byte that precedes the value
    */
-  text(value, first = 0) {
-    if (typeof value === 'string' && value.length < 40 && this.#shortAscii(value, first)) return this;
+  text(value, prefix = 0) {
+    if (typeof value === 'string' && value.length < 40 && this.#shortAscii(value, prefix)) return this;
     const size = typeof value === 'string' ? Buffer.byteLength(value) : value.length;
-    this.number(first ? size + 1 : size).#reserve(size + 1);
-    if (first) this.#buffer[this.#at++] = first;
-    if (typeof value === 'string') this.#buffer.write(value, this.#at);
-    else this.#buffer.set(value, this.#at);
-    this.#at += size;
+    this.number(prefix ? size + 1 : size).#reserve(size + 1);
+    if (prefix) this.#buffer[this.#offset++] = prefix;
+    if (typeof value === 'string') this.#buffer.write(value, this.#offset);
+    else this.#buffer.set(value, this.#offset);
+    this.#offset += size;
     return this;
   }
 
   /**
    * For a short text, a loop is faster than two native calls.
    * @param {string} value
-   * @param {number} first
+   * @param {number} prefix
    * @returns {boolean} false if the text is not ASCII, and so has not been written
    */
-  #shortAscii(value, first) {
+  #shortAscii(value, prefix) {
     this.#reserve(value.length + 2);
     const buffer = this.#buffer;
-    let at = this.#at + 1;
-    if (first) buffer[at++] = first;
+    let offset = this.#offset + 1;
+    if (prefix) buffer[offset++] = prefix;
     for (let i = 0; i < value.length; i++) {
       const code = value.charCodeAt(i);
       if (code > 127) return false;
-      buffer[at++] = code;
+      buffer[offset++] = code;
     }
-    buffer[this.#at] = at - this.#at - 1;
-    this.#at = at;
+    buffer[this.#offset] = offset - this.#offset - 1;
+    this.#offset = offset;
     return true;
   }
 
@@ -155,12 +155,12 @@ class Writer {
 class Reader {
   /**
    * @param {Buffer} buffer
-   * @param {number} at
+   * @param {number} offset
    * @param {number} end
    */
-  constructor(buffer, at, end) {
+  constructor(buffer, offset, end) {
     this.buffer = buffer;
-    this.at = at;
+    this.offset = offset;
     this.end = end;
   }
 
@@ -169,9 +169,9 @@ class Reader {
    * @returns {number} where these bytes begin
    */
   #skip(size) {
-    if (!(size <= this.end - this.at)) throw new RangeError('a field is longer than its batch');
-    this.at += size;
-    return this.at - size;
+    if (!(size <= this.end - this.offset)) throw new RangeError('a field is longer than its batch');
+    this.offset += size;
+    return this.offset - size;
   }
 
   number() {
@@ -187,11 +187,11 @@ class Reader {
   }
 
   text() {
-    return this.buffer.toString(undefined, this.#skip(this.number()), this.at);
+    return this.buffer.toString(undefined, this.#skip(this.number()), this.offset);
   }
 
   bytes() {
-    return Buffer.from(this.buffer.subarray(this.#skip(this.number()), this.at));
+    return Buffer.from(this.buffer.subarray(this.#skip(this.number()), this.offset));
   }
 
   /**
@@ -200,7 +200,7 @@ class Reader {
    */
   list(readItem) {
     const items = [];
-    for (let left = this.number(); left > 0; left--) items.push(readItem());
+    for (let remaining = this.number(); remaining > 0; remaining--) items.push(readItem());
     return items;
   }
 
@@ -213,27 +213,27 @@ class Reader {
 class BatchSplitter {
   /** @type {Buffer[]} */
   #parts = [];
-  #missing = 0;
+  #missingBytes = 0;
 
   /**
    * @param {Buffer} chunk is not used after the call
    * @param {(batch: Reader) => void} visit
    */
   add(chunk, visit) {
-    if (chunk.length < this.#missing) {
-      this.#missing -= chunk.length;
+    if (chunk.length < this.#missingBytes) {
+      this.#missingBytes -= chunk.length;
       this.#parts.push(Buffer.from(chunk));
       return;
     }
-    const all = this.#missing === 0 ? chunk : Buffer.concat([...this.#parts.splice(0), chunk]);
-    this.#missing = 0;
-    for (let at = 0, end; at < all.length; at = end) {
-      end = at + lengthBytes + (at + lengthBytes > all.length ? 0 : all.readUInt32BE(at));
-      if (end <= all.length) {
-        visit(new Reader(all, at + lengthBytes, end));
+    const bytes = this.#missingBytes === 0 ? chunk : Buffer.concat([...this.#parts.splice(0), chunk]);
+    this.#missingBytes = 0;
+    for (let offset = 0, end; offset < bytes.length; offset = end) {
+      end = offset + lengthBytes + (offset + lengthBytes > bytes.length ? 0 : bytes.readUInt32BE(offset));
+      if (end <= bytes.length) {
+        visit(new Reader(bytes, offset + lengthBytes, end));
       } else {
-        this.#missing = end - all.length;
-        this.#parts.push(Buffer.from(all.subarray(at)));
+        this.#missingBytes = end - bytes.length;
+        this.#parts.push(Buffer.from(bytes.subarray(offset)));
       }
     }
   }

@@ -24,7 +24,7 @@ class Mirror {
   user = '';
   /** @type {import('./connection.cjs').Connection} */
   #conn;
-  #bridge;
+  #integration;
   #id;
   #ticket;
   /** The name of the socket's namespace in the child, while the mirror is attached. */
@@ -34,15 +34,15 @@ class Mirror {
   #reason = 'server namespace disconnect';
 
   /**
-   * @param {import('./bridge.cjs').Bridge} bridge
+   * @param {import('./integration.cjs').Integration} integration
    * @param {Socket} socket
    * @param {number} number
    * @param {string} ticket
    */
-  constructor(bridge, socket, number, ticket) {
+  constructor(integration, socket, number, ticket) {
     this.socket = socket;
     this.number = number;
-    this.#bridge = bridge;
+    this.#integration = integration;
     this.#conn = socket.conn;
     this.#ticket = ticket;
     // If middleware changes the id, the new id becomes an ordinary room.
@@ -60,7 +60,7 @@ class Mirror {
     const { nsp, adapter, pid, id } = this.socket;
     const conn = this.#conn;
     const { link, namespaces, sockets, socketCounts, hasCluster, hasOtherSenders } = conn.child;
-    const name = this.#bridge.nameOf(nsp);
+    const name = this.#integration.nameOf(nsp);
     if (!namespaces.has(nsp)) {
       namespaces.add(nsp);
       // A dynamic namespace may have been cleaned up while the middleware decided.
@@ -76,7 +76,7 @@ class Mirror {
       conn.child.newestSession = undefined;
       conn.checkFilters();
     });
-    const isOwn = this.#bridge.owns(adapter);
+    const isOwn = this.#integration.owns(adapter);
     if (isOwn && hasCluster && adapter.isWrapped) conn.tap();
     const rooms = namesOfRooms(isOwn ? adapter.socketRooms(id) : []);
     this.#begin(toChild.attach).number(conn.number).text(name).text(this.#ticket).text(isOwn && id === this.#id ? id : '')
@@ -172,8 +172,8 @@ class Mirror {
    */
   follow(joins, name) {
     const { socket } = this;
-    if (!this.#bridge.owns(socket.adapter)) return;
-    const room = name[0] === '\0' ? [...socket.rooms].find((own) => nameOfRoom(own) === name) ?? roomOfName(name) : name;
+    if (!this.#integration.owns(socket.adapter)) return;
+    const room = name[0] === '\0' ? [...socket.rooms].find((joined) => nameOfRoom(joined) === name) ?? roomOfName(name) : name;
     this.#knownChange = name;
     try {
       if (joins) socket.join([room]);

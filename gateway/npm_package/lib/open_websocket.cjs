@@ -38,32 +38,32 @@ function relay(source, target) {
 /**
  * @param {import('./child.cjs').Child} child
  * @param {import('./connection.cjs').Handshake} handshake
- * @param {any} outer the client's WebSocket
+ * @param {any} clientSide the client's WebSocket
  * @param {any} WebSocket the class of the package ws
  */
-function relayWebSocket(child, handshake, outer, WebSocket) {
+function relayWebSocket(child, handshake, clientSide, WebSocket) {
   const { request, engine } = handshake;
   const { sid } = request._query;
   const hold = (/** @type {import('./connection.cjs').Connection} */ conn) => conn.hold(request.socket);
-  const session = sid ? 0 : child.expectSession(handshake, hold, () => outer.close());
+  const session = sid ? 0 : child.expectSession(handshake, hold, () => clientSide.close());
   const socket = child.upgrades.connect(handshake, session);
   if (!socket) {
     child.settle(session);
-    outer.close();
+    clientSide.close();
     return;
   }
-  const joined = sessionOf(engine, sid);
-  if (joined) hold(joined);
+  const existingConn = sessionOf(engine, sid);
+  if (existingConn) hold(existingConn);
   else if (sid) child.upgrades.notePiped(/** @type {import('./accepted.cjs').Accepted} */ (request.socket), socket);
   const fields = headersOf(request, ['x-forwarded-for'], session);
   const headers = Object.fromEntries(fields.flatMap((name, i) => (i % 2 === 0 ? [[name, fields[i + 1]]] : [])));
-  const inner = new WebSocket(`ws://node${targetOf(request)}`,
+  const childSide = new WebSocket(`ws://node${targetOf(request)}`,
     { createConnection: () => socket, headers, perMessageDeflate: false, maxPayload: 0 });
   // The child reports a refusal only for a request that comes with its descriptor.
-  inner.on('close', () => child.settle(session)).on('open', () => outer.resume());
-  outer.pause();
-  relay(outer, inner);
-  relay(inner, outer);
+  childSide.on('close', () => child.settle(session)).on('open', () => clientSide.resume());
+  clientSide.pause();
+  relay(clientSide, childSide);
+  relay(childSide, clientSide);
 }
 
 module.exports = { relayWebSocket };

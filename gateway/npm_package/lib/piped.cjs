@@ -9,64 +9,64 @@ const stallMs = 60_000;
 const asBuffer = /** @type {BufferEncoding} */ ('buffer');
 
 /**
- * @param {import('./accepted.cjs').Accepted} outer
+ * @param {import('./accepted.cjs').Accepted} clientSide
  * @param {number} fd
  * @param {() => import('./connection.cjs').Connection | false} sessionOf finds the WebSocket's session, if this process has it
  * @returns {Socket} this process's end of the pair
  */
-function pipe(outer, fd, sessionOf) {
-  const inner = new Socket({ fd, readable: true, writable: true });
+function pipe(clientSide, fd, sessionOf) {
+  const childSide = new Socket({ fd, readable: true, writable: true });
   /** @type {Buffer[]} what the child has sent since the application has ended the socket */
   const rest = [];
   /** @type {NodeJS.Timeout | undefined} */
   let timer;
   const destroyAfter = (/** @type {number} */ delayMs) => {
     clearTimeout(timer);
-    timer = setTimeout(() => outer.destroy(), delayMs).unref();
+    timer = setTimeout(() => clientSide.destroy(), delayMs).unref();
   };
-  outer.setNoDelay?.(true);
-  outer.pipe(inner);
-  inner.on('data', (chunk) => {
-    if (outer.writableEnded) {
+  clientSide.setNoDelay?.(true);
+  clientSide.pipe(childSide);
+  childSide.on('data', (chunk) => {
+    if (clientSide.writableEnded) {
       rest.push(chunk);
       return;
     }
-    if (outer.write(chunk)) return;
+    if (clientSide.write(chunk)) return;
     // The child may close a client that does not read, which the paused pipe would never notice.
-    inner.pause();
+    childSide.pause();
     destroyAfter(stallMs);
   });
-  outer.on('drain', () => {
+  clientSide.on('drain', () => {
     clearTimeout(timer);
-    inner.resume();
+    childSide.resume();
   });
-  inner.on('error', () => {}).on('close', () => outer.end().resume());
-  outer.on('close', () => {
+  childSide.on('error', () => {}).on('close', () => clientSide.end().resume());
+  clientSide.on('close', () => {
     clearTimeout(timer);
-    inner.resume().destroySoon();
+    childSide.resume().destroySoon();
   });
 
   // What the application has emitted before it ends the socket is still on its way through the child.
-  const { _final: final } = outer;
-  outer._final = (done) => {
+  const { _final: final } = clientSide;
+  clientSide._final = (done) => {
     const finish = () => {
-      if (final) final.call(outer, done);
+      if (final) final.call(clientSide, done);
       else done();
     };
     const writeRest = () => {
-      if (rest.length > 0) outer._write(Buffer.concat(rest.splice(0)), asBuffer, finish);
+      if (rest.length > 0) clientSide._write(Buffer.concat(rest.splice(0)), asBuffer, finish);
       else finish();
     };
     destroyAfter(closeWaitMs);
-    if (inner.destroyed) return writeRest();
-    inner.once('close', () => {
-      if (!outer.destroyed) writeRest();
+    if (childSide.destroyed) return writeRest();
+    childSide.once('close', () => {
+      if (!clientSide.destroyed) writeRest();
     }).resume();
     const conn = sessionOf();
     if (conn) conn.end('transport close');
-    else inner.end();
+    else childSide.end();
   };
-  return inner;
+  return childSide;
 }
 
 module.exports = { pipe };

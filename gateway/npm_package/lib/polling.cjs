@@ -22,17 +22,17 @@ function cookieOf({ name, maxAge, domain, path, expires, httpOnly, secure, parti
 }
 
 /** @type {Map<string, import('node:http').ServerResponse>} the responses to polls that are being written, by session id */
-const unsent = new Map();
+const unsentResponses = new Map();
 
 /**
  * A client polls again only when it has read the last response. Otherwise it would escape the limits for slow clients.
  * @type {(sid: string, response: import('node:http').ServerResponse) => void}
  */
 function replaceUnsent(sid, response) {
-  unsent.get(sid)?.req.socket.destroy();
-  unsent.set(sid, response);
+  unsentResponses.get(sid)?.req.socket.destroy();
+  unsentResponses.set(sid, response);
   response.on('close', () => {
-    if (unsent.get(sid) === response) unsent.delete(sid);
+    if (unsentResponses.get(sid) === response) unsentResponses.delete(sid);
   });
 }
 
@@ -47,7 +47,7 @@ class RelayedRequest {
   #isSent = false;
   #isDone = false;
   /** @type {Response | undefined} the response to a handshake, until its session is known */
-  #held;
+  #heldResponse;
   /** @type {NodeJS.Timeout | undefined} */
   #bodyTimer;
   /** @type {import('./connection.cjs').Connection | undefined} the session of a POST, if this process has it */
@@ -67,11 +67,11 @@ class RelayedRequest {
     request.res = null; // A session keeps its first request.
     const context = captureContext();
     this.#number = child.expect((/** @type {Response | undefined} */ answer) => {
-      if (this.#session && answer?.status === 200) this.#held = answer;
+      if (this.#session && answer?.status === 200) this.#heldResponse = answer;
       else context.runInAsyncScope(this.#respond, this, answer);
     });
     if (!request._query.sid) {
-      this.#session = child.expectSession(handshake, (_, id) => this.#respond(this.#held, id), () => this.#respond());
+      this.#session = child.expectSession(handshake, (_, id) => this.#respond(this.#heldResponse, id), () => this.#respond());
     }
   }
 

@@ -16,7 +16,7 @@ const { getSystemErrorName } = require('node:util');
  */
 
 /** @type {Program | undefined} */
-let found;
+let cachedProgram;
 
 const architectures = ['x64', 'arm64'];
 
@@ -54,16 +54,16 @@ function installedPath() {
 
 /** @returns {Program} */
 function findProgram() {
-  if (found) return found;
+  if (cachedProgram) return cachedProgram;
   const program = process.env.GOSSAMER_PROGRAM || installedPath();
-  const loaded = { exports: /** @type {Addon} */ ({}) };
+  const addonModule = { exports: /** @type {Addon} */ ({}) };
   try {
-    process.dlopen(loaded, path.join(realpathSync(program), '../gossamer-descriptors.node'));
+    process.dlopen(addonModule, path.join(realpathSync(program), '../gossamer-descriptors.node'));
   } catch (cause) {
     throw new Error(`socket.io-gossamer: cannot use the program ${program}: ${/** @type {Error} */ (cause).message}`, { cause });
   }
-  found = { path: path.resolve(program), addon: loaded.exports };
-  return found;
+  cachedProgram = { path: path.resolve(program), addon: addonModule.exports };
+  return cachedProgram;
 }
 
 /** @returns {NodeJS.ProcessEnv} the environment without the variables that only this package reads */
@@ -79,8 +79,8 @@ function programEnvironment() {
  */
 function socketPair(addon, type) {
   const fds = new Int32Array(2);
-  const failed = addon.pair(type === 'packet' ? 1 : 0, Buffer.from(fds.buffer));
-  if (failed) throw new Error(`socket.io-gossamer: cannot make a socket pair: ${getSystemErrorName(failed)}`);
+  const errno = addon.pair(type === 'packet' ? 1 : 0, Buffer.from(fds.buffer));
+  if (errno) throw new Error(`socket.io-gossamer: cannot make a socket pair: ${getSystemErrorName(errno)}`);
   return fds;
 }
 

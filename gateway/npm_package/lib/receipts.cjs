@@ -31,7 +31,7 @@ class Receipts {
   /** The number of problems that had been reported before the latest event. They concern no further call of `take`. */
   #outdatedCount = 0;
   /** @type {Promise<unknown>} */
-  #answered = Promise.resolve();
+  #allAnswers = Promise.resolve();
   #openNumber = 0;
 
   /** @param {boolean} hasChild is false if there is no cluster, of which lifetime.cjs warns */
@@ -54,11 +54,11 @@ class Receipts {
   request(child) {
     if (!this.hasNewEvents) return;
     this.hasNewEvents = false;
-    const earlier = this.#answered;
-    this.#answered = new Promise((resolve) => {
+    const earlierAnswers = this.#allAnswers;
+    this.#allAnswers = new Promise((resolve) => {
       this.#openNumber = child.expect((/** @type {import('./child.cjs').Outcome | undefined} */ outcome) => {
         this.noteProblem(problemOf(outcome));
-        resolve(earlier);
+        resolve(earlierAnswers);
       });
     });
     child.link.begin(toChild.tellPeers).number(this.#openNumber).number(answerWaitMs).text(pack({})).flag(true);
@@ -83,7 +83,7 @@ class Receipts {
   /** @returns {Promise<string>} a problem of the recent events, or an empty string. Calls that overlap all get the problem. */
   async take() {
     const outdatedCount = this.#outdatedCount;
-    await this.#answered;
+    await this.#allAnswers;
     this.#reportedCount = this.#problemCount;
     return this.#problemCount > outdatedCount ? this.#lastProblem : '';
   }

@@ -6,7 +6,7 @@ const { clearTimeout, setTimeout } = require('node:timers');
 const { asFrame, toChild } = require('./messages.cjs');
 const { mirrorOf } = require('./mirror.cjs');
 const { warn, warnOnce } = require('./program.cjs');
-const { within } = require('./settings.cjs');
+const { clamp } = require('./settings.cjs');
 const { nameOfRoom, namesOfRooms, pack, roomOfName, unpack } = require('./values.cjs');
 
 /** The child replaces this last argument of an event by its offset, with leading zeros. */
@@ -19,11 +19,11 @@ class Recovery {
    * The sessions that this process has saved, by private id.
    * @type {Map<string, { data: unknown, rooms: unknown[], saved: string, timer: NodeJS.Timeout }>}
    */
-  #kept = new Map();
+  #localSessions = new Map();
 
   /** @param {unknown} durationMs */
   constructor(durationMs) {
-    this.durationMs = within(durationMs);
+    this.durationMs = clamp(durationMs);
   }
 
   /**
@@ -60,21 +60,21 @@ class Recovery {
    */
   claim({ child, number: sessionNumber }, namespace, pid, ticket) {
     return new Promise((resolve) => {
-      const number = child.expect((/** @type {import('./child.cjs').Claim | undefined} */ found) => {
-        if (!found?.id) return resolve(undefined);
-        const saved = found.data.toString();
-        const kept = this.#forget(pid);
+      const number = child.expect((/** @type {import('./child.cjs').Claim | undefined} */ claim) => {
+        if (!claim?.id) return resolve(undefined);
+        const saved = claim.data.toString();
+        const local = this.#forget(pid);
         const { id, data, stays, user = '', rooms: formerRooms = [id] } = unpack(Buffer.from(saved, 'base64'));
-        if (stays && kept?.saved !== saved) {
+        if (stays && local?.saved !== saved) {
           child.link.begin(toChild.detach).number(number).number(0);
           return resolve(undefined);
         }
         // The child knows which rooms the session has now, but not their order.
-        const names = new Set([id, ...found.rooms]);
-        const own = new Map(kept?.rooms.map((room) => [nameOfRoom(room), room]));
+        const names = new Set([id, ...claim.rooms]);
+        const roomsByName = new Map(local?.rooms.map((room) => [nameOfRoom(room), room]));
         const rooms = [...new Set([...formerRooms.filter((/** @type {string} */ name) => names.has(name)), ...names])]
-          .map((name) => (own.has(name) ? own.get(name) : roomOfName(name)));
-        const session = { sid: id, pid, rooms, data: kept?.saved === saved ? kept.data : data, missedPackets: [] };
+          .map((name) => (roomsByName.has(name) ? roomsByName.get(name) : roomOfName(name)));
+        const session = { sid: id, pid, rooms, data: local?.saved === saved ? local.data : data, missedPackets: [] };
         resolve({ number, user, session });
       });
       child.link.begin(toChild.claim).number(number).number(sessionNumber).text(namespace).text(ticket);
@@ -104,16 +104,17 @@ class Recovery {
     const saved = (packed ?? pack({ ...session, stays: true })).toString('base64');
     mirrorOf(socket)?.save(saved, packed !== undefined);
     this.#forget(pid);
-    if (this.#kept.size === keptMax) this.#forget(String(this.#kept.keys().next().value));
-    this.#kept.set(pid, { data, rooms, saved, timer: setTimeout(this.#forget.bind(this, pid), this.durationMs).unref() });
+    if (this.#localSessions.size === keptMax) this.#forget(String(this.#localSessions.keys().next().value));
+    this.#localSessions.set(pid,
+      { data, rooms, saved, timer: setTimeout(this.#forget.bind(this, pid), this.durationMs).unref() });
   }
 
   /** @param {string} pid */
   #forget(pid) {
-    const kept = this.#kept.get(pid);
-    this.#kept.delete(pid);
-    clearTimeout(kept?.timer);
-    return kept;
+    const local = this.#localSessions.get(pid);
+    this.#localSessions.delete(pid);
+    clearTimeout(local?.timer);
+    return local;
   }
 }
 

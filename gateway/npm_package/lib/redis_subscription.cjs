@@ -35,9 +35,9 @@ class RedisSubscription {
     this.#hasStarted = true;
     if (this.#key) return [`--redis-key=${this.#key}`];
     const defaultKey = process.env.GOSSAMER_REDIS_KEY?.trim() || 'socket.io';
-    const all = [...openSubscriptions];
-    if (all.some((other) => other.#key === defaultKey)) return ['--redis', ''];
-    if (all.find((other) => !other.#key) === this) return [];
+    const subscriptions = [...openSubscriptions];
+    if (subscriptions.some((other) => other.#key === defaultKey)) return ['--redis', ''];
+    if (subscriptions.find((other) => !other.#key) === this) return [];
     if (process.env.GOSSAMER_REDIS?.trim()) {
       warnOnce('Redis emitters reach only the first Socket.IO server of this process. To choose, call attach(io, { redisKey })');
     }
@@ -46,7 +46,7 @@ class RedisSubscription {
 
   /**
    * Throws once if the application has an adapter, which it may set at any time. emitters.cjs then drops the child's messages.
-   * @type {(child: import('./child.cjs').Child, bridge: import('./bridge.cjs').Bridge) => void}
+   * @type {(child: import('./child.cjs').Child, integration: import('./integration.cjs').Integration) => void}
    */
   check({ hasRedis }, { hasOwnAdapter }) {
     if (!hasRedis || !hasOwnAdapter || this.#hasRefused) return;

@@ -4,13 +4,13 @@ const { readFileSync } = require('node:fs');
 const path = require('node:path');
 
 /**
- * @param {NodeJS.Module | undefined} loaded
+ * @param {NodeJS.Module | undefined} library
  * @returns {string | undefined} the release, if this is the main file of socket.io
  */
-function versionOf(loaded) {
-  if (typeof loaded?.exports !== 'function' || !/[\\/](dist|lib)[\\/]index\.js$/.test(loaded.filename)) return undefined;
-  if (!Object.hasOwn((loaded.exports.Server ?? loaded.exports).prototype ?? {}, 'serveClient')) return undefined;
-  return JSON.parse(readFileSync(path.join(loaded.filename, '../../package.json'), 'utf8')).version;
+function versionOf(library) {
+  if (typeof library?.exports !== 'function' || !/[\\/](dist|lib)[\\/]index\.js$/.test(library.filename)) return undefined;
+  if (!Object.hasOwn((library.exports.Server ?? library.exports).prototype ?? {}, 'serveClient')) return undefined;
+  return JSON.parse(readFileSync(path.join(library.filename, '../../package.json'), 'utf8')).version;
 }
 
 /** @param {string} version */
@@ -21,7 +21,7 @@ function isSupported(version) {
 
 /**
  * @param {string} version
- * @param {NodeJS.Module} loaded
+ * @param {NodeJS.Module} library
  */
 function checkVersion(version, { filename }) {
   if (isSupported(version)) return;
@@ -35,9 +35,9 @@ function checkVersion(version, { filename }) {
  */
 function checkRelease(io) {
   if (typeof io?.serveClient !== 'function') throw new TypeError('socket.io-gossamer: attach() needs a Socket.IO server');
-  for (const loaded of Object.values(require.cache ?? {})) {
-    const version = versionOf(loaded);
-    if (loaded && version && io instanceof (loaded.exports.Server ?? loaded.exports)) checkVersion(version, loaded);
+  for (const library of Object.values(require.cache ?? {})) {
+    const version = versionOf(library);
+    if (library && version && io instanceof (library.exports.Server ?? library.exports)) checkVersion(version, library);
   }
 }
 

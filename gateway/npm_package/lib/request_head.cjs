@@ -24,11 +24,11 @@ function targetOf({ _query: query }) {
  * @returns {string[]} names and values in turn
  */
 function headersOf({ headers }, names, session) {
-  const all = session ? ['x-gossamer-session', String(session)] : [];
+  const fields = session ? ['x-gossamer-session', String(session)] : [];
   for (const name of names) {
-    if (headers[name] !== undefined) all.push(name, String(headers[name]));
+    if (headers[name] !== undefined) fields.push(name, String(headers[name]));
   }
-  return all;
+  return fields;
 }
 
 module.exports = { headersOf, pollingHeaders, targetOf, upgradeHeaders };

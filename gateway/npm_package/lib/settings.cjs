@@ -2,7 +2,7 @@
 'use strict';
 
 /** @type {(value: unknown, min?: number, max?: number) => number} */
-const within = (value, min = 1, max = 2 ** 31 - 1) => Math.min(Math.max(Math.ceil(Number(value)) || 0, min), max);
+const clamp = (value, min = 1, max = 2 ** 31 - 1) => Math.min(Math.max(Math.ceil(Number(value)) || 0, min), max);
 
 /**
  * @param {Record<string, any>} options the options of the engine
@@ -12,23 +12,23 @@ const within = (value, min = 1, max = 2 ** 31 - 1) => Math.min(Math.max(Math.cei
 function flagsOf(options, recoveryMs) {
   const { perMessageDeflate: deflate, httpCompression: compression } = options;
   /** @type {(level: number) => number} */
-  const levelOf = (level) => (level >= 0 ? within(level, 1, 9) : 6);
+  const levelOf = (level) => (level >= 0 ? clamp(level, 1, 9) : 6);
   const flags = {
-    'ping-interval': within(options.pingInterval),
-    'ping-timeout': within(options.pingTimeout),
-    'upgrade-timeout': within(options.upgradeTimeout),
-    'max-http-buffer-size': within(options.maxHttpBufferSize || Infinity, 1, 500e6), // Node has no longer strings.
+    'ping-interval': clamp(options.pingInterval),
+    'ping-timeout': clamp(options.pingTimeout),
+    'upgrade-timeout': clamp(options.upgradeTimeout),
+    'max-http-buffer-size': clamp(options.maxHttpBufferSize || Infinity, 1, 500e6), // Node has no longer strings.
     'transports': ['polling', 'websocket'].filter((name) => options.transports.includes(name)).join(),
     'allow-upgrades': Boolean(options.allowUpgrades),
     'allow-eio3': Boolean(options.allowEIO3),
     'per-message-deflate': Boolean(deflate),
-    'per-message-deflate-threshold': within(deflate?.threshold, 0),
+    'per-message-deflate-threshold': clamp(deflate?.threshold, 0),
     'per-message-deflate-level': levelOf(deflate?.zlibDeflateOptions?.level),
     'http-compression': Boolean(compression),
-    'http-compression-threshold': within(compression?.threshold, 0),
+    'http-compression-threshold': clamp(compression?.threshold, 0),
     'http-compression-level': levelOf(compression?.level),
     'connection-state-recovery': recoveryMs !== undefined,
-    'connection-state-recovery-max-disconnection-duration': within(recoveryMs),
+    'connection-state-recovery-max-disconnection-duration': clamp(recoveryMs),
   };
   return Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
 }
@@ -41,4 +41,4 @@ function keepsBroadcastsLocal() {
 
 const logsInfo = () => /^(info|debug|trace)$/i.test(process.env.GOSSAMER_LOG_LEVEL?.trim() ?? '');
 
-module.exports = { flagsOf, keepsBroadcastsLocal, logsInfo, within };
+module.exports = { clamp, flagsOf, keepsBroadcastsLocal, logsInfo };

@@ -12,10 +12,10 @@ const { isWorker } = require('./groups.cjs');
 const { findProgram } = require('./program.cjs');
 
 /**
- * Each running child, with its bridge while it serves clients.
- * @type {Map<import('./child.cjs').Child, import('./bridge.cjs').Bridge | undefined>}
+ * Each running child, with its integration while it serves clients.
+ * @type {Map<import('./child.cjs').Child, import('./integration.cjs').Integration | undefined>}
  */
-const running = new Map();
+const runningChildren = new Map();
 /** @type {NodeJS.Signals[]} */
 const signals = ['SIGTERM', 'SIGINT'];
 /**
@@ -56,13 +56,13 @@ async function closeWorker(io, close, [done]) {
 // or if its primary is that first process.
 function finish() {
   hasFinished = true;
-  for (const [child, bridge] of running) {
-    if (isWorker) bridge?.lifetime.stopAccepting();
-    for (const { socket } of child.sockets.values()) bridge?.recovery?.save(socket);
+  for (const [child, integration] of runningChildren) {
+    if (isWorker) integration?.lifetime.stopAccepting();
+    for (const { socket } of child.sockets.values()) integration?.recovery?.save(socket);
     child.closeAtExit();
   }
-  for (const child of running.keys()) if (!isWorker || child.hasRecovery || process.ppid === 1) child.reapAtExit();
-  running.clear();
+  for (const child of runningChildren.keys()) if (!isWorker || child.hasRecovery || process.ppid === 1) child.reapAtExit();
+  runningChildren.clear();
 }
 
 /**
@@ -71,11 +71,11 @@ function finish() {
  */
 function finishIfRaisedAgain(signal) {
   const { kill } = process;
-  process.kill = (pid, raised = 'SIGTERM') => {
-    const isSame = raised === signal || raised === constants.signals[signal];
+  process.kill = (pid, raisedSignal = 'SIGTERM') => {
+    const isSame = raisedSignal === signal || raisedSignal === constants.signals[signal];
     const isFatal = pid === process.pid && isSame && process.listenerCount(signal) === 0;
     if (isFatal) finish();
-    const result = kill.call(process, pid, raised);
+    const result = kill.call(process, pid, raisedSignal);
     if (isFatal) process.exit(128 + constants.signals[signal]);
     return result;
   };
@@ -108,7 +108,7 @@ function onSignal(signal) {
 function updateListeners() {
   if (hasFinished) return;
   process.off('exit', finish).on('exit', finish);
-  const hasSessions = [...running].some(([child, bridge]) => bridge && child.hasRecovery && child.hasCluster);
+  const hasSessions = [...runningChildren].some(([child, integration]) => integration && child.hasRecovery && child.hasCluster);
   for (const signal of signals) {
     const listeners = process.listeners(signal);
     const ownCount = listeners.findIndex((listener) => !(ownKey in listener));
@@ -143,16 +143,16 @@ function watchProcess() {
 
 /**
  * @param {import('./child.cjs').Child} child
- * @param {import('./bridge.cjs').Bridge | undefined} bridge is missing if the child only emits
+ * @param {import('./integration.cjs').Integration | undefined} integration is missing if the child only emits
  */
-function addChild(child, bridge) {
-  running.set(child, bridge);
+function addChild(child, integration) {
+  runningChildren.set(child, integration);
   updateListeners();
 }
 
 /** @param {import('./child.cjs').Child} child */
 function removeChild(child) {
-  running.delete(child);
+  runningChildren.delete(child);
   updateListeners();
 }
 

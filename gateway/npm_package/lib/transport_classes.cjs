@@ -21,9 +21,9 @@ const absentMethods = ['onRequest', 'onPollRequest', 'onDataRequest', 'onData', 
   'onError', 'discard', 'doClose', 'onClose'];
 
 /** @type {WeakMap<object, TransportClass>} the watched classes, by prototype */
-const watched = new WeakMap();
+const watchedClasses = new WeakMap();
 /** @type {WeakMap<object, TransportClasses>} */
-const byEngine = new WeakMap();
+const classesByEngine = new WeakMap();
 
 /** @type {(engine: import('./internals.cjs').Engine, name: string) => TransportClass | undefined} */
 function watchClass(engine, name) {
@@ -33,22 +33,22 @@ function watchClass(engine, name) {
     warnOnce(`the gossamer process has the transports, so the application's own ${name} transport has no effect`);
     return undefined;
   }
-  if (!watched.has(prototype)) {
+  if (!watchedClasses.has(prototype)) {
     const [ownSend, ownOnPacket] = ['send', 'onPacket']
       .map((method) => isOwnMethod(prototype, method) && Reflect.get(prototype, method));
-    watched.set(prototype, { prototype, ownSend, ownOnPacket });
+    watchedClasses.set(prototype, { prototype, ownSend, ownOnPacket });
     watchMethod(prototype, 'send', () => {});
     watchUnused(prototype, 'transport', [...absentMethods, 'close']);
   }
-  return watched.get(prototype);
+  return watchedClasses.get(prototype);
 }
 
 /** @type {(engine: import('./internals.cjs').Engine) => TransportClasses} */
 function transportClassesOf(engine) {
-  let classes = byEngine.get(engine);
+  let classes = classesByEngine.get(engine);
   if (!classes) {
     classes = { polling: watchClass(engine, 'polling'), websocket: watchClass(engine, 'websocket') };
-    byEngine.set(engine, classes);
+    classesByEngine.set(engine, classes);
   }
   return classes;
 }

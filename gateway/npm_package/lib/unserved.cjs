@@ -13,8 +13,8 @@ const { warn } = require('./program.cjs');
 
 const launchWaitMs = 2000;
 const preloadOption = /(?<=(?:^|\s)(?:-r|--require|--import)[\s=]+)("(?:[^"\\]|\\.)*"|\S+)/g;
-const byOptions = 'start it with NODE_OPTIONS="-r socket.io-gossamer/register"';
-const byAttach = 'call attach(io) of socket.io-gossamer, and keep that package outside the bundle';
+const optionsAdvice = 'start it with NODE_OPTIONS="-r socket.io-gossamer/register"';
+const attachAdvice = 'call attach(io) of socket.io-gossamer, and keep that package outside the bundle';
 
 let hasServer = false;
 let hasSocketIo = false;
@@ -40,23 +40,23 @@ function pinPreload(preload) {
       return false;
     }
   };
-  const found = { isInEnvironment: false, isInArguments: false };
+  const places = { isInEnvironment: false, isInArguments: false };
   const options = process.env.NODE_OPTIONS?.replace(preloadOption, (name) => {
     if (!isPreload(name.replace(/^"|"$/g, ''))) return name;
-    found.isInEnvironment = true;
+    places.isInEnvironment = true;
     return /[\s"\\]/.test(preload) ? JSON.stringify(preload) : preload;
   });
-  if (found.isInEnvironment) process.env.NODE_OPTIONS = options;
-  process.execArgv.forEach((argument, i, all) => {
+  if (places.isInEnvironment) process.env.NODE_OPTIONS = options;
+  process.execArgv.forEach((argument, i, execArgv) => {
     const [, flag = '', name] = /^(--require=|--import=)?(.*)$/s.exec(argument) ?? [];
-    if (!(flag || ['-r', '--require', '--import'].includes(all[i - 1])) || !isPreload(name)) return;
-    found.isInArguments = true;
-    all[i] = flag + preload;
+    if (!(flag || ['-r', '--require', '--import'].includes(execArgv[i - 1])) || !isPreload(name)) return;
+    places.isInArguments = true;
+    execArgv[i] = flag + preload;
   });
-  return found;
+  return places;
 }
 
-const warnOfBundle = () => warnIfUnserved(`Its socket.io is bundled, or another loader has loaded it: ${byAttach}`);
+const warnOfBundle = () => warnIfUnserved(`Its socket.io is bundled, or another loader has loaded it: ${attachAdvice}`);
 
 /** @param {any} message */
 function onResponse({ request, response }) {
@@ -86,17 +86,17 @@ function watchPreload(preload) {
   });
   if (isInEnvironment || !isInArguments) return;
   let hasPassedItOn = false;
-  channels.subscribe('child_process', (/** @type {any} */ { process: spawned }) => process.nextTick(() => {
-    if (spawned.spawnargs?.some((/** @type {string} */ argument) => argument.endsWith(preload))) hasPassedItOn = true;
-    else if (/(^|\/)node[^/]*$/.test(spawned.spawnfile)) setTimeout(warnOfLauncher, launchWaitMs).unref();
+  channels.subscribe('child_process', (/** @type {any} */ { process: child }) => process.nextTick(() => {
+    if (child.spawnargs?.some((/** @type {string} */ argument) => argument.endsWith(preload))) hasPassedItOn = true;
+    else if (/(^|\/)node[^/]*$/.test(child.spawnfile)) setTimeout(warnOfLauncher, launchWaitMs).unref();
   }));
   function warnOfLauncher() {
     if (hasSocketIo) return;
-    warnIfUnserved(`It has started another Node program without the preload. If that has the server, ${byOptions}`);
+    warnIfUnserved(`It has started another Node program without the preload. If that has the server, ${optionsAdvice}`);
   }
   process.on('exit', () => {
     if (hasPassedItOn || process.send) return;
-    warnIfUnserved(`If a launcher starts the application, ${byOptions}. If socket.io is bundled, ${byAttach}`);
+    warnIfUnserved(`If a launcher starts the application, ${optionsAdvice}. If socket.io is bundled, ${attachAdvice}`);
   });
 }
 

@@ -29,26 +29,26 @@ const sentToSibling = 1;
  * @param {import('./connection.cjs').Handshake} handshake
  * @param {number} session
  * @param {string[]} responseLines
- * @param {Buffer[]} early what the client has sent after its request
+ * @param {Buffer[]} earlyData what the client has sent after its request
  */
-function requestOf({ request }, session, responseLines, early) {
+function requestOf({ request }, session, responseLines, earlyData) {
   const headers = headersOf(request, upgradeHeaders, session);
   for (const line of responseLines) headers.push('x-gossamer-header', line);
   let head = `GET ${targetOf(request)} HTTP/1.1\r\nHost: node\r\nConnection: Upgrade, close\r\nUpgrade: websocket\r\n`;
   for (let i = 0; i < headers.length; i += 2) head += `${headers[i]}: ${headers[i + 1].replace(/[\r\n]/g, ' ')}\r\n`;
-  return Buffer.concat([Buffer.from(`${head}\r\n`), ...early]);
+  return Buffer.concat([Buffer.from(`${head}\r\n`), ...earlyData]);
 }
 
 class Upgrades {
   #addon;
-  #own;
+  #childFd;
   #folder;
   #serverName;
   /** @type {Socket | undefined} stands for all WebSockets that the child relays to other hosts */
-  #relayed;
+  #relayStandIn;
   #isRelayedNew = false;
   /** @type {Map<Accepted, Socket>} */
-  #piped = new Map();
+  #pipes = new Map();
   /** @type {Map<string, { fd: number }>} the connections to other workers' children, by the end of their session ids */
   #siblings = new Map();
 
@@ -60,38 +60,38 @@ class Upgrades {
    */
   constructor(addon, fd, folder, serverName) {
     this.#addon = addon;
-    this.#own = fd;
+    this.#childFd = fd;
     this.#folder = folder;
     this.#serverName = serverName;
   }
 
   close() {
-    closeSync(this.#own);
-    this.#own = -1;
-    this.#relayed?.destroy();
+    closeSync(this.#childFd);
+    this.#childFd = -1;
+    this.#relayStandIn?.destroy();
   }
 
   /** The server has closed. Clients of other workers stay for as long as this process, but nothing waits for them. */
   onRetired() {
-    this.#relayed?.destroy();
-    for (const [outer, inner] of this.#piped) {
-      inner.unref();
-      uncount(outer.unref());
+    this.#relayStandIn?.destroy();
+    for (const [clientSide, childSide] of this.#pipes) {
+      childSide.unref();
+      uncount(clientSide.unref());
     }
   }
 
   /**
    * Notes a WebSocket whose bytes pass through this process, although another process has its session.
-   * @param {Accepted} outer
-   * @param {Socket} inner
+   * @param {Accepted} clientSide
+   * @param {Socket} childSide
    */
-  notePiped(outer, inner) {
-    this.#piped.set(outer.on('close', () => this.#piped.delete(outer)), inner);
+  notePiped(clientSide, childSide) {
+    this.#pipes.set(clientSide.on('close', () => this.#pipes.delete(clientSide)), childSide);
   }
 
   /** @param {number} count the number of WebSockets that the child relays, which it reports each second */
   onRelayedCount(count) {
-    if (count === 0 && !this.#isRelayedNew) this.#relayed?.destroy();
+    if (count === 0 && !this.#isRelayedNew) this.#relayStandIn?.destroy();
     this.#isRelayedNew = false;
   }
 
@@ -105,29 +105,29 @@ class Upgrades {
   async pass(child, handshake, socket, head, responseLines) {
     const { engine, request: { _query: { sid } } } = handshake;
     const isPlain = socket instanceof Socket && !socket.encrypted && socket._handle?.fd >= 0;
-    const joined = sessionOf(engine, sid);
-    let conn = joined;
-    const session = sid ? 0 : child.expectSession(handshake, (opened) => {
-      conn = opened;
-      tie(socket, opened);
+    const existingConn = sessionOf(engine, sid);
+    let conn = existingConn;
+    const session = sid ? 0 : child.expectSession(handshake, (newConn) => {
+      conn = newConn;
+      tie(socket, newConn);
     }, () => {
       if (isPlain) socket.destroy();
     });
     const usePair = (/** @type {number} */ fd) => {
-      const inner = pipe(socket, fd, () => conn?.accepted === socket && conn.transport.name === 'websocket' && conn);
-      if (!session && !joined) this.notePiped(socket, inner);
+      const childSide = pipe(socket, fd, () => conn?.accepted === socket && conn.transport.name === 'websocket' && conn);
+      if (!session && !existingConn) this.notePiped(socket, childSide);
     };
-    const early = [head];
+    const earlyData = [head];
     socket.setTimeout?.(0);
     if (!isPlain) markAnswered(socket);
     let result = -EAGAIN;
     for (let tries = 0; tries < retriesMax && (result === -EAGAIN || result === -ETOOMANYREFS); tries++) {
       if (tries === 1) markAnswered(socket);
       if (tries > 0) await new Promise((resolve) => setTimeout(resolve, Math.min(2 ** tries, retryMs)));
-      if (socket.readableLength > 0) early.push(socket.read());
-      const packet = this.#packetOf(handshake, session, requestOf(handshake, session, responseLines, early));
+      if (socket.readableLength > 0) earlyData.push(socket.read());
+      const packet = this.#packetOf(handshake, session, requestOf(handshake, session, responseLines, earlyData));
       if (socket.destroyed || packet.length > packetBytesMax) break;
-      const send = (/** @type {number} */ fd) => this.#send(joined ? '' : sid, fd, packet);
+      const send = (/** @type {number} */ fd) => this.#send(existingConn ? '' : sid, fd, packet);
       result = isPlain ? send(socket._handle.fd) : this.#sendPair(send, usePair);
     }
     if (result < 0) child.settle(session);
@@ -136,10 +136,10 @@ class Upgrades {
       return;
     }
     if (isPlain) replaceHandle(socket); // This must happen in the same turn, or Node would read the client's first frames.
-    if (joined) tie(socket, joined);
-    if (!isPlain || session || joined) return;
-    this.#relayed?.destroy();
-    this.#relayed = socket.on('finish', () => socket.destroy());
+    if (existingConn) tie(socket, existingConn);
+    if (!isPlain || session || existingConn) return;
+    this.#relayStandIn?.destroy();
+    this.#relayStandIn = socket.on('finish', () => socket.destroy());
     this.#isRelayedNew = true;
   }
 
@@ -199,7 +199,7 @@ class Upgrades {
       if (result === -EAGAIN) return result;
       this.#forget(tag, sibling);
     }
-    return this.#addon.send(this.#own, fd, packet);
+    return this.#addon.send(this.#childFd, fd, packet);
   }
 
   /** @param {string} tag */

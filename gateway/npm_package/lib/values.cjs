@@ -113,18 +113,18 @@ class Copier {
     if (this.#copies.has(value)) return this.#copies.get(value);
     const source = typeof value.toJSON === 'function' ? value.toJSON() : value;
     /** @type {(item: unknown) => unknown} */
-    const inner = (item) => this.copy(item, depth + 1);
-    if (typeof source !== 'object' || source === null) return inner(source);
-    if (types.isBoxedPrimitive(source)) return inner(source.valueOf());
+    const copyItem = (item) => this.copy(item, depth + 1);
+    if (typeof source !== 'object' || source === null) return copyItem(source);
+    if (types.isBoxedPrimitive(source)) return copyItem(source.valueOf());
     if (isResource(source)) return undefined;
     /** @type {any} */
     const copy = types.isMap(source) ? new Map() : types.isSet(source) ? new Set()
       : Array.isArray(source) ? [] : { __proto__: null };
     this.#copies.set(value, copy);
-    if (types.isMap(source)) for (const [key, item] of source) copy.set(inner(key), inner(item));
-    else if (types.isSet(source)) for (const item of source) copy.add(inner(item));
-    else if (Array.isArray(source)) for (const item of source) copy.push(inner(item));
-    else for (const [key, item] of Object.entries(source)) if (typeof item !== 'function') copy[key] = inner(item);
+    if (types.isMap(source)) for (const [key, item] of source) copy.set(copyItem(key), copyItem(item));
+    else if (types.isSet(source)) for (const item of source) copy.add(copyItem(item));
+    else if (Array.isArray(source)) for (const item of source) copy.push(copyItem(item));
+    else for (const [key, item] of Object.entries(source)) if (typeof item !== 'function') copy[key] = copyItem(item);
     return copy;
   }
 }

@@ -12,7 +12,7 @@ const { decodePacket } = require('./internals.cjs');
 const { asFrame, asList } = require('./messages.cjs');
 const { mirrorOf } = require('./mirror.cjs');
 const { warnOnce } = require('./program.cjs');
-const { within } = require('./settings.cjs');
+const { clamp } = require('./settings.cjs');
 const { packArguments } = require('./values.cjs');
 
 /**
@@ -41,14 +41,14 @@ const ownMethods = new WeakMap();
  * @returns {unknown[]} Socket.IO's own `watchedMethods`, with false for each that is wrapped now and has always been
  */
 function watchAdapterClass(inMemory) {
-  const known = ownMethods.get(inMemory);
-  const methods = watchedMethods.map((name, i) => known?.[i] || (isOwnMethod(inMemory, name) && inMemory[name]));
+  const knownMethods = ownMethods.get(inMemory);
+  const methods = watchedMethods.map((name, i) => knownMethods?.[i] || (isOwnMethod(inMemory, name) && inMemory[name]));
   ownMethods.set(inMemory, methods);
   const onWrapper = (/** @type {any} */ owner) => {
     if (Object.hasOwn(owner, 'nsp')) owner.tapIfWrapped?.('assignment');
     else for (const listener of adapterListeners) listener('assignment');
   };
-  if (!known) for (const name of watchedMethods) onAssignment(inMemory, name, onWrapper);
+  if (!knownMethods) for (const name of watchedMethods) onAssignment(inMemory, name, onWrapper);
   return methods;
 }
 
@@ -93,8 +93,8 @@ function messageOf(adapter, packet, { rooms, except, flags }) {
 async function askThroughPeers(adapter, packet, selection) {
   /** @type {{ failure: Error | null, answers: Answers[] }} */
   const { failure, answers } = await adapter
-    .askPeers(messageOf(adapter, packet, selection), within(selection.flags?.timeout) + reportWaitMs)
-    .catch((/** @type {Error} */ thrown) => ({ failure: thrown, answers: [] }));
+    .askPeers(messageOf(adapter, packet, selection), clamp(selection.flags?.timeout) + reportWaitMs)
+    .catch((/** @type {Error} */ error) => ({ failure: error, answers: [] }));
   warnOfOldPeers(answers);
   const isComplete = !failure && answers.every((answer) => answer.isComplete);
   return { isComplete, items: answers.flatMap(({ items }) => items ?? []), missing: [] };
@@ -135,7 +135,7 @@ function receiveBroadcast(adapter, { frames, selection }, answer) {
     answer({ isComplete: items.length === clientCount, items });
     clientCount = -1;
   };
-  const timer = setTimeout(finish, within(selection.flags?.timeout)).unref();
+  const timer = setTimeout(finish, clamp(selection.flags?.timeout)).unref();
   return inMemory.broadcastWithAck.call(adapter, packet, selection,
     (/** @type {number} */ count) => {
       clientCount = count;

@@ -21,14 +21,14 @@ const { OldPeers } = require('./wrapped_adapter.cjs');
 /** @typedef {import('./internals.cjs').Engine} Engine */
 /** @typedef {import('./internals.cjs').Namespace} Namespace */
 
-/** @type {WeakMap<object, Bridge>} */
-const bridges = new WeakMap();
+/** @type {WeakMap<object, Integration>} */
+const integrations = new WeakMap();
 
 /** @type {import('./internals.cjs').ClassHooks} */
 const classHooks = {
   createSocket(nsp, client, auth, create) {
-    const bridge = client.conn instanceof Connection ? bridges.get(nsp.server) : undefined;
-    return bridge ? bridge.createSocket(nsp, client, auth, create) : create(auth);
+    const integration = client.conn instanceof Connection ? integrations.get(nsp.server) : undefined;
+    return integration ? integration.createSocket(nsp, client, auth, create) : create(auth);
   },
   connect: (socket, connect) => {
     const mirror = mirrorOf(socket);
@@ -46,7 +46,7 @@ const classHooks = {
   interceptWrites,
 };
 
-class Bridge {
+class Integration {
   /** @type {object | null} the recovered session, only while Socket.IO asks the adapter for it */
   claimedSession = null;
   /**
@@ -75,7 +75,7 @@ class Bridge {
     this.#release = release;
     this.lifetime = new Lifetime(this, program);
     this.#Adapter = adapterClass(release.defaultAdapters[0], this);
-    bridges.set(io, this);
+    integrations.set(io, this);
     patchClasses(release, classHooks);
     watchProcess();
     if (release.defaultAdapters.includes(io.adapter())) this.#installAdapter();
@@ -140,7 +140,7 @@ class Bridge {
    * fail.
    * @param {() => void} [onFailure]
    */
-  childToTell(onFailure) {
+  childOrWarn(onFailure) {
     try {
       return this.lifetime.childForEvent();
     } catch (failure) {
@@ -153,12 +153,12 @@ class Bridge {
   /** @param {Namespace} nsp */
   nameOf(nsp) {
     const server = this.lifetime.name.text;
-    let known = this.#names.get(nsp);
-    if (known?.server !== server) {
-      known = { server, name: nameOfNamespace(server, nsp.name) };
-      this.#names.set(nsp, known);
+    let entry = this.#names.get(nsp);
+    if (entry?.server !== server) {
+      entry = { server, name: nameOfNamespace(server, nsp.name) };
+      this.#names.set(nsp, entry);
     }
-    return known.name;
+    return entry.name;
   }
 
   /** @param {number} kind */
@@ -180,10 +180,10 @@ class Bridge {
   #serve(engine) {
     const { lifetime } = this;
     const server = httpServerOf(this.io, engine);
-    const [first = engine] = lifetime.engines.keys();
-    const usedFlags = flagsOf(first.opts);
-    const ignored = flagsOf(engine.opts).filter((flag) => !usedFlags.includes(flag));
-    if (ignored.length > 0) warn(`all ports of a server have the options of the first, and not ${ignored.join(' ')}`);
+    const [firstEngine = engine] = lifetime.engines.keys();
+    const usedFlags = flagsOf(firstEngine.opts);
+    const ignoredFlags = flagsOf(engine.opts).filter((flag) => !usedFlags.includes(flag));
+    if (ignoredFlags.length > 0) warn(`all ports of a server have the options of the first, and not ${ignoredFlags.join(' ')}`);
     lifetime.open(engine, server);
     takeOver(engine, {
       // A server whose connections come from elsewhere never listens, so its first request starts the child.
@@ -253,20 +253,20 @@ class Bridge {
     conn.client = client;
     const isOwn = this.owns(nsp.adapter) && conn.protocol === 4;
     const ticket = (isOwn && !nsp.adapter.isWrapped && this.recovery?.ticketOf(auth)) || '';
-    const claimed = ticket ? await this.recovery?.claim(conn, this.nameOf(nsp), auth.pid, ticket) : undefined;
-    this.claimedSession = claimed?.session ?? null;
-    const creating = create(claimed ? { offset: '', pid: auth.pid } : auth);
+    const claim = ticket ? await this.recovery?.claim(conn, this.nameOf(nsp), auth.pid, ticket) : undefined;
+    this.claimedSession = claim?.session ?? null;
+    const pendingSocket = create(claim ? { offset: '', pid: auth.pid } : auth);
     this.claimedSession = null;
-    const socket = await creating;
-    if (claimed) {
+    const socket = await pendingSocket;
+    if (claim) {
       socket.handshake.auth = auth;
     } else if (isOwn) {
       socket.id = conn.withNodeTag(socket.id);
       socket.pid &&= conn.withNodeTag(socket.pid);
     }
-    new Mirror(this, socket, claimed?.number ?? conn.child.nextNumber(), ticket).setUser(claimed?.user ?? '');
+    new Mirror(this, socket, claim?.number ?? conn.child.nextNumber(), ticket).setUser(claim?.user ?? '');
     return socket;
   }
 }
 
-module.exports = { Bridge };
+module.exports = { Integration };
