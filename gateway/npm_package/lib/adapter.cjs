@@ -40,6 +40,22 @@ let ackCount = randomInt(firstClusterAckId);
 /** @type {(missing: string[]) => Error} */
 const timeoutOf = (missing) => new Error(`timeout reached: no response from ${missing.join(', ') || 'the other servers'}`);
 
+/**
+ * Writes the receivers of a broadcast or command. `namespace` is the child's name for their namespace.
+ * @type {(fields: Writer, namespace: string, selection: Selection, isLocal?: boolean) => Writer}
+ */
+function writeSelection(fields, namespace, { rooms, except }, isLocal) {
+  return fields.text(namespace).texts(namesOfRooms(rooms)).texts(namesOfRooms(except)).flag(isLocal);
+}
+
+/**
+ * Returns the packet to encode. An event that is stored for recovery gets a last argument that stands for its offset.
+ * @type {(integration: import('./integration.cjs').Integration, packet: Packet, flags: Flags) => Packet}
+ */
+function withOffsetMarker({ recovery }, packet, flags) {
+  return recovery && !flags.volatile ? { ...packet, data: [...packet.data, offsetMarker] } : packet;
+}
+
 /** @param {Socket} socket */
 function detailsOf({ id, handshake, rooms, data }) {
   const sharedHandshake = { ...handshake };
@@ -148,11 +164,6 @@ function adapterClass(InMemoryAdapter, integration) {
 
     // -- events --
 
-    /** @type {(fields: Writer, selection: Selection, isLocal?: boolean) => Writer} */
-    writeSelection(fields, { rooms, except }, isLocal) {
-      return fields.text(integration.nameOf(this.nsp)).texts(namesOfRooms(rooms)).texts(namesOfRooms(except)).flag(isLocal);
-    }
-
     /** @type {(packet: Packet, selection: Selection) => void} */
     broadcast(packet, selection) {
       // With recovery, `socket.emit` comes here too. An event that wants an ack is neither stored nor for other nodes.
@@ -181,12 +192,12 @@ function adapterClass(InMemoryAdapter, integration) {
       child.checkNewestSession();
       const { link, hasRecovery } = child;
       const isStored = hasRecovery && !flags.volatile;
-      if (integration.recovery && !flags.volatile) packet = { ...packet, data: [...packet.data, offsetMarker] };
+      packet = withOffsetMarker(integration, packet, flags);
       packet.nsp = this.nsp.name;
       const frames = asList(this.encoder.encode(packet));
       /** @type {(skipsOwnSockets: boolean) => void} */
       const writeBroadcast = (skipsOwnSockets) => {
-        this.writeSelection(link.begin(toChild.broadcast), selection, isLocal).flag(skipsOwnSockets)
+        writeSelection(link.begin(toChild.broadcast), integration.nameOf(this.nsp), selection, isLocal).flag(skipsOwnSockets)
           .flag(integration.isReportingGap).packet(frames, flags);
       };
       const tapped = this.selectTapped(selection);
@@ -226,7 +237,8 @@ function adapterClass(InMemoryAdapter, integration) {
       const id = firstClusterAckId + (ackCount++ % firstClusterAckId);
       const frames = asList(this.encoder.encode({ type: eventType, data, nsp: this.nsp.name, id }));
       const write = (/** @type {Writer} */ fields) => {
-        this.writeSelection(fields.number(clamp(selection.flags.timeout)).number(id), selection).packet(frames, selection.flags);
+        writeSelection(fields.number(clamp(selection.flags.timeout)).number(id), integration.nameOf(this.nsp), selection)
+          .packet(frames, selection.flags);
       };
       /** @type {Outcome} */
       const outcome = { isComplete: true, items: [], missing: [] };
@@ -264,7 +276,8 @@ function adapterClass(InMemoryAdapter, integration) {
       // A command can be repeated for a socket, so a command that names too many rooms for a message is split.
       for (let start = 0; link && (start === 0 || start < selectedRooms.length); start += roomsMax) {
         const part = { rooms: new Set(selectedRooms.slice(start, start + roomsMax)), except: selection.except };
-        this.writeSelection(link.begin(toChild.command), part, isLocal).number(kind).texts(namesOfRooms(rooms));
+        writeSelection(link.begin(toChild.command), integration.nameOf(this.nsp), part, isLocal)
+          .number(kind).texts(namesOfRooms(rooms));
       }
     }
 
@@ -425,4 +438,4 @@ function adapterClass(InMemoryAdapter, integration) {
   };
 }
 
-module.exports = { adapterClass };
+module.exports = { adapterClass, eventType, withOffsetMarker, writeSelection };

@@ -117,7 +117,10 @@ class Child {
   /** @returns {Promise<unknown>} resolves when the other nodes have the events of a child that gets no further events */
   #whenDelivered() {
     if (this.hasOpenRequests) {
-      return this.ask(toChild.tellPeers, (fields) => fields.number(deliveryWaitMs).text(pack({})).flag(true));
+      return new Promise((resolve) => {
+        this.requestReceipts(deliveryWaitMs, resolve);
+        this.link.flushEarly();
+      });
     }
     this.#process?.ref();
     return this.exited;
@@ -342,6 +345,18 @@ class Child {
       write(this.link.begin(kind).number(number));
       this.link.flushEarly();
     });
+  }
+
+  /**
+   * Sends the other nodes an empty request. A node gets messages in order, so its answer confirms all earlier events.
+   * @param {number} timeoutMs
+   * @param {(outcome?: Outcome) => void} done gets nothing if the child has ended
+   * @returns {number} the number of the request
+   */
+  requestReceipts(timeoutMs, done) {
+    const number = this.expect(done);
+    this.link.begin(toChild.tellPeers).number(number).number(timeoutMs).text(pack({})).flag(true);
+    return number;
   }
 
   /** @param {() => void} action runs behind all that the child sends because of the messages so far */

@@ -1,11 +1,11 @@
 // Encodes the events of other programs, which only the application's parser can do: those of Redis emitters, and of
 // `gossamer emit`. gateway/program/npm_child/redis_messages.hpp and operator_events.hpp are the child's side.
 'use strict';
+const { eventType, withOffsetMarker, writeSelection } = require('./adapter.cjs');
 const { roomOf, valuesOf } = require('./emitted_values.cjs');
 const { hasDynamicNamespaces, namespacesOf } = require('./internals.cjs');
 const { asList, emitterKinds, toChild } = require('./messages.cjs');
 const { warnOnce } = require('./program.cjs');
-const { offsetMarker } = require('./recovery.cjs');
 const { nameOfNamespace, namesOfRooms, pack } = require('./values.cjs');
 const { messageOf } = require('./wrapped_adapter.cjs');
 
@@ -17,21 +17,19 @@ const { messageOf } = require('./wrapped_adapter.cjs');
  * @typedef {{ nsp: string, selection: Required<Selection> }} Target
  */
 
-const eventType = 2;
 const reservedEvents = ['connect', 'connect_error', 'disconnect', 'disconnecting', 'newListener', 'removeListener'];
 
 /**
  * This process may lack a dynamic namespace that has sockets on other nodes, or sessions that are away.
  * @type {(integration: Integration, target: Target, data: unknown[]) => unknown[]}
  */
-function framesOf({ io, recovery }, { nsp, selection }, data) {
-  const isStored = recovery && !selection.flags.volatile;
-  return asList(io.encoder.encode({ type: eventType, data: isStored ? [...data, offsetMarker] : data, nsp }));
+function framesOf(integration, { nsp, selection }, data) {
+  return asList(integration.io.encoder.encode(withOffsetMarker(integration, { type: eventType, data, nsp }, selection.flags)));
 }
 
 /** @type {(fields: Writer, integration: Integration, target: Target) => Writer} */
-function writeTarget(fields, { lifetime }, { nsp, selection: { rooms, except } }) {
-  return fields.text(nameOfNamespace(lifetime.name.text, nsp)).texts(namesOfRooms(rooms)).texts(namesOfRooms(except)).flag(false);
+function writeTarget(fields, { lifetime }, { nsp, selection }) {
+  return writeSelection(fields, nameOfNamespace(lifetime.name.text, nsp), selection);
 }
 
 /**
@@ -109,7 +107,7 @@ async function emitForOperator(integration, link, number, request) {
     // The child does not know the rooms of another adapter.
     failurePrefix = 'the event is sent, but the adapter cannot count its receivers: ';
     const sockets = await integration.io.of(target.nsp).adapter.fetchSockets(selection);
-    answer('', sockets.length).text('').texts([]).texts([]).flag(false);
+    writeSelection(answer('', sockets.length), '', { rooms: new Set() });
   } catch (failure) {
     writeTarget(answer(failurePrefix + (/** @type {Error} */ (failure)?.message || 'it has failed')), integration, target);
   }

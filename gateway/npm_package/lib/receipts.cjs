@@ -2,9 +2,7 @@
 //
 // A node gets a sender's messages in order, so its answer to a request confirms all events before that request.
 'use strict';
-const { toChild } = require('./messages.cjs');
 const { warnOnce } = require('./program.cjs');
-const { pack } = require('./values.cjs');
 
 const answerWaitMs = 5000;
 /** The child may first have to search for its cluster. */
@@ -56,12 +54,11 @@ class Receipts {
     this.hasNewEvents = false;
     const earlierAnswers = this.#allAnswers;
     this.#allAnswers = new Promise((resolve) => {
-      this.#openNumber = child.expect((/** @type {import('./child.cjs').Outcome | undefined} */ outcome) => {
+      this.#openNumber = child.requestReceipts(answerWaitMs, (outcome) => {
         this.noteProblem(problemOf(outcome));
         resolve(earlierAnswers);
       });
     });
-    child.link.begin(toChild.tellPeers).number(this.#openNumber).number(answerWaitMs).text(pack({})).flag(true);
   }
 
   /** @param {string} problem may be empty */
